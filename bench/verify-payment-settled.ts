@@ -1,8 +1,8 @@
 /** Checks that payments counted as settled can be proven from the genesis document alone. */
 import { readFileSync } from "node:fs";
 import { setTimeout as delay } from "node:timers/promises";
+import { trustGenesis, verifyOffline } from "../client/trusted-chain.ts";
 import type { Devnet } from "../devnet/devnet.ts";
-import { trustGenesis, verifyOffline } from "../operator/settlement-proof-verification.ts";
 import { bytesEqual } from "../protocol/codec/binary-reader-writer.ts";
 import { readEntry } from "../protocol/codec/payment-bundle.ts";
 

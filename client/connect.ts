@@ -3,14 +3,15 @@ import { readFileSync } from "node:fs";
 import type { SecureClientSessionOptions } from "node:http2";
 import { type Client, createClient, type Transport } from "@connectrpc/connect";
 import { parseTrustStore } from "../lib/net/certificate-revocation.ts";
-import { createSession, type Session } from "../lib/net/http2-session.ts";
+import { createSession, type Session, type SessionOptions } from "../lib/net/http2-session.ts";
+import { pinToSite, type SiteTrust } from "../lib/net/site-tls.ts";
 import { AdminService, SettlementService } from "../protocol/proto/validator/v1/validator_pb.js";
 import { createValidatorTransport } from "./transport.ts";
 
 export type SettlementClient = Client<typeof SettlementService>;
 export type AdminClient = Client<typeof AdminService>;
 
-/** Calls reject with `ConnectError`. */
+/** Calls reject with `ConnectError`, or with the error of unusable TLS options. */
 export interface Clients {
   readonly settlement: SettlementClient;
   readonly admin: AdminClient;
@@ -18,13 +19,17 @@ export interface Clients {
 
 export interface Connection extends Clients, Pick<Session, "isSilent" | "roundTripMs">, Disposable {
   readonly url: string;
+  /** Returns clients on the same connection with another `maxBytes`. */
+  readonly limitedTo: (maxBytes: number) => Clients;
   /** Ends the connection and its calls. A later call connects again. */
   readonly close: Session["end"];
 }
 
-export interface ConnectOptions {
+export interface ConnectOptions extends SessionOptions {
   /** Called for each new connection, so that renewed certificates are used. */
   readonly tls?: (() => SecureClientSessionOptions) | undefined;
+  /** For another site's validator: the only authorities and subjects that are accepted. */
+  readonly pinnedTo?: Partial<SiteTrust> | undefined;
   /** A larger answer fails with RESOURCE_EXHAUSTED. */
   readonly maxBytes?: number | undefined;
   readonly wrapTransport?: (transport: Transport) => Transport;
@@ -35,16 +40,19 @@ const defaultMaxBytes = 17 << 20;
 
 /** Connects at the first call, and again after a loss. `url` is `http://…` or `https://…`. */
 export function connectValidator(url: string, options: ConnectOptions = {}): Connection {
-  const { tls = () => ({}), maxBytes = defaultMaxBytes, wrapTransport } = options;
-  const session = createSession(url, tls);
-  const transport = createValidatorTransport(url, session, maxBytes);
+  const { tls, pinnedTo, maxBytes = defaultMaxBytes, wrapTransport = (transport) => transport } = options;
+  // The own revocation lists do not cover another site's authority.
+  const pinned = pinnedTo && { ...pinToSite(pinnedTo), crl: undefined };
+  const session = createSession(url, () => ({ ...tls?.(), ...pinned }), options);
+  const limitedTo = (limit: number) => clientsOver(wrapTransport(createValidatorTransport(url, session, limit)));
   return {
-    ...clientsOver(wrapTransport?.(transport) ?? transport),
+    ...limitedTo(maxBytes),
+    limitedTo,
     url,
     isSilent: session.isSilent,
     roundTripMs: session.roundTripMs,
     close: session.end,
-    [Symbol.dispose]: () => session.end(),
+    [Symbol.dispose]: session.end,
   };
 }
 

@@ -1,21 +1,19 @@
 import { once } from "node:events";
 import { constants, createServer, type Http2ServerResponse } from "node:http2";
 import type { AddressInfo } from "node:net";
-import { Code, createClient } from "@connectrpc/connect";
+import { Code } from "@connectrpc/connect";
 import { afterAll, expect, test } from "vitest";
-import { createSession } from "../lib/net/http2-session.ts";
 import { startWorkerServer } from "../lib/testing/worker-server.ts";
-import { AdminService } from "../protocol/proto/validator/v1/validator_pb.js";
-import { createValidatorTransport } from "./transport.ts";
+import { connectValidator } from "./connect.ts";
 
 const maxBytes = 1_000;
 const closers: (() => unknown)[] = [];
 afterAll(() => Promise.all(closers.map((end) => end())));
 
 function clientOf(url: string) {
-  const session = createSession(url, () => ({}));
-  closers.push(session.end);
-  return createClient(AdminService, createValidatorTransport(url, session, maxBytes));
+  const { admin, close } = connectValidator(url, { maxBytes });
+  closers.push(close);
+  return admin;
 }
 
 /** Calls a server with this answer and returns the outcome. */

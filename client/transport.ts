@@ -19,11 +19,13 @@ export function createValidatorTransport(url: string, session: Session, maxBytes
     baseUrl: url,
     sessionManager: session,
     readMaxBytes: maxBytes,
+    acceptCompression: [],
   });
   const base = new URL(url).pathname.replace(/\/$/, "");
   return {
     ...library,
     async unary(method, signal, timeoutMs, header, input) {
+      if (signal?.aborted) throw ConnectError.from(signal.reason, Code.Canceled);
       const path = `${base}/${method.parent.typeName}/${method.name}`;
       const extraHeaders = header && Object.fromEntries(new Headers(header));
       const stream = await session.request("POST", path, { ...extraHeaders, "content-type": "application/proto" }, {});

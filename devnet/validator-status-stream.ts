@@ -1,10 +1,8 @@
 /** The connection to one validator, which follows its status. */
 import type { SecureClientSessionOptions } from "node:http2";
-import { type Client, Code, ConnectError, createClient } from "@connectrpc/connect";
-import { createConnectTransport } from "@connectrpc/connect-node";
+import { Code, ConnectError } from "@connectrpc/connect";
+import { type Clients, connectValidator } from "../client/connect.ts";
 import { sleep } from "../lib/async/sleep.ts";
-import { withReadDeadline } from "../lib/net/timeout-after-io-transport.ts";
-import { AdminService, SettlementService } from "../protocol/proto/validator/v1/validator_pb.js";
 import { type SeatStatus, toSeatStatus } from "./seat-status.ts";
 
 export interface LinkHandlers {
@@ -13,10 +11,8 @@ export interface LinkHandlers {
   readonly down: (reason: string) => void;
 }
 
-export interface ValidatorLink {
+export interface ValidatorLink extends Clients {
   readonly seat: string;
-  readonly admin: Client<typeof AdminService>;
-  readonly settlement: Client<typeof SettlementService>;
   readonly close: () => Promise<void>;
 }
 
@@ -34,10 +30,8 @@ const statusTimes = { intervalMs: 250, closestMs: 100 };
 const retryMs = { initial: 20, max: 500 };
 
 export function linkValidator(seat: string, { url, nodeOptions }: RpcEndpoint, handlers: LinkHandlers): ValidatorLink {
-  const options = { httpVersion: "2", baseUrl: url, ...(nodeOptions ? { nodeOptions } : {}) } as const;
-  const transport = withReadDeadline(createConnectTransport(options));
-  const admin = createClient(AdminService, transport);
-  const settlement = createClient(SettlementService, transport);
+  // A paused or starved process keeps its connection.
+  const { admin, settlement, close } = connectValidator(url, { tls: () => nodeOptions ?? {}, pingEveryMs: 60_000 });
   const closing = new AbortController();
   const { signal } = closing;
 
@@ -68,6 +62,7 @@ export function linkValidator(seat: string, { url, nodeOptions }: RpcEndpoint, h
     close: async () => {
       closing.abort();
       await ended;
+      close();
     },
   };
 }

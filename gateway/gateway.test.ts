@@ -362,17 +362,17 @@ test("a receiver must retry while too few validators can look up its payment", a
 
 test("a validator that takes over a seat at run time is followed", async () => {
   const { validators } = it.swarm;
-  it.gateway.useValidators(validators.slice(0, 1));
+  it.gateway.useValidators({ validators: validators.slice(0, 1) });
   await it.post(writeFile());
   it.swarm.settle();
-  it.gateway.useValidators(validators);
+  it.gateway.useValidators({ validators: [...validators] });
   await until(() => it.settledHeight() === 1);
   expect((await it.statusOf()).status).toBe("ACSC");
 });
 
 test("a seat whose power changes keeps its connection", async () => {
   const before = [...it.gateway.validators];
-  it.gateway.useValidators(it.swarm.validators.map((each, i) => ({ ...each, power: i + 1 })));
+  it.gateway.useValidators({ validators: it.swarm.validators.map((each, i) => ({ ...each, power: i + 1 })) });
   expect(it.gateway.validators.map((each) => before.indexOf(each))).toEqual(before.map((_, i) => i));
   expect(it.gateway.validators.map(({ power }) => power)).toEqual(before.map((_, i) => i + 1));
 });

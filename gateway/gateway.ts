@@ -3,13 +3,13 @@
 import { statfs } from "node:fs/promises";
 import { join } from "node:path";
 import type { Logger } from "pino";
+import { ALL_INSTITUTIONS, followSettlements } from "../client/block-follower.ts";
 import { sleep } from "../lib/async/sleep.ts";
 import { claimDirectory } from "../lib/fs/data-format-version.ts";
 import { createKeyring } from "../lib/keys/keyring.ts";
 import { toHex } from "../protocol/codec/binary-reader-writer.ts";
 import { takeWebhookAnswer } from "./api/decision-handler.ts";
 import type { GatewayContext } from "./api/handler-context.ts";
-import { ALL_INSTITUTIONS, followSettlements } from "./chain/block-follower.ts";
 import { readSettledHeight } from "./chain/block-history.ts";
 import { type Keys, watchKeyFile, watchOptionalKeyFile } from "./chain/institution-keys.ts";
 import type { Directory } from "./chain/participant-directory.ts";

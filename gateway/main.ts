@@ -62,7 +62,7 @@ async function serve(file: string): Promise<"stopped" | "outdated"> {
   // Validators change at run time. An unreadable file, such as a half-written one, is ignored.
   const reloadTimer = setInterval(async () => {
     const now = await readConfig(file);
-    if (now.kind === "ok") gateway.useValidators(now.config.validators, now.config);
+    if (now.kind === "ok") gateway.useValidators(now.config);
   }, configReloadMs);
 
   const reason = await Promise.race([untilStopped(), gateway.outdated.then(() => "outdated" as const), gateway.failed]);

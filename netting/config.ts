@@ -1,6 +1,6 @@
-/** The agent's configuration: one JSON file. Changes to `validators` apply without a restart. */
+/** The agent's configuration: one JSON file. Changes to the list of validators apply without a restart. */
 import { z } from "zod";
-import { maxIdentities } from "../protocol/ledger/membership/seat-limits.ts";
+import { validatorListFields } from "../client/validator-pool.ts";
 import { groupSchema } from "../protocol/netting/group.ts";
 
 const path = z.string().min(1).max(4_096);
@@ -15,10 +15,7 @@ export const agentSchema = z.strictObject({
   listen: z.strictObject({ host: z.string(), port }),
   /** Plain HTTP: `/metrics` and `/healthz`. */
   metricsPort: port.default(0),
-  /** The agent believes what at least a third of these seats report. */
-  validators: z
-    .array(z.strictObject({ seat: z.string().min(1), url: z.url({ protocol: /^https?$/ }) }))
-    .max(maxIdentities),
+  ...validatorListFields,
   /** PEM files of a reader's certificate, for calls to validators. */
   tls: z.strictObject({ cert: path, key: path, ca: path }).optional(),
   prover: z.strictObject({ program: path.default("netting-prover"), keys: path }).optional(),

@@ -25,17 +25,15 @@ const explain = (error: unknown) => (error instanceof z.ZodError ? z.prettifyErr
 const readConfig = (file: string) => agentSchema.parse(JSON.parse(readFileSync(file, "utf8")));
 
 function watchValidators(file: string, log: Logger) {
-  let validators = connectValidators(readConfig(file));
+  const pool = connectValidators(readConfig(file));
   watchFile(file, { interval: 2_000 }, () => {
     try {
-      const next = connectValidators(readConfig(file));
-      for (const { close } of validators) close();
-      validators = next;
+      pool.use(readConfig(file));
     } catch (error) {
       log.error({ error: explain(error) }, "configuration-refused");
     }
   });
-  return () => validators;
+  return pool;
 }
 
 async function main(): Promise<number> {
@@ -59,7 +57,8 @@ async function main(): Promise<number> {
   const key = await keyring.openArgument(config.key);
   if (key.kind === "failed") throw new Error(key.reason);
   const prover = config.prover && (await openProver(config.prover));
-  const chain = createChain(config.group, watchValidators(values.config, log));
+  const pool = watchValidators(values.config, log);
+  const chain = createChain(config.group, () => pool.validators, pool.unlistedPower);
   const store = openStore(config.dataDir);
   const agent = await startAgent({ config, chain, store, signer: key.signer, prover, log, signal: stop.signal });
   process.on("SIGUSR2", agent.cutOff);

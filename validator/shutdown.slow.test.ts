@@ -5,12 +5,9 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { createClient } from "@connectrpc/connect";
 import { afterAll, expect, test } from "vitest";
-import { createValidatorTransport } from "../client/transport.ts";
-import { createSession } from "../lib/net/http2-session.ts";
+import { connectValidator } from "../client/connect.ts";
 import { toHex } from "../protocol/codec/binary-reader-writer.ts";
-import { AdminService } from "../protocol/proto/validator/v1/validator_pb.js";
 
 const directory = mkdtempSync(join(tmpdir(), "ending-"));
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
@@ -42,15 +39,14 @@ async function run(name: string, code: string, onLine: (line: Line, child: Child
 /** Makes the validator at this port the only member of a chain. */
 async function startSingleMemberChain(port: unknown): Promise<void> {
   const url = `http://127.0.0.1:${port}`;
-  const session = createSession(url, () => ({}));
-  const admin = createClient(AdminService, createValidatorTransport(url, session, 1 << 20));
+  const { admin, close } = connectValidator(url);
   const { blsKey, peerKey, proofOfPossession } = await admin.getIdentity({});
   const keys = { blsKey: toHex(blsKey), peerKey: toHex(peerKey), proofOfPossession: toHex(proofOfPossession) };
   const members = [{ id: "one", power: 1, region: "home", ...keys }];
   const governance = { threshold: 1, keys: [keys.peerKey] };
   const document = { chainName: "test", time: Date.now(), members, governance };
   await admin.provideGenesis({ genesis: Buffer.from(JSON.stringify(document)) });
-  session.end();
+  close();
 }
 
 /** Makes the program log the ports that it closes. */

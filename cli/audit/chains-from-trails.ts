@@ -1,6 +1,6 @@
 /** Chains reconstructed from audit trails, and the trail heads anchored in each. */
 import { basename, join } from "node:path";
-import type { TrustedChain } from "../../operator/settlement-proof-verification.ts";
+import type { TrustedChain } from "../../client/trusted-chain.ts";
 import {
   type AnchoredHead,
   type ChainReader,

@@ -1,7 +1,10 @@
 import "reflect-metadata";
+import { createRouterTransport } from "@connectrpc/connect";
 import { expect, onTestFinished, test } from "vitest";
+import { clientsOver } from "../../client/connect.ts";
 import { uetrAt } from "../../gateway/testing/pacs008-fixtures.ts";
 import { issueCertificate, makeAuthority } from "../../lib/testing/certificates.ts";
+import { SettlementService } from "../../protocol/proto/validator/v1/validator_pb.js";
 import type { ValidatorServices } from "../../validator/driver/service-interfaces.ts";
 import {
   configFrom,
@@ -44,4 +47,12 @@ test("another bank's payment with the same UETR does not hide a proof", async ()
   expect(await fetchAs("CN=operator")).toMatchObject({ reason: expect.stringContaining("--from") });
   const second = await fetchAs("CN=operator", services.directory().institutions[1]?.bic);
   expect(second.kind === "proof" && [...second.bytes]).toEqual([1]);
+});
+
+test("one validator of four cannot deny that there is a proof", async () => {
+  const down = clientsOver(createRouterTransport(() => {})).settlement;
+  const empty = createRouterTransport(({ service }) => service(SettlementService, { getDirectory: () => ({}) }));
+  const denying = clientsOver(empty).settlement;
+  expect(await fetchProof([down, down, down, denying], uetrAt(1))).toEqual({ kind: "unreachable" });
+  expect(await fetchProof([down, down, denying, denying], uetrAt(1))).toMatchObject({ kind: "none" });
 });

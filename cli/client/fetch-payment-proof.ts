@@ -1,10 +1,9 @@
 /** Fetches a payment's proof from validators by UETR. */
-import { type Client, Code, ConnectError } from "@connectrpc/connect";
+import { Code, ConnectError } from "@connectrpc/connect";
+import type { SettlementClient } from "../../client/connect.ts";
+import { believedReplies, equalTrust, type Reply } from "../../client/trust.ts";
 import { uuidToBytes } from "../../gateway/iso20022/uetr.ts";
-import {
-  type SettlementService,
-  GetMessageResponse_State as State,
-} from "../../protocol/proto/validator/v1/validator_pb.js";
+import { GetMessageResponse_State as State } from "../../protocol/proto/validator/v1/validator_pb.js";
 
 export type FetchedProof =
   | { readonly kind: "proof"; readonly bytes: Uint8Array }
@@ -16,32 +15,35 @@ const callTimeoutMs = 5_000;
 
 /**
  * Asks one validator after another. A UETR is unique only for one sender, so every institution is tried, unless `from`
- * names one by its eleven-letter BIC.
+ * names one by its eleven-letter BIC. A denial has no proof, so enough validators must give the same.
  */
 export async function fetchProof(
-  validators: readonly Client<typeof SettlementService>[],
+  validators: readonly SettlementClient[],
   uetr: string,
   from?: string,
 ): Promise<FetchedProof> {
   const bytes = uuidToBytes(uetr);
-  let answer: FetchedProof = { kind: "unreachable" };
-  for (const validator of validators) {
-    try {
-      answer = await fetchProofFrom(validator, bytes, from);
-    } catch (error) {
-      const { code, rawMessage } = ConnectError.from(error);
-      if (code === Code.NotFound || code === Code.PermissionDenied)
-        answer = { kind: "none", reason: rawMessage, isPruned: true };
-      continue;
-    }
+  const seats = validators.map((_, index) => String(index));
+  const denials: (Reply & { readonly answer: FetchedProof })[] = [];
+  for (const [index, validator] of validators.entries()) {
+    const answer = await fetchProofFrom(validator, bytes, from).catch(explainFailure);
     if (answer.kind === "proof") return answer;
+    // Each validator prunes at its own time.
+    if (answer.kind === "none")
+      denials.push({ seat: seats[index]!, identity: answer.isPruned ? "" : answer.reason, answer });
   }
-  return answer;
+  return believedReplies(equalTrust(seats), denials)[0]?.answer ?? { kind: "unreachable" };
+}
+
+function explainFailure(error: unknown): FetchedProof {
+  const { code, rawMessage } = ConnectError.from(error);
+  const isDenial = code === Code.NotFound || code === Code.PermissionDenied;
+  return isDenial ? { kind: "none", reason: rawMessage, isPruned: true } : { kind: "unreachable" };
 }
 
 /** Like `fetchProof`, and asks the archives if validators may no longer keep the payment. `unknown`: they all failed. */
 export async function fetchProofWithArchives(
-  validators: readonly Client<typeof SettlementService>[],
+  validators: readonly SettlementClient[],
   uetr: string,
   from: string | undefined,
   archives: typeof validators,
@@ -65,7 +67,7 @@ export async function fetchProofWithArchives(
 }
 
 async function fetchProofFrom(
-  validator: Client<typeof SettlementService>,
+  validator: SettlementClient,
   uetr: Uint8Array,
   from: string | undefined,
 ): Promise<FetchedProof> {

@@ -60,7 +60,7 @@ describe("on a devnet", () => {
     });
     for (const region of regions) setPodPorts(cluster, `quickstart-${region}-0-g1`, { rpc: nowhere });
     const { code, err } = await proof();
-    expect([code, err]).toEqual([6, "No validator answers. Is the swarm still running?\n"]);
+    expect([code, err]).toEqual([6, "Too few validators answer. Is the swarm still running?\n"]);
   });
 
   test("none, one of several, and one by name", async () => {
@@ -103,7 +103,7 @@ test("a devnet is called directly from any folder", async () => {
   setPodPorts(cluster, "quickstart-eu-west-0-g1", { rpc: nowhere });
   const env = { SWARM_DIR: "elsewhere", KUBECONFIG: join(cluster.home.path, ".swarm", "kubeconfig") };
   const { code, err } = await cluster.run(["proof", uetr], { env });
-  expect([code, err]).toEqual([6, "No validator answers. Is the swarm still running?\n"]);
+  expect([code, err]).toEqual([6, "Too few validators answer. Is the swarm still running?\n"]);
 });
 
 test("in a cluster the gateway is called with the swarm's certificate, unless it requires another", async () => {

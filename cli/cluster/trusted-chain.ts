@@ -1,6 +1,6 @@
 /** The genesis document or trust anchor from which everything is verified: from a file, or from the API server. */
 import { hash } from "node:crypto";
-import { type TrustedChain, trustAnchorFile, trustGenesis } from "../../operator/settlement-proof-verification.ts";
+import { type TrustedChain, trustAnchorFile, trustGenesis } from "../../client/trusted-chain.ts";
 import type { Refused } from "../../protocol/ledger/membership/validator-set-handover.ts";
 import { tryReadFile } from "../client/read-file.ts";
 import { exitCodes } from "../output/exit-codes.ts";

@@ -1,32 +1,20 @@
-/** Clients of validators, for commands. */
-import { type Client, createClient } from "@connectrpc/connect";
-import { createConnectTransport } from "@connectrpc/connect-node";
-import { withReadDeadline } from "../../lib/net/timeout-after-io-transport.ts";
-import { AdminService, SettlementService } from "../../protocol/proto/validator/v1/validator_pb.js";
+import { type Connection, connectValidator } from "../../client/connect.ts";
+import { equalTrust, type Trust } from "../../client/trust.ts";
 import { tryReadFile } from "../client/read-file.ts";
 import { exitCodes } from "../output/exit-codes.ts";
 import { type Failed, failed } from "./api-error-messages.ts";
 import { findValidators, type OpenAccess, type ValidatorOptions } from "./find-swarm-endpoints.ts";
 
-export interface ValidatorClient {
-  readonly url: string;
-  readonly settlement: Client<typeof SettlementService>;
-  readonly admin: Client<typeof AdminService>;
-}
-
-/** Above the largest proof. */
-const defaultMaxBytes = 17 << 20;
-
 /** Finds the validators to ask. Connections open with the first call. */
 export async function connectValidators(
   open: OpenAccess,
   options: ValidatorOptions & { readonly archive?: string },
-  readMaxBytes = defaultMaxBytes,
+  maxBytes?: number,
 ): Promise<
   | {
       readonly kind: "found";
-      readonly validators: readonly ValidatorClient[];
-      readonly archives: readonly ValidatorClient[];
+      readonly validators: readonly Connection[];
+      readonly archives: readonly Connection[];
     }
   | Failed
 > {
@@ -40,16 +28,10 @@ export async function connectValidators(
     if (!pem) return failed(exitCodes.usage, `${file} cannot be read.`);
     nodeOptions[name] = pem;
   }
-  // Idle connections are closed, so that the command can end.
-  const settings = { httpVersion: "2", nodeOptions, readMaxBytes, idleConnectionTimeoutMs: 50 } as const;
-  const connect = (url: string) => {
-    const transport = withReadDeadline(createConnectTransport({ ...settings, baseUrl: url }));
-    return {
-      url,
-      settlement: createClient(SettlementService, transport),
-      admin: createClient(AdminService, transport),
-    };
-  };
+  const connect = (url: string) => connectValidator(url, { tls: () => nodeOptions, maxBytes });
   const archives = options.archive === undefined ? (found.archives ?? []) : [options.archive];
   return { kind: "found", validators: [...new Set(found.urls)].map(connect), archives: archives.map(connect) };
 }
+
+/** A command knows validators by address, and assumes that at most a third of those that it was given lie. */
+export const trustIn = (validators: readonly Connection[]): Trust => equalTrust(validators.map(({ url }) => url));

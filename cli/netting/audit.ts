@@ -1,5 +1,6 @@
 /** `swarm netting audit`: opens cycles with the auditor's key, and checks them against the chain. */
 import { Code, ConnectError } from "@connectrpc/connect";
+import { fetchRange, type RangeSource } from "../../client/range-follower.ts";
 import { type AgentConnection, connectAgent } from "../../gateway/netting/agent-client.ts";
 import { hpkeOpen } from "../../lib/keys/hpke.ts";
 import { parseTrailSeed } from "../../lib/keys/trail-key.ts";
@@ -13,7 +14,7 @@ import { tryReadFile } from "../client/read-file.ts";
 import { failed } from "../cluster/api-error-messages.ts";
 import type { OpenAccess, ValidatorOptions } from "../cluster/find-swarm-endpoints.ts";
 import { loadTrust, type TrustOptions } from "../cluster/trusted-chain.ts";
-import { connectValidators, type ValidatorClient } from "../cluster/validator-client.ts";
+import { connectValidators } from "../cluster/validator-client.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { money } from "../output/money.ts";
 import { awaitStdoutDrain, type Output, writeJson } from "../output/output.ts";
@@ -29,21 +30,23 @@ export interface AuditOptions extends ValidatorOptions, TrustOptions {
 
 /** Returns the digest of the cycle as a finalized block has it. */
 async function proveDigest(
-  sources: readonly ValidatorClient[],
+  sources: readonly RangeSource[],
   { group, cycle, height }: SettledCycle,
   anchor: TrustAnchor,
   { trustingPeriod }: TrustOptions,
 ) {
-  const request = { fromHeight: BigInt(height), fromEpoch: BigInt(anchor.config.epoch) };
-  let reason = `no validator or archive serves it in block ${height}`;
-  for (const { settlement } of sources) {
-    const response = await settlement.getBlockRange(request, { timeoutMs: 30_000 }).catch(() => undefined);
-    const proof = response && proveCycle(response, group, cycle);
-    const verdict = proof && verifySettledCycle(proof, anchor, { now: Date.now(), trustingPeriod });
-    if (verdict?.kind === "proven") return settledCycleDigest(verdict.cycle);
-    reason = verdict?.reason ?? reason;
-  }
-  return failed(exitCodes.unreachable, `Cycle ${cycle} is not verified: ${reason}.`);
+  const result = await fetchRange(sources, {
+    requests: [{ fromHeight: BigInt(height), fromEpoch: BigInt(anchor.config.epoch) }],
+    timeoutMs: 30_000,
+    verify(response) {
+      const proof = proveCycle(response, group, cycle);
+      if (!proof) return `it is not in block ${height}`;
+      const verdict = verifySettledCycle(proof, anchor, { now: Date.now(), trustingPeriod });
+      return verdict.kind === "proven" ? verdict.cycle : verdict.reason;
+    },
+  });
+  if (result.kind === "proven") return settledCycleDigest(result.range);
+  return failed(exitCodes.unreachable, `Cycle ${cycle} is not verified: ${result.detail}.`);
 }
 
 async function fetchRecord({ client }: AgentConnection, seed: Uint8Array, group: string, cycle: number) {
@@ -98,7 +101,7 @@ export async function auditCycles(
   const agent = connectAgent({ ...group.agent, address }, async ({ auditorToken }) =>
     new TextDecoder().decode(await hpkeOpen(seed, auditorTokenInfo, auditorToken)),
   );
-  const sources = [...found.validators, ...found.archives];
+  const sources = [...found.validators, ...found.archives].map(({ url, settlement }) => ({ name: url, settlement }));
   try {
     // Newest first, because each cycle names the digest of the one before it.
     for (let cycle = newest, named: string | undefined; cycle >= Math.max(since, 1); cycle--) {

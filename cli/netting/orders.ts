@@ -1,11 +1,13 @@
 /** `swarm netting prefund` and `notice`. They need neither the agent nor a gateway. */
 import { setTimeout as delay } from "node:timers/promises";
 import { Code, ConnectError } from "@connectrpc/connect";
+import type { Connection } from "../../client/connect.ts";
+import { isBelieved } from "../../client/trust.ts";
 import { executedReason } from "../../protocol/ledger/governance/admission.ts";
 import { buildInstitutionTransaction } from "../../protocol/ledger/governance/transaction.ts";
 import { type Failed, failed } from "../cluster/api-error-messages.ts";
 import type { OpenAccess, ValidatorOptions } from "../cluster/find-swarm-endpoints.ts";
-import { connectValidators, type ValidatorClient } from "../cluster/validator-client.ts";
+import { connectValidators, trustIn } from "../cluster/validator-client.ts";
 import { formatChange, readChange } from "../governance/change-document.ts";
 import { signWithKeys } from "../governance/sign-with-keys.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
@@ -63,16 +65,22 @@ export async function sendOrder(
 
 /** Only a receipt shows that this order took the sequence number, and not one of the bank's gateway. */
 async function submit(
-  validators: readonly ValidatorClient[],
+  validators: readonly Connection[],
   transaction: Uint8Array,
 ): Promise<"granted" | "pending" | Failed> {
-  const results = await Promise.allSettled(
-    validators.map(({ settlement }) => settlement.submitNetting({ transaction }, callOptions)),
+  const refusals = new Map<string, string>();
+  let isAccepted = false;
+  const sent = validators.map(async ({ url, settlement }) => {
+    const answer = await settlement.submitNetting({ transaction }, callOptions).catch(ConnectError.from);
+    if (!(answer instanceof ConnectError)) isAccepted = true;
+    else if (answer.code === Code.InvalidArgument) refusals.set(url, answer.rawMessage);
+  });
+  await Promise.all(sent);
+  const trust = trustIn(validators);
+  const { granting = [], refusing = [] } = Object.groupBy(refusals.keys(), (url) =>
+    refusals.get(url)!.endsWith(executedReason) ? "granting" : "refusing",
   );
-  const errors = results.flatMap((result) => (result.status === "rejected" ? [ConnectError.from(result.reason)] : []));
-  const refusals = errors.filter(({ code }) => code === Code.InvalidArgument).map(({ rawMessage }) => rawMessage);
-  if (refusals.some((reason) => reason.endsWith(executedReason))) return "granted";
-  return errors.length === results.length && refusals[0]
-    ? failed(exitCodes.refused, `The validators refuse the ${refusals[0]}.`)
-    : "pending";
+  if (isBelieved(trust, granting)) return "granted";
+  if (isAccepted || granting.length > 0 || !isBelieved(trust, refusing)) return "pending";
+  return failed(exitCodes.refused, `The validators refuse the ${refusals.get(refusing[0]!)}.`);
 }

@@ -1,29 +1,33 @@
 /** `swarm netting status`. */
 import { bytesToHex } from "@noble/hashes/utils.js";
+import type { Connection } from "../../client/connect.ts";
+import { believedReplies } from "../../client/trust.ts";
 import { digest } from "../../protocol/consensus/types.ts";
 import { decodeGroups, type NettingGroup } from "../../protocol/netting/group.ts";
 import { bold } from "../client/terminal-formatting.ts";
 import { failed } from "../cluster/api-error-messages.ts";
 import type { OpenAccess, ValidatorOptions } from "../cluster/find-swarm-endpoints.ts";
-import { connectValidators, type ValidatorClient } from "../cluster/validator-client.ts";
+import { connectValidators, trustIn } from "../cluster/validator-client.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { money } from "../output/money.ts";
 import { type Output, writeJson } from "../output/output.ts";
 
 export const callOptions = { timeoutMs: 5_000 };
 
-/** Returns the most common response of the validators; of equally common ones, the newest. `group`: "" for all. */
-export async function readGroups(validators: readonly ValidatorClient[], group: string) {
+/** Returns the groups that enough validators report; of equally common reports, the newest. `group`: "" for all. */
+export async function readGroups(validators: readonly Connection[], group: string) {
   const results = await Promise.allSettled(
-    validators.map(({ settlement }) => settlement.getNetting({ group }, callOptions)),
+    validators.map(async ({ url, settlement }) => {
+      const { chainId, groups, height } = await settlement.getNetting({ group }, callOptions);
+      return { seat: url, identity: bytesToHex(chainId) + groups, chainId, groups, height };
+    }),
   );
   const responses = results.flatMap((result) => (result.status === "fulfilled" ? [result.value] : []));
   responses.sort((a, b) => Number(b.height - a.height));
-  const equal = Map.groupBy(responses, ({ chainId, groups }) => bytesToHex(chainId) + groups);
-  const response = [...equal.values()].sort((a, b) => b.length - a.length)[0]?.[0];
+  const [response] = believedReplies(trustIn(validators), responses);
   const groups = response && decodeGroups(response.groups);
-  const cause = results.find((result) => result.status === "rejected")?.reason.message ?? "malformed response";
-  if (!groups) return failed(exitCodes.unreachable, `No validator returned the netting groups: ${cause}`);
+  const cause = results.find((result) => result.status === "rejected")?.reason.message ?? "their responses differ";
+  if (!groups) return failed(exitCodes.unreachable, `Too few validators returned the same netting groups: ${cause}`);
   if (group !== "" && groups.length === 0)
     return failed(exitCodes.notFound, `There is no netting group ${group}, or this certificate may not read it.`);
   return { kind: "read", chainId: digest(bytesToHex(response.chainId)), groups } as const;

@@ -39,7 +39,7 @@ export async function showProof(
   );
   switch (proof.kind) {
     case "unreachable":
-      return output.fail(exitCodes.unreachable, "No validator answers. Is the swarm still running?");
+      return output.fail(exitCodes.unreachable, "Too few validators answer. Is the swarm still running?");
     case "unknown":
       return output.fail(exitCodes.unreachable, `Whether there is a proof is unknown: ${proof.reason}`);
     case "none":

@@ -1,8 +1,9 @@
 /** `swarm refresh-proof FILE` */
 
 import { Code, ConnectError } from "@connectrpc/connect";
+import type { Connection } from "../../client/connect.ts";
+import { type TrustedChain, verifyOffline } from "../../client/trusted-chain.ts";
 import { uuidFromBytes } from "../../gateway/iso20022/uetr.ts";
-import { type TrustedChain, verifyOffline } from "../../operator/settlement-proof-verification.ts";
 import { bytesEqual, toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { readRecord } from "../../protocol/codec/payment-message.ts";
 import { parseNettedProof, verifyNettedProof } from "../../protocol/ledger/netting/proof.ts";
@@ -16,7 +17,7 @@ import { tryReplaceFile } from "../client/replace-file.ts";
 import { type Failed, failed } from "../cluster/api-error-messages.ts";
 import type { OpenAccess, ValidatorOptions } from "../cluster/find-swarm-endpoints.ts";
 import { loadTrust, remedies, type TrustOptions } from "../cluster/trusted-chain.ts";
-import { connectValidators, type ValidatorClient } from "../cluster/validator-client.ts";
+import { connectValidators } from "../cluster/validator-client.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
 import type { ProofResult } from "./json-output-schemas.ts";
@@ -80,7 +81,7 @@ export async function refreshProofFile(
 }
 
 async function refreshAt(
-  { url, settlement }: ValidatorClient,
+  { url, settlement }: Connection,
   saved: SavedProof,
   chain: TrustedChain,
   options: TrustOptions,

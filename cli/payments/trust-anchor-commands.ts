@@ -1,7 +1,8 @@
 /** `swarm anchor create`, `update` and `show`: the file with the validator set that a verifier trusts. */
 import { existsSync } from "node:fs";
 import { ConnectError } from "@connectrpc/connect";
-import type { TrustedChain } from "../../operator/settlement-proof-verification.ts";
+import type { Connection } from "../../client/connect.ts";
+import type { TrustedChain } from "../../client/trusted-chain.ts";
 import { sealKeysOf } from "../../protocol/ledger/chain-state.ts";
 import type { TrustAnchor, TrustedSet } from "../../protocol/ledger/membership/validator-set-handover.ts";
 import { followReport } from "../../protocol/ledger/proofs/chain-report-verification.ts";
@@ -19,7 +20,7 @@ import { green, red } from "../client/terminal-formatting.ts";
 import { type Failed, failed } from "../cluster/api-error-messages.ts";
 import type { OpenAccess, ValidatorOptions } from "../cluster/find-swarm-endpoints.ts";
 import { loadAnchorFile, loadTrust, type TrustOptions } from "../cluster/trusted-chain.ts";
-import { connectValidators, type ValidatorClient } from "../cluster/validator-client.ts";
+import { connectValidators } from "../cluster/validator-client.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
 import type { AnchorOutput } from "./json-output-schemas.ts";
@@ -107,7 +108,7 @@ async function moveAnchor(open: OpenAccess, anchor: TrustAnchor, options: Anchor
 }
 
 async function followValidator(
-  { url, admin }: ValidatorClient,
+  { url, admin }: Connection,
   anchor: TrustAnchor,
   options: AnchorOptions,
 ): Promise<Moved> {
@@ -130,7 +131,7 @@ async function followValidator(
 }
 
 async function followSeals(
-  { url, settlement }: ValidatorClient,
+  { url, settlement }: Connection,
   anchor: TrustAnchor,
   options: AnchorOptions,
 ): Promise<Moved> {

@@ -1,8 +1,8 @@
 /** `swarm verify-proof FILE`: works offline, with only a trust anchor. */
 
+import { type TrustedChain, verifyOffline } from "../../client/trusted-chain.ts";
 import { formatMinorUnits } from "../../gateway/iso20022/money.ts";
 import { uuidFromBytes } from "../../gateway/iso20022/uetr.ts";
-import { type TrustedChain, verifyOffline } from "../../operator/settlement-proof-verification.ts";
 import { currencyByNumber } from "../../protocol/ledger/accounts/currencies.ts";
 import type { ProofVerdict } from "../../protocol/ledger/proofs/settlement-proof.ts";
 import { readInput } from "../client/read-file.ts";

@@ -3,10 +3,12 @@
 import { readFileSync } from "node:fs";
 import { isSea } from "node:sea";
 import type { PGlite } from "@electric-sql/pglite";
+import type { Connection } from "../../client/connect.ts";
+import type { RangeSource } from "../../client/range-follower.ts";
+import { agreedHeight } from "../../client/trust.ts";
 import { type ExportedChain, exportedChainOf } from "../../exporter/chain.ts";
 import { createExport } from "../../exporter/export.ts";
 import { createPostgresSink } from "../../exporter/postgres/sink.ts";
-import type { Source } from "../../exporter/sources.ts";
 import { ExportStoppedError, messageOf } from "../../exporter/status.ts";
 import { sleep } from "../../lib/async/sleep.ts";
 import { maxRangeBytes } from "../../protocol/ledger/proofs/block-range-codec.ts";
@@ -14,7 +16,7 @@ import { checkExpiry } from "../../protocol/ledger/proofs/trust-anchor.ts";
 import { failed } from "../cluster/api-error-messages.ts";
 import { findGenesis, type OpenAccess, type ValidatorOptions } from "../cluster/find-swarm-endpoints.ts";
 import { remedies } from "../cluster/trusted-chain.ts";
-import { connectValidators, type ValidatorClient } from "../cluster/validator-client.ts";
+import { connectValidators, trustIn } from "../cluster/validator-client.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import type { Output } from "../output/output.ts";
 import { withLocalBooks } from "./local-books.ts";
@@ -53,14 +55,19 @@ async function loadChain(open: OpenAccess, { swarm, genesis, anchor, startFromBa
   }
 }
 
-/** Returns 0 if no validator shows its status to this caller. */
-async function settledHeightOf(validators: readonly ValidatorClient[]): Promise<number> {
-  const asked = validators.map(({ admin }) => admin.getStatus({}, { timeoutMs: 2_000 }).catch(() => undefined));
-  return Math.max(0, ...(await Promise.all(asked)).map((status) => Number(status?.settledHeight ?? 0)));
+/** Returns 0 if too few validators show their status to this caller. */
+async function settledHeightOf(validators: readonly Connection[]): Promise<number> {
+  const heights = new Map<string, number>();
+  const asked = validators.map(async ({ url, admin }) => {
+    const { settledHeight } = await admin.getStatus({}, { timeoutMs: 2_000 });
+    heights.set(url, Number(settledHeight));
+  });
+  await Promise.allSettled(asked);
+  return agreedHeight(trustIn(validators), heights) ?? 0;
 }
 
 /** Exports at least up to `settled`, so that the query sees a payment that was just made. */
-async function update(database: PGlite, chain: ExportedChain, sources: Source[], settled: number, output: Output) {
+async function update(database: PGlite, chain: ExportedChain, sources: RangeSource[], settled: number, output: Output) {
   const connection = { query: database.query.bind(database), exec: database.exec.bind(database), async close() {} };
   const reached = new AbortController();
   let [target, exported, reportedAt] = [settled, 0, performance.now()];
@@ -99,9 +106,11 @@ export async function runSql(open: OpenAccess, query: string, options: SqlOption
   const found = await connectValidators(open, options, maxRangeBytes);
   if (found.kind === "failed") return output.fail(found.code, found.reason);
   const { validators, archives } = found;
-  const sources = [...validators, ...archives].map(
-    (each): Source => ({ name: each.url, client: each.settlement, archive: archives.includes(each) }),
-  );
+  const sources = [...validators, ...archives].map((each) => ({
+    name: each.url,
+    settlement: each.settlement,
+    archive: archives.includes(each),
+  }));
   const settled = await settledHeightOf(validators);
   try {
     return await withLocalBooks(loaded.chain, { ...options, progress: output.error }, async (database) => {

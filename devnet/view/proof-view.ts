@@ -1,8 +1,8 @@
 import { fetchProof } from "../../cli/client/fetch-payment-proof.ts";
 import { groupThousands } from "../../cli/client/terminal-formatting.ts";
 import { loadAnchorFile } from "../../cli/cluster/trusted-chain.ts";
+import { type TrustedChain, verifyOffline } from "../../client/trusted-chain.ts";
 import { formatMinorUnits } from "../../gateway/iso20022/money.ts";
-import { type TrustedChain, verifyOffline } from "../../operator/settlement-proof-verification.ts";
 import { readRecord } from "../../protocol/codec/payment-message.ts";
 import { currencyByNumber } from "../../protocol/ledger/accounts/currencies.ts";
 import { parseHandoverSet } from "../../protocol/ledger/membership/validator-set-handover.ts";
@@ -28,7 +28,7 @@ export async function explainProof(swarmView: SwarmView, uetr: string): Promise<
   const proof = await requestProof(swarmView, uetr);
   switch (proof.kind) {
     case "unreachable":
-      return { kind: "none", reason: "No validator answers. Try again." };
+      return { kind: "none", reason: "Too few validators answer. Try again." };
     case "none":
       return { kind: "none", reason: `There is no proof: ${proof.reason}` };
     case "proof": {

@@ -1,11 +1,7 @@
-/** The page's data about a blue-green rollout: its status, and the reports of both identities of every seat. */
-import { createClient } from "@connectrpc/connect";
-import { createConnectTransport } from "@connectrpc/connect-node";
-import { createSession, type Session } from "../../lib/net/http2-session.ts";
-import { withReadDeadline } from "../../lib/net/timeout-after-io-transport.ts";
+import { type Connection, connectValidator } from "../../client/connect.ts";
 import type { ValidatorSwarmStatus } from "../../operator/api/status.ts";
 import type { ValidatorSwarm } from "../../operator/api/validator-swarm.ts";
-import { AdminService, type ShadowReport } from "../../protocol/proto/validator/v1/validator_pb.js";
+import type { ShadowReport } from "../../protocol/proto/validator/v1/validator_pb.js";
 import type { ConsoleIdentity, ConsoleRollout, ConsoleShadow } from "../console/data-source.ts";
 import type { SwarmObserver } from "../live-swarm-state.ts";
 import { hex } from "../seat-status.ts";
@@ -66,7 +62,7 @@ export function followShadows(
   isWatched: () => boolean,
   changed: () => void,
 ): ShadowFeed {
-  const sessions = new Map<string, Session>();
+  const connections = new Map<string, Connection>();
   let shadows: ReadonlyMap<string, ConsoleShadow> = new Map();
   let polling = false;
 
@@ -74,7 +70,7 @@ export function followShadows(
     const { rollout, epoch = 0 } = status() ?? {};
     const identities = rollout?.seats.flatMap(({ blue, green }) => [blue, green]) ?? [];
     const urls = identities.map(rpcOf);
-    for (const [url, session] of sessions) if (!urls.includes(url) && sessions.delete(url)) session.end();
+    for (const [url, connection] of connections) if (!urls.includes(url) && connections.delete(url)) connection.close();
     if (polling || identities.length === 0 || !isWatched()) return;
     polling = true;
     const answers = await Promise.all(urls.map((url) => url && fetchShadow(url, epoch)));
@@ -85,14 +81,11 @@ export function followShadows(
 
   /** Returns undefined without an answer in time. Asks for no handovers up to the epoch. */
   async function fetchShadow(url: string, epoch: number): Promise<ConsoleShadow | undefined> {
-    const session = sessions.get(url) ?? createSession(url, () => ({}));
-    sessions.set(url, session);
-    const transport = withReadDeadline(
-      createConnectTransport({ httpVersion: "2", baseUrl: url, sessionManager: session }),
-    );
+    const connection = connections.get(url) ?? connectValidator(url);
+    connections.set(url, connection);
     try {
       const request = { trustedEpoch: BigInt(epoch) };
-      const { shadow } = await createClient(AdminService, transport).getChainReport(request, {
+      const { shadow } = await connection.admin.getChainReport(request, {
         timeoutMs: rpcTimeoutMs,
       });
       return shadow && consoleShadow(shadow);
@@ -108,7 +101,7 @@ export function followShadows(
     shadows: () => shadows,
     close: () => {
       clearInterval(timer);
-      for (const session of sessions.values()) session.end();
+      for (const connection of connections.values()) connection.close();
     },
   };
 }

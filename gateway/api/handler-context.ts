@@ -1,8 +1,8 @@
 /** The parts of a gateway that its handlers use. */
 
 import type { Logger } from "pino";
+import type { Validator } from "../../client/validator-pool.ts";
 import type { Directory } from "../chain/participant-directory.ts";
-import type { Validator } from "../chain/validator-client.ts";
 import type { FeedSources, ReadFeed } from "../delivery/feed.ts";
 import type { GatewayConfig } from "../runtime/config.ts";
 import type { Decider } from "../submission/decisions.ts";

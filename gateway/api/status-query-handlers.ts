@@ -1,11 +1,12 @@
 /** Status queries: of a file by message id, and of a payment by its keys. */
 
 import { createHash } from "node:crypto";
+import { failOver } from "../../client/failover.ts";
+import { isBelieved } from "../../client/trust.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { readRecord } from "../../protocol/codec/payment-message.ts";
 import { isPending, isRejection } from "../../protocol/ledger/payments/receipt-codes.ts";
 import { GetMessageResponse_State as State } from "../../protocol/proto/validator/v1/validator_pb.js";
-import { failOver } from "../chain/failover.ts";
 import { archiveScope } from "../chain/message-lookup.ts";
 import { HELD } from "../chain/message-outcome.ts";
 import { recipientOf } from "../chain/participant-directory.ts";
@@ -371,17 +372,25 @@ async function narrow(query: StatusQuery, { record, parts, report }: Found, at: 
   return one && { ...one, timeline: timelineInFile({ record, parts }, at, one.states?.values().next().value) };
 }
 
-/** Finds pending messages that are already in a block. One validator's reply suffices for this intermediate status. */
-async function findOrderedParts({ validators }: StatusQuery, state: FileState): Promise<(part: number) => boolean> {
+/** Finds pending messages that are already in a block. The first denial ends the search: it only leaves a part pending. */
+async function findOrderedParts(
+  { validators, directory }: StatusQuery,
+  state: FileState,
+): Promise<(part: number) => boolean> {
   const ordered = new Set<number>();
   const pending = state.parts.flatMap((part, at) => (part.kind === "pending" ? [at] : [])).slice(0, MAX_LOOKUPS);
   await Promise.all(
     pending.map(async (part) => {
       const messageKey = Buffer.from(state.messages[part]!.key, "hex");
-      const answer = await failOver(validators, part, ({ client }) =>
-        client.getMessage({ institution: state.institution, messageKey }, { timeoutMs: QUERY_TIMEOUT_MS }),
-      );
-      if (answer?.state === State.ORDERED || answer?.state === State.SETTLED) ordered.add(part);
+      const confirming: string[] = [];
+      const isOrdered = await failOver(validators, part, async ({ seat, client }) => {
+        const request = { institution: state.institution, messageKey };
+        const answer = await client.getMessage(request, { timeoutMs: QUERY_TIMEOUT_MS });
+        if (answer.state !== State.ORDERED && answer.state !== State.SETTLED) return false;
+        confirming.push(seat);
+        return isBelieved(directory, confirming) ? true : undefined;
+      });
+      if (isOrdered) ordered.add(part);
     }),
   );
   return (part) => ordered.has(part);

@@ -1,8 +1,8 @@
 /** Quorum reads of an institution's state, which changes with every block. */
 import { setTimeout } from "node:timers/promises";
+import { identityOfReply, quorumRead, type ReplyTally } from "../../client/quorum-read.ts";
+import type { Validator } from "../../client/validator-pool.ts";
 import type { Directory } from "./participant-directory.ts";
-import { identityOfReply, quorumRead, type ReplyTally } from "./quorum-read.ts";
-import type { Validator } from "./validator-client.ts";
 
 const QUERY_TIMEOUT_MS = 2_000;
 /** Deadline for retries: under load validators may be a block apart. Earlier replies still count. */

@@ -2,8 +2,9 @@
  * Chooses the validator that gets a gateway's messages in a large swarm. Every batch costs every member messages, so
  * all gateways, of all sites, derive the same few makers from the directory, and each uses the nearest.
  */
+
+import { type FailoverTarget, isFailing } from "../../client/failover.ts";
 import { maxAllToAllMembers } from "../../protocol/consensus/aggregators.ts";
-import { type FailoverTarget, isFailing } from "./failover.ts";
 import type { Directory } from "./participant-directory.ts";
 
 const MAKERS = 4;

@@ -1,11 +1,11 @@
 /** Reads an institution's part of the chain from any height: from memory, the archive, or a quorum of validators. */
 
 import { Code, ConnectError } from "@connectrpc/connect";
+import { followSettlements } from "../../client/block-follower.ts";
+import { agreedHeight } from "../../client/trust.ts";
 import { createKeyedMutex } from "../../lib/async/keyed-mutex.ts";
 import type { SettledBlock } from "../../protocol/proto/validator/v1/validator_pb.js";
-import { followSettlements } from "./block-follower.ts";
 import { archiveScope, type LookupScope } from "./message-lookup.ts";
-import { agreedHeight } from "./quorum-read.ts";
 import type { RecentBlocks } from "./recent-blocks.ts";
 
 export interface HistoryPage {

@@ -1,5 +1,7 @@
 /** Quorum reads of messages that another gateway of the institution submitted, to replay their outcome. */
 
+import { oncePerValidator, quorumRead } from "../../client/quorum-read.ts";
+import type { Validator } from "../../client/validator-pool.ts";
 import { bytesEqual, toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { readRecord } from "../../protocol/codec/payment-message.ts";
 import {
@@ -9,9 +11,8 @@ import {
 import { leavesIdFree } from "./message-outcome.ts";
 import type { Directory } from "./participant-directory.ts";
 import { fetchMessage } from "./private-payload-fetcher.ts";
-import { oncePerValidator, quorumRead } from "./quorum-read.ts";
 import { paymentsDigest, type UnsignedMessage } from "./signed-message-builder.ts";
-import type { Archive, Validator } from "./validator-client.ts";
+import type { Archive } from "./validator-client.ts";
 
 /** The validators to query, and the institution whose messages are looked up. */
 export interface LookupScope {

@@ -5,10 +5,11 @@ import type { AddressInfo } from "node:net";
 import { connectNodeAdapter } from "@connectrpc/connect-node";
 import { pino } from "pino";
 import { expect, onTestFinished, test } from "vitest";
+import { failOver } from "../../client/failover.ts";
+import type { ValidatorList } from "../../client/validator-pool.ts";
 import { issueCertificate, makeAuthority } from "../../lib/testing/certificates.ts";
 import { SettlementService } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { createMetrics } from "../runtime/metrics.ts";
-import { failOver } from "./failover.ts";
 import { connectValidators, fetchDirectory } from "./validator-client.ts";
 
 test("a server counts as a seat only under its site's authority and subject, and only with its share of all power", async () => {
@@ -29,8 +30,8 @@ test("a server counts as a seat only under its site's authority and subject, and
     authorities: ["AAAA", new X509Certificate(cert).raw.toString("base64")],
     subjects: [subject],
   });
-  async function isBelieved(others: Parameters<typeof connections.use>[1]) {
-    connections.use(validators, others);
+  async function isBelieved(others: Omit<ValidatorList, "validators">) {
+    connections.use({ validators, ...others });
     return (await fetchDirectory(connections.validators, 10_000, connections.unlistedPower())) !== undefined;
   }
   expect(await isBelieved({})).toBe(false);

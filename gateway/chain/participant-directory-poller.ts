@@ -1,9 +1,10 @@
 /** Polls validators for the chain's directory, and detects when they have moved to another chain. */
 import type { Logger } from "pino";
+import type { Validator } from "../../client/validator-pool.ts";
 import { sleep } from "../../lib/async/sleep.ts";
 import { bytesEqual } from "../../protocol/codec/binary-reader-writer.ts";
 import type { Directory } from "./participant-directory.ts";
-import { fetchDirectory, type Validator } from "./validator-client.ts";
+import { fetchDirectory } from "./validator-client.ts";
 
 export interface DirectoryWatch {
   /** The newest directory that enough validators agreed on; undefined until then. */

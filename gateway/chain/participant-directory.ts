@@ -1,5 +1,6 @@
 /** The chain's directory, as agreed by more than F voting power. */
 
+import { believedReplies, statedTrust, type Trust } from "../../client/trust.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { currencyOf } from "../../protocol/ledger/accounts/currencies.ts";
 import type { Calendar } from "../../protocol/ledger/payments/business-days.ts";
@@ -37,7 +38,7 @@ interface DirectoryAccount {
   readonly queue?: boolean;
 }
 
-export interface Directory extends Participants {
+export interface Directory extends Participants, Trust {
   readonly chainId: Uint8Array;
   readonly institutions: ReadonlyMap<number, DirectoryInstitution>;
   readonly accounts: ReadonlyMap<number, DirectoryAccount>;
@@ -48,15 +49,11 @@ export interface Directory extends Participants {
   readonly duplicateWindow: number;
   /** Business days by ISO 4217 numeric code. */
   readonly calendars: ReadonlyMap<number, Calendar>;
-  /** Voting power by seat. */
-  readonly powers: ReadonlyMap<string, number>;
   readonly regionOf: ReadonlyMap<string, string>;
   /** Residency zones by seat: a payment of a zone goes to validators of that zone only. */
   readonly zonesOf: ReadonlyMap<string, readonly string[]>;
   /** BICs of the banks that have a netting writer. */
   readonly nettingMembers: readonly string[];
-  /** Voting power that may be faulty (F): a reply is trusted when more than this agrees on it. */
-  readonly faultPower: number;
   /** The chain that this one continues, and the newest block that both have; undefined if it began empty. */
   readonly restored: { readonly chainId: Uint8Array; readonly height: number } | undefined;
 }
@@ -82,34 +79,16 @@ export interface DirectoryReply {
   readonly response: GetDirectoryResponse;
 }
 
-/**
- * Returns the directory on which more than F voting power agrees; undefined without a quorum. The directory itself
- * states the powers, so a Byzantine validator could claim all power and name other keys and chains. The agreeing seats
- * must therefore also hold more than a third of the power in the gateway's configuration (`configured`); of several
- * such directories, the one with the most wins. Without configured powers all seats weigh the same. That is safe if
- * their real powers are equal; otherwise many low-power seats with less than F in total could agree on a forgery.
- */
-export function agreeOnDirectory(
-  answers: readonly DirectoryReply[],
-  configured: ReadonlyMap<string, number>,
-): Directory | undefined {
-  const groups = Map.groupBy(answers, ({ response }) => identityOf(response));
-  const total = powerOf(configured.keys(), configured);
-  let bestPower = total / 3;
-  let agreed: Directory | undefined;
-  for (const group of groups.values()) {
-    const directory = readDirectory(group[0]!.response);
-    const seats = new Set(group.map(({ seat }) => seat));
-    const power = powerOf(seats, configured);
-    if (power <= bestPower || powerOf(seats, directory.powers) <= directory.faultPower) continue;
-    bestPower = power;
-    agreed = directory;
-  }
-  return agreed;
-}
-
-function powerOf(seats: Iterable<string>, powers: ReadonlyMap<string, number>): number {
-  return Iterator.from(seats).reduce((sum, seat) => sum + (powers.get(seat) ?? 0), 0);
+/** Returns the directory on which more than F voting power agrees; undefined without a quorum. */
+export function agreeOnDirectory(answers: readonly DirectoryReply[], configured: Trust): Directory | undefined {
+  const replies = answers.map(({ seat, response }) => ({
+    seat,
+    response,
+    identity: identityOf(response),
+    stated: statedTrust(response),
+  }));
+  const [agreed] = believedReplies(configured, replies);
+  return agreed && readDirectory(agreed.response);
 }
 
 /** Returns a string that is equal for equal directories. */
@@ -194,10 +173,9 @@ export function readDirectory(response: GetDirectoryResponse): Directory {
     expiryWindow: Number(response.expiryWindow),
     duplicateWindow: Number(response.duplicateWindow),
     calendars: new Map(response.calendars.map(readCalendar)),
-    powers: new Map(response.members.map(({ seat, power }) => [seat, Number(power)])),
+    ...statedTrust(response),
     regionOf: new Map(response.members.map(({ seat, region }) => [seat, region])),
     zonesOf: new Map(response.members.map(({ seat, zones }) => [seat, zones])),
-    faultPower: Number(response.faultPower),
     restored: response.restored && { chainId: response.restored.chainId, height: Number(response.restored.height) },
     institution: (bic) => byBic.get(bic),
     agent: (name) => (name.includes("/") ? findMember(byParty, name) : findBank(byParty, name)),

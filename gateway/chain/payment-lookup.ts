@@ -1,5 +1,7 @@
 /** Quorum reads of payments by their keys. */
 
+import { identityOfReply, oncePerValidator, quorumRead } from "../../client/quorum-read.ts";
+import type { Validator } from "../../client/validator-pool.ts";
 import { maxMessagePayments } from "../../protocol/codec/payment-message.ts";
 import { isRejection } from "../../protocol/ledger/payments/receipt-codes.ts";
 import {
@@ -10,8 +12,6 @@ import type { PaymentKeys } from "../iso20022/payment-keys.ts";
 import { uuidToBytes } from "../iso20022/uetr.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import { archiveScope, type LookupScope } from "./message-lookup.ts";
-import { identityOfReply, oncePerValidator, quorumRead } from "./quorum-read.ts";
-import type { Validator } from "./validator-client.ts";
 
 /** Stands for the height of a payment that is held, queued or scheduled. */
 export const PENDING_HEIGHT = -1;

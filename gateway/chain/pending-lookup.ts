@@ -1,5 +1,8 @@
 /** Quorum reads of pending payments. Gateways store no resolutions: the ledger keeps them for the duplicate window. */
 import { Code, ConnectError } from "@connectrpc/connect";
+import { identityOfReply, oncePerValidator, quorumRead } from "../../client/quorum-read.ts";
+import { agreedHeight } from "../../client/trust.ts";
+import type { Validator } from "../../client/validator-pool.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import {
   type PendingPayment,
@@ -9,9 +12,7 @@ import {
 import { readUntilAgreed } from "./account-lookup.ts";
 import { archiveScope, type LookupScope } from "./message-lookup.ts";
 import type { Directory } from "./participant-directory.ts";
-import { agreedHeight, identityOfReply, oncePerValidator, quorumRead } from "./quorum-read.ts";
 import type { RecentBlocks, Resolved } from "./recent-blocks.ts";
-import type { Validator } from "./validator-client.ts";
 
 export type PendingState =
   | Resolved
@@ -103,8 +104,7 @@ export const readPendingPage = (
 /** Returns a height before which the institution has no hold to decide; undefined if too few validators answer. */
 export async function readFirstHoldHeight({ validators, directory, institution, timeoutMs }: LookupScope) {
   const heights = new Map<string, number>();
-  async function ask(client: Validator["client"]): Promise<undefined> {
-    const { seat = "" } = validators.find((one) => one.client === client) ?? {};
+  async function ask(client: Validator["client"], seat: string): Promise<undefined> {
     const { payments, settledHeight } = await client.listPending(
       { institution, toDecide: true, pageSize: 1 },
       { timeoutMs },

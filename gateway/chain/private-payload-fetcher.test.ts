@@ -1,6 +1,7 @@
 /** Payments of a block are fetched together, from any validators that serve them correctly. */
 import { Code, ConnectError } from "@connectrpc/connect";
 import { expect, test } from "vitest";
+import type { Validator } from "../../client/validator-pool.ts";
 import { bytesEqual, toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { hashEntry } from "../../protocol/codec/payment-bundle.ts";
 import { entryLength, writeRecord } from "../../protocol/codec/payment-message.ts";
@@ -8,7 +9,6 @@ import { encodePrivatePayload, privateLeaf } from "../../protocol/codec/private-
 import { sha256 } from "../../protocol/crypto/hash.ts";
 import type { GetPrivateResponse } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { fetchMessages } from "./private-payload-fetcher.ts";
-import type { Validator } from "./validator-client.ts";
 
 const payments = Array.from({ length: 5 }, (_, amount) => {
   const item = { salt: new Uint8Array(16), content: Buffer.from(`payment ${amount}`) };

@@ -1,5 +1,7 @@
 /** Fetches settled messages with their private payloads from validators' vaults, and checks them. */
 import { Code, ConnectError } from "@connectrpc/connect";
+import { failOver, markUnresponsive } from "../../client/failover.ts";
+import type { Validator } from "../../client/validator-pool.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { hashEntry, readEntryFields } from "../../protocol/codec/payment-bundle.ts";
 import {
@@ -20,9 +22,7 @@ import {
 import { sha256 } from "../../protocol/crypto/hash.ts";
 import type { MessageOutcome } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
-import { failOver, markUnresponsive } from "./failover.ts";
 import type { Directory } from "./participant-directory.ts";
-import type { Validator } from "./validator-client.ts";
 
 /** A settled message with its private payload, checked against the hash that validators agreed on. */
 export interface MessageWithPayload {

@@ -1,10 +1,11 @@
 /** Which validators a payment goes to while some of them are full, faulty or lost. */
 import { Code, ConnectError } from "@connectrpc/connect";
 import { expect, test } from "vitest";
+import type { Validator } from "../../client/validator-pool.ts";
 import { RetryInfoSchema } from "../../protocol/proto/google/rpc/error_details_pb.js";
 import { SubmitResponse_Outcome as Outcome } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { testDirectory } from "../testing/fake-swarm.ts";
-import { fetchDirectory, submitWithFailover, type Validator } from "./validator-client.ts";
+import { fetchDirectory, submitWithFailover } from "./validator-client.ts";
 
 const full = Code.ResourceExhausted;
 

@@ -1,14 +1,20 @@
 /** Validator client: connections, submission with failover, and reads that any validator can serve. */
 
-import { type Client, Code, ConnectError, createClient, type Transport } from "@connectrpc/connect";
+import { Code, ConnectError, type Transport } from "@connectrpc/connect";
 import type { Logger } from "pino";
-import { createValidatorTransport } from "../../client/transport.ts";
-import { createSession, type Session } from "../../lib/net/http2-session.ts";
-import { pinToSite } from "../../lib/net/site-tls.ts";
+import { connectValidator } from "../../client/connect.ts";
+import { failOver, markResponsive, markUnresponsive } from "../../client/failover.ts";
+import { configuredTrust } from "../../client/trust.ts";
+import {
+  openValidatorPool,
+  type Validator,
+  type ValidatorList,
+  type ValidatorPool,
+} from "../../client/validator-pool.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { creditBundle, parseMessage } from "../../protocol/codec/payment-message.ts";
 import { RetryInfoSchema } from "../../protocol/proto/google/rpc/error_details_pb.js";
-import { SettlementService, SubmitResponse_Outcome } from "../../protocol/proto/validator/v1/validator_pb.js";
+import { SubmitResponse_Outcome } from "../../protocol/proto/validator/v1/validator_pb.js";
 import type { GatewayConfig } from "../runtime/config.ts";
 import type { Metrics } from "../runtime/metrics.ts";
 import {
@@ -18,38 +24,16 @@ import {
   watchTlsFiles,
 } from "../runtime/tls-certificate-reload.ts";
 import { avoidMaker, nearestMaker } from "./batch-makers.ts";
-import { type FailoverTarget, failOver, markResponsive, markUnresponsive } from "./failover.ts";
 import { agreeOnDirectory, type Directory, type DirectoryReply } from "./participant-directory.ts";
 import { createSharedDecoding } from "./shared-decoding.ts";
-
-/** One validator's settlement service. */
-export interface Validator extends FailoverTarget {
-  readonly seat: string;
-  /** Absent for the gateway's own site. */
-  readonly site?: string | undefined;
-  /** The seat's voting power in the configuration; 1 if absent. */
-  readonly power?: number | undefined;
-  readonly client: Client<typeof SettlementService>;
-  readonly roundTripMs?: Session["roundTripMs"];
-}
 
 /** An archiver serves the same reads. One with a zone is asked only for private payloads. */
 export interface Archive extends Validator {
   readonly zone?: string | undefined;
 }
 
-/** Validators as the configuration names them. */
-type Targets = Readonly<GatewayConfig["validators"]>;
-type OtherSites = Partial<Pick<GatewayConfig, "sites" | "unlistedPower">>;
-
-export interface Connections {
-  /** A live array: always the same object, whose entries change. */
-  readonly validators: readonly Validator[];
+export interface Connections extends ValidatorPool {
   readonly archives: readonly Archive[];
-  /** Replaces the validators. Those that stay keep their connection, also when their power has changed. */
-  readonly use: (targets: Targets, others?: OtherSites) => void;
-  readonly unlistedPower: () => number;
-  readonly close: () => void;
 }
 
 /** Above the largest report of a block: 320 batches of 4,000 single payments, at about 96 bytes each. */
@@ -66,70 +50,34 @@ function forChain(transport: Transport, chain: () => Directory | undefined): Tra
 
 /** Opens HTTP/2 clients. They connect when first used, and reconnect with the certificate that is current then. */
 export function connectValidators(
-  {
-    validators: first,
-    validatorTls: tls,
-    archives,
-    ...initial
-  }: Pick<GatewayConfig, "archives" | "validators" | "validatorTls"> & OtherSites,
+  config: ValidatorList & Pick<GatewayConfig, "archives" | "validatorTls">,
   log: Logger,
   { overdue }: Pick<Metrics, "overdue">,
   chain: () => Directory | undefined = () => undefined,
 ): Connections {
-  // Every new session reads this object, so renewed certificates are assigned to it.
-  const secure: Partial<TlsMaterial> = {};
+  const files = config.validatorTls;
+  let material: Partial<TlsMaterial> = {};
   const renew = (texts: TlsMaterial) => {
-    Object.assign(secure, texts);
+    material = texts;
     overdue.set({ file: "validators" }, certificateRenewalDeadline(texts.cert));
   };
-  if (tls) renew(readTls(tls));
-  const stopWatching = tls === undefined ? () => {} : watchTlsFiles(tls, renew, log);
-  const open = new Map<string, ReturnType<typeof connect>>();
-  const validators: Validator[] = [];
-  const shareDecoding = createSharedDecoding();
-
-  let others: OtherSites = {};
-
-  const connect = ({ seat, url, site }: Targets[number], isArchive = false) => {
-    const pinned = site === undefined ? {} : pinToSite(others.sites?.[site]);
-    const session = createSession(url, () => ({ ...secure, ...pinned }));
-    const transport = createValidatorTransport(url, session, MAX_RESPONSE_BYTES);
-    const validator: { -readonly [field in keyof Validator]: Validator[field] } = {
-      seat,
-      site,
-      client: createClient(SettlementService, isArchive ? forChain(transport, chain) : shareDecoding(transport)),
-      isSilent: session.isSilent,
-      roundTripMs: session.roundTripMs,
-      isRemote: isArchive || site !== undefined,
-    };
-    return { validator, end: session.end };
-  };
-  const use = (targets: Targets, current: OtherSites = {}) => {
-    others = current;
-    const now = targets.map((target) => {
-      const name = JSON.stringify([target.seat, target.url, target.site && others.sites?.[target.site]]);
-      const connection = open.get(name) ?? connect(target);
-      open.set(name, connection);
-      connection.validator.power = target.power;
-      return connection.validator;
-    });
-    validators.splice(0, validators.length, ...now);
-    for (const [name, { validator, end }] of open) if (!now.includes(validator) && open.delete(name)) end();
-  };
-  use(first, initial);
-  const archivers = archives.map(({ url, zone }) => ({
-    zone,
-    ...connect({ seat: `archive ${zone ?? ""}`, url }, true),
-  }));
+  if (files) renew(readTls(files));
+  const stopWatching = files && watchTlsFiles(files, renew, log);
+  const tls = () => material;
+  const maxBytes = MAX_RESPONSE_BYTES;
+  const pool = openValidatorPool(config, { tls, maxBytes, wrapTransport: createSharedDecoding() });
+  const archives = config.archives.map(({ url, zone }) => {
+    const wrapTransport = (transport: Transport) => forChain(transport, chain);
+    const { settlement, isSilent, close } = connectValidator(url, { tls, maxBytes, wrapTransport });
+    return { seat: `archive ${zone ?? ""}`, zone, client: settlement, isRemote: true, isSilent, close };
+  });
   return {
-    archives: archivers.map(({ validator, zone }) => ({ ...validator, zone })),
-    validators,
-    use,
-    unlistedPower: () => others.unlistedPower ?? 0,
+    ...pool,
+    archives,
     close() {
-      stopWatching();
-      use([]);
-      for (const { end } of archivers) end();
+      stopWatching?.();
+      pool.close();
+      for (const archive of archives) archive.close();
     },
   };
 }
@@ -278,8 +226,5 @@ export async function fetchDirectory(
       }
     }),
   );
-  return agreeOnDirectory(
-    answers.flat(),
-    new Map(validators.map(({ seat, power = 1 }) => [seat, power])).set("", unlistedPower),
-  );
+  return agreeOnDirectory(answers.flat(), configuredTrust(validators, unlistedPower));
 }

@@ -1,5 +1,6 @@
 /** Fetches settled messages for a feed, and retries while neither validators nor archives serve them. */
 
+import { powerOf } from "../../client/trust.ts";
 import { sleep } from "../../lib/async/sleep.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { readRecord } from "../../protocol/codec/payment-message.ts";
@@ -103,13 +104,16 @@ function hasUnknownAccount({ accounts }: Directory, outcome: MessageOutcome, ope
  */
 function possibleHolders(directory: Directory, absentAt: ReadonlySet<string>): "any" | "zone" | "none" {
   const { powers, zones, zonesOf, faultPower } = directory;
-  const powerOf = (seats: readonly string[]) => seats.reduce((sum, seat) => sum + (powers.get(seat) ?? 0), 0);
-  const others = (seats: readonly string[]) => powerOf(seats.filter((seat) => !absentAt.has(seat)));
+  const others = (seats: readonly string[]) =>
+    powerOf(
+      directory,
+      seats.filter((seat) => !absentAt.has(seat)),
+    );
   const all = [...powers.keys()];
   if (others(all) > faultPower) return "any";
   const isDenied = zones.every((zone) => {
     const members = all.filter((seat) => zonesOf.get(seat)?.includes(zone));
-    return others(members) === 0 || others(members) * 3 < powerOf(members);
+    return others(members) === 0 || others(members) * 3 < powerOf(directory, members);
   });
   return isDenied ? "none" : "zone";
 }

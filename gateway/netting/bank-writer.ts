@@ -2,6 +2,7 @@
 
 import { hash } from "node:crypto";
 import type { Logger } from "pino";
+import { ALL_INSTITUTIONS } from "../../client/block-follower.ts";
 import { hpkePublicKey } from "../../lib/keys/hpke.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { encodeNettedProof } from "../../protocol/ledger/netting/proof.ts";
@@ -10,7 +11,6 @@ import { fieldFromHex, type NettingGroup } from "../../protocol/netting/group.ts
 import { appendEntry, buildCycleTree, type CycleTree } from "../../protocol/netting/journal.ts";
 import { fieldToBytes, leavesOf } from "../../protocol/netting/segment.ts";
 import { proveShare } from "../../protocol/netting/share-tree.ts";
-import { ALL_INSTITUTIONS } from "../chain/block-follower.ts";
 import type { InstitutionKey } from "../chain/institution-keys.ts";
 import type { LookupScope } from "../chain/message-lookup.ts";
 import type { PaymentKeys } from "../iso20022/payment-keys.ts";

@@ -1,14 +1,15 @@
 /** What a writer reads from validators and the archive. */
+
+import { failOver } from "../../client/failover.ts";
+import { quorumRead } from "../../client/quorum-read.ts";
+import type { Validator } from "../../client/validator-pool.ts";
 import { bytesEqual } from "../../protocol/codec/binary-reader-writer.ts";
 import { type CycleProof, cyclesIn, proveCycle } from "../../protocol/ledger/netting/proof.ts";
 import { decodeRange } from "../../protocol/ledger/proofs/block-range-codec.ts";
 import { newestEpoch } from "../../protocol/ledger/proofs/settlement-proof-codec.ts";
 import { settledCycleDigest } from "../../protocol/netting/digests.ts";
 import { decodeGroups, type NettingGroup, type SettledCycle } from "../../protocol/netting/group.ts";
-import { failOver } from "../chain/failover.ts";
 import { archiveScope, type LookupScope } from "../chain/message-lookup.ts";
-import { quorumRead } from "../chain/quorum-read.ts";
-import type { Validator } from "../chain/validator-client.ts";
 
 /** Quorum read of all groups in a settled state; undefined without a quorum. */
 export async function readGroups(scope: LookupScope): Promise<readonly NettingGroup[] | undefined> {

@@ -1,5 +1,6 @@
 /** Runs a bank's part in one group: follows the chain, sends its journal to the agent, co-signs, and fetches credits. */
 import type { Logger } from "pino";
+import { failOver } from "../../client/failover.ts";
 import { sleep } from "../../lib/async/sleep.ts";
 import { verifySignature } from "../../lib/keys/hybrid.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
@@ -17,7 +18,6 @@ import {
 import { maxCycleEntries } from "../../protocol/netting/journal.ts";
 import { headOf, maxSegmentEntries, segmentDigest } from "../../protocol/netting/segment.ts";
 import type { Segment } from "../../protocol/proto/netting/v1/agent_pb.js";
-import { failOver } from "../chain/failover.ts";
 import type { LookupScope } from "../chain/message-lookup.ts";
 import { type AgentConnection, connectAgent, memberTokens } from "./agent-client.ts";
 import { readCycle } from "./chain-reads.ts";

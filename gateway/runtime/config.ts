@@ -2,7 +2,7 @@
 
 import { readFile } from "node:fs/promises";
 import { z } from "zod";
-import { siteTrustSchema } from "../../lib/net/site-tls.ts";
+import { validatorListFields } from "../../client/validator-pool.ts";
 import { PROFILE_NAMES } from "../iso20022/bank-profiles.ts";
 import { normalizeBic } from "../iso20022/field-validation.ts";
 import { SECOND_REFERENCES } from "../iso20022/payment-keys.ts";
@@ -55,26 +55,9 @@ const schema = z.strictObject({
     grpcPort: port.optional(),
     tls: z.strictObject({ ...tlsFiles, requireClientCertificate: z.boolean().default(true) }).optional(),
   }),
+  ...validatorListFields,
   /** Validators to submit to and to watch, in order of preference. */
-  validators: z
-    .array(
-      z.strictObject({
-        seat: z.string().min(1).max(253),
-        url,
-        /**
-         * The seat's voting power, used for the quorum on the chain's directory. Without it all seats weigh the same.
-         */
-        power: z.int().min(1).optional(),
-        /** The other site that runs it, a key of `sites`. Validators without one are preferred. */
-        site: z.string().optional(),
-      }),
-    )
-    .min(1)
-    .max(2_048),
-  /** Voting power of the members that are not listed, such as those without an address. It counts towards the total. */
-  unlistedPower: z.int().min(0).default(0),
-  /** The certificates under which other sites' validators count, by site. */
-  sites: z.record(z.string(), siteTrustSchema).default({}),
+  validators: validatorListFields.validators.min(1),
   /** Archivers, for what validators no longer keep. One with a zone serves that zone's private payloads. */
   archives: z
     .array(z.strictObject({ url, zone: zone.optional() }))

@@ -1,8 +1,9 @@
 /** Background work for each institution with a hook: screens the participants, and measures its desk's backlog. */
+
+import type { Validator } from "../../client/validator-pool.ts";
 import { sleep } from "../../lib/async/sleep.ts";
 import type { Directory } from "../chain/participant-directory.ts";
 import { readPendingPage } from "../chain/pending-lookup.ts";
-import type { Validator } from "../chain/validator-client.ts";
 import type { Metrics } from "../runtime/metrics.ts";
 import type { ScreeningService } from "./service.ts";
 

@@ -1,3 +1,4 @@
+import type { Validator } from "../../client/validator-pool.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { hashEntry, readEntryFields } from "../../protocol/codec/payment-bundle.ts";
 import {
@@ -20,7 +21,7 @@ import {
   type UnsignedMessage,
   zoneIndex,
 } from "../chain/signed-message-builder.ts";
-import type { SubmitOptions, SubmitResult, Validator } from "../chain/validator-client.ts";
+import type { SubmitOptions, SubmitResult } from "../chain/validator-client.ts";
 import type { SentMessage } from "../store/outbox.ts";
 import { type BundledPayment, splitBundle } from "./payment-bundler.ts";
 import { type ClientInstitution, type Sender, type SubmissionOptions, signingKeysOf } from "./pre-signing-checks.ts";

@@ -1,4 +1,6 @@
 /** Checks before signing: message type, idempotency, and validation of each payment. */
+
+import type { Validator } from "../../client/validator-pool.ts";
 import { bytesEqual, toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import type { InstitutionKey, Keys } from "../chain/institution-keys.ts";
 import { findPriorSubmission, isArchived } from "../chain/message-lookup.ts";
@@ -10,7 +12,7 @@ import {
   type MessageSummary,
   type UnsignedMessage,
 } from "../chain/signed-message-builder.ts";
-import type { Archive, Validator } from "../chain/validator-client.ts";
+import type { Archive } from "../chain/validator-client.ts";
 import { DATE_SPAN_MS, endOfDate, parseDate, parseDateTime } from "../iso20022/field-validation.ts";
 import type { ParseResult } from "../iso20022/message-from-xml-events.ts";
 import { type CreditTransfer, keysAt, referencesAt } from "../iso20022/message-type.ts";

@@ -1,6 +1,8 @@
 /** Reconciles this gateway's messages with the chain, including blocks that the gateway never received. */
 
 import type { Logger } from "pino";
+import { quorumRead } from "../../client/quorum-read.ts";
+import type { Validator } from "../../client/validator-pool.ts";
 import { sleep } from "../../lib/async/sleep.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { pendingId } from "../../protocol/codec/pending-payment.ts";
@@ -15,10 +17,9 @@ import type { Directory } from "../chain/participant-directory.ts";
 import { PENDING_HEIGHT, readExecutedHeights } from "../chain/payment-lookup.ts";
 import { readPendingStates } from "../chain/pending-lookup.ts";
 import { fetchMessage } from "../chain/private-payload-fetcher.ts";
-import { quorumRead } from "../chain/quorum-read.ts";
 import type { RecentBlocks } from "../chain/recent-blocks.ts";
 import { paymentsDigest } from "../chain/signed-message-builder.ts";
-import type { Archive, Validator } from "../chain/validator-client.ts";
+import type { Archive } from "../chain/validator-client.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import { type FilePart, type FileState, partOf, stateOf } from "../store/file-record.ts";
 import type { Store } from "../store/idempotency-store.ts";

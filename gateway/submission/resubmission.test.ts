@@ -1,12 +1,12 @@
 /** Acceptance is only one validator's claim, so the gateway resubmits until a block includes the message. */
 import { Code } from "@connectrpc/connect";
 import { expect, test } from "vitest";
+import type { Validator } from "../../client/validator-pool.ts";
 import {
   SubmitResponse_Outcome as Outcome,
   GetMessageResponse_State as State,
 } from "../../protocol/proto/validator/v1/validator_pb.js";
 import type { Directory } from "../chain/participant-directory.ts";
-import type { Validator } from "../chain/validator-client.ts";
 import type { Metrics } from "../runtime/metrics.ts";
 import { createOutbox, type SentMessage } from "../store/outbox.ts";
 import { failWith } from "../testing/fake-swarm.ts";

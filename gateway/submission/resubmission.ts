@@ -5,20 +5,16 @@
  * delegate, or the daily limit was reached. Tracking ends when every payment has an outcome, at the latest on expiry.
  */
 import { setTimeout as delay } from "node:timers/promises";
+import { ALL_INSTITUTIONS } from "../../client/block-follower.ts";
+import type { Validator } from "../../client/validator-pool.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { messageHash, messageIdOf, parseMessage } from "../../protocol/codec/payment-message.ts";
 import type { PrivateItem } from "../../protocol/codec/private-payload.ts";
 import { receiptCode } from "../../protocol/ledger/payments/receipt-codes.ts";
 import { avoidMaker } from "../chain/batch-makers.ts";
-import { ALL_INSTITUTIONS } from "../chain/block-follower.ts";
 import { isMessageKnown, readMessageOutcome } from "../chain/message-lookup.ts";
 import type { Directory } from "../chain/participant-directory.ts";
-import {
-  type SubmitOptions,
-  type SubmitResult,
-  submitWithFailover,
-  type Validator,
-} from "../chain/validator-client.ts";
+import { type SubmitOptions, type SubmitResult, submitWithFailover } from "../chain/validator-client.ts";
 import type { Metrics } from "../runtime/metrics.ts";
 import type { Outbox, SentMessage } from "../store/outbox.ts";
 

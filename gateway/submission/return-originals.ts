@@ -2,6 +2,9 @@
  * Compares returns with the payments that they return. The ledger does not: returns come long after it has forgotten
  * a payment, and a bank returns its own money.
  */
+
+import { oncePerValidator, quorumRead } from "../../client/quorum-read.ts";
+import type { Validator } from "../../client/validator-pool.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { type PaymentRecord, readRecord, recordLength } from "../../protocol/codec/payment-message.ts";
 import { isPending, isRejection, receiptOf } from "../../protocol/ledger/payments/receipt-codes.ts";
@@ -10,8 +13,6 @@ import {
   GetMessageResponse_State as State,
 } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { archiveScope, type LookupScope } from "../chain/message-lookup.ts";
-import { oncePerValidator, quorumRead } from "../chain/quorum-read.ts";
-import type { Validator } from "../chain/validator-client.ts";
 import type { CreditTransfer } from "../iso20022/message-type.ts";
 import { keysOfOriginal } from "../iso20022/messages/camt056.ts";
 import { keyOfOriginal } from "../iso20022/messages/pacs004.ts";

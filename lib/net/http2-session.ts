@@ -31,8 +31,14 @@ export interface Session {
   readonly end: () => void;
 }
 
-/** Ping interval, ms. A lost machine closes nothing, so a connection that is silent for two intervals is dropped. */
-const pingEveryMs = 2_500;
+export interface SessionOptions {
+  /** A lost machine closes nothing, so a connection that is silent for two of these intervals is dropped. */
+  readonly pingEveryMs?: number;
+  /** What a server may send on one stream in each round trip. */
+  readonly streamWindowBytes?: number;
+}
+
+const defaultPingMs = 2_500;
 /** Shortest interval between pings that `isSilent` sends, ms. */
 const probeEveryMs = 100;
 /** A ping is overdue after this time, which is longer than a round trip between any two data centres, ms. */
@@ -43,17 +49,21 @@ const silentAfterMs = 450;
  * would finish a large one before sending any other. A stream gets at most one window per round trip, which takes 150
  * ms between regions or busy processes: this one suffices for 85,000 single payments a second.
  */
-const streamWindowBytes = 1 << 20;
+const defaultWindowBytes = 1 << 20;
 const connectionWindowBytes = 8 << 20;
 
-/** Creates a session. Each new connection uses what `tls` returns at that time. */
-export function createSession(url: string, tls: () => SecureClientSessionOptions): Session {
+/** Creates a session. Each new connection uses what `tls` returns at that time. It keeps no idle process alive. */
+export function createSession(
+  url: string,
+  tls: () => SecureClientSessionOptions,
+  settings: SessionOptions = {},
+): Session {
   let connection: ReturnType<typeof open> | undefined;
   return {
     authority: new URL(url).origin,
     async request(method, path, headers, options) {
-      if (!connection || isEnded(connection.session)) connection = open(url, tls());
-      return connection.session.request({ ...headers, ":method": method, ":path": path }, options);
+      if (!connection || isEnded(connection.session)) connection = open(url, tls(), settings);
+      return connection.request({ ...headers, ":method": method, ":path": path }, options);
     },
     notifyResponseByteRead: () => {},
     isSilent: () => connection?.isSilent() ?? false,
@@ -64,8 +74,11 @@ export function createSession(url: string, tls: () => SecureClientSessionOptions
 
 const isEnded = ({ closed, destroyed }: ClientHttp2Session) => closed || destroyed;
 
-function open(url: string, tls: SecureClientSessionOptions) {
-  const session = connect(url, { lookup, ...tls, ...hybridOnly, settings: { initialWindowSize: streamWindowBytes } });
+function open(url: string, tls: SecureClientSessionOptions, options: SessionOptions) {
+  const { pingEveryMs = defaultPingMs, streamWindowBytes = defaultWindowBytes } = options;
+  // The server may be hostile.
+  const settings = { initialWindowSize: streamWindowBytes, enablePush: false, maxHeaderListSize: 16_384 };
+  const session = connect(url, { lookup, ...tls, ...hybridOnly, settings, maxSessionMemory: 16 });
   /** The newest ping, at first the handshake. Intervals are counted, so a stall of this process drops no connection. */
   let probe = { sentAt: performance.now(), isAnswered: false, intervals: 0 };
   const markAnswered = () => {
@@ -99,5 +112,14 @@ function open(url: string, tls: SecureClientSessionOptions) {
     if (ageMs > probeEveryMs) ping(0);
     return false;
   }
-  return { session, isSilent, roundTripMs: () => shortestMs };
+  let openStreams = 0;
+  const onStreamClosed = () => {
+    if (--openStreams === 0) session.unref();
+  };
+  function request(headers: OutgoingHttpHeaders, streamOptions: object): ClientHttp2Stream {
+    const stream = session.request(headers, streamOptions);
+    if (++openStreams === 1) session.ref();
+    return stream.on("close", onStreamClosed);
+  }
+  return { session, request, isSilent, roundTripMs: () => shortestMs };
 }

@@ -4,6 +4,7 @@ import { configMaps, deployments, persistentVolumeClaims, services } from "../ku
 import { type Kind, type KubeObject, keyOf } from "../kube/object-types-and-accessors.ts";
 import { archiverObjects, type FollowerInput, zonesWithoutStore } from "../objects/archiver.ts";
 import { exporterObjects } from "../objects/exporter.ts";
+import type { GatewayTarget } from "../objects/gateway.ts";
 import { type Component, componentOf } from "../objects/names.ts";
 import { nettingAgentObjects } from "../objects/netting-agent.ts";
 import { readDirectory } from "../sites/records.ts";
@@ -34,9 +35,13 @@ export function ensureExporters(context: ApplyContext, chain: Chain): Promise<En
   return ensureComponent(context, "exporter", exporterObjects({ swarm, spec, ...chain }, platform));
 }
 
-export function ensureNettingAgents(context: ApplyContext, chain: Chain): Promise<EnsureResult> {
-  const { swarm, spec, platform } = context;
-  return ensureComponent(context, "netting-agent", nettingAgentObjects({ swarm, spec, ...chain }, platform));
+export function ensureNettingAgents(
+  context: ApplyContext,
+  validators: readonly GatewayTarget[],
+): Promise<EnsureResult> {
+  const { swarm, spec, platform, objects } = context;
+  const input = { swarm, spec, validators, directory: readDirectory(swarm, objects) };
+  return ensureComponent(context, "netting-agent", nettingAgentObjects(input, platform));
 }
 
 async function ensureComponent(

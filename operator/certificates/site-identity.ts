@@ -1,15 +1,16 @@
 /** The authorities and subjects by which other sites recognise this site's clients and servers. */
 import type { X509Certificate } from "node:crypto";
 import { leadsTo, parseCertificates, parsePemCertificates } from "../../lib/net/site-tls.ts";
-import { siteProfileSchema } from "../../protocol/ledger/sites/site.ts";
+import { readerEntry, siteProfileSchema } from "../../protocol/ledger/sites/site.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { archiverCertificates } from "../objects/archiver.ts";
-import { operatorSubject, swarmSubject } from "../objects/names.ts";
+import { exportSubject, operatorSubject, swarmSubject } from "../objects/names.ts";
 
-/** Returns `profile.subjects`: the operator, the validators and gateways, and the archivers. */
+/** Returns `profile.subjects`: the operator, the validators and gateways, netting agents, and the archivers. */
 export function siteSubjects(swarm: string, namespace: string, spec: ValidatorSwarmSpec): string[] {
   const archivers = archiverCertificates(swarm, namespace, spec).map(({ subject }) => subject);
-  return [operatorSubject, swarmSubject(swarm, namespace), ...archivers].slice(0, 16);
+  const agents = spec.nettingAgents.length > 0 ? [readerEntry(exportSubject(swarm, namespace))] : [];
+  return [operatorSubject, swarmSubject(swarm, namespace), ...agents, ...archivers].slice(0, 16);
 }
 
 /**

@@ -2,6 +2,8 @@
  * Reconciles a swarm's checkpoints: observe, plan, update the statuses, act. A failure here does not block the rest of
  * the swarm's reconcile.
  */
+
+import { trustAnchorFile } from "../../client/trusted-chain.ts";
 import type { ValidatorSwarmStatus } from "../api/status.ts";
 import { contains, sameJson } from "../apply/compare.ts";
 import type { ApplyContext } from "../apply/context.ts";
@@ -19,7 +21,6 @@ import { readAnchor } from "../objects/state-config-maps.ts";
 import { scheduledCheckpoint } from "../objects/swarm-checkpoint.ts";
 import { type CheckpointAction, type CheckpointPlan, planCheckpoints } from "../plan/checkpoints.ts";
 import type { IdentityLabels } from "../plan/observed-state-types.ts";
-import { trustAnchorFile } from "../settlement-proof-verification.ts";
 import { type ObservedCheckpoints, observeCheckpoints, policyOf } from "./observe.ts";
 
 interface CheckpointsInput extends Pick<ApplyContext, "swarm" | "spec" | "objects"> {

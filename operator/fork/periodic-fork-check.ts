@@ -1,7 +1,8 @@
 /** Compares the final blocks of a swarm's validators every minute, for the metric that alerts on a fork. */
+
+import { type TrustResult, trustGenesis } from "../../client/trusted-chain.ts";
 import { type Clock, sleep } from "../kube/clock.ts";
 import type { ValidatorTarget } from "../observe/validator-client-interface.ts";
-import { type TrustResult, trustGenesis } from "../settlement-proof-verification.ts";
 import { compareChains, createHttpMember } from "./compare-chains.ts";
 
 export interface ForkWatch {

@@ -186,10 +186,13 @@ function configOf(input: GatewayInput, { ports, component }: Role, platform: Pla
 
 /**
  * Lists the seats of all sites. Includes their voting powers where they differ or some are not listed: otherwise seats
- * with less than F together could make gateways accept a false result. A seat without power was proven faulty and is
- * left out.
+ * with less than F together could make a gateway or netting agent accept a false result. A seat without power was
+ * proven faulty and is left out.
  */
-function validatorsOf({ swarm, validators, directory }: GatewayInput, platform: Platform) {
+export function validatorsOf(
+  { swarm, validators, directory }: Pick<GatewayInput, "swarm" | "validators" | "directory">,
+  platform: Platform,
+) {
   const { name, namespace = "" } = swarm.metadata;
   const remote = remoteSeats(name, directory);
   const all = [

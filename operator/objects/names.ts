@@ -224,3 +224,6 @@ export const nettingGroupLabel = qualified("netting-group");
 /** Secret with the certificate of exporters and netting agents, which may read block ranges but no personal data. */
 export const exportTlsSecret = (swarm: string) => `${swarm}-export-tls`;
 export const exportSubject = (swarm: string, namespace: string) => `CN=${swarm}-export,O=${namespace}`;
+
+/** Returns `eu-0` for the identity `eu-0-g2`. */
+export const seatOfIdentity = (identity: string) => identity.replace(/-g\d+$/, "");

@@ -1,12 +1,15 @@
 import { expect, test } from "vitest";
 import { agentSchema } from "../../netting/config.ts";
+import { readerEntry, siteSchema } from "../../protocol/ledger/sites/site.ts";
 import { fullSpec as spec } from "../api/testing/full-swarm.ts";
 import { storedSwarm } from "../api/testing/quickstart.ts";
+import { siteSubjects } from "../certificates/site-identity.ts";
 import { clusterPlatform } from "../cluster/platform.ts";
 import { textAt } from "../kube/object-types-and-accessors.ts";
 import { nettingAgentObjects } from "./netting-agent.ts";
 
-const input = { swarm: storedSwarm("a", "bank"), spec, identities: ["one-g1", "one-g2"] };
+const validators = ["one-g1", "one-g2"].map((name) => ({ name, seat: "one", power: 1 }));
+const input = { swarm: storedSwarm("a", "bank"), spec, validators };
 const objectOf = (kind: string, changes = {}) =>
   nettingAgentObjects({ ...input, ...changes }, clusterPlatform("image", "operators")).find(
     ({ object }) => object.kind === kind,
@@ -21,9 +24,22 @@ test("the agent accepts its configuration, in which a seat's two identities coun
 });
 
 test("new validators restart no agent", () => {
-  expect(objectOf("Deployment", { identities: ["two-g1"] })).toEqual(objectOf("Deployment"));
+  expect(objectOf("Deployment", { validators: validators.slice(1) })).toEqual(objectOf("Deployment"));
 });
 
 test("long names give a valid Service name", () => {
   expect(objectOf("Service", { swarm: storedSwarm("a".repeat(50), "bank") }).metadata.name).toHaveLength(63);
+});
+
+test("at one of several sites the agent asks the others too, and they are told to admit it", () => {
+  const endpoints = [{ seat: "b-0", p2p: ["/dns/b.example/tcp/1"], rpc: "https://b.example:2" }];
+  const sites = [siteSchema.parse({ name: "b", regions: [{ name: "b", weight: 12 }], profile: { endpoints } })];
+  const members = ["b", "c"].map((site) => ({ id: `${site}-0`, site, power: 12 }));
+  const text = textAt(objectOf("ConfigMap", { directory: { sites, members } })["data"], "config.json");
+  expect(agentSchema.parse(JSON.parse(text))).toMatchObject({
+    validators: [{ power: 1 }, { power: 1 }, { site: "b", power: 12 }],
+    unlistedPower: 12,
+    sites: { b: {} },
+  });
+  expect(siteSubjects("a", "bank", spec)).toContain(readerEntry("CN=a-export,O=bank"));
 });

@@ -4,8 +4,8 @@ import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { configMaps, deployments, persistentVolumeClaims, services } from "../kube/kinds.ts";
 import type { Kind, KubeObject } from "../kube/object-types-and-accessors.ts";
 import { buildManifest } from "../kube/typed-manifest-builder.ts";
-import type { FollowerInput } from "./archiver.ts";
 import { buildStoreVolume } from "./checkpoint-job-pod.ts";
+import { type GatewayInput, validatorsOf } from "./gateway.ts";
 import { livenessProbe } from "./liveness-probe.ts";
 import { ownedMetadata } from "./metadata.ts";
 import { configMount, type Mount, mountPath, relativePath, secretMount, tlsFilesOf, workingDir } from "./mounts.ts";
@@ -15,7 +15,7 @@ import { allocatorEnv, keyExchangeEnv } from "./pod.ts";
 import { restrictedContainer, restrictedPod, schedulingFields } from "./pod-security-context.ts";
 
 type Agent = ValidatorSwarmSpec["nettingAgents"][number];
-type Input = Pick<FollowerInput, "swarm" | "spec" | "identities">;
+type Input = Pick<GatewayInput, "swarm" | "spec" | "validators" | "directory">;
 
 /** A Service's name has at most 63 characters. */
 function nameOf({ swarm }: Input, { group }: Agent): string {
@@ -30,16 +30,11 @@ const labelsOf = ({ swarm }: Input, { group }: Agent) => ({
 
 /** Returns the objects in the order of writing. */
 export function nettingAgentObjects(input: Input, platform: Platform): readonly { kind: Kind; object: KubeObject }[] {
-  const { swarm, spec, identities } = input;
-  const { name, namespace = "" } = swarm.metadata;
-  const validators = identities.map((identity) => ({
-    seat: identity.replace(/-g\d+$/, ""),
-    url: platform.rpcUrl({ identity, swarm: name, namespace }),
-  }));
+  const { swarm, spec } = input;
   return spec.nettingAgents.flatMap((agent) => {
     const [own, selector] = [nameOf(input, agent), labelsOf(input, agent)];
     const metadata = ownedMetadata(swarm, own, selector);
-    const config = { ...startupConfig(input, agent, platform), validators };
+    const config = { ...startupConfig(input, agent, platform), ...validatorsOf(input, platform) };
     const data = { "config.json": `${JSON.stringify(config, undefined, 2)}\n` };
     const service = buildManifest("Service", {
       metadata: { ...metadata, annotations: withAnnotationNames(agent.serviceAnnotations) },

@@ -100,7 +100,7 @@ function effects(of: ValidatorSwarmSpec): string {
     of.archive &&
       archiverObjects({ swarm, spec: of, archive: of.archive, genesis: "", anchor: "", identities: [] }, platform),
     exporterObjects({ swarm, spec: of, genesis: "", anchor: "", identities: [] }, platform),
-    nettingAgentObjects({ swarm, spec: of, identities: [] }, platform),
+    nettingAgentObjects({ swarm, spec: of, validators: [] }, platform),
     [policyOf(of), of.checkpoints?.retention, runObjects(run, platform)],
   ]);
 }

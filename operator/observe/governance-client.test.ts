@@ -1,6 +1,7 @@
 import { sha256 } from "@noble/hashes/sha2.js";
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { describe, expect, test } from "vitest";
+import type { LightClient, TrackedTransaction } from "../../client/light-client.ts";
 import { ed25519Signer, verifyEd25519 } from "../../lib/keys/ed25519.ts";
 import { hybridSigner } from "../../lib/keys/hybrid.ts";
 import type { SeatIndex } from "../../protocol/consensus/types.ts";
@@ -28,7 +29,6 @@ import {
   type SigningFailure,
   signTransaction,
 } from "./governance-client.ts";
-import type { LightClient, TrackedTransaction } from "./reports/light-client.ts";
 import { submitToAll } from "./reports/submit-governance.ts";
 
 const signerOf = (fill: number) => ed25519Signer(new Uint8Array(32).fill(fill));

@@ -3,6 +3,7 @@
  * sites come only from certified state.
  */
 
+import type { LightClient, TrackedTransaction } from "../../client/light-client.ts";
 import type { Ed25519Signer } from "../../lib/keys/ed25519.ts";
 import { isStaleTransaction } from "../../protocol/ledger/governance/authorization.ts";
 import {
@@ -18,7 +19,6 @@ import { type Clock, systemClock } from "../kube/clock.ts";
 import type { MemberChange, Transaction, TransactionBody } from "../plan/governance-transaction-types.ts";
 import type { Report, TransactionOutcome } from "../plan/observed-state-types.ts";
 import { createGovernanceRelay, type GovernanceRelay } from "./governance-relay.ts";
-import type { LightClient, TrackedTransaction } from "./reports/light-client.ts";
 import type { ReportCollector } from "./reports/report-collector.ts";
 
 /** Why a transaction was not signed; `message` is human-readable. */

@@ -4,6 +4,7 @@
  */
 
 import { bytesToHex } from "@noble/hashes/utils.js";
+import type { LightClient, TrackedTransaction } from "../../client/light-client.ts";
 import { verifySignature } from "../../lib/keys/hybrid.ts";
 import { checkAuthorization, isStaleTransaction } from "../../protocol/ledger/governance/authorization.ts";
 import { findDecision, findOpen, isDue, newApprovals } from "../../protocol/ledger/governance/proposals.ts";
@@ -11,7 +12,6 @@ import { isProposal, parseTransaction, transactionHash } from "../../protocol/le
 import type { Submission } from "../api/governance-status.ts";
 import type { GovernanceStatus } from "../api/status.ts";
 import type { Clock } from "../kube/clock.ts";
-import type { LightClient, TrackedTransaction } from "./reports/light-client.ts";
 import type { ReportCollector } from "./reports/report-collector.ts";
 import type { SubmissionResult } from "./reports/submit-governance.ts";
 

@@ -43,7 +43,7 @@ export async function ensureResources(
   const chain = { genesis: new TextDecoder().decode(genesis), anchor: startingAnchor(context), identities };
   const archivers = await ensureArchivers(shared, chain);
   const exporters = await ensureExporters(shared, chain);
-  const agents = await ensureNettingAgents(shared, chain);
+  const agents = isCurrent || spec.hibernate ? await ensureNettingAgents(shared, reachable) : ensured;
   refused.addResult(agents, "NettingAgentsRefused", "EnsureNettingAgents");
   refused.addResult(exporters, "ExportsRefused", "EnsureExporters");
   refused.addResult(archivers, "ArchiveRefused", "EnsureArchivers");

@@ -2,12 +2,13 @@
  * Publishes the light client's trust anchor in the ConfigMap `<swarm>-anchor`. The next operator, checkpoint runs and
  * `swarm verify-proof` start from it instead of genesis.
  */
+
+import { trustAnchorFile } from "../../client/trusted-chain.ts";
 import { fingerprintOf } from "../../protocol/ledger/proofs/trust-anchor.ts";
 import { configMaps } from "../kube/kinds.ts";
 import { objectKey } from "../kube/object-types-and-accessors.ts";
 import { anchorName } from "../objects/names.ts";
 import { anchorObject, readAnchor } from "../objects/state-config-maps.ts";
-import { trustAnchorFile } from "../settlement-proof-verification.ts";
 import { joinRecord } from "../sites/records.ts";
 import type { ReconcileContext } from "./context.ts";
 

@@ -1,6 +1,7 @@
 /** What a site checks before it accepts a genesis. `swarm join` and the operator both do. */
 import { hash } from "node:crypto";
 import { z } from "zod";
+import { trustAnchorFile, trustGenesis } from "../../client/trusted-chain.ts";
 import { tryParseJson } from "../../lib/json.ts";
 import { parseRecovery } from "../../protocol/checkpoint/recovery-statement.ts";
 import { initialChainState } from "../../protocol/ledger/chain-state.ts";
@@ -8,7 +9,6 @@ import { canonicalJson, type Genesis, parseGenesis } from "../../protocol/ledger
 import { checkExpiry, checkHeaderTime } from "../../protocol/ledger/proofs/trust-anchor.ts";
 import { checkSitesDisjoint } from "../../protocol/ledger/sites/site.ts";
 import { type Invalid, invalid } from "../genesis-document.ts";
-import { trustAnchorFile, trustGenesis } from "../settlement-proof-verification.ts";
 import type { UnsignedCard } from "./card.ts";
 import { type Directory, directoryOf, directorySchema } from "./directory.ts";
 

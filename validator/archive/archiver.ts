@@ -2,11 +2,10 @@
 
 import { Code, ConnectError } from "@connectrpc/connect";
 import { hexToBytes } from "@noble/hashes/utils.js";
+import { createSourceOrder, inTurn } from "../../client/source-order.ts";
 import { createMutex } from "../../lib/async/mutex.ts";
 import { sleep } from "../../lib/async/sleep.ts";
 import { parseTrustStore } from "../../lib/net/certificate-revocation.ts";
-import { pinToSite } from "../../lib/net/site-tls.ts";
-import { createSourceOrder } from "../../lib/net/source-order.ts";
 import { type Failure, StoreError } from "../../protocol/checkpoint/errors.ts";
 import { type FollowedChain, followedChainOf, timelessClock } from "../../protocol/crypto/followed-chain.ts";
 import { openDirectoryStore } from "../checkpoint/directory-store.ts";
@@ -105,12 +104,11 @@ async function withSources(
     signal.throwIfAborted();
     return pems ? { cert: pems.cert, key: pems.key, ...parseTrustStore(pems.clientCa) } : {};
   };
-  const sources = config.validators.map(({ identity, url }) => connectSource(identity, url, tls));
-  sources.push(...sources.splice(0, Math.floor(Math.random() * sources.length)));
+  const own = inTurn(config.validators, Math.floor(Math.random() * config.validators.length));
+  const sources = own.map(({ identity, url }) => connectSource(identity, url, tls));
   const { validators = [], sites = {} } = config.otherSites ?? {};
   const remote = validators.map(({ seat, url, site, zones }) => ({
-    // The own revocation lists do not cover another site's authority.
-    ...connectSource(seat, url, () => ({ ...tls(), crl: undefined, ...pinToSite(sites[site]) })),
+    ...connectSource(seat, url, tls, sites[site] ?? {}),
     zones,
   }));
   const close = () => {

@@ -1,12 +1,15 @@
 /** Fetches ranges and private payloads from validators. Any of them may lie, lag or be down. */
 
-import type { SecureClientSessionOptions } from "node:http2";
-import type { Client } from "@connectrpc/connect";
-import { Code, ConnectError, createClient } from "@connectrpc/connect";
+import { ConnectError } from "@connectrpc/connect";
 import { hexToBytes } from "@noble/hashes/utils.js";
-import { createValidatorTransport } from "../../client/transport.ts";
+import {
+  type AdminClient,
+  type ConnectOptions,
+  connectValidator,
+  type SettlementClient,
+} from "../../client/connect.ts";
+import { fetchRange } from "../../client/range-follower.ts";
 import { runToCompletion } from "../../lib/async/cooperative-scheduler.ts";
-import { createSession } from "../../lib/net/http2-session.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { messageHash } from "../../protocol/codec/payment-message.ts";
 import { decodePrivatePayload, hasPrivatePayload, matchesMessage } from "../../protocol/codec/private-payload.ts";
@@ -19,21 +22,17 @@ import { decodeDirectory, type ProvenDirectory } from "../../protocol/ledger/pro
 import { type TrustAnchor, verifySettledHeader } from "../../protocol/ledger/proofs/settlement-proof.ts";
 import { decodeHandover, type Handover } from "../../protocol/ledger/proofs/settlement-proof-codec.ts";
 import { provesComponent } from "../../protocol/ledger/state-root.ts";
-import {
-  AdminService,
-  type GetBlockRangeResponse,
-  SettlementService,
-} from "../../protocol/proto/validator/v1/validator_pb.js";
+import type { GetBlockRangeResponse } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { type TrailSource, trailReaderOf } from "../checkpoint/validator-checkpoint-reader.ts";
 import { decidedPayments } from "./block-contents.ts";
 import type { ArchiverConfig } from "./config.ts";
 import { dataOwner, type PrivateWriter } from "./personal-data.ts";
-import { fetchFromOtherSites, type OtherSites, type RemoteSource } from "./remote-payloads.ts";
+import { fetchFromOtherSites, type OtherSites } from "./remote-payloads.ts";
 import { hasAlteredSignature } from "./second-signatures.ts";
 
 export interface ArchiveSource extends TrailSource {
-  readonly settlement: Pick<Client<typeof SettlementService>, "getBlockRange" | "getSeal">;
-  readonly admin: Pick<Client<typeof AdminService>, "readPrivatePayloads" | "reportArchive">;
+  readonly settlement: Pick<SettlementClient, "getBlockRange" | "getSeal">;
+  readonly admin: Pick<AdminClient, "readPrivatePayloads" | "reportArchive">;
 }
 
 /** No validator gave what the archive needs next. */
@@ -49,22 +48,14 @@ export class NoSourceError extends Error {
 /** Time for one call, ms: enough for the largest block between continents. */
 const timeoutMs = 120_000;
 
-/** `tls` is called for each new connection, so that renewed certificates are used. */
 export function connectSource(
   name: string,
   url: string,
-  tls: () => SecureClientSessionOptions,
-): ArchiveSource & Pick<RemoteSource, "settlement"> & { close(): void } {
-  const session = createSession(url, tls);
-  const transport = createValidatorTransport(url, session, maxRangeBytes);
-  const admin = createClient(AdminService, transport);
-  return {
-    name,
-    admin,
-    settlement: createClient(SettlementService, transport),
-    readTrail: trailReaderOf(admin),
-    close: session.end,
-  };
+  tls?: ConnectOptions["tls"],
+  pinnedTo?: ConnectOptions["pinnedTo"],
+) {
+  const { admin, settlement, close } = connectValidator(url, { tls, pinnedTo, maxBytes: maxRangeBytes });
+  return { name, admin, settlement, readTrail: trailReaderOf(admin), close };
 }
 
 /** What the archive knows after its newest range. */
@@ -127,27 +118,17 @@ export async function fetchNextRange(
     fromEpoch: BigInt(state.trusted.config.epoch),
     knownDirectory: state.directory?.leaf ?? new Uint8Array(0),
   };
-  const reasons: string[] = [];
-  const keptFrom: number[] = [];
-  for (const { name, settlement } of sources) {
-    try {
-      const response = await settlement.getBlockRange(request, { timeoutMs });
-      if (response.range.length === 0) continue;
+  const result = await fetchRange(sources, {
+    requests: [request],
+    async verify(response) {
       const checked = checkResponse(response, state, anchor);
-      if (typeof checked === "string") reasons.push(`${name}: ${checked}`);
-      else if (await hasAlteredSignature(checked.range.blocks)) reasons.push(`${name}: a second signature is invalid`);
-      else return checked;
-    } catch (error) {
-      const { code, metadata, rawMessage } = ConnectError.from(error);
-      const kept = Number(metadata.get("kept-from"));
-      if (code === Code.OutOfRange && Number.isSafeInteger(kept) && kept > first) keptFrom.push(kept);
-      reasons.push(`${name}: ${rawMessage}`);
-    }
-  }
-  const { length } = [...sources];
-  if (keptFrom.length === 0 && reasons.length < Math.max(1, length)) return undefined;
-  const lowest = keptFrom.length === length ? Math.min(...keptFrom) : undefined;
-  throw new NoSourceError(`no validator serves block ${first} (${reasons.join("; ")})`, lowest);
+      if (typeof checked === "string") return checked;
+      return (await hasAlteredSignature(checked.range.blocks)) ? "a second signature is invalid" : checked;
+    },
+  });
+  if (result.kind === "proven") return result.range;
+  if (result.kind === "not-yet") return undefined;
+  throw new NoSourceError(`no validator serves block ${first} (${result.detail})`, result.keptFrom);
 }
 
 /**

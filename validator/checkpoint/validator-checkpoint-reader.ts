@@ -1,14 +1,10 @@
-/** Reads checkpoints from a validator's services (ReadCheckpoint in protocol/proto/validator/v1/validator.proto). */
-import { readFileSync } from "node:fs";
-import type { Client } from "@connectrpc/connect";
-import { Code, ConnectError, createClient } from "@connectrpc/connect";
-import { createConnectTransport, Http2SessionManager } from "@connectrpc/connect-node";
-import { withReadDeadline } from "../../lib/net/timeout-after-io-transport.ts";
+import { Code, ConnectError } from "@connectrpc/connect";
+import { type AdminClient, connectValidator, type TlsFiles, tlsFromFiles } from "../../client/connect.ts";
 import { type Failure, failed } from "../../protocol/checkpoint/errors.ts";
 import { decodeBlock } from "../../protocol/codec/block.ts";
 import { decodeCertificate } from "../../protocol/codec/certificate.ts";
 import type { Block, Certificate } from "../../protocol/consensus/types.ts";
-import { AdminService, type CheckpointHead } from "../../protocol/proto/validator/v1/validator_pb.js";
+import type { CheckpointHead } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { isStartupPhase, type StartupPhase } from "../rpc/host-process-interface.ts";
 
 export interface SourceHead {
@@ -62,13 +58,6 @@ export interface TrailSource {
   readTrail(known: ArchivePosition, signal: AbortSignal): AsyncIterable<SourceFile>;
 }
 
-export interface SourceTls {
-  /** Certificate and key in PEM. */
-  readonly cert: string;
-  readonly key: string;
-  readonly ca: string;
-}
-
 /** A member of a restored chain. */
 export interface RestoreTarget {
   /** Name for messages. */
@@ -92,30 +81,18 @@ const provideTimeoutMs = 600_000;
 /** Bytes that a validator may send in each round trip. HTTP/2's 64 KiB give less than 1 MB/s between regions. */
 const windowBytes = 8 << 20;
 
-/** Widens the connection's own window too, for which there is no setting. */
-class BulkSession extends Http2SessionManager {
-  override async request(...call: Parameters<Http2SessionManager["request"]>) {
-    const stream = await super.request(...call);
-    if (stream.session?.destroyed === false) stream.session.setLocalWindowSize(windowBytes);
-    return stream;
-  }
-}
-
 export function createValidatorSource(
   identity: string,
   url: string,
-  tls: SourceTls | undefined,
+  tls: TlsFiles | undefined,
 ): Source & RestoreTarget & TrailSource {
-  const texts = tls && { cert: readFileSync(tls.cert), key: readFileSync(tls.key), ca: readFileSync(tls.ca) };
-  const transport = withReadDeadline(
-    createConnectTransport({
-      httpVersion: "2",
-      baseUrl: url,
-      sessionManager: new BulkSession(url, {}, { ...texts, settings: { initialWindowSize: windowBytes } }),
-      readMaxBytes: maxPartBytes,
-    }),
-  );
-  const client = createClient(AdminService, transport);
+  const { admin: client } = connectValidator(url, {
+    tls: tlsFromFiles(tls),
+    maxBytes: maxPartBytes,
+    streamWindowBytes: windowBytes,
+    // A member that checks a state may answer no ping for as long.
+    pingEveryMs: provideTimeoutMs,
+  });
 
   async function* read(
     { height, replay }: { readonly height: number; readonly replay: number },
@@ -150,7 +127,7 @@ export function createValidatorSource(
   };
 }
 
-export function trailReaderOf(client: Client<typeof AdminService>): TrailSource["readTrail"] {
+export function trailReaderOf(client: AdminClient): TrailSource["readTrail"] {
   return async function* ({ trail, from, signedUntil }, signal) {
     const known = { trail, from: BigInt(from), signedUntil: BigInt(signedUntil) };
     for await (const { next, ...file } of client.readTrail(known, { signal })) yield { ...file, next: Number(next) };

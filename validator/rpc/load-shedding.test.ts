@@ -1,10 +1,9 @@
 import { create, toBinary } from "@bufbuild/protobuf";
-import { Code, createClient } from "@connectrpc/connect";
+import { Code } from "@connectrpc/connect";
 import { expect, onTestFinished, test } from "vitest";
-import { createValidatorTransport } from "../../client/transport.ts";
-import { createSession } from "../../lib/net/http2-session.ts";
+import { connectValidator } from "../../client/connect.ts";
 import { messageHeaderLength } from "../../protocol/codec/payment-message.ts";
-import { SettlementService, SubmitRequestSchema } from "../../protocol/proto/validator/v1/validator_pb.js";
+import { SubmitRequestSchema } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { shedSubmission } from "./load-shedding.ts";
 import { createMetrics } from "./metrics.ts";
 import {
@@ -20,10 +19,7 @@ import {
 const requestOf = (message: Uint8Array) => toBinary(SubmitRequestSchema, create(SubmitRequestSchema, { message }));
 const file = paymentMessage(0, 1_000);
 
-function gatewayOf(url: string) {
-  const session = createSession(url, () => ({}));
-  return createClient(SettlementService, createValidatorTransport(url, session, 1 << 20));
-}
+const gatewayOf = (url: string) => connectValidator(url).settlement;
 
 /** Returns a validator with room for one payment. */
 function nearlyFull() {

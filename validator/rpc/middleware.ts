@@ -9,7 +9,6 @@ import { createConcurrencyLimiter } from "./concurrency-limit.ts";
 import { forbidden } from "./errors.ts";
 import type { Log } from "./logging.ts";
 import type { Metrics } from "./metrics.ts";
-import { siteMethods } from "./site-rights.ts";
 
 type Unary<Request extends object, Response> = (
   request: Request,
@@ -41,7 +40,8 @@ export function createMiddleware({ metrics, log, knows, note, chainId }: Middlew
   const withConcurrencyLimit = createConcurrencyLimiter();
   const admit = (context: HandlerContext): void => {
     const caller = context.values.get(callerKey);
-    if (siteOf(caller) && !siteMethods.has(context.method.name))
+    const site = siteOf(caller);
+    if (site && !site.methods.has(context.method.name))
       throw forbidden(`call ${context.method.name} from another site`);
     if (!knows(caller)) throw forbidden("call this validator: its subject is unknown");
     if (chainId !== undefined && (context.requestHeader.get("chain-id") ?? chainId) !== chainId)

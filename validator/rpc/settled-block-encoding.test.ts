@@ -1,8 +1,9 @@
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
-import { Code, createClient } from "@connectrpc/connect";
+import { Code } from "@connectrpc/connect";
 import { createConnectTransport } from "@connectrpc/connect-node";
 import fc from "fast-check";
 import { expect, test } from "vitest";
+import { clientsOver } from "../../client/connect.ts";
 import { viewOf } from "../../protocol/codec/binary-reader-writer.ts";
 import { multipleInstitutions, resolutionLength } from "../../protocol/codec/payment-message.ts";
 import { readPending } from "../../protocol/codec/pending-payment.ts";
@@ -10,7 +11,7 @@ import { bytesOf, someDigest } from "../../protocol/codec/testing/arbitraries.ts
 import { epoch, height, view } from "../../protocol/consensus/types.ts";
 import { entryOutcomeLength, outcomesOf } from "../../protocol/ledger/payments/bundle-execution.ts";
 import { isReceived, receiptCode, receiptTable } from "../../protocol/ledger/payments/receipt-codes.ts";
-import { SettledBlockSchema, SettlementService } from "../../protocol/proto/validator/v1/validator_pb.js";
+import { SettledBlockSchema } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { encodeResolutionFields } from "./resolution-encoding.ts";
 import { settledBlockMessage } from "./settled-block-encoding.ts";
 import { scriptedHost, scriptedServices, startTestServer } from "./testing/servers.ts";
@@ -88,7 +89,7 @@ test("resolutions are encoded as the library encodes them", () => {
 test("settlements are never served as JSON, which would block the validator", async () => {
   const { url, rpc } = await startTestServer(scriptedHost(scriptedServices().services));
   const transport = createConnectTransport({ baseUrl: url, httpVersion: "2", useBinaryFormat: false });
-  const blocks = createClient(SettlementService, transport).watchSettlements({ fromHeight: 1n });
+  const blocks = clientsOver(transport).settlement.watchSettlements({ fromHeight: 1n });
   await expect(blocks[Symbol.asyncIterator]().next()).rejects.toMatchObject({ code: Code.InvalidArgument });
   await rpc.close();
 });

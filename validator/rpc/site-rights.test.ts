@@ -12,7 +12,7 @@ import {
   issueCertificate,
   makeAuthority,
 } from "../../lib/testing/certificates.ts";
-import type { Site } from "../../protocol/ledger/sites/site.ts";
+import { readerEntry, type Site } from "../../protocol/ledger/sites/site.ts";
 import { AdminService, SettlementService } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { allInstitutions } from "./settlement-service.ts";
 import {
@@ -27,7 +27,7 @@ import {
 
 // All have the same subject, as operators' authorities do.
 const [own, payer, third] = await Promise.all([makeAuthority(), makeAuthority(), makeAuthority()]);
-const subjects = ["CN=operator", "CN=gateway,O=Bank A,C=DE"];
+const subjects = ["CN=operator", "CN=gateway,O=Bank A,C=DE", readerEntry("CN=agent")];
 const der = ({ cert }: Issued) => new X509Certificate(cert).raw.toString("base64");
 const siteOf = (name: string, institutions: string[], ...authorities: string[]): Site => ({
   name,
@@ -114,6 +114,16 @@ test.each(["CN=operator", "C=DE, O=Bank A, CN=gateway"])(
     expect(await outcomeOf(clients[1]!.submit({ message: paymentBundle([2, 0]) }))).toBe("PermissionDenied");
   },
 );
+
+test("another site's netting agent reads groups and the directory, submits cycles, and nothing else", async () => {
+  const agent = await (await serve()).as(payer, "CN=agent");
+  const allowed: string[] = [];
+  for (const { localName } of [...SettlementService.methods, ...AdminService.methods]) {
+    const outcome = await outcomeOf(Object(agent)[localName](limited[localName] ?? {}));
+    if (outcome !== "PermissionDenied") allowed.push(localName);
+  }
+  expect(allowed.sort()).toEqual(["getDirectory", "getNetting", "submitNetting"]);
+});
 
 test("all settlements are a site's own, and its own validators report the same for named institutions", async () => {
   const { as } = await serve();

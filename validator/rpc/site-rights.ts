@@ -1,17 +1,19 @@
 /** The rights of other sites' clients. They follow the key that signed a certificate, whatever its subject says. */
 import type { X509Certificate } from "node:crypto";
 import { leadsTo, parseCertificates, subjectOf } from "../../lib/net/site-tls.ts";
-import type { Site } from "../../protocol/ledger/sites/site.ts";
+import { readerEntry, type Site } from "../../protocol/ledger/sites/site.ts";
 
 export interface SiteRights {
   /** Name of the site; several joined by `+` if they publish the same authority and subject. */
   readonly name: string;
   /** BICs of the institutions that the caller acts for. */
   readonly institutions: ReadonlySet<string>;
+  /** The only methods that it may call. */
+  readonly methods: ReadonlySet<string>;
 }
 
-/** The only methods that a site's rights allow. Each limits the caller to its institutions, or is public to members. */
-export const siteMethods: ReadonlySet<string> = new Set([
+/** Each limits the caller to its institutions, or is public to members. */
+const siteMethods: ReadonlySet<string> = new Set([
   "Submit",
   "WatchSettlements",
   "GetMessage",
@@ -35,6 +37,9 @@ export const siteMethods: ReadonlySet<string> = new Set([
   "SubmitGovernance",
 ]);
 
+/** What a netting agent needs for a quorum when its own site has too little power. */
+const readerMethods: ReadonlySet<string> = new Set(["GetDirectory", "GetNetting", "SubmitNetting"]);
+
 const parsed = new WeakMap<readonly string[], readonly X509Certificate[]>();
 
 function authoritiesOf({ profile: { authorities } }: Site): readonly X509Certificate[] {
@@ -48,10 +53,14 @@ function authoritiesOf({ profile: { authorities } }: Site): readonly X509Certifi
  */
 export function siteRightsOf(path: readonly X509Certificate[], sites: readonly Site[]): SiteRights | undefined {
   const subject = path[0] ? subjectOf(path[0]) : "";
-  const issuers = sites.filter((site) => site.profile.subjects.includes(subject) && leadsTo(path, authoritiesOf(site)));
+  const vouchingFor = (entry: string) =>
+    sites.filter((site) => site.profile.subjects.includes(entry) && leadsTo(path, authoritiesOf(site)));
+  const granting = vouchingFor(subject);
+  const issuers = [...new Set([...granting, ...vouchingFor(readerEntry(subject))])];
   if (issuers.length === 0) return undefined;
   return {
     name: issuers.map(({ name }) => name).join("+"),
-    institutions: new Set(issuers.flatMap(({ institutions }) => institutions)),
+    institutions: new Set(granting.flatMap(({ institutions }) => institutions)),
+    methods: granting.length > 0 ? siteMethods : readerMethods,
   };
 }

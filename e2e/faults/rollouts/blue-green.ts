@@ -3,13 +3,13 @@
 import assert from "node:assert/strict";
 import { vi } from "vitest";
 import { findDoubleVotes } from "../../../chaos/runner/vote-log.ts";
+import { trustGenesis } from "../../../client/trusted-chain.ts";
 import type { Devnet } from "../../../devnet/devnet.ts";
 import { watchGaps } from "../../../devnet/load/commit-gaps.ts";
 import { startLoad } from "../../../devnet/load/load-generator.ts";
 import { assertAllSettled } from "../../../devnet/load/settlement-check.ts";
 import { scaledNow } from "../../../lib/testing/cpu-speed-clock.ts";
 import type { ValidatorSwarmStatus } from "../../../operator/api/validator-swarm.ts";
-import { trustGenesis } from "../../../operator/settlement-proof-verification.ts";
 import { verifySeals } from "../../../protocol/seals/seal.ts";
 import { decodeSealedRoot } from "../../../protocol/seals/sealed-proof.ts";
 import { buildReleaseImage, nextRelease } from "../../../testkit/releases/builds.ts";

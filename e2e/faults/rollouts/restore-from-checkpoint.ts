@@ -10,6 +10,7 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { promisify } from "node:util";
 import { DeleteObjectCommand, ListObjectVersionsCommand, S3Client } from "@aws-sdk/client-s3";
+import { trustGenesis, verifyOffline } from "../../../client/trusted-chain.ts";
 import type { Devnet } from "../../../devnet/devnet.ts";
 import type { EmbeddedCluster } from "../../../devnet/embedded-cluster.ts";
 import { scaledNow, sleepScaled } from "../../../lib/testing/cpu-speed-clock.ts";
@@ -17,7 +18,6 @@ import { checkpointStatus, type SwarmCheckpointStatus } from "../../../operator/
 import { configMaps, secrets, swarmCheckpoints } from "../../../operator/kube/kinds.ts";
 import { pathOf, textAt } from "../../../operator/kube/object-types-and-accessors.ts";
 import { genesisName, institutionKeys, operatorKeySecret } from "../../../operator/objects/names.ts";
-import { trustGenesis, verifyOffline } from "../../../operator/settlement-proof-verification.ts";
 import {
   chunkKey,
   chunksOf,

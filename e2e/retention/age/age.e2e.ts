@@ -10,7 +10,7 @@ import { promisify } from "node:util";
 import { Code } from "@connectrpc/connect";
 import { beforeAll, beforeEach, expect } from "vitest";
 import { fetchProof } from "../../../cli/client/fetch-payment-proof.ts";
-import { ALL_INSTITUTIONS } from "../../../gateway/chain/block-follower.ts";
+import { ALL_INSTITUTIONS } from "../../../client/block-follower.ts";
 import { deriveSalts } from "../../../gateway/chain/institution-keys.ts";
 import { startStopwatch } from "../../../lib/testing/cpu-speed-clock.ts";
 import { utcDayOf } from "../../../lib/utc-day.ts";

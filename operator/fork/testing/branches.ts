@@ -2,6 +2,7 @@
 
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
+import { trustGenesis } from "../../../client/trusted-chain.ts";
 import { sealBlock } from "../../../protocol/codec/block.ts";
 import type { Block } from "../../../protocol/consensus/types.ts";
 import { digest, height, seatIndex, view } from "../../../protocol/consensus/types.ts";
@@ -12,7 +13,6 @@ import { canonicalJson } from "../../../protocol/ledger/genesis.ts";
 import { type FinalityDocument, finalityDocument } from "../../../protocol/ledger/proofs/finality-proof.ts";
 import type { TrustAnchor } from "../../../protocol/ledger/proofs/settlement-proof.ts";
 import { testGenesis } from "../../../protocol/ledger/testing/chain.ts";
-import { trustGenesis } from "../../settlement-proof-verification.ts";
 
 const hashOf = (text: string) => sha256(new TextEncoder().encode(text));
 const hex = (bytes: Uint8Array) => Buffer.from(bytes).toString("hex");

@@ -5,18 +5,17 @@
  */
 import { randomBytes } from "node:crypto";
 import type { SecureClientSessionOptions } from "node:http2";
-import { type Client, ConnectError, createClient } from "@connectrpc/connect";
-import { createConnectTransport } from "@connectrpc/connect-node";
-import { withReadDeadline } from "../../../lib/net/timeout-after-io-transport.ts";
+import { ConnectError } from "@connectrpc/connect";
+import { type ConnectOptions, connectValidator } from "../../../client/connect.ts";
+import { sanitizeText } from "../../../client/sanitize-text.ts";
 import { sha256 } from "../../../protocol/crypto/hash.ts";
 import { challengeLength } from "../../../protocol/crypto/peer-key-challenge.ts";
-import { AdminService, type GetChainReportResponse } from "../../../protocol/proto/validator/v1/validator_pb.js";
+import type { GetChainReportResponse } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import { backoffDelay } from "../../kube/backoff.ts";
 import { type Clock, sleep } from "../../kube/clock.ts";
 import type { PublicKeys } from "../../plan/governance-transaction-types.ts";
 import type { Claim } from "../../plan/observed-state-types.ts";
-import { openSession } from "./http2-session.ts";
-import { type ClaimedStatus, readKeys, readStatus, sanitizeText } from "./parse-unverified-status.ts";
+import { type ClaimedStatus, readKeys, readStatus } from "./parse-unverified-status.ts";
 
 /** A pod to ask for reports. */
 export interface ReportTarget {
@@ -91,35 +90,34 @@ const maxStatusBytes = 256 << 10;
 export function connect(target: ReportTarget, handlers: ConnectionHandlers, options: ConnectionOptions): Connection {
   const { clock, random, statusEveryMs, retryMs } = options;
   const closing = new AbortController();
-  let link = openLink(target, options);
+  const { url, servername } = target;
+  const tls = () => ({ ...options.credentials?.(), ...(servername !== undefined && { servername }) });
+  // The status stream shows that the validator is there, so pings can be rare.
+  const link = connectValidator(url, { tls, maxBytes: maxStatusBytes, pingEveryMs: idleTimeoutMs });
+  const { admin } = link;
+  const reports = link.limitedTo(maxReportBytes).admin;
 
   async function attempt(signal: AbortSignal, succeeded: () => void): Promise<string> {
     const challenge = randomBytes(challengeLength);
-    const { small } = link;
-    const identity = await small.getIdentity({ challenge }, { signal, timeoutMs: callTimeoutMs });
+    const identity = await admin.getIdentity({ challenge }, { signal, timeoutMs: callTimeoutMs });
     handlers.onConnected(readKeys(identity, challenge));
     const wanted = { intervalMs: idleStatusIntervalMs, closestMs: statusEveryMs, heightStep };
-    for await (const status of withIdleTimeout(small.watchStatus(wanted, { signal }))) {
-      handlers.onStatus(readStatus(status));
-      succeeded();
-      // Honest validators respect `statusEveryMs`; statuses of others are read at most twice as often.
-      await sleep(clock, statusEveryMs / 2, signal);
-    }
-    return "it closed the connection";
-  }
-
-  /** Ends the connection when nothing arrives for `idleTimeoutMs`. */
-  async function* withIdleTimeout<T>(items: AsyncIterable<T>): AsyncGenerator<T> {
-    let cancel = clock.after(idleTimeoutMs, () => link.end(`it sent nothing for ${idleTimeoutMs / 1_000} s`));
+    const idle = new AbortController();
+    const onIdle = () => idle.abort(new Error(`it sent nothing for ${idleTimeoutMs / 1_000} s`));
+    let cancel = clock.after(idleTimeoutMs, onIdle);
     try {
-      for await (const item of items) {
+      for await (const status of admin.watchStatus(wanted, { signal: AbortSignal.any([signal, idle.signal]) })) {
         cancel();
-        yield item;
-        cancel = clock.after(idleTimeoutMs, () => link.end(`it sent nothing for ${idleTimeoutMs / 1_000} s`));
+        handlers.onStatus(readStatus(status));
+        succeeded();
+        // Honest validators respect `statusEveryMs`; statuses of others are read at most twice as often.
+        await sleep(clock, statusEveryMs / 2, signal);
+        cancel = clock.after(idleTimeoutMs, onIdle);
       }
     } finally {
       cancel();
     }
+    return "it closed the connection";
   }
 
   async function run(): Promise<void> {
@@ -133,12 +131,11 @@ export function connect(target: ReportTarget, handlers: ConnectionHandlers, opti
       } catch (error) {
         reason = ConnectError.from(error).rawMessage;
       }
-      link.end("it is opened again");
+      link.close();
       if (signal.aborted) return;
       handlers.onDisconnected(sanitizeText(reason));
       failures += 1;
       await sleep(clock, backoffDelay({ ...backoff, maxMs: retryMs }, failures, random), signal);
-      link = openLink(target, options);
     }
   }
   const ended = run();
@@ -150,62 +147,41 @@ export function connect(target: ReportTarget, handlers: ConnectionHandlers, opti
     async chainReport(trustedEpoch, transactions) {
       const known = governance;
       const request = { trustedEpoch: BigInt(trustedEpoch), transactions: [...transactions] };
-      const report = await link.large.getChainReport({ ...request, knownGovernance: sha256(known) }, call);
+      const report = await reports.getChainReport({ ...request, knownGovernance: sha256(known) }, call);
       governance = report.governance.length > 0 ? report.governance : known;
       return { ...report, governance };
     },
     async provideGenesis(genesis, anchor) {
-      await link.small.provideGenesis({ genesis, anchor }, call);
+      await admin.provideGenesis({ genesis, anchor }, call);
     },
     async submitGovernance(transaction) {
-      await link.small.submitGovernance({ transaction }, call);
+      await admin.submitGovernance({ transaction }, call);
     },
     async recordCommand(order) {
-      await link.small.recordCommand(order, call);
+      await admin.recordCommand(order, call);
     },
     async close() {
       closing.abort();
-      link.end("closed");
+      link.close();
       await ended;
-      link.end("closed");
     },
   };
 }
 
 /** Calls a seat of another site, over a new connection each time: this is rare, and nothing is left to close. */
-export function remoteCalls(url: string, options: LinkOptions): Pick<Connection, "chainReport" | "submitGovernance"> {
-  async function call<Result>(use: (link: Link) => Promise<Result>): Promise<Result> {
-    const link = openLink({ url }, options);
-    return use(link).finally(() => link.end("done"));
-  }
-  const limit = { timeoutMs: callTimeoutMs };
+export function remoteCalls(
+  url: string,
+  { tls, pinnedTo }: ConnectOptions,
+): Pick<Connection, "chainReport" | "submitGovernance"> {
+  const call = { timeoutMs: callTimeoutMs };
   return {
-    chainReport: (epoch, transactions) =>
-      call(({ large }) =>
-        large.getChainReport({ trustedEpoch: BigInt(epoch), transactions: [...transactions] }, limit),
-      ),
-    submitGovernance: (transaction) =>
-      call(async ({ small }) => void (await small.submitGovernance({ transaction }, limit))),
+    async chainReport(epoch, transactions) {
+      using link = connectValidator(url, { tls, pinnedTo, maxBytes: maxReportBytes });
+      return await link.admin.getChainReport({ trustedEpoch: BigInt(epoch), transactions: [...transactions] }, call);
+    },
+    async submitGovernance(transaction) {
+      using link = connectValidator(url, { tls, pinnedTo, maxBytes: maxStatusBytes });
+      await link.admin.submitGovernance({ transaction }, call);
+    },
   };
-}
-
-type LinkOptions = Pick<ConnectionOptions, "clock" | "credentials">;
-
-interface Link {
-  readonly small: Client<typeof AdminService>;
-  /** Client for answers that may be large. */
-  readonly large: Client<typeof AdminService>;
-  readonly end: (reason: string) => void;
-}
-
-function openLink(
-  { url, servername }: Pick<ReportTarget, "url" | "servername">,
-  { clock, credentials }: LinkOptions,
-): Link {
-  const tls = { ...credentials?.(), ...(servername === undefined ? {} : { servername }) };
-  const session = openSession(url, tls, clock);
-  const transportOptions = { httpVersion: "2" as const, baseUrl: url, sessionManager: session, acceptCompression: [] };
-  const client = (readMaxBytes: number) =>
-    createClient(AdminService, withReadDeadline(createConnectTransport({ ...transportOptions, readMaxBytes })));
-  return { small: client(maxStatusBytes), large: client(maxReportBytes), end: session.end };
 }

@@ -2,13 +2,13 @@
 import { setImmediate } from "node:timers/promises";
 import { create } from "@bufbuild/protobuf";
 import { expect, test, vi } from "vitest";
+import { openLightClient } from "../../../client/light-client.ts";
 import { dayMs } from "../../../protocol/ledger/executed-keys/duplicate-window.ts";
 import { canonicalJson } from "../../../protocol/ledger/genesis.ts";
 import { GetChainReportResponseSchema } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import { startSwarm } from "../../../validator/driver/testing/swarm.ts";
 import { chainReportMessage } from "../../../validator/rpc/to-proto.ts";
 import { systemClock } from "../../kube/clock.ts";
-import { openLightClient } from "./light-client.ts";
 import { createOtherSites, type RemoteSeat } from "./other-sites.ts";
 
 const swarm = await startSwarm({ seed: 7 });

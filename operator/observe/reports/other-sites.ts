@@ -3,15 +3,14 @@
  * lost its seats. Their reports count only as far as the light client verifies them.
  */
 import { ConnectError } from "@connectrpc/connect";
-import { pinToSite } from "../../../lib/net/site-tls.ts";
+import type { LightClient, TrackedTransaction } from "../../../client/light-client.ts";
+import { sanitizeText } from "../../../client/sanitize-text.ts";
 import { readFinalHeader } from "../../../protocol/ledger/proofs/chain-report-verification.ts";
 import type { Clock } from "../../kube/clock.ts";
 import { remoteSeats } from "../../objects/seat-endpoints.ts";
 import type { RemoteView } from "../../plan/observed-state-types.ts";
 import type { Directory } from "../../sites/directory.ts";
 import { type Connection, type Credentials, remoteCalls } from "./connection.ts";
-import type { LightClient, TrackedTransaction } from "./light-client.ts";
-import { sanitizeText } from "./parse-unverified-status.ts";
 import { certifiedSets } from "./validator-set-for-planner.ts";
 
 export interface RemoteSeat extends Pick<Connection, "chainReport" | "submitGovernance"> {
@@ -22,12 +21,11 @@ export interface RemoteSeat extends Pick<Connection, "chainReport" | "submitGove
 export function seatsOfOthers(
   own: string,
   directory: Directory | undefined,
-  clock: Clock,
   credentials?: Credentials,
 ): readonly RemoteSeat[] {
   return remoteSeats(own, directory).map(({ rpc, site }) => ({
     site: site.name,
-    ...remoteCalls(rpc, { clock, credentials: () => ({ ...credentials?.(), ...pinToSite(site.profile) }) }),
+    ...remoteCalls(rpc, { tls: credentials, pinnedTo: site.profile }),
   }));
 }
 

@@ -1,5 +1,6 @@
 /** Reads a validator's own statements as plain values within limits; anything beyond them is ignored. */
 
+import { sanitizeText } from "../../../client/sanitize-text.ts";
 import { type DialFailure, dialFailures } from "../../../lib/net/dial-failures.ts";
 import { verifyPossession } from "../../../protocol/crypto/bls.ts";
 import { verifyChallenge } from "../../../protocol/crypto/peer-key-challenge.ts";
@@ -99,13 +100,4 @@ export function readKeys(identity: GetIdentityResponse, challenge: Uint8Array): 
   return holds && verifyChallenge(identity, challenge, signature)
     ? { kind: "verified", value: claimed }
     : { kind: "unverified", value: claimed };
-}
-
-/** Sanitizes a foreign text for display: one line, no control characters, at most 256 characters. */
-export function sanitizeText(text: string): string {
-  return text
-    .slice(0, 1_024)
-    .replace(/[\p{C}\p{Zl}\p{Zp}\s]+/gu, " ")
-    .trim()
-    .slice(0, 256);
 }

@@ -1,11 +1,12 @@
 /** The state of one pod's validator: its latest status, and what its last chain report has proven. */
 
+import type { LightClient } from "../../../client/light-client.ts";
 import type { PublicKeys } from "../../plan/governance-transaction-types.ts";
 import type { Claim, Report } from "../../plan/observed-state-types.ts";
 import type { ReportTarget } from "./connection.ts";
-import type { LightClient, ReportVerification } from "./light-client.ts";
 import type { ClaimedStatus } from "./parse-unverified-status.ts";
 import { certifiedSets } from "./validator-set-for-planner.ts";
+import type { ReportVerification } from "./verify-shadow-state-root.ts";
 
 /** Everything that a pod's report is made from. */
 export interface PodState {

@@ -1,8 +1,8 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import type { ReportVerification } from "./light-client.ts";
 import type { ClaimedStatus } from "./parse-unverified-status.ts";
 import { afterReport, backoffUntil, dueAt, initialPollState, type PollState } from "./poll-schedule.ts";
+import type { ReportVerification } from "./verify-shadow-state-root.ts";
 
 const statusAt = (height: number, epoch = 0): ClaimedStatus => {
   return {

@@ -2,8 +2,8 @@
  * Decides when to ask a pod for a chain report: its status shows something new, and its reports have been valid so far.
  */
 
-import type { ReportVerification } from "./light-client.ts";
 import type { ClaimedStatus } from "./parse-unverified-status.ts";
+import type { ReportVerification } from "./verify-shadow-state-root.ts";
 
 /** Polling state of one pod. Times are monotonic, ms. */
 export interface PollState {

@@ -2,13 +2,15 @@
  * Requests chain reports in rounds, and stores what each pod has proven. A round is planned when a status shows
  * something new.
  */
+
+import type { LightClient, TrackedTransaction } from "../../../client/light-client.ts";
+import { sanitizeText } from "../../../client/sanitize-text.ts";
 import type { Clock } from "../../kube/clock.ts";
 import type { Connection } from "./connection.ts";
 import type { EpochTransition } from "./epoch-transition-debounce.ts";
-import { type LightClient, type ReportVerification, type TrackedTransaction, withKnownShadow } from "./light-client.ts";
-import { sanitizeText } from "./parse-unverified-status.ts";
 import type { PodState } from "./pod-report.ts";
 import { afterReport, backoffUntil, dueAt, type PollState } from "./poll-schedule.ts";
+import { type ReportVerification, readShadow, withKnownShadow } from "./verify-shadow-state-root.ts";
 
 export interface Pod {
   state: PodState;
@@ -87,7 +89,8 @@ export function createPoller(options: PollerOptions) {
     try {
       const hashes = wanted.slice(0, 16).map(({ hash }) => hash);
       const answer = await pod.connection.chainReport(known.trustedEpoch(target.identity), hashes);
-      result = known.verifyReport(answer, wanted, target.identity);
+      const verdict = known.verifyReport(answer, wanted, target.identity);
+      result = verdict.kind === "proven" ? { ...verdict, shadow: readShadow(answer, verdict.header) } : verdict;
     } catch (error) {
       pod.lastError = `it gave no chain report: ${sanitizeText(error instanceof Error ? error.message : String(error))}`;
     }

@@ -4,10 +4,13 @@
  * idle swarm costs next to nothing.
  */
 
+import { type LightClient, openLightClient, type TrackedTransaction } from "../../../client/light-client.ts";
+import { sanitizeText } from "../../../client/sanitize-text.ts";
+import { trustAnchorFile } from "../../../client/trusted-chain.ts";
 import { checkExpiry } from "../../../protocol/ledger/proofs/trust-anchor.ts";
 import { type Clock, systemClock } from "../../kube/clock.ts";
+import { seatOfIdentity } from "../../objects/names.ts";
 import type { RemoteView, Report } from "../../plan/observed-state-types.ts";
-import { trustAnchorFile } from "../../settlement-proof-verification.ts";
 import type { Directory } from "../../sites/directory.ts";
 import {
   type AuditedCommand,
@@ -18,9 +21,7 @@ import {
   type ReportTarget,
 } from "./connection.ts";
 import { createEpochTransition } from "./epoch-transition-debounce.ts";
-import { type LightClient, openLightClient, type TrackedTransaction } from "./light-client.ts";
 import { createOtherSites, seatsOfOthers } from "./other-sites.ts";
-import { sanitizeText } from "./parse-unverified-status.ts";
 import { digestOf, initialPodState, reportOf } from "./pod-report.ts";
 import { initialPollState } from "./poll-schedule.ts";
 import { createPoller, type Pod } from "./poller.ts";
@@ -193,7 +194,11 @@ export function createReportCollector(options: ReportCollectorOptions): ReportCo
     },
     setGenesis(text, anchor = "") {
       if (text === document && !renewsTrust(anchor, lightClient, clock.wall())) return "";
-      const opened = openLightClient(text, anchor, { now: () => clock.wall(), sources: () => [...pods.keys()] });
+      const opened = openLightClient(text, anchor, {
+        now: () => clock.wall(),
+        sources: () => [...pods.keys()],
+        seatOf: seatOfIdentity,
+      });
       if (opened.kind === "invalid") return opened.reason;
       document = text;
       ({ lightClient } = opened);
@@ -206,7 +211,7 @@ export function createReportCollector(options: ReportCollectorOptions): ReportCo
       return pod && reportOf(pod.state, lightClient, site);
     },
     follow: poller.follow,
-    setDirectory: (directory) => others.setSeats(seatsOfOthers(site, directory, clock, credentials)),
+    setDirectory: (directory) => others.setSeats(seatsOfOthers(site, directory, credentials)),
     remote: others.view,
     reports: () => (others.view() ? withOutcomes(transition.reports(), lightClient) : transition.reports()),
     lastError: (identity) => pods.get(identity)?.lastError ?? "it has no pod",

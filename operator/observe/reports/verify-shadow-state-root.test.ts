@@ -3,8 +3,7 @@ import { expect, test } from "vitest";
 import type { Header } from "../../../protocol/consensus/types.ts";
 import { digest, height } from "../../../protocol/consensus/types.ts";
 import { GetChainReportResponseSchema } from "../../../protocol/proto/validator/v1/validator_pb.js";
-import { type ReportVerification, withKnownShadow } from "./light-client.ts";
-import { readShadow } from "./verify-shadow-state-root.ts";
+import { type ReportVerification, readShadow, withKnownShadow } from "./verify-shadow-state-root.ts";
 
 const root = "ab".repeat(32);
 const other = "cd".repeat(32);

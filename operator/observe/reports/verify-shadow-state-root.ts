@@ -1,9 +1,16 @@
 /** Checks a learner's statements about its own execution against a header that a quorum signed. */
 
+import type { ReportVerdict } from "../../../client/light-client.ts";
+import { sanitizeText } from "../../../client/sanitize-text.ts";
 import type { Header } from "../../../protocol/consensus/types.ts";
 import type { GetChainReportResponse } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import type { Claim, Shadow } from "../../plan/observed-state-types.ts";
-import { hex, sanitizeText, toSafeInteger } from "./parse-unverified-status.ts";
+import { hex, toSafeInteger } from "./parse-unverified-status.ts";
+
+/** The light client's verdict on a pod's report, with the pod's statement about its own execution. */
+export type ReportVerification =
+  | Exclude<ReportVerdict, { kind: "proven" }>
+  | (Extract<ReportVerdict, { kind: "proven" }> & { readonly shadow: Claim<Shadow> });
 
 const maxForks = 16;
 
@@ -41,4 +48,14 @@ export function readShadow(answer: Pick<GetChainReportResponse, "shadow">, heade
 
 function showsMismatch({ height, expected, computed }: NonNullable<Shadow["mismatch"]>, header: Header): boolean {
   return height === header.rootHeight && expected === header.root && computed !== expected && computed.length === 64;
+}
+
+/**
+ * Keeps the last verified statement while execution is a block behind the newest header, but never hides a mismatch.
+ */
+export function withKnownShadow(now: ReportVerification, before: ReportVerification): ReportVerification {
+  if (now.kind !== "proven" || before.kind !== "proven" || before.shadow.kind !== "verified") return now;
+  const { shadow } = now;
+  const isBehind = shadow.kind === "unverified" && (shadow.value as Shadow).mismatch === undefined;
+  return isBehind ? { ...now, shadow: before.shadow } : now;
 }

@@ -1,7 +1,7 @@
 /** A validator with scripted answers and the servers around it, for tests of the services. */
 import { createHash } from "node:crypto";
-import { createClient } from "@connectrpc/connect";
 import { createConnectTransport, createGrpcTransport } from "@connectrpc/connect-node";
+import { clientsOver } from "../../../client/connect.ts";
 import { concat } from "../../../protocol/codec/binary-reader-writer.ts";
 import { buildBundle, writeEntry } from "../../../protocol/codec/payment-bundle.ts";
 import {
@@ -17,7 +17,6 @@ import {
 import { digest, height, zeroDigest } from "../../../protocol/consensus/types.ts";
 import { encodeEntryOutcomes } from "../../../protocol/ledger/payments/bundle-execution.ts";
 import type { MessageOutcome } from "../../../protocol/ledger/types.ts";
-import { AdminService, SettlementService } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import { parseConfig, type ValidatorConfig } from "../../config.ts";
 import type {
   AccountState,
@@ -405,5 +404,5 @@ export function createClients(url: string, nodeOptions: object = {}, protocol: "
     protocol === "grpc"
       ? createGrpcTransport(options)
       : createConnectTransport({ ...options, httpVersion: "2", useBinaryFormat: true });
-  return { settlement: createClient(SettlementService, transport), admin: createClient(AdminService, transport) };
+  return clientsOver(transport);
 }

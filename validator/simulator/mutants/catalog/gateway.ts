@@ -123,7 +123,9 @@ export const gatewayMutants: readonly Mutant[] = [
   {
     name: "forged outcome delivered",
     breaks: "an outcome needs reports of more than F power",
-    edits: [{ file: "gateway/chain/block-quorum.ts", search: "sum > faultPower", replace: "sum > 0" }],
+    edits: [
+      { file: "client/block-quorum.ts", search: "believedReplies(trust, bySeat.values())", replace: "bySeat.values()" },
+    ],
     test: { file: "gateway/delivery/outcome-delivery.slow.test.ts", title: "an outcome counts only" },
   },
   {

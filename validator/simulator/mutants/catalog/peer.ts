@@ -198,33 +198,39 @@ export const peerMutants: readonly Mutant[] = [
   {
     name: "gateway believes one validator's block",
     breaks: "an outcome needs reports of more than F power",
-    edits: [{ file: "gateway/chain/block-quorum.ts", search: "sum > faultPower", replace: "sum > 0" }],
-    test: { file: "gateway/chain/block-quorum.test.ts", title: "can neither forge nor block" },
+    edits: [
+      { file: "client/block-quorum.ts", search: "believedReplies(trust, bySeat.values())", replace: "bySeat.values()" },
+    ],
+    test: { file: "client/block-quorum.test.ts", title: "can neither forge nor block" },
   },
   {
     name: "gateway awaits an invented height",
     breaks: "a height that more than F power has passed is skipped",
-    edits: [{ file: "gateway/chain/block-quorum.ts", search: "denying > faultPower", replace: "false" }],
-    test: { file: "gateway/chain/block-quorum.test.ts", title: "a height that a Byzantine validator invented" },
+    edits: [{ file: "client/block-quorum.ts", search: "isBelieved(trust, denying)", replace: "false" }],
+    test: { file: "client/block-quorum.test.ts", title: "a height that a Byzantine validator invented" },
   },
   {
     name: "gateway believes one validator's retention",
     breaks: "blocks are available only from more than F power",
-    edits: [{ file: "gateway/chain/block-quorum.ts", search: "power <= faultPower", replace: "false" }],
-    test: { file: "gateway/chain/block-quorum.test.ts", title: "whatever one of them claims" },
+    edits: [
+      {
+        file: "client/block-quorum.ts",
+        search: "agreedHeight(trust, negated)",
+        replace: "Math.max(...negated.values())",
+      },
+    ],
+    test: { file: "client/block-quorum.test.ts", title: "whatever one of them claims" },
   },
   {
     name: "gateway believes claimed power",
     breaks: "a directory needs more than a third of the configured power",
-    edits: [
-      { file: "gateway/chain/participant-directory.ts", search: "bestPower = total / 3", replace: "bestPower = 0" },
-    ],
-    test: { file: "gateway/chain/block-quorum.test.ts", title: "a directory needs more than F" },
+    edits: [{ file: "client/trust.ts", search: "Math.floor(total / 3)", replace: "0" }],
+    test: { file: "client/block-quorum.test.ts", title: "a directory needs more than F" },
   },
   {
     name: "gateway believes one validator's balances",
     breaks: "a read needs equal replies of more than F power",
-    edits: [{ file: "gateway/chain/quorum-read.ts", search: "powerOf(seats) > faultPower", replace: "true" }],
+    edits: [{ file: "client/quorum-read.ts", search: "isBelieved(trust, seats)", replace: "true" }],
     test: { file: "gateway/http/account-balances-handler.test.ts", title: "despite one Byzantine validator" },
   },
   {

@@ -77,11 +77,35 @@ export const trustMutants: readonly Mutant[] = [
     breaks: "more than a third of the pods must agree after expiry",
     edits: [
       {
-        file: "operator/observe/reports/trusted-sets.ts",
-        search: " || 3 * agreeing.length <= all.length",
-        replace: "",
+        file: "client/trusted-sets.ts",
+        search: "isBelieved(equalTrust(all.map(seatOf)), agreeing.map(seatOf))",
+        replace: "true",
       },
     ],
-    test: { file: "operator/observe/reports/trusted-sets.test.ts", title: "one pod's signatures prove nothing" },
+    test: { file: "client/trusted-sets.test.ts", title: "one pod's signatures prove nothing" },
+  },
+  {
+    name: "trust: F power is enough",
+    breaks: "a report counts only with more than F voting power",
+    edits: [{ file: "client/trust.ts", search: "> trust.faultPower", replace: ">= trust.faultPower" }],
+    test: { file: "client/trust.test.ts", title: "neither forge nor block" },
+  },
+  {
+    name: "trust: the listed seats are the whole chain",
+    breaks: "a reply must also satisfy the powers that it states",
+    edits: [{ file: "client/trust.ts", search: "!isBelieved(stated, seats)", replace: "false" }],
+    test: { file: "netting/chain.test.ts", title: "does not decide what the agent believes" },
+  },
+  {
+    name: "trust: one seat raises the agent's height",
+    breaks: "a high-water mark is a height that a correct seat has reached",
+    edits: [
+      {
+        file: "netting/chain.ts",
+        search: "agreedHeight(reply.stated, heights)",
+        replace: "Math.max(...heights.values())",
+      },
+    ],
+    test: { file: "netting/chain.test.ts", title: "at a false height" },
   },
 ];

@@ -1,25 +1,24 @@
 /**
- * The validator sets that the operator's light client trusts, each for one trusting period by the operator's clock.
+ * The validator sets that the light client trusts, each for one trusting period by the reader's clock.
  *
  * When the newest has expired, after a long hibernation or with a lost anchor, signatures alone prove nothing. Each pod
- * then shows its own path from that set, and trust resumes once more than a third of the pods arrive at the same keys.
+ * then shows its own path from that set, and trust resumes once more than a third of their seats arrive at the same keys.
  */
-import { createCache } from "../../../lib/cache.ts";
-import type { Header } from "../../../protocol/consensus/types.ts";
-import { signatureChecks } from "../../../protocol/crypto/set-signature-checks.ts";
-import { type Refused, refuse, type TrustedSet } from "../../../protocol/ledger/membership/validator-set-handover.ts";
-import {
-  type AnchorReport,
-  advanceTrust,
-  followReport,
-} from "../../../protocol/ledger/proofs/chain-report-verification.ts";
-import { checkExpiry, fingerprintOf } from "../../../protocol/ledger/proofs/trust-anchor.ts";
+import { createCache } from "../lib/cache.ts";
+import type { Header } from "../protocol/consensus/types.ts";
+import { signatureChecks } from "../protocol/crypto/set-signature-checks.ts";
+import { type Refused, refuse, type TrustedSet } from "../protocol/ledger/membership/validator-set-handover.ts";
+import { type AnchorReport, advanceTrust, followReport } from "../protocol/ledger/proofs/chain-report-verification.ts";
+import { checkExpiry, fingerprintOf } from "../protocol/ledger/proofs/trust-anchor.ts";
+import { equalTrust, isBelieved } from "./trust.ts";
 
 export interface TrustOptions {
-  /** Returns the operator's time, ms since the Unix epoch. */
+  /** Returns the reader's time, ms since the Unix epoch. */
   readonly now: () => number;
   /** Returns the names of the pods that are asked. */
   readonly sources: () => readonly string[];
+  /** Returns the seat of a pod, which has two during a replacement. By default each pod is a seat. */
+  readonly seatOf?: (source: string) => string;
 }
 
 /** Number of epochs whose sets are kept; validators that lag behind are in one of them. */
@@ -27,15 +26,15 @@ const epochsKept = 64;
 
 interface Entry {
   readonly trusted: TrustedSet;
-  /** The newest block that the set has finalized, never dated after the operator's clock. */
+  /** The newest block that the set has finalized, never dated after the reader's clock. */
   seen: Pick<TrustedSet, "height" | "time">;
   /** When the pods last agreed on the set, ms since the Unix epoch; 0: never. */
   readonly agreedAt: number;
 }
 
-export function createTrustedSets(first: TrustedSet, { now, sources }: TrustOptions) {
+export function createTrustedSets(first: TrustedSet, { now, sources, seatOf }: TrustOptions) {
   const entries = createCache<number, Entry>(epochsKept);
-  const agreement = createAgreement(sources);
+  const agreement = createAgreement(sources, seatOf);
   const seenAt = ({ height, time }: Entry["seen"]) => ({ height, time: Math.min(time, now()) });
   const isExpired = ({ seen, agreedAt }: Entry) =>
     checkExpiry({ time: Math.max(seen.time, agreedAt) }, { now: now() }) !== undefined;
@@ -87,7 +86,7 @@ export function createTrustedSets(first: TrustedSet, { now, sources }: TrustOpti
 }
 
 /** Follows each pod's path from an expired set separately, until enough of them end at the same keys. */
-function createAgreement(sources: TrustOptions["sources"]) {
+function createAgreement(sources: TrustOptions["sources"], seatOf = (source: string) => source) {
   /** `fingerprint`: "" until the path has reached the pod's newest header. */
   const paths = new Map<string, { readonly trusted: TrustedSet; readonly fingerprint: string }>();
   return {
@@ -101,7 +100,8 @@ function createAgreement(sources: TrustOptions["sources"]) {
       const all = sources();
       for (const name of paths.keys()) if (!all.includes(name)) paths.delete(name);
       const agreeing = all.filter((name) => paths.get(name)?.fingerprint === fingerprint);
-      if (fingerprint === "" || 3 * agreeing.length <= all.length) return undefined;
+      if (fingerprint === "") return undefined;
+      if (!isBelieved(equalTrust(all.map(seatOf)), agreeing.map(seatOf))) return undefined;
       paths.clear();
       return { kind: "agreed", trusted } as const;
     },

@@ -1,13 +1,14 @@
 import { expect, test } from "vitest";
-import { testDirectory } from "../testing/fake-swarm.ts";
+import { agreeOnDirectory } from "../gateway/chain/participant-directory.ts";
+import { testDirectory } from "../gateway/testing/fake-swarm.ts";
 import { type BlockQuorum, createBlockQuorum } from "./block-quorum.ts";
-import { agreeOnDirectory } from "./participant-directory.ts";
+import { configuredTrust, equalTrust } from "./trust.ts";
 
 const four = new Map(Object.entries({ a: 1, b: 1, c: 1, d: 1 }));
 
 function start(powers: ReadonlyMap<string, number> = four, faultPower = 1): BlockQuorum<string> {
   const quorum = createBlockQuorum<string>(0);
-  quorum.setPowers(powers, faultPower);
+  quorum.setTrust({ powers, faultPower });
   return quorum;
 }
 
@@ -88,7 +89,7 @@ test("a directory needs more than F configured power, not only the power that it
   const agreeOn = (...answers: readonly (readonly [string, typeof honest])[]) =>
     agreeOnDirectory(
       answers.map(([seat, response]) => ({ seat, response })),
-      four,
+      equalTrust([...four.keys()]),
     );
   expect(agreeOn(["a", honest])).toBeUndefined();
   expect(agreeOn(["a", honest], ["a", honest])).toBeUndefined();
@@ -107,7 +108,7 @@ test("a majority of low-power seats cannot outvote high-power seats on the direc
   for (const member of honest.members) member.power = BigInt(powers[member.seat as keyof typeof powers]);
   honest.faultPower = 5n;
   const answers = seats.map((seat) => ({ seat, response: seat < "d" ? honest : forged }));
-  const configured = new Map(Object.entries(powers));
+  const configured = configuredTrust(Object.entries(powers).map(([seat, power]) => ({ seat, power })));
   expect(agreeOnDirectory(answers, configured)?.faultPower).toBe(5);
   expect(agreeOnDirectory(answers.slice(3), configured)).toBeUndefined();
 });

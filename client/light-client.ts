@@ -3,24 +3,23 @@
  * the published trust anchor or from genesis. Data from any validator is accepted only with a proof.
  */
 
-import { createCache } from "../../../lib/cache.ts";
-import { blockHash } from "../../../protocol/codec/block.ts";
-import type { CoverageState, Digest, Header } from "../../../protocol/consensus/types.ts";
-import type { Governance } from "../../../protocol/ledger/governance/transaction.ts";
-import type { TrustedSet } from "../../../protocol/ledger/membership/validator-set-handover.ts";
+import { createCache } from "../lib/cache.ts";
+import { bytesEqual } from "../protocol/codec/binary-reader-writer.ts";
+import { blockHash } from "../protocol/codec/block.ts";
+import type { CoverageState, Digest, Header } from "../protocol/consensus/types.ts";
+import type { Governance } from "../protocol/ledger/governance/transaction.ts";
+import type { TrustedSet } from "../protocol/ledger/membership/validator-set-handover.ts";
 import {
   provenCoverage,
   provenGovernance,
   provesOutcome,
   readFinalHeader,
-} from "../../../protocol/ledger/proofs/chain-report-verification.ts";
-import { encodeAnchor } from "../../../protocol/ledger/proofs/trust-anchor.ts";
-import type { GetChainReportResponse } from "../../../protocol/proto/validator/v1/validator_pb.js";
-import type { Claim, Shadow, TransactionOutcome } from "../../plan/observed-state-types.ts";
-import { trustAnchorFile, trustGenesis } from "../../settlement-proof-verification.ts";
-import { hex, sanitizeText } from "./parse-unverified-status.ts";
+} from "../protocol/ledger/proofs/chain-report-verification.ts";
+import { encodeAnchor } from "../protocol/ledger/proofs/trust-anchor.ts";
+import type { GetChainReportResponse } from "../protocol/proto/validator/v1/validator_pb.js";
+import { sanitizeText } from "./sanitize-text.ts";
+import { trustAnchorFile, trustGenesis } from "./trusted-chain.ts";
 import { createTrustedSets, type TrustOptions } from "./trusted-sets.ts";
-import { readShadow } from "./verify-shadow-state-root.ts";
 
 /** A governance transaction whose outcome is awaited. */
 export interface TrackedTransaction {
@@ -30,9 +29,16 @@ export interface TrackedTransaction {
   readonly hash: Uint8Array;
 }
 
+interface ProvenOutcome {
+  readonly id: string;
+  readonly outcome: "granted" | "refused";
+  /** Why it was refused, according to one validator. */
+  readonly reason: string;
+}
+
 /** Result of verifying a validator's chain report. */
-export type ReportVerification =
-  | { readonly kind: "proven"; readonly header: Header; readonly trusted: TrustedSet; readonly shadow: Claim<Shadow> }
+export type ReportVerdict =
+  | { readonly kind: "proven"; readonly header: Header; readonly trusted: TrustedSet }
   /** The report had no header, no handovers to its epoch, or only a part of them, which was followed. */
   | { readonly kind: "nothing" }
   /** The report contained something invalid; `reason` is a sentence. */
@@ -54,13 +60,13 @@ export interface LightClient {
   readonly governance: () => { readonly governance: Governance; readonly header: Header } | undefined;
   readonly coverage: () => CoverageState;
   /** Proven outcomes of the followed transactions. */
-  readonly outcomes: () => readonly TransactionOutcome[];
+  readonly outcomes: () => readonly ProvenOutcome[];
   /** Verifies the report of the pod `source`; never throws, whatever the report contains. */
   readonly verifyReport: (
     answer: GetChainReportResponse,
     followed: readonly TrackedTransaction[],
     source?: string,
-  ) => ReportVerification;
+  ) => ReportVerdict;
   /** Number of headers whose signatures were checked. */
   readonly checked: () => number;
 }
@@ -84,7 +90,7 @@ export function openLightClient(document: string, anchor: string, options: Trust
   const { anchor: first, chainName } = stored?.chainId === opened.genesis.chainId ? stored : opened.genesis;
   const sets = createTrustedSets(first, options);
   const headers = createCache<Digest, true>(headersKept);
-  const outcomes = createCache<string, TransactionOutcome>(outcomesKept);
+  const outcomes = createCache<string, ProvenOutcome>(outcomesKept);
   let latestGovernance: { readonly governance: Governance; readonly header: Header } | undefined;
   let coverage: { readonly state: CoverageState; readonly height: number } = { state: allCovered, height: 0 };
   let checked = 0;
@@ -95,7 +101,7 @@ export function openLightClient(document: string, anchor: string, options: Trust
     followed: readonly TrackedTransaction[],
   ): void {
     for (const { transaction, granted, reason, receipt } of answer.outcomes.slice(0, 64)) {
-      const wanted = followed.find(({ hash }) => hex(hash) === hex(transaction));
+      const wanted = followed.find(({ hash }) => bytesEqual(hash, transaction));
       // A granted outcome is final; the same bytes in a later block are refused there.
       if (!wanted || outcomes.peek(wanted.id)?.outcome === "granted") continue;
       if (!provesOutcome(header, { hash: wanted.hash, granted }, receipt)) continue;
@@ -108,7 +114,7 @@ export function openLightClient(document: string, anchor: string, options: Trust
     answer: GetChainReportResponse,
     followed: readonly TrackedTransaction[],
     source = "",
-  ): ReportVerification {
+  ): ReportVerdict {
     if (answer.header.length === 0) return { kind: "nothing" };
     const read = readFinalHeader(answer.header, answer.finalization);
     if (read.kind === "refused") return read;
@@ -139,7 +145,7 @@ export function openLightClient(document: string, anchor: string, options: Trust
         coverage = { state: state.modeSeq === coverage.state.modeSeq ? coverage.state : state, height: header.height };
     }
     verifyOutcomes(header, answer, followed);
-    return { kind: "proven", header, trusted, shadow: readShadow(answer, header) };
+    return { kind: "proven", header, trusted };
   }
 
   return {
@@ -160,14 +166,4 @@ export function openLightClient(document: string, anchor: string, options: Trust
       checked: () => checked,
     },
   };
-}
-
-/**
- * Keeps the last verified statement while execution is a block behind the newest header, but never hides a mismatch.
- */
-export function withKnownShadow(now: ReportVerification, before: ReportVerification): ReportVerification {
-  if (now.kind !== "proven" || before.kind !== "proven" || before.shadow.kind !== "verified") return now;
-  const { shadow } = now;
-  const isBehind = shadow.kind === "unverified" && (shadow.value as Shadow).mismatch === undefined;
-  return isBehind ? { ...now, shadow: before.shadow } : now;
 }

@@ -1,17 +1,17 @@
 /** The operator's light client against a pod that holds three retired keys. */
 import { create } from "@bufbuild/protobuf";
 import { beforeAll, expect, test } from "vitest";
-import { encodeAnchor } from "../../../protocol/ledger/proofs/trust-anchor.ts";
-import { GetChainReportResponseSchema } from "../../../protocol/proto/validator/v1/validator_pb.js";
+import { supersedes } from "../operator/reconcile/publish-anchor.ts";
+import { encodeAnchor } from "../protocol/ledger/proofs/trust-anchor.ts";
+import { GetChainReportResponseSchema } from "../protocol/proto/validator/v1/validator_pb.js";
 import {
   advanceToEpoch,
   dayMs,
   type History,
   startForgedHistory,
   startRealHistory,
-} from "../../../validator/driver/testing/retired-keys.ts";
-import { chainReportMessage } from "../../../validator/rpc/to-proto.ts";
-import { supersedes } from "../../reconcile/publish-anchor.ts";
+} from "../validator/driver/testing/retired-keys.ts";
+import { chainReportMessage } from "../validator/rpc/to-proto.ts";
 import { openLightClient } from "./light-client.ts";
 
 let real: History;
@@ -32,7 +32,11 @@ beforeAll(async () => {
 
 function open(day: number, anchor = "") {
   const { genesis } = real.swarm.chain;
-  const options = { now: () => genesis.time + day * dayMs, sources: () => ["a", "b", "c", "d"] };
+  const options = {
+    now: () => genesis.time + day * dayMs,
+    sources: () => ["a", "a2", "b", "c", "d"],
+    seatOf: (pod: string) => pod[0]!,
+  };
   const opened = openLightClient(JSON.stringify(genesis), anchor, options);
   if (opened.kind === "invalid") throw new Error(opened.reason);
   const client = opened.lightClient;
@@ -44,7 +48,7 @@ function open(day: number, anchor = "") {
 test("after genesis has expired, one pod's signatures prove nothing, and two of four that agree restore trust", async () => {
   expect(await open(1).ask("a", forged)).toBe("proven");
   const { client, ask } = open(401);
-  expect([await ask("a", forged), await ask("a", forged), await ask("b", real)]).toEqual(Array(3).fill("nothing"));
+  expect([await ask("a", forged), await ask("a2", forged), await ask("b", real)]).toEqual(Array(3).fill("nothing"));
   expect([await ask("c", real), await ask("b", real), await ask("a", forged)]).toEqual(["proven", "proven", "refused"]);
   expect(client.anchor()).toBe(encodeAnchor("test", await real.anchor()));
 });

@@ -1,7 +1,7 @@
 /** Quorum read: queries all validators in parallel and accepts a reply once F + 1 voting power returns it. */
 
-import type { Directory } from "./participant-directory.ts";
-import type { Validator } from "./validator-client.ts";
+import { isBelieved, powerOf, type Trust } from "./trust.ts";
+import type { Validator } from "./validator-pool.ts";
 
 /** The seats behind each reply, by the reply's identity. Reuse it across rounds so that late replies count. */
 export type ReplyTally = Map<string, Set<string>>;
@@ -14,28 +14,25 @@ export type ReplyTally = Map<string, Set<string>>;
  */
 export function quorumRead<T>(
   validators: readonly Validator[],
-  { powers, faultPower }: Pick<Directory, "powers" | "faultPower">,
-  query: (client: Validator["client"]) => Promise<T | undefined>,
+  trust: Trust,
+  query: (client: Validator["client"], seat: string) => Promise<T | undefined>,
   identityOf: (answer: T) => string,
   tally: ReplyTally = new Map(),
 ): Promise<T | undefined> {
-  // Power counts by seat: during a seat's replacement, two validators may reply for it.
-  const powerOf = (seats: Iterable<string>) =>
-    Iterator.from(seats).reduce((sum, seat) => sum + (powers.get(seat) ?? 0), 0);
-  const total = powerOf(powers.keys());
+  const total = powerOf(trust, trust.powers.keys());
   const responded = new Set<string>();
   const { promise, resolve } = Promise.withResolvers<T | undefined>();
   const requests = validators.map(async ({ seat, client }) => {
-    const reply = await query(client);
+    const reply = await query(client, seat);
     responded.add(seat);
     if (reply !== undefined) {
       const identity = identityOf(reply);
       const seats = (tally.get(identity) ?? new Set()).add(seat);
       tally.set(identity, seats);
-      if (powerOf(seats) > faultPower) return resolve(reply);
+      if (isBelieved(trust, seats)) return resolve(reply);
     }
     // Every validator that is not faulty may have answered by now.
-    if (powerOf(responded) >= total - faultPower) resolve(undefined);
+    if (powerOf(trust, responded) >= total - trust.faultPower) resolve(undefined);
   });
   void Promise.allSettled(requests).then(() => resolve(undefined));
   return promise;
@@ -57,13 +54,3 @@ export const identityOfReply = (reply: unknown): string =>
     if (this[name] instanceof Uint8Array) return Buffer.from(this[name]).toString("base64");
     return typeof value === "bigint" ? String(value) : value;
   });
-
-/** Returns the greatest height that seats with more than F voting power reach; undefined if too few are listed. */
-export function agreedHeight({ powers, faultPower }: Directory, bySeat: ReadonlyMap<string, number>) {
-  let power = 0;
-  for (const [seat, height] of [...bySeat].sort(([, a], [, b]) => b - a)) {
-    power += powers.get(seat) ?? 0;
-    if (power > faultPower) return height;
-  }
-  return undefined;
-}

@@ -1,11 +1,11 @@
 /** Follows the chain through all validators, and passes each block on once a quorum agrees on it. */
 import { createHash } from "node:crypto";
 import { Code, ConnectError } from "@connectrpc/connect";
-import { sleep } from "../../lib/async/sleep.ts";
-import type { SettledBlock } from "../../protocol/proto/validator/v1/validator_pb.js";
+import { sleep } from "../lib/async/sleep.ts";
+import type { SettledBlock } from "../protocol/proto/validator/v1/validator_pb.js";
 import { type BlockQuorum, createBlockQuorum } from "./block-quorum.ts";
-import type { Directory } from "./participant-directory.ts";
-import type { Validator } from "./validator-client.ts";
+import type { Trust } from "./trust.ts";
+import type { Validator } from "./validator-pool.ts";
 
 export interface FollowOptions {
   /** A live array: its entries change while the gateway runs. */
@@ -15,7 +15,8 @@ export interface FollowOptions {
   /** Institution whose settlements to watch; 0xffffffff for all of `bics`. */
   readonly institution: number;
   readonly bics?: string[];
-  readonly directory: () => Directory;
+  /** Returns the chain's present powers. */
+  readonly directory: () => Trust;
   /** Acts on an agreed block and is awaited before the next. A rejection stops the follower. */
   readonly onBlock: (block: SettledBlock) => Promise<void>;
   readonly onStream?: (seat: string, open: boolean) => void;
@@ -59,8 +60,7 @@ export async function followSettlements(options: FollowOptions): Promise<void> {
             validator,
             streamFromValidator(options, quorum, validator, changes, signal).finally(() => streams.delete(validator)),
           );
-      const { powers, faultPower } = options.directory();
-      quorum.setPowers(powers, faultPower);
+      quorum.setTrust(options.directory());
       const changed = changes.next();
       const last = quorum.missingUpTo();
       if (last !== missing.last) missing = { last, since: performance.now() };
@@ -133,7 +133,7 @@ async function streamFromValidator(
   options.onStream?.(seat, false);
 }
 
-/** Equal reports are usually one object (`shared-decoding.ts`). */
+/** Equal reports are usually one object (`gateway/chain/shared-decoding.ts`). */
 const identities = new WeakMap<SettledBlock, string>();
 
 /** Returns a digest of all report fields that the gateway relies on. */

@@ -3,12 +3,13 @@
  * report in chain order and may omit blocks without messages, so a seat that passes a height without reporting it
  * attests that the block was empty.
  */
+import { agreedHeight, believedReplies, isBelieved, type Trust } from "./trust.ts";
 
 /** One validator's report of a settled block. */
 interface Report<Block> {
   readonly seat: string;
   readonly height: number;
-  /** Digest of all fields that the gateway relies on: equal for matching reports. */
+  /** Digest of all fields that the reader relies on: equal for matching reports. */
   readonly identity: string;
   readonly block: Block;
 }
@@ -27,7 +28,7 @@ export interface BlockQuorum<Block> {
   /** Skips every height up to and including this one. */
   skipTo(upTo: number): void;
   /** Sets the voting powers, which may change with each epoch. */
-  setPowers(powers: ReadonlyMap<string, number>, faultPower: number): void;
+  setTrust(trust: Trust): void;
   /** Number of reported heights that are not agreed on yet. */
   readonly pending: number;
 }
@@ -35,8 +36,7 @@ export interface BlockQuorum<Block> {
 /** Creates a block quorum that starts above the given height. */
 export function createBlockQuorum<Block>(above: number): BlockQuorum<Block> {
   let height = above;
-  let powers: ReadonlyMap<string, number> = new Map();
-  let faultPower = Number.POSITIVE_INFINITY;
+  let trust: Trust = { powers: new Map(), faultPower: 0 };
   const reports = new Map<number, Map<string, Report<Block>>>();
   /** The highest height each seat has reported. */
   const passed = new Map<string, number>();
@@ -49,20 +49,10 @@ export function createBlockQuorum<Block>(above: number): BlockQuorum<Block> {
     for (const reported of reports.keys()) if (found === undefined || reported < found) found = reported;
     return found;
   };
-  const agreedAt = (bySeat: ReadonlyMap<string, Report<Block>>): Report<Block> | undefined => {
-    const power = new Map<string, number>();
-    for (const report of bySeat.values()) {
-      const sum = (power.get(report.identity) ?? 0) + (powers.get(report.seat) ?? 0);
-      if (sum > faultPower) return report;
-      power.set(report.identity, sum);
-    }
-    return undefined;
-  };
   /** True when more than the faulty power is past the height without a report: the block is invented, or was empty. */
   const isSkippedByQuorum = (at: number, bySeat: ReadonlyMap<string, Report<Block>>): boolean => {
-    let denying = 0;
-    for (const [seat, power] of powers) if (!bySeat.has(seat) && (passed.get(seat) ?? 0) > at) denying += power;
-    return denying > faultPower;
+    const denying = passed.keys().filter((seat) => !bySeat.has(seat) && passed.get(seat)! > at);
+    return isBelieved(trust, denying);
   };
 
   return {
@@ -82,7 +72,7 @@ export function createBlockQuorum<Block>(above: number): BlockQuorum<Block> {
     next() {
       for (let at = lowest(); at !== undefined; at = lowest()) {
         const bySeat = reports.get(at)!;
-        const report = agreedAt(bySeat);
+        const [report] = believedReplies(trust, bySeat.values());
         if (report === undefined && !isSkippedByQuorum(at, bySeat)) return undefined;
         reports.delete(at);
         height = at;
@@ -92,23 +82,17 @@ export function createBlockQuorum<Block>(above: number): BlockQuorum<Block> {
     },
     setRetainedFrom: (seat, from) => void retainedFrom.set(seat, from),
     missingUpTo() {
-      let power = 0;
-      const byReach = [...powers].sort(([a], [b]) => (retainedFrom.get(a) ?? 0) - (retainedFrom.get(b) ?? 0));
-      for (const [seat, units] of byReach) {
-        power += units;
-        if (power <= faultPower) continue;
-        const last = (retainedFrom.get(seat) ?? 0) - 1;
-        return last > height ? last : undefined;
-      }
-      return undefined;
+      // Negated, because the lowest height that enough seats keep is wanted.
+      const negated = new Map(trust.powers.keys().map((seat) => [seat, -(retainedFrom.get(seat) ?? 0)]));
+      const keptFrom = -(agreedHeight(trust, negated) ?? 0);
+      return keptFrom - 1 > height ? keptFrom - 1 : undefined;
     },
     skipTo(upTo) {
       for (const reported of [...reports.keys()]) if (reported <= upTo) reports.delete(reported);
       height = Math.max(height, upTo);
     },
-    setPowers(newPowers, newFaultPower) {
-      powers = newPowers;
-      faultPower = newFaultPower;
+    setTrust(next) {
+      trust = next;
     },
   };
 }

@@ -26,3 +26,9 @@ export function createSourceOrder(now = () => performance.now()) {
     },
   });
 }
+
+/** Returns the sources beginning at another one for each turn, so that none sets the pace or gets all the load. */
+export function inTurn<Source>(sources: readonly Source[], turn: number): Source[] {
+  const first = turn % sources.length;
+  return [...sources.slice(first), ...sources.slice(0, first)];
+}

@@ -1,15 +1,15 @@
 import { clone, create } from "@bufbuild/protobuf";
 import fc from "fast-check";
 import { beforeAll, describe, expect, test } from "vitest";
-import { decodeHeader } from "../../../protocol/codec/block.ts";
+import { certifiedSets } from "../operator/observe/reports/validator-set-for-planner.ts";
+import { decodeHeader } from "../protocol/codec/block.ts";
 import {
   type GetChainReportResponse,
   GetChainReportResponseSchema,
-} from "../../../protocol/proto/validator/v1/validator_pb.js";
-import { type SimulatedChain, startSimulatedChain } from "../../../testkit/virtual-time/validators.ts";
-import { clockOf } from "../../../validator/driver/testing/trust-anchor.ts";
+} from "../protocol/proto/validator/v1/validator_pb.js";
+import { type SimulatedChain, startSimulatedChain } from "../testkit/virtual-time/validators.ts";
+import { clockOf } from "../validator/driver/testing/trust-anchor.ts";
 import { type LightClient, openLightClient as open } from "./light-client.ts";
-import { certifiedSets } from "./validator-set-for-planner.ts";
 
 let chain: SimulatedChain;
 let answer: GetChainReportResponse;

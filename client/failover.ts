@@ -1,4 +1,5 @@
 /** Failover between validators: the order in which they are tried, and hedged requests when one has gone silent. */
+import { inTurn } from "./source-order.ts";
 
 /** One end of a connection. */
 export interface FailoverTarget {
@@ -40,7 +41,7 @@ function* failoverOrder<Target extends FailoverTarget>(
   yield* preferred;
   const others = [false, true].flatMap((remote) => {
     const group = targets.filter((target) => (target.isRemote ?? false) === remote && !preferred.includes(target));
-    return [...group.splice(first % group.length), ...group];
+    return inTurn(group, first);
   });
   const { early = [], late = [] } = Object.groupBy(others, (target) => (isFailing(target) ? "late" : "early"));
   yield* [...early, ...late];

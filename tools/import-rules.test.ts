@@ -156,7 +156,10 @@ describe("pure cores", () => {
     "protocol/consensus/voting-power.ts",
   ];
   test.each([
-    { core: cores, allowed: ["protocol/codec", "protocol/netting", "@noble/hashes", "@chainsafe/hashtree", "zod"] },
+    {
+      core: cores,
+      allowed: ["lib/assert.ts", "protocol/codec", "protocol/netting", "@noble/hashes", "@chainsafe/hashtree", "zod"],
+    },
     { core: ["validator/signing/signing-record.ts"], allowed: ["protocol/consensus/types.ts"] },
     { core: ["operator/analysis"], allowed: [] },
     {

@@ -3,6 +3,7 @@
  * own state is wrong.
  */
 
+import { assert } from "../../lib/assert.ts";
 import { aggregatorsOf, isAggregator, usesAggregators } from "./aggregators.ts";
 import {
   dropFinalBatches,
@@ -90,6 +91,7 @@ export function applyCertificate(draft: Draft, certificate: Verified<Certificate
   const { state, effects } = draft;
   const isOwnExtension = assembledHere && hasLateVotes(state, certificate);
   if (!isOwnExtension && !isNewCertificate(state, certificate)) return ignoreInput(draft, "certificate-known");
+  assert(certificate.epoch === state.config.epoch, "a certificate counts only in its epoch");
   const { view, block } = certificate;
   const round = roundOf(state, view);
   effects.push({ kind: "keep-certificate", certificate });
@@ -256,6 +258,7 @@ export function advanceFinality(draft: Draft): void {
 /** Commits up to a finalization. If the chain to it is incomplete, returns the newest missing block instead. */
 export function commitTo(draft: Draft, tip: Verified<Certificate>): Digest | undefined {
   const { state, effects } = draft;
+  assert(tip.kind === "finalize", "only a finalization commits");
   const chain = ancestry(state, tip.block);
   if (chain.kind === "conflict")
     throw new SafetyViolationError(`finalized block ${tip.block} does not extend ${state.finalized.hash}`, tip);
@@ -266,6 +269,7 @@ export function commitTo(draft: Draft, tip: Verified<Certificate>): Digest | und
   for (const block of chain.blocks) {
     if (!parent || !isCarrier(block, parent)) {
       committed.push(block);
+      assert(block.header.height === state.finalized.height + committed.length, "final heights have no gap");
       fetchMissingBatches(draft, block, tip.signers);
       effects.push({ kind: "commit", block, finalization: tip });
     }
@@ -273,6 +277,7 @@ export function commitTo(draft: Draft, tip: Verified<Certificate>): Digest | und
   }
   const last = chain.blocks.at(-1);
   if (!last) return undefined;
+  assert(last.header.view === tip.view, "a quorum finalizes a block in the block's own view");
   state.coverage = addFinalBlocks(state.coverage, committed);
   const { view, height, time, closing } = last.header;
   state.finalized = { view, height, hash: last.hash, time, closed: closing, certificate: tip };
@@ -361,6 +366,7 @@ function advanceSettlement(draft: Draft, certificate: Certificate): void {
   const { state } = draft;
   const next = settleCovered(state.coverage);
   if (next === state.coverage) return;
+  assert(next.settled <= state.finalized.height, "only final blocks settle");
   state.coverage = next;
   draft.effects.push({ kind: "settle", height: next.settled, finalization: certificate });
 }
@@ -402,14 +408,10 @@ export function assembleIfQuorum(draft: Draft, ballot: Pick<Ballot, "kind" | "vi
   const round = roundOf(state, view);
   if (round.assembling[kind] || certificateOf(round, kind)) return;
   const votes = [...round.votes[kind].values()].filter((vote) => vote.block === block);
-  if (
-    powerOf(
-      state.config,
-      votes.map((vote) => vote.signer),
-    ) < state.totals.quorum
-  )
-    return;
+  const signers = votes.map((vote) => vote.signer);
+  if (powerOf(state.config, signers) < state.totals.quorum) return;
   if (kind === "finalize" && shouldAwaitMoreVotes(draft, view, votes)) return;
+  assert(new Set(signers).size === signers.length, "a seat signs once");
   updateRound(draft, view, { assembling: { ...round.assembling, [kind]: true } });
   votes.sort((a, b) => a.signer - b.signer);
   draft.effects.push({ kind: "assemble", ballot: { kind, epoch: state.config.epoch, view, block }, votes });
@@ -430,5 +432,6 @@ export function assembleAfterGrace(draft: Draft): void {
 }
 
 function certificateOf(round: ReturnType<typeof roundOf>, kind: VoteKind): Certificate | undefined {
-  return kind === "notarize" ? round.notarization : kind === "nullify" ? round.nullification : round.finalization;
+  if (kind === "notarize") return round.notarization;
+  return kind === "nullify" ? round.nullification : round.finalization;
 }

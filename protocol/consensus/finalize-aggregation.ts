@@ -2,6 +2,8 @@
  * Turns finalize votes into few finalizations in a set with aggregators, because each one may cost every member a
  * verification. Usually there are two: one as soon as it can settle the block, and one with the late votes.
  */
+
+import { assert } from "../../lib/assert.ts";
 import { setDeadline } from "./aggregation-deadlines.ts";
 import { isAggregator } from "./aggregators.ts";
 import { needsSignOfLife } from "./member-activity.ts";
@@ -41,8 +43,14 @@ export function gatherFinalizeVotes(
   const { state, effects } = draft;
   const { config } = state;
   const { finalization: held, assembling, votes: received } = roundOf(state, view);
-  if (held ? held.block !== block : assembling.finalize || view <= state.finalized.view) return;
-  if (!held && powerOf(config, received.finalize.keys()) < state.totals.quorum) return;
+  if (held) {
+    // Late votes can extend only the block that is already final.
+    if (held.block !== block) return;
+  } else {
+    if (assembling.finalize) return;
+    if (view <= state.finalized.view) return;
+    if (powerOf(config, received.finalize.keys()) < state.totals.quorum) return;
+  }
   const signed = new Set(held?.signers);
   const late = [...received.finalize.values()].filter((vote) => vote.block === block && !signed.has(vote.signer));
   if (late.length === 0) return;
@@ -50,10 +58,15 @@ export function gatherFinalizeVotes(
   const votes = late.filter(({ signer }) => isWanted(signer));
   const signers = [...signed, ...votes.map(({ signer }) => signer)];
   if (votes.length === 0 || powerOf(config, signers) < state.totals.quorum) return;
-  const completesRegions = !(held && settles(state, held.signers)) && settles(state, signers);
+  const isSettling = held !== undefined && settles(state, held.signers);
+  const completesRegions = !isSettling && settles(state, signers);
   if (!isDue && !completesRegions && powerOf(config, signers) < state.totals.total)
     return setDeadline(draft, { kind: "gather", view, block }, gatherMs(state));
-  if (held) return void effects.push({ kind: "extend", certificate: held, votes });
+  assert(new Set(signers).size === signers.length, "a seat signs once");
+  if (held) {
+    effects.push({ kind: "extend", certificate: held, votes });
+    return;
+  }
   updateRound(draft, view, { assembling: { ...assembling, finalize: true } });
   effects.push({ kind: "assemble", ballot: { kind: "finalize", epoch: config.epoch, view, block }, votes });
 }

@@ -20,7 +20,8 @@ type Kind = "evidence" | "decision" | "request";
 const maxPerKind = 64;
 
 export function kindOf({ transaction: { bytes } }: PendingTransaction): Kind {
-  return isEvidence(bytes) ? "evidence" : authorityOf(bytes) === "governance" ? "decision" : "request";
+  if (isEvidence(bytes)) return "evidence";
+  return authorityOf(bytes) === "governance" ? "decision" : "request";
 }
 
 /**

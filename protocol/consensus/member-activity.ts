@@ -57,7 +57,8 @@ export function recordSigners(draft: Draft, { kind, view, signers }: Verified<Ce
   const { state, time } = draft;
   const isAggregated = usesAggregators(state.config);
   // With aggregators BLS keys sign nullifications too, which show who is alive while nothing becomes final.
-  if (!(kind === "finalize" || (kind === "nullify" && isAggregated)) || !isCurrentView(state, view)) return;
+  const showsLife = kind === "finalize" || (kind === "nullify" && isAggregated);
+  if (!showsLife || !isCurrentView(state, view)) return;
   vouchFor(draft, signers);
   if (!isAggregated) return;
   const activity = new Map(state.activity);

@@ -1,5 +1,6 @@
 /** The leader's turn (rule 0): what to propose on which parent, and how long to wait for something to propose. */
 
+import { assert } from "../../lib/assert.ts";
 import { selectBatches, unorderedBatches } from "./batch-index.ts";
 import { ancestry, justifiedParent, mustClose, type Parent } from "./block-tree.ts";
 import { fetchBlock, fetchViews } from "./certificate-handling.ts";
@@ -62,6 +63,9 @@ export function proposeCurrent(draft: Draft): void {
     ...pair,
     ...reportTurn(state),
   };
+  assert(parent.view < header.view, "a parent is of an earlier view");
+  assert(header.rootHeight >= parent.rootHeight, "the named root never goes back");
+  assert(body.batches.length <= config.parameters.maxBlockBatches, "a leader keeps the limit that it is judged by");
   updateRound(draft, state.view, { own: { ...round.own, proposed: true } });
   state.idleDeadline = undefined;
   effects.push({
@@ -156,7 +160,9 @@ function payloadWaitMs(state: State, parent: Parent, lagging: boolean, now: numb
   const payments = state.coverage.unsettled.some((entry) => entry.payments);
   const idle = payments ? Math.min(settleInterval, idleInterval) : idleInterval;
   const isSteady = lagging || isOverdue(state, parent) || (pushing && isStuck(state, parent));
-  const maxWaitMs = isSteady ? minTimeout / 3 : pushing ? currentTimeout(state) / 3 : idle;
+  let maxWaitMs = idle;
+  if (isSteady) maxWaitMs = minTimeout / 3;
+  else if (pushing) maxWaitMs = currentTimeout(state) / 3;
   return Math.max(0, Math.min(state.enteredAt + maxWaitMs, Math.max(ready, now)) - now);
 }
 

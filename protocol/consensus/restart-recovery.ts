@@ -1,4 +1,6 @@
 /** Rebuilds the core's state after a restart from the durable record alone (internals/consensus.md, Durable before sent). */
+
+import { assert } from "../../lib/assert.ts";
 import { batchHeightsOf } from "./block-tree.ts";
 import { electLeader } from "./leader-election.ts";
 import { addFinalBlocks, type CoverageTracker, initialCoverage } from "./region-coverage.ts";
@@ -14,7 +16,7 @@ import { emptyRound, type Round, withOwnVote } from "./view-state.ts";
  */
 export function recover(config: EpochConfig, self: SeatIndex | undefined, record: DurableRecord): State {
   const newest = record.executed.at(-1);
-  if (!newest) throw new Error("a durable record names at least one executed state");
+  assert(newest, "a durable record names at least one executed state");
   const fresh = startEpoch(config, self, newest);
   const finalized = record.finalized
     ? {

@@ -4,6 +4,7 @@
  * one.
  */
 
+import { assert } from "../../lib/assert.ts";
 import { handleBatchInput, pruneAwaitedBatches } from "./batch-index.ts";
 import { parentByHash } from "./block-tree.ts";
 import {
@@ -142,9 +143,22 @@ export function step(state: State, input: Input, time: Time): Step {
   const draft: Draft = { state: { ...state }, effects: [], time };
   handleInput(draft, input);
   if (draft.state.started) applyRules(draft);
+  assertProgress(state, draft.state);
   // A learner would only repeat what members send each other, and a blue-green rollout has one for each member.
   const effects = state.self === undefined ? draft.effects.filter(({ kind }) => kind !== "broadcast") : draft.effects;
   return { state: draft.state, effects };
+}
+
+/** Asserts what holds after every step, whatever its input was. */
+function assertProgress(before: State, after: State): void {
+  assert(after.view >= before.view, "the view never goes back");
+  assert(after.view > after.finalized.view, "the view of a final block is over");
+  assert(after.finalized.view >= before.finalized.view, "finality never goes back");
+  assert(after.coverage.settled >= before.coverage.settled, "settlement never goes back");
+  if (after.finalized.view === before.finalized.view)
+    assert(after.finalized.hash === before.finalized.hash, "a final block is never replaced");
+  if (before.finalized.closed) assert(after.finalized.closed, "a closed epoch stays closed");
+  if (before.quarantined) assert(after.quarantined, "no input ends a quarantine");
 }
 
 /** Runs the rules in order. Each does nothing if its conditions do not hold or its work is done. */

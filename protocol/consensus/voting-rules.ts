@@ -1,5 +1,6 @@
 /** Casts this member's votes (rules 1 to 5) and handles the others'. */
 
+import { assert } from "../../lib/assert.ts";
 import { usesAggregators } from "./aggregators.ts";
 import { arePaymentsHeld, fetchMissingBatches, isPayloadHeld, withoutRepeated } from "./batch-index.ts";
 import { ancestry, validateProposal } from "./block-tree.ts";
@@ -24,10 +25,21 @@ function castVote(draft: Draft, kind: VoteKind, view: View, block: Block | undef
   const round = roundOf(state, view);
   const ballot: Ballot = { kind, epoch: state.config.epoch, view, block: block?.hash ?? zeroDigest };
   if (!maySign(state) || !allowedByOwnVotes(round.own, ballot)) return false;
+  assertJustified(state, round, kind, block);
   updateRound(draft, view, { own: withOwnVote(round.own, ballot) });
   const to = routeVote(draft, ballot);
   effects.push({ kind: "cast", ballot, block, reason, ...(to && { to }) });
   return true;
+}
+
+/** Asserts what the rules have established before a vote. The signing guard checks rules 1 and 2 a second time. */
+function assertJustified(state: State, round: Round, kind: VoteKind, block: Block | undefined): void {
+  if (kind !== "finalize") assert(round.view === state.view, "only a finalize vote is cast in a view that was left");
+  if (kind === "nullify") return assert(round.giveUp !== undefined, "a view is given up for a reason");
+  assert(block?.header.view === round.view, "a vote names a block of its view");
+  if (kind === "notarize") return assert(block.header.proposer === round.leader, "only the leader's block gets a vote");
+  const certificate = round.notarization ?? round.finalization;
+  assert(certificate?.block === block.hash, "only a notarized block gets a finalize vote");
 }
 
 /** Votes for the proposal of the current view once it is valid and its payload is held. Gives up on an invalid one. */

@@ -1,5 +1,6 @@
 /** Executes final blocks in order on accounts and chain state, and computes the state root after each. */
 
+import { assert } from "../../lib/assert.ts";
 import { type Decoded, decoded, refused } from "../codec/decode-result.ts";
 import type { Block, Digest, EpochConfig } from "../consensus/types.ts";
 import { epoch, seatIndex, height as toHeight, zeroDigest } from "../consensus/types.ts";
@@ -139,14 +140,13 @@ export function openLedger(
   let current: OpenBlock | undefined;
 
   function requireCurrent() {
-    if (!current) throw new Error("no block is being executed");
+    assert(current, "a block is being executed");
     return current;
   }
 
   function begin(next: Block): void {
-    if (current) throw new Error(`block ${current.block.header.height} is not ended`);
-    if (next.header.height !== executed.height + 1)
-      throw new Error(`block ${next.header.height} does not follow ${executed.height}`);
+    assert(!current, "a block ends before the next begins");
+    assert(next.header.height === executed.height + 1, `block ${next.header.height} follows ${executed.height}`);
     const { header } = next;
     const rules = activateRules(header.height);
     // Only an executing ledger prunes keys, again after a restart. Others are opened to check a peer's state.
@@ -185,6 +185,7 @@ export function openLedger(
     ({ height, time } = header);
     if (governance.length > 0) governanceHeight = height;
     times = advanceRetention(times, header, state);
+    assert(history.count === height, "the history has one leaf for each block");
     checkInvariants(state, accounts);
     checkCounts(body.batches, payments.sources, payments.outcomes);
     if (header.closing) anchor = { hash, height: header.height, time, rootHeight: header.height, root: zeroDigest };
@@ -234,13 +235,12 @@ export function openLedger(
     apply: (batch, authentic) => requireCurrent().payments.apply(batch, authentic),
     end,
     nextEpoch(closing) {
-      if (config.anchor.hash !== closing.hash)
-        throw new Error(`block ${closing.hash} is not the closing block executed last`);
+      assert(config.anchor.hash === closing.hash, "an epoch follows the closing block executed last");
       return config;
     },
     ...recentProofs,
     snapshot: () => {
-      if (current) throw new Error("a snapshot is taken between blocks");
+      assert(!current, "a snapshot is taken between blocks");
       const fields = Array.from({ length: accounts.count }, (_, i) => accounts.fields(i));
       const storedAnchor = anchor.height === height ? { ...anchor, root: zeroDigest } : anchor;
       const pending = table.entries();

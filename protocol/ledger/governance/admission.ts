@@ -142,8 +142,9 @@ function checkAdmissible(
         transaction.closesEpoch ? checkUndecided(governance, parsed.value, time, options.position().epochStart) : "",
       );
     // An open proposal gets its answer from execution.
-    if (authority === "approval" ? findOpen(governance, parsed.value.id) : isDue(governance, parsed.value.id))
-      return grant(now);
+    const isOpen =
+      authority === "approval" ? findOpen(governance, parsed.value.id) : isDue(governance, parsed.value.id);
+    if (isOpen) return grant(now);
   }
   // The version in force and institutions' keys change within an epoch, so no block is judged by them.
   const readsChangingState = action.kind === "activate-protocol" || action.kind === "require-second-keys";

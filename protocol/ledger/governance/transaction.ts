@@ -423,8 +423,9 @@ function parse(bytes: Uint8Array): Decoded<ParsedTransaction> {
   const body = input.bytes(length);
   const isSingle = authority === "site" || authority === "institution" || authority === "agent";
   const { remaining } = input;
-  if (input.failed || remaining === 0 || (isSingle && remaining !== 64 && remaining !== maxSignatureLength))
-    return refused("governance: invalid layout");
+  const isOneSignature = remaining === 64 || remaining === maxSignatureLength;
+  const isSigned = isSingle ? isOneSignature : remaining !== 0;
+  if (input.failed || !isSigned) return refused("governance: invalid layout");
   const signed = { chainId, signedBytes: bytesToSign(chainId, authority, body) };
   const content = parseCanonicalJson(body);
   if (authority === "site") {

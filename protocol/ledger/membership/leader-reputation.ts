@@ -50,7 +50,8 @@ export function scoreTurn(reputation: Reputation, config: EpochConfig, header: H
   const id = config.members[leader]?.id ?? "";
   const known = reputation.standings.find((each) => each.id === id);
   const isMissed = header.parentView < header.view - 1;
-  const fault = isMissed ? "missed" : header.turnDelay > reputationMargin ? "slow" : undefined;
+  const delayFault = header.turnDelay > reputationMargin ? "slow" : undefined;
+  const fault = isMissed ? "missed" : delayFault;
   const reason = fault ?? known?.reason;
   if (reason === undefined) return reputation;
   const score = Math.max(0, (known?.score ?? maxScore) + (fault ? -step : step));

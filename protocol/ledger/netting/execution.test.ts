@@ -28,7 +28,7 @@ import { testFrauds } from "../testing/netting-frauds.ts";
 import { createSignedChain, restorePoint } from "../testing/signed-chain.ts";
 
 const { verifyingKey, proofs } = JSON.parse(
-  readFileSync(new URL("golden/netting-proofs.json", import.meta.url), "utf8"),
+  readFileSync(new URL("../golden/netting-proofs.json", import.meta.url), "utf8"),
 );
 const [group, bic] = ["retail", banks[0]!];
 const pay = (on: NettingChain, amount = 1) => on.settle(on.cosign(entry(0, 1, amount)));

@@ -1,5 +1,6 @@
 /** Executes the payment messages of one block, each once, and collects their receipts and outcomes. */
 import { hexToBytes } from "@noble/hashes/utils.js";
+import { assert } from "../../../lib/assert.ts";
 import { bytesEqual } from "../../codec/binary-reader-writer.ts";
 import { creditBundle, entryHashesOf, messageIdOf, type PaymentMessage } from "../../codec/payment-message.ts";
 import type { Header } from "../../consensus/types.ts";
@@ -139,6 +140,7 @@ export function openPayments(options: PaymentsOptions): Payments {
     entries?: Uint8Array,
   ): void {
     const { institution, count } = message.header;
+    assert(codes.length === count, "each payment has one receipt");
     const settled = count - countUnsettled(codes);
     nextPosition += count;
     sources.push(receiptSource(message, messageHash, codes));

@@ -2,6 +2,8 @@
  * Judges one record against the accounts, on words read in place. This is the hot path: it allocates nothing unless the
  * record has a time, or a date that has not opened.
  */
+
+import { assert } from "../../../lib/assert.ts";
 import { type PaymentRecord, readRecord, recordLength } from "../../codec/payment-message.ts";
 import { accountMask, recordFlag, recordTypes } from "../../codec/record-types.ts";
 import { type AccountColumns, maxBalance } from "../accounts/accounts.ts";
@@ -169,7 +171,14 @@ export function countToday({ columns, days }: ValidationInputs, account: number,
   columns.dayTotal[account] = (columns.dayTotal[account] as number) + amount;
 }
 
-export function moveMoney({ balance }: AccountColumns, debtor: number, creditor: number, amount: number): void {
+export function moveMoney(
+  { balance, currency }: AccountColumns,
+  debtor: number,
+  creditor: number,
+  amount: number,
+): void {
+  assert(amount > 0, "money moves from the debtor to the creditor");
+  assert(currency[debtor] === currency[creditor], "money stays in its currency");
   if (debtor === creditor) return;
   balance[debtor] = (balance[debtor] as number) - amount;
   balance[creditor] = (balance[creditor] as number) + amount;

@@ -1,5 +1,6 @@
 /** Begins and ends pending payments within one block (docs/reference/pending-payments.md). */
 
+import { assert } from "../../../lib/assert.ts";
 import { readReasonCode } from "../../codec/decision-record.ts";
 import { creditTransfer, type PaymentRecord, recordLength } from "../../codec/payment-message.ts";
 import { holdDeadline, idOf, type PendingPayment, type Resolution, readPending } from "../../codec/pending-payment.ts";
@@ -10,7 +11,7 @@ import { referenceKind, resolutionKeyKind } from "../executed-keys/kinds.ts";
 import { businessDayAt } from "../payments/business-days.ts";
 import { findResolution } from "../payments/keys.ts";
 import { calendarOf, dayOf, openingOf } from "../payments/open-days.ts";
-import { receiptCode } from "../payments/receipt-codes.ts";
+import { isPending, receiptCode } from "../payments/receipt-codes.ts";
 import { resolutionDetail } from "../payments/resolution-keys.ts";
 import { countToday, maxReviewMs, moveMoney, type ValidationInputs, validatePayment } from "../payments/rules.ts";
 import type { ExecutedKeys } from "../types.ts";
@@ -58,6 +59,7 @@ function waitingDeadline(calendars: ChainState["calendars"], time: number, recor
 
 /** Enters a payment for which `validatePayment` gave this reason. Returns the reason, or else a rejection. */
 export function admitPending(context: BlockContext, record: PaymentRecord, reason: number, envelope: Envelope): number {
+  assert(isPending(reason), "a payment waits for a reason");
   const { rules, height } = context;
   const { table, time, days } = rules;
   const { sender, messageKey, position, zone, delegated, message, index, expiry } = envelope;
@@ -93,6 +95,7 @@ export function admitPending(context: BlockContext, record: PaymentRecord, reaso
 
 /** Ends a pending payment. The caller moves the money of one that settles. */
 export function resolve(context: BlockContext, entry: PendingEntry, code: number, reasonCode = ""): void {
+  assert(!isPending(code), "a payment ends with a final code");
   const payment = readPending(entry.bytes);
   context.rules.table.remove(entry);
   context.ended.push({ entry, resolution: { payment, code, reasonCode } });
@@ -131,11 +134,14 @@ export function applyDecision(
   if (!entry || !table.has(entry)) return receiptCode("not-pending");
   const isCancel = decision.type === "cancel";
   const isReview = entry.reason === underReview;
-  if (institution !== (isCancel || isReview ? entry.sender : entry.receiver)) return receiptCode("not-the-owner");
+  const decider = isCancel || isReview ? entry.sender : entry.receiver;
+  if (institution !== decider) return receiptCode("not-the-owner");
   const { debtor, creditor, amount, currency } = decision;
   const isSame = debtor === entry.debtor && creditor === entry.creditor && amount === entry.amount;
-  if (!isSame || currency !== columns.currency[debtor] || isCancel === (entry.reason === held || isReview))
-    return receiptCode("not-allowed");
+  if (!isSame || currency !== columns.currency[debtor]) return receiptCode("not-allowed");
+  // A hold or a review is accepted or rejected. Only the other payments can be cancelled.
+  const awaitsAnswer = entry.reason === held || isReview;
+  if (isCancel === awaitsAnswer) return receiptCode("not-allowed");
   // A release moves the bank's own money, past the limits of its delegate.
   if (isReview && byDelegate) return receiptCode("delegate-limit");
   // More holds may be due than one block times out.
@@ -163,6 +169,7 @@ function endReview(context: BlockContext, entry: PendingEntry, isReleased: boole
 }
 
 function settleHold(context: BlockContext, entry: PendingEntry): void {
+  assert(entry.reason === held, "only money that is held moves without a check of funds");
   const { columns } = context.rules;
   const { debtor, creditor, amount } = entry;
   if (isSuspended(context.rules, entry)) resolve(context, entry, receiptCode("suspended"));
@@ -176,6 +183,7 @@ function settleHold(context: BlockContext, entry: PendingEntry): void {
 
 /** Rejects a payment whose deadline has come, or judges it if it was scheduled. */
 export function takeUpDue(context: BlockContext, entry: PendingEntry): void {
+  assert(entry.deadline <= context.rules.time, "no payment is taken up before its deadline");
   if (entry.deadline === voided)
     resolve(context, entry, receiptCode(entry.height <= context.restoredHeight ? "chain-restored" : "key-revoked"));
   else if (entry.reason === held) resolve(context, entry, receiptCode("timed-out"));
@@ -189,6 +197,7 @@ export function takeUpDue(context: BlockContext, entry: PendingEntry): void {
 
 /** Judges a payment that is due or was released. Its stored record stays as it was signed. */
 function judgeAgain(context: BlockContext, entry: PendingEntry): void {
+  assert(entry.reason === scheduled || entry.reason === underReview, "a payment counts against its day limit once");
   const { rules } = context;
   const { debtor, creditor, amount } = entry;
   const record = entry.bytes.slice(0, recordLength);

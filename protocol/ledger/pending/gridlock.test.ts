@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { type QueuedPayment, resolveGridlock, selectQueued } from "./gridlock.ts";
 
 test("settles what OR-Tools CP-SAT 9.15 found for the recorded queues, in either order of accounts", () => {
-  for (const line of readFileSync(new URL("cases/queues.jsonl", import.meta.url), "utf8")
+  for (const line of readFileSync(new URL("../cases/queues.jsonl", import.meta.url), "utf8")
     .trim()
     .split("\n")) {
     const given: { available: number[]; queues: [number, number][][]; settle: number[] } = JSON.parse(line);

@@ -2,6 +2,8 @@
  * The table of pending payments (docs/internals/state-root.md). Its state is the payment in each slot. Every order and
  * sum follows from that, so a ledger restored from a snapshot goes on like one that executed all blocks.
  */
+
+import { assert } from "../../../lib/assert.ts";
 import { flatHash } from "../../codec/flat-hash.ts";
 import { encodePending, idOf, type PendingPayment, readPending } from "../../codec/pending-payment.ts";
 import type { Accounts } from "../accounts/accounts.ts";
@@ -146,6 +148,7 @@ export class PendingTable {
 
   /** Frees the entry's slot and held money. Its id and keys stay in `index` until the caller frees them. */
   remove(entry: PendingEntry): void {
+    assert(this.has(entry), "a pending payment ends once");
     this.free.add(entry.slot);
     this.slots[entry.slot] = undefined;
     this.tree.set(entry.slot);

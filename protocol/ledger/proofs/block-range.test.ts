@@ -36,7 +36,7 @@ test("the golden range stays what it is", async () => {
     leaves: toHex(rangeLeaves(chain.range(1, 6))),
     range: toHex(range),
   };
-  await expect(`${JSON.stringify(vector, undefined, 2)}\n`).toMatchFileSnapshot("golden/block-range.json");
+  await expect(`${JSON.stringify(vector, undefined, 2)}\n`).toMatchFileSnapshot("../golden/block-range.json");
 });
 
 test("a range with any changed, omitted or added byte is refused", () => {

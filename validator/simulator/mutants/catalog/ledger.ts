@@ -20,8 +20,8 @@ export const ledgerMutants: readonly Mutant[] = [
     edits: [
       {
         file: "protocol/ledger/governance/transaction.ts",
-        search: "remaining !== 64",
-        replace: "remaining % 64 !== 0",
+        search: "remaining === 64",
+        replace: "remaining % 64 === 0",
       },
     ],
     test: { file: "protocol/ledger/accounts/key-revocation.test.ts", title: "in one form only" },

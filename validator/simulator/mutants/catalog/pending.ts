@@ -27,7 +27,7 @@ export const pendingMutants: readonly Mutant[] = [
     edits: [
       {
         file: "protocol/ledger/pending/execution.ts",
-        search: "institution !== (isCancel || isReview ? entry.sender : entry.receiver)",
+        search: "institution !== decider",
         replace: "false",
       },
     ],
@@ -39,7 +39,7 @@ export const pendingMutants: readonly Mutant[] = [
     edits: [
       {
         file: "protocol/ledger/pending/execution.ts",
-        search: "isCancel === (entry.reason === held || isReview)",
+        search: "isCancel === awaitsAnswer",
         replace: "!isCancel && entry.reason !== held && !isReview",
       },
     ],

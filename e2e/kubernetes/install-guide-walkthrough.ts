@@ -21,10 +21,10 @@ export async function testFirstPayment(suite: Suite): Promise<string> {
   const { name, version } = packageJson;
   writeFileSync(join(directory, `${name}-${version}-manifests.tgz`), archiveFolder("manifests"));
   const started = performance.now();
-  const output = await runDocCommands("operations/install.md#a-first-payment", { directory, env });
+  const output = await runDocCommands("tutorial/first-cluster.md#a-first-payment", { directory, env });
   const seconds = ((performance.now() - started) / 1_000).toFixed(0);
   const healthStatuses = await testArgoHealth(suite, { directory, env });
-  await runDocCommands("operations/install.md#clean-up", { directory, env });
+  await runDocCommands("tutorial/first-cluster.md#clean-up", { directory, env });
   return [`${/^pacs\.002.*/m.exec(output)} after ${seconds} s`, ...healthStatuses].join("\n        ");
 }
 

@@ -1,4 +1,4 @@
-/** A netting group as chain state holds it (docs/internals/netting-ledger.md). Amounts: minor units. Times: ms. */
+/** A netting group as chain state holds it (docs/internals/netting.md). Amounts: minor units. Times: ms. */
 import { z } from "zod";
 import { maxGroupMembers } from "./journal.ts";
 import { isFieldElement } from "./poseidon2.ts";

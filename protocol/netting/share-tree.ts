@@ -1,5 +1,5 @@
 /**
- * The SHA-256 tree over a cycle's shares (docs/internals/netting-agent.md, The share tree). Co-signers cannot read
+ * The SHA-256 tree over a cycle's shares (docs/internals/netting.md, The share tree). Co-signers cannot read
  * each other's journal leaves, so only a path in this tree shows that debtor and creditor both counted a payment.
  */
 import { hash } from "node:crypto";

@@ -1,4 +1,4 @@
-/** Identifies callers and their permissions by the client certificate and chain state (docs/operations/trust.md). */
+/** Identifies callers and their permissions by the client certificate and chain state (docs/concepts/trust.md). */
 
 import { type ContextKey, createContextKey } from "@connectrpc/connect";
 import type { DirectoryInstitution } from "../driver/service-interfaces.ts";

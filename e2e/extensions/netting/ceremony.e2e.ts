@@ -1,4 +1,4 @@
-/** The ceremony of docs/operations/netting-ceremony.md, with the image's prover and one process for each step. */
+/** The ceremony of docs/operations/netting.md, with the image's prover and one process for each step. */
 import { execFile } from "node:child_process";
 import { cpSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

@@ -1,4 +1,4 @@
-/** A swarm follows docs/operations/second-keys.md. At first every signer but one bank has a second key. */
+/** A swarm follows docs/operations/post-quantum.md#second-keys. At first every signer but one bank has a second key. */
 import { randomBytes, randomUUID } from "node:crypto";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

@@ -1,4 +1,4 @@
-/** Additions to validators' pods. None of them gives a person who edits a swarm access to a key (docs/operations/trust.md). */
+/** Additions to validators' pods. None of them gives a person who edits a swarm access to a key (docs/concepts/trust.md). */
 import { z } from "zod";
 import { image, resources } from "./pods.ts";
 import { topologySpreadConstraints } from "./scheduling.ts";

@@ -1,4 +1,4 @@
-/** Rules on who must have a second key (docs/operations/second-keys.md). */
+/** Rules on who must have a second key (docs/operations/post-quantum.md#second-keys). */
 import { hasSecondKey } from "../../codec/signature.ts";
 import type { NettingGroup } from "../../netting/group.ts";
 

@@ -2,7 +2,7 @@
 
 export const defaultPaymentsPerDay = 100_000;
 export const maxPaymentsPerDay = 2_000_000_000;
-/** Nearby validators make up to 45 blocks a second (docs/internals/benchmarks.md). */
+/** Nearby validators make up to 45 blocks a second. */
 const maxBlocksPerDay = 45 * 86_400;
 
 /** Returns the greatest number of blocks a day that have payments. */

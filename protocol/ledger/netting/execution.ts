@@ -1,5 +1,5 @@
 /**
- * Executes netting actions on chain state and accounts (docs/internals/netting-ledger.md). A member's prefunding is a
+ * Executes netting actions on chain state and accounts (docs/internals/netting.md). A member's prefunding is a
  * hold on its main account, so only a cycle's nets move money.
  */
 import { hexToBytes } from "@noble/hashes/utils.js";

@@ -1,4 +1,4 @@
-/** Proves offline that a cycle settled, and that a payment was in it (docs/internals/netting-ledger.md, Proofs). */
+/** Proves offline that a cycle settled, and that a payment was in it (docs/internals/netting.md, Proofs). */
 
 import { sha256 } from "@noble/hashes/sha2.js";
 import { bytesToHex, hexToBytes } from "@noble/hashes/utils.js";

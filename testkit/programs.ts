@@ -125,7 +125,6 @@ export const programs = {
   },
   coq: { origin: "rocq-prover.org", source: debian("/usr/bin/coqc", "coq") },
   actionlint: { origin: "github.com/rhysd/actionlint", source: condaForge("actionlint", "1.7.12", "bin/actionlint") },
-  govulncheck: { origin: "go.dev", source: goInstall("golang.org/x/vuln/cmd/govulncheck", "v1.11.0") },
 } satisfies Record<string, Program>;
 
 export type ProgramName = keyof typeof programs;

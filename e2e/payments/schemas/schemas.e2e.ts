@@ -12,11 +12,11 @@ import { expectNoFaults, scenario } from "../../../testkit/scenario.ts";
 import { generateDocument } from "./document-generator.ts";
 import { collectGatewayOutputs } from "./gateway-outputs.ts";
 import { deliverGenerated } from "./generated-deliveries.ts";
-import { supportedMessages } from "./official-schemas.ts";
+import { findIsoSchema, hasSchema, isoSchemas, supportedMessages } from "./official-schemas.ts";
 import { createSeededRandom } from "./random.ts";
 import { renderTables, tablesFile } from "./table-generator.ts";
 import { mutateDocument } from "./xml-document-mutator.ts";
-import { validateGatewayOutput, validateWithXmllint } from "./xmllint.ts";
+import { validateDocuments, validateGatewayOutput, validateWithXmllint } from "./xmllint.ts";
 
 const root = join(import.meta.dirname, "../../..");
 const documentCount = Number(process.env["DOCUMENTS"] ?? 2_000);
@@ -26,7 +26,29 @@ test("the tables are those of the schemas", () => {
     throw new Error(`${tablesFile} is stale: run node e2e/payments/schemas/write-tables.ts`);
 });
 
-for (const message of supportedMessages.filter((name) => !name.startsWith("head.")))
+test("the tables are those of ISO's own files", async ({ skip, annotate }) => {
+  skip(isoSchemas === undefined, "ISO_SCHEMAS names no folder");
+  const found = supportedMessages.filter(findIsoSchema);
+  expect(found, "schemas in ISO_SCHEMAS").not.toEqual([]);
+  expect(renderTables(findIsoSchema)).toBe(readFileSync(join(root, tablesFile), "utf8"));
+  await annotate(`${found.length} of ${supportedMessages.length} schemas`);
+});
+
+for (const message of supportedMessages.filter((name) => !hasSchema(name))) {
+  test(`${message}: the gateway and libxml2 agree`, ({ skip }) => skip(`ISO_SCHEMAS has no ${message}.xsd`));
+  scenario(`${message}: Prowide reads what the tables admit, and notices an unknown element`, () => {
+    const random = createSeededRandom(3);
+    const documents = Array.from({ length: 100 }, () => generateDocument(message, random));
+    const [unknown, ...faults] = validateDocuments(message, [
+      documents[0]!.replaceAll("MsgId>", "MsgNb>"),
+      ...documents,
+    ]);
+    expect(unknown).toContain("MsgNb");
+    expect(faults.filter(Boolean)).toEqual([]);
+  });
+}
+
+for (const message of supportedMessages.filter((name) => hasSchema(name) && !name.startsWith("head.")))
   scenario(`${message}: the gateway and libxml2 agree`, () =>
     compareWithXmllint(message, message.startsWith("pacs.008") ? documentCount : Math.ceil(documentCount / 5)),
   );
@@ -37,7 +59,7 @@ for (const message of supportedMessages.filter(orderTypeOf))
     expect(deliveries.length).toBeGreaterThan(3);
     return expectNoFaults(
       `${deliveries.length} deliveries`,
-      validateWithXmllint(message, deliveries).filter((one) => one !== undefined),
+      validateDocuments(message, deliveries).filter((one) => one !== undefined),
     );
   });
 

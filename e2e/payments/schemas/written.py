@@ -59,7 +59,8 @@ def complex_type(cls):
         return f'<xs:complexType name="{cls.__name__}"><xs:simpleContent>{content}</xs:simpleContent></xs:complexType>'
     kind = "choice" if cls.__name__.endswith("Choice") else "sequence"
     content = "".join(map(element, fields))
-    if kind == "choice":
+    # The types do not say which choices may be empty. In the schemas, those of MndtRltdInf may.
+    if kind == "choice" and not cls.__name__.startswith("MandateRelatedData"):
         content = content.replace('minOccurs="0"', 'minOccurs="1"')
     return f'<xs:complexType name="{cls.__name__}"><xs:{kind}>{content}</xs:{kind}></xs:complexType>'
 

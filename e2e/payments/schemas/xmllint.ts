@@ -5,7 +5,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { install } from "../../../testkit/programs.ts";
 import { findRuleViolations } from "./iso20022-cross-element-rules.ts";
-import { loadSchema } from "./official-schemas.ts";
+import { hasSchema, loadSchema } from "./official-schemas.ts";
+import { validateWithProwide } from "./prowide.ts";
 
 const xmllint = install("xmllint");
 
@@ -39,10 +40,14 @@ export function validateWithXmllint(
   }
 }
 
+/** Like `validateWithXmllint`, but Prowide reads the messages whose schema is not at hand. */
+export const validateDocuments = (message: string, documents: readonly string[]) =>
+  hasSchema(message) ? validateWithXmllint(message, documents) : validateWithProwide(documents.map(withoutSupplements));
+
 /** Returns the schema and message rule violations in documents that a gateway wrote. */
 export function validateGatewayOutput(message: string, written: readonly string[]): readonly string[] {
   const plain = written.map(withoutSupplements);
-  return validateWithXmllint(message, plain).flatMap((fault, at) => {
+  return validateDocuments(message, plain).flatMap((fault, at) => {
     const all = [...(fault === undefined ? [] : [fault]), ...findRuleViolations(plain[at]!)];
     return all.length === 0 ? [] : [`${all.join(", ")}\n${written[at]}`];
   });

@@ -1,13 +1,13 @@
 /** Every message type and profile through real gateways and validators, with all output judged by libxml2. */
 import { randomUUID } from "node:crypto";
-import { beforeAll, expect } from "vitest";
+import { beforeAll, expect, test } from "vitest";
 import { writeFile, writeHeader } from "../../../gateway/testing/pacs008-fixtures.ts";
 import { SAMPLE_UETR, sample } from "../../../gateway/testing/sample-documents.ts";
 import { runProcess } from "../../../lib/testing/run-process.ts";
 import { expectNoFaults, scenario, useCleanup, useLogDirectory } from "../../../testkit/scenario.ts";
 import { root } from "../../../tools/image/bundle.ts";
-import { loadFedwireSchema } from "../schemas/official-schemas.ts";
-import { validateGatewayOutput, validateWithXmllint } from "../schemas/xmllint.ts";
+import { fedwireSchemas, findFedwireViolations, validateWithFedwireSchema } from "../schemas/fedwire.ts";
+import { validateGatewayOutput } from "../schemas/xmllint.ts";
 import { type Banks, instantSample, outcomeIn, patience, startBanks } from "./document-client.ts";
 import { fedwireSample, imad, ROUTING_NUMBERS } from "./fedwire-documents.ts";
 
@@ -268,16 +268,16 @@ scenario("both gateways write the same feeds, and all output is valid by the off
     .join(", ");
 });
 
-scenario("all output under the Fedwire profile is valid by Fedwire's own schemas", () => {
-  const isFedwire = (bic: string) => bic === payer || bic === payee;
+const isFedwire = (bic: string) => bic === payer || bic === payee;
+
+scenario("all output under the Fedwire profile follows Fedwire's rules", () => {
   expect(banks.written.filter(({ bic, xml }) => isFedwire(bic) && !xml.includes("<AppHdr"))).toEqual([]);
-  const claims = writtenTo(isFedwire).map(([name, all]) => {
-    const faults = validateWithXmllint(name, all, loadFedwireSchema(name) ?? "");
-    return expectNoFaults(
-      `${all.length} ${name}`,
-      faults.flatMap((fault, at) => (fault ? `${fault}\n${all[at]}` : [])),
-    );
-  });
-  expect(claims).toHaveLength(9);
-  return claims.join(", ");
+  expect(writtenTo(isFedwire)).toHaveLength(9);
+  expect(writtenTo(isFedwire).flatMap(([name, all]) => findFedwireViolations(name, all))).toEqual([]);
+});
+
+test("all output under the Fedwire profile is valid by Fedwire's own schemas", ({ skip }) => {
+  const folder = fedwireSchemas ?? skip("FEDWIRE_SCHEMAS names no folder");
+  expect(writtenTo(isFedwire)).toHaveLength(9);
+  expect(writtenTo(isFedwire).flatMap(([name, all]) => validateWithFedwireSchema(folder, name, all))).toEqual([]);
 });

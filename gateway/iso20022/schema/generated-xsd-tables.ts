@@ -325,130 +325,126 @@ sequence IntrBkSttlmAmt?:7 Amt?:274 IntrBkSttlmDt?:8 ReqdColltnDt?:8 ReqdExctnDt
 sequence CxlId?:0 Case?:312 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlUETR?:152 OrgnlClrSysRef?:0 OrgnlIntrBkSttlmAmt?:7 OrgnlIntrBkSttlmDt?:8 Assgnr?:148 Assgne?:148 CxlRsnInf*:268 OrgnlTxRef?:318 SplmtryData*:101
 sequence OrgnlGrpInfAndCxl?:314 TxInf*:319
 sequence Assgnmt:311 Case?:312 CtrlData?:313 Undrlyg+:320 SplmtryData*:101
-choice DrctDbtMndt:293 CdtTrfMndt:182
-sequence IntrBkSttlmAmt?:7 Amt?:274 IntrBkSttlmDt?:8 ReqdColltnDt?:8 ReqdExctnDt?:275 CdtrSchmeId?:162 SttlmInf?:187 PmtTpInf?:277 PmtMtd?:278 MndtRltdInf?:322 RmtInf?:197 UltmtDbtr?:271 Dbtr?:271 DbtrAcct?:186 DbtrAgt?:148 DbtrAgtAcct?:186 CdtrAgt?:148 CdtrAgtAcct?:186 Cdtr?:271 CdtrAcct?:186 UltmtCdtr?:271 Purp?:13
-sequence CxlId?:0 Case?:312 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlUETR?:152 OrgnlClrSysRef?:0 OrgnlIntrBkSttlmAmt?:7 OrgnlIntrBkSttlmDt?:8 Assgnr?:148 Assgne?:148 CxlRsnInf*:268 OrgnlTxRef?:323 SplmtryData*:101
-sequence OrgnlGrpInfAndCxl?:314 TxInf*:324
-sequence Assgnmt:311 Case?:312 CtrlData?:313 Undrlyg+:325 SplmtryData*:101
+sequence IntrBkSttlmAmt?:7 Amt?:274 IntrBkSttlmDt?:8 ReqdColltnDt?:8 ReqdExctnDt?:275 CdtrSchmeId?:162 SttlmInf?:187 PmtTpInf?:277 PmtMtd?:278 MndtRltdInf?:294 RmtInf?:197 UltmtDbtr?:271 Dbtr?:271 DbtrAcct?:186 DbtrAgt?:148 DbtrAgtAcct?:186 CdtrAgt?:148 CdtrAgtAcct?:186 Cdtr?:271 CdtrAcct?:186 UltmtCdtr?:271 Purp?:13
+sequence CxlId?:0 Case?:312 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlUETR?:152 OrgnlClrSysRef?:0 OrgnlIntrBkSttlmAmt?:7 OrgnlIntrBkSttlmDt?:8 Assgnr?:148 Assgne?:148 CxlRsnInf*:268 OrgnlTxRef?:322 SplmtryData*:101
+sequence OrgnlGrpInfAndCxl?:314 TxInf*:323
+sequence Assgnmt:311 Case?:312 CtrlData?:313 Undrlyg+:324 SplmtryData*:101
 sequence Id:0 Assgnr:303 Assgne:303 CreDtTm:1
 sequence Id:0 Cretr:303 ReopCaseIndctn?:2
-sequence GrpCxlId?:0 Case?:328 OrgnlMsgId:0 OrgnlMsgNmId:0 OrgnlCreDtTm?:1 NbOfTxs?:3 CtrlSum?:4 GrpCxl?:2 CxlRsnInf*:301
-choice DrctDbtMndt:306 CdtTrfMndt:182
-sequence IntrBkSttlmAmt?:7 Amt?:274 IntrBkSttlmDt?:8 ReqdColltnDt?:8 ReqdExctnDt?:275 CdtrSchmeId?:219 SttlmInf?:209 PmtTpInf?:277 PmtMtd?:278 MndtRltdInf?:330 RmtInf?:231 UltmtDbtr?:303 Dbtr?:303 DbtrAcct?:186 DbtrAgt?:208 DbtrAgtAcct?:186 CdtrAgt?:208 CdtrAgtAcct?:186 Cdtr?:303 CdtrAcct?:186 UltmtCdtr?:303 Purp?:13
-sequence CxlId?:0 Case?:328 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlUETR?:152 OrgnlClrSysRef?:0 OrgnlIntrBkSttlmAmt?:7 OrgnlIntrBkSttlmDt?:8 Assgnr?:208 Assgne?:208 CxlRsnInf*:301 OrgnlTxRef?:331 SplmtryData*:101
-sequence OrgnlGrpInfAndCxl?:329 TxInf*:332
-sequence Assgnmt:327 Case?:328 CtrlData?:313 Undrlyg+:333 SplmtryData*:101
+sequence GrpCxlId?:0 Case?:327 OrgnlMsgId:0 OrgnlMsgNmId:0 OrgnlCreDtTm?:1 NbOfTxs?:3 CtrlSum?:4 GrpCxl?:2 CxlRsnInf*:301
+sequence IntrBkSttlmAmt?:7 Amt?:274 IntrBkSttlmDt?:8 ReqdColltnDt?:8 ReqdExctnDt?:275 CdtrSchmeId?:219 SttlmInf?:209 PmtTpInf?:277 PmtMtd?:278 MndtRltdInf?:307 RmtInf?:231 UltmtDbtr?:303 Dbtr?:303 DbtrAcct?:186 DbtrAgt?:208 DbtrAgtAcct?:186 CdtrAgt?:208 CdtrAgtAcct?:186 Cdtr?:303 CdtrAcct?:186 UltmtCdtr?:303 Purp?:13
+sequence CxlId?:0 Case?:327 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlUETR?:152 OrgnlClrSysRef?:0 OrgnlIntrBkSttlmAmt?:7 OrgnlIntrBkSttlmDt?:8 Assgnr?:208 Assgne?:208 CxlRsnInf*:301 OrgnlTxRef?:329 SplmtryData*:101
+sequence OrgnlGrpInfAndCxl?:328 TxInf*:330
+sequence Assgnmt:326 Case?:327 CtrlData?:313 Undrlyg+:331 SplmtryData*:101
 choice Conf:12 RjctdMod+:13 DplctOf:312 AssgnmtCxlConf:2
 codes PACR RJCR ACCR PDCR
 codes ACTC RJCT PDNG ACCP ACSP ACSC ACCR ACWC
-sequence DtldNbOfTxs:3 DtldSts:337 DtldCtrlSum?:4
-sequence OrgnlGrpCxlId?:0 RslvdCase?:312 OrgnlMsgId:0 OrgnlMsgNmId:0 OrgnlCreDtTm?:1 OrgnlNbOfTxs?:3 OrgnlCtrlSum?:4 GrpCxlSts?:336 CxlStsRsnInf*:268 NbOfTxsPerCxlSts*:338
+sequence DtldNbOfTxs:3 DtldSts:335 DtldCtrlSum?:4
+sequence OrgnlGrpCxlId?:0 RslvdCase?:312 OrgnlMsgId:0 OrgnlMsgNmId:0 OrgnlCreDtTm?:1 OrgnlNbOfTxs?:3 OrgnlCtrlSum?:4 GrpCxlSts?:334 CxlStsRsnInf*:268 NbOfTxsPerCxlSts*:336
 codes RJCR ACCR PDCR
-sequence DtldNbOfTxs:3 DtldSts:340 DtldCtrlSum?:4
-sequence CxlStsId?:0 RslvdCase?:312 OrgnlInstrId?:0 OrgnlEndToEndId?:0 UETR?:152 TxCxlSts?:340 CxlStsRsnInf*:268 OrgnlInstdAmt?:7 OrgnlReqdExctnDt?:275 OrgnlReqdColltnDt?:8 OrgnlTxRef?:282
-sequence OrgnlPmtInfCxlId?:0 RslvdCase?:312 OrgnlPmtInfId:0 OrgnlGrpInf?:270 OrgnlNbOfTxs?:3 OrgnlCtrlSum?:4 PmtInfCxlSts?:336 CxlStsRsnInf*:268 NbOfTxsPerCxlSts*:341 TxInfAndSts*:342
+sequence DtldNbOfTxs:3 DtldSts:338 DtldCtrlSum?:4
+sequence CxlStsId?:0 RslvdCase?:312 OrgnlInstrId?:0 OrgnlEndToEndId?:0 UETR?:152 TxCxlSts?:338 CxlStsRsnInf*:268 OrgnlInstdAmt?:7 OrgnlReqdExctnDt?:275 OrgnlReqdColltnDt?:8 OrgnlTxRef?:282
+sequence OrgnlPmtInfCxlId?:0 RslvdCase?:312 OrgnlPmtInfId:0 OrgnlGrpInf?:270 OrgnlNbOfTxs?:3 OrgnlCtrlSum?:4 PmtInfCxlSts?:334 CxlStsRsnInf*:268 NbOfTxsPerCxlSts*:339 TxInfAndSts*:340
 sequence Amt:7 DbtrAgt:148 CdtrAgt:148 Rsn:13
-sequence EndToEndId?:0 TxId?:0 UETR?:152 IntrBkSttlmAmt?:7 IntrBkSttlmDt?:8 ClrChanl?:37 Compstn?:344 Chrgs*:154
-sequence CxlStsId?:0 RslvdCase?:312 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlClrSysRef?:0 OrgnlUETR?:152 TxCxlSts?:340 CxlStsRsnInf*:268 RsltnRltdInf?:345 OrgnlIntrBkSttlmAmt?:7 OrgnlIntrBkSttlmDt?:8 Assgnr?:271 Assgne?:271 OrgnlTxRef?:282
-sequence OrgnlGrpInfAndSts?:339 OrgnlPmtInfAndSts*:343 TxInfAndSts*:346
-sequence ModStsId?:0 RslvdCase?:312 OrgnlGrpInf:270 OrgnlPmtInfId?:0 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlClrSysRef?:0 OrgnlUETR?:152 ModStsRsnInf*:268 RsltnRltdInf?:345 OrgnlIntrBkSttlmAmt?:7 OrgnlIntrBkSttlmDt?:8 Assgnr?:271 Assgne?:271 OrgnlTxRef?:282
+sequence EndToEndId?:0 TxId?:0 UETR?:152 IntrBkSttlmAmt?:7 IntrBkSttlmDt?:8 ClrChanl?:37 Compstn?:342 Chrgs*:154
+sequence CxlStsId?:0 RslvdCase?:312 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlClrSysRef?:0 OrgnlUETR?:152 TxCxlSts?:338 CxlStsRsnInf*:268 RsltnRltdInf?:343 OrgnlIntrBkSttlmAmt?:7 OrgnlIntrBkSttlmDt?:8 Assgnr?:271 Assgne?:271 OrgnlTxRef?:282
+sequence OrgnlGrpInfAndSts?:337 OrgnlPmtInfAndSts*:341 TxInfAndSts*:344
+sequence ModStsId?:0 RslvdCase?:312 OrgnlGrpInf:270 OrgnlPmtInfId?:0 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlClrSysRef?:0 OrgnlUETR?:152 ModStsRsnInf*:268 RsltnRltdInf?:343 OrgnlIntrBkSttlmAmt?:7 OrgnlIntrBkSttlmDt?:8 Assgnr?:271 Assgne?:271 OrgnlTxRef?:282
 sequence DtPrcd:8 OrgnlNxtAgt?:148
-choice Accptd:349 Rjctd:13
+choice Accptd:347 Rjctd:13
 sequence Id?:0 Rate?:46 Amt?:7
-sequence Amt:7 CdtDbtInd?:74 ChrgInclInd?:2 Tp?:201 Rate?:46 Br?:47 Agt?:148 Tax?:351
-sequence TtlChrgsAndTaxAmt?:7 Rcrd*:352
-sequence OrgnlGrpInf?:270 OrgnlStmtId?:0 UETR?:152 AcctSvcrRef?:0 CrrctdAmt?:7 Chrgs*:353 Purp?:13
+sequence Amt:7 CdtDbtInd?:74 ChrgInclInd?:2 Tp?:201 Rate?:46 Br?:47 Agt?:148 Tax?:349
+sequence TtlChrgsAndTaxAmt?:7 Rcrd*:350
+sequence OrgnlGrpInf?:270 OrgnlStmtId?:0 UETR?:152 AcctSvcrRef?:0 CrrctdAmt?:7 Chrgs*:351 Purp?:13
 sequence MsgId:0 MsgNmId:0 CreDtTm?:1
-sequence GrpHdr?:355 PmtInfId?:0 InstrId?:0 EndToEndId?:0 UETR?:152 InstdAmt:7 ReqdExctnDt?:275 ReqdColltnDt?:8
-sequence GrpHdr?:355 InstrId?:0 EndToEndId?:0 TxId?:0 UETR?:152 IntrBkSttlmAmt:7 IntrBkSttlmDt:8
-choice Initn:356 IntrBk:357
-sequence Assgnmt:311 RslvdCase?:312 Sts:335 CxlDtls*:347 ModDtls?:348 ClmNonRctDtls?:350 StmtDtls?:354 CrrctnTx?:358 RsltnRltdInf?:345 SplmtryData*:101
-sequence CxlStsId?:0 RslvdCase?:312 OrgnlInstrId?:0 OrgnlEndToEndId?:0 UETR?:152 TxCxlSts?:340 CxlStsRsnInf*:268 OrgnlInstdAmt?:7 OrgnlReqdExctnDt?:275 OrgnlReqdColltnDt?:8 OrgnlTxRef?:318
-sequence OrgnlPmtInfCxlId?:0 RslvdCase?:312 OrgnlPmtInfId:0 OrgnlGrpInf?:270 OrgnlNbOfTxs?:3 OrgnlCtrlSum?:4 PmtInfCxlSts?:336 CxlStsRsnInf*:268 NbOfTxsPerCxlSts*:341 TxInfAndSts*:360
+sequence GrpHdr?:353 PmtInfId?:0 InstrId?:0 EndToEndId?:0 UETR?:152 InstdAmt:7 ReqdExctnDt?:275 ReqdColltnDt?:8
+sequence GrpHdr?:353 InstrId?:0 EndToEndId?:0 TxId?:0 UETR?:152 IntrBkSttlmAmt:7 IntrBkSttlmDt:8
+choice Initn:354 IntrBk:355
+sequence Assgnmt:311 RslvdCase?:312 Sts:333 CxlDtls*:345 ModDtls?:346 ClmNonRctDtls?:348 StmtDtls?:352 CrrctnTx?:356 RsltnRltdInf?:343 SplmtryData*:101
+sequence CxlStsId?:0 RslvdCase?:312 OrgnlInstrId?:0 OrgnlEndToEndId?:0 UETR?:152 TxCxlSts?:338 CxlStsRsnInf*:268 OrgnlInstdAmt?:7 OrgnlReqdExctnDt?:275 OrgnlReqdColltnDt?:8 OrgnlTxRef?:318
+sequence OrgnlPmtInfCxlId?:0 RslvdCase?:312 OrgnlPmtInfId:0 OrgnlGrpInf?:270 OrgnlNbOfTxs?:3 OrgnlCtrlSum?:4 PmtInfCxlSts?:334 CxlStsRsnInf*:268 NbOfTxsPerCxlSts*:339 TxInfAndSts*:358
 sequence Amt:7 DbtrAgt:148 DbtrAgtAcct?:139 CdtrAgt:148 CdtrAgtAcct?:139 Rsn:13
 sequence Amt:7 Agt:148 AgtAcct?:139
-sequence EndToEndId?:0 TxId?:0 UETR?:152 IntrBkSttlmAmt?:7 IntrBkSttlmDt?:8 ClrChanl?:37 Compstn?:362 Chrgs*:363
-sequence CxlStsId?:0 RslvdCase?:312 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlClrSysRef?:0 OrgnlUETR?:152 TxCxlSts?:340 CxlStsRsnInf*:268 RsltnRltdInf?:364 OrgnlIntrBkSttlmAmt?:7 OrgnlIntrBkSttlmDt?:8 Assgnr?:271 Assgne?:271 OrgnlTxRef?:318
-sequence OrgnlGrpInfAndSts?:339 OrgnlPmtInfAndSts*:361 TxInfAndSts*:365
-sequence ModStsId?:0 RslvdCase?:312 OrgnlGrpInf:270 OrgnlPmtInfId?:0 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlClrSysRef?:0 OrgnlUETR?:152 ModStsRsnInf*:268 RsltnRltdInf?:364 OrgnlIntrBkSttlmAmt?:7 OrgnlIntrBkSttlmDt?:8 Assgnr?:271 Assgne?:271 OrgnlTxRef?:318
-sequence Assgnmt:311 RslvdCase?:312 Sts:335 CxlDtls*:366 ModDtls?:367 ClmNonRctDtls?:350 StmtDtls?:354 CrrctnTx?:358 RsltnRltdInf?:364 SplmtryData*:101
-sequence IntrBkSttlmAmt?:7 Amt?:274 IntrBkSttlmDt?:8 ReqdColltnDt?:8 ReqdExctnDt?:275 CdtrSchmeId?:162 SttlmInf?:187 PmtTpInf?:277 PmtMtd?:278 MndtRltdInf?:294 RmtInf?:197 UltmtDbtr?:271 Dbtr?:271 DbtrAcct?:186 DbtrAgt?:148 DbtrAgtAcct?:186 CdtrAgt?:148 CdtrAgtAcct?:186 Cdtr?:271 CdtrAcct?:186 UltmtCdtr?:271 Purp?:13
-sequence CxlStsId?:0 RslvdCase?:312 OrgnlInstrId?:0 OrgnlEndToEndId?:0 UETR?:152 TxCxlSts?:340 CxlStsRsnInf*:268 OrgnlInstdAmt?:7 OrgnlReqdExctnDt?:275 OrgnlReqdColltnDt?:8 OrgnlTxRef?:369
-sequence OrgnlPmtInfCxlId?:0 RslvdCase?:312 OrgnlPmtInfId:0 OrgnlGrpInf?:270 OrgnlNbOfTxs?:3 OrgnlCtrlSum?:4 PmtInfCxlSts?:336 CxlStsRsnInf*:268 NbOfTxsPerCxlSts*:341 TxInfAndSts*:370
+sequence EndToEndId?:0 TxId?:0 UETR?:152 IntrBkSttlmAmt?:7 IntrBkSttlmDt?:8 ClrChanl?:37 Compstn?:360 Chrgs*:361
+sequence CxlStsId?:0 RslvdCase?:312 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlClrSysRef?:0 OrgnlUETR?:152 TxCxlSts?:338 CxlStsRsnInf*:268 RsltnRltdInf?:362 OrgnlIntrBkSttlmAmt?:7 OrgnlIntrBkSttlmDt?:8 Assgnr?:271 Assgne?:271 OrgnlTxRef?:318
+sequence OrgnlGrpInfAndSts?:337 OrgnlPmtInfAndSts*:359 TxInfAndSts*:363
+sequence ModStsId?:0 RslvdCase?:312 OrgnlGrpInf:270 OrgnlPmtInfId?:0 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlClrSysRef?:0 OrgnlUETR?:152 ModStsRsnInf*:268 RsltnRltdInf?:362 OrgnlIntrBkSttlmAmt?:7 OrgnlIntrBkSttlmDt?:8 Assgnr?:271 Assgne?:271 OrgnlTxRef?:318
+sequence Assgnmt:311 RslvdCase?:312 Sts:333 CxlDtls*:364 ModDtls?:365 ClmNonRctDtls?:348 StmtDtls?:352 CrrctnTx?:356 RsltnRltdInf?:362 SplmtryData*:101
+sequence CxlStsId?:0 RslvdCase?:312 OrgnlInstrId?:0 OrgnlEndToEndId?:0 UETR?:152 TxCxlSts?:338 CxlStsRsnInf*:268 OrgnlInstdAmt?:7 OrgnlReqdExctnDt?:275 OrgnlReqdColltnDt?:8 OrgnlTxRef?:322
+sequence OrgnlPmtInfCxlId?:0 RslvdCase?:312 OrgnlPmtInfId:0 OrgnlGrpInf?:270 OrgnlNbOfTxs?:3 OrgnlCtrlSum?:4 PmtInfCxlSts?:334 CxlStsRsnInf*:268 NbOfTxsPerCxlSts*:339 TxInfAndSts*:367
 sequence Amt:7 DbtrAgt:148 DbtrAgtAcct?:186 CdtrAgt:148 CdtrAgtAcct?:186 Rsn:13
 sequence Amt:7 Agt:148 AgtAcct?:186
-sequence EndToEndId?:0 TxId?:0 UETR?:152 IntrBkSttlmAmt?:7 IntrBkSttlmDt?:8 ClrChanl?:37 Compstn?:372 Chrgs*:373
-sequence CxlStsId?:0 RslvdCase?:312 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlClrSysRef?:0 OrgnlUETR?:152 TxCxlSts?:340 CxlStsRsnInf*:268 RsltnRltdInf?:374 OrgnlIntrBkSttlmAmt?:7 OrgnlIntrBkSttlmDt?:8 Assgnr?:271 Assgne?:271 OrgnlTxRef?:369
-sequence OrgnlGrpInfAndSts?:339 OrgnlPmtInfAndSts*:371 TxInfAndSts*:375
-sequence ModStsId?:0 RslvdCase?:312 OrgnlGrpInf:270 OrgnlPmtInfId?:0 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlClrSysRef?:0 OrgnlUETR?:152 ModStsRsnInf*:268 RsltnRltdInf?:374 OrgnlIntrBkSttlmAmt?:7 OrgnlIntrBkSttlmDt?:8 Assgnr?:271 Assgne?:271 OrgnlTxRef?:369
-sequence Assgnmt:311 RslvdCase?:312 Sts:335 CxlDtls*:376 ModDtls?:377 ClmNonRctDtls?:350 StmtDtls?:354 CrrctnTx?:358 RsltnRltdInf?:374 SplmtryData*:101
+sequence EndToEndId?:0 TxId?:0 UETR?:152 IntrBkSttlmAmt?:7 IntrBkSttlmDt?:8 ClrChanl?:37 Compstn?:369 Chrgs*:370
+sequence CxlStsId?:0 RslvdCase?:312 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlClrSysRef?:0 OrgnlUETR?:152 TxCxlSts?:338 CxlStsRsnInf*:268 RsltnRltdInf?:371 OrgnlIntrBkSttlmAmt?:7 OrgnlIntrBkSttlmDt?:8 Assgnr?:271 Assgne?:271 OrgnlTxRef?:322
+sequence OrgnlGrpInfAndSts?:337 OrgnlPmtInfAndSts*:368 TxInfAndSts*:372
+sequence ModStsId?:0 RslvdCase?:312 OrgnlGrpInf:270 OrgnlPmtInfId?:0 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlClrSysRef?:0 OrgnlUETR?:152 ModStsRsnInf*:268 RsltnRltdInf?:371 OrgnlIntrBkSttlmAmt?:7 OrgnlIntrBkSttlmDt?:8 Assgnr?:271 Assgne?:271 OrgnlTxRef?:322
+sequence Assgnmt:311 RslvdCase?:312 Sts:333 CxlDtls*:373 ModDtls?:374 ClmNonRctDtls?:348 StmtDtls?:352 CrrctnTx?:356 RsltnRltdInf?:371 SplmtryData*:101
 sequence Amt:7 Agt:148 AgtAcct?:186 Tp?:201
-sequence EndToEndId?:0 TxId?:0 UETR?:152 IntrBkSttlmAmt?:7 IntrBkSttlmDt?:8 ClrChanl?:37 Compstn?:372 ChrgsInf*:379
-sequence CxlStsId?:0 RslvdCase?:312 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlClrSysRef?:0 OrgnlUETR?:152 TxCxlSts?:340 CxlStsRsnInf*:268 RsltnRltdInf?:380 OrgnlIntrBkSttlmAmt?:7 OrgnlIntrBkSttlmDt?:8 Assgnr?:271 Assgne?:271 OrgnlTxRef?:369
-sequence OrgnlGrpInfAndSts?:339 OrgnlPmtInfAndSts*:371 TxInfAndSts*:381
-sequence ModStsId?:0 RslvdCase?:312 OrgnlGrpInf:270 OrgnlPmtInfId?:0 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlClrSysRef?:0 OrgnlUETR?:152 ModStsRsnInf*:268 RsltnRltdInf?:380 OrgnlIntrBkSttlmAmt?:7 OrgnlIntrBkSttlmDt?:8 Assgnr?:271 Assgne?:271 OrgnlTxRef?:369
-sequence Assgnmt:311 RslvdCase?:312 Sts:335 CxlDtls*:382 ModDtls?:383 ClmNonRctDtls?:350 StmtDtls?:354 CrrctnTx?:358 RsltnRltdInf?:380 SplmtryData*:101
+sequence EndToEndId?:0 TxId?:0 UETR?:152 IntrBkSttlmAmt?:7 IntrBkSttlmDt?:8 ClrChanl?:37 Compstn?:369 ChrgsInf*:376
+sequence CxlStsId?:0 RslvdCase?:312 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlClrSysRef?:0 OrgnlUETR?:152 TxCxlSts?:338 CxlStsRsnInf*:268 RsltnRltdInf?:377 OrgnlIntrBkSttlmAmt?:7 OrgnlIntrBkSttlmDt?:8 Assgnr?:271 Assgne?:271 OrgnlTxRef?:322
+sequence OrgnlGrpInfAndSts?:337 OrgnlPmtInfAndSts*:368 TxInfAndSts*:378
+sequence ModStsId?:0 RslvdCase?:312 OrgnlGrpInf:270 OrgnlPmtInfId?:0 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlClrSysRef?:0 OrgnlUETR?:152 ModStsRsnInf*:268 RsltnRltdInf?:377 OrgnlIntrBkSttlmAmt?:7 OrgnlIntrBkSttlmDt?:8 Assgnr?:271 Assgne?:271 OrgnlTxRef?:322
+sequence Assgnmt:311 RslvdCase?:312 Sts:333 CxlDtls*:379 ModDtls?:380 ClmNonRctDtls?:348 StmtDtls?:352 CrrctnTx?:356 RsltnRltdInf?:377 SplmtryData*:101
 sequence MsgId:0 CreDtTm?:1
 sequence InstrId?:0 EndToEndId:0 TxId?:0 UETR?:152
 choice AmtWthtCcy:5 AmtWthCcy:7
-sequence LqdtyTrfId?:386 Cdtr?:148 CdtrAcct?:139 TrfdAmt:387 Dbtr?:148 DbtrAcct?:139 SttlmDt?:8
-sequence MsgHdr:385 LqdtyCdtTrf:388 SplmtryData*:101
-sequence LqdtyTrfId?:386 Cdtr?:208 CdtrAcct?:186 TrfdAmt:387 Dbtr?:208 DbtrAcct?:186 SttlmDt?:8
-sequence MsgHdr:385 LqdtyCdtTrf:390 SplmtryData*:101
+sequence LqdtyTrfId?:383 Cdtr?:148 CdtrAcct?:139 TrfdAmt:384 Dbtr?:148 DbtrAcct?:139 SttlmDt?:8
+sequence MsgHdr:382 LqdtyCdtTrf:385 SplmtryData*:101
+sequence LqdtyTrfId?:383 Cdtr?:208 CdtrAcct?:186 TrfdAmt:384 Dbtr?:208 DbtrAcct?:186 SttlmDt?:8
+sequence MsgHdr:382 LqdtyCdtTrf:387 SplmtryData*:101
 sequence MsgId:0 CreDtTm:1 InstgAgt?:148 InstdAgt?:148
 sequence DtldNbOfTxs:3 DtldSts:12 DtldCtrlSum?:4
-sequence OrgnlMsgId:0 OrgnlMsgNmId:0 OrgnlCreDtTm?:1 OrgnlNbOfTxs?:3 OrgnlCtrlSum?:4 GrpSts?:12 StsRsnInf*:268 NbOfTxsPerSts*:393
+sequence OrgnlMsgId:0 OrgnlMsgNmId:0 OrgnlCreDtTm?:1 OrgnlNbOfTxs?:3 OrgnlCtrlSum?:4 GrpSts?:12 StsRsnInf*:268 NbOfTxsPerSts*:390
 sequence StsId?:0 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlUETR?:152 TxSts?:12 StsRsnInf*:268 ChrgsInf*:154 AccptncDtTm?:1 FctvIntrBkSttlmDt?:275 AcctSvcrRef?:0 ClrSysRef?:0 InstgAgt?:148 InstdAgt?:148 OrgnlTxRef?:282 SplmtryData*:101
-sequence GrpHdr:392 OrgnlGrpInfAndSts*:394 TxInfAndSts*:395 SplmtryData*:101
+sequence GrpHdr:389 OrgnlGrpInfAndSts*:391 TxInfAndSts*:392 SplmtryData*:101
 sequence StsId?:0 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlUETR?:152 TxSts?:12 StsRsnInf*:268 ChrgsInf*:154 AccptncDtTm?:1 FctvIntrBkSttlmDt?:275 AcctSvcrRef?:0 ClrSysRef?:0 InstgAgt?:148 InstdAgt?:148 OrgnlTxRef?:318 SplmtryData*:101
-sequence GrpHdr:392 OrgnlGrpInfAndSts*:394 TxInfAndSts*:397 SplmtryData*:101
+sequence GrpHdr:389 OrgnlGrpInfAndSts*:391 TxInfAndSts*:394 SplmtryData*:101
 sequence MsgId:0 MsgNmId?:0 CreDtTm?:1
-sequence MsgId:0 CreDtTm:1 InstgAgt?:148 InstdAgt?:148 OrgnlBizQry?:399
-sequence StsId?:0 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlUETR?:152 TxSts?:12 StsRsnInf*:268 ChrgsInf*:154 AccptncDtTm?:1 FctvIntrBkSttlmDt?:275 AcctSvcrRef?:0 ClrSysRef?:0 InstgAgt?:148 InstdAgt?:148 OrgnlTxRef?:369 SplmtryData*:101
-sequence GrpHdr:400 OrgnlGrpInfAndSts*:394 TxInfAndSts*:401 SplmtryData*:101
-sequence StsId?:0 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlUETR?:152 TxSts?:12 StsRsnInf*:268 ChrgsInf*:202 AccptncDtTm?:1 PrcgDt?:275 FctvIntrBkSttlmDt?:275 AcctSvcrRef?:0 ClrSysRef?:0 InstgAgt?:148 InstdAgt?:148 OrgnlTxRef?:369 SplmtryData*:101
-sequence GrpHdr:400 OrgnlGrpInfAndSts*:394 TxInfAndSts*:403 SplmtryData*:101
-sequence MsgId:0 CreDtTm:1 InstgAgt?:208 InstdAgt?:208 OrgnlBizQry?:399
-sequence OrgnlMsgId:0 OrgnlMsgNmId:0 OrgnlCreDtTm?:1 OrgnlNbOfTxs?:3 OrgnlCtrlSum?:4 GrpSts?:12 StsRsnInf*:301 NbOfTxsPerSts*:393
-sequence IntrBkSttlmAmt?:7 Amt?:274 IntrBkSttlmDt?:8 ReqdColltnDt?:8 ReqdExctnDt?:275 CdtrSchmeId?:219 SttlmInf?:209 PmtTpInf?:277 PmtMtd?:278 MndtRltdInf?:307 RmtInf?:231 UltmtDbtr?:303 Dbtr?:303 DbtrAcct?:186 DbtrAgt?:208 DbtrAgtAcct?:186 CdtrAgt?:208 CdtrAgtAcct?:186 Cdtr?:303 CdtrAcct?:186 UltmtCdtr?:303 Purp?:13
-sequence StsId?:0 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlUETR?:152 TxSts?:12 StsRsnInf*:301 ChrgsInf*:211 AccptncDtTm?:1 PrcgDt?:275 FctvIntrBkSttlmDt?:275 AcctSvcrRef?:0 ClrSysRef?:0 InstgAgt?:208 InstdAgt?:208 OrgnlTxRef?:407 SplmtryData*:101
-sequence GrpHdr:405 OrgnlGrpInfAndSts*:406 TxInfAndSts*:408 SplmtryData*:101
+sequence MsgId:0 CreDtTm:1 InstgAgt?:148 InstdAgt?:148 OrgnlBizQry?:396
+sequence StsId?:0 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlUETR?:152 TxSts?:12 StsRsnInf*:268 ChrgsInf*:154 AccptncDtTm?:1 FctvIntrBkSttlmDt?:275 AcctSvcrRef?:0 ClrSysRef?:0 InstgAgt?:148 InstdAgt?:148 OrgnlTxRef?:322 SplmtryData*:101
+sequence GrpHdr:397 OrgnlGrpInfAndSts*:391 TxInfAndSts*:398 SplmtryData*:101
+sequence StsId?:0 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlUETR?:152 TxSts?:12 StsRsnInf*:268 ChrgsInf*:202 AccptncDtTm?:1 PrcgDt?:275 FctvIntrBkSttlmDt?:275 AcctSvcrRef?:0 ClrSysRef?:0 InstgAgt?:148 InstdAgt?:148 OrgnlTxRef?:322 SplmtryData*:101
+sequence GrpHdr:397 OrgnlGrpInfAndSts*:391 TxInfAndSts*:400 SplmtryData*:101
+sequence MsgId:0 CreDtTm:1 InstgAgt?:208 InstdAgt?:208 OrgnlBizQry?:396
+sequence OrgnlMsgId:0 OrgnlMsgNmId:0 OrgnlCreDtTm?:1 OrgnlNbOfTxs?:3 OrgnlCtrlSum?:4 GrpSts?:12 StsRsnInf*:301 NbOfTxsPerSts*:390
+sequence StsId?:0 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlUETR?:152 TxSts?:12 StsRsnInf*:301 ChrgsInf*:211 AccptncDtTm?:1 PrcgDt?:275 FctvIntrBkSttlmDt?:275 AcctSvcrRef?:0 ClrSysRef?:0 InstgAgt?:208 InstdAgt?:208 OrgnlTxRef?:329 SplmtryData*:101
+sequence GrpHdr:402 OrgnlGrpInfAndSts*:403 TxInfAndSts*:404 SplmtryData*:101
 sequence MsgId:0 CreDtTm:1 InstgAgt?:87 InstdAgt?:87
 sequence OrgnlMsgId:0 OrgnlMsgNmId:0 OrgnlCreDtTm?:1 OrgnlNbOfTxs?:3 OrgnlCtrlSum?:4
 sequence InstrPrty?:36 ClrChanl?:37 SvcLvl?:13 LclInstrm?:38 SeqTp?:276 CtgyPurp?:13
 sequence OrgnlMndtId?:0 OrgnlCdtrSchmeId?:93 OrgnlCdtrAgt?:87 OrgnlCdtrAgtAcct?:85 OrgnlDbtr?:93 OrgnlDbtrAcct?:85 OrgnlDbtrAgt?:87 OrgnlDbtrAgtAcct?:85 OrgnlFnlColltnDt?:8 OrgnlFrqcy?:180 OrgnlRsn?:181 OrgnlTrckgDays?:178
-sequence MndtId?:0 DtOfSgntr?:8 AmdmntInd?:2 AmdmntInfDtls?:413 ElctrncSgntr?:280 FrstColltnDt?:8 FnlColltnDt?:8 Frqcy?:180 Rsn?:181 TrckgDays?:178
-sequence IntrBkSttlmAmt?:7 Amt?:274 IntrBkSttlmDt?:8 ReqdColltnDt?:8 ReqdExctnDt?:275 CdtrSchmeId?:93 SttlmInf?:88 PmtTpInf?:412 PmtMtd?:278 MndtRltdInf?:414 RmtInf?:133 UltmtDbtr?:93 Dbtr?:93 DbtrAcct?:85 DbtrAgt?:87 DbtrAgtAcct?:85 CdtrAgt?:87 CdtrAgtAcct?:85 Cdtr?:93 CdtrAcct?:85 UltmtCdtr?:93
-sequence StsReqId?:0 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 AccptncDtTm?:1 ClrSysRef?:0 InstgAgt?:87 InstdAgt?:87 OrgnlTxRef?:415 SplmtryData*:101
-sequence GrpHdr:410 OrgnlGrpInf*:411 TxInf*:416 SplmtryData*:101
+sequence MndtId?:0 DtOfSgntr?:8 AmdmntInd?:2 AmdmntInfDtls?:409 ElctrncSgntr?:280 FrstColltnDt?:8 FnlColltnDt?:8 Frqcy?:180 Rsn?:181 TrckgDays?:178
+sequence IntrBkSttlmAmt?:7 Amt?:274 IntrBkSttlmDt?:8 ReqdColltnDt?:8 ReqdExctnDt?:275 CdtrSchmeId?:93 SttlmInf?:88 PmtTpInf?:408 PmtMtd?:278 MndtRltdInf?:410 RmtInf?:133 UltmtDbtr?:93 Dbtr?:93 DbtrAcct?:85 DbtrAgt?:87 DbtrAgtAcct?:85 CdtrAgt?:87 CdtrAgtAcct?:85 Cdtr?:93 CdtrAcct?:85 UltmtCdtr?:93
+sequence StsReqId?:0 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 AccptncDtTm?:1 ClrSysRef?:0 InstgAgt?:87 InstdAgt?:87 OrgnlTxRef?:411 SplmtryData*:101
+sequence GrpHdr:406 OrgnlGrpInf*:407 TxInf*:412 SplmtryData*:101
 choice Pty:93 Agt:87
-sequence IntrBkSttlmAmt?:7 Amt?:274 IntrBkSttlmDt?:8 ReqdColltnDt?:8 ReqdExctnDt?:275 CdtrSchmeId?:93 SttlmInf?:88 PmtTpInf?:412 PmtMtd?:278 MndtRltdInf?:414 RmtInf?:133 UltmtDbtr?:418 Dbtr?:418 DbtrAcct?:85 DbtrAgt?:87 DbtrAgtAcct?:85 CdtrAgt?:87 CdtrAgtAcct?:85 Cdtr?:418 CdtrAcct?:85 UltmtCdtr?:418 Purp?:13
-sequence StsReqId?:0 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 AccptncDtTm?:1 ClrSysRef?:0 InstgAgt?:87 InstdAgt?:87 OrgnlTxRef?:419 SplmtryData*:101
-sequence GrpHdr:410 OrgnlGrpInf*:411 TxInf*:420 SplmtryData*:101
+sequence IntrBkSttlmAmt?:7 Amt?:274 IntrBkSttlmDt?:8 ReqdColltnDt?:8 ReqdExctnDt?:275 CdtrSchmeId?:93 SttlmInf?:88 PmtTpInf?:408 PmtMtd?:278 MndtRltdInf?:410 RmtInf?:133 UltmtDbtr?:414 Dbtr?:414 DbtrAcct?:85 DbtrAgt?:87 DbtrAgtAcct?:85 CdtrAgt?:87 CdtrAgtAcct?:85 Cdtr?:414 CdtrAcct?:85 UltmtCdtr?:414 Purp?:13
+sequence StsReqId?:0 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 AccptncDtTm?:1 ClrSysRef?:0 InstgAgt?:87 InstdAgt?:87 OrgnlTxRef?:415 SplmtryData*:101
+sequence GrpHdr:406 OrgnlGrpInf*:407 TxInf*:416 SplmtryData*:101
 sequence StsReqId?:0 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlUETR?:152 AccptncDtTm?:1 ClrSysRef?:0 InstgAgt?:148 InstdAgt?:148 OrgnlTxRef?:282 SplmtryData*:101
-sequence GrpHdr:392 OrgnlGrpInf*:411 TxInf*:422 SplmtryData*:101
+sequence GrpHdr:389 OrgnlGrpInf*:407 TxInf*:418 SplmtryData*:101
 sequence StsReqId?:0 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlUETR?:152 AccptncDtTm?:1 ClrSysRef?:0 InstgAgt?:148 InstdAgt?:148 OrgnlTxRef?:318 SplmtryData*:101
-sequence GrpHdr:392 OrgnlGrpInf*:411 TxInf*:424 SplmtryData*:101
-sequence StsReqId?:0 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlUETR?:152 AccptncDtTm?:1 ClrSysRef?:0 InstgAgt?:148 InstdAgt?:148 OrgnlTxRef?:369 SplmtryData*:101
-sequence GrpHdr:392 OrgnlGrpInf*:411 TxInf*:426 SplmtryData*:101
+sequence GrpHdr:389 OrgnlGrpInf*:407 TxInf*:420 SplmtryData*:101
+sequence StsReqId?:0 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlUETR?:152 AccptncDtTm?:1 ClrSysRef?:0 InstgAgt?:148 InstdAgt?:148 OrgnlTxRef?:322 SplmtryData*:101
+sequence GrpHdr:389 OrgnlGrpInf*:407 TxInf*:422 SplmtryData*:101
 sequence MsgId:0 CreDtTm:1 InstgAgt?:208 InstdAgt?:208
-sequence StsReqId?:0 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlUETR?:152 AccptncDtTm?:1 ClrSysRef?:0 InstgAgt?:208 InstdAgt?:208 OrgnlTxRef?:407 SplmtryData*:101
-sequence GrpHdr:428 OrgnlGrpInf*:411 TxInf*:429 SplmtryData*:101
+sequence StsReqId?:0 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlUETR?:152 AccptncDtTm?:1 ClrSysRef?:0 InstgAgt?:208 InstdAgt?:208 OrgnlTxRef?:329 SplmtryData*:101
+sequence GrpHdr:424 OrgnlGrpInf*:407 TxInf*:425 SplmtryData*:101
 string
 choice OrgId:93 FIId:87
 string - - .*Z
 codes CODU COPY DUPL
-sequence CharSet?:431 Fr:432 To:432 BizMsgIdr:0 MsgDefIdr:0 BizSvc?:0 CreDt:433 CpyDplct?:434 PssblDplct?:2 Prty?:431 Sgntr?:100
-sequence CharSet?:431 Fr:432 To:432 BizMsgIdr:0 MsgDefIdr:0 BizSvc?:0 CreDt:433 CpyDplct?:434 PssblDplct?:2 Prty?:431 Sgntr?:100 Rltd?:435
+sequence CharSet?:427 Fr:428 To:428 BizMsgIdr:0 MsgDefIdr:0 BizSvc?:0 CreDt:429 CpyDplct?:430 PssblDplct?:2 Prty?:427 Sgntr?:100
+sequence CharSet?:427 Fr:428 To:428 BizMsgIdr:0 MsgDefIdr:0 BizSvc?:0 CreDt:429 CpyDplct?:430 PssblDplct?:2 Prty?:427 Sgntr?:100 Rltd?:431
 choice OrgId:162 FIId:148
 sequence Regy:99 Id:55
-sequence CharSet?:431 Fr:437 To:437 BizMsgIdr:0 MsgDefIdr:0 BizSvc?:0 CreDt:1 CpyDplct?:434 PssblDplct?:2 Prty?:431 Sgntr?:100
-sequence CharSet?:431 Fr:437 To:437 BizMsgIdr:0 MsgDefIdr:0 BizSvc?:0 MktPrctc?:438 CreDt:1 BizPrcgDt?:1 CpyDplct?:434 PssblDplct?:2 Prty?:431 Sgntr?:100 Rltd*:439
-sequence CharSet?:431 Fr:437 To:437 BizMsgIdr:0 MsgDefIdr:0 BizSvc?:0 MktPrctc?:438 CreDt:1 BizPrcgDt?:1 CpyDplct?:434 PssblDplct?:2 Prty?:431 Sgntr?:100
-sequence CharSet?:431 Fr:437 To:437 BizMsgIdr:0 MsgDefIdr:0 BizSvc?:0 MktPrctc?:438 CreDt:1 BizPrcgDt?:1 CpyDplct?:434 PssblDplct?:2 Prty?:431 Sgntr?:100 Rltd*:441
+sequence CharSet?:427 Fr:433 To:433 BizMsgIdr:0 MsgDefIdr:0 BizSvc?:0 CreDt:1 CpyDplct?:430 PssblDplct?:2 Prty?:427 Sgntr?:100
+sequence CharSet?:427 Fr:433 To:433 BizMsgIdr:0 MsgDefIdr:0 BizSvc?:0 MktPrctc?:434 CreDt:1 BizPrcgDt?:1 CpyDplct?:430 PssblDplct?:2 Prty?:427 Sgntr?:100 Rltd*:435
+sequence CharSet?:427 Fr:433 To:433 BizMsgIdr:0 MsgDefIdr:0 BizSvc?:0 MktPrctc?:434 CreDt:1 BizPrcgDt?:1 CpyDplct?:430 PssblDplct?:2 Prty?:427 Sgntr?:100
+sequence CharSet?:427 Fr:433 To:433 BizMsgIdr:0 MsgDefIdr:0 BizSvc?:0 MktPrctc?:434 CreDt:1 BizPrcgDt?:1 CpyDplct?:430 PssblDplct?:2 Prty?:427 Sgntr?:100 Rltd*:437
 choice OrgId:219 FIId:208
-sequence CharSet?:431 Fr:443 To:443 BizMsgIdr:0 MsgDefIdr:0 BizSvc?:0 MktPrctc?:438 CreDt:1 BizPrcgDt?:1 CpyDplct?:434 PssblDplct?:2 Prty?:431 Sgntr?:100
-sequence CharSet?:431 Fr:443 To:443 BizMsgIdr:0 MsgDefIdr:0 BizSvc?:0 MktPrctc?:438 CreDt:1 BizPrcgDt?:1 CpyDplct?:434 PssblDplct?:2 Prty?:431 Sgntr?:100 Rltd*:444`;
+sequence CharSet?:427 Fr:439 To:439 BizMsgIdr:0 MsgDefIdr:0 BizSvc?:0 MktPrctc?:434 CreDt:1 BizPrcgDt?:1 CpyDplct?:430 PssblDplct?:2 Prty?:427 Sgntr?:100
+sequence CharSet?:427 Fr:439 To:439 BizMsgIdr:0 MsgDefIdr:0 BizSvc?:0 MktPrctc?:434 CreDt:1 BizPrcgDt?:1 CpyDplct?:430 PssblDplct?:2 Prty?:427 Sgntr?:100 Rltd*:440`;
 
 /** The root element of each message or header, by namespace. */
 export const ROOTS: Readonly<Record<string, string>> = {
@@ -476,27 +472,27 @@ export const ROOTS: Readonly<Record<string, string>> = {
   "urn:iso:std:iso:20022:tech:xsd:pacs.004.001.13": "PmtRtr:310",
   "urn:iso:std:iso:20022:tech:xsd:camt.056.001.08": "FIToFIPmtCxlReq:317",
   "urn:iso:std:iso:20022:tech:xsd:camt.056.001.09": "FIToFIPmtCxlReq:321",
-  "urn:iso:std:iso:20022:tech:xsd:camt.056.001.10": "FIToFIPmtCxlReq:326",
-  "urn:iso:std:iso:20022:tech:xsd:camt.056.001.11": "FIToFIPmtCxlReq:334",
-  "urn:iso:std:iso:20022:tech:xsd:camt.029.001.09": "RsltnOfInvstgtn:359",
-  "urn:iso:std:iso:20022:tech:xsd:camt.029.001.10": "RsltnOfInvstgtn:368",
-  "urn:iso:std:iso:20022:tech:xsd:camt.029.001.11": "RsltnOfInvstgtn:378",
-  "urn:iso:std:iso:20022:tech:xsd:camt.029.001.12": "RsltnOfInvstgtn:384",
-  "urn:iso:std:iso:20022:tech:xsd:camt.050.001.05": "LqdtyCdtTrf:389",
-  "urn:iso:std:iso:20022:tech:xsd:camt.050.001.07": "LqdtyCdtTrf:391",
-  "urn:iso:std:iso:20022:tech:xsd:pacs.002.001.10": "FIToFIPmtStsRpt:396",
-  "urn:iso:std:iso:20022:tech:xsd:pacs.002.001.11": "FIToFIPmtStsRpt:398",
-  "urn:iso:std:iso:20022:tech:xsd:pacs.002.001.12": "FIToFIPmtStsRpt:402",
-  "urn:iso:std:iso:20022:tech:xsd:pacs.002.001.13": "FIToFIPmtStsRpt:404",
-  "urn:iso:std:iso:20022:tech:xsd:pacs.002.001.14": "FIToFIPmtStsRpt:409",
-  "urn:iso:std:iso:20022:tech:xsd:pacs.028.001.01": "FIToFIPmtStsReq:417",
-  "urn:iso:std:iso:20022:tech:xsd:pacs.028.001.02": "FIToFIPmtStsReq:421",
-  "urn:iso:std:iso:20022:tech:xsd:pacs.028.001.03": "FIToFIPmtStsReq:423",
-  "urn:iso:std:iso:20022:tech:xsd:pacs.028.001.04": "FIToFIPmtStsReq:425",
-  "urn:iso:std:iso:20022:tech:xsd:pacs.028.001.05": "FIToFIPmtStsReq:427",
-  "urn:iso:std:iso:20022:tech:xsd:pacs.028.001.06": "FIToFIPmtStsReq:430",
-  "urn:iso:std:iso:20022:tech:xsd:head.001.001.01": "AppHdr:436",
-  "urn:iso:std:iso:20022:tech:xsd:head.001.001.02": "AppHdr:440",
-  "urn:iso:std:iso:20022:tech:xsd:head.001.001.03": "AppHdr:442",
-  "urn:iso:std:iso:20022:tech:xsd:head.001.001.04": "AppHdr:445",
+  "urn:iso:std:iso:20022:tech:xsd:camt.056.001.10": "FIToFIPmtCxlReq:325",
+  "urn:iso:std:iso:20022:tech:xsd:camt.056.001.11": "FIToFIPmtCxlReq:332",
+  "urn:iso:std:iso:20022:tech:xsd:camt.029.001.09": "RsltnOfInvstgtn:357",
+  "urn:iso:std:iso:20022:tech:xsd:camt.029.001.10": "RsltnOfInvstgtn:366",
+  "urn:iso:std:iso:20022:tech:xsd:camt.029.001.11": "RsltnOfInvstgtn:375",
+  "urn:iso:std:iso:20022:tech:xsd:camt.029.001.12": "RsltnOfInvstgtn:381",
+  "urn:iso:std:iso:20022:tech:xsd:camt.050.001.05": "LqdtyCdtTrf:386",
+  "urn:iso:std:iso:20022:tech:xsd:camt.050.001.07": "LqdtyCdtTrf:388",
+  "urn:iso:std:iso:20022:tech:xsd:pacs.002.001.10": "FIToFIPmtStsRpt:393",
+  "urn:iso:std:iso:20022:tech:xsd:pacs.002.001.11": "FIToFIPmtStsRpt:395",
+  "urn:iso:std:iso:20022:tech:xsd:pacs.002.001.12": "FIToFIPmtStsRpt:399",
+  "urn:iso:std:iso:20022:tech:xsd:pacs.002.001.13": "FIToFIPmtStsRpt:401",
+  "urn:iso:std:iso:20022:tech:xsd:pacs.002.001.14": "FIToFIPmtStsRpt:405",
+  "urn:iso:std:iso:20022:tech:xsd:pacs.028.001.01": "FIToFIPmtStsReq:413",
+  "urn:iso:std:iso:20022:tech:xsd:pacs.028.001.02": "FIToFIPmtStsReq:417",
+  "urn:iso:std:iso:20022:tech:xsd:pacs.028.001.03": "FIToFIPmtStsReq:419",
+  "urn:iso:std:iso:20022:tech:xsd:pacs.028.001.04": "FIToFIPmtStsReq:421",
+  "urn:iso:std:iso:20022:tech:xsd:pacs.028.001.05": "FIToFIPmtStsReq:423",
+  "urn:iso:std:iso:20022:tech:xsd:pacs.028.001.06": "FIToFIPmtStsReq:426",
+  "urn:iso:std:iso:20022:tech:xsd:head.001.001.01": "AppHdr:432",
+  "urn:iso:std:iso:20022:tech:xsd:head.001.001.02": "AppHdr:436",
+  "urn:iso:std:iso:20022:tech:xsd:head.001.001.03": "AppHdr:438",
+  "urn:iso:std:iso:20022:tech:xsd:head.001.001.04": "AppHdr:441",
 };

@@ -112,6 +112,8 @@ export async function fetchNextRange(
   state: FollowerState,
   anchor: TrustAnchor,
 ): Promise<FetchedRange | undefined> {
+  // An archiver without validators only serves.
+  if ([...sources].length === 0) return undefined;
   const first = state.height + 1;
   const request = {
     fromHeight: BigInt(first),

@@ -86,8 +86,10 @@ export function createValidatorSource(
   url: string,
   tls: TlsFiles | undefined,
 ): Source & RestoreTarget & TrailSource {
+  // Read now, so that a missing file is an error of the configuration.
+  const credentials = tlsFromFiles(tls)();
   const { admin: client } = connectValidator(url, {
-    tls: tlsFromFiles(tls),
+    tls: () => credentials,
     maxBytes: maxPartBytes,
     streamWindowBytes: windowBytes,
     // A member that checks a state may answer no ping for as long.

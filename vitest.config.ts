@@ -1,8 +1,13 @@
+import { join } from "node:path";
 import { defaultExclude, defineConfig } from "vitest/config";
+import { isLong } from "./testkit/size.ts";
 
 const folders =
   "{lib,protocol,validator,gateway,exporter,netting,operator,cli,examples,tools,devnet,chaos,client,testkit,bench,e2e}";
 const slowTests = `${folders}/**/*.slow.test.ts`;
+
+// Workers and the programs that they start inherit it, so each file is stripped of its types and compiled once.
+process.env["NODE_COMPILE_CACHE"] ??= join(import.meta.dirname, ".cache/compiled");
 
 export default defineConfig({
   test: {
@@ -10,7 +15,7 @@ export default defineConfig({
       { test: { name: "unit", include: [`${folders}/**/*.test.ts`], exclude: [...defaultExclude, slowTests] } },
       { test: { name: "integration", include: [slowTests] } },
     ],
-    setupFiles: ["./lib/testing/property-seed.ts"],
+    setupFiles: ["./lib/testing/setup.ts"],
     coverage: {
       provider: "v8",
       include: ["{lib,protocol,validator,gateway,exporter,netting,operator,cli}/**/*.ts"],
@@ -24,9 +29,11 @@ export default defineConfig({
     pool: "forks",
     maxWorkers: "100%",
     isolate: false,
+    // Node loads the sources itself. Vite's runner would make each use of an import a call of a getter.
+    experimental: { viteModuleRunner: false, nodeLoader: false },
     // Tests await events and set no timeouts of their own, so this one only catches hangs, however busy the host. The
     // long fuzz run is CPU-bound and has no timeout.
-    testTimeout: process.env["FUZZ_FRAMES"] === undefined ? 600_000 : 0,
+    testTimeout: isLong ? 0 : 600_000,
     hookTimeout: 600_000,
     expect: { poll: { timeout: 300_000, interval: 10 } },
   },

@@ -37,9 +37,8 @@ export interface Home {
 }
 
 export const mainFile: string = join(import.meta.dirname, "../main.ts");
-/** Compile cache shared by all runs of a test process. */
-const cache = mkdtempSync(join(tmpdir(), "swarm-cache-"));
-process.once("exit", () => rmSync(cache, { recursive: true, force: true }));
+/** Shared by all runs. Unlike the cache that the program enables itself, it covers the first file too. */
+const compileCache = join(import.meta.dirname, "../../.cache/compiled");
 
 export function createHome(): Home {
   const path = mkdtempSync(join(tmpdir(), "swarm-home-"));
@@ -52,7 +51,7 @@ export function createHome(): Home {
         PATH: process.env["PATH"] ?? "",
         HOME: path,
         SWARM_DIR: join(path, ".swarm"),
-        XDG_CACHE_HOME: cache,
+        NODE_COMPILE_CACHE: compileCache,
         ...options.env,
       },
       stdio: ["pipe", "pipe", "pipe"],

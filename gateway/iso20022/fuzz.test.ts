@@ -1,6 +1,7 @@
-/** Mutated files never crash the reader, and every refusal has a code. `FUZZ_FRAMES` sets the number of files. */
+/** Mutated files never crash the reader, and every refusal has a code. */
 import fc from "fast-check";
 import { expect, test } from "vitest";
+import { sized } from "../../testkit/size.ts";
 import { readDirectory } from "../chain/participant-directory.ts";
 import { testDirectory } from "../testing/fake-swarm.ts";
 import { writeFile } from "../testing/pacs008-fixtures.ts";
@@ -8,7 +9,7 @@ import { parseCreditTransfer } from "./pacs008-parser.ts";
 import { validateTransfer } from "./pacs008-validation.ts";
 import { REASONS } from "./reason-codes.ts";
 
-const frames = Number(process.env["FUZZ_FRAMES"] ?? "5000");
+const frames = sized({ usual: 5_000, long: 100_000 });
 const directory = readDirectory(testDirectory());
 const seeds = [writeFile(), writeFile({ version: 2 }), writeFile({ payments: [{}, { currency: "USD" }] })].map((text) =>
   Buffer.from(text),

@@ -12,6 +12,7 @@ import { createInterface } from "node:readline";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { messageHash } from "../../protocol/codec/payment-message.ts";
 import { SubmitResponse_Outcome as Outcome } from "../../protocol/proto/validator/v1/validator_pb.js";
+import { isLong, sized } from "../../testkit/size.ts";
 import { BANKS, startSwarm, type TestSwarm } from "../testing/fake-swarm.ts";
 import { LARGE_FILES } from "../testing/large-files.ts";
 import { fetchChecked } from "../testing/openapi-client.ts";
@@ -22,8 +23,7 @@ import { runAsInstitution, runCooperatively, stringifyChunks } from "./fair-cpu-
 const LONGEST_TURN = 50;
 const ATTEMPTS = 8;
 /** Size of the file of payments, bytes. Gateways accept up to 64 MiB. */
-const given = process.env["LARGEST_FILE"];
-const largest = Number(given ?? 8 * 1024 * 1024);
+const largest = sized({ usual: 8 * 1024 * 1024, long: 66_000_000 });
 
 let folder: string;
 let swarm: TestSwarm;
@@ -102,9 +102,9 @@ async function expectShortTurns(work: (attempt: number) => Promise<void>): Promi
   expect(Math.min(...longest)).toBeLessThan(LONGEST_TURN);
 }
 
-/** Files of small elements take more work for their size, so they are made smaller unless a size is given. */
+/** Files of small elements take more work for their size, so they are made smaller except in the long run. */
 const kinds = Object.entries(LARGE_FILES).map(([kind, make], at) => {
-  const bytes = given !== undefined || kind.startsWith("payments") ? largest : largest / 8;
+  const bytes = isLong || kind.startsWith("payments") ? largest : largest / 8;
   return { kind, file: (attempt: number) => make(bytes, `LARGE-${at}-${attempt}`) };
 });
 

@@ -6,6 +6,7 @@ import { mkdtemp, rm, writeFile as writeToDisk } from "node:fs/promises";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
 import { pino } from "pino";
 import { afterEach, beforeEach } from "vitest";
 import { type Gateway, openGateway } from "../gateway.ts";
@@ -57,9 +58,9 @@ export async function statusesIn(response: Response): Promise<string> {
   return Array.from(found, ([, code]) => code).join(" ");
 }
 
-/** Yields to the event loop until a condition holds; the test's own timeout bounds it. */
+/** Waits until a condition holds; the test's own timeout bounds it. */
 export async function until(holds: () => boolean): Promise<void> {
-  while (!holds()) await new Promise((resolve) => setImmediate(resolve));
+  while (!holds()) await delay(2);
 }
 
 /** Resolves once the gateway is ready, or with false when it has to open other records, as its process then does. */

@@ -15,13 +15,18 @@ const weight = 0.2;
 let speed = measureSpeed(20 * verifications);
 let scaledElapsedMs = 0;
 let updatedAt = performance.now();
-setInterval(() => {
+/** Starts at the first use: many tests import this file and never read the clock. */
+let isSampling = false;
+
+function sampleSpeed(): void {
   speed += weight * (measureSpeed(verifications) - speed);
   scaledNow();
-}, sampleIntervalMs).unref();
+}
 
 /** Milliseconds of the reference machine that have passed; never faster than the wall clock. */
 export function scaledNow(): number {
+  if (!isSampling) setInterval(sampleSpeed, sampleIntervalMs).unref();
+  isSampling = true;
   const now = performance.now();
   scaledElapsedMs += (now - updatedAt) * speed;
   updatedAt = now;
@@ -39,7 +44,10 @@ export function startStopwatch(): () => { readonly ms: number; readonly scaledMs
 }
 
 /** Scales an interval (ms) of the reference machine to the host's current speed, so a slower host gets less load. */
-export const scaleInterval = (ms: number): number => Math.round(ms / speed);
+export function scaleInterval(ms: number): number {
+  scaledNow();
+  return Math.round(ms / speed);
+}
 
 /** Calls `call` once after `ms` of scaled time. Returns a cancel function. */
 function setScaledTimeout(ms: number, call: () => void): () => void {

@@ -1,9 +1,9 @@
 /**
- * Decodes hostile frames: mutated valid ones and noise. Nothing may crash, and whatever decodes must be canonical. Set
- * `FUZZ_FRAMES=100000` for the long run.
+ * Decodes hostile frames: mutated valid ones and noise. Nothing may crash, and whatever decodes must be canonical.
  */
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
+import { sized } from "../../testkit/size.ts";
 import { height, view } from "../consensus/types.ts";
 import { checkBatch } from "./batch.ts";
 import { decodeBody, decodeHeader, encodeBlock, encodeBody, encodeHeader } from "./block.ts";
@@ -26,7 +26,7 @@ import {
   someDigest,
 } from "./testing/arbitraries.ts";
 
-const frames = Number(process.env["FUZZ_FRAMES"] ?? "5000");
+const frames = sized({ usual: 5_000, long: 100_000 });
 const seed = Number(process.env["SEED"] ?? "1");
 
 interface Codec<T> {

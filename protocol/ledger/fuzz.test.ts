@@ -1,5 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { createRandom } from "../../lib/random.ts";
+import { sized } from "../../testkit/size.ts";
 import { sealBlock } from "../codec/block.ts";
 import { type Certificate, epoch, height, seatIndex, view } from "../consensus/types.ts";
 import { restoreLedger } from "./block-execution.ts";
@@ -8,8 +9,7 @@ import { receiptSource } from "./proofs/receipt-tree.ts";
 import { decodeProof, encodeProof, genesisAnchor, proveReceipt, verifyProof } from "./proofs/settlement-proof.ts";
 import { batchOf, decisionOf, ledgerOptionsOf, message, testChain } from "./testing/chain.ts";
 
-/** Set `FUZZ_FRAMES=100000` for the long run. */
-const frames = Number(process.env["FUZZ_FRAMES"] ?? "5000");
+const frames = sized({ usual: 5_000, long: 100_000 });
 
 /** Returns a good frame with bytes changed, cut, repeated or inserted, or pure noise. */
 function mutate(good: Uint8Array, next: () => number): Uint8Array {

@@ -6,6 +6,7 @@ import type { PrivateKey, Stream } from "@libp2p/interface";
 import { peerIdFromString } from "@libp2p/peer-id";
 import { afterEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { ed25519Signer } from "../../lib/keys/ed25519.ts";
+import { sized } from "../../testkit/size.ts";
 import { encodeFrameHeader, type Frame, frameHeaderLength } from "./frames.ts";
 import { consensusTopic } from "./gossip.ts";
 import { signEnvelope } from "./gossip-envelope.ts";
@@ -26,8 +27,7 @@ import {
 
 afterEach(stopAll);
 
-const { FUZZ_FRAMES } = process.env;
-const fuzzFrames = Number(FUZZ_FRAMES ?? 2_000);
+const fuzzFrames = sized({ usual: 2_000, long: 100_000 });
 /** Limits under which a listed peer is never disconnected for long, so that all its frames are read. */
 const patient = { penaltiesToDisconnect: Number.POSITIVE_INFINITY };
 

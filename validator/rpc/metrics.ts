@@ -21,9 +21,8 @@ export interface Metrics {
 
 /** Creates every metric of the table. */
 export function createMetrics(seat: string): Metrics {
-  const registry = new Registry();
+  const registry = Registry.merge([processMetrics()]);
   registry.setDefaultLabels({ seat });
-  collectDefaultMetrics({ register: registry, eventLoopMonitoringPrecision: loopSampleMs });
   const { counters, gauges, histograms } = registerMetrics(registry, metricTable);
   const refreshers: (() => void)[] = [];
 
@@ -69,4 +68,14 @@ export function createMetrics(seat: string): Metrics {
 interface Sample {
   readonly labels: Readonly<Record<string, string>>;
   value: number;
+}
+
+let ofProcess: Registry | undefined;
+
+/** Created once, because their timer and their observer of garbage collections cannot be stopped. */
+function processMetrics(): Registry {
+  if (ofProcess) return ofProcess;
+  ofProcess = new Registry();
+  collectDefaultMetrics({ register: ofProcess, eventLoopMonitoringPrecision: loopSampleMs });
+  return ofProcess;
 }

@@ -60,7 +60,7 @@ export const coveredElsewhere: Readonly<Record<string, string>> = {
   "npm run bench --peer": "a comparison benchmark that needs Go; run manually",
   "npm run chaos": "e2e/faults/chaos/chaos.e2e.ts",
   "npm run chaos --kubeconfig -n --swarm": "e2e/kubernetes/chaos.ts",
-  "npm run check": "tools/run-checks-and-tests.ts runs its parts",
+  "npm run check": "the suite `unit` runs it",
   "npm run verify": "it runs this suite",
   "npm start --banks": "e2e/sites/banks/banks.e2e.ts",
   "npm start --file": "testkit/docs/devnet-process.ts",

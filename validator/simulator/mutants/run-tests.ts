@@ -35,9 +35,6 @@ export async function runTests(
     "--testTimeout=120000",
     "--maxWorkers=1",
     `--bail=${Number(bail)}`,
-    // Node loads the sources, so that its compile cache applies.
-    "--experimental.viteModuleRunner=false",
-    "--experimental.nodeLoader=false",
     "--reporter=json",
     `--outputFile=${report}`,
   ];

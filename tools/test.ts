@@ -1,0 +1,32 @@
+/**
+ * `npm test`: the unit tests. Arguments go to vitest, and a path selects slow tests too: `npm test -- protocol/ledger`.
+ * What tests log is shown only after a failure. The last line counts tests.
+ */
+import { Writable } from "node:stream";
+import { parseCLI, startVitest } from "vitest/node";
+
+const { filter, options } = parseCLI(["vitest", "run", ...process.argv.slice(2)]);
+
+/** Vitest's reports of failures, Node's warnings, and the error output of programs that tests start. */
+const errors: Buffer[] = [];
+const stderr = new Writable({
+  write(chunk, _, done) {
+    errors.push(chunk);
+    done();
+  },
+});
+
+options.silent ??= "passed-only";
+if (filter.length === 0) options.project ??= ["unit"];
+const vitest = await startVitest(filter, { reporters: ["dot"], ...options }, {}, { stderr });
+
+const tests = vitest.state.getTestModules().flatMap(({ children }) => [...children.allTests()]);
+const passed = tests.filter((test) => test.result().state === "passed").length;
+const failed = tests.filter((test) => test.result().state === "failed").length;
+const skipped = tests.length - passed - failed;
+
+if (process.exitCode) process.stdout.write(Buffer.concat(errors));
+// A file that does not load and an unhandled error fail no test, but they must not read as success.
+const failures = process.exitCode ? Math.max(1, failed) : failed;
+console.log(`${passed} passed, ${failures} failed${skipped > 0 ? `, ${skipped} skipped` : ""}`);
+await vitest.exit();

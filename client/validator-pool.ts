@@ -1,25 +1,32 @@
 /** Connections to the validators of all sites, as a configuration lists them. The list changes while a program runs. */
 import { z } from "zod";
 import { siteTrustSchema } from "../lib/net/site-tls.ts";
+import { url } from "../lib/service/config-fields.ts";
 import { type Connection, type ConnectOptions, connectValidator, type SettlementClient } from "./connect.ts";
 import type { FailoverTarget } from "./failover.ts";
 
 const listedValidator = z.strictObject({
-  seat: z.string().min(1).max(253),
-  url: z.url({ protocol: /^https?$/ }),
-  /** The seat's voting power. Without it all seats weigh the same. */
-  power: z.int().min(1).optional(),
-  /** The other site that runs it, a key of `sites`. Validators without one are preferred. */
-  site: z.string().optional(),
+  seat: z.string().min(1).max(253).describe("Name of the validator's seat."),
+  url,
+  power: z.int().min(1).optional().describe("The seat's voting power. Without it all seats weigh the same."),
+  site: z
+    .string()
+    .optional()
+    .describe("The other site that runs it, a key of `sites`. Validators without one are preferred."),
 });
 
 /** The fields of a configuration that say whom a program asks and believes. */
 export const validatorListFields = {
-  validators: z.array(listedValidator).max(2_048),
-  /** Voting power of the members that are not listed, such as those without an address. It counts towards the total. */
-  unlistedPower: z.int().min(0).default(0),
-  /** The certificates under which other sites' validators count, by site. */
-  sites: z.record(z.string(), siteTrustSchema).default({}),
+  validators: z.array(listedValidator).max(2_048).describe("Validators to ask."),
+  unlistedPower: z
+    .int()
+    .min(0)
+    .default(0)
+    .describe("Voting power of members that are not listed, such as those without an address. It counts in the total."),
+  sites: z
+    .record(z.string(), siteTrustSchema)
+    .default({})
+    .describe("The certificates under which other sites' validators count, by site."),
 };
 
 export type ValidatorList = z.input<z.ZodObject<typeof validatorListFields>>;

@@ -1,55 +1,60 @@
-/** The exporter's configuration: one JSON file. Changes apply without a restart, except to `name` and `listen`. */
+/** The exporter's configuration: one JSON file. */
 
 import { z } from "zod";
+import type { Program } from "../lib/service/config.ts";
+import { host, path, port, tlsFiles, url } from "../lib/service/config-fields.ts";
 import { maxIdentities } from "../protocol/ledger/membership/seat-limits.ts";
+import { exportedChainOf } from "./chain.ts";
 import { fabricSchema } from "./fabric/config.ts";
 import { kafkaSchema } from "./kafka/config.ts";
 
-const path = z.string().min(1).max(4_096);
-
 const postgresSchema = z.strictObject({
-  /** A mounted Secret with `uri`, and optionally `username`, `password`, `ca.crt`, `tls.crt` and `tls.key`. */
-  secretFolder: path,
+  secretFolder: path.describe(
+    "A mounted Secret with `uri`, and optionally `username`, `password`, `ca.crt`, `tls.crt` and `tls.key`.",
+  ),
   schema: z
     .string()
     .regex(/^[a-z_][a-z0-9_]{0,62}$/)
-    .default("swarm"),
-  /** True: TLS with a verified certificate and host name, whatever the URI says. False: no TLS. */
-  tls: z.boolean().default(true),
+    .default("swarm")
+    .describe("The database schema that holds the tables."),
+  tls: z
+    .boolean()
+    .default(true)
+    .describe("True: TLS with a verified certificate and host name, whatever the URI says. False: no TLS."),
 });
 
 export const exporterSchema = z
   .strictObject({
-    name: z.string().min(1).max(63),
-    /** Text of the genesis document. */
-    genesis: z.string(),
-    /** Text of a recent anchor file, so that retired keys forge nothing; "" if there is none. */
-    anchor: z.string().default(""),
-    /** A restored chain is exported only if this is its id. */
-    restoredChainId: z.string().max(64).optional(),
-    /** An empty sink begins with the present balances instead of block 1. */
-    startFromBalances: z.boolean().default(false),
-    /** Validators, and the main archiver with `archive: true`. */
+    name: z.string().min(1).max(63).describe("Name in logs and metrics."),
+    genesis: z.string().describe("Text of the genesis document."),
+    anchor: z
+      .string()
+      .default("")
+      .describe('Text of a recent anchor file, so that retired keys forge nothing; "" if there is none.'),
+    restoredChainId: z.string().max(64).optional().describe("A restored chain is exported only if this is its id."),
+    startFromBalances: z
+      .boolean()
+      .default(false)
+      .describe("An empty sink begins with the present balances instead of block 1."),
     sources: z
       .array(
         z.strictObject({
-          name: z.string().min(1).max(253),
-          url: z.url({ protocol: /^https?$/ }),
-          archive: z.boolean().default(false),
+          name: z.string().min(1).max(253).describe("Name in logs and metrics."),
+          url,
+          archive: z.boolean().default(false).describe("Whether it is an archiver."),
         }),
       )
-      .max(maxIdentities + 1),
-    /** PEM files for calls to the sources. */
-    tls: z.strictObject({ cert: path, key: path, ca: path }).optional(),
-    /** Plain HTTP: `/metrics`, `/status`, `/healthz` and `/readyz`. */
+      .max(maxIdentities + 1)
+      .describe("Validators, and the main archiver with `archive: true`."),
+    tls: tlsFiles.optional().describe("PEM files for calls to the sources."),
     listen: z
-      .strictObject({ host: z.string(), port: z.int().min(0).max(65_535) })
-      .default({ host: "127.0.0.1", port: 0 }),
-    /** Pause after the export has caught up. */
-    intervalSeconds: z.number().positive().max(3_600).default(1),
-    postgres: postgresSchema.optional(),
-    kafka: kafkaSchema.optional(),
-    fabric: fabricSchema.optional(),
+      .strictObject({ host, port })
+      .default({ host: "127.0.0.1", port: 0 })
+      .describe("Address of the probes and of `/status`."),
+    intervalSeconds: z.number().positive().max(3_600).default(1).describe("Pause after the export has caught up."),
+    postgres: postgresSchema.optional().describe("Exports to PostgreSQL."),
+    kafka: kafkaSchema.optional().describe("Exports to Kafka."),
+    fabric: fabricSchema.optional().describe("Exports to Hyperledger Fabric."),
   })
   .refine((config) => ["postgres", "kafka", "fabric"].filter((sink) => sink in config).length === 1, {
     error: "exactly one of postgres, kafka and fabric is required",
@@ -58,3 +63,14 @@ export const exporterSchema = z
 export type ExporterConfig = z.output<typeof exporterSchema>;
 export type ExporterSettings = z.input<typeof exporterSchema>;
 export type PostgresConfig = z.output<typeof postgresSchema>;
+
+export const exporterProgram: Program<ExporterConfig> = {
+  name: "exporter",
+  summary:
+    "Writes the chain's bookings to one of PostgreSQL, Kafka and Fabric, each exactly once. Changes to its file apply without a restart, except to `name` and `listen`.",
+  schema: exporterSchema,
+  check(config) {
+    exportedChainOf(config);
+    return [];
+  },
+};

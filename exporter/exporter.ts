@@ -36,7 +36,7 @@ export async function runExporter(options: ExporterOptions): Promise<void> {
       failures = 0;
     },
     onRefused(source, reason) {
-      monitor.count("swarm_exporter_refused_ranges_total", 1, { source });
+      monitor.count("swarm_exporter_refused_ranges_total", { source });
       log.warn({ source, reason }, "range-refused");
     },
     onStartedFromBalances: (height) => log.warn({ height }, "started-from-balances"),
@@ -49,7 +49,7 @@ export async function runExporter(options: ExporterOptions): Promise<void> {
     if (signal.aborted) return 0;
     const pauseMs = Math.min(++failures * retryMs, maxRetryMs);
     if (error instanceof CursorMovedError || error instanceof FencedError) {
-      monitor.count("swarm_exporter_conflicts_total");
+      monitor.count("swarm_exporter_conflicts_total", {});
       log.warn({ error: error.message }, "commit-lost");
       // Opening a sink may fence the other exporter, which needs time to make progress.
       return (pauseMs + yieldMs) * (1 + Math.random());

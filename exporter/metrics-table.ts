@@ -1,6 +1,6 @@
 /** The exporter's metrics. Each series also has the label `export`, with the export's name. */
 
-import type { MetricDefinition } from "../lib/metrics.ts";
+import type { MetricDefinition } from "../lib/service/metrics.ts";
 
 export const metricTable = {
   swarm_exporter_height: { type: "gauge", labels: {}, help: "Height up to which the sink has all bookings." },

@@ -3,8 +3,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pino } from "pino";
 import { expect, onTestFinished, test } from "vitest";
+import { parseConfig } from "../lib/service/config.ts";
 import { openGateway } from "./gateway.ts";
-import { parseConfig } from "./runtime/config.ts";
+import { gatewayProgram } from "./runtime/config.ts";
 
 test.each([
   ["an unnumbered format", "feeds", '["QSWBFRPPXXX"]'],
@@ -15,14 +16,13 @@ test.each([
   onTestFinished(() => rm(dataDir, { recursive: true }));
   await mkdir(join(dataDir, "intake"));
   await writeFile(join(dataDir, file), content);
-  const parsed = parseConfig({
+  const parsed = parseConfig(gatewayProgram, {
     listen: { port: 8443 },
     validators: [{ seat: "a", url: "http://127.0.0.1:1" }],
     institutions: [{ bic: "QSWADEFF", keyFile: "key" }],
     dataDir,
   });
-  if (parsed.kind === "invalid") throw new Error(parsed.message);
-  expect(await openGateway(parsed.config, pino({ level: "silent" }))).toEqual({
+  expect(await openGateway(parsed, pino({ level: "silent" }))).toEqual({
     kind: "invalid",
     message: expect.stringContaining(`${dataDir} has data of ${found}, and this release reads only format 5`),
   });

@@ -1,4 +1,4 @@
-/** The process says why it cannot start, and stops when asked. */
+/** The process drains when it is asked to stop, and follows a restored chain. */
 
 import { spawn } from "node:child_process";
 import { once } from "node:events";
@@ -39,16 +39,6 @@ async function startGateway({ validators }: TestSwarm, port: number) {
   await writeFile(join(folder, "config.json"), JSON.stringify(config));
   return startProcess();
 }
-
-test("an invalid configuration exits with code 78 and a message", async () => {
-  await writeFile(join(folder, "config.json"), "{}");
-  const child = startProcess();
-  const lines: string[] = [];
-  createInterface(child.stdout).on("line", (line) => lines.push(line));
-  const [code] = await once(child, "close");
-  expect(code).toBe(78);
-  expect(lines.join()).toContain("validators");
-});
 
 test("it becomes ready, and SIGTERM ends it with code 0", async () => {
   const swarm = await startSwarm();

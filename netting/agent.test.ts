@@ -106,7 +106,7 @@ test("a cycle settles; a member sees only its own credits, and the auditor all",
     { shares: [{ creditor: 2, credits: [] }] },
     { shares: [{ credits: [{ amount: 30n }] }] },
   ]);
-  expect(await monitor.metrics()).toContain('swarm_netting_cycles_total{evidence="signatures",group="retail"} 1');
+  expect((await monitor.scrape()).text).toContain('swarm_netting_cycles_total{evidence="signatures",group="retail"} 1');
 
   const auditor = connect(async ({ auditorToken }) =>
     new TextDecoder().decode(await hpkeOpen(seed, auditorTokenInfo, auditorToken)),

@@ -1,4 +1,4 @@
-/** Starts the agent of one netting group: its servers, the chain follower and the cycles. */
+/** Starts the agent of one netting group: its server, the chain follower and the cycles. */
 import { once } from "node:events";
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { sleep } from "../lib/async/sleep.ts";
@@ -58,15 +58,12 @@ async function followChain(state: AgentState, monitor: Monitor, intervalMs: numb
 
 /** Resolves once the agent listens. `stopped` resolves after the signal has aborted. */
 export async function startAgent(parts: AgentParts, pollIntervalMs = pollMs) {
-  const { listen, metricsPort } = parts.config;
+  const { listen } = parts.config;
   const state = createState(parts);
   const monitor = createMonitor(state);
   const service = createService(state, (reason) => monitor.count("swarm_netting_refused_segments_total", { reason }));
   const server = await createAgentServer(state, service);
-  const bound = { host: listenHost(listen.host), signal: parts.signal };
-  await once(server.listen({ ...bound, port: listen.port }), "listening");
-  await once(monitor.server.listen({ ...bound, port: metricsPort }), "listening");
-  parts.log.info({ port: listen.port, slots: parts.prover?.slots }, "listening");
+  await once(server.listen({ host: listenHost(listen.host), port: listen.port, signal: parts.signal }), "listening");
   return {
     monitor,
     stopped: Promise.all([followChain(state, monitor, pollIntervalMs), runCycles(state)]),

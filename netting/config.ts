@@ -1,30 +1,46 @@
-/** The agent's configuration: one JSON file. Changes to the list of validators apply without a restart. */
+/** The agent's configuration: one JSON file. */
 import { z } from "zod";
 import { validatorListFields } from "../client/validator-pool.ts";
+import type { Program } from "../lib/service/config.ts";
+import { host, path, port, tlsFiles } from "../lib/service/config-fields.ts";
 import { groupSchema } from "../protocol/netting/group.ts";
 
-const path = z.string().min(1).max(4_096);
-const port = z.int().min(0).max(65_535);
-
 export const agentSchema = z.strictObject({
-  group: groupSchema.shape.name,
-  /** The agent's key file, or a reference to a key on a device. */
-  key: path,
-  dataDir: path,
-  /** HTTPS, for members and the auditor. */
-  listen: z.strictObject({ host: z.string(), port }),
-  /** Plain HTTP: `/metrics` and `/healthz`. */
-  metricsPort: port.default(0),
+  group: groupSchema.shape.name.describe("The netting group's name."),
+  key: path.describe("The agent's key file, or a reference to a key on a device."),
+  dataDir: path.describe("Folder for the agent's records."),
+  listen: z.strictObject({ host, port }).describe("HTTPS, for members and the auditor."),
+  metricsPort: port.default(0).describe("Port of the probes; 0: any free port."),
   ...validatorListFields,
-  /** PEM files of a reader's certificate, for calls to validators. */
-  tls: z.strictObject({ cert: path, key: path, ca: path }).optional(),
-  prover: z.strictObject({ program: path.default("netting-prover"), keys: path }).optional(),
-  /** Time from one cycle's settlement to the next cut-off. */
-  cycleSeconds: z.number().positive().max(86_400).default(10),
-  /** Wait for a member before the agent proves instead. */
-  coSignSeconds: z.number().positive().max(3_600).default(10),
-  retentionDays: z.number().positive().default(35),
+  tls: tlsFiles.optional().describe("PEM files of a reader's certificate, for calls to validators."),
+  prover: z
+    .strictObject({
+      program: path.default("netting-prover").describe("The prover's executable."),
+      keys: path.describe("Folder with its proving keys."),
+    })
+    .optional()
+    .describe("Proves cycles that a member does not sign."),
+  cycleSeconds: z
+    .number()
+    .positive()
+    .max(86_400)
+    .default(10)
+    .describe("Time from one cycle's settlement to the next cut-off."),
+  coSignSeconds: z
+    .number()
+    .positive()
+    .max(3_600)
+    .default(10)
+    .describe("Wait for a member before the agent proves instead."),
+  retentionDays: z.number().positive().default(35).describe("How long settled cycles are kept."),
 });
 
 export type AgentConfig = z.output<typeof agentSchema>;
 export type AgentSettings = z.input<typeof agentSchema>;
+
+export const agentProgram: Program<AgentConfig> = {
+  name: "netting",
+  summary:
+    "Runs the agent of a netting group. SIGUSR2 starts a cycle at once. Changes to `validators` apply without a restart.",
+  schema: agentSchema,
+};

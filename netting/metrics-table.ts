@@ -1,5 +1,5 @@
 /** The agent's metrics. Each series also has the label `group`. None has an amount or one member's volume. */
-import type { MetricDefinition } from "../lib/metrics.ts";
+import type { MetricDefinition } from "../lib/service/metrics.ts";
 import { refusals } from "./admission.ts";
 
 export const metricTable = {

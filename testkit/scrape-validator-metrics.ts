@@ -1,5 +1,5 @@
 /** Reads the validators' metrics (docs/reference/metrics.md). */
-import { loopSampleMs } from "../validator/rpc/metrics-table.ts";
+import { loopSampleMs } from "../lib/service/metrics.ts";
 
 /** Returns the metrics in Prometheus' text format. */
 export async function scrapeMetrics(metricsUrl: string): Promise<string> {

@@ -6,10 +6,11 @@ import { recordJsonSchema } from "../exporter/kafka/record.ts";
 import { generateApiFiles } from "../operator/api/generate.ts";
 import { operatorMetricsDocument } from "../operator/kube/metric-definitions.ts";
 import { defaultParameters, type ParameterRow, parameterTable } from "../protocol/consensus/parameters.ts";
-import { generateValidatorDocs } from "../validator/rpc/reference-docs.ts";
+import { logEventsDocument } from "../validator/rpc/log-events.ts";
 import { renderDockerfile } from "./image/config.ts";
 import { generateOperatorFiles } from "./manifests/operator-manifests.ts";
 import { generateMonitoringFiles } from "./monitoring/generated-files.ts";
+import { configurationPage, metricsPage } from "./program-pages.ts";
 
 export interface GeneratedFile {
   /** Path from the repository's root. */
@@ -22,7 +23,12 @@ export function generateFiles(): readonly GeneratedFile[] {
   return [
     parametersPage(),
     corePage(),
-    ...generateValidatorDocs(),
+    { path: "docs/reference/metrics.md", content: metricsPage() },
+    { path: "docs/reference/log-events.md", content: logEventsDocument() },
+    {
+      path: "docs/reference/configuration.md",
+      content: generatedHeader("the programs' schemas") + configurationPage(),
+    },
     ...generateApiFiles(),
     ...cliDocuments(),
     ...generateOperatorFiles(),

@@ -213,6 +213,20 @@ describe("one owner for each capability", () => {
     expect(findText(others, signs)).toEqual([]);
   });
 
+  const servers = ["lib", "client", "validator", "gateway", "exporter", "netting", "operator"];
+  test.each([
+    {
+      owner: "lib/service/probes.ts",
+      does: "serves probes",
+      pattern: /"\/healthz":(?! describe)|=== "\/healthz"|^ *limitProbeConnections\(/m,
+    },
+    { owner: "lib/service/log.ts", does: "sets up a log", pattern: /^import (?!type)[^;]* from "pino"/m },
+    { owner: "lib/service/run.ts", does: "handles stop signals", pattern: /"SIGTERM"/ },
+  ])("in the servers only $owner $does", ({ owner, pattern }) => {
+    const found = selectSources(servers).filter(({ text }) => pattern.test(text));
+    expect(found.map(({ path }) => path)).toEqual([owner]);
+  });
+
   const validatorExcept = (...parts: string[]) =>
     selectSources(
       ["validator"],
@@ -220,7 +234,7 @@ describe("one owner for each capability", () => {
     );
 
   test("in the validator only storage/ opens files, apart from the configuration", () => {
-    const files = validatorExcept("storage", "main.ts", "config.ts", "simulator");
+    const files = validatorExcept("storage", "main.ts", "simulator");
     expect(findImports(files, (name) => isUnder(name, fileModules))).toEqual([]);
   });
 

@@ -1,5 +1,7 @@
 import { describe, expect, test } from "vitest";
-import { configFields, exitCodes, helpText, parseConfig } from "./config.ts";
+import { parseConfig } from "../lib/service/config.ts";
+import { configFields, helpText } from "../lib/service/help.ts";
+import { exitCodes, validatorProgram } from "./config.ts";
 
 const least = {
   seat: "one",
@@ -10,28 +12,28 @@ const least = {
 };
 
 function problems(config: unknown): readonly string[] {
-  const result = parseConfig(typeof config === "string" ? config : JSON.stringify(config));
-  return result.kind === "invalid" ? result.problems : [];
+  try {
+    parseConfig(validatorProgram, config);
+    return [];
+  } catch (error) {
+    return (error as Error).message.split("\n");
+  }
 }
 
 test("a minimal configuration gets every default", () => {
-  const result = parseConfig(JSON.stringify(least));
+  const result = parseConfig(validatorProgram, least);
   expect(result).toMatchObject({
-    kind: "ok",
-    config: {
-      peers: [],
-      log: { level: "info" },
-      unreachableAfterMs: 5_000,
-      parameters: {},
-      rpc: { limits: { streamsPerConnection: 512 } },
-    },
+    peers: [],
+    log: { level: "info" },
+    unreachableAfterMs: 5_000,
+    parameters: {},
+    rpc: { limits: { streamsPerConnection: 512 } },
   });
 });
 
 describe("errors name the field and the fix", () => {
   test.each([
-    ["{", /^not JSON: .*\. Write one JSON object\.$/],
-    ["[]", /^\(the file\): must be object\.$/],
+    [[], /^\(the file\): must be object\.$/],
     [{ ...least, seat: undefined }, /^seat: missing\. Add it \(string\)\.$/],
     [{ ...least, seat: 5 }, /^seat: must be string\.$/],
     [{ ...least, seat: "One!" }, /^seat: must be lower-case letters/],
@@ -78,8 +80,8 @@ test("any address is allowed with TLS", () => {
 });
 
 test("help names every field and exit code, and every field has a help text", () => {
-  const help = helpText();
-  for (const field of configFields()) {
+  const help = helpText(validatorProgram);
+  for (const field of configFields(validatorProgram)) {
     expect(help).toContain(`  ${field.name}  (`);
     expect(field.help, field.name).not.toBe("");
   }

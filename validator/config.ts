@@ -1,14 +1,14 @@
-import { readFileSync } from "node:fs";
 import { z } from "zod";
 import { hpkePublicKeyLength } from "../lib/keys/hpke.ts";
+import type { Program } from "../lib/service/config.ts";
+import { host, path, port } from "../lib/service/config-fields.ts";
+import { exitCodes as commonExits } from "../lib/service/exit.ts";
+import { logLevels } from "../lib/service/log.ts";
 import { parameterTable } from "../protocol/consensus/parameters.ts";
 import type { Parameters } from "../protocol/consensus/types.ts";
 import { defaultPaymentsPerDay, maxPaymentsPerDay } from "../protocol/ledger/executed-keys/capacity.ts";
 import { maxMembers } from "../protocol/ledger/membership/seat-limits.ts";
 
-const host = z.string().min(1);
-const port = z.int().min(0).max(65_535);
-const path = z.string().min(1);
 const multiaddress = z
   .string()
   .regex(
@@ -142,10 +142,7 @@ const configSchema = z.strictObject({
     tls: tls.optional().meta({ description: "Certificates for mutual TLS." }),
     limits: rpcLimits.meta({ description: "Limits for clients." }),
   }),
-  metrics: z.strictObject({
-    host: host.meta({ description: "Address on which /metrics, /healthz and /readyz listen." }),
-    port: port.meta({ description: "Port of /metrics, /healthz and /readyz; 0: any free port." }),
-  }),
+  metrics: z.strictObject({ host, port }).describe("Address of the probes and of `/final-block`."),
   genesis: path.optional().meta({
     description:
       "File with the genesis document. If unset, the process waits for ProvideGenesis, and keeps the document on the volume.",
@@ -157,7 +154,7 @@ const configSchema = z.strictObject({
   log: z
     .strictObject({
       level: z
-        .enum(["trace", "debug", "info", "warn", "error"])
+        .enum(logLevels)
         .default("info")
         .meta({ description: "Lowest level that is written to standard output." }),
     })
@@ -208,26 +205,6 @@ export type ValidatorConfig = Omit<z.infer<typeof configSchema>, "parameters"> &
   readonly parameters: Partial<Parameters>;
 };
 
-export type ConfigResult =
-  | { readonly kind: "ok"; readonly config: ValidatorConfig }
-  /** One line for each wrong field: its name, the fault, and what to do. */
-  | { readonly kind: "invalid"; readonly problems: readonly string[] };
-
-/** Parses the text of a configuration file. */
-export function parseConfig(text: string): ConfigResult {
-  let json: unknown;
-  try {
-    json = JSON.parse(text);
-  } catch (error) {
-    return { kind: "invalid", problems: [`not JSON: ${(error as SyntaxError).message}. Write one JSON object.`] };
-  }
-  const parsed = configSchema.safeParse(json, { reportInput: true });
-  if (!parsed.success) return { kind: "invalid", problems: parsed.error.issues.flatMap(formatIssue) };
-  const config: ValidatorConfig = { ...parsed.data, parameters: parsed.data.parameters as Partial<Parameters> };
-  const problems = validateAcrossFields(config);
-  return problems.length > 0 ? { kind: "invalid", problems } : { kind: "ok", config };
-}
-
 /** Returns whether this address is reachable only from this machine. */
 export function isLoopback(address: string): boolean {
   return address === "localhost" || address === "::1" || /^127(\.\d{1,3}){3}$/.test(address);
@@ -257,156 +234,35 @@ function validateAcrossFields(config: ValidatorConfig): string[] {
   return problems;
 }
 
-function formatIssue(issue: z.core.$ZodIssue): string[] {
-  const field = issue.path.map(String).join(".") || "(the file)";
-  switch (issue.code) {
-    case "unrecognized_keys":
-      return issue.keys.map(
-        (key) =>
-          `${field === "(the file)" ? key : `${field}.${key}`}: unknown field. Remove it, or see --help for the names.`,
-      );
-    case "invalid_type":
-      return [
-        issue.input === undefined
-          ? `${field}: missing. Add it (${issue.expected}).`
-          : `${field}: must be ${issue.expected}.`,
-      ];
-    case "invalid_value":
-      return [`${field}: must be one of ${issue.values.map(String).join(", ")}.`];
-    case "too_small":
-      return [`${field}: too small, at least ${issue.minimum}.`];
-    case "too_big":
-      return [`${field}: too large, at most ${issue.maximum}.`];
-    default:
-      return [`${field}: ${issue.message}.`];
-  }
-}
-
-/** Exit codes of the process. */
-export const exitCodes = {
-  stopped: { code: 0, meaning: "The process was asked to stop (SIGTERM or SIGINT)." },
-  crashed: {
-    code: 1,
-    meaning:
-      "A bug or an unexpected failure; the `fatal` log line names it. Start the process again: everything that it signed is on its volume.",
-  },
-  usage: {
-    code: 2,
-    meaning: "The arguments or the configuration are wrong; standard error says how. Starting again does not help.",
-  },
+const ownExits = {
   volume: {
     code: 3,
     meaning:
       "The volume was replaced while the process ran, or restored from an old copy, or its keys are damaged or missing. This identity must never sign again.",
   },
-  address: { code: 4, meaning: "A port is already in use, or the address cannot be bound." },
   genesis: {
     code: 5,
     meaning:
       "The genesis document is not valid, differs from the one on the volume, or does not contain this seat's keys.",
   },
+  busy: { code: 6, meaning: "Another process uses this volume. Two processes must never sign with the same keys." },
   moved: {
     code: 7,
     meaning: "The process has fetched a checkpoint of a later epoch. Start it again: it continues from there.",
   },
-  busy: { code: 6, meaning: "Another process uses this volume. Two processes must never sign with the same keys." },
-  format: {
-    code: 8,
-    meaning:
-      "The volume has a format that this release cannot read. Nothing was changed. Start the release that wrote it.",
-  },
 } as const;
 
-export type Exit = (typeof exitCodes)[keyof typeof exitCodes];
+/** Exit codes of the process. */
+export const exitCodes = { ...commonExits, ...ownExits };
 
-/** Ends `run` with an exit code. The reason has already been logged or printed. */
-export class ExitError extends Error {
-  readonly exit: Exit;
-  constructor(exit: Exit, message: string) {
-    super(message);
-    this.exit = exit;
-  }
-}
-
-/** Reads the file that a configuration field names, or ends the process. */
-export function readFileOrExit(path: string, field: string): Buffer {
-  try {
-    return readFileSync(path);
-  } catch (error) {
-    throw new ExitError(exitCodes.usage, `${field}: cannot read ${path}: ${(error as NodeJS.ErrnoException).code}.`);
-  }
-}
-
-/** One line of the configuration reference. */
-export interface ConfigField {
-  /** Dotted path, `[]` after a list. */
-  readonly name: string;
-  readonly type: string;
-  /** JSON of the default, or "required", or "optional". */
-  readonly fallback: string;
-  readonly help: string;
-}
-
-interface JsonSchema {
-  readonly type?: string;
-  readonly description?: string;
-  readonly default?: unknown;
-  readonly enum?: readonly string[];
-  readonly minimum?: number;
-  readonly maximum?: number;
-  readonly properties?: Readonly<Record<string, JsonSchema>>;
-  readonly required?: readonly string[];
-  readonly items?: JsonSchema;
-}
-
-/** Returns every field of the configuration in the schema's order, for `--help` and the docs. */
-export function configFields(): readonly ConfigField[] {
-  return fieldsOf(z.toJSONSchema(configSchema, { io: "input" }) as JsonSchema, "");
-}
-
-function fieldsOf(schema: JsonSchema, prefix: string): ConfigField[] {
-  return Object.entries(schema.properties ?? {}).flatMap(([key, field]) => {
-    const name = `${prefix}${key}`;
-    const fallback = schema.required?.includes(key)
-      ? "required"
-      : field.default === undefined
-        ? "optional"
-        : JSON.stringify(field.default);
-    const help = field.description ?? "";
-    if (field.type === "object") {
-      const inner = fieldsOf(field, `${name}.`);
-      return fallback === "optional" ? [{ name, type: "object", fallback, help }, ...inner] : inner;
-    }
-    const list = field.type === "array" && field.items ? field.items : undefined;
-    if (list?.type === "object") return [{ name, type: "list", fallback, help }, ...fieldsOf(list, `${name}[].`)];
-    return [{ name, type: typeName(field), fallback, help }];
-  });
-}
-
-function typeName(field: JsonSchema): string {
-  if (field.enum) return field.enum.join(" \\| ");
-  if (field.type === "array") return `list of ${field.items?.type ?? "values"}`;
-  if (field.minimum !== undefined && field.maximum !== undefined)
-    return `${field.type} ${field.minimum} … ${field.maximum}`;
-  return field.type ?? "value";
-}
-
-/** Returns the text of `--help`. */
-export function helpText(): string {
-  const fields = configFields().map(
-    (field) => `  ${field.name}  (${field.type.replaceAll("\\|", "|")}, ${field.fallback})\n      ${field.help}`,
-  );
-  return [
-    "Usage: node validator/main.ts --config FILE",
-    "",
-    "Runs one validator until SIGTERM or SIGINT. FILE contains a JSON object with these fields:",
-    "",
-    ...fields,
-    "",
-    "Exit codes:",
-    ...Object.values(exitCodes).map(({ code, meaning }) => `  ${code}  ${meaning}`),
-    "",
-    "Environment: OTEL_EXPORTER_OTLP_ENDPOINT turns on traces. OTEL_TRACES_SAMPLER_ARG is the share of payments that are traced (default 0.01).",
-    "",
-  ].join("\n");
-}
+export const validatorProgram: Program<ValidatorConfig> = {
+  name: "validator",
+  summary: "Runs one validator. Parameters that all members must agree on are in the chain's state, not in its file.",
+  schema: configSchema as z.ZodType<ValidatorConfig>,
+  check: validateAcrossFields,
+  environment: {
+    OTEL_EXPORTER_OTLP_ENDPOINT: "Turns on traces.",
+    OTEL_TRACES_SAMPLER_ARG: "Share of payments that are traced. Default: 0.01.",
+  },
+  exits: Object.values(ownExits),
+};

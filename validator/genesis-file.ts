@@ -1,12 +1,13 @@
 /** Stores the genesis document on the volume: it is validated first, written once, and never replaced. */
 
 import { tryParseJson } from "../lib/json.ts";
+import { readNamedFile } from "../lib/service/config.ts";
 import { bytesEqual, toHex } from "../protocol/codec/binary-reader-writer.ts";
 import type { Digest } from "../protocol/consensus/types.ts";
 import { encodeGenesis, type Genesis, parseGenesis } from "../protocol/ledger/genesis.ts";
 import type { TrustedSet } from "../protocol/ledger/membership/validator-set-handover.ts";
 import { parseAnchor } from "../protocol/ledger/proofs/trust-anchor.ts";
-import { readFileOrExit, type ValidatorConfig } from "./config.ts";
+import type { ValidatorConfig } from "./config.ts";
 import type { Disk } from "./storage/disk-interface.ts";
 import { readFile, replaceFile } from "./storage/file-helpers.ts";
 
@@ -78,7 +79,7 @@ export function readGenesis(disk: Disk, dataDir: string): Promise<Uint8Array | u
 
 /** Returns the text of the configured trust anchor, else of the one that came with the genesis document, else "". */
 export async function readAnchor(disk: Disk, { anchor, dataDir }: ValidatorConfig): Promise<string> {
-  const bytes = anchor === undefined ? await readFile(disk, anchorPath(dataDir)) : readFileOrExit(anchor, "anchor");
+  const bytes = anchor === undefined ? await readFile(disk, anchorPath(dataDir)) : readNamedFile(anchor, "anchor");
   return new TextDecoder().decode(bytes);
 }
 

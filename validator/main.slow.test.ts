@@ -186,22 +186,6 @@ function signedMessage(chainId: string, id: string, payments: number): Uint8Arra
 describe("exit codes", () => {
   afterEach(killRunningSeats);
 
-  test("2 and an error message for invalid arguments and configuration", async () => {
-    const cases: [readonly string[], RegExp][] = [
-      [[], /--config FILE is missing/],
-      [["--config", join(directory, "absent.json")], /cannot read .*absent\.json: ENOENT/],
-      [["--colour"], /Unknown option '--colour'/],
-    ];
-    for (const [args, expected] of cases) {
-      const seat = launchWith("usage", args);
-      expect(await seat.ended).toBe(2);
-      expect(seat.stderr()).toMatch(expected);
-    }
-    const wrong = launch("wrong", { ...standaloneConfig("wrong"), rpc: { host: "0.0.0.0", port: 1 } });
-    expect(await wrong.ended).toBe(2);
-    expect(wrong.stderr()).toMatch(/rpc\.host: 0\.0\.0\.0 is reachable from other machines/);
-  });
-
   test("4 when a port is taken", async () => {
     const holder = createServer().listen(0, "127.0.0.1");
     await once(holder, "listening");
@@ -245,14 +229,6 @@ describe("exit codes", () => {
       expect(readdirSync(volume)).toEqual(["format"]);
     },
   );
-
-  test("0 on SIGTERM while it waits for its genesis", async () => {
-    const seat = launch("waiting", standaloneConfig("waiting"));
-    await seat.logged("waiting-for-genesis");
-    seat.process.kill("SIGTERM");
-    expect(await seat.ended).toBe(0);
-    expect(seat.lines.at(-1)).toMatchObject({ event: "stopped" });
-  });
 });
 
 test("a genesis document that failed to be written is accepted on the next call", async () => {

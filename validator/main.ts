@@ -4,14 +4,17 @@
  * durable.
  */
 
-import { readFileSync, statSync, writeFileSync } from "node:fs";
+import { statSync, writeFileSync } from "node:fs";
 import { totalmem } from "node:os";
-import { parseArgs } from "node:util";
 import { setFlagsFromString } from "node:v8";
 import { hexToBytes } from "@noble/hashes/utils.js";
 import { ed25519Signer } from "../lib/keys/ed25519.ts";
 import { mlDsaSigner } from "../lib/keys/ml-dsa.ts";
-import { applyKeyExchangePolicy } from "../lib/net/key-exchange.ts";
+import { fromConfigFile, type Invocation } from "../lib/service/arguments.ts";
+import { readNamedFile, reloadMs } from "../lib/service/config.ts";
+import { ExitError } from "../lib/service/exit.ts";
+import { serveProbes } from "../lib/service/probes.ts";
+import { runService, type Service } from "../lib/service/run.ts";
 import packageJson from "../package.json" with { type: "json" };
 import { toHex } from "../protocol/codec/binary-reader-writer.ts";
 import { blsSigner } from "../protocol/crypto/bls.ts";
@@ -20,15 +23,7 @@ import { memberSigners, type Signers } from "../protocol/crypto/quorum-certifica
 import type { RestorePoint } from "../protocol/ledger/genesis.ts";
 import { possessionOf } from "../protocol/seals/seal.ts";
 import { createProcessTrail, type ProcessTrail } from "./audit-trail.ts";
-import {
-  type Exit,
-  ExitError,
-  exitCodes,
-  helpText,
-  parseConfig,
-  readFileOrExit,
-  type ValidatorConfig,
-} from "./config.ts";
+import { exitCodes, type ValidatorConfig, validatorProgram } from "./config.ts";
 import { createStateReceiver, type StateReceiver } from "./driver/catch-up/restored-state-receiver.ts";
 import { startDriver } from "./driver/driver.ts";
 import type { Network } from "./driver/io-interfaces.ts";
@@ -54,7 +49,7 @@ import {
   observeCapacity,
   observeStore,
 } from "./rpc/driver-event-observer.ts";
-import { startHealthServer } from "./rpc/health.ts";
+import { validatorProbes } from "./rpc/health.ts";
 import type { GenesisResult, Host } from "./rpc/host-process-interface.ts";
 import type { RpcServer, TlsPems } from "./rpc/http2-server.ts";
 import { createLog, type Log } from "./rpc/logging.ts";
@@ -75,8 +70,14 @@ import { watchVolume } from "./storage/volume-loss-detector.ts";
 export interface Composition {
   readonly config?: (config: ValidatorConfig) => ValidatorConfig;
   readonly network?: (network: Network, config: ValidatorConfig) => Network;
-  /** Returns the configured peers as they are now; undefined if unknown. By default they are read from the file. */
-  readonly peers?: () => ValidatorConfig["peers"] | undefined;
+}
+
+/** What the validator needs of its process. */
+interface Runtime {
+  readonly network: Composition["network"];
+  /** Returns the configured peers as they are now. */
+  readonly peers: () => ValidatorConfig["peers"];
+  readonly crash: Service["crash"];
 }
 
 type Closer = () => Promise<void> | void;
@@ -85,28 +86,18 @@ type Closer = () => Promise<void> | void;
 const volumeCheckMs = 1_000;
 /** Interval at which the certificate's files are read, ms. Certificates are renewed days before the old one ends. */
 const certificateCheckMs = 60_000;
-/** Interval at which the configured peers are read, ms. */
-const peersCheckMs = 5_000;
 /** Interval at which silent members are looked for, ms. */
 const reachabilityCheckMs = 250;
 
 /** Starts the process and serves its ports. Pushes cleanup functions to `closers`, to be run in reverse order. */
-async function run(config: ValidatorConfig, log: Log, closers: Closer[], composition: Composition): Promise<void> {
+async function run(config: ValidatorConfig, log: Log, closers: Closer[], runtime: Runtime): Promise<void> {
   const { dataDir } = config;
   const metrics = createMetrics(config.seat);
   metrics.set("validator_info", { region: config.region, version: packageJson.version }, 1);
   const telemetry = await startTelemetry(process.env, config.seat, packageJson.version);
   closers.push(telemetry.close);
 
-  const disk = createNodeDisk(dataDir);
-  await disk.makeDirectory(dataDir);
-  if (!(await lockVolume(statSync(dataDir))))
-    throw new ExitError(exitCodes.busy, `${dataDir} is in use by another process`);
-  const formatError = await checkVolumeFormat(disk, dataDir);
-  if (formatError !== "") {
-    log("volume-format-unsupported", { path: dataDir, reason: formatError });
-    throw new ExitError(exitCodes.format, formatError);
-  }
+  const disk = await claimVolume(dataDir, log);
   const opening = await openIdentity(disk, dataDir);
   if (opening.kind === "fault") throw reportVolumeFault(log, opening.fault);
   const { identity } = opening;
@@ -182,7 +173,7 @@ async function run(config: ValidatorConfig, log: Log, closers: Closer[], composi
       telemetry,
       trail,
       closers: chainClosers,
-      composition,
+      runtime,
     });
     const { epoch, finalizedHeight } = services.status();
     log("chain-started", { chainId: chain.chainId, epoch, height: finalizedHeight });
@@ -220,7 +211,7 @@ async function run(config: ValidatorConfig, log: Log, closers: Closer[], composi
     if (!document) {
       await saveGenesis(disk, dataDir, offered, anchor);
       document = offered;
-      start(chain).catch(createCrashHandler(log));
+      start(chain).catch(runtime.crash);
     }
     return { kind: "taken", chainId: hexToBytes(chain.chainId) };
   };
@@ -257,7 +248,7 @@ async function run(config: ValidatorConfig, log: Log, closers: Closer[], composi
   const ticking = setInterval(() => observation?.tick(), reachabilityCheckMs);
   closers.push(() => clearInterval(ticking));
 
-  const file = config.genesis === undefined ? undefined : readFileOrExit(config.genesis, "genesis");
+  const file = config.genesis === undefined ? undefined : readNamedFile(config.genesis, "genesis");
   const known = document ?? file;
   if (retired !== "") return;
   if (!known) return log("waiting-for-genesis", { blsKey: toHex(own.blsKey), peerKey: toHex(own.peerKey) });
@@ -268,6 +259,22 @@ async function run(config: ValidatorConfig, log: Log, closers: Closer[], composi
   if (!document) await saveGenesis(disk, dataDir, known);
   document = known;
   await start(checked.chain);
+}
+
+/** Throws an `ExitError` if another process has the volume, or its format is unknown. */
+async function claimVolume(dataDir: string, log: Log) {
+  const disk = createNodeDisk(dataDir);
+  await disk.makeDirectory(dataDir);
+  if (!(await lockVolume(statSync(dataDir)))) {
+    log("volume-busy", { path: dataDir });
+    throw new ExitError(exitCodes.busy, `${dataDir} is in use by another process`);
+  }
+  const formatError = await checkVolumeFormat(disk, dataDir);
+  if (formatError !== "") {
+    log("volume-format-unsupported", { path: dataDir, reason: formatError });
+    throw new ExitError(exitCodes.format, formatError);
+  }
+  return disk;
 }
 
 const signersOf = ({ blsSecret, peerSecret, sealSecret }: Identity): Signers =>
@@ -285,16 +292,16 @@ interface StartChainOptions {
   readonly telemetry: Telemetry;
   readonly trail: ProcessTrail;
   readonly closers: Closer[];
-  readonly composition: Composition;
+  readonly runtime: Runtime;
 }
 
 /** Joins the network, and runs the driver with it and the volume's record. */
 async function startChain(options: StartChainOptions): Promise<ValidatorServices> {
-  const { store, config, chain, log, observation, telemetry, closers } = options;
+  const { store, config, chain, log, observation, telemetry, closers, runtime } = options;
   observeStore(options.metrics, store);
   observeCapacity(options.metrics, store.keys, config.paymentsPerDay);
   const clock = createSystemClock();
-  closers.push(watchVolume(store, clock, volumeCheckMs, (fault) => exitProcess(reportVolumeFault(log, fault).exit)));
+  closers.push(watchVolume(store, clock, volumeCheckMs, (fault) => runtime.crash(reportVolumeFault(log, fault))));
   const network = await createNetwork({
     peerKeySeed: options.peerSeed,
     listen: config.p2p.listen,
@@ -315,10 +322,10 @@ async function startChain(options: StartChainOptions): Promise<ValidatorServices
     for (const observer of observers) observer(event);
   };
   // Addresses belong to seats, so a seat with new keys keeps its address.
-  let peers = options.composition.peers?.() ?? config.peers;
+  let peers = runtime.peers();
   const driver = await startDriver({
     clock,
-    network: options.composition.network?.(network, config) ?? network,
+    network: runtime.network?.(network, config) ?? network,
     store,
     chain,
     signers: options.signers,
@@ -327,16 +334,16 @@ async function startChain(options: StartChainOptions): Promise<ValidatorServices
     parameters: config.parameters,
     rehearseProtocol: config.rehearseProtocol,
     observe,
-    onFatal: createCrashHandler(log),
-    onMoved: () => exitProcess(exitCodes.moved),
+    onFatal: runtime.crash,
+    onMoved: () => process.exit(exitCodes.moved.code),
     // The restarted process keeps running to report that it is retired.
-    onRetired: (fault) => exitProcess(reportVolumeFault(log, fault).exit),
+    onRetired: (fault) => runtime.crash(reportVolumeFault(log, fault)),
   });
   const reloading = setInterval(() => {
     const before = JSON.stringify(peers);
-    peers = options.composition.peers?.() ?? peers;
+    peers = runtime.peers();
     if (JSON.stringify(peers) !== before) driver.redial();
-  }, peersCheckMs);
+  }, reloadMs);
   closers.push(
     () => driver.stop(),
     () => clearInterval(reloading),
@@ -367,7 +374,7 @@ async function startServers(
 ): Promise<{ readonly rpcPort: number; readonly metricsPort: number }> {
   const files = config.rpc.tls;
   const tls = files && readTls(files);
-  const health = await startHealthServer({ ...config.metrics, metrics: instruments.metrics, process: host });
+  const health = await serveProbes(config.metrics, validatorProbes(instruments.metrics, host));
   closers.push(health.close);
   const rpc = await startRpc({ config: config.rpc, tls, host, ...instruments });
   closers.push(rpc.close);
@@ -375,23 +382,13 @@ async function startServers(
   return { rpcPort: rpc.port, metricsPort: health.port };
 }
 
-/** A file that is unreadable or invalid, perhaps half-written, changes nothing. */
-function readPeers(file: string, composition: Composition): ValidatorConfig["peers"] | undefined {
-  try {
-    const parsed = parseConfig(readFileSync(file, "utf8"));
-    return parsed.kind === "invalid" ? undefined : (composition.config?.(parsed.config) ?? parsed.config).peers;
-  } catch {
-    return undefined;
-  }
-}
-
 type TlsFiles = NonNullable<ValidatorConfig["rpc"]["tls"]>;
 
 function readTls(files: TlsFiles): TlsPems {
   return {
-    cert: readFileOrExit(files.cert, "rpc.tls.cert").toString("utf8"),
-    key: readFileOrExit(files.key, "rpc.tls.key").toString("utf8"),
-    clientCa: readFileOrExit(files.clientCa, "rpc.tls.clientCa").toString("utf8"),
+    cert: readNamedFile(files.cert, "rpc.tls.cert").toString("utf8"),
+    key: readNamedFile(files.key, "rpc.tls.key").toString("utf8"),
+    clientCa: readNamedFile(files.clientCa, "rpc.tls.clientCa").toString("utf8"),
   };
 }
 
@@ -425,82 +422,31 @@ function reportInvalidGenesis(log: Log, reason: string): ExitError {
   return new ExitError(exitCodes.genesis, reason);
 }
 
-/** Returns a handler that logs an unforeseen error and ends the process. */
-function createCrashHandler(log: Log): (error: unknown) => void {
-  return (error) => {
-    if (error instanceof ExitError) return exitProcess(error.exit);
-    const { message, stack = "" } = error instanceof Error ? error : new Error(String(error));
-    if (/EADDRINUSE|EADDRNOTAVAIL|listen EACCES/.test(message)) {
-      log("address-in-use", { error: message });
-      return exitProcess(exitCodes.address);
-    }
-    log("fatal", { error: message, stack });
-    const marker = suspectMarker(error);
-    try {
-      if (marker) writeFileSync(marker, "");
-    } finally {
-      exitProcess(exitCodes.crashed);
-    }
-  };
+/** Marks a file that the error casts doubt on, so that the next start does not trust it. */
+function markSuspectFile(error: unknown): void {
+  const marker = suspectMarker(error);
+  if (marker) writeFileSync(marker, "");
 }
 
-function exitProcess(exit: Exit): never {
-  process.exit(exit.code);
-}
-
-/** Closes everything from the last to the first: the ports, then the driver, then the network and store under it. */
-async function shutDown(log: Log, signal: string, closers: Closer[]): Promise<never> {
-  log("stopping", { signal });
-  for (const close of closers.splice(0).reverse()) await close();
-  log("stopped", {});
-  return exitProcess(exitCodes.stopped);
-}
-
-export function main(composition: Composition = {}): void {
-  applyKeyExchangePolicy();
-  // Otherwise V8 collects the whole heap several times as often, because a validator frees batches as fast as they come:
-  // 4 % to 8 % more CPU time, for 10 to 15 MB less memory.
-  setFlagsFromString("--heap-growing-percent=100");
+export function main({ config: adapt = (config) => config, network }: Composition = {}): void {
   // Otherwise V8 compiles a function only after 400 calls: 5 to 8 % more CPU time for the first 200 blocks under load.
   setFlagsFromString("--invocation-count-for-maglev=100");
-  const usage = (message: string): never => {
-    process.stderr.write(`${message}\n`);
-    return exitProcess(exitCodes.usage);
-  };
-  let values: { readonly config?: string | undefined; readonly help?: boolean | undefined };
-  try {
-    ({ values } = parseArgs({ options: { config: { type: "string" }, help: { type: "boolean", short: "h" } } }));
-  } catch (error) {
-    return usage(`${(error as Error).message}. See --help.`);
-  }
-  if (values.help) return void process.stdout.write(helpText());
-  if (values.config === undefined) return usage("--config FILE is missing. See --help.");
-  let text: string;
-  try {
-    text = readFileSync(values.config, "utf8");
-  } catch (error) {
-    return usage(`--config: cannot read ${values.config}: ${(error as NodeJS.ErrnoException).code}.`);
-  }
-  const parsed = parseConfig(text);
-  if (parsed.kind === "invalid")
-    return usage(parsed.problems.map((problem) => `${values.config}: ${problem}`).join("\n"));
-
-  const config = composition.config?.(parsed.config) ?? parsed.config;
-  const log = createLog({ level: config.log.level, seat: config.seat });
-  const closers: Closer[] = [];
-  const crashed = createCrashHandler(log);
-  process.on("uncaughtException", crashed);
-  process.on("unhandledRejection", crashed);
-  for (const signal of ["SIGTERM", "SIGINT"] as const)
-    process.once(signal, () => {
-      process.once(signal, () => exitProcess(exitCodes.crashed));
-      shutDown(log, signal, closers).catch(crashed);
-    });
-  const file = values.config;
-  run(config, log, closers, { peers: () => readPeers(file, composition), ...composition }).catch((error: unknown) => {
-    if (error instanceof ExitError && error.exit === exitCodes.usage) return usage(error.message);
-    if (error instanceof ExitError && error.exit === exitCodes.busy) log("volume-busy", { path: config.dataDir });
-    crashed(error);
+  void runService<Invocation<ValidatorConfig>>({
+    configure: fromConfigFile(validatorProgram),
+    log: ({ config }) => ({ level: adapt(config).log.level, fields: { seat: config.seat } }),
+    // Otherwise V8 collects the whole heap several times as often, because a validator frees batches as fast as they
+    // come: 4 % to 8 % more CPU time, for 10 to 15 MB less memory.
+    heapGrowthPercent: 100,
+    onCrash: markSuspectFile,
+    async run({ config, reload }, { log, stopping, crash }) {
+      const closers: Closer[] = [];
+      const peers = () => adapt(reload(log)).peers;
+      // Not awaited: a start may replay blocks or wait for a state, and a signal must end that too.
+      run(adapt(config), createLog(log), closers, { network, peers, crash }).catch(crash);
+      await stopping;
+      // From the last to the first: the ports, then the driver, then the network and store under it.
+      for (const close of closers.splice(0).reverse()) await close();
+    },
   });
 }
 

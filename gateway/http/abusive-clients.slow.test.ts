@@ -2,26 +2,17 @@
 
 import { once } from "node:events";
 import { type IncomingMessage, request } from "node:http";
-import type { AddressInfo } from "node:net";
 import { expect, test } from "vitest";
 import { asSender, harness } from "../testing/harness.ts";
 import { LARGE_FILES } from "../testing/large-files.ts";
 import { loadContract, readCheckedStatus } from "../testing/openapi-client.ts";
 import { uetrAt, writeFile } from "../testing/pacs008-fixtures.ts";
-import { createMetricsServer } from "./server.ts";
 
 const it = harness();
 
-test("an invalid path gets a response on every port", async () => {
-  const metrics = createMetricsServer(it.gateway).listen(0, "127.0.0.1");
-  await once(metrics, "listening");
-  const statusOf = async (port: number) => {
-    const [answer] = await once(request({ port, path: "//" }).end(), "response");
-    return readCheckedStatus(await loadContract(it.base), "GET", "//", answer);
-  };
-  expect(await statusOf((metrics.address() as AddressInfo).port)).toBe(404);
-  expect(await statusOf(Number(new URL(it.base).port))).toBe(400);
-  metrics.close();
+test("an invalid path gets a response", async () => {
+  const [answer] = await once(request({ port: new URL(it.base).port, path: "//" }).end(), "response");
+  expect(await readCheckedStatus(await loadContract(it.base), "GET", "//", answer)).toBe(400);
 });
 
 test("a bank that does not read its responses is throttled, and leaves capacity for the others", async () => {

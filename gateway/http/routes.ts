@@ -15,6 +15,7 @@ import {
 import { serializerCompiler, validatorCompiler, type ZodTypeProvider } from "fastify-type-provider-zod";
 import type { Logger } from "pino";
 import { checkHostAndOrigin } from "../../lib/net/host-origin-check.ts";
+import { probeRoutes } from "../../lib/service/probes.ts";
 import {
   authenticateCaller,
   authenticateOfficer,
@@ -46,7 +47,7 @@ import { getNettedProof } from "./netted-proof-handler.ts";
 import { OPENAPI_OPTIONS } from "./openapi.ts";
 import { getInstitutionsResponse } from "./participant-directory-handler.ts";
 import { getPendingResponse } from "./pending-payments-handler.ts";
-import { PROBES } from "./probes.ts";
+import { gatewayProbes } from "./probes.ts";
 import * as schemas from "./schemas.ts";
 import { serveStatement } from "./statement-handler.ts";
 import { handleFileUpload, withConnectionClose } from "./upload.ts";
@@ -101,9 +102,10 @@ async function createApp(
     });
 
   await app.register(swagger, OPENAPI_OPTIONS);
+  const probes = probeRoutes(gatewayProbes(gateway));
   for (const path of ["/healthz", "/readyz", "/metrics"] as const)
     app.get(path, { schema: schemas.probes[path], exposeHeadRoute: true }, async (_, reply) =>
-      send(reply, await PROBES[path](gateway)),
+      send(reply, await probes[path]()),
     );
   let document: readonly Buffer[] | undefined;
   app.get("/openapi.json", { schema: schemas.getOpenApi }, (_, reply) => {

@@ -1,13 +1,11 @@
 /** The gateway's listeners: TLS, timeouts and connection limits. The API itself is in `routes.ts`. */
-import { createServer, type RequestListener, type Server } from "node:http";
+import { createServer, type Server } from "node:http";
 import { createServer as createTlsServer } from "node:https";
-import { dropStalledClients, limitConnections, limitProbeConnections } from "../../lib/net/connection-limits.ts";
+import { dropStalledClients, limitConnections } from "../../lib/net/connection-limits.ts";
 import { limitPipelining } from "../../lib/net/http-pipelining-limit.ts";
 import { createClientTlsServer } from "../api/client-tls.ts";
-import type { ApiContext, GatewayContext } from "../api/handler-context.ts";
-import { NOT_FOUND, sendResponse } from "../runtime/http-responses.ts";
+import type { ApiContext } from "../api/handler-context.ts";
 import { createDrain, type Drain } from "./drain.ts";
-import { PROBES } from "./probes.ts";
 import { createRouter } from "./routes.ts";
 
 /** Creates the server, not listening yet, and its drain. Requests are bounded in size, number and time. */
@@ -27,15 +25,3 @@ export async function createHttpServer(
 /** Time in which a client has to read some of its answer, ms. */
 const unreadMs = 120_000;
 const limits = { requestTimeout: 120_000, headersTimeout: 10_000, keepAliveTimeout: 30_000, maxHeaderSize: 16_384 };
-
-/** Serves only health and metrics, for a port that needs no certificate. */
-export function createMetricsServer(gateway: GatewayContext): Server {
-  const probes = new Map(Object.entries(PROBES));
-  const handle: RequestListener = async (request, response) => {
-    const [path = ""] = (request.url ?? "").split("?");
-    sendResponse(response, (await probes.get(path)?.(gateway)) ?? NOT_FOUND);
-  };
-  const server = createServer({ requestTimeout: 10_000 }, limitPipelining(handle));
-  limitProbeConnections(server);
-  return server;
-}

@@ -1,5 +1,7 @@
 import { expect, test } from "vitest";
-import { overridePorts, parseConfig } from "./config.ts";
+import { parseConfig } from "../../lib/service/config.ts";
+import { UsageError } from "../../lib/service/exit.ts";
+import { gatewayProgram, overridePorts } from "./config.ts";
 
 const good = {
   listen: { port: 8443 },
@@ -9,32 +11,28 @@ const good = {
 };
 
 test("the environment overrides ports, and an invalid variable is named", () => {
-  const read = parseConfig({ ...good, metrics: { port: 9090 } });
-  if (read.kind === "invalid") throw new Error(read.message);
-  expect(overridePorts(read.config, { PORT_METRICS: "7" })).toMatchObject({
-    config: { listen: { port: 8443 }, metrics: { port: 7 } },
+  const read = parseConfig(gatewayProgram, { ...good, metrics: { port: 9090 } });
+  expect(overridePorts(read, { PORT_METRICS: "7" })).toMatchObject({
+    listen: { port: 8443 },
+    metrics: { port: 7 },
   });
   for (const PORT_CLIENTS of ["", "http", "65536"])
-    expect(overridePorts(read.config, { PORT_CLIENTS })).toHaveProperty(
-      "message",
-      expect.stringMatching("PORT_CLIENTS"),
-    );
+    expect(() => overridePorts(read, { PORT_CLIENTS })).toThrow("PORT_CLIENTS");
 });
 
 test("a bank whose BIC begins with digits is served like any other", () => {
   const institutions = [{ bic: "E097AEXX", keyFile: "key" }];
-  expect(parseConfig({ ...good, institutions })).toMatchObject({ config: { institutions: [{ bic: "E097AEXXXXX" }] } });
+  expect(parseConfig(gatewayProgram, { ...good, institutions })).toMatchObject({
+    institutions: [{ bic: "E097AEXXXXX" }],
+  });
 });
 
 test("defaults are filled in, an eight-letter BIC is its head office", () => {
-  expect(parseConfig(good)).toMatchObject({
-    kind: "ok",
-    config: {
-      listen: { host: "127.0.0.1" },
-      institutions: [{ bic: "QSWADEFFXXX" }],
-      allowInsecureInstitutionHeader: false,
-      limits: { maxFileBytes: 67_108_864 },
-    },
+  expect(parseConfig(gatewayProgram, good)).toMatchObject({
+    listen: { host: "127.0.0.1" },
+    institutions: [{ bic: "QSWADEFFXXX" }],
+    allowInsecureInstitutionHeader: false,
+    limits: { maxFileBytes: 67_108_864 },
   });
 });
 
@@ -48,5 +46,5 @@ test.each([
   ["an invalid port", { ...good, listen: { port: 70_000 } }],
   ["nothing", undefined],
 ])("%s is refused", (_, value) => {
-  expect(parseConfig(value)).toMatchObject({ kind: "invalid", message: expect.stringMatching(/\S/) });
+  expect(() => parseConfig(gatewayProgram, value)).toThrow(UsageError);
 });

@@ -60,11 +60,11 @@ async function startGateway(): Promise<void> {
   const logged = new Map<string, { readonly port?: number }>();
   for await (const line of createInterface(gateway.stdout!)) {
     const entry = JSON.parse(line);
-    logged.set(entry.msg, entry);
-    if (logged.has("listening") && logged.has("directory agreed")) break;
+    logged.set(entry.event, entry);
+    if (logged.has("started") && logged.has("directory agreed")) break;
   }
   gateway.stdout!.resume();
-  base = `http://127.0.0.1:${logged.get("listening")?.port}`;
+  base = `http://127.0.0.1:${logged.get("started")?.port}`;
 }
 
 async function stopGateway(): Promise<void> {

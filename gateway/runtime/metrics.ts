@@ -1,6 +1,5 @@
 /** The gateway's metrics: a table, from which the documentation is generated, and the instruments made from it. */
 import { Counter, Gauge, Histogram, Registry } from "prom-client";
-import { cacheScrape } from "../../lib/net/endpoint-cpu-throttle.ts";
 import { ENTRY_KINDS } from "../iso20022/message-table.ts";
 
 const LATENCY_BUCKETS = [0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5, 10, 30] as const;
@@ -250,7 +249,7 @@ export function createMetrics() {
   };
   return {
     /** Returns the exposition text and its content type. */
-    scrape: cacheScrape(async () => ({ type: registry.contentType, body: await registry.metrics() })),
+    scrape: async () => ({ contentType: registry.contentType, text: await registry.metrics() }),
     files: counter("files", "result"),
     payments: counter("payments", "result"),
     reasons: counter("reasons", "code"),

@@ -9,8 +9,9 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { pino } from "pino";
 import { afterEach, beforeEach } from "vitest";
+import { parseConfig } from "../../lib/service/config.ts";
 import { type Gateway, openGateway } from "../gateway.ts";
-import { parseConfig } from "../runtime/config.ts";
+import { gatewayProgram } from "../runtime/config.ts";
 import { createGatewayServers } from "../servers.ts";
 import { BANKS, startSwarm, type TestSwarm } from "./fake-swarm.ts";
 import { fetchChecked } from "./openapi-client.ts";
@@ -76,9 +77,8 @@ async function awaitReady(gateway: Gateway): Promise<boolean> {
 /** Opens a gateway and serves it on a free port; throws if it cannot start. `renewMs`: see `createGatewayServers`. */
 export async function serveGateway(settings: object, now?: () => number, renewMs?: number) {
   const log = pino({ level: "silent" });
-  const config = parseConfig(settings);
-  if (config.kind === "invalid") throw new Error(config.message);
-  const opened = await openGateway(config.config, log, now);
+  const config = parseConfig(gatewayProgram, settings);
+  const opened = await openGateway(config, log, now);
   if (opened.kind === "invalid") throw new Error(opened.message);
   const { gateway } = opened;
   const { server, grpc, quotas, drain } = await createGatewayServers(gateway, log, renewMs);

@@ -8,10 +8,11 @@ import { z } from "zod";
 
 /** The certificates that count as a site's. */
 export const siteTrustSchema = z.strictObject({
-  /** DER in base64. Malformed ones are ignored. */
-  authorities: z.array(z.string()).readonly(),
-  /** RFC 4514. */
-  subjects: z.array(z.string()).readonly(),
+  authorities: z
+    .array(z.string())
+    .readonly()
+    .describe("The site's authorities, DER in base64. Malformed ones are ignored."),
+  subjects: z.array(z.string()).readonly().describe("Accepted subjects, RFC 4514."),
 });
 export type SiteTrust = z.output<typeof siteTrustSchema>;
 

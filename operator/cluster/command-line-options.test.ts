@@ -1,8 +1,9 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, expect, test, vi } from "vitest";
-import { exitCodes, type OperatorSettings, parseOptions } from "./command-line-options.ts";
+import { afterAll, expect, test } from "vitest";
+import { UsageError } from "../../lib/service/exit.ts";
+import { type OperatorSettings, parseOptions } from "./command-line-options.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "options-"));
 afterAll(() => rmSync(directory, { recursive: true }));
@@ -20,16 +21,7 @@ writeFileSync(
 );
 
 function settings(args: readonly string[]): OperatorSettings {
-  const parsed = parseOptions(["--kubeconfig", kubeconfig, "--image", "image:1", ...args], {});
-  if (parsed.kind !== "run") throw new Error(`exit ${parsed.code}`);
-  return parsed.settings;
-}
-
-/** Parses arguments that must be refused; returns the text on standard error. */
-function refused(args: readonly string[]): string {
-  using write = vi.spyOn(process.stderr, "write").mockReturnValue(true);
-  expect(parseOptions(args, {})).toEqual({ kind: "exit", code: exitCodes.usage.code });
-  return write.mock.calls.map(([text]) => text).join("");
+  return parseOptions(["--kubeconfig", kubeconfig, "--image", "image:1", ...args], {});
 }
 
 test("without options: the whole cluster, one address, the lease in the context's namespace", () => {
@@ -59,7 +51,7 @@ test("probes and metrics may have addresses of their own, IPv6 too", () => {
 
 test("the certificate options must be given together", () => {
   const files = ["--validator-ca", "a", "--validator-cert", "c"];
-  expect(refused(["--image", "i", "--kubeconfig", kubeconfig, ...files])).toMatch(/all three or none/);
+  expect(() => settings(files)).toThrow(/all three or none/);
   expect(settings([...files, "--validator-key", "k"]).credentials).toEqual({ ca: "a", cert: "c", key: "k" });
 });
 
@@ -73,5 +65,6 @@ test.each([
   [["--image", "i", "--kubeconfig", kubeconfig, "--log-level", "loud"], /Allowed choices/],
   [["--image", "i", "--kubeconfig", kubeconfig, "--colour", "red"], /unknown option/],
 ])("%j is rejected with a message", (args, message) => {
-  expect(refused(args)).toMatch(message);
+  expect(() => parseOptions(args, {})).toThrow(UsageError);
+  expect(() => parseOptions(args, {})).toThrow(message);
 });

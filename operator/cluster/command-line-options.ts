@@ -1,16 +1,15 @@
 /** The operator's command line; every option can also be an environment variable. */
 import { readFileSync } from "node:fs";
 import { hostname } from "node:os";
-import { Command, CommanderError, InvalidArgumentError, Option } from "commander";
+import { Command, InvalidArgumentError, Option } from "commander";
+import type { Address } from "../../lib/net/listen-host.ts";
+import { parseFlags } from "../../lib/service/arguments.ts";
+import { UsageError } from "../../lib/service/exit.ts";
+import { logLevels } from "../../lib/service/log.ts";
 import { KubeConfig } from "../kube/kube-config.ts";
 import { parseScope, type Scope } from "../kube/namespace-scope.ts";
 import { operatorName } from "../objects/names.ts";
 import type { CredentialFiles } from "./client-certificate-reloader.ts";
-
-export interface Address {
-  readonly host: string;
-  readonly port: number;
-}
 
 export interface OperatorSettings {
   readonly scope: Scope;
@@ -27,24 +26,8 @@ export interface OperatorSettings {
   readonly podName: string;
 }
 
-export type ParsedOptions =
-  | { readonly kind: "run"; readonly settings: OperatorSettings }
-  /** Help or an error is already written. */
-  | { readonly kind: "exit"; readonly code: number };
-
-/** Exit codes of the process. */
-export const exitCodes = {
-  stopped: { code: 0, meaning: "The process was asked to stop (SIGTERM or SIGINT), and released the lease." },
-  crashed: { code: 1, meaning: "A bug, or work that continued after the operator had lost its lease. Start it again." },
-  usage: {
-    code: 2,
-    meaning: "Wrong arguments, files or addresses; standard error names each. Starting again does not help.",
-  },
-} as const;
-
 /** File in which a pod finds its own namespace. */
 const ownNamespaceFile = "/var/run/secrets/kubernetes.io/serviceaccount/namespace";
-const levels = ["trace", "debug", "info", "warn", "error"];
 
 interface Flags {
   readonly namespace: readonly string[];
@@ -62,7 +45,6 @@ interface Flags {
 
 /** Defines the options for commander; the documentation is generated from them too. */
 export function operatorCommand(): Command {
-  const codes = Object.values(exitCodes).map(({ code, meaning }) => `  ${code}  ${meaning}`);
   const option = (flags: string, description: string, variable: string) => new Option(flags, description).env(variable);
   const options = [
     option("--namespace <name>", "namespace to watch; may be repeated, or a list with commas", "SWARM_NAMESPACES")
@@ -84,7 +66,7 @@ export function operatorCommand(): Command {
       "SWARM_METRICS_ADDRESS",
     ).argParser(parseAddress),
     option("--log-level <level>", "lowest level that is written to standard output", "SWARM_LOG_LEVEL")
-      .choices(levels)
+      .choices(logLevels)
       .default("info"),
     option(
       "--kubeconfig <file>",
@@ -103,32 +85,16 @@ export function operatorCommand(): Command {
     ),
     option("--validator-key <file>", "PEM file with the private key of that certificate", "SWARM_VALIDATOR_KEY"),
   ];
-  const command = new Command("operator")
-    .description("Runs swarms of validators: reconciles the ValidatorSwarm objects of a cluster until SIGTERM.")
-    .addHelpText("after", `\nExit codes:\n${codes.join("\n")}`);
+  const command = new Command("operator").description(
+    "Runs swarms of validators: reconciles the ValidatorSwarm objects of a cluster until SIGTERM.",
+  );
   for (const each of options) command.addOption(each);
   return command;
 }
 
-/** Parses `args` without the program's name. Writes help to standard output and errors to standard error. */
-export function parseOptions(args: readonly string[], env: NodeJS.ProcessEnv): ParsedOptions {
-  const command = operatorCommand().exitOverride();
-  try {
-    const flags = command.parse([...args], { from: "user" }).opts<Flags>();
-    return { kind: "run", settings: settingsOf(flags, env) };
-  } catch (error) {
-    if (error instanceof CommanderError)
-      return { kind: "exit", code: error.exitCode === 0 ? exitCodes.stopped.code : exitCodes.usage.code };
-    if (!(error instanceof UsageError)) throw error;
-    process.stderr.write(`error: ${error.message}\n`);
-    return { kind: "exit", code: exitCodes.usage.code };
-  }
-}
-
-/** Thrown for options that are well formed but cannot be used. */
-class UsageError extends Error {}
-
-function settingsOf(flags: Flags, env: NodeJS.ProcessEnv): OperatorSettings {
+/** Parses `args` without the program's name. Throws as `parseFlags` does, also for options that cannot be used. */
+export function parseOptions(args: readonly string[], env: NodeJS.ProcessEnv): OperatorSettings {
+  const flags = parseFlags<Flags>(operatorCommand(), args);
   const scope = parseScope(flags.namespace.join(","));
   if (scope.kind === "invalid") throw new UsageError(`--namespace: ${scope.message}`);
   const config = configOf(flags.kubeconfig, env);
@@ -154,7 +120,9 @@ function configOf(file: string | undefined, env: NodeJS.ProcessEnv): KubeConfig 
     try {
       config.loadFromFile(file);
     } catch (error) {
-      throw new UsageError(`--kubeconfig ${file} cannot be read: ${error instanceof Error ? error.message : error}`);
+      // The parser's message quotes the file, which holds credentials.
+      const { code = "it is no valid kubeconfig" } = error as NodeJS.ErrnoException;
+      throw new UsageError(`--kubeconfig ${file} cannot be read: ${code}.`);
     }
     if (!config.getCurrentCluster()) throw new UsageError(`--kubeconfig ${file} names no current cluster.`);
     return config;

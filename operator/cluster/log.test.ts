@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { createLogger } from "../../lib/service/log.ts";
 import type { Action } from "../plan/actions.ts";
 import { createOperatorLog, type OperatorLog } from "./log.ts";
 
@@ -6,7 +7,7 @@ import { createOperatorLog, type OperatorLog } from "./log.ts";
 function lines(level: string, write: (log: OperatorLog) => void): readonly unknown[] {
   const written: unknown[] = [];
   const destination = { write: (text: string) => void written.push(JSON.parse(text)) };
-  write(createOperatorLog({ level, identity: "operator-0", destination }));
+  write(createOperatorLog(createLogger({ level, fields: { operator: "operator-0" }, destination })));
   return written.map((line) => ({ ...(line as object), time: undefined, operator: undefined }));
 }
 

@@ -1,15 +1,14 @@
 /**
- * The operator's log: JSON lines by pino. Only the fields named here are written: names, the operator's own sentences,
+ * What the controller logs. Only the fields named here are written: names, the operator's own sentences,
  * and messages of an API server; never API objects, keys or certificates.
  */
-import { type DestinationStream, pino } from "pino";
+import type { Level, Logger } from "pino";
 import type { ActionResult } from "../apply/perform-action.ts";
 import type { ApiFailure } from "../kube/api-client.ts";
 import type { ControllerObservation } from "../kube/controller-runtime.ts";
 import type { Action } from "../plan/actions.ts";
 
 export interface OperatorLog {
-  readonly emit: (level: "info" | "warn" | "error" | "fatal", event: string, fields?: LogFields) => void;
   /** Logs an action of the planner and its result. */
   readonly action: (swarm: string, action: Action, result: ActionResult) => void;
   /** Logs why a reconcile did nothing. */
@@ -18,38 +17,12 @@ export interface OperatorLog {
   readonly observation: (observation: ControllerObservation) => void;
 }
 
-export type LogFields = Readonly<Record<string, string | number | boolean>>;
+type LogFields = Readonly<Record<string, string | number | boolean>>;
 
-const maxFieldLength = 1_024;
-
-/**
- * Writes to standard output unless a destination is given; synchronously, so that the last line before an exit is not
- * lost.
- */
-export function createOperatorLog(options: {
-  readonly level: string;
-  readonly identity: string;
-  readonly destination?: DestinationStream;
-}): OperatorLog {
-  const logger = pino(
-    {
-      level: options.level,
-      base: { operator: options.identity },
-      messageKey: "event",
-      formatters: { level: (label) => ({ level: label }) },
-    },
-    options.destination ?? pino.destination({ fd: 1, sync: true }),
-  );
-  const write = (level: pino.Level, event: string, fields: LogFields = {}) => {
-    const cut = Object.entries(fields).map(([key, value]) => [
-      key,
-      typeof value === "string" ? value.slice(0, maxFieldLength) : value,
-    ]);
-    logger[level](Object.fromEntries(cut), event);
-  };
+export function createOperatorLog(logger: Logger): OperatorLog {
+  const write = (level: Level, event: string, fields: LogFields) => logger[level](fields, event);
 
   return {
-    emit: write,
     action(swarm, action, result) {
       const identity = "identity" in action ? { identity: action.identity } : {};
       const fields = { swarm, action: action.kind, ...identity, reason: action.reason, why: action.message };

@@ -2,8 +2,9 @@
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { parseAllDocuments } from "yaml";
-import { parseConfig as parseGatewayConfig } from "../../gateway/runtime/config.ts";
-import { parseConfig } from "../../validator/config.ts";
+import { gatewayProgram } from "../../gateway/runtime/config.ts";
+import { parseConfig } from "../../lib/service/config.ts";
+import { validatorProgram } from "../../validator/config.ts";
 import { readQuickstart } from "../api/testing/quickstart.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { arrayAt, type KubeObject, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
@@ -39,12 +40,11 @@ test("a validator accepts its configuration: TLS for callers, and peers dialled 
     { swarm, spec, identity, region: "eu-west", genesis: undefined, others: identities },
     platform,
   );
-  const parsed = parseConfig(configIn(config));
-  if (parsed.kind !== "ok") throw new Error(parsed.problems.join(" "));
-  expect(parsed.config.p2p.listen).toEqual([`/ip4/0.0.0.0/tcp/${p2p}`, `/ip6/::/tcp/${p2p}`]);
-  const [address] = parsed.config.peers.find(({ seat }) => seat === other.seat)?.addresses ?? [];
+  const parsed = parseConfig(validatorProgram, JSON.parse(configIn(config)));
+  expect(parsed.p2p.listen).toEqual([`/ip4/0.0.0.0/tcp/${p2p}`, `/ip6/::/tcp/${p2p}`]);
+  const [address] = parsed.peers.find(({ seat }) => seat === other.seat)?.addresses ?? [];
   expect(address).toBe(`/dns/${other.name}.quickstart-peers.bank.svc/tcp/${p2p}`);
-  expect(parsed.config.rpc.tls).toEqual({
+  expect(parsed.rpc.tls).toEqual({
     cert: "var/lib/swarm/tls/tls.crt",
     key: "var/lib/swarm/tls/tls.key",
     clientCa: "var/lib/swarm/tls/ca.crt",
@@ -118,21 +118,20 @@ function gatewaysOf(desired: ValidatorSwarmSpec, overrides?: Pick<GatewayInput, 
 
 test("a gateway accepts its configuration, with certificates for clients and validators", () => {
   const { config, template } = gatewaysOf(spec);
-  const parsed = parseGatewayConfig(config);
-  if (parsed.kind !== "ok") throw new Error(parsed.message);
-  expect(parsed.config.listen).toMatchObject({ port: 8_443, tls: { requireClientCertificate: true } });
-  expect(parsed.config.validatorTls).toEqual({
+  const parsed = parseConfig(gatewayProgram, config);
+  expect(parsed.listen).toMatchObject({ port: 8_443, tls: { requireClientCertificate: true } });
+  expect(parsed.validatorTls).toEqual({
     ca: "var/lib/swarm/tls/ca.crt",
     cert: "var/lib/swarm/tls/tls.crt",
     key: "var/lib/swarm/tls/tls.key",
   });
-  expect(parsed.config.validators.map(({ url }) => url)).toEqual(
+  expect(parsed.validators.map(({ url }) => url)).toEqual(
     identities.map(({ name }) => `https://${name}.quickstart-peers.bank.svc:7101`),
   );
   const shown = { secretName: "shown", clientCaSecretName: "clients" };
   const other = gatewaysOf({ ...spec, gateway: { ...spec.gateway, tls: shown } });
-  expect(parseGatewayConfig(other.config)).toMatchObject({
-    config: { listen: { tls: { cert: "var/lib/swarm/server-tls/tls.crt", ca: "var/lib/swarm/client-ca/ca.crt" } } },
+  expect(parseConfig(gatewayProgram, other.config)).toMatchObject({
+    listen: { tls: { cert: "var/lib/swarm/server-tls/tls.crt", ca: "var/lib/swarm/client-ca/ca.crt" } },
   });
   expect(arrayAt(template.spec, "volumes").map((each) => textAt(each, "name"))).toContain("tls");
 });
@@ -149,9 +148,8 @@ test("a gateway is configured with the seats' powers where they differ", () => {
   const powers = (given: readonly number[]) => {
     const validators = given.map((power, i) => ({ name: `seat-${i}-g1`, seat: `seat-${i}`, power }));
     const { config } = gatewaysOf(spec, { validators });
-    const parsed = parseGatewayConfig(config);
-    if (parsed.kind !== "ok") throw new Error(parsed.message);
-    return parsed.config.validators.map(({ power }) => power);
+    const parsed = parseConfig(gatewayProgram, config);
+    return parsed.validators.map(({ power }) => power);
   };
   expect(powers([4, 4, 1, 1])).toEqual([4, 4, 1, 1]);
   expect(powers([4, 4, 4, 4])).toEqual([undefined, undefined, undefined, undefined]);
@@ -170,8 +168,8 @@ test("gateways get a screening hook with its Secret, and start without that Secr
     ...spec,
     gateway: { ...spec.gateway, institutions: [{ bic: "QSWADEFFXXX", screening }] },
   });
-  const parsed = parseGatewayConfig(config);
-  const hook = parsed.kind === "ok" ? parsed.config.institutions[0]?.screening : undefined;
+  const parsed = parseConfig(gatewayProgram, config);
+  const hook = parsed.institutions[0]?.screening;
   expect(hook).toMatchObject({ onOutage: "Hold", instant: false, desk: ["CN=a"] });
   expect(JSON.stringify(template)).toContain(`"mountPath":"/${hook?.secretFolder}"`);
   expect(JSON.stringify(template)).toContain('"secretName":"client","optional":true');
@@ -183,7 +181,7 @@ test("only gateways with webhooks get a token, and never that of an account that
     return gatewaysOf({ ...spec, gateway: { ...spec.gateway, institutions, serviceAccountName: "admin" } });
   };
   const { config, template } = made("https://bank.example/a");
-  expect(parseGatewayConfig(config)).toMatchObject({ config: { webhookLease: { name: "quickstart-webhooks" } } });
+  expect(parseConfig(gatewayProgram, config)).toMatchObject({ webhookLease: { name: "quickstart-webhooks" } });
   expect(template.spec).toMatchObject({
     serviceAccountName: "quickstart-webhooks",
     automountServiceAccountToken: true,

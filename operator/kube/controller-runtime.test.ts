@@ -1,9 +1,9 @@
 import { randomUUID } from "node:crypto";
 import { afterEach, beforeEach, expect, test } from "vitest";
+import { serveProbes } from "../../lib/service/probes.ts";
 import type { ApiResponse } from "./api-client.ts";
 import { systemClock, waitForAbort } from "./clock.ts";
 import { type ControllerObservation, type ControllerOptions, type Run, runController } from "./controller-runtime.ts";
-import { startProbes } from "./health-and-metrics-server.ts";
 import { createMetrics, type Metrics } from "./metrics.ts";
 import { keyOf } from "./object-types-and-accessors.ts";
 import { configMap, configMaps, createFixture, type Fixture, pathOfMap, putConfigMap } from "./testing/fixture.ts";
@@ -165,7 +165,7 @@ test("an exception ends the controller, and the probes say why", async () => {
     throw new Error("a bug");
   });
   const { alive, ready } = controller;
-  const probes = await startProbes({ port: 0, host: "127.0.0.1", metrics, alive, ready });
+  const probes = await serveProbes({ port: 0, host: "127.0.0.1" }, { scrape: metrics.scrape, alive, ready });
   const get = async (path: string) => {
     const response = await fetch(`http://127.0.0.1:${probes.port}${path}`);
     return [response.status, await response.text()] as const;
@@ -174,7 +174,7 @@ test("an exception ends the controller, and the probes say why", async () => {
   await expect(controller.done).rejects.toThrow("a bug");
   expect(leads()).toBe(true);
   expect(await get("/healthz")).toEqual([503, "a bug\n"]);
-  expect(await get("/readyz")).toEqual([200, "ok\n"]);
+  expect(await get("/readyz")).toEqual([200, "ready\n"]);
   const [, text] = await get("/metrics");
   expect(text).toContain('operator_leader{lease="system/operator"} 0');
   expect(text).toContain("operator_leader_terms_total 1");

@@ -1,7 +1,7 @@
 /**
  * Table of all metrics of the operator. Both the prom-client objects and `docs/reference/operator-metrics.md` are made from it.
  */
-import type { MetricDefinition } from "../../lib/metrics.ts";
+import type { MetricDefinition } from "../../lib/service/metrics.ts";
 
 export interface MetricRow extends MetricDefinition {
   readonly unit: "seconds" | "events" | "objects" | "keys" | "power" | "";

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
-import { parseConfig } from "../../gateway/runtime/config.ts";
+import { gatewayProgram } from "../../gateway/runtime/config.ts";
+import { parseConfig } from "../../lib/service/config.ts";
 import { siteSchema } from "../../protocol/ledger/sites/site.ts";
 import { readQuickstart, storedSwarm } from "../api/testing/quickstart.ts";
 import { clusterPlatform } from "../cluster/platform.ts";
@@ -25,13 +26,12 @@ function build(hosts: Readonly<Record<string, string>>, institutions = bics) {
     { swarm, spec, directory, validators: [{ ...identity, power: 12 }], ...releases },
     platform,
   );
-  const parsed = parseConfig(JSON.parse(textAt(map?.object["data"], "config.json")));
-  if (parsed.kind === "invalid") throw new Error(parsed.message);
+  const parsed = parseConfig(gatewayProgram, JSON.parse(textAt(map?.object["data"], "config.json")));
   const { data } = configObject(
     { swarm, spec, directory, identity, region: "eu-west", genesis: undefined, others: [] },
     platform,
   );
-  return { gateway: parsed.config, workloads, peers: JSON.parse(textAt(data, "config.json")).peers };
+  return { gateway: parsed, workloads, peers: JSON.parse(textAt(data, "config.json")).peers };
 }
 
 test("sites that join reach the configurations without a restart, and one without an address still counts", () => {

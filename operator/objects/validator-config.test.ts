@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
-import { parseConfig } from "../../validator/config.ts";
+import { parseConfig } from "../../lib/service/config.ts";
+import { validatorProgram } from "../../validator/config.ts";
 import { gateway } from "../api/spec/exposure-gateway-monitoring.ts";
 import { readQuickstart, storedSwarm } from "../api/testing/quickstart.ts";
 import { textAt } from "../kube/object-types-and-accessors.ts";
@@ -25,9 +26,7 @@ const platform: Platform = {
 
 function configOf(asked: Partial<typeof spec>, on = platform, others = [identity]) {
   const input = { swarm, spec: { ...spec, ...asked }, identity, region: "eu-west", genesis: undefined, others };
-  const result = parseConfig(textAt(configObject(input, on)["data"], "config.json"));
-  if (result.kind === "invalid") throw new Error(result.problems.join("\n"));
-  return result.config;
+  return parseConfig(validatorProgram, JSON.parse(textAt(configObject(input, on)["data"], "config.json")));
 }
 
 test("a validator accepts its configuration", () => {

@@ -111,7 +111,7 @@ export const brokenReleases = {
   },
   gatewayCrashes: {
     name: "gateway-crashes",
-    edits: [{ file: "gateway/main.ts", search: "\nawait main();\n", replace: `\n${exitStatement};\n` }],
+    edits: [{ file: "gateway/main.ts", search: "await runService(", replace: `${exitStatement};\nawait runService(` }],
   },
   /** Exits as soon as it is a member, and whenever it starts as one. */
   crashesAtPromotion: {

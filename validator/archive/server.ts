@@ -147,6 +147,7 @@ const noMetrics: Metrics = {
   count() {},
   set() {},
   record() {},
+  clear() {},
   beforeScrape() {},
   scrape: async () => ({ contentType: "", text: "" }),
 };

@@ -1,30 +1,34 @@
 /** The configuration of the checkpoint program: one JSON file, validated before anything starts. */
-import { readFileSync } from "node:fs";
 import { z } from "zod";
+import type { Program } from "../../lib/service/config.ts";
+import { path, tlsFiles, url } from "../../lib/service/config-fields.ts";
 import { maxMembers } from "../../protocol/ledger/membership/seat-limits.ts";
 import { parseAnchor } from "../../protocol/ledger/proofs/trust-anchor.ts";
 
-const path = z.string().min(1).max(4_096);
 const hash = z.string().regex(/^[0-9a-f]{64}$/);
 const manifestKey = z.string().min(1).max(1_024);
 const count = z.int().min(0).max(Number.MAX_SAFE_INTEGER);
 
 export const destinationSchema = z
   .strictObject({
-    directory: path.optional(),
+    directory: path.optional().describe("A folder as the store."),
     s3: z
       .strictObject({
-        bucket: z.string().min(3).max(63),
-        prefix: z.string().max(512).default(""),
-        endpoint: z.url({ protocol: /^https?$/ }).optional(),
-        region: z.string().max(63).default(""),
-        /** Folder with the files `accessKeyId` and `secretAccessKey`. */
-        credentials: path,
+        bucket: z.string().min(3).max(63).describe("The bucket's name."),
+        prefix: z.string().max(512).default("").describe("Prefix of all keys."),
+        endpoint: url.optional(),
+        region: z.string().max(63).default("").describe("The bucket's region."),
+        credentials: path.describe("Folder with the files `accessKeyId` and `secretAccessKey`."),
         objectLock: z
-          .strictObject({ mode: z.enum(["Governance", "Compliance"]), days: z.int().min(1).max(36_500) })
-          .optional(),
+          .strictObject({
+            mode: z.enum(["Governance", "Compliance"]).describe("S3's mode of retention."),
+            days: z.int().min(1).max(36_500).describe("How long an object is locked."),
+          })
+          .optional()
+          .describe("Protects written objects from deletion."),
       })
-      .optional(),
+      .optional()
+      .describe("An S3 bucket as the store."),
   })
   .refine(
     ({ directory, s3 }) => (directory === undefined) !== (s3 === undefined),
@@ -32,66 +36,80 @@ export const destinationSchema = z
   );
 
 const schema = z.strictObject({
-  /** Hexadecimal. */
-  chainId: hash,
-  /** Content of an anchor file. A checkpoint is taken only if it follows from this set, so retired keys forge none. */
+  chainId: hash.describe("The chain's id, hexadecimal."),
   anchor: z
     .unknown()
     .transform(parseAnchor)
     .refine((anchor) => anchor !== undefined, "must be the content of an anchor file")
-    .optional(),
-  /** Validators to ask. Each identity on a seat has an audit trail of its own. */
+    .optional()
+    .describe(
+      "Content of an anchor file. A checkpoint is taken only if it follows from this set, so retired keys forge none.",
+    ),
   validators: z
-    .array(z.strictObject({ identity: z.string().min(1).max(253), url: z.url({ protocol: /^https?$/ }) }))
+    .array(z.strictObject({ identity: z.string().min(1).max(253).describe("The validator's name."), url }))
     .max(maxMembers)
-    .default([]),
-  /** Client certificate for the validators, as paths of PEM files. */
-  tls: z.strictObject({ cert: path, key: path, ca: path }).optional(),
-  /** Exactly one of the two must be set. */
-  destination: destinationSchema,
-  /** Folder for scratch volumes. */
-  scratch: path,
-  /** File for the outcome in JSON; absent: standard output only. */
-  result: path.optional(),
-  /** Height of the checkpoint; 0: the newest. */
-  height: count.default(0),
-  /** A checkpoint below this height is stale. */
-  notBelow: count.default(0),
-  /** Number of later blocks that are stored too, and executed in the rehearsal. */
-  replay: z.int().min(1).max(1_024).default(8),
-  /** Restore the checkpoint after writing it, as a check. */
-  verify: z.boolean().default(true),
-  /** Number of newest checkpoints that are kept when others are removed; 0: none is removed. */
-  retention: z.int().min(0).max(10_001).default(0),
-  /** Keys of on-demand checkpoints' manifests: kept whatever their age, and not counted towards `retention`. */
-  onDemand: z.array(manifestKey).max(10_000).default([]),
-  /** Keys of manifests to remove, whatever their age. */
-  drop: z.array(manifestKey).max(10_000).default([]),
-  /** Key of the manifest to verify or to restore from. */
-  manifest: manifestKey.optional(),
-  /** SHA-256 of the manifest, hexadecimal. */
-  manifestDigest: hash.optional(),
-  /** State to restore to the validators: its height and root (hexadecimal), and the signed recovery statement (JSON). */
-  restore: z.strictObject({ height: z.int().min(1), stateRoot: hash, recovery: z.string().max(1 << 20) }).optional(),
-  /** Timeout for requests to validators, ms. Each received checkpoint part extends it by one second. */
-  timeout: z.int().min(1_000).max(86_400_000).default(3_600_000),
+    .default([])
+    .describe("Validators to ask. Each identity on a seat has an audit trail of its own."),
+  tls: tlsFiles.optional().describe("Client certificate for the validators, as paths of PEM files."),
+  destination: destinationSchema.describe("Store for checkpoints: exactly one of `directory` and `s3`."),
+  scratch: path.describe("Folder for scratch volumes."),
+  result: path.optional().describe("File for the outcome in JSON; absent: the log only."),
+  height: count.default(0).describe("Height of the checkpoint; 0: the newest."),
+  notBelow: count.default(0).describe("A checkpoint below this height is stale."),
+  replay: z
+    .int()
+    .min(1)
+    .max(1_024)
+    .default(8)
+    .describe("Number of later blocks that are stored too, and executed in the rehearsal."),
+  verify: z.boolean().default(true).describe("Restore the checkpoint after writing it, as a check."),
+  retention: z
+    .int()
+    .min(0)
+    .max(10_001)
+    .default(0)
+    .describe("Number of newest checkpoints that are kept when others are removed; 0: none is removed."),
+  onDemand: z
+    .array(manifestKey)
+    .max(10_000)
+    .default([])
+    .describe(
+      "Keys of on-demand checkpoints' manifests: kept whatever their age, and not counted towards `retention`.",
+    ),
+  drop: z.array(manifestKey).max(10_000).default([]).describe("Keys of manifests to remove, whatever their age."),
+  manifest: manifestKey.optional().describe("Key of the manifest to verify or to restore from."),
+  manifestDigest: hash.optional().describe("SHA-256 of the manifest, hexadecimal."),
+  restore: z
+    .strictObject({
+      height: z.int().min(1).describe("The state's height."),
+      stateRoot: hash.describe("Its root, hexadecimal."),
+      recovery: z
+        .string()
+        .max(1 << 20)
+        .describe("The signed recovery statement, JSON."),
+    })
+    .optional()
+    .describe("State to restore to the validators."),
+  timeout: z
+    .int()
+    .min(1_000)
+    .max(86_400_000)
+    .default(3_600_000)
+    .describe("Timeout for requests to validators, ms. Each received checkpoint part extends it by one second."),
 });
 
 export type CheckpointConfig = z.output<typeof schema>;
 
-export type ConfigResult =
-  | { readonly kind: "ok"; readonly config: CheckpointConfig }
-  | { readonly kind: "invalid"; readonly message: string };
-
-export function readConfig(file: string): ConfigResult {
-  let value: unknown;
-  try {
-    value = JSON.parse(readFileSync(file, "utf8"));
-  } catch (error) {
-    return { kind: "invalid", message: `${file}: ${error instanceof Error ? error.message : String(error)}` };
-  }
-  const parsed = schema.safeParse(value);
-  return parsed.success
-    ? { kind: "ok", config: parsed.data }
-    : { kind: "invalid", message: z.prettifyError(parsed.error) };
-}
+export const checkpointProgram: Program<CheckpointConfig> = {
+  name: "checkpoint",
+  summary: "Runs one command on a store of checkpoints, and exits. It logs to standard error and has no probes.",
+  commands: {
+    take: "Write a checkpoint, test-restore it, and prune old ones.",
+    verify: "Restore the one that `manifest` names, and execute the blocks above it.",
+    trails: "Archive new parts of the validators' audit trails; `take` does that too.",
+    prune: "Remove old checkpoints, never the last verified one.",
+    list: "Print one line of JSON for each checkpoint, ascending by height.",
+    restore: "Give the members of a restored chain the state of the one that `manifest` names.",
+  },
+  schema,
+};

@@ -59,7 +59,7 @@ test("exits with an error message when a configured file is missing", async () =
     [{ destination: { s3: { bucket: "bucket", credentials: "keys" } } }, "keys/accessKeyId"],
     [{ ...directory, validators: [{ identity: "seat-0", url: "https://seat-0" }], tls }, "tls.crt"],
   ] as const) {
-    expect(await run(makeFolder(), config, "list")).toMatchObject({ code: 78, stderr: expect.stringContaining(file) });
+    expect(await run(makeFolder(), config, "list")).toMatchObject({ code: 2, stderr: expect.stringContaining(file) });
   }
 });
 

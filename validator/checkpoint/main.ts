@@ -3,31 +3,16 @@
  * credentials of a store.
  */
 import { writeFileSync } from "node:fs";
-import { parseArgs } from "node:util";
-import { pino } from "pino";
-import { applyKeyExchangePolicy } from "../../lib/net/key-exchange.ts";
+import { fromConfigFile, type Invocation } from "../../lib/service/arguments.ts";
+import { ExitError, exitCodes, UsageError } from "../../lib/service/exit.ts";
+import { runService, type Service } from "../../lib/service/run.ts";
 import { encodeOutcome, type RunOutcome } from "../../protocol/checkpoint/pod-termination-message.ts";
 import { catchStoreError, runBackup, runPruning, runTrailArchival, runVerification } from "./backup-run.ts";
-import { type CheckpointConfig, readConfig } from "./config.ts";
+import { type CheckpointConfig, checkpointProgram } from "./config.ts";
 import { openDestination } from "./object-store-factory.ts";
 import { type RestoreOptions, restoreChain } from "./restore.ts";
 import { type ListedCheckpoint, listCheckpoints } from "./retention.ts";
 import { createValidatorSource } from "./validator-checkpoint-reader.ts";
-
-/** Exit code for a configuration that cannot work, so that a restart is pointless. */
-const exConfig = 78;
-
-const help = `checkpoint COMMAND --config FILE
-
-take    write a checkpoint, test-restore it, prune old ones
-verify  restore the one that \`manifest\` names, and execute the blocks above it
-trails  archive new parts of the validators' audit trails; take does that too
-prune   remove old checkpoints, never the last verified one
-list    one line of JSON per checkpoint, ascending by height
-restore give the members of a restored chain the state of the one that \`manifest\` names
-`;
-
-const log = pino({ name: "checkpoint", level: process.env["LOG_LEVEL"] ?? "info" }, pino.destination(2));
 
 type Command = (options: RestoreOptions) => Promise<RunOutcome>;
 
@@ -57,54 +42,30 @@ function formatListEntry(each: ListedCheckpoint): string {
   return JSON.stringify({ manifest, manifestDigest, chainId, height, epoch, stateRoot, time, verification });
 }
 
-const { values, positionals } = parseArgs({
-  options: {
-    config: { type: "string" },
-    help: { type: "boolean", short: "h" },
-  },
-  allowPositionals: true,
-});
-
-/** Opens the store and the validator clients. Returns an error message when a credentials file cannot be read. */
+/** Opens the store and the validator clients. Throws a `UsageError` when a credentials file cannot be read. */
 function openClients(config: CheckpointConfig, signal: AbortSignal) {
   try {
     const validators = config.validators.map(({ identity, url }) => createValidatorSource(identity, url, config.tls));
     const store = openDestination(config, signal);
-    return { store, sources: validators, members: validators, trailSources: validators };
+    return { store, validators };
   } catch (error) {
-    return `a file that the configuration names: ${error instanceof Error ? error.message : String(error)}`;
+    throw new UsageError(`a file that the configuration names: ${(error as Error).message}`);
   }
 }
 
-async function main(): Promise<number> {
-  applyKeyExchangePolicy();
-  const command = commands[positionals[0] ?? ""];
-  if (values.help || !command || values.config === undefined) {
-    process.stderr.write(help);
-    return values.help ? 0 : exConfig;
-  }
-  const read = readConfig(values.config);
-  if (read.kind === "invalid") {
-    log.fatal(read.message);
-    return exConfig;
-  }
-  const { config } = read;
-  const stop = new AbortController();
-  for (const name of ["SIGTERM", "SIGINT"] as const) process.once(name, () => stop.abort());
-  const { signal } = stop;
-  const opened = openClients(config, signal);
-  if (typeof opened === "string") {
-    log.fatal(opened);
-    return exConfig;
-  }
+async function run({ command, config }: Invocation<CheckpointConfig>, { log, signal }: Service): Promise<void> {
+  const { store, validators } = openClients(config, signal);
   const writeOutcome = (outcome: RunOutcome) => {
     if (config.result !== undefined) writeFileSync(config.result, encodeOutcome(outcome));
   };
   let lastLoggedAt = 0;
   const outcome = await catchStoreError(
-    command({
+    commands[command]!({
       config,
-      ...opened,
+      store,
+      sources: validators,
+      members: validators,
+      trailSources: validators,
       now: Date.now,
       onProgress: (progress) => {
         // Progress is logged at most once a second.
@@ -112,14 +73,19 @@ async function main(): Promise<number> {
         lastLoggedAt = Date.now();
         log.info(progress, "progress");
       },
-      onProblem: ({ reason, message }) => log.warn({ reason }, message),
+      onProblem: ({ reason, message }) => log.warn({ reason, problem: message }, "problem"),
       onStep: writeOutcome,
       signal,
     }),
   );
   writeOutcome(outcome);
-  log.info(outcome, outcome.failure ? outcome.failure.message : "done");
-  return outcome.failure ? 1 : 0;
+  log.info(outcome, outcome.failure ? "failed" : "done");
+  if (outcome.failure) throw new ExitError(exitCodes.crashed, outcome.failure.message);
 }
 
-process.exit(await main());
+await runService({
+  configure: fromConfigFile(checkpointProgram),
+  // Standard output is for what `list` prints.
+  log: () => ({ fields: { name: "checkpoint" }, destination: process.stderr.fd }),
+  run,
+});

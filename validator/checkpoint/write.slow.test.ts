@@ -6,11 +6,12 @@ import { Code, ConnectError } from "@connectrpc/connect";
 import fc from "fast-check";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { createTransferDeadline } from "../../lib/async/transfer-deadline.ts";
+import { parseConfig } from "../../lib/service/config.ts";
 import { StoreError } from "../../protocol/checkpoint/errors.ts";
 import { chunkKey, encodeManifest, manifestKey } from "../../protocol/checkpoint/manifest.ts";
 import type { RunOutcome } from "../../protocol/checkpoint/pod-termination-message.ts";
 import { runBackup } from "./backup-run.ts";
-import { readConfig } from "./config.ts";
+import { checkpointProgram } from "./config.ts";
 import { openDirectoryStore } from "./directory-store.ts";
 import type { ObjectStore } from "./object-store.ts";
 import { restoreChain } from "./restore.ts";
@@ -154,13 +155,9 @@ describe("reading", () => {
 
 /** Returns the options of a run with these settings. */
 async function runOptions(store: ObjectStore, settings: object) {
-  const file = join(root, "config.json");
   const paths = { destination: { directory: root }, scratch: folder() };
-  await writeFile(file, JSON.stringify({ chainId: recorded.chainId, ...paths, ...settings }));
-  const read = readConfig(file);
-  if (read.kind === "invalid") throw new Error(read.message);
   return {
-    config: read.config,
+    config: parseConfig(checkpointProgram, { chainId: recorded.chainId, ...paths, ...settings }),
     store,
     sources: [recordedSource(recorded.parts)],
     trailSources: [],

@@ -5,10 +5,11 @@ import { buffer } from "node:stream/consumers";
 import { create, toBinary } from "@bufbuild/protobuf";
 import { Code } from "@connectrpc/connect";
 import { afterEach, expect, test, vi } from "vitest";
+import { serveProbes } from "../../lib/service/probes.ts";
 import { GetPrivateRequestSchema } from "../../protocol/proto/validator/v1/validator_pb.js";
 import type { BackupPart } from "../driver/service-interfaces.ts";
 import { createFairSemaphore } from "./concurrency-limit.ts";
-import { startHealthServer } from "./health.ts";
+import { validatorProbes } from "./health.ts";
 import { createMetrics } from "./metrics.ts";
 import { createClients, scriptedHost, scriptedServices, startTestServer } from "./testing/servers.ts";
 
@@ -173,7 +174,7 @@ test("final blocks are looked up one at a time, however many a client requests",
     return undefined;
   };
   const process = scriptedHost(services);
-  const health = await startHealthServer({ host: "127.0.0.1", port: 0, metrics: createMetrics("one"), process });
+  const health = await serveProbes({ host: "127.0.0.1", port: 0 }, validatorProbes(createMetrics("one"), process));
   closers.push(health.close);
   const answers = Array.from({ length: 20 }, () => fetch(`http://127.0.0.1:${health.port}/final-block`));
   expect((await Promise.all(answers)).map(({ status }) => status)).toEqual(Array(20).fill(404));

@@ -1,15 +1,14 @@
-import { readFileSync } from "node:fs";
 import { describe, expect, onTestFinished, test } from "vitest";
+import { serveProbes } from "../../lib/service/probes.ts";
 import { digest, epoch, height, seatIndex, view, zeroDigest } from "../../protocol/consensus/types.ts";
 import type { DriverEvent } from "../driver/service-interfaces.ts";
 import { createPhaseClock } from "./consensus-phase-timing.ts";
 import { createObservation, observeStore } from "./driver-event-observer.ts";
-import { startHealthServer } from "./health.ts";
+import { validatorProbes } from "./health.ts";
 import { logEvents } from "./log-events.ts";
 import { createMetrics } from "./metrics.ts";
 import { type MetricRow, metricTable } from "./metrics-table.ts";
 import { createReachability } from "./partition-detector.ts";
-import { generateValidatorDocs } from "./reference-docs.ts";
 import { captureLog, scriptedHost, scriptedServices, status } from "./testing/servers.ts";
 
 /** Feeds a driver's events at chosen times. */
@@ -199,13 +198,6 @@ describe("partitions", () => {
 });
 
 describe("the tables", () => {
-  test.each(generateValidatorDocs().map(({ path, content }) => [path, content]))(
-    "%s is what the tables say (npm run generate)",
-    (path, content) => {
-      expect(readFileSync(new URL(`../../${path}`, import.meta.url), "utf8")).toBe(content);
-    },
-  );
-
   test("every metric is served, with its help and type", async () => {
     const { text } = await createMetrics("one").scrape();
     for (const [name, row] of Object.entries<MetricRow>(metricTable)) {
@@ -261,7 +253,7 @@ describe("the log", () => {
 describe("health", () => {
   const start = async (host = scriptedHost(undefined)) => {
     const place = { host: "127.0.0.1", port: 0 };
-    const server = await startHealthServer({ ...place, metrics: createMetrics("one"), process: host });
+    const server = await serveProbes(place, validatorProbes(createMetrics("one"), host));
     onTestFinished(() => server.close());
     return async (path: string, init?: RequestInit): Promise<[number, string]> => {
       const response = await fetch(`http://127.0.0.1:${server.port}${path}`, init);
@@ -271,7 +263,7 @@ describe("health", () => {
 
   test("alive before it is ready; ready names its reason until there is none", async () => {
     const waiting = await start();
-    expect(await waiting("/healthz")).toEqual([200, "alive\n"]);
+    expect(await waiting("/healthz")).toEqual([200, "ok\n"]);
     expect(await waiting("/readyz")).toEqual([503, "waits for its genesis document\n"]);
 
     const script = scriptedServices();

@@ -46,6 +46,16 @@ export const logEvents = {
     help: "The process was asked to stop: it stops voting, then closes everything.",
   },
   stopped: { level: "info", fields: [], help: "The process has shut down gracefully." },
+  exiting: {
+    level: "error",
+    fields: ["code", "reason"],
+    help: "The process cannot go on, and exits with this code. The reason says what to mend.",
+  },
+  "configuration-refused": {
+    level: "error",
+    fields: ["error"],
+    help: "The configuration file has become unreadable or invalid. The last valid one stays in force.",
+  },
   fatal: {
     level: "fatal",
     fields: ["error", "stack"],

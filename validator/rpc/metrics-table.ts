@@ -2,7 +2,7 @@
  * Every metric of a validator, in one table from which the prom-client objects (`metrics.ts`) and `docs/reference/metrics.md` are
  * made. Default process metrics (`process_*`, `nodejs_*`) come from prom-client.
  */
-import type { MetricDefinition } from "../../lib/metrics.ts";
+import type { MetricDefinition } from "../../lib/service/metrics.ts";
 
 /** The folder whose work a metric shows. */
 type MetricOwner = "consensus" | "driver" | "ledger" | "storage" | "network" | "rpc";
@@ -11,12 +11,6 @@ export interface MetricRow extends MetricDefinition {
   readonly unit: "seconds" | "bytes" | "payments" | "messages" | "events" | "blocks" | "";
   readonly owner: MetricOwner;
 }
-
-/**
- * Interval at which the event loop's delay is sampled, ms. Each sample wakes the process. The statistics of
- * `nodejs_eventloop_lag_*` are times between samples, so they include it.
- */
-export const loopSampleMs = 100;
 
 /** 0.5 ms … 10 s. */
 const latencyBuckets = [
@@ -554,7 +548,9 @@ export function metricsDocument(): string {
   );
   return [
     "<!-- Made by `npm run generate` from validator/rpc/metrics-table.ts. -->",
-    "# Metrics of a validator",
+    "# Metrics",
+    "",
+    "## Validator",
     "",
     "The validator serves them as `/metrics` on its metrics port, in Prometheus' text format, together with prom-client's process metrics (`process_*`, `nodejs_*`). Every series has the label `seat`. Percentiles, minimum, mean and maximum of `nodejs_eventloop_lag_*` include the 0.1 s between two samples.",
     "",

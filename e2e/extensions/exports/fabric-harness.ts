@@ -96,7 +96,7 @@ export async function startFabric(directory: string, port: number, genesis: stri
     for (const [i, { args, connect }] of servers.slice(0, organizations).entries()) {
       await kills[i]?.();
       const all = [join(folder, "chaincode.mjs"), ...args, ...terms, "--writers", settings.mspId];
-      kills[i] = await startServer(process.execPath, all, "serving chain", join(folder, `chaincode-${i}.log`));
+      kills[i] = await startServer(process.execPath, all, '"event":"started"', join(folder, `chaincode-${i}.log`));
       await connect?.();
     }
   }

@@ -42,7 +42,7 @@ async function startGateway(policy: string | undefined) {
   child.stdout.on("data", (chunk) => {
     log += chunk;
   });
-  await expect.poll(() => log, patience).toContain("listening");
+  await expect.poll(() => log, patience).toContain("started");
   return { ports: /"port":(\d+),"grpcPort":(\d+)/.exec(log)!.slice(1).map(Number), log: () => log };
 }
 

@@ -57,9 +57,7 @@ export function defineImageScenarios(): void {
       chaincode: "--genesis",
     };
     for (const [program, word] of Object.entries(expectedOutput)) {
-      // The gateway has no `--help`: without arguments it names what it needs.
-      const args = program === "gateway" ? [] : ["--help"];
-      const { text } = await runToCompletion(unpacked, [`/app/${program}.mjs`, ...args]);
+      const { text } = await runToCompletion(unpacked, [`/app/${program}.mjs`, "--help"]);
       assert(text.includes(word), `${program}: ${text}`);
     }
     return Object.keys(expectedOutput).join(", ");

@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { beforeAll, describe } from "vitest";
 import type { Devnet } from "../../../devnet/devnet.ts";
 import { startLoad } from "../../../devnet/load/load-generator.ts";
-import { startProbes } from "../../../operator/kube/health-and-metrics-server.ts";
+import { serveProbes } from "../../../lib/service/probes.ts";
 import { install } from "../../../testkit/programs.ts";
 import { scenario, useCleanup, useLogDirectory } from "../../../testkit/scenario.ts";
 import { startQuickstart } from "../../faults/rollouts/harness.ts";
@@ -41,8 +41,7 @@ async function startMonitoredSwarm(): Promise<void> {
   devnet = await startQuickstart({ portBase, directory });
   defer(() => devnet.close());
   const { metrics } = devnet.cluster;
-  const alwaysHealthy = () => "";
-  const probes = await startProbes({ host: "127.0.0.1", port: 0, metrics, alive: alwaysHealthy, ready: alwaysHealthy });
+  const probes = await serveProbes({ host: "127.0.0.1", port: 0 }, { scrape: metrics.scrape });
   defer(() => probes.close());
   pager = await startFakeAlertmanager();
   defer(() => pager.close());

@@ -9,11 +9,12 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { pino } from "pino";
 import { openGateway } from "../../../gateway/gateway.ts";
-import { parseConfig } from "../../../gateway/runtime/config.ts";
+import { gatewayProgram } from "../../../gateway/runtime/config.ts";
 import { createGatewayServers } from "../../../gateway/servers.ts";
 import { BANKS, startSwarm } from "../../../gateway/testing/fake-swarm.ts";
 import { fetchChecked } from "../../../gateway/testing/openapi-client.ts";
 import { writeFile } from "../../../gateway/testing/pacs008-fixtures.ts";
+import { parseConfig } from "../../../lib/service/config.ts";
 import { mutateDocument } from "./xml-document-mutator.ts";
 
 const cases = join(import.meta.dirname, "../../../gateway/cases");
@@ -34,15 +35,14 @@ export async function collectGatewayOutputs(
     writeFileSync(join(folder, bic), createHash("sha256").update(`${at}`).digest("hex"));
     return { bic, keyFile: join(folder, bic) };
   });
-  const config = parseConfig({
+  const config = parseConfig(gatewayProgram, {
     listen: { port: 0 },
     validators: swarm.validators,
     institutions,
     dataDir: join(folder, "data"),
     allowInsecureInstitutionHeader: true,
   });
-  if (config.kind === "invalid") throw new Error(config.message);
-  const opened = await openGateway(config.config, log, () => NOW);
+  const opened = await openGateway(config, log, () => NOW);
   if (opened.kind === "invalid") throw new Error(opened.message);
   const { gateway } = opened;
   const { server } = await createGatewayServers(gateway, log);

@@ -3,6 +3,9 @@
 import { readFileSync } from "node:fs";
 import { Command } from "commander";
 import shim, { type ChaincodeInterface, type ChaincodeServerOpts } from "fabric-shim";
+import { parseFlags } from "../../../lib/service/arguments.ts";
+import { UsageError } from "../../../lib/service/exit.ts";
+import { runService } from "../../../lib/service/run.ts";
 import { exportedChainOf } from "../../chain.ts";
 import { invoke, type Stub } from "./contract.ts";
 
@@ -16,9 +19,9 @@ const command = new Command("chaincode")
   .option("--start-from-balances", "let empty books begin with proven balances, without earlier bookings", false)
   .option("--listen <host:port>", "address for the peer", "127.0.0.1:9999")
   .option("--tls <folder>", "folder with tls.crt, tls.key, and the ca.crt of the peer's client certificate")
-  .option("--plaintext", "serve without TLS")
-  .parse();
-const options = command.opts<{
+  .option("--plaintext", "serve without TLS");
+
+interface Flags {
   id: string;
   genesis: string;
   writers: string[];
@@ -28,10 +31,11 @@ const options = command.opts<{
   listen: string;
   tls?: string;
   plaintext?: true;
-}>();
+}
 
-async function serve(): Promise<void> {
-  if (!options.tls === !options.plaintext) throw new Error("give either --tls or --plaintext");
+function configure(args: readonly string[]) {
+  const options = parseFlags<Flags>(command, args);
+  if (!options.tls === !options.plaintext) throw new UsageError("give either --tls or --plaintext");
   const text = (file: string) => readFileSync(file, "utf8");
   const chain = exportedChainOf({
     genesis: text(options.genesis),
@@ -40,7 +44,7 @@ async function serve(): Promise<void> {
     startFromBalances: options.startFromBalances,
   });
   if (!chain.firstChainId && !chain.startFromBalances)
-    throw new Error(`--earlier-genesis lacks chain ${chain.ancestors.at(-1)?.chainId}`);
+    throw new UsageError(`--earlier-genesis lacks chain ${chain.ancestors.at(-1)?.chainId}`);
   const chaincode: ChaincodeInterface = {
     Init: async () => shim.success(),
     // The shim's types omit `getBufferArgs`; the documented accessors decode arguments as UTF-8.
@@ -57,10 +61,15 @@ async function serve(): Promise<void> {
     // A peer sends each argument twice: as input, and in the signed proposal. This is its own default limit.
     "grpc.max_receive_message_length": 100 << 20,
   };
-  await shim.Shim.server(chaincode, settings as ChaincodeServerOpts).start();
-  console.log(`serving chain ${chain.chainId} at ${options.listen}`);
+  return { chainId: chain.chainId, chaincode, settings };
 }
 
-// A container's first process has no default handler.
-process.once("SIGTERM", () => process.exit(0));
-await serve().catch((error: Error) => command.error(`error: ${error.message}`));
+await runService({
+  configure,
+  log: () => ({ fields: { name: "chaincode" } }),
+  async run({ chainId, chaincode, settings }, { log, stopping }) {
+    await shim.Shim.server(chaincode, settings as ChaincodeServerOpts).start();
+    log.info({ chainId, address: settings.address }, "started");
+    await stopping;
+  },
+});

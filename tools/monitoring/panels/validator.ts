@@ -1,5 +1,5 @@
 /** Dashboard for diagnosis: all seats side by side. */
-import { loopSampleMs } from "../../../validator/rpc/metrics-table.ts";
+import { loopSampleMs } from "../../../lib/service/metrics.ts";
 import { type Dashboard, quantile, rate, seatSelectors, swarmSelectors } from "../panel.ts";
 
 const { of, buckets } = seatSelectors;

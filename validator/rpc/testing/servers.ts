@@ -2,6 +2,8 @@
 import { createHash } from "node:crypto";
 import { createConnectTransport, createGrpcTransport } from "@connectrpc/connect-node";
 import { clientsOver } from "../../../client/connect.ts";
+import { parseConfig } from "../../../lib/service/config.ts";
+import { createLogger } from "../../../lib/service/log.ts";
 import { concat } from "../../../protocol/codec/binary-reader-writer.ts";
 import { buildBundle, writeEntry } from "../../../protocol/codec/payment-bundle.ts";
 import {
@@ -17,7 +19,7 @@ import {
 import { digest, height, zeroDigest } from "../../../protocol/consensus/types.ts";
 import { encodeEntryOutcomes } from "../../../protocol/ledger/payments/bundle-execution.ts";
 import type { MessageOutcome } from "../../../protocol/ledger/types.ts";
-import { parseConfig, type ValidatorConfig } from "../../config.ts";
+import { type ValidatorConfig, validatorProgram } from "../../config.ts";
 import type {
   AccountState,
   Directory,
@@ -345,23 +347,20 @@ export function scriptedHost(services: ValidatorServices | undefined): Host {
 
 /** Returns a configuration, parsed as from a file. */
 export function configFrom(overrides: object = {}): ValidatorConfig {
-  const result = parseConfig(
-    JSON.stringify({
-      seat: "one",
-      dataDir: "data",
-      p2p: { listen: ["/ip4/127.0.0.1/tcp/0"] },
-      rpc: { host: "127.0.0.1", port: 0 },
-      metrics: { host: "127.0.0.1", port: 0 },
-      ...overrides,
-    }),
-  );
-  if (result.kind === "invalid") throw new Error(result.problems.join("\n"));
-  return result.config;
+  return parseConfig(validatorProgram, {
+    seat: "one",
+    dataDir: "data",
+    p2p: { listen: ["/ip4/127.0.0.1/tcp/0"] },
+    rpc: { host: "127.0.0.1", port: 0 },
+    metrics: { host: "127.0.0.1", port: 0 },
+    ...overrides,
+  });
 }
 
 export function captureLog(level: string) {
   const lines: Record<string, unknown>[] = [];
-  const log = createLog({ level, seat: "one", destination: { write: (line) => void lines.push(JSON.parse(line)) } });
+  const destination = { write: (line: string) => void lines.push(JSON.parse(line)) };
+  const log = createLog(createLogger({ level, fields: { seat: "one" }, destination }));
   return { log, lines };
 }
 

@@ -1,0 +1,13 @@
+/** Fields that the configurations of several programs have. */
+import { z } from "zod";
+
+export const path = z.string().min(1).max(4_096);
+export const host = z.string().min(1).describe("Address to listen on; `::` for all.");
+export const port = z.int().min(0).max(65_535).describe("Port to listen on; 0: any free port.");
+export const url = z.url({ protocol: /^https?$/ }).describe("Its address, with `http` or `https`.");
+
+export const tlsFiles = z.strictObject({
+  cert: path.describe("PEM file with the own certificate and its chain."),
+  key: path.describe("PEM file with the certificate's private key."),
+  ca: path.describe("PEM file with the authorities that the other side's certificate is verified against."),
+});

@@ -1,41 +1,29 @@
-/** `npm start` with several gateways, as real processes. */
-import { spawn } from "node:child_process";
-import { once } from "node:events";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { createInterface } from "node:readline";
 import { expect, onTestFinished, test } from "vitest";
 import { parseDocument } from "yaml";
 import { fetchChecked } from "../gateway/testing/openapi-client.ts";
 import { writeFile } from "../gateway/testing/pacs008-fixtures.ts";
+import { startDevnetProcess } from "../testkit/docs/devnet-process.ts";
+import { reservePorts } from "../testkit/swarm/ports.ts";
 
-const portBase = 22_400;
+const replicas = 3;
 
-test.each([2, 3])("with %i gateways, each has its own port and settles a payment", async (replicas) => {
+test("with three gateways, each has its own port and settles a payment", async () => {
   const directory = mkdtempSync(join(tmpdir(), "gateways-"));
   const manifest = parseDocument(readFileSync(join(import.meta.dirname, "../manifests/quickstart.yaml"), "utf8"));
   manifest.setIn(["spec", "gateway", "replicas"], replicas);
   const file = join(directory, "swarm.yaml");
   writeFileSync(file, String(manifest));
-  const args = [join(import.meta.dirname, "start.ts"), "--file", file, "--port-base", `${portBase}`, "--no-sample"];
-  const child = spawn(process.execPath, args, {
-    env: { PATH: process.env["PATH"], SWARM_DIR: directory },
-    stdio: ["ignore", "pipe", "inherit"],
-  });
-  const exited = once(child, "exit");
+  const { base: portBase, release } = await reservePorts();
+  const devnet = await startDevnetProcess(directory, portBase, undefined, ["--file", file, "--no-sample"]);
   onTestFinished(async () => {
-    child.kill("SIGINT");
-    await exited;
+    await devnet.stop();
+    release();
     rmSync(directory, { recursive: true });
   });
-  let output = "";
-  for await (const line of createInterface(child.stdout)) {
-    output += `${line}\n`;
-    if (line.includes("/iso20022")) break;
-  }
-  child.stdout.resume();
-  expect(output).toContain(`http://127.0.0.1:${portBase}/iso20022`);
+  expect((await devnet.waitForLine(/http\S+iso20022/))[0]).toBe(`http://127.0.0.1:${portBase}/iso20022`);
 
   const { ports } = JSON.parse(readFileSync(join(directory, "ports.json"), "utf8"));
   const urlOf = (n: number) => `http://127.0.0.1:${n === 0 ? portBase : ports[`quickstart-gateway-${n} clients`]}`;

@@ -70,13 +70,24 @@ export function useLogDirectory(prefix: string): string {
 export function useSwarm(...[manifest, spec, options]: Parameters<typeof startSwarm>): () => Promise<Swarm> {
   const hasFailed = useFailureCheck();
   const defer = useCleanup();
-  let started: Promise<Swarm> | undefined;
-  async function start(): Promise<Swarm> {
+  return lazy(async () => {
     const directory = createSwarmDirectory();
     defer(() => directory.finish(hasFailed()));
     const swarm = await startSwarm(manifest, spec, { directory: directory.path, ...options });
     defer(swarm.close);
     return swarm;
-  }
-  return () => (started ??= start());
+  });
+}
+
+/** Returns a function that calls `run` the first time, and gives every caller that result. */
+export function lazy<Result>(run: () => Promise<Result>): () => Promise<Result> {
+  let result: Promise<Result> | undefined;
+  return () => (result ??= run());
+}
+
+/** Defines a scenario that later ones build on. They await the result, which runs it if a name filter skipped it. */
+export function step(name: string, run: () => Promise<unknown>): () => Promise<unknown> {
+  const runOnce = lazy(run);
+  scenario(name, runOnce);
+  return runOnce;
 }

@@ -3,10 +3,13 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { startDevnetProcess } from "../../testkit/docs/devnet-process.ts";
+import { reservePorts } from "../../testkit/swarm/ports.ts";
 
 test("the demo settles payments while a region is down, and the region returns", async () => {
   const directory = mkdtempSync(join(tmpdir(), "demo-"));
-  const devnet = await startDevnetProcess(directory, 9_400, undefined, ["--demo"]);
+  const ports = await reservePorts();
+  onTestFinished(ports.release);
+  const devnet = await startDevnetProcess(directory, ports.base, undefined, ["--demo"]);
   onTestFinished(async () => {
     expect(await devnet.stop()).toBe(0);
     rmSync(directory, { recursive: true });

@@ -1,40 +1,28 @@
 /** Checks what the governance commands report, and how soon, with the real CLI, operator and validators. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
-import { createHome } from "../../cli/testing/run-cli-process.ts";
-import { readSeed } from "../../operator/apply/read-key-secrets.ts";
-import { quickstart, startSwarm, waitForStatus } from "../faults/rollouts/harness.ts";
+import { expect, test } from "vitest";
+import { governorSeed, publicKeyOf, signChange } from "../../testkit/swarm/governance.ts";
+import { frankfurt } from "../../testkit/swarm/manifests.ts";
+import { startSwarm } from "../../testkit/swarm.ts";
 
-const seed = "09".repeat(32);
 const secondSeed = "0a".repeat(32);
-const keys = [seed, secondSeed].map((each) => readSeed(each)?.publicKey);
+const keys = [governorSeed, secondSeed].map(publicKeyOf);
 /** Below the 30 s for which the operator waits for a proof. The command fails with another code after that. */
 const timeoutSeconds = "20";
 
-test("a refused or superseded request shows its reason within seconds, and a granted one is never called so", async ({
-  signal,
-}) => {
-  const home = createHome();
-  onTestFinished(() => home[Symbol.dispose]());
-  const genesis = { ...quickstart.spec.genesis, governance: { threshold: 2, keys } };
-  const devnet = await startSwarm({ portBase: 13_400, directory: join(home.path, ".swarm") }, { genesis }, { signal });
-  onTestFinished(devnet.close);
-  await waitForStatus(devnet, "the governance set", ({ governance }) => Boolean(governance), 30_000);
-  const bic = "QSWADEFFXXX";
-  writeFileSync(join(home.path, "governor.hex"), seed);
-  writeFileSync(join(home.path, "second.hex"), secondSeed);
-  writeFileSync(join(home.path, "bank.hex"), (await devnet.seeds()).get(bic) ?? "");
-  const [governor, bank] = [
-    ["propose", "quickstart", "--sign", "governor.hex"],
-    ["order", "quickstart", "--sign", "bank.hex"],
-  ];
+test("a refused or superseded request shows its reason within seconds, and a granted one is never called so", async () => {
+  const genesis = { governance: { threshold: 2, keys } };
+  await using swarm = await startSwarm("quickstart", { genesis, gateway: { replicas: 0 } });
+  const bic = frankfurt;
+  writeFileSync(join(swarm.directory, "second.hex"), secondSeed);
+  const governor = { command: "propose", seed: governorSeed } as const;
+  const bank = { command: "order", seed: (await swarm.seeds()).get(bic) ?? "" } as const;
 
-  async function expectOutcome(signer: readonly string[], change: object, outcome: RegExp): Promise<void> {
-    const args = [...signer, "--timeout", timeoutSeconds, "-f", "-"];
-    const { code, out, err } = await home.run(args, { input: JSON.stringify(change) });
-    expect(out, err).toMatch(outcome);
-    expect(code).toBe(/granted|recorded/.test(out) ? 0 : 4);
+  async function expectOutcome({ command, seed }: typeof governor | typeof bank, change: object, outcome: RegExp) {
+    const { code, stdout, stderr } = await signChange(swarm, command, seed, change, "--timeout", timeoutSeconds);
+    expect(stdout, stderr).toMatch(outcome);
+    expect(code).toBe(/granted|recorded/.test(stdout) ? 0 : 4);
   }
 
   // Refused by pools, by the operator, and in a block.
@@ -43,10 +31,10 @@ test("a refused or superseded request shows its reason within seconds, and a gra
   const exemption = { kind: "relimit", institution: bic, currency: "EUR", exemptToday: "0.01" };
   const naming = { kind: "change-site", site: "quickstart", owner: keys[0] };
   await Promise.all([exemption, naming].map((change) => expectOutcome(governor, change, /recorded: 1 of 2/)));
-  const listed = (await home.run(["proposals", "quickstart"])).out;
+  const listed = (await swarm.cli("proposals", "quickstart")).stdout;
   const approve = async (summary: string) => {
     const [, id = ""] = new RegExp(`Proposal (\\w+): ${summary}`).exec(listed) ?? [];
-    return (await home.run(["approve", "quickstart", id, "--sign", "second.hex", "--timeout", timeoutSeconds])).out;
+    return (await swarm.cli("approve", "quickstart", id, "--sign", "second.hex", "--timeout", timeoutSeconds)).stdout;
   };
   expect(await Promise.all(["Change site", "Change the EUR"].map(approve))).toEqual([
     expect.stringContaining("granted"),

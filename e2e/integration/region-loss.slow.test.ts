@@ -1,16 +1,17 @@
 /** What settles while a region is down: in every sample layout in virtual time, and through a real gateway. */
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
-import { writeFile } from "../../gateway/testing/pacs008-fixtures.ts";
+import { expect, test } from "vitest";
 import { scaledNow } from "../../lib/testing/cpu-speed-clock.ts";
 import { found, foundAlone } from "../../operator/sites/found.ts";
 import { cardInputOf, sampleCards, valid } from "../../operator/sites/testing/cards.ts";
-import { scrapeMetrics, sumOf } from "../../testkit/scrape-validator-metrics.ts";
-import { startSwarm } from "../../validator/driver/testing/swarm.ts";
+import { paymentFile } from "../../testkit/bank/payments.ts";
+import type { Bank } from "../../testkit/bank.ts";
+import { frankfurt, newYork, singapore } from "../../testkit/swarm/manifests.ts";
+import { findCondition } from "../../testkit/swarm/status.ts";
+import { startSwarm } from "../../testkit/swarm.ts";
+import { startSwarm as startVirtualSwarm } from "../../validator/driver/testing/swarm.ts";
 import { submitUntilSettled } from "../../validator/driver/testing/swarm-helpers.ts";
-import { findCondition, quickstart, startQuickstart, waitForStatus } from "../faults/rollouts/harness.ts";
 
 const boundMs = 3_000;
 const manifests = join(import.meta.dirname, "../../manifests");
@@ -58,7 +59,7 @@ const losses = layouts.flatMap((layout) =>
 test.each(losses)("$file settles within 3 s when $region $failure, at $roundTripMs ms", async (loss) => {
   const { file, desired, seats, region, failure, roundTripMs } = loss;
   const delay = [roundTripMs / 2 - 5, roundTripMs / 2 + 5] as const;
-  const swarm = await startSwarm({
+  const swarm = await startVirtualSwarm({
     seed: 1,
     members: seats.length,
     powers: seats.map(({ power }) => power),
@@ -96,71 +97,40 @@ test.each(losses)("$file settles within 3 s when $region $failure, at $roundTrip
   expect(swarm.status(at).notReady).toBe("");
 });
 
-const [frankfurt, newYork, singapore] = ["QSWADEFFXXX", "QSWBUS33XXX", "QSWCSGSGXXX"];
-const polling = { interval: 50 };
-
-function bankAt(gateway: string, bic: string) {
-  const headers = { "x-institution": bic, "content-type": "application/xml" };
-  return (messageId: string) => {
-    const payment = { uetr: crypto.randomUUID(), transactionId: messageId, debtorAgent: bic, creditorAgent: singapore };
-    const body = writeFile({ messageId, instructingAgent: bic, payments: [payment] });
-    const read = async () => (await fetch(`${gateway}/messages/${messageId}`, { headers })).json();
-    return {
-      async post() {
-        const answer = await fetch(`${gateway}/iso20022`, { method: "POST", headers, body });
-        return `${answer.status} ${await answer.text()}`;
-      },
-      settled: () => expect.poll(read, polling).toMatchObject({ status: "ACSC" }),
-    };
-  };
+/** Pays in one attempt, and returns the scaled milliseconds until the payment has settled. */
+async function pay(bank: Bank, { xml, messageId } = paymentFile(bank.bic, singapore)): Promise<number> {
+  const began = scaledNow();
+  expect(await bank.request("/iso20022", { body: xml })).toMatchObject({ status: 202 });
+  await expect.poll(() => bank.get(`/messages/${messageId}`), { interval: 50 }).toMatchObject({ status: "ACSC" });
+  return scaledNow() - began;
 }
 
-test("real processes: while an EU region is down, New York pays within 3 s and Frankfurt is told why it cannot", async ({
-  signal,
-}) => {
-  const directory = mkdtempSync(join(tmpdir(), "region-loss-"));
-  onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
-  const gateway = { replicas: 1, institutions: [{ bic: frankfurt, zone: "EU" }] };
-  const devnet = await startQuickstart({ portBase: 23_800, directory, direct: true, signal }, { gateway });
-  onTestFinished(devnet.close);
-  const { endpoints } = devnet.view;
-  const [fromEu, fromUs] = [bankAt(endpoints.gateway, frankfurt), bankAt(endpoints.gateway, newYork)];
+test("real processes: while an EU region is down, New York pays within 3 s and Frankfurt is told why it cannot", async () => {
+  await using swarm = await startSwarm("quickstart", { gateway: { institutions: [{ bic: frankfurt, zone: "EU" }] } });
+  const inEu = swarm.bank(frankfurt);
+  const inUs = swarm.bank(newYork);
+  const seatIn = (region: string) => swarm.validator(`quickstart-${region}-0`);
   const zonesAre = (is: string) =>
-    waitForStatus(
-      devnet,
-      `ZonesAvailable ${is}`,
-      (status) => findCondition(status, "ZonesAvailable")?.status === is,
-      60_000,
-    );
-  const pay = async ({ post, settled }: ReturnType<typeof fromEu>) => {
-    const began = scaledNow();
-    expect(await post()).toMatch(/^202/);
-    await settled();
-    return scaledNow() - began;
-  };
-  await pay(fromEu("EU-1"));
+    swarm.waitForStatus(`ZonesAvailable ${is}`, (now) => findCondition(now, "ZonesAvailable")?.status === is, 60_000);
+  await Promise.all([pay(inEu), pay(inUs)]);
 
-  const seatIn = (region: string) => endpoints.seats.find((seat) => seat.region === region)!;
-  const revive = devnet.killAndHold([seatIn("eu-north").identity]);
-  const waiting = fromEu("EU-2");
-  const answer = waiting.post();
-  for (const id of ["US-1", "US-2", "US-3", "US-4"]) expect(await pay(fromUs(id))).toBeLessThan(boundMs);
-  const outage = `residency zone EU cannot sign: its payments wait for ${quickstart.metadata.name}-eu-north-0`;
-  expect(await answer).toMatch(new RegExp(`^503 .*${outage}`));
-  const { metrics } = seatIn("eu-west");
-  const ready = await fetch(new URL("/readyz", metrics));
+  await seatIn("eu-north").hold();
+  const waiting = paymentFile(frankfurt, singapore);
+  const answer = inEu.request("/iso20022", { body: waiting.xml });
+  for (let n = 0; n < 4; n++) expect(await pay(inUs)).toBeLessThan(boundMs);
+  const outage = "residency zone EU cannot sign: its payments wait for quickstart-eu-north-0";
+  expect(await answer).toMatchObject({ status: 503, body: expect.stringContaining(outage) });
+  const ready = await fetch(`http://127.0.0.1:${seatIn("eu-west").port("metrics")}/readyz`);
   expect([ready.status, await ready.text()]).toEqual([200, `ready\n${outage}\n`]);
-  expect(sumOf(await scrapeMetrics(metrics), "residency_zone_unavailable", 'zone="EU"')).toBe(1);
+  expect(await seatIn("eu-west").metric("residency_zone_unavailable", 'zone="EU"')).toBe(1);
   await zonesAre("False");
 
-  revive();
+  await seatIn("eu-north").release();
   await zonesAre("True");
-  await pay(waiting);
+  await pay(inEu, waiting);
 
   // A lost machine closes no connection. The gateway takes the validators in turn, so one of these goes there first.
-  const vanished = devnet.pidOf(seatIn("ap-south").identity)!;
-  process.kill(vanished, "SIGSTOP");
-  onTestFinished(() => void process.kill(vanished, "SIGCONT"));
-  const took = await Promise.all(["US-5", "US-6", "US-7", "US-8"].map((id) => pay(fromUs(id))));
+  seatIn("ap-south").signal("SIGSTOP");
+  const took = await Promise.all(Array.from({ length: 4 }, () => pay(inUs)));
   expect(Math.max(...took)).toBeLessThan(boundMs);
 });

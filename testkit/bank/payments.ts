@@ -29,6 +29,8 @@ export interface PayOptions {
   readonly cents?: number;
   /** One with two decimals. Default EUR. */
   readonly currency?: string;
+  /** Gets each file at the same moment, and has to accept it too: the same bank at another gateway. */
+  readonly copyTo?: Party;
 }
 
 export interface PaymentFile {
@@ -73,7 +75,7 @@ export class Payments {
     this.#options = { ...defaults, ...options };
     this.#opening = this.#balances();
     this.#done = this.#opening.then(() =>
-      this.#send(debtor, this.#newFiles(), ({ uetrs }) => {
+      this.#send(options.copyTo ? [debtor, options.copyTo] : [debtor], this.#newFiles(), ({ uetrs }) => {
         this.#accepted += uetrs.length;
         this.#events.emit("accepted");
       }),
@@ -103,7 +105,7 @@ export class Payments {
 
   /** Sends every file so far again, byte for byte, such as through `bank.at(1)`. */
   resend(bank = this.#debtor): Promise<void> {
-    return this.#send(bank, [...this.files].values(), () => {});
+    return this.#send([bank], [...this.files].values(), () => {});
   }
 
   /**
@@ -156,14 +158,14 @@ export class Payments {
 
   /** All senders draw from the one iterator. */
   async #send(
-    bank: Party,
+    banks: readonly Party[],
     files: IterableIterator<PaymentFile> | AsyncGenerator<PaymentFile>,
     onAccepted: (file: PaymentFile) => void,
   ): Promise<void> {
     async function sender(): Promise<void> {
       for await (const file of files) {
-        const { status, body } = await bank.post(file.xml);
-        assert(status === 202, `${file.messageId} was refused: ${status} ${body}`);
+        for (const { status, body } of await Promise.all(banks.map((bank) => bank.post(file.xml))))
+          assert(status === 202, `${file.messageId} was refused: ${status} ${body}`);
         onAccepted(file);
       }
     }

@@ -3,13 +3,13 @@ import { once } from "node:events";
 import { createServer } from "node:net";
 import { isPortFree, NoPortsLeft } from "../../devnet/port-allocator.ts";
 
-/** Enough for 20 seats with a link for each ordered pair. */
-const rangeSize = 500;
+/** Enough for 28 seats with a link for each ordered pair, or for `npm start -- --banks 4`. */
+const rangeSize = 1_000;
 const firstPort = 10_000;
 /** Below the ports that the kernel gives to outgoing connections. */
 const lastPort = 32_000;
 
-/** Reserves 499 ports of 127.0.0.1 from `base` on, until `release` or the end of this process. Throws `NoPortsLeft`. */
+/** Reserves 999 ports of 127.0.0.1 from `base` on, until `release` or the end of this process. Throws `NoPortsLeft`. */
 export async function reservePorts(): Promise<{ readonly base: number; readonly release: () => void }> {
   for (let lockPort = firstPort; lockPort < lastPort; lockPort += rangeSize) {
     // Whoever listens on a range's first port owns the range.

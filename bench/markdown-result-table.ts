@@ -1,6 +1,7 @@
 /** Formats rows as a Markdown table that is also readable in a terminal. */
+
+import { medianBounds, type Spread } from "../testkit/statistics.ts";
 import type { Goal } from "./figures/figure.ts";
-import { medianBounds, type Spread } from "./statistics.ts";
 import type { RatioTarget } from "./system-under-test.ts";
 
 export interface Row {

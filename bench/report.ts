@@ -1,10 +1,10 @@
 /** Collects the figures of all runs into rows, for the document's table and the JSON output. */
 
 import { readFileSync, writeFileSync } from "node:fs";
+import { spread } from "../testkit/statistics.ts";
 import type { Measurement } from "./figures/figure.ts";
 import type { HostInfo } from "./host-info.ts";
 import { formatResultTable, hasEnoughRuns, type Row } from "./markdown-result-table.ts";
-import { spread } from "./statistics.ts";
 
 /** One run of one figure. */
 export interface RunRecord {

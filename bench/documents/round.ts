@@ -3,8 +3,8 @@ import { copyFileSync, existsSync, mkdirSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { cpuSeconds } from "../../testkit/process-stats.ts";
+import { percentiles } from "../../testkit/statistics.ts";
 import { loadAverage } from "../host-info.ts";
-import { percentiles } from "../statistics.ts";
 import type { Banks } from "./banks.ts";
 import type { Pod } from "./cluster-process.ts";
 

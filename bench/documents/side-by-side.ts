@@ -1,8 +1,9 @@
 /** Prints the rounds of two sides under one load: medians with their ranges, and the ratio of the medians. */
+
+import { spread } from "../../testkit/statistics.ts";
 import { describeHost, loadAverage } from "../host-info.ts";
 import type { BenchOptions } from "../options.ts";
 import { describeWorkingTree } from "../peers/build/checkout.ts";
-import { spread } from "../statistics.ts";
 import { type Round, type RoundOptions, sum } from "./round.ts";
 
 const measures: Readonly<Record<string, (round: Round) => number>> = {

@@ -1,6 +1,7 @@
 /** The headline table with its targets, and the table of all measured values. */
+
+import { spread } from "../../testkit/statistics.ts";
 import { formatMarkdownTable, formatNumber, formatSpread } from "../markdown-result-table.ts";
-import { spread } from "../statistics.ts";
 import { ownBuild, type Series } from "./measure.ts";
 import { type Round, sum } from "./round.ts";
 import type { ScenarioName } from "./scenarios.ts";

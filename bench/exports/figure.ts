@@ -7,6 +7,7 @@ import { mountPath } from "../../operator/objects/mounts.ts";
 import { allocatorEnv } from "../../operator/objects/pod.ts";
 import { cpuSeconds, peakResidentBytes } from "../../testkit/process-stats.ts";
 import { type PostgresServer, startPostgres } from "../../testkit/servers/postgres.ts";
+import { spread } from "../../testkit/statistics.ts";
 import { bundleInto } from "../../tools/image/bundle.ts";
 import { archiverSchema } from "../../validator/archive/config.ts";
 import { type Context, describeRound, ownBuild, withSwarms } from "../documents/measure.ts";
@@ -14,7 +15,6 @@ import { scenarios } from "../documents/scenarios.ts";
 import { describeRun } from "../documents/side-by-side.ts";
 import type { Swarm } from "../documents/swarm.ts";
 import { workingTree } from "../peers/build/checkout.ts";
-import { spread } from "../statistics.ts";
 
 const targets = { ratio: 10, megabytes: 250 };
 

@@ -2,8 +2,9 @@
  * Kills the leader under 100 messages a second: the longest pause in commits, and the latency while the leader
  * stays down.
  */
+
+import { percentiles } from "../../testkit/statistics.ts";
 import type { Sample } from "../load/generator-ipc-messages.ts";
-import { percentiles } from "../statistics.ts";
 import { type Figure, type Measurement, onFreshChain } from "./figure.ts";
 import { assertAllSettled, withoutSamples } from "./saturation.ts";
 

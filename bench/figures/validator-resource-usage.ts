@@ -5,9 +5,9 @@
 import { setInterval as every } from "node:timers/promises";
 import { anonymousBytes, cpuSeconds, runQueueWaitSeconds, writtenBytes } from "../../testkit/process-stats.ts";
 import { scrapeMetrics, stageSeconds, sumOf } from "../../testkit/scrape-validator-metrics.ts";
+import { slope } from "../../testkit/statistics.ts";
 import { diskBytes } from "../disk-usage.ts";
 import type { BenchFleet } from "../fleet.ts";
-import { slope } from "../statistics.ts";
 import {
   type Figure,
   type FigureRun,

@@ -5,8 +5,8 @@
  */
 import { join } from "node:path";
 import { parseArgs } from "node:util";
+import { spread } from "../../testkit/statistics.ts";
 import { checkOut, resolveCommit, workingTree } from "../peers/build/checkout.ts";
-import { spread } from "../statistics.ts";
 import { type Load, measureGatewayCpu } from "./measure-gateway-cpu.ts";
 
 const { positionals, values } = parseArgs({

@@ -2,7 +2,7 @@
  * Messages between the benchmark and its load generator: plain values over the child's channel. Generators of earlier
  * builds get the same messages (`peers/build/`), so fields of `LoadCommand` and `LoadResult` are never removed.
  */
-import type { Percentiles } from "../statistics.ts";
+import type { Percentiles } from "../../testkit/statistics.ts";
 
 export type LoadTarget = SwarmTarget | CometTarget | PostgresTarget;
 

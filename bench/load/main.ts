@@ -1,9 +1,9 @@
 /** The load generator: a separate process that its parent controls over a channel (`generator-ipc-messages.ts`). */
 import { setTimeout as delay, setImmediate as turn } from "node:timers/promises";
+import { percentiles } from "../../testkit/statistics.ts";
 import { connectCometBft } from "../peers/cometbft/client.ts";
 import { createPeerEngine } from "../peers/peer-engine.ts";
 import { connectPostgres } from "../peers/postgresql/client.ts";
-import { percentiles } from "../statistics.ts";
 import { createSample } from "./bounded-downsampler.ts";
 import type { LoadCommand, LoadEvent, LoadResult } from "./generator-ipc-messages.ts";
 import {

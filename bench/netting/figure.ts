@@ -4,10 +4,10 @@ import { openProver } from "../../netting/prover-process.ts";
 import { developmentProver } from "../../netting/testing/development-prover.ts";
 import { sampleCycle } from "../../netting/testing/sample-cycle.ts";
 import { loadProofVerifier, verifyCycleProof } from "../../protocol/netting/groth16.ts";
+import { spread } from "../../testkit/statistics.ts";
 import type { Context } from "../documents/measure.ts";
 import { describeBuildAndHost } from "../documents/side-by-side.ts";
 import { formatMarkdownTable, formatSpread } from "../markdown-result-table.ts";
-import { spread } from "../statistics.ts";
 
 const verifications = 100;
 

@@ -27,11 +27,11 @@ import {
 } from "../../operator/kube/object-types-and-accessors.ts";
 import { startModelKubelet } from "../../operator/testing/model-kubelet.ts";
 import { createModelValidators, modelKey } from "../../operator/testing/model-validators.ts";
+import { percentiles, spread } from "../../testkit/statistics.ts";
 import type { Measurement } from "../figures/figure.ts";
 import { describeHost, loadAverage } from "../host-info.ts";
 import { formatMarkdownTable, formatSpread } from "../markdown-result-table.ts";
 import { writeSection } from "../report.ts";
-import { percentiles, spread } from "../statistics.ts";
 
 const namespace = "default";
 const help = `npm run bench:operator -- [options]

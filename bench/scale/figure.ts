@@ -3,12 +3,12 @@ import { execFile } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
+import { spread } from "../../testkit/statistics.ts";
 import type { Context } from "../documents/measure.ts";
 import { describeBuildAndHost } from "../documents/side-by-side.ts";
 import { formatMarkdownTable, formatNumber, formatSpread } from "../markdown-result-table.ts";
 import { drawPlot } from "../plot.ts";
 import { replaceTable } from "../report.ts";
-import { spread } from "../statistics.ts";
 import type { WorldwideOptions, WorldwideResult } from "./worldwide.ts";
 
 /** Up to 16 members the default is all-to-all. Beyond that its blocks are so costly that a few warm the code up. */

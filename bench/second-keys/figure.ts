@@ -3,13 +3,13 @@ import { writeFileSync } from "node:fs";
 import { keyFileSigner } from "../../lib/keys/hybrid.ts";
 import { hasSecondKey } from "../../lib/keys/hybrid-layout.ts";
 import { cpuSeconds } from "../../testkit/process-stats.ts";
+import { type Spread, spread } from "../../testkit/statistics.ts";
 import type { Context } from "../documents/measure.ts";
 import { describeRun } from "../documents/side-by-side.ts";
 import { fullMessagePayments, underLoad } from "../figures/figure.ts";
 import { assertAllSettled, messagesFor } from "../figures/saturation.ts";
 import { startBenchFleet } from "../fleet.ts";
 import type { LoadGenerator } from "../load/generator-process-control.ts";
-import { type Spread, spread } from "../statistics.ts";
 import { validatorSwarmSystem } from "../swarm-under-test.ts";
 
 const names = ["Ed25519", "with ML-DSA-65"];

@@ -9,6 +9,7 @@ import { parseArgs } from "node:util";
 import { configMaps } from "../../operator/kube/kinds.ts";
 import { pathOf } from "../../operator/kube/object-types-and-accessors.ts";
 import { buildLinkConfig, floorOf, meanFloor, regions } from "../../testkit/latency-matrix.ts";
+import { type Percentiles, spread } from "../../testkit/statistics.ts";
 import { bundleInto } from "../../tools/image/bundle.ts";
 import { benchmarkSwarm } from "../benchmark-swarm-spec.ts";
 import { fullMessagePayments, type Measurement, underLoad } from "../figures/figure.ts";
@@ -17,7 +18,6 @@ import { describeHost, loadAverage } from "../host-info.ts";
 import type { LoadResult } from "../load/generator-ipc-messages.ts";
 import { formatMarkdownTable, formatNumber, formatSpread } from "../markdown-result-table.ts";
 import { writeSection } from "../report.ts";
-import { type Percentiles, spread } from "../statistics.ts";
 import { type Fault, faults, slowMs } from "./faulty-validator-networking.ts";
 
 const help = `npm run bench:wan -- [options]

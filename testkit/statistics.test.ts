@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { medianBounds, percentiles, quantile, slope, spread } from "./statistics.ts";
+import { medianBounds, percentiles, quantile, slope, spread } from "../testkit/statistics.ts";
 
 const numbers = fc.array(fc.double({ noNaN: true, min: -1e9, max: 1e9 }), { minLength: 1 });
 

@@ -14,7 +14,7 @@ import { configMaps, pods, validatorSwarms } from "../operator/kube/kinds.ts";
 import { arrayAt, isRecord, numberAt, type StoredObject, textAt } from "../operator/kube/object-types-and-accessors.ts";
 import { anchorName, genesisName, swarmOf } from "../operator/objects/names.ts";
 import { portAddress } from "../operator/objects/pod.ts";
-import { isReady } from "./kubelet/pod-status.ts";
+import { isReady } from "./kubelet/pod/status.ts";
 import { createSeatTracker, type SeatTracker } from "./seat-tracker.ts";
 import type { Seat } from "./seat-type.ts";
 import { linkValidator, type RpcEndpoint, type ValidatorLink } from "./validator-status-stream.ts";

@@ -4,7 +4,7 @@ import { pods } from "../operator/kube/kinds.ts";
 import { listPages } from "../operator/kube/list-pages.ts";
 import { pathOf, type StoredObject } from "../operator/kube/object-types-and-accessors.ts";
 import { createAddresses } from "./addresses.ts";
-import { portOf, readPod } from "./kubelet/pod-spec.ts";
+import { portOf, readPod } from "./kubelet/pod/spec.ts";
 import type { PortAllocator } from "./port-allocator.ts";
 
 const deadlineMs = 10_000;

@@ -4,7 +4,7 @@ import { readdirSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { bundledPrograms } from "../devnet/bundled-programs.ts";
 import { readSeeds } from "../devnet/development-keys.ts";
-import type { PodOverrides } from "../devnet/kubelet/pod-reconciler-dependencies.ts";
+import type { PodOverrides } from "../devnet/kubelet/pod/reconciler-dependencies.ts";
 import type { SwarmObserver } from "../devnet/live-swarm-state.ts";
 import type { LoadTarget } from "../devnet/load/load-generator.ts";
 import { defaultBackoff } from "../devnet/restart-backoff.ts";

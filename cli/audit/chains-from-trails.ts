@@ -1,22 +1,22 @@
 /** Chains reconstructed from audit trails, and the trail heads anchored in each. */
 import { basename, join } from "node:path";
 import type { TrustedChain } from "../../client/trusted-chain.ts";
+import { type AuditRecord, createActionRecord, parseAction } from "../../protocol/audit/record.ts";
+import {
+  type AnchorCheck,
+  type AnchorResult,
+  createAnchorCheck,
+  isArchivedPrefix,
+} from "../../protocol/audit/trail/anchor-check.ts";
 import {
   type AnchoredHead,
   type ChainReader,
   collectAnchoredHeads,
   createChainReader,
   type FinalBlock,
-} from "../../protocol/audit/final-blocks-from-trails.ts";
-import { type AuditRecord, createActionRecord, parseAction } from "../../protocol/audit/record.ts";
-import { parseVerifier } from "../../protocol/audit/signed-trail-checkpoint.ts";
-import {
-  type AnchorCheck,
-  type AnchorResult,
-  createAnchorCheck,
-  isArchivedPrefix,
-} from "../../protocol/audit/trail-anchor-check.ts";
-import type { RecordWithOrigin } from "../../protocol/audit/trail-record-reader.ts";
+} from "../../protocol/audit/trail/final-blocks.ts";
+import type { RecordWithOrigin } from "../../protocol/audit/trail/record-reader.ts";
+import { parseVerifier } from "../../protocol/audit/trail/signed-checkpoint.ts";
 import type { TrustAnchor } from "../../protocol/ledger/proofs/settlement-proof.ts";
 import { tryReadFile } from "../client/read-file.ts";
 import { loadAnchorFile, loadGenesisFile, type TrustOptions } from "../cluster/trusted-chain.ts";

@@ -1,5 +1,5 @@
 /** Checks the blocks that audit trails prove from genesis on against the validator set that is trusted today. */
-import type { CertifiedBlock } from "../../protocol/audit/final-blocks-from-trails.ts";
+import type { CertifiedBlock } from "../../protocol/audit/trail/final-blocks.ts";
 import { createUnconfirmedBlocks } from "../../protocol/audit/unconfirmed-blocks.ts";
 import type { TrustAnchor } from "../../protocol/ledger/membership/validator-set-handover.ts";
 import { checkExpiry } from "../../protocol/ledger/proofs/trust-anchor.ts";

@@ -1,9 +1,9 @@
 /** Finds the blocks of a day in audit trails, and counts what is in them. */
 
 import { verifyEd25519 } from "../../lib/keys/ed25519.ts";
-import { createDayBlocks, type DayCounts } from "../../protocol/audit/daily-block-counts.ts";
-import type { DailySnapshot } from "../../protocol/audit/daily-snapshot.ts";
-import { iterateRecordsBetween, readTrailMetadata } from "../../protocol/audit/trail-verification.ts";
+import { createDayBlocks, type DayCounts } from "../../protocol/audit/daily/block-counts.ts";
+import type { DailySnapshot } from "../../protocol/audit/daily/snapshot.ts";
+import { iterateRecordsBetween, readTrailMetadata } from "../../protocol/audit/trail/verification.ts";
 import { decodeHeader } from "../../protocol/codec/block.ts";
 import type { FinalityDocument } from "../../protocol/ledger/proofs/finality-proof.ts";
 import { findTrailFolders, openTrailFolder } from "./trail-folders.ts";

@@ -1,6 +1,6 @@
 /** `swarm audit residency`: which validators and clients held the payments of residency zones, and where they are. */
 import { createResidencyAnalyzer, type ZonedBatch } from "../../protocol/audit/data-residency-analyzer.ts";
-import type { TrailVerdict } from "../../protocol/audit/trail-verification.ts";
+import type { TrailVerdict } from "../../protocol/audit/trail/verification.ts";
 import { createZoneHolders, type ZoneHolder } from "../../protocol/audit/zone-holders.ts";
 import { bold, dim, green, red } from "../client/terminal-formatting.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";

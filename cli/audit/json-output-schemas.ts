@@ -1,6 +1,6 @@
 /** JSON output of `swarm audit`. */
 import { z } from "zod";
-import { daySchema } from "../../protocol/audit/signed-day.ts";
+import { daySchema } from "../../protocol/audit/daily/signed-day.ts";
 import { count, flag, text } from "../output/schema-fields.ts";
 
 const damage = z.object({

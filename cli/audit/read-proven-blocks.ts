@@ -1,7 +1,7 @@
 /** The chains that trails prove, for commands that report payments. */
-import type { FinalBlock } from "../../protocol/audit/final-blocks-from-trails.ts";
-import type { RecordWithOrigin } from "../../protocol/audit/trail-record-reader.ts";
-import type { TrailVerdict } from "../../protocol/audit/trail-verification.ts";
+import type { FinalBlock } from "../../protocol/audit/trail/final-blocks.ts";
+import type { RecordWithOrigin } from "../../protocol/audit/trail/record-reader.ts";
+import type { TrailVerdict } from "../../protocol/audit/trail/verification.ts";
 import type { TrustAnchor } from "../../protocol/ledger/proofs/settlement-proof.ts";
 import type { TrustOptions } from "../cluster/trusted-chain.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";

@@ -6,7 +6,7 @@ import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { trustGenesis } from "../../client/trusted-chain.ts";
-import { decodeSignedDay, type SignedDay } from "../../protocol/audit/signed-day.ts";
+import { decodeSignedDay, type SignedDay } from "../../protocol/audit/daily/signed-day.ts";
 import { dayMs } from "../../protocol/ledger/executed-keys/duplicate-window.ts";
 import { encodeGenesis } from "../../protocol/ledger/genesis.ts";
 import { encodeAnchor } from "../../protocol/ledger/proofs/trust-anchor.ts";

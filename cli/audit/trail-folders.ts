@@ -1,10 +1,10 @@
 /** Audit trails in folders of this machine: on a volume that may be in use, or copied from one. */
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
-import { parseVerifier } from "../../protocol/audit/signed-trail-checkpoint.ts";
-import { bundlePath, tilePath, tileWidth } from "../../protocol/audit/tiled-merkle-tree.ts";
-import { decodeHead } from "../../protocol/audit/trail-builder.ts";
-import type { TrailFiles } from "../../protocol/audit/trail-verification.ts";
+import { decodeHead } from "../../protocol/audit/trail/builder.ts";
+import { parseVerifier } from "../../protocol/audit/trail/signed-checkpoint.ts";
+import { bundlePath, tilePath, tileWidth } from "../../protocol/audit/trail/tiled-merkle-tree.ts";
+import type { TrailFiles } from "../../protocol/audit/trail/verification.ts";
 import { tryReadFile } from "../client/read-file.ts";
 
 /** Maximum folder depth searched for trails. */

@@ -18,7 +18,7 @@ import type { ClusterAccess } from "../cluster/select-api-server.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
 import type { GovernResult } from "../output/schemas.ts";
-import { isFailed, sendOrder, swarmReader } from "../swarms/replace-restart-hibernate-wake.ts";
+import { isFailed, sendOrder, swarmReader } from "../swarms/lifecycle.ts";
 import { waitForSwarm } from "../swarms/wait-helpers.ts";
 import { shortId } from "./describe-proposal.ts";
 

@@ -46,14 +46,14 @@ export function addSwarmCommands({ command, onCluster, inCluster }: CommandBuild
     )
     .action((seat: string, options: ClusterCommandOptions) =>
       inCluster(options, async (cluster, output) =>
-        (await import("./replace-restart-hibernate-wake.ts")).requestReplacement(cluster, seat, output),
+        (await import("./lifecycle.ts")).requestReplacement(cluster, seat, output),
       ),
     );
   onCluster(command("restart", "Restart all validators of a swarm, a few at a time, so that payments continue."))
     .argument("<name>", "name of the swarm", parseName)
     .action((named: string, options: ClusterCommandOptions) =>
       inCluster(options, async (cluster, output) =>
-        (await import("./replace-restart-hibernate-wake.ts")).requestRestart(cluster, named, output),
+        (await import("./lifecycle.ts")).requestRestart(cluster, named, output),
       ),
     );
   const descriptions = {
@@ -65,7 +65,7 @@ export function addSwarmCommands({ command, onCluster, inCluster }: CommandBuild
       .argument("<name>", "name of the swarm", parseName)
       .action((named: string, options: ClusterCommandOptions) =>
         inCluster(options, async (cluster, output) =>
-          (await import("./replace-restart-hibernate-wake.ts")).setHibernation(cluster, named, verb, output),
+          (await import("./lifecycle.ts")).setHibernation(cluster, named, verb, output),
         ),
       );
 }

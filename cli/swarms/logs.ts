@@ -8,7 +8,7 @@ import type { ClusterAccess } from "../cluster/select-api-server.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
 import type { LogLine } from "../output/schemas.ts";
-import { identityOf } from "./replace-restart-hibernate-wake.ts";
+import { identityOf } from "./lifecycle.ts";
 
 export interface LogsOptions {
   readonly follow: boolean;

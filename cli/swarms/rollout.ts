@@ -9,7 +9,7 @@ import type { ClusterAccess } from "../cluster/select-api-server.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
 import type { RolloutControlResult, RolloutReport } from "../output/schemas.ts";
-import { formatSentOrder, sendOrder, swarmReader } from "./replace-restart-hibernate-wake.ts";
+import { formatSentOrder, sendOrder, swarmReader } from "./lifecycle.ts";
 import { buildSwarmReport } from "./status-report.ts";
 import { waitForSwarm } from "./wait-helpers.ts";
 

@@ -9,7 +9,7 @@ import { expect, test } from "vitest";
 import { persistentVolumeClaims, pods } from "../../operator/kube/kinds.ts";
 import type { StoredObject } from "../../operator/kube/object-types-and-accessors.ts";
 import type { Kubelet } from "./kubelet.ts";
-import { isReady } from "./pod-status.ts";
+import { isReady } from "./pod/status.ts";
 import { createKubeletFixture, type KubeletFixture, statusOf } from "./testing/kubelet-fixture.ts";
 
 const names = ["quick-a", "quick-b"] as const;

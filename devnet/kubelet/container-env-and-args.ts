@@ -1,7 +1,7 @@
 /** Environment and arguments of a container's process. */
 import { type StoredObject, textAt } from "../../operator/kube/object-types-and-accessors.ts";
 import { contentsOf, rewritePath, type VolumeSources } from "./mounts.ts";
-import type { ContainerSpec, PodPlan } from "./pod-spec.ts";
+import type { ContainerSpec, PodPlan } from "./pod/spec.ts";
 
 export interface Command {
   readonly args: readonly string[];

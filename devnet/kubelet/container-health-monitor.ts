@@ -1,7 +1,7 @@
 /** Runs the probes of a running container. */
 import type { Clock } from "../../operator/kube/clock.ts";
 import { type Probe, startProbe } from "./http-probe.ts";
-import { type ContainerSpec, type ProbeSpec, portOf } from "./pod-spec.ts";
+import { type ContainerSpec, type ProbeSpec, portOf } from "./pod/spec.ts";
 
 export interface HealthHandlers {
   /** Called when readiness changes; `why` is the probe's last answer. */

@@ -11,7 +11,7 @@ import {
   type StoredObject,
   textAt,
 } from "../../operator/kube/object-types-and-accessors.ts";
-import { isReady, isTerminal } from "./pod-status.ts";
+import { isReady, isTerminal } from "./pod/status.ts";
 
 const hashLabel = "pod-template-hash";
 

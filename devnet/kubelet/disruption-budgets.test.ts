@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 import { podDisruptionBudgets, pods } from "../../operator/kube/kinds.ts";
 import type { StoredObject } from "../../operator/kube/object-types-and-accessors.ts";
 import { computeBudgetStatus, evaluateEviction } from "./disruption-budgets.ts";
-import { isReady } from "./pod-status.ts";
+import { isReady } from "./pod/status.ts";
 import { createKubeletFixture, statusOf } from "./testing/kubelet-fixture.ts";
 
 const metadata = (name: string) => ({ name, namespace: "default", uid: `uid-${name}`, resourceVersion: "1" });

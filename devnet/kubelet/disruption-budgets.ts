@@ -7,7 +7,7 @@ import {
   textAt,
 } from "../../operator/kube/object-types-and-accessors.ts";
 import { matchesSelector } from "./labels.ts";
-import { isReady, isTerminal } from "./pod-status.ts";
+import { isReady, isTerminal } from "./pod/status.ts";
 
 /** Returns the `status` of a budget, given all pods of its namespace. */
 export function computeBudgetStatus(budget: StoredObject, pods: readonly StoredObject[]): JsonRecord {

@@ -1,7 +1,7 @@
 /** Probes a process over HTTP for readiness or liveness. */
 import { Agent, get } from "node:http";
 import type { Clock } from "../../operator/kube/clock.ts";
-import type { ProbeSpec } from "./pod-spec.ts";
+import type { ProbeSpec } from "./pod/spec.ts";
 
 export interface ProbeOptions {
   readonly probe: ProbeSpec;

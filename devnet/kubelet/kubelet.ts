@@ -33,9 +33,9 @@ import { createImageStore } from "./images.ts";
 import { swarmOf } from "./labels.ts";
 import { type LogOptions, readLog } from "./logs.ts";
 import { sweepPods } from "./mounts.ts";
-import { createPods } from "./pod-reconciler.ts";
-import type { PodsOptions } from "./pod-reconciler-dependencies.ts";
-import { referencesOf } from "./pod-spec.ts";
+import { createPods } from "./pod/reconciler.ts";
+import type { PodsOptions } from "./pod/reconciler-dependencies.ts";
+import { referencesOf } from "./pod/spec.ts";
 import { systemErrorMessage } from "./system-errors.ts";
 import { createClaims } from "./volume-claims.ts";
 

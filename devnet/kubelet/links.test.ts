@@ -2,7 +2,7 @@ import { connect } from "node:net";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { configMaps, persistentVolumeClaims, pods } from "../../operator/kube/kinds.ts";
 import { createAddresses } from "../addresses.ts";
-import { isReady } from "./pod-status.ts";
+import { isReady } from "./pod/status.ts";
 import { createKubeletFixture, type KubeletFixture } from "./testing/kubelet-fixture.ts";
 
 let env: KubeletFixture;

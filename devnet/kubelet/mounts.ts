@@ -13,7 +13,7 @@ import {
 import { dirname, join } from "node:path";
 import { isRecord, type ObjectKey, type StoredObject } from "../../operator/kube/object-types-and-accessors.ts";
 import type { PodLayout } from "./directory-layout.ts";
-import { type ContainerSpec, fileName, type PodPlan, secretsOf, type VolumeSpec } from "./pod-spec.ts";
+import { type ContainerSpec, fileName, type PodPlan, secretsOf, type VolumeSpec } from "./pod/spec.ts";
 
 /** Objects that a pod's files come from. */
 export interface VolumeSources {

@@ -1,7 +1,7 @@
 /** Chooses a node for a pod. Nodes are regions of one machine, so labels only have to match. */
 import { isRecord, type StoredObject } from "../../operator/kube/object-types-and-accessors.ts";
 import { hasLabels } from "./labels.ts";
-import type { PodPlan } from "./pod-spec.ts";
+import type { PodPlan } from "./pod/spec.ts";
 
 export type SchedulingResult =
   | { readonly kind: "node"; readonly name: string }

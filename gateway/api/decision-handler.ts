@@ -8,8 +8,8 @@ import type { Resolved } from "../chain/recent-blocks.ts";
 import { checkHeaderSender } from "../iso20022/agent-routing.ts";
 import type { Decision, Decisions } from "../iso20022/messages/pacs002.ts";
 import type { OriginalPayment } from "../iso20022/original-payment.ts";
-import type { TransactionStatus } from "../iso20022/pacs002-status-writer.ts";
 import { uuidFromBytes } from "../iso20022/uetr.ts";
+import type { TransactionStatus } from "../iso20022/writers/pacs002-status.ts";
 import {
   type HttpResponse,
   jsonReport,

@@ -12,9 +12,9 @@ import { HELD } from "../chain/message-outcome.ts";
 import { recipientOf } from "../chain/participant-directory.ts";
 import { type AgreedPayment, readPayment } from "../chain/payment-lookup.ts";
 import type { RecentBlocks } from "../chain/recent-blocks.ts";
-import type { StatusReport, TransactionStatus } from "../iso20022/pacs002-status-writer.ts";
 import type { KeyProfile } from "../iso20022/payment-keys.ts";
 import { normalizeUuid } from "../iso20022/uetr.ts";
+import type { StatusReport, TransactionStatus } from "../iso20022/writers/pacs002-status.ts";
 import { type NettedPayments, orUnknown, type WriterApi } from "../netting/writer-api.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import {

@@ -15,8 +15,8 @@ function sources(): string {
     .map((name) => join(root, "gateway", name));
   const others = [
     "protocol/ledger/payments/receipt-codes.ts",
-    "validator/driver/mempool/submission-validation.ts",
-    "validator/driver/mempool/submit-handler.ts",
+    "validator/driver/mempool/submission/validation.ts",
+    "validator/driver/mempool/submission/handler.ts",
   ].map((path) => join(root, path));
   return [...gateway, ...others].map((path) => readFileSync(path, "utf8")).join("\n");
 }

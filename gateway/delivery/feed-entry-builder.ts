@@ -11,13 +11,13 @@ import { receiptAt } from "../chain/message-outcome.ts";
 import type { Directory } from "../chain/participant-directory.ts";
 import type { MessageWithPayload } from "../chain/private-payload-fetcher.ts";
 import { isProfileId, type Recipient } from "../iso20022/bank-profiles.ts";
-import type { SettledPayment } from "../iso20022/delivery-writer.ts";
 import { agentName, formatTime } from "../iso20022/field-validation.ts";
 import { type Output, reportOutput, writeDelivery } from "../iso20022/output.ts";
-import type { StatusReport } from "../iso20022/pacs002-status-writer.ts";
 import { readPrivateFields } from "../iso20022/private-fields.ts";
 import { isDeliverable, usualVersionOf } from "../iso20022/received-fields.ts";
 import { uuidFromBytes } from "../iso20022/uetr.ts";
+import type { SettledPayment } from "../iso20022/writers/delivery.ts";
+import type { StatusReport } from "../iso20022/writers/pacs002-status.ts";
 import type { FileRecord } from "../store/file-record.ts";
 import type { Resume } from "./feed-cursor.ts";
 

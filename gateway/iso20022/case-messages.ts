@@ -1,6 +1,5 @@
 /** What camt.056 and camt.029 share: a notice about one payment, from an assigner to an assignee. */
 import { routePayment } from "./agent-routing.ts";
-import type { Delivery } from "./delivery-writer.ts";
 import { agentXml } from "./envelope.ts";
 import { xmlText } from "./escape.ts";
 import { agent, type FieldMapping, group, type Mappings, ORIGINAL_PAYMENT, text, within } from "./field-mapping.ts";
@@ -8,6 +7,7 @@ import { formatTime } from "./field-validation.ts";
 import type { OrderType } from "./message-type.ts";
 import { checkOriginalIsNamed } from "./original-payment.ts";
 import { keyByIdentifier } from "./payment-keys.ts";
+import type { Delivery } from "./writers/delivery.ts";
 
 const party = (field: FieldMapping) =>
   within({ Agt: agent(field), Pty: within({ Id: within({ OrgId: within({ AnyBIC: field }) }) }) });

@@ -1,14 +1,14 @@
 /** Chooses the messages in which a report or a delivery goes out: by the table of types and the recipient's profile. */
 import { hash } from "node:crypto";
-import { rejectMessage } from "./admi002-reject-writer.ts";
 import type { Recipient } from "./bank-profiles.ts";
-import type { Delivery, SettledPayment } from "./delivery-writer.ts";
 import { messageIdFor, type OutgoingMessage, writeMessages } from "./envelope.ts";
 import { orderTypeOf } from "./message-table.ts";
 import { pacs008 } from "./messages/pacs008.ts";
-import { groupReportXml, type StatusReport, transactionReportXml, uetrOf } from "./pacs002-status-writer.ts";
 import { type Version, versionOf } from "./pacs008-types.ts";
-import { acknowledgementXml, receiptXml } from "./receipt-writer.ts";
+import { rejectMessage } from "./writers/admi002-reject.ts";
+import type { Delivery, SettledPayment } from "./writers/delivery.ts";
+import { groupReportXml, type StatusReport, transactionReportXml, uetrOf } from "./writers/pacs002-status.ts";
+import { acknowledgementXml, receiptXml } from "./writers/receipt.ts";
 
 /** One XML document. Name and id are those of its first message. */
 export interface Output {

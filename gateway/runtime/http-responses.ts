@@ -2,10 +2,10 @@
 
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Writable } from "node:stream";
-import { type MessageReject, writeMessageReject } from "../iso20022/admi002-reject-writer.ts";
 import type { Recipient } from "../iso20022/bank-profiles.ts";
 import { writeStatusReport } from "../iso20022/output.ts";
-import type { StatusReport } from "../iso20022/pacs002-status-writer.ts";
+import { type MessageReject, writeMessageReject } from "../iso20022/writers/admi002-reject.ts";
+import type { StatusReport } from "../iso20022/writers/pacs002-status.ts";
 import { encodeChunks, runCooperatively, stringifyChunks } from "./fair-cpu-scheduler.ts";
 
 export interface HttpResponse {

@@ -8,7 +8,7 @@ import {
   midnightOf,
 } from "../../protocol/ledger/payments/business-days.ts";
 import { formatDate } from "../iso20022/field-validation.ts";
-import type { StatementHeader } from "../iso20022/statement-writer.ts";
+import type { StatementHeader } from "../iso20022/writers/statement.ts";
 import { type ReadHistory, StatementError } from "./account-history.ts";
 
 /** The blocks from height `first` to `last`, which have this many bookings of the account. */

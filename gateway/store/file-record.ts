@@ -1,8 +1,8 @@
 /** What a gateway records of a file: references, hashes and outcomes. No names, accounts or amounts. */
 import { receiptCode } from "../../protocol/ledger/payments/receipt-codes.ts";
 import { agentName } from "../iso20022/field-validation.ts";
-import type { StatusReason, StatusReport } from "../iso20022/pacs002-status-writer.ts";
 import type { PaymentReferences, RecordedReferences } from "../iso20022/payment-keys.ts";
+import type { StatusReason, StatusReport } from "../iso20022/writers/pacs002-status.ts";
 import type { MessageState } from "./message-state.ts";
 
 /** A screening service's answer about one subject. `outage`: it gave no valid one. */

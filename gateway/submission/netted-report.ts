@@ -1,7 +1,7 @@
 /** Status reports on netted payments. */
 import { hash } from "node:crypto";
 import type { Directory } from "../chain/participant-directory.ts";
-import type { StatusReport } from "../iso20022/pacs002-status-writer.ts";
+import type { StatusReport } from "../iso20022/writers/pacs002-status.ts";
 import type { NettedPayment, NettedPayments } from "../netting/writer-api.ts";
 import type { FileRecord } from "../store/file-record.ts";
 import { EMPTY_RECORD } from "./rebuild-file-from-chain.ts";

@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 import type { LookupScope } from "../chain/message-lookup.ts";
 import { type PendingState, readPendingStates } from "../chain/pending-lookup.ts";
 import type { RecentBlocks } from "../chain/recent-blocks.ts";
-import type { StatusReport } from "../iso20022/pacs002-status-writer.ts";
+import type { StatusReport } from "../iso20022/writers/pacs002-status.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import type { FileRecord } from "../store/file-record.ts";
 import {

@@ -12,9 +12,9 @@ import {
 } from "../chain/message-lookup.ts";
 import { HELD, recordCount } from "../chain/message-outcome.ts";
 import { fetchMessage, type MessageWithPayload } from "../chain/private-payload-fetcher.ts";
-import type { TransactionStatus } from "../iso20022/pacs002-status-writer.ts";
 import { debtorAgentIn, readPrivateFields } from "../iso20022/private-fields.ts";
 import { uuidFromBytes } from "../iso20022/uetr.ts";
+import type { TransactionStatus } from "../iso20022/writers/pacs002-status.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import type { ReserveCapacity } from "../runtime/http-responses.ts";
 import type { FilePayment, FileRecord } from "../store/file-record.ts";

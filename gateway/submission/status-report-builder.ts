@@ -11,8 +11,8 @@ import { reasonOf } from "../chain/receipt-reason-codes.ts";
 import type { Resolved } from "../chain/recent-blocks.ts";
 import { settlementDateOf } from "../chain/settlement-date.ts";
 import { formatTime } from "../iso20022/field-validation.ts";
-import type { Status, StatusReason, StatusReport, TransactionStatus } from "../iso20022/pacs002-status-writer.ts";
 import { REASONS } from "../iso20022/reason-codes.ts";
+import type { Status, StatusReason, StatusReport, TransactionStatus } from "../iso20022/writers/pacs002-status.ts";
 import type { FileRecord } from "../store/file-record.ts";
 import type { MessageState } from "../store/message-state.ts";
 

@@ -12,8 +12,8 @@ import { type SignedMessage, signMessage } from "../chain/signed-message-builder
 import type { SubmitResult } from "../chain/validator-client.ts";
 import { parseDateTime } from "../iso20022/field-validation.ts";
 import { keysAt, referencesAt } from "../iso20022/message-type.ts";
-import type { StatusReport } from "../iso20022/pacs002-status-writer.ts";
 import { isReasonCode } from "../iso20022/reason-codes.ts";
+import type { StatusReport } from "../iso20022/writers/pacs002-status.ts";
 import { runCooperatively, yieldToEventLoop } from "../runtime/fair-cpu-scheduler.ts";
 import { withSpan } from "../runtime/telemetry.ts";
 import { StorageError } from "../store/database.ts";

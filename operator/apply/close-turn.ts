@@ -4,7 +4,7 @@ import type { Run } from "../kube/controller-runtime.ts";
 import { podDisruptionBudgets, validatorSwarms } from "../kube/kinds.ts";
 import { isRecord, keyOf, numberAt, type ObjectKey, type StoredObject } from "../kube/object-types-and-accessors.ts";
 import { readBudget } from "../objects/disruption-budget.ts";
-import type { Turn } from "../plan/turns.ts";
+import type { Turn } from "../plan/disruption/turns.ts";
 
 /** Best effort: an API server that takes no write takes no eviction either. */
 export async function closeTurn({ objects, writer }: Pick<Run, "objects" | "writer">, swarm: StoredObject) {

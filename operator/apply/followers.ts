@@ -13,7 +13,7 @@ import type { ApplyContext } from "./context.ts";
 import { type EnsureResult, ensured } from "./ensure-result.ts";
 import { trackWrite } from "./pending-write-expectations.ts";
 import { removeObject } from "./remove-object.ts";
-import { isSmaller, sizeOf } from "./volume-expansion-and-retention.ts";
+import { isSmaller, sizeOf } from "./volume-lifecycle.ts";
 
 type Chain = Omit<FollowerInput, "swarm" | "spec">;
 

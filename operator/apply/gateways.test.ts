@@ -4,10 +4,10 @@ import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { persistentVolumeClaims, statefulSets } from "../kube/kinds.ts";
 import { numberAt } from "../kube/object-types-and-accessors.ts";
 import { swarmLabels } from "../objects/names.ts";
-import { revisionOf } from "../plan/revision.ts";
+import { revisionOf } from "../plan/rollout/revision.ts";
 import { ensureGateways } from "./gateways.ts";
 import { createSwarmFixture } from "./testing/swarm-fixture.ts";
-import { applyGatewayRetainPolicy, expandVolumes } from "./volume-expansion-and-retention.ts";
+import { applyGatewayRetainPolicy, expandVolumes } from "./volume-lifecycle.ts";
 
 const [namespace, name] = ["bank", "production-gateway"];
 const labels = swarmLabels("production", "gateway");

@@ -98,7 +98,7 @@ async function ensureObject(context: GatewayContext, kind: Kind, object: KubeObj
 
 /**
  * A StatefulSet's templates of volume claims cannot change, so they are applied as they are. The volumes themselves
- * grow (`volume-expansion-and-retention.ts`).
+ * grow (`volume-lifecycle.ts`).
  */
 function withClaimsOf(known: StoredObject, object: KubeObject): KubeObject {
   const [was, spec] = [known["spec"], object["spec"]];

@@ -15,7 +15,7 @@ import {
   resourcesAnnotation,
   userPodMetadata,
 } from "../objects/names.ts";
-import { resourcesOf } from "../plan/revision.ts";
+import { resourcesOf } from "../plan/rollout/revision.ts";
 import { type EnsureResult, ensured } from "./ensure-result.ts";
 import { type ConfigurationContext, ensureConfiguration } from "./validator-config.ts";
 

@@ -7,7 +7,7 @@ import type { JsonObject } from "../kube/testing/field-ownership.ts";
 import { swarmOf } from "../objects/names.ts";
 import { readLock } from "../objects/state-config-maps.ts";
 import type { Action } from "../plan/actions.ts";
-import { revisionOf } from "../plan/revision.ts";
+import { revisionOf } from "../plan/rollout/revision.ts";
 import { updateRunningPods } from "./in-place-pod-updates.ts";
 import { type PerformContext, performAction } from "./perform-action.ts";
 import { createSwarmFixture } from "./testing/swarm-fixture.ts";

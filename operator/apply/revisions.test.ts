@@ -5,7 +5,7 @@ import type { ValidatorSwarmStatus } from "../api/validator-swarm.ts";
 import { configMaps } from "../kube/kinds.ts";
 import { pathOfMap, putConfigMap } from "../kube/testing/fixture.ts";
 import { readRevision } from "../objects/state-config-maps.ts";
-import { revisionOf } from "../plan/revision.ts";
+import { revisionOf } from "../plan/rollout/revision.ts";
 import { pruneRevisions, recordRevision } from "./revisions.ts";
 import { createSwarmFixture } from "./testing/swarm-fixture.ts";
 

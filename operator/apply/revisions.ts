@@ -7,7 +7,7 @@ import { configMaps, deployments, pods, statefulSets } from "../kube/kinds.ts";
 import { keyOf, objectKey } from "../kube/object-types-and-accessors.ts";
 import { revisionAnnotation, revisionName } from "../objects/names.ts";
 import { readRevision, revisionObject } from "../objects/state-config-maps.ts";
-import { revisionOf, specOfRevision } from "../plan/revision.ts";
+import { revisionOf, specOfRevision } from "../plan/rollout/revision.ts";
 import { contains } from "./compare.ts";
 import type { ApplyContext } from "./context.ts";
 import { type EnsureResult, ensured } from "./ensure-result.ts";

@@ -7,7 +7,7 @@ import { pods, swarmCheckpoints } from "../kube/kinds.ts";
 import { keyOf, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
 import { type Destination, isAbandoned, readTermination } from "../objects/checkpoint-job-pod.ts";
 import { checkpointLabel, scheduledLabel } from "../objects/names.ts";
-import type { CheckpointPolicy, ObservedCheckpoint, ObservedRun, RunResult } from "../plan/checkpoint-planner-input.ts";
+import type { CheckpointPolicy, ObservedCheckpoint, ObservedRun, RunResult } from "../plan/checkpoints/input.ts";
 
 /** A valid SwarmCheckpoint. */
 export interface ReadCheckpoint {

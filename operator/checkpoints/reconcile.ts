@@ -10,7 +10,7 @@ import type { ApplyContext } from "../apply/context.ts";
 import { type EnsureResult, ensured } from "../apply/ensure-result.ts";
 import { trackWrite } from "../apply/pending-write-expectations.ts";
 import { removeObject } from "../apply/remove-object.ts";
-import { isSmaller, sizeOf } from "../apply/volume-expansion-and-retention.ts";
+import { isSmaller, sizeOf } from "../apply/volume-lifecycle.ts";
 import type { EventRecorder } from "../kube/event-recorder.ts";
 import { configMaps, persistentVolumeClaims, pods, swarmCheckpoints } from "../kube/kinds.ts";
 import { type Kind, type KubeObject, keyOf, objectKey, type StoredObject } from "../kube/object-types-and-accessors.ts";
@@ -19,7 +19,7 @@ import { isAbandoned, runName, runObjects } from "../objects/checkpoint-job-pod.
 import { anchorName, checkpointLabel, checkpointVolume } from "../objects/names.ts";
 import { readAnchor } from "../objects/state-config-maps.ts";
 import { scheduledCheckpoint } from "../objects/swarm-checkpoint.ts";
-import { type CheckpointAction, type CheckpointPlan, planCheckpoints } from "../plan/checkpoints.ts";
+import { type CheckpointAction, type CheckpointPlan, planCheckpoints } from "../plan/checkpoints/checkpoints.ts";
 import type { IdentityLabels } from "../plan/observed-state-types.ts";
 import { type ObservedCheckpoints, observeCheckpoints, policyOf } from "./observe.ts";
 

@@ -15,7 +15,7 @@ import {
 import { buildManifest, type Manifest } from "../kube/typed-manifest-builder.ts";
 import type { PodLocation } from "../plan/actions.ts";
 import type { IdentityLabels, Pod } from "../plan/observed-state-types.ts";
-import { placingsOf, resourcesOf } from "../plan/revision.ts";
+import { placingsOf, resourcesOf } from "../plan/rollout/revision.ts";
 import { livenessProbe } from "./liveness-probe.ts";
 import { ownedMetadata } from "./metadata.ts";
 import { mountPath, secretMount, workingDir } from "./mounts.ts";

@@ -13,7 +13,7 @@ import { policyOf } from "../checkpoints/observe.ts";
 import { clusterPlatform } from "../cluster/platform.ts";
 import { desiredOf } from "../plan/api-conversion.ts";
 import type { MemberChange } from "../plan/governance-transaction-types.ts";
-import { specOfRevision } from "../plan/revision.ts";
+import { specOfRevision } from "../plan/rollout/revision.ts";
 import { foundAlone } from "../sites/found.ts";
 import { archiverObjects } from "./archiver.ts";
 import { runObjects } from "./checkpoint-job-pod.ts";
@@ -39,7 +39,7 @@ const elsewhere: Readonly<Record<string, string>> = {
   "monitoring.prometheus": "e2e/faults/rollouts/canary.ts",
   "tls.issuerRef": "operator/certificates/cert-manager.test.ts",
   "tls.selfManaged": "operator/certificates/swarm-certificates.test.ts",
-  "disruption.allowSettlementPause": "operator/plan/disruption-lock.ts",
+  "disruption.allowSettlementPause": "operator/plan/disruption/lock.ts",
 };
 
 const platform = clusterPlatform("validator:0", "operators");

@@ -17,7 +17,7 @@ import { controllerReference } from "../kube/owner-reference.ts";
 import { buildManifest } from "../kube/typed-manifest-builder.ts";
 import { plannerSetOf } from "../observe/reports/validator-set-for-planner.ts";
 import type { Disruption, DisruptionLock, GenesisRecord } from "../plan/observed-state-types.ts";
-import { revisionOf, revisionText } from "../plan/revision.ts";
+import { revisionOf, revisionText } from "../plan/rollout/revision.ts";
 import { type Directory, directoryOf } from "../sites/directory.ts";
 import { unownedMetadata } from "./metadata.ts";
 import { anchorName, auditedCommandsName, genesisName, lockName, revisionName, swarmLabels } from "./names.ts";

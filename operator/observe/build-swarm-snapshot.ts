@@ -38,7 +38,7 @@ import { readVolume } from "../objects/volume.ts";
 import { desiredOf, memoryOf } from "../plan/api-conversion.ts";
 import type { Desired } from "../plan/desired-state.ts";
 import type { Report, Samples, Snapshot } from "../plan/observed-state-types.ts";
-import { revisionAliases } from "../plan/revision.ts";
+import { revisionAliases } from "../plan/rollout/revision.ts";
 import type { Directory } from "../sites/directory.ts";
 import { readDirectory } from "../sites/records.ts";
 import type { ValidatorTarget } from "./validator-client-interface.ts";

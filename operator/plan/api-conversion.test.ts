@@ -5,11 +5,11 @@ import type { ValidatorSwarmSpec } from "../api/spec/spec.ts";
 import { status as statusSchema } from "../api/status.ts";
 import { readQuickstart } from "../api/testing/quickstart.ts";
 import { desiredOf, memoryOf, toStatus } from "./api-conversion.ts";
-import type { CanaryStatus } from "./canary.ts";
 import { planFor } from "./model-checker/operator.ts";
 import { emptyWorld, now, type Scenario } from "./model-checker/world.ts";
 import { observe } from "./model-checker/world-to-snapshot.ts";
 import { solveLayout } from "./placement.ts";
+import type { CanaryStatus } from "./rollout/canary.ts";
 
 const { spec } = readQuickstart();
 const desired = desiredOf("quickstart", spec);

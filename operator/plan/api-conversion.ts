@@ -11,10 +11,10 @@ import {
   serializeRolloutStatus,
 } from "./blue-green/api-conversion.ts";
 import type { GreenRollout } from "./blue-green/rollout-state.ts";
-import type { CanaryStatus } from "./canary.ts";
 import type { Desired } from "./desired-state.ts";
 import type { CanaryTrial, DisruptionLock, PlannerState, Snapshot } from "./observed-state-types.ts";
-import { canaryOf, placingsOf, resourcesOf, revisionOf } from "./revision.ts";
+import type { CanaryStatus } from "./rollout/canary.ts";
+import { canaryOf, placingsOf, resourcesOf, revisionOf } from "./rollout/revision.ts";
 import { serializeFindings } from "./serialize-analysis-findings.ts";
 import type { SwarmStatus } from "./status.ts";
 import { formatTime, parseTime } from "./time.ts";

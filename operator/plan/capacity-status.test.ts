@@ -6,7 +6,7 @@ import { status as statusSchema, type ValidatorSwarmStatus } from "../api/status
 import { readSample } from "../api/testing/samples.ts";
 import { parseValidatorSwarm, type ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { withCapacity } from "./capacity-status.ts";
-import { resourcesOf, revisionOf, revisionText, specOfRevision } from "./revision.ts";
+import { resourcesOf, revisionOf, revisionText, specOfRevision } from "./rollout/revision.ts";
 
 const read = (path: string) => readFileSync(join(import.meta.dirname, "../..", path), "utf8");
 

@@ -2,7 +2,7 @@
 import { computeSizing, findShortfalls, sizedWindowDays } from "../api/capacity.ts";
 import type { ValidatorSwarmSpec } from "../api/spec/spec.ts";
 import type { ValidatorSwarmStatus } from "../api/status.ts";
-import { conditionOf } from "./checkpoint-status.ts";
+import { conditionOf } from "./checkpoints/status.ts";
 import type { Report } from "./observed-state-types.ts";
 
 interface CapacityInput {

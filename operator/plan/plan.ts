@@ -6,24 +6,24 @@ import type { Action } from "./actions.ts";
 import { type GatewayRevisions, gatewayRevisions } from "./blue-green/gateways.ts";
 import { planBlueGreen } from "./blue-green/plan.ts";
 import { planGenesis, planIdentities, planKeys, planServices, seatsOfCard } from "./bootstrap.ts";
-import { planCanary, type SamplingRequest, samplingRequestOf } from "./canary.ts";
 import { deriveFacts, type Facts } from "./derived-facts.ts";
 import type { Desired } from "./desired-state.ts";
-import { type Claim, planLock } from "./disruption-lock.ts";
-import { planConvictions } from "./equivocator-key-replacement.ts";
+import { planBudgets } from "./disruption/budgets.ts";
+import { type Claim, planLock } from "./disruption/lock.ts";
+import { turnOf } from "./disruption/turns.ts";
 import type { MemberChange } from "./governance-transaction-types.ts";
-import { planDeletion, planFinalizer, planHibernation } from "./hibernation-and-deletion.ts";
-import { planDismissals, planParameters } from "./learner-and-parameter-changes.ts";
+import { planConvictions } from "./membership/equivocator-key-replacement.ts";
+import { planDismissals, planParameters } from "./membership/governed-changes.ts";
+import { planPods, planReplacements, planRetirement } from "./membership/repair.ts";
+import { planScale } from "./membership/scale.ts";
 import type { Snapshot } from "./observed-state-types.ts";
-import { planBudgets } from "./pod-disruption-budgets.ts";
-import { planProtocol } from "./protocol-upgrade.ts";
-import { planPods, planReplacements, planRetirement } from "./repair.ts";
-import { planRollout } from "./rolling-update.ts";
-import { planScale } from "./scale.ts";
+import { planCanary, type SamplingRequest, samplingRequestOf } from "./rollout/canary.ts";
+import { planProtocol } from "./rollout/protocol-upgrade.ts";
+import { planRollout } from "./rollout/rolling-update.ts";
+import { planDeletion, planFinalizer, planHibernation } from "./shutdown.ts";
 import { planProfile, planStanding, planUngranted } from "./site-profile.ts";
 import { computeStatus, type SwarmStatus } from "./status.ts";
 import { type Decision, wait } from "./sub-planner-decision-types.ts";
-import { turnOf } from "./turns.ts";
 
 export interface Plan {
   /** Actions in order; the first that fails ends the round. */

@@ -1,8 +1,8 @@
 /** Keeps the site's profile on chain current, and reports what the site cannot change alone. */
 import { isProfileTooLarge, type SiteProfile } from "../../protocol/ledger/sites/site.ts";
 import type { Facts } from "./derived-facts.ts";
-import { membershipClaim, waitIfChainBusy } from "./learner-and-parameter-changes.ts";
-import { versionToPublish } from "./protocol-upgrade.ts";
+import { membershipClaim, waitIfChainBusy } from "./membership/governed-changes.ts";
+import { versionToPublish } from "./rollout/protocol-upgrade.ts";
 import { describeStanding, findUngranted, ownSite } from "./sites.ts";
 import { type Decision, wait } from "./sub-planner-decision-types.ts";
 

@@ -7,20 +7,20 @@ import { describeRollbackWindow } from "./blue-green/plan.ts";
 import { isRollingBack } from "./blue-green/rollout-state.ts";
 import { greenGenerations, nextRollout, type RolloutState } from "./blue-green/stages.ts";
 import { describeRollout, type RolloutStatus } from "./blue-green/status.ts";
-import { type CanaryStatus, describeCanary, nextTrial, outcomeReason, trialOf } from "./canary.ts";
 import type { Chain } from "./chain-state.ts";
-import { conditionOf } from "./checkpoint-status.ts";
+import { conditionOf } from "./checkpoints/status.ts";
 import { type Facts, isConvicted, type Seat, unknownZones } from "./derived-facts.ts";
-import { refusalOf } from "./disruption-lock.ts";
-import { describeConviction, seatConvicted } from "./equivocator-key-replacement.ts";
+import { evictionsOf } from "./disruption/budgets.ts";
+import { refusalOf } from "./disruption/lock.ts";
+import { type Turn, turnOf } from "./disruption/turns.ts";
+import { describeConviction, seatConvicted } from "./membership/equivocator-key-replacement.ts";
+import { waitForOtherSites } from "./membership/repair.ts";
 import type { Condition, ConditionType, PlannerState, SeatMemory, SetMember } from "./observed-state-types.ts";
 import { byZone, faultPower, powerOf, regionPowers } from "./placement.ts";
-import { evictionsOf } from "./pod-disruption-budgets.ts";
-import { waitForOtherSites } from "./repair.ts";
+import { type CanaryStatus, describeCanary, nextTrial, outcomeReason, trialOf } from "./rollout/canary.ts";
 import { describeSites, describeStanding, type SiteStatus } from "./sites.ts";
 import type { Decision, Topic } from "./sub-planner-decision-types.ts";
 import { formatTime } from "./time.ts";
-import { type Turn, turnOf } from "./turns.ts";
 
 export interface SeatStatus extends Pick<SetMember, "reputation"> {
   readonly seat: string;

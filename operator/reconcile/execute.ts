@@ -2,9 +2,9 @@
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { closeTurn } from "../apply/close-turn.ts";
 import { ensured } from "../apply/ensure-result.ts";
-import { ensureNetworkPolicy } from "../apply/network-policy-and-services.ts";
+import { ensureNetworkPolicy } from "../apply/networking.ts";
 import { type PerformContext, performAction } from "../apply/perform-action.ts";
-import { applyGatewayRetainPolicy } from "../apply/volume-expansion-and-retention.ts";
+import { applyGatewayRetainPolicy } from "../apply/volume-lifecycle.ts";
 import type { RunResult } from "../kube/work-queue.ts";
 import { delegateKey } from "../objects/names.ts";
 import { exportPollMs } from "../observe/export-status.ts";

@@ -8,7 +8,7 @@ import type { Finding } from "../apply/status-writer.ts";
 import type { ObjectKey, StoredObject } from "../kube/object-types-and-accessors.ts";
 import type { RunResult } from "../kube/work-queue.ts";
 import type { SampleWatch } from "../observe/validator-client-interface.ts";
-import type { SamplingRequest } from "../plan/canary.ts";
+import type { SamplingRequest } from "../plan/rollout/canary.ts";
 import { applyContextOf, type ReconcileContext, reportBlocked, retryAfter } from "./context.ts";
 import type { ObservedState } from "./observe-and-plan.ts";
 import { startingAnchor } from "./publish-anchor.ts";

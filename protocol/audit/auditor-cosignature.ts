@@ -4,7 +4,7 @@
  * a forgery.
  */
 import { hash } from "node:crypto";
-import { leafHash } from "./tiled-merkle-tree.ts";
+import { leafHash } from "./trail/tiled-merkle-tree.ts";
 
 /** Key types in signed notes. */
 const algorithms = { ed25519: 0x04, "ml-dsa-44": 0x06 } as const;

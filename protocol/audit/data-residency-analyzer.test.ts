@@ -6,8 +6,8 @@ import { encodeGossip, type Gossip } from "../codec/gossip.ts";
 import { seatIndex } from "../consensus/types.ts";
 import { signAttestation } from "../crypto/zone-certificate.ts";
 import { createResidencyAnalyzer, type ZonedBatch } from "./data-residency-analyzer.ts";
-import { type FinalBlock, maxHeaders } from "./final-blocks-from-trails.ts";
 import { batchRecord } from "./testing/trails.ts";
+import { type FinalBlock, maxHeaders } from "./trail/final-blocks.ts";
 
 const blocks = 3_000;
 /** Interval of blocks whose certificate is forged. */

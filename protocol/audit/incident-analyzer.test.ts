@@ -8,13 +8,13 @@ import { digestOf, testBlock } from "../../validator/storage/testing.ts";
 import { readTrailFiles } from "../../validator/testing/recorded-trails.ts";
 import { encodeGossip } from "../codec/gossip.ts";
 import { self, vote } from "../consensus/testing/single-member-harness.ts";
-import { createChainReader } from "./final-blocks-from-trails.ts";
 import { createIncidentAnalyzer, type IncidentOptions } from "./incident-analyzer.ts";
 import { renderIncidentDraft } from "./incident-html.ts";
 import { createValuation } from "./payment-value-totals.ts";
 import { batchRecord, type Files, verifyFiles } from "./testing/trails.ts";
-import { mergeTrails, readAll } from "./trail-record-reader.ts";
-import { iterateRecords } from "./trail-verification.ts";
+import { createChainReader } from "./trail/final-blocks.ts";
+import { mergeTrails, readAll } from "./trail/record-reader.ts";
+import { iterateRecords } from "./trail/verification.ts";
 
 const outageMs = 20_000;
 let swarm: Swarm;

@@ -1,5 +1,5 @@
 /** A validator's audit records: content, sender and time. A long record spans several entries. */
-import { maxEntryLength } from "./entry-bundle.ts";
+import { maxEntryLength } from "./trail/entry-bundle.ts";
 
 export const recordKinds = ["message", "action", "batch"] as const;
 

@@ -4,7 +4,7 @@
  */
 import type { EpochConfig } from "../consensus/types.ts";
 import { fingerprintOf } from "../ledger/proofs/trust-anchor.ts";
-import type { CertifiedBlock } from "./final-blocks-from-trails.ts";
+import type { CertifiedBlock } from "./trail/final-blocks.ts";
 
 interface Heights {
   readonly from: number;

@@ -2,8 +2,9 @@
  * Finds everyone who could get a residency zone's private payloads from validators: the zone's members, of which new
  * ones backfill old payloads, and the clients that validators recorded.
  */
-import type { FinalBlock } from "./final-blocks-from-trails.ts";
+
 import { type AuditRecord, parseAction } from "./record.ts";
+import type { FinalBlock } from "./trail/final-blocks.ts";
 
 /** The action with which a validator records a client: `zone`, `access` (`submit` or `read`) and `address`. */
 export const privateAccessAct = "private-access";

@@ -4,7 +4,8 @@
  */
 
 import { assert } from "../../lib/assert.ts";
-import { aggregatorsOf, isAggregator, usesAggregators } from "./aggregators.ts";
+import { aggregatorsOf, isAggregator, usesAggregators } from "./aggregation/aggregators.ts";
+import { gatherFinalizeVotes, improvesOn } from "./aggregation/finalize-votes.ts";
 import {
   dropFinalBatches,
   fetchMissingBatches,
@@ -15,8 +16,7 @@ import {
 import { ancestry, isCarrier, parentByHash } from "./block-tree.ts";
 import { scheduleRelay } from "./certificate-relay.ts";
 import { clockOffsetMs, trackStall } from "./clock-skew.ts";
-import { gatherFinalizeVotes, improvesOn } from "./finalize-aggregation.ts";
-import { dropGovernance } from "./governance-transaction-selection.ts";
+import { dropGovernance } from "./governance/selection.ts";
 import { recordSigners } from "./member-activity.ts";
 import { observeView } from "./pacemaker.ts";
 import { lateViews } from "./parameters.ts";
@@ -28,7 +28,7 @@ import {
   isSuspecting,
   regionVoteResendMs,
   settleCovered,
-} from "./region-coverage.ts";
+} from "./regions/coverage.ts";
 import {
   type Draft,
   earlyViews,

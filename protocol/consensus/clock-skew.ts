@@ -4,7 +4,7 @@
  * of those is correct, so the cause is the local clock, the network or the load, which no faulty leader can feign.
  */
 
-import { isOrder } from "./governance-transaction-header.ts";
+import { isOrder } from "./governance/transaction-header.ts";
 import { type ClockSample, type Draft, roundOf, type State } from "./state.ts";
 import type { Block, EpochConfig, Header, SeatIndex, Time } from "./types.ts";
 import type { Round } from "./view-state.ts";

@@ -3,7 +3,7 @@
  * the quorum not at all. So a vote counts only while another signature of its member was verified a moment ago.
  * With aggregators a member receives few votes, and the signers of finalizations count instead.
  */
-import { usesAggregators } from "./aggregators.ts";
+import { usesAggregators } from "./aggregation/aggregators.ts";
 import { livenessWindowViews } from "./parameters.ts";
 import { type Draft, roundOf, type State } from "./state.ts";
 import type { Certificate, SeatIndex, Verified, View, Vote } from "./types.ts";

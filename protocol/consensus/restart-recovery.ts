@@ -3,7 +3,7 @@
 import { assert } from "../../lib/assert.ts";
 import { batchHeightsOf } from "./block-tree.ts";
 import { electLeader } from "./leader-election.ts";
-import { addFinalBlocks, type CoverageTracker, initialCoverage } from "./region-coverage.ts";
+import { addFinalBlocks, type CoverageTracker, initialCoverage } from "./regions/coverage.ts";
 import type { State } from "./state.ts";
 import { startEpoch } from "./state-machine-step.ts";
 import type { DurableRecord, EpochConfig, Height, SeatIndex, View } from "./types.ts";

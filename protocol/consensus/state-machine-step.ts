@@ -5,6 +5,7 @@
  */
 
 import { assert } from "../../lib/assert.ts";
+import { onAggregationTimer } from "./aggregation/vote-routing.ts";
 import { handleBatchInput, pruneAwaitedBatches } from "./batch-index.ts";
 import { parentByHash } from "./block-tree.ts";
 import {
@@ -19,14 +20,14 @@ import {
 } from "./certificate-handling.ts";
 import { onShareTimer } from "./certificate-relay.ts";
 import { carryOverClocks, noStall, recordClockSample } from "./clock-skew.ts";
-import { dropGovernance, poolGovernance } from "./governance-transaction-selection.ts";
+import { dropGovernance, poolGovernance } from "./governance/selection.ts";
 import { ImmutableBoundedMap } from "./immutable-bounded-map.ts";
 import { recordActivity } from "./member-activity.ts";
 import { initialPacemaker, observeRoundTrip } from "./pacemaker.ts";
 import { lateViews } from "./parameters.ts";
 import { proposeCurrent } from "./propose.ts";
-import { initialCoverage, pruneOtherModes } from "./region-coverage.ts";
-import { castRegionBallots, handleRegionInput } from "./region-liveness-votes.ts";
+import { initialCoverage, pruneOtherModes } from "./regions/coverage.ts";
+import { castRegionBallots, handleRegionInput } from "./regions/liveness-votes.ts";
 import {
   type Draft,
   earlyViews,
@@ -53,7 +54,6 @@ import type {
 import { view as toView } from "./types.ts";
 import type { Round } from "./view-state.ts";
 import { onResendTimer, onViewTimer, rebroadcastRecent, updateViewTimers } from "./view-timers.ts";
-import { onAggregationTimer } from "./vote-routing.ts";
 import { computeThresholds } from "./voting-power.ts";
 import {
   dropForgedVote,

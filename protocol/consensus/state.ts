@@ -1,10 +1,10 @@
 /** The core's state of one epoch, and the draft that a step works on. */
 
-import type { PendingTransaction } from "./governance-pool.ts";
+import type { PendingTransaction } from "./governance/pool.ts";
 import type { ImmutableBoundedMap } from "./immutable-bounded-map.ts";
 import { electLeader } from "./leader-election.ts";
 import type { Pacemaker } from "./pacemaker.ts";
-import type { CoverageTracker } from "./region-coverage.ts";
+import type { CoverageTracker } from "./regions/coverage.ts";
 import type {
   BatchReference,
   Block,

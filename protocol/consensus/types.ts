@@ -233,7 +233,7 @@ export interface RegionBallot {
   readonly epoch: Epoch;
   /** The number of mode changes before this vote. The vote counts only for the next change. */
   readonly modeSeq: number;
-  /** Bitmap over the epoch's required regions (`region-bitmap.ts`). */
+  /** Bitmap over the epoch's required regions (`regions/bitmap.ts`). */
   readonly regions: Digest;
 }
 

@@ -1,15 +1,15 @@
 /** The view's timers: when the view times out, how long it may idle, and when messages are sent again. */
 
-import { usesAggregators } from "./aggregators.ts";
+import { usesAggregators } from "./aggregation/aggregators.ts";
+import { fallbackMs, isUnanswered, resendRecipients } from "./aggregation/vote-routing.ts";
 import { dueSince } from "./batch-index.ts";
 import { justifiedParent, type Parent } from "./block-tree.ts";
-import { selectGovernance } from "./governance-transaction-selection.ts";
+import { selectGovernance } from "./governance/selection.ts";
 import { isLeaderSilent } from "./member-activity.ts";
 import { viewTimeout } from "./pacemaker.ts";
 import { type Draft, maySign, roundOf, type State } from "./state.ts";
 import type { Broadcast, View } from "./types.ts";
 import { view as toView } from "./types.ts";
-import { fallbackMs, isUnanswered, resendRecipients } from "./vote-routing.ts";
 import { powerOf } from "./voting-power.ts";
 import { abandonView } from "./voting-rules.ts";
 

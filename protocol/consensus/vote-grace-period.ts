@@ -3,7 +3,7 @@
  * vote that arrives after the finalization costs every member one more verification (about 1 ms). After one late vote a
  * member is not waited for until its votes are in time again, so a dead or distant member delays only one finalization.
  */
-import { addsCoverage } from "./region-coverage.ts";
+import { addsCoverage } from "./regions/coverage.ts";
 import { type Draft, roundOf, updateRound } from "./state.ts";
 import type { SeatIndex, View, Vote } from "./types.ts";
 

@@ -1,20 +1,20 @@
 /** Casts this member's votes (rules 1 to 5) and handles the others'. */
 
 import { assert } from "../../lib/assert.ts";
-import { usesAggregators } from "./aggregators.ts";
+import { usesAggregators } from "./aggregation/aggregators.ts";
+import { answerFallback, routeVote } from "./aggregation/vote-routing.ts";
 import { arePaymentsHeld, fetchMissingBatches, isPayloadHeld, withoutRepeated } from "./batch-index.ts";
 import { ancestry, validateProposal } from "./block-tree.ts";
 import { assembleIfQuorum, extendWithHeldVotes, fetchBlock, fetchViews } from "./certificate-handling.ts";
 import { judgeBlockTime } from "./clock-skew.ts";
 import { onActivityVerified, recordVoteActivity } from "./member-activity.ts";
 import { lateViews } from "./parameters.ts";
-import { addsCoverage } from "./region-coverage.ts";
+import { addsCoverage } from "./regions/coverage.ts";
 import { type Draft, earlyViews, ignoreInput, maySign, roundOf, type State, updateRound } from "./state.ts";
 import type { Ballot, Block, NullifyReason, SeatIndex, Verified, View, Vote, VoteKind } from "./types.ts";
 import { view as toView, zeroDigest } from "./types.ts";
 import { allowedByOwnVotes, findConflictingVote, type Round, withOwnVote } from "./view-state.ts";
 import { measureLateness } from "./vote-grace-period.ts";
-import { answerFallback, routeVote } from "./vote-routing.ts";
 
 /** Maximum time that a finalize vote waits for payments of earlier blocks. */
 const maxPayloadWaitMs = 1_000;

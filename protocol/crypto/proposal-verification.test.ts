@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { runToCompletion } from "../../lib/async/cooperative-scheduler.ts";
 import { sealBlock } from "../codec/block.ts";
-import { regionBitmap } from "../consensus/region-bitmap.ts";
+import { regionBitmap } from "../consensus/regions/bitmap.ts";
 import type { Body, CoverageChange, Header, Proposal, RegionBallot, RegionCertificate } from "../consensus/types.ts";
 import { epoch, height, seatIndex, view } from "../consensus/types.ts";
 import { type BlockRules, signProposal, verifyProposal } from "./proposal-verification.ts";

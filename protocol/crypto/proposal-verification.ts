@@ -2,7 +2,7 @@
 import { hexToBytes } from "@noble/hashes/utils.js";
 import { type Ed25519Signer, verifyEd25519 } from "../../lib/keys/ed25519.ts";
 import { signedBytes } from "../codec/certificate.ts";
-import { regionsIn } from "../consensus/region-bitmap.ts";
+import { regionsIn } from "../consensus/regions/bitmap.ts";
 import type {
   CoverageChange,
   EpochConfig,

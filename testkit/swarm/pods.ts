@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { existsSync, readdirSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { kubeletLayout } from "../../devnet/kubelet/directory-layout.ts";
-import { referencesOf } from "../../devnet/kubelet/pod-spec.ts";
+import { referencesOf } from "../../devnet/kubelet/pod/spec.ts";
 import { markerFile } from "../../devnet/kubelet/volume-claims.ts";
 import type { SwarmObserver } from "../../devnet/live-swarm-state.ts";
 import { pidFilePath, readLivePid } from "../../devnet/pid-files.ts";

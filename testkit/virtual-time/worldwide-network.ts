@@ -1,6 +1,6 @@
 /**
  * A lossless worldwide network in virtual time, with unlimited bandwidth. It counts every frame that the shipped network
- * would send while all links are up: a publication then reaches each peer once (validator/network/gossip.ts).
+ * would send while all links are up: a publication then reaches each peer once (validator/network/gossip/gossip.ts).
  */
 import type { Network, Reply } from "../../validator/driver/io-interfaces.ts";
 import { defaultNetworkLimits, maxPingsPerInterval } from "../../validator/network/limits.ts";

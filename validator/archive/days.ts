@@ -1,8 +1,8 @@
 /** Reads the archive by UTC days. The catalog's times are only hints: the bounds of a day come from verified blocks. */
 
 import { utcDayOf } from "../../lib/utc-day.ts";
-import { createDailyTotals } from "../../protocol/audit/daily-totals.ts";
-import type { Day } from "../../protocol/audit/signed-day.ts";
+import type { Day } from "../../protocol/audit/daily/signed-day.ts";
+import { createDailyTotals } from "../../protocol/audit/daily/totals.ts";
 import { dayMs } from "../../protocol/ledger/executed-keys/duplicate-window.ts";
 import type { RangeBlock } from "../../protocol/ledger/proofs/block-range-codec.ts";
 import { type ArchiveSnapshot, findSegment, segmentAt } from "./snapshot.ts";

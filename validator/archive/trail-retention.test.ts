@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { bundlePath, tilePath } from "../../protocol/audit/tiled-merkle-tree.ts";
+import { bundlePath, tilePath } from "../../protocol/audit/trail/tiled-merkle-tree.ts";
 import { openDirectoryStore } from "../checkpoint/directory-store.ts";
 import { temporaryFolder } from "./testing/archive-fixture.ts";
 import { trimTrails } from "./trail-retention.ts";

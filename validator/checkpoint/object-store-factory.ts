@@ -4,7 +4,7 @@ import { join } from "node:path";
 import type { CheckpointConfig } from "./config.ts";
 import { openDirectoryStore } from "./directory-store.ts";
 import type { ObjectStore } from "./object-store.ts";
-import { openS3Store } from "./s3-store.ts";
+import { openS3Store } from "./s3/store.ts";
 
 /** Opens the store. Throws when the credentials cannot be read. After an abort every call to a bucket rejects. */
 export function openDestination(

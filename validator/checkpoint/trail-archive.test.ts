@@ -6,7 +6,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { ed25519Signer, verifyEd25519 } from "../../lib/keys/ed25519.ts";
 import { trailPublicKey } from "../../lib/keys/trail-key.ts";
 import { createRandom } from "../../lib/random.ts";
-import { type TrailVerdict, verifyTrail } from "../../protocol/audit/trail-verification.ts";
+import { type TrailVerdict, verifyTrail } from "../../protocol/audit/trail/verification.ts";
 import { type Failure, StoreError } from "../../protocol/checkpoint/errors.ts";
 import { createSimDisk } from "../simulator/ports/sim-disk.ts";
 import type { Disk } from "../storage/disk-interface.ts";

@@ -5,7 +5,7 @@
  */
 import { Code, ConnectError } from "@connectrpc/connect";
 import { z } from "zod";
-import { parseCheckpointSize } from "../../protocol/audit/signed-trail-checkpoint.ts";
+import { parseCheckpointSize } from "../../protocol/audit/trail/signed-checkpoint.ts";
 import { type Failure, failed, StoreError } from "../../protocol/checkpoint/errors.ts";
 import { sha256Hex } from "../../protocol/checkpoint/manifest.ts";
 import { readSignedUntil } from "./auditor-signed-days.ts";

@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import type { AuditRecord } from "../../protocol/audit/record.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
-import { aggregatorsOf } from "../../protocol/consensus/aggregators.ts";
+import { aggregatorsOf } from "../../protocol/consensus/aggregation/aggregators.ts";
 import { zeroDigest } from "../../protocol/consensus/types.ts";
 import { sendVote } from "../simulator/strategies/strategy.ts";
 import { startWithAttacker } from "./testing/byzantine.ts";

@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { type AuditRecord, parseAction } from "../../protocol/audit/record.ts";
 import { extractSearchFields } from "../../protocol/audit/search-fields.ts";
-import { readRecords } from "../../protocol/audit/trail-verification.ts";
+import { readRecords } from "../../protocol/audit/trail/verification.ts";
 import { buildBatch } from "../../protocol/codec/batch.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { decodeGossip } from "../../protocol/codec/gossip.ts";

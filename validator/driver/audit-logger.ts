@@ -11,7 +11,7 @@ import type { Batch } from "../../protocol/codec/batch.ts";
 import { copyWords, toHex, viewOf } from "../../protocol/codec/binary-reader-writer.ts";
 import { encodeGossip, type Gossip } from "../../protocol/codec/gossip.ts";
 import { messageHeaderLength, strideOf } from "../../protocol/codec/payment-message.ts";
-import { usesAggregators } from "../../protocol/consensus/aggregators.ts";
+import { usesAggregators } from "../../protocol/consensus/aggregation/aggregators.ts";
 import { lateViews } from "../../protocol/consensus/parameters.ts";
 import { earlyViews, type State } from "../../protocol/consensus/state.ts";
 import type { Block, Certificate } from "../../protocol/consensus/types.ts";
@@ -19,7 +19,7 @@ import type { ExecutedBlock } from "../../protocol/ledger/types.ts";
 import type { SigningGuard } from "../signing/double-sign-guard.ts";
 import type { Store } from "../storage/types.ts";
 import type { Clock, PeerName } from "./io-interfaces.ts";
-import type { Membership } from "./seat-peer-mapping.ts";
+import type { Membership } from "./peers/seat-mapping.ts";
 
 export interface AuditLogger {
   /** Logs a sent message. `bytes` are as on the network. */

@@ -6,7 +6,7 @@ import type { Store } from "../storage/types.ts";
 import { type ChainView, createChainView } from "./executed-state-view.ts";
 import { type Chain, ledgerFromCheckpoint, ledgerFromGenesis } from "./execution/open-ledger.ts";
 import type { PeerName } from "./io-interfaces.ts";
-import { createMembership, type Membership } from "./seat-peer-mapping.ts";
+import { createMembership, type Membership } from "./peers/seat-mapping.ts";
 
 interface Epoch {
   readonly keys: MemberKeys;

@@ -3,10 +3,10 @@ import { startEpoch } from "../../protocol/consensus/state-machine-step.ts";
 import type { Block, ExecutedState } from "../../protocol/consensus/types.ts";
 import { carryOverLocalState, hasRecord, recoverCore } from "./catch-up/crash-recovery.ts";
 import type { Execution } from "./execution/execution.ts";
-import { withHeldBatches } from "./mempool/batch-store.ts";
+import { withHeldBatches } from "./mempool/batches/store.ts";
 import type { Mempool } from "./mempool/mempool.ts";
 import type { DriverContext } from "./options.ts";
-import type { Peers } from "./peer-connections.ts";
+import type { Peers } from "./peers/connections.ts";
 import type { QueryLayer } from "./queries/query-layer.ts";
 import type { Signing } from "./signing/consensus-messaging.ts";
 

@@ -33,7 +33,7 @@ import type { ArchiveProgress, ArchiveReport } from "../storage/history/archive-
 import type { ShadowState } from "./execution/divergence-detector.ts";
 import type { RehearsalResult } from "./execution/protocol-upgrade-rehearsal.ts";
 import type { DialError, PeerName } from "./io-interfaces.ts";
-import type { Overloaded, SubmitResult } from "./mempool/submit-result.ts";
+import type { Overloaded, SubmitResult } from "./mempool/submission/result.ts";
 
 export type { Overloaded, SubmitResult };
 

@@ -1,9 +1,9 @@
 /** Chooses the path of each broadcast: gossipsub, direct streams, or both. See `docs/decisions/network.md`. */
 import type { Network, PeerName } from "../driver/io-interfaces.ts";
-import type { Gossip, GossipCounters } from "./gossip.ts";
+import type { Gossip, GossipCounters } from "./gossip/gossip.ts";
 import type { NetworkLimits } from "./limits.ts";
-import type { Connectivity } from "./peer-connectivity-graph.ts";
-import type { Session } from "./peer-session.ts";
+import type { Connectivity } from "./peers/connectivity-graph.ts";
+import type { Session } from "./peers/session.ts";
 
 interface BroadcastOptions {
   readonly gossipOnly: boolean;

@@ -2,7 +2,7 @@
 import type { PeerAddress, PeerName } from "../driver/io-interfaces.ts";
 import type { PeerGater } from "./libp2p-node.ts";
 import type { NetworkLimits } from "./limits.ts";
-import { createPenalties } from "./penalties.ts";
+import { createPenalties } from "./peers/penalties.ts";
 
 export type Admission = ReturnType<typeof createAdmission>;
 

@@ -7,11 +7,11 @@ import { tcp } from "@libp2p/tcp";
 import { createLibp2p, type Libp2p } from "libp2p";
 import { lookup } from "../../lib/net/dns-lookup.ts";
 import type { PeerName } from "../driver/io-interfaces.ts";
-import { withNotices } from "./dial-diagnosis.ts";
-import { createGossipService } from "./gossip.ts";
-import type { GossipRateLimiter } from "./gossip-rate-limit.ts";
+import { createGossipService } from "./gossip/gossip.ts";
+import type { GossipRateLimiter } from "./gossip/rate-limit.ts";
 import type { NetworkLimits } from "./limits.ts";
 import { createMuxer } from "./muxer.ts";
+import { withNotices } from "./peers/dial-diagnosis.ts";
 import { directTls } from "./tls.ts";
 
 /** Decides who may connect, after the TLS handshake has shown the peer's identity. */

@@ -8,10 +8,10 @@ import { afterEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { ed25519Signer } from "../../lib/keys/ed25519.ts";
 import { sized } from "../../testkit/size.ts";
 import { encodeFrameHeader, type Frame, frameHeaderLength } from "./frames.ts";
-import { consensusTopic } from "./gossip.ts";
-import { signEnvelope } from "./gossip-envelope.ts";
+import { signEnvelope } from "./gossip/envelope.ts";
+import { consensusTopic } from "./gossip/gossip.ts";
 import type { RunningNetwork } from "./peer-network.ts";
-import { bulkProtocol, urgentProtocol } from "./peer-session.ts";
+import { bulkProtocol, urgentProtocol } from "./peers/session.ts";
 import {
   addressOf,
   chainId,

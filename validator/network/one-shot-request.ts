@@ -11,7 +11,7 @@ import type { Network } from "../driver/io-interfaces.ts";
 import { dialOpts } from "./libp2p-node.ts";
 import type { NetworkLimits } from "./limits.ts";
 import { createMuxer } from "./muxer.ts";
-import { bulkProtocol, createSession, failed, urgentProtocol } from "./peer-session.ts";
+import { bulkProtocol, createSession, failed, urgentProtocol } from "./peers/session.ts";
 import { directTls } from "./tls.ts";
 
 export function createOneShotRequester(privateKey: PrivateKey, limits: NetworkLimits): Network["requestAt"] {

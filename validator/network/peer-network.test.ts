@@ -6,7 +6,7 @@ import { sha256 } from "../../protocol/crypto/hash.ts";
 import type { Reply } from "../driver/io-interfaces.ts";
 import { createFrameReader } from "./frames.ts";
 import type { RunningNetwork as Host } from "./peer-network.ts";
-import { bulkProtocol, urgentProtocol } from "./peer-session.ts";
+import { bulkProtocol, urgentProtocol } from "./peers/session.ts";
 import {
   addressOf,
   connectAll,

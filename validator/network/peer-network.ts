@@ -9,17 +9,17 @@ import { hasIpv6 } from "../../lib/net/listen-host.ts";
 import type { Network, PeerName } from "../driver/io-interfaces.ts";
 import { createBroadcast } from "./broadcast.ts";
 import { createAdmission } from "./connection-gater.ts";
-import { createDiagnosis } from "./dial-diagnosis.ts";
-import { createDialer, type Dialer, type DialResult } from "./dialer.ts";
-import { createGossip, type Gossip, type GossipCounters } from "./gossip.ts";
-import { createGossipCipher } from "./gossip-encryption.ts";
-import { createGossipRateLimiter } from "./gossip-rate-limit.ts";
+import { createGossipCipher } from "./gossip/encryption.ts";
+import { createGossip, type Gossip, type GossipCounters } from "./gossip/gossip.ts";
+import { createGossipRateLimiter } from "./gossip/rate-limit.ts";
 import { createPeerHost } from "./libp2p-node.ts";
 import { defaultNetworkLimits, type NetworkLimits } from "./limits.ts";
 import { createOneShotRequester } from "./one-shot-request.ts";
-import { createConnectivity } from "./peer-connectivity-graph.ts";
-import { createLinks, type Handlers } from "./peer-links.ts";
-import { bulkProtocol, failed, urgentProtocol } from "./peer-session.ts";
+import { createConnectivity } from "./peers/connectivity-graph.ts";
+import { createDiagnosis } from "./peers/dial-diagnosis.ts";
+import { createDialer, type Dialer, type DialResult } from "./peers/dialer.ts";
+import { createLinks, type Handlers } from "./peers/links.ts";
+import { bulkProtocol, failed, urgentProtocol } from "./peers/session.ts";
 import type { NetworkStats } from "./stats.ts";
 
 export interface NetworkOptions {

@@ -1,7 +1,7 @@
 /** Counters of the network, for the metrics. */
 import type { PeerName } from "../driver/io-interfaces.ts";
-import type { GossipCounters } from "./gossip.ts";
-import type { StreamCounters } from "./peer-session.ts";
+import type { GossipCounters } from "./gossip/gossip.ts";
+import type { StreamCounters } from "./peers/session.ts";
 
 /** The current state of one peer, with counts since the start of the process. */
 export interface PeerStats extends Readonly<StreamCounters> {

@@ -1,13 +1,9 @@
 /** Checks the audit trails of a run: each must be complete and anchored in the chain. */
 
 import { verifyEd25519 } from "../../lib/keys/ed25519.ts";
-import {
-  type AnchoredHead,
-  collectAnchoredHeads,
-  createChainReader,
-} from "../../protocol/audit/final-blocks-from-trails.ts";
-import { createAnchorCheck } from "../../protocol/audit/trail-anchor-check.ts";
-import { type TrailFiles, verifyTrail } from "../../protocol/audit/trail-verification.ts";
+import { createAnchorCheck } from "../../protocol/audit/trail/anchor-check.ts";
+import { type AnchoredHead, collectAnchoredHeads, createChainReader } from "../../protocol/audit/trail/final-blocks.ts";
+import { type TrailFiles, verifyTrail } from "../../protocol/audit/trail/verification.ts";
 import type { Swarm } from "../driver/testing/swarm.ts";
 import { anchorOf } from "../driver/testing/trust-anchor.ts";
 import type { Violation } from "./run-history-types.ts";

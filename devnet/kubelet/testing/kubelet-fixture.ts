@@ -22,7 +22,7 @@ import { openPortAllocator, type PortAllocator } from "../../port-allocator.ts";
 import { kubeletLayout } from "../directory-layout.ts";
 import { sourcesImage } from "../images.ts";
 import { type Kubelet, startKubelet } from "../kubelet.ts";
-import { isReady } from "../pod-status.ts";
+import { isReady } from "../pod/status.ts";
 
 export interface KubeletFixture {
   readonly fixture: Fixture;

@@ -95,7 +95,7 @@ export const coveredElsewhere: Readonly<Record<string, string>> = {
   "swarm pause": "cli/swarms/rollout.test.ts",
   "swarm promote": "cli/swarms/rollout.test.ts",
   "swarm propose --account": "e2e/sites/sites.e2e.ts",
-  "swarm restart": "cli/swarms/replace-restart-hibernate-wake.test.ts",
+  "swarm restart": "cli/swarms/lifecycle.test.ts",
   "swarm resume": "cli/swarms/rollout.test.ts",
   "swarm wake": "e2e/faults/operator/operator.e2e.ts",
 };

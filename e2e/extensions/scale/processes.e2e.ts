@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { beforeAll, expect } from "vitest";
 import type { Devnet } from "../../../devnet/devnet.ts";
 import { writeFile } from "../../../gateway/testing/pacs008-fixtures.ts";
-import { aggregatorsOf } from "../../../protocol/consensus/aggregators.ts";
+import { aggregatorsOf } from "../../../protocol/consensus/aggregation/aggregators.ts";
 import { view } from "../../../protocol/consensus/types.ts";
 import { followedChainOf } from "../../../protocol/crypto/followed-chain.ts";
 import { scenario, useCleanup, useLogDirectory } from "../../../testkit/scenario.ts";

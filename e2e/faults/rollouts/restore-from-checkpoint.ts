@@ -31,7 +31,7 @@ import { GetMessageResponse_State as State } from "../../../protocol/proto/valid
 import { type ObjectStoreServer, startObjectStore } from "../../../testkit/servers/s3.ts";
 import { openDirectoryStore } from "../../../validator/checkpoint/directory-store.ts";
 import type { ObjectStore } from "../../../validator/checkpoint/object-store.ts";
-import { openS3Store } from "../../../validator/checkpoint/s3-store.ts";
+import { openS3Store } from "../../../validator/checkpoint/s3/store.ts";
 import { createObject } from "../../kubernetes/monitoring/create-delete-kubernetes-objects.ts";
 import {
   fetchDirectory,

@@ -16,7 +16,7 @@ import { startStopwatch } from "../../../lib/testing/cpu-speed-clock.ts";
 import { utcDayOf } from "../../../lib/utc-day.ts";
 import { configMaps, persistentVolumeClaims, secrets } from "../../../operator/kube/kinds.ts";
 import { replaceAnnotation } from "../../../operator/objects/names.ts";
-import { decodeSignedDay } from "../../../protocol/audit/signed-day.ts";
+import { decodeSignedDay } from "../../../protocol/audit/daily/signed-day.ts";
 import { creditBundle } from "../../../protocol/codec/payment-message.ts";
 import { unwrap } from "../../../protocol/codec/testing/unwrap.ts";
 import { dayMs } from "../../../protocol/ledger/executed-keys/duplicate-window.ts";

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { openTrailFolder } from "../../../cli/audit/trail-folders.ts";
 import { verifyEd25519 } from "../../../lib/keys/ed25519.ts";
 import { extractSearchFields } from "../../../protocol/audit/search-fields.ts";
-import { readRecords, verifyTrail } from "../../../protocol/audit/trail-verification.ts";
+import { readRecords, verifyTrail } from "../../../protocol/audit/trail/verification.ts";
 import { canonicalJson } from "../../../protocol/ledger/genesis.ts";
 import { openDirectoryStore } from "../../../validator/checkpoint/directory-store.ts";
 import { archiveSwarmTrails } from "../../../validator/checkpoint/testing/recorded-checkpoint.ts";

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { beforeAll } from "vitest";
 import { startStopwatch } from "../../../lib/testing/cpu-speed-clock.ts";
 import { runProcess } from "../../../lib/testing/run-process.ts";
-import { bundlePath, tilePath, tileWidth } from "../../../protocol/audit/tiled-merkle-tree.ts";
+import { bundlePath, tilePath, tileWidth } from "../../../protocol/audit/trail/tiled-merkle-tree.ts";
 import { scenario } from "../../../testkit/scenario.ts";
 import { type TamperedFiles, type TrailFixture, writeTrailFixture } from "./trail-fixture.ts";
 

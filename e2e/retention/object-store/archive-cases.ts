@@ -27,7 +27,7 @@ import {
 } from "../../../validator/archive/testing/archive-fixture.ts";
 import { verifyArchive } from "../../../validator/archive/verify.ts";
 import type { ObjectStore } from "../../../validator/checkpoint/object-store.ts";
-import { openS3Store } from "../../../validator/checkpoint/s3-store.ts";
+import { openS3Store } from "../../../validator/checkpoint/s3/store.ts";
 import { findCondition, isSteady, startQuickstart, swarm, waitForStatus } from "../../faults/rollouts/harness.ts";
 import { locked, type StoreFixture } from "./store-fixture.ts";
 

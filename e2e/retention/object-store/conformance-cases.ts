@@ -13,7 +13,7 @@ import { StoreError } from "../../../protocol/checkpoint/errors.ts";
 import { chunkKey, sha256Hex } from "../../../protocol/checkpoint/manifest.ts";
 import { pruneGraceMs } from "../../../validator/checkpoint/object-store.ts";
 import { pruneCheckpoints } from "../../../validator/checkpoint/retention.ts";
-import { openS3Store } from "../../../validator/checkpoint/s3-store.ts";
+import { openS3Store } from "../../../validator/checkpoint/s3/store.ts";
 import { testConditionalAndRangedRequests } from "./archive-cases.ts";
 import { locked, type StoreFixture } from "./store-fixture.ts";
 

@@ -7,7 +7,7 @@ import {
   S3Client,
 } from "@aws-sdk/client-s3";
 import type { ObjectStoreServer } from "../../../testkit/servers/s3.ts";
-import type { S3Options } from "../../../validator/checkpoint/s3-bucket.ts";
+import type { S3Options } from "../../../validator/checkpoint/s3/bucket.ts";
 
 /** A store that the suite did not start may lack everything but an address and a key. */
 export type Server = Pick<ObjectStoreServer, "endpoint" | "region" | "credentials"> & Partial<ObjectStoreServer>;

@@ -1,11 +1,12 @@
 /** camt.050: a liquidity transfer between two accounts of one institution. */
-import { type AccountName, amountXml, referencesXml } from "../delivery-writer.ts";
+
 import { messageIdXml } from "../envelope.ts";
 import { optionalXml } from "../escape.ts";
 import { accountId, agent, group, PAYMENT_ID, text, UNSUPPORTED, within } from "../field-mapping.ts";
 import { formatDate, formatTime } from "../field-validation.ts";
 import type { OrderType } from "../message-type.ts";
 import { keyByIdentifier, typedKey } from "../payment-keys.ts";
+import { type AccountName, amountXml, referencesXml } from "../writers/delivery.ts";
 
 const kind = "camt.050";
 

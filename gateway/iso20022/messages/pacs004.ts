@@ -1,7 +1,6 @@
 /** pacs.004: returns. Each is a payment of the returning bank, so its debtor agent is the original's creditor agent. */
 import { routePayment } from "../agent-routing.ts";
 import { BANK_PROFILES } from "../bank-profiles.ts";
-import { type SettledPayment, writePayments } from "../delivery-writer.ts";
 import { optionalXml } from "../escape.ts";
 import {
   AGENTS,
@@ -21,6 +20,7 @@ import { parseDecimal } from "../money.ts";
 import { checkOriginalIsNamed } from "../original-payment.ts";
 import type { Transaction } from "../pacs008-types.ts";
 import { type KeyProfile, keyByIdentifier, typedKey, withoutPlaceholder } from "../payment-keys.ts";
+import { type SettledPayment, writePayments } from "../writers/delivery.ts";
 
 const kind = "pacs.004";
 

@@ -1,13 +1,13 @@
 /** pacs.008: customer credit transfers. */
 import { routePayment } from "../agent-routing.ts";
 import { checkCrossElementRules } from "../cross-element-rules.ts";
-import { referencesXml, type SettledPayment, writePayments } from "../delivery-writer.ts";
 import { agentXml } from "../envelope.ts";
 import { AGENTS, accountId, GROUP_HEADER, PAYMENT_ID, payment, text, within } from "../field-mapping.ts";
 import { profileOf } from "../market-profiles.ts";
 import type { OrderType } from "../message-type.ts";
 import { keysOf } from "../payment-keys.ts";
 import { debtorAgentIn } from "../private-fields.ts";
+import { referencesXml, type SettledPayment, writePayments } from "../writers/delivery.ts";
 
 const FIRST_VERSION_WITH_UETR = "pacs.008.001.08";
 

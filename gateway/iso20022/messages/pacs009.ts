@@ -1,11 +1,11 @@
 /** pacs.009: transfers between banks, on their own account or as the cover of a customer's transfer. */
 import { routePayment } from "../agent-routing.ts";
 import { checkCrossElementRules } from "../cross-element-rules.ts";
-import { referencesXml, type SettledPayment, writePayments } from "../delivery-writer.ts";
 import { agentXml } from "../envelope.ts";
 import { AGENTS, accountId, agent, GROUP_HEADER, PAYMENT_ID, payment, text, within } from "../field-mapping.ts";
 import type { OrderType } from "../message-type.ts";
 import { type KeyProfile, keysOf, type PaymentKeys, type PaymentReferences, typedKey } from "../payment-keys.ts";
+import { referencesXml, type SettledPayment, writePayments } from "../writers/delivery.ts";
 
 const kind = "pacs.009";
 

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { type ReportedFleet, startReportedFleet } from "../../../e2e/faults/operator/testing/real-validators.ts";
 import { buildInstitutionTransaction } from "../../../protocol/ledger/governance/transaction.ts";
 import type { MemberChange, Transaction, TransactionBody } from "../../plan/governance-transaction-types.ts";
-import { maxLearnerLag } from "../../plan/learner-and-parameter-changes.ts";
+import { maxLearnerLag } from "../../plan/membership/governed-changes.ts";
 import type { Report, ValidatorSet } from "../../plan/observed-state-types.ts";
 
 const limit = 120_000;

@@ -1,8 +1,8 @@
 /** Reads a swarm's seats repeatedly while the planner asks for samples, and keeps the last windows. */
 import type { Window } from "../../analysis/measurement-window-types.ts";
 import { type Clock, sleep } from "../../kube/clock.ts";
-import type { SamplingRequest } from "../../plan/canary.ts";
 import type { Samples } from "../../plan/observed-state-types.ts";
+import type { SamplingRequest } from "../../plan/rollout/canary.ts";
 import type { SampleSource, SampleTarget } from "./metrics-source-interface.ts";
 import { type Round, windowBetween } from "./per-seat-counter-deltas.ts";
 

@@ -1,7 +1,7 @@
 /** Evaluates the green identities: what they have proven, which faults implicate their release, and for how long. */
 import type { Chain } from "../chain-state.ts";
 import { type Facts, type Identity, isGivenUp, type Seat } from "../derived-facts.ts";
-import { heightOf } from "../learner-and-parameter-changes.ts";
+import { heightOf } from "../membership/governed-changes.ts";
 import type { LossReason, Pod, Shadow } from "../observed-state-types.ts";
 import {
   type BlueGreenPair,

@@ -5,8 +5,8 @@
 
 import type { Chain } from "../chain-state.ts";
 import { byName, type Facts, type Identity, isConvicted, isGivenUp } from "../derived-facts.ts";
-import { seatConvicted } from "../equivocator-key-replacement.ts";
-import { claimAdmission, membershipClaim, waitForCatchUp, waitIfChainBusy } from "../learner-and-parameter-changes.ts";
+import { seatConvicted } from "../membership/equivocator-key-replacement.ts";
+import { claimAdmission, membershipClaim, waitForCatchUp, waitIfChainBusy } from "../membership/governed-changes.ts";
 import { waitForSeal } from "../seals.ts";
 import { act, type Decision, wait } from "../sub-planner-decision-types.ts";
 import { formatTime } from "../time.ts";
@@ -172,7 +172,7 @@ function rollBack(facts: Facts, chain: Chain, rollout: GreenRollout): readonly D
   return claims.length > 0 ? claims : decisions.slice(0, 1);
 }
 
-/** A rotation would hand on a seat without power, or lead back to the convicted key (`../equivocator-key-replacement.ts`). */
+/** A rotation would hand on a seat without power, or lead back to the convicted key (`../membership/equivocator-key-replacement.ts`). */
 const afterConviction = ({ seat }: GreenSeat): Decision =>
   wait("BlueGreen", seatConvicted, `The rollout goes on once the convicted identity of ${seat.id} is replaced.`);
 

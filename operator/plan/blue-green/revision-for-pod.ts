@@ -1,6 +1,7 @@
 /** Decides which revision each pod runs. */
-import { canaryRevision } from "../canary.ts";
+
 import type { Facts } from "../derived-facts.ts";
+import { canaryRevision } from "../rollout/canary.ts";
 import { type IdentityGeneration, isGreen, isSuccessor } from "./rollout-state.ts";
 
 type RevisionFacts = Pick<Facts, "desired" | "memory" | "chain" | "seats">;

@@ -6,8 +6,8 @@ import { evaluateAnalysis, withWindow } from "../../analysis/promote-or-abort-ve
 import { type Chain, isNodeReachable } from "../chain-state.ts";
 import type { Facts } from "../derived-facts.ts";
 import type { RolloutCommand } from "../desired-state.ts";
-import { waitForCatchUp } from "../learner-and-parameter-changes.ts";
-import { describeWindowWait } from "../maintenance-windows.ts";
+import { describeWindowWait } from "../disruption/maintenance-windows.ts";
+import { waitForCatchUp } from "../membership/governed-changes.ts";
 import type { PlannerState, SeatMemory } from "../observed-state-types.ts";
 import { areAllSeatsUpdated, describeGatewayWait, gatewayFault } from "./gateways.ts";
 import {

@@ -1,5 +1,5 @@
 /** The model's observer builds the planner's snapshot of a world. */
-import { maxLearnerLag } from "../learner-and-parameter-changes.ts";
+import { maxLearnerLag } from "../membership/governed-changes.ts";
 import type { Node, Pod, Report, Snapshot, Volume } from "../observed-state-types.ts";
 import { budgetVersion } from "./disruption-budgets.ts";
 import { generateSamples } from "./simulated-metric-samples.ts";

@@ -2,12 +2,12 @@
 
 import { ed25519Signer, verifyEd25519 } from "../../../lib/keys/ed25519.ts";
 import { messageHeaderLength } from "../../codec/payment-message.ts";
-import { keyFingerprint } from "../bundle-hmac-seal.ts";
-import { encodeEntryBundle } from "../entry-bundle.ts";
 import { type AuditRecord, createActionRecord, encodeRecord, parseAction } from "../record.ts";
-import { type NoteSigner, verifierKey } from "../signed-trail-checkpoint.ts";
-import { appendEntries, encodeHead, newTrail, publishTrail, type Trail, type TrailFile } from "../trail-builder.ts";
-import { type TrailVerdict, verifyTrail } from "../trail-verification.ts";
+import { appendEntries, encodeHead, newTrail, publishTrail, type Trail, type TrailFile } from "../trail/builder.ts";
+import { keyFingerprint } from "../trail/bundle-hmac-seal.ts";
+import { encodeEntryBundle } from "../trail/entry-bundle.ts";
+import { type NoteSigner, verifierKey } from "../trail/signed-checkpoint.ts";
+import { type TrailVerdict, verifyTrail } from "../trail/verification.ts";
 
 export const origin = "validator-swarm/test/seat-0";
 export const signer = ed25519Signer(new Uint8Array(32).fill(1));

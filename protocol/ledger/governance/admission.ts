@@ -5,7 +5,7 @@
  */
 
 import { hexToBytes } from "@noble/hashes/utils.js";
-import { isEvidence } from "../../consensus/governance-transaction-header.ts";
+import { isEvidence } from "../../consensus/governance/transaction-header.ts";
 import type { GovernanceTransaction } from "../../consensus/types.ts";
 import { isNettingOrder } from "../../netting/actions.ts";
 import type { Accounts } from "../accounts/accounts.ts";
@@ -36,7 +36,7 @@ import {
   parseTransaction,
 } from "./transaction.ts";
 
-/** `chargedTo`: whose quota the transaction uses in a pool (`consensus/governance-pool.ts`). */
+/** `chargedTo`: whose quota the transaction uses in a pool (`consensus/governance/pool.ts`). */
 export type AdmissionStatus =
   /** A block may grant it. `next`: the set that it leads to, if it ends the epoch. */
   | { readonly kind: "waits"; readonly chargedTo: string; readonly next?: ChainState["set"] | undefined }

@@ -1,7 +1,7 @@
 /** Executes a block's governance transactions. */
 
 import { bytesToHex } from "@noble/hashes/utils.js";
-import { isEvidence } from "../../consensus/governance-transaction-header.ts";
+import { isEvidence } from "../../consensus/governance/transaction-header.ts";
 import type { Digest, GovernanceTransaction, Header } from "../../consensus/types.ts";
 import type { Accounts } from "../accounts/accounts.ts";
 import type { ChainState, ValidatorSet } from "../chain-state.ts";

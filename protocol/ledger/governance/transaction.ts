@@ -17,7 +17,7 @@ import {
   secondPartLength,
   signatureLengthOf,
 } from "../../codec/signature.ts";
-import { authorities, authorityOf, governanceMagic } from "../../consensus/governance-transaction-header.ts";
+import { authorities, authorityOf, governanceMagic } from "../../consensus/governance/transaction-header.ts";
 import { parameterTable } from "../../consensus/parameters.ts";
 import type { Digest, GovernanceTransaction } from "../../consensus/types.ts";
 import { nettingActions } from "../../netting/actions.ts";

@@ -15,7 +15,7 @@ import {
   statementKindOf,
 } from "../../codec/certificate.ts";
 import { type Decoded, decoded, memoizeParser, refused } from "../../codec/decode-result.ts";
-import { evidenceMagic } from "../../consensus/governance-transaction-header.ts";
+import { evidenceMagic } from "../../consensus/governance/transaction-header.ts";
 import type {
   Digest,
   Epoch,

@@ -9,7 +9,7 @@ import {
   strideOf,
 } from "../../codec/payment-message.ts";
 import type { Origin } from "../../codec/pending-payment.ts";
-import { isEvidence } from "../../consensus/governance-transaction-header.ts";
+import { isEvidence } from "../../consensus/governance/transaction-header.ts";
 import { type Genesis, genesisSchema, parseCanonicalJson } from "../genesis.ts";
 import { type Action, parseTransaction } from "../governance/transaction.ts";
 import { type Refused, refuse } from "../membership/validator-set-handover.ts";

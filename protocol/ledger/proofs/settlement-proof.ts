@@ -17,7 +17,7 @@ import {
   resolutionsKind,
   strideOf,
 } from "../../codec/payment-message.ts";
-import { uncoveredRegions } from "../../consensus/region-coverage.ts";
+import { uncoveredRegions } from "../../consensus/regions/coverage.ts";
 import type { EpochConfig, SeatIndex } from "../../consensus/types.ts";
 import { ownersRootOf } from "../accounts/owners.ts";
 import {

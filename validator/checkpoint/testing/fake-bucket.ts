@@ -4,8 +4,8 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { buffer } from "node:stream/consumers";
 import { onTestFinished } from "vitest";
-import type { S3Options } from "../s3-bucket.ts";
-import { openS3Store } from "../s3-store.ts";
+import type { S3Options } from "../s3/bucket.ts";
+import { openS3Store } from "../s3/store.ts";
 
 interface Version {
   readonly id: string;

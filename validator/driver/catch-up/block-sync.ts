@@ -18,8 +18,8 @@ import { verifyFinalization } from "../../../protocol/crypto/quorum-certificate-
 import type { Network, PeerName } from "../io-interfaces.ts";
 import type { Limits } from "../limits.ts";
 import type { DriverContext } from "../options.ts";
-import { awaitUnlessSlow, createPeerRanking, slowReplyMs } from "../peer-ranking.ts";
-import type { Membership } from "../seat-peer-mapping.ts";
+import { awaitUnlessSlow, createPeerRanking, slowReplyMs } from "../peers/ranking.ts";
+import type { Membership } from "../peers/seat-mapping.ts";
 import { createPeerHeights } from "./peer-heights.ts";
 
 export interface BlockSync {

@@ -11,7 +11,7 @@ import type { Execution } from "../execution/execution.ts";
 import type { Commits } from "../final-block-handler.ts";
 import type { Mempool } from "../mempool/mempool.ts";
 import type { DriverContext } from "../options.ts";
-import type { Peers } from "../peer-connections.ts";
+import type { Peers } from "../peers/connections.ts";
 import type { Signing } from "../signing/consensus-messaging.ts";
 import { createBackfill } from "./backfill.ts";
 import { createBlockSync } from "./block-sync.ts";

@@ -30,7 +30,7 @@ import type { ExecutedBlock } from "../../../protocol/ledger/types.ts";
 import type { SigningGuard } from "../../signing/double-sign-guard.ts";
 import type { Recovered, Store } from "../../storage/types.ts";
 import type { ChainView } from "../executed-state-view.ts";
-import { referenceOf } from "../mempool/batch-store.ts";
+import { referenceOf } from "../mempool/batches/store.ts";
 
 /** Number of executed states given to the core: proposals under way may name roots this far back. */
 const maxExecutedStates = 128;

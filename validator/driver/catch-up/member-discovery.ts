@@ -16,7 +16,7 @@ import { memberKeys } from "../../../protocol/crypto/bls.ts";
 import type { Network, PeerName } from "../io-interfaces.ts";
 import type { Limits } from "../limits.ts";
 import type { DriverContext } from "../options.ts";
-import { createMembership, type Membership } from "../seat-peer-mapping.ts";
+import { createMembership, type Membership } from "../peers/seat-mapping.ts";
 import { extractHandovers, followHandovers } from "./handover-transfer.ts";
 import { beginTransfer, type Transfer } from "./minimum-rate-transfer.ts";
 

@@ -13,7 +13,7 @@ import { retainedBytes, type SignedPayload } from "../../storage/history/retaine
 import { StorageFaultError } from "../../storage/storage-errors.ts";
 import { longWaitMs, maxRetainedMessages, type NeededPayload } from "../execution/needed-payloads.ts";
 import { baseHeight } from "../execution/open-ledger.ts";
-import { createPeerRanking } from "../peer-ranking.ts";
+import { createPeerRanking } from "../peers/ranking.ts";
 import type { BackfillOptions } from "./backfill.ts";
 import { fetchPayload, type PayloadSource } from "./payload-transfer.ts";
 

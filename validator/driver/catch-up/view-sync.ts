@@ -12,7 +12,7 @@ import { verifyCertificates } from "../../../protocol/crypto/quorum-certificate-
 import type { Network, PeerName } from "../io-interfaces.ts";
 import type { Limits } from "../limits.ts";
 import type { DriverContext } from "../options.ts";
-import { createPeerRanking, slowReplyMs } from "../peer-ranking.ts";
+import { createPeerRanking, slowReplyMs } from "../peers/ranking.ts";
 
 export interface ViewSyncOptions
   extends Pick<DriverContext, "clock" | "membership" | "keys" | "state" | "feed" | "penalizePeer"> {

@@ -1,9 +1,9 @@
 /** Executes final blocks in order, off the voting path, yielding to the event loop every few milliseconds. */
 import type { Block } from "../../../protocol/consensus/types.ts";
 import type { ExecutedBlock } from "../../../protocol/ledger/types.ts";
-import type { StoredBatch } from "../mempool/batch-cache.ts";
-import type { BatchFetcher } from "../mempool/batch-fetcher.ts";
-import type { BatchStore } from "../mempool/batch-store.ts";
+import type { StoredBatch } from "../mempool/batches/cache.ts";
+import type { BatchFetcher } from "../mempool/batches/fetcher.ts";
+import type { BatchStore } from "../mempool/batches/store.ts";
 import { isAuthentic } from "../mempool/message-signatures.ts";
 import type { DriverContext } from "../options.ts";
 import type { DiskGuard } from "../signing/disk-fault-guard.ts";

@@ -12,7 +12,7 @@ import { decodeSnapshot } from "../../../protocol/ledger/snapshot-codec.ts";
 import type { ExecutedKeys, Ledger } from "../../../protocol/ledger/types.ts";
 import type { Store } from "../../storage/types.ts";
 import type { Limits } from "../limits.ts";
-import type { Membership } from "../seat-peer-mapping.ts";
+import type { Membership } from "../peers/seat-mapping.ts";
 import { type Chain, openFork } from "./open-ledger.ts";
 
 /** Result of one fork. */

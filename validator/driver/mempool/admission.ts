@@ -7,8 +7,8 @@ import { creditBundle, parseMessage, recordLength } from "../../../protocol/code
 import type { Clock } from "../io-interfaces.ts";
 import type { Limits } from "../limits.ts";
 import type { Overloaded, ValidatorServices } from "../service-interfaces.ts";
-import type { SubmissionQueue } from "./submission-queue.ts";
-import { senderOf } from "./submission-validation.ts";
+import type { SubmissionQueue } from "./submission/queue.ts";
+import { senderOf } from "./submission/validation.ts";
 
 export interface Admission extends Pick<ValidatorServices, "shed"> {
   /**

@@ -4,8 +4,8 @@ import { samplePayments } from "../../../protocol/codec/testing/samples.ts";
 import { testConfig } from "../../../protocol/consensus/testing/cluster.ts";
 import { type Input, seatIndex } from "../../../protocol/consensus/types.ts";
 import { createSimClock, createSimWorld } from "../../simulator/ports/sim-clock.ts";
-import { createMembership } from "../seat-peer-mapping.ts";
-import type { SealedBatch } from "./batch-sealer.ts";
+import { createMembership } from "../peers/seat-mapping.ts";
+import type { SealedBatch } from "./batches/sealer.ts";
 import { createDissemination, type DisseminationOptions } from "./dissemination.ts";
 
 const config = testConfig({ powers: [1, 1, 1, 1] });

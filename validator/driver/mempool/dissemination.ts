@@ -6,7 +6,7 @@
 
 import { encodeGossip } from "../../../protocol/codec/gossip.ts";
 import { encodeBatchPush } from "../../../protocol/codec/peer-requests.ts";
-import { maxAllToAllMembers } from "../../../protocol/consensus/aggregators.ts";
+import { maxAllToAllMembers } from "../../../protocol/consensus/aggregation/aggregators.ts";
 import { hasEnoughHolders, isLargeBatch } from "../../../protocol/consensus/batch-index.ts";
 import type { Digest, SeatIndex } from "../../../protocol/consensus/types.ts";
 import { powerOf } from "../../../protocol/consensus/voting-power.ts";
@@ -14,8 +14,8 @@ import type { Network, PeerName } from "../io-interfaces.ts";
 import type { Limits } from "../limits.ts";
 import type { DriverContext } from "../options.ts";
 import { measureStage } from "../signing/stage-timing.ts";
-import type { SealedBatch } from "./batch-sealer.ts";
-import { type BatchStore, referenceOf } from "./batch-store.ts";
+import type { SealedBatch } from "./batches/sealer.ts";
+import { type BatchStore, referenceOf } from "./batches/store.ts";
 import type { ZoneCertifier } from "./zone-certifier.ts";
 
 export interface Dissemination {

@@ -12,7 +12,7 @@ import {
 } from "../../../protocol/codec/payment-message.ts";
 import { sha256 } from "../../../protocol/crypto/hash.ts";
 import type { ChainView } from "../executed-state-view.ts";
-import type { StoredBatch } from "./batch-cache.ts";
+import type { StoredBatch } from "./batches/cache.ts";
 
 /** The keys that failed to verify a message, so that execution does not try them again. */
 const failedKeys = new WeakMap<PaymentMessage, readonly Uint8Array[]>();

@@ -9,7 +9,7 @@ import { hashEntry } from "../../../protocol/codec/payment-bundle.ts";
 import { messageIdOf } from "../../../protocol/codec/payment-message.ts";
 import type { Digest } from "../../../protocol/consensus/types.ts";
 import { createEntryFinder, type FindEntry } from "./bundle-entry-index.ts";
-import { pendingKey } from "./submission-queue.ts";
+import { pendingKey } from "./submission/queue.ts";
 
 interface HeldMessage {
   readonly batch: Digest;

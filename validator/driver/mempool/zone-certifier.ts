@@ -10,6 +10,7 @@ import {
   encodeGossip,
   maxAttestations,
 } from "../../../protocol/codec/gossip.ts";
+import { resendRecipients } from "../../../protocol/consensus/aggregation/vote-routing.ts";
 import type {
   Attestation,
   BatchReference,
@@ -17,13 +18,12 @@ import type {
   SeatIndex,
   ZoneCertificate,
 } from "../../../protocol/consensus/types.ts";
-import { resendRecipients } from "../../../protocol/consensus/vote-routing.ts";
 import { verifyZoneCertificate } from "../../../protocol/crypto/zone-certificate.ts";
 import type { DriverContext } from "../options.ts";
 import type { DiskGuard } from "../signing/disk-fault-guard.ts";
 import { type AttestationPool, createAttestationPool } from "./attestation-pool.ts";
-import type { BatchFetcher } from "./batch-fetcher.ts";
-import type { BatchStore } from "./batch-store.ts";
+import type { BatchFetcher } from "./batches/fetcher.ts";
+import type { BatchStore } from "./batches/store.ts";
 import { absentSeats } from "./zone-availability.ts";
 
 export interface ZoneCertifier {

@@ -13,7 +13,7 @@ import {
 } from "../../../protocol/codec/payment-message.ts";
 import type { PaymentKeys } from "../../../protocol/ledger/payments/keys.ts";
 import type { Clock } from "../io-interfaces.ts";
-import type { BatchStore } from "../mempool/batch-store.ts";
+import type { BatchStore } from "../mempool/batches/store.ts";
 
 interface FoundRecord {
   readonly messageKey: Uint8Array;

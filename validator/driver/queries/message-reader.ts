@@ -5,7 +5,7 @@ import { creditBundle, type PaymentMessage } from "../../../protocol/codec/payme
 import { decodePrivatePayload, hasPrivatePayload, type PrivateItem } from "../../../protocol/codec/private-payload.ts";
 import type { Height } from "../../../protocol/consensus/types.ts";
 import type { Store } from "../../storage/types.ts";
-import type { BatchStore } from "../mempool/batch-store.ts";
+import type { BatchStore } from "../mempool/batches/store.ts";
 
 interface MessageWithPayload {
   readonly signed: PaymentMessage;

@@ -23,7 +23,7 @@ import { isPending, receiptCode } from "../../../protocol/ledger/payments/receip
 import type { KeyLocation, MessageOutcome } from "../../../protocol/ledger/types.ts";
 import type { ChainView } from "../executed-state-view.ts";
 import type { Settlement } from "../execution/settled-block-tracker.ts";
-import type { BatchStore } from "../mempool/batch-store.ts";
+import type { BatchStore } from "../mempool/batches/store.ts";
 import type { MessageIndex } from "../mempool/pending-message-index.ts";
 import type { DriverContext } from "../options.ts";
 import type { MessageState, PaymentState, PrivateResult, ValidatorServices } from "../service-interfaces.ts";

@@ -26,7 +26,7 @@ import type { ChainView } from "../executed-state-view.ts";
 import { serveEraLeaves } from "../execution/receipt-history-store.ts";
 import type { PeerName, StreamProtocol } from "../io-interfaces.ts";
 import type { Limits } from "../limits.ts";
-import type { BatchReceiver } from "../mempool/batch-receiver.ts";
+import type { BatchReceiver } from "../mempool/batches/receiver.ts";
 import type { DriverContext } from "../options.ts";
 import type { Sealer } from "../seals/sealer.ts";
 import type { StaleStateCheck } from "../signing/stale-signing-record-check.ts";

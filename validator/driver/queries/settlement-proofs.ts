@@ -32,7 +32,7 @@ import {
 import type { AuditLogger } from "../audit-logger.ts";
 import { readEraLeaves } from "../execution/receipt-history-store.ts";
 import type { Settlement } from "../execution/settled-block-tracker.ts";
-import type { BatchStore } from "../mempool/batch-store.ts";
+import type { BatchStore } from "../mempool/batches/store.ts";
 import type { DriverContext } from "../options.ts";
 import type { ProofResult, ValidatorServices } from "../service-interfaces.ts";
 import type { DiskGuard } from "../signing/disk-fault-guard.ts";

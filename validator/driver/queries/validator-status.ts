@@ -7,7 +7,7 @@ import { powerOf } from "../../../protocol/consensus/voting-power.ts";
 import { currentStandings } from "../../../protocol/ledger/membership/leader-reputation.ts";
 import type { Settlement } from "../execution/settled-block-tracker.ts";
 import type { PeerName } from "../io-interfaces.ts";
-import type { SubmissionQueue } from "../mempool/submission-queue.ts";
+import type { SubmissionQueue } from "../mempool/submission/queue.ts";
 import type { DriverContext } from "../options.ts";
 import type { ValidatorStatus } from "../service-interfaces.ts";
 import { createLivenessTracker } from "../signing/liveness-tracker.ts";

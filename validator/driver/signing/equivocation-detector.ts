@@ -5,7 +5,7 @@
  * equivocation.
  */
 import { bytesEqual } from "../../../protocol/codec/binary-reader-writer.ts";
-import { aggregatorsOf } from "../../../protocol/consensus/aggregators.ts";
+import { aggregatorsOf } from "../../../protocol/consensus/aggregation/aggregators.ts";
 import { SafetyViolationError } from "../../../protocol/consensus/certificate-handling.ts";
 import { electLeader } from "../../../protocol/consensus/leader-election.ts";
 import { lateViews } from "../../../protocol/consensus/parameters.ts";

@@ -7,7 +7,7 @@ import type {
   SeatIndex,
 } from "../../../protocol/consensus/types.ts";
 import { buildEvidence, evidenceTransaction } from "../../../protocol/ledger/membership/equivocation-evidence.ts";
-import type { Membership } from "../seat-peer-mapping.ts";
+import type { Membership } from "../peers/seat-mapping.ts";
 import type { Observer } from "../service-interfaces.ts";
 import type { Equivocation } from "./equivocation-detector.ts";
 import type { GovernancePool } from "./governance-pool.ts";

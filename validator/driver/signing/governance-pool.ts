@@ -6,8 +6,8 @@
 
 import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import { encodeGossip } from "../../../protocol/codec/gossip.ts";
-import { addToPool, type PendingTransaction } from "../../../protocol/consensus/governance-pool.ts";
-import { isEvidence, sameBytes } from "../../../protocol/consensus/governance-transaction-header.ts";
+import { addToPool, type PendingTransaction } from "../../../protocol/consensus/governance/pool.ts";
+import { isEvidence, sameBytes } from "../../../protocol/consensus/governance/transaction-header.ts";
 import { ImmutableBoundedMap } from "../../../protocol/consensus/immutable-bounded-map.ts";
 import type { State } from "../../../protocol/consensus/state.ts";
 import type { Block, GovernanceTransaction, Member } from "../../../protocol/consensus/types.ts";

@@ -4,7 +4,7 @@ import { encodeGossip } from "../../../protocol/codec/gossip.ts";
 import { parseMessage, withSignature } from "../../../protocol/codec/payment-message.ts";
 import { decodeFetchBatches, encodeBatches } from "../../../protocol/codec/peer-requests.ts";
 import { type Digest, seatIndex } from "../../../protocol/consensus/types.ts";
-import { referenceOf } from "../mempool/batch-store.ts";
+import { referenceOf } from "../mempool/batches/store.ts";
 import type { MessageOptions } from "./payment-messages.ts";
 import type { Swarm, SwarmOptions } from "./swarm.ts";
 

@@ -438,7 +438,7 @@ export const mutants: readonly Mutant[] = [
     breaks: "Certificates: ordinary requests crowd evidence out of the pools",
     edits: [
       {
-        file: "protocol/consensus/governance-pool.ts",
+        file: "protocol/consensus/governance/pool.ts",
         search: 'if (kind === "evidence" || same.length < maxPerKind) return [...pool, next];',
         replace: "return pool.length < maxPerKind ? [...pool, next] : undefined;",
       },

@@ -1,7 +1,8 @@
 /** Exports the audit trail files that an archive lacks, and tracks the archive's position. */
-import { parseCheckpointSize } from "../../../protocol/audit/signed-trail-checkpoint.ts";
-import { bundlePath, tilePath, tileWidth } from "../../../protocol/audit/tiled-merkle-tree.ts";
-import type { TrailFile } from "../../../protocol/audit/trail-builder.ts";
+
+import type { TrailFile } from "../../../protocol/audit/trail/builder.ts";
+import { parseCheckpointSize } from "../../../protocol/audit/trail/signed-checkpoint.ts";
+import { bundlePath, tilePath, tileWidth } from "../../../protocol/audit/trail/tiled-merkle-tree.ts";
 import type { Disk } from "../disk-interface.ts";
 import { readFile, replaceFile } from "../file-helpers.ts";
 import { fullPaths, listTrails } from "./files.ts";

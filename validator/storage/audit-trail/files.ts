@@ -1,7 +1,7 @@
 /** Writes the files of an audit trail, each once, and removes them when the trail drops them. */
 
-import { bundlePath, tilePath, tileWidth } from "../../../protocol/audit/tiled-merkle-tree.ts";
-import type { TrailFile } from "../../../protocol/audit/trail-builder.ts";
+import type { TrailFile } from "../../../protocol/audit/trail/builder.ts";
+import { bundlePath, tilePath, tileWidth } from "../../../protocol/audit/trail/tiled-merkle-tree.ts";
 import type { Disk } from "../disk-interface.ts";
 
 /** Permissions of files with seal keys. */

@@ -1,11 +1,11 @@
 /** Opens the audit trail of a volume: the newest one goes on, or another begins. */
 
 import { sealFirstKey } from "../../../lib/keys/trail-key.ts";
-import { keyFingerprint, keyLength } from "../../../protocol/audit/bundle-hmac-seal.ts";
-import { decodeEntryBundle } from "../../../protocol/audit/entry-bundle.ts";
-import { verifierKey } from "../../../protocol/audit/signed-trail-checkpoint.ts";
-import { bundlePath } from "../../../protocol/audit/tiled-merkle-tree.ts";
-import { decodeHead, encodeHead, type Head, newTrail } from "../../../protocol/audit/trail-builder.ts";
+import { decodeHead, encodeHead, type Head, newTrail } from "../../../protocol/audit/trail/builder.ts";
+import { keyFingerprint, keyLength } from "../../../protocol/audit/trail/bundle-hmac-seal.ts";
+import { decodeEntryBundle } from "../../../protocol/audit/trail/entry-bundle.ts";
+import { verifierKey } from "../../../protocol/audit/trail/signed-checkpoint.ts";
+import { bundlePath } from "../../../protocol/audit/trail/tiled-merkle-tree.ts";
 import type { Disk } from "../disk-interface.ts";
 import { readFile, replaceFile } from "../file-helpers.ts";
 import { readArchiveCursor } from "./export.ts";

@@ -3,7 +3,7 @@ import { ed25519Signer, verifyEd25519 } from "../../../lib/keys/ed25519.ts";
 import { openFirstKey, trailPublicKey } from "../../../lib/keys/trail-key.ts";
 import { createRandom } from "../../../lib/random.ts";
 import { type AuditRecord, parseAction } from "../../../protocol/audit/record.ts";
-import { verifyTrail } from "../../../protocol/audit/trail-verification.ts";
+import { verifyTrail } from "../../../protocol/audit/trail/verification.ts";
 import { epoch, view, zeroDigest } from "../../../protocol/consensus/types.ts";
 import { createSimDisk, type SimDisk } from "../../simulator/ports/sim-disk.ts";
 import { openStore } from "../store.ts";

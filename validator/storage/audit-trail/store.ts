@@ -5,7 +5,6 @@
  */
 
 import { createMutex } from "../../../lib/async/mutex.ts";
-import { countEntries, encodeEntryBundle } from "../../../protocol/audit/entry-bundle.ts";
 import {
   type AuditAction,
   type AuditRecord,
@@ -13,8 +12,6 @@ import {
   encodeRecord,
   timeOf,
 } from "../../../protocol/audit/record.ts";
-import { type NoteSigner, verifierKey } from "../../../protocol/audit/signed-trail-checkpoint.ts";
-import { tileWidth } from "../../../protocol/audit/tiled-merkle-tree.ts";
 import {
   appendEntries,
   encodeHead,
@@ -22,7 +19,10 @@ import {
   publishTrail,
   sizeOf,
   type TrailFile,
-} from "../../../protocol/audit/trail-builder.ts";
+} from "../../../protocol/audit/trail/builder.ts";
+import { countEntries, encodeEntryBundle } from "../../../protocol/audit/trail/entry-bundle.ts";
+import { type NoteSigner, verifierKey } from "../../../protocol/audit/trail/signed-checkpoint.ts";
+import { tileWidth } from "../../../protocol/audit/trail/tiled-merkle-tree.ts";
 import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import { digest, type TrailHead } from "../../../protocol/consensus/types.ts";
 import type { Disk } from "../disk-interface.ts";

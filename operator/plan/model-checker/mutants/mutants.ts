@@ -27,7 +27,7 @@ export const mutants: readonly PlannerMutant[] = [
     breaks: "a restart is granted whatever else is down",
     edits: [
       plan(
-        "disruption-lock.ts",
+        "disruption/lock.ts",
         "return left >= chain.quorum ? undefined : atRisk(left, chain.quorum, claim);",
         "return left >= 0 ? undefined : atRisk(left, chain.quorum, claim);",
       ),
@@ -42,7 +42,7 @@ export const mutants: readonly PlannerMutant[] = [
     breaks: "the lock, once acquired, is used whatever failed since",
     edits: [
       plan(
-        "disruption-lock.ts",
+        "disruption/lock.ts",
         "const wanted = granted !== undefined && obstacle === undefined;",
         "const wanted = granted !== undefined;",
       ),
@@ -55,7 +55,9 @@ export const mutants: readonly PlannerMutant[] = [
   {
     name: "cache trusted",
     breaks: "a broken pod is deleted even if it has recovered since it was seen",
-    edits: [plan("rolling-update.ts", 'version: voting === "no" ? pod.version : undefined,', "version: undefined,")],
+    edits: [
+      plan("rollout/rolling-update.ts", 'version: voting === "no" ? pod.version : undefined,', "version: undefined,"),
+    ],
     scenario: "rollout",
     faults: 1,
     changes: 1,
@@ -66,12 +68,12 @@ export const mutants: readonly PlannerMutant[] = [
     breaks: "a held lock does not block other claims",
     edits: [
       plan(
-        "disruption-lock.ts",
+        "disruption/lock.ts",
         "  if (lock) return continueDisruption(facts, lock, claims);",
         "  if (lock?.transaction) return continueDisruption(facts, lock, claims);",
       ),
       plan(
-        "disruption-lock.ts",
+        "disruption/lock.ts",
         'return { actions: [{ kind: "acquire-lock", claim, version, reason, message }], waits: [...waits, ...others] };',
         'return { actions: lock ? claims.flatMap((each) => each.steps(lock)) : [{ kind: "acquire-lock", claim, version, reason, message }], waits: [...waits, ...others] };',
       ),
@@ -87,16 +89,20 @@ export const mutants: readonly PlannerMutant[] = [
     breaks: "the lock is released before the seat is seen voting again, and unobserved seats count as voting",
     edits: [
       plan(
-        "disruption-lock.ts",
+        "disruption/lock.ts",
         'if (chain.voting.get(seat) === "yes" || now - lock.acquiredAt >= recoveryTimeoutMs) return undefined;',
         "if (now >= lock.acquiredAt) return undefined;",
       ),
       plan(
-        "disruption-lock.ts",
+        "disruption/lock.ts",
         '(chain.voting.get(id) === "yes" ? sum + power : sum), 0);',
         "(chain.voting.get(id) !== undefined ? sum + power : sum), 0);",
       ),
-      plan("rolling-update.ts", 'chain.voting.get(member.id) !== "yes",', "chain.voting.get(member.id) === undefined,"),
+      plan(
+        "rollout/rolling-update.ts",
+        'chain.voting.get(member.id) !== "yes",',
+        "chain.voting.get(member.id) === undefined,",
+      ),
     ],
     scenario: "rollout",
     faults: 0,
@@ -128,7 +134,7 @@ export const mutants: readonly PlannerMutant[] = [
     breaks: "a pod whose node does not answer is released, and started elsewhere",
     edits: [
       plan(
-        "repair.ts",
+        "membership/repair.ts",
         'pod !== undefined && (pod.state === "ended" || (pod.state === "unscheduled" && pod.deleting));',
         'pod !== undefined && (pod.state === "ended" || pod.deleting);',
       ),
@@ -192,7 +198,7 @@ export const mutants: readonly PlannerMutant[] = [
     name: "evictions beside the lock",
     breaks: "as many may be evicted while the operator takes a seat itself",
     edits: [
-      plan("pod-disruption-budgets.ts", "const taken = lock?.power ?? 0;", "const taken = lock === undefined ? 0 : 0;"),
+      plan("disruption/budgets.ts", "const taken = lock?.power ?? 0;", "const taken = lock === undefined ? 0 : 0;"),
     ],
     scenario: "rollout",
     faults: 1,
@@ -202,7 +208,7 @@ export const mutants: readonly PlannerMutant[] = [
   {
     name: "seat taken before catching up",
     breaks: "the set names an identity that follows nothing yet",
-    edits: [plan("repair.ts", "?? waitForCatchUp(chain, successor)", "?? undefined")],
+    edits: [plan("membership/repair.ts", "?? waitForCatchUp(chain, successor)", "?? undefined")],
     scenario: "repair",
     faults: 2,
     changes: 0,
@@ -213,12 +219,12 @@ export const mutants: readonly PlannerMutant[] = [
     breaks: "a required region may be left without a vote",
     edits: [
       plan(
-        "disruption-lock.ts",
+        "disruption/lock.ts",
         "if (of(members) >= minPower && of(rest) < minPower)",
         "if (of(members) >= minPower && of(rest) < minPower - 1_000)",
       ),
       // The scenario's required region is in a residency zone, whose own rule would protect it.
-      plan("disruption-lock.ts", "!covers(confirmedPower(left, chain))", "false"),
+      plan("disruption/lock.ts", "!covers(confirmedPower(left, chain))", "false"),
     ],
     scenario: "settlement kept",
     faults: 1,
@@ -230,7 +236,7 @@ export const mutants: readonly PlannerMutant[] = [
     breaks: "a change of the set does not count who is down",
     edits: [
       plan(
-        "disruption-lock.ts",
+        "disruption/lock.ts",
         "return left >= quorum ? undefined : atRisk(left, quorum, claim);",
         "return left >= 0 ? undefined : atRisk(left, quorum, claim);",
       ),
@@ -245,7 +251,7 @@ export const mutants: readonly PlannerMutant[] = [
     breaks: "a canary that was not shown to be worse is promoted",
     edits: [
       plan(
-        "canary.ts",
+        "rollout/canary.ts",
         "  return { ...updated, outcome: { kind: verdict.kind, message, at: now } };",
         '  const kind = verdict.kind === "Abort" ? "Abort" : "Promote";\n  return { ...updated, outcome: { kind, message, at: now } };',
       ),
@@ -259,10 +265,10 @@ export const mutants: readonly PlannerMutant[] = [
     name: "canary unbounded",
     breaks: "seats of any power get the overrides on trial",
     edits: [
-      plan("canary.ts", "while (chosen.length < canary.seats) {", "while (chosen.length < seats.length) {"),
-      plan("canary.ts", "    power([...chosen, seat]) <= chain.fault &&\n", ""),
+      plan("rollout/canary.ts", "while (chosen.length < canary.seats) {", "while (chosen.length < seats.length) {"),
+      plan("rollout/canary.ts", "    power([...chosen, seat]) <= chain.fault &&\n", ""),
       plan(
-        "canary.ts",
+        "rollout/canary.ts",
         "  if (seats.length < canary.seats) return undefined;\n  const { trial, terms } = canary;",
         "  const { trial, terms } = canary;",
       ),
@@ -277,7 +283,7 @@ export const mutants: readonly PlannerMutant[] = [
     breaks: "overrides that were aborted are tried again and again",
     edits: [
       plan(
-        "canary.ts",
+        "rollout/canary.ts",
         "  return trial ? advanceTrial(facts, chain, canary, trial) : beginTrial(facts, chain, canary);",
         "  const next = trial ? advanceTrial(facts, chain, canary, trial) : beginTrial(facts, chain, canary);\n  return next?.outcome ? undefined : next;",
       ),

@@ -7,54 +7,75 @@ export const aggregatorMutants: readonly Mutant[] = [
     breaks: "Aggregators: a member notices that finalizations leave out its region",
     edits: [
       {
-        file: "protocol/consensus/finalize-aggregation.ts",
+        file: "protocol/consensus/aggregation/finalize-votes.ts",
         search: "seat === state.self && awaitsAggregators",
         replace: "false",
       },
     ],
-    test: { file: "protocol/consensus/aggregators.test.ts", title: "a region that every aggregator leaves out" },
+    test: {
+      file: "protocol/consensus/aggregation/aggregators.test.ts",
+      title: "a region that every aggregator leaves out",
+    },
   },
   {
     name: "aggregators: fallback not answered",
     breaks: "Aggregators: members that hold a certificate answer a vote that falls back",
     edits: [{ file: "protocol/consensus/voting-rules.ts", search: "answerFallback(draft, vote);", replace: "" }],
-    test: { file: "protocol/consensus/aggregators.test.ts", title: "answer each vote that falls back" },
+    test: { file: "protocol/consensus/aggregation/aggregators.test.ts", title: "answer each vote that falls back" },
   },
   {
     name: "aggregators: no fallback",
     breaks: "Aggregators: an unanswered vote goes to all members",
     edits: [
-      { file: "protocol/consensus/vote-routing.ts", search: "!vote || !isUnanswered(state, vote)", replace: "true" },
+      {
+        file: "protocol/consensus/aggregation/vote-routing.ts",
+        search: "!vote || !isUnanswered(state, vote)",
+        replace: "true",
+      },
     ],
-    test: { file: "protocol/consensus/aggregators.test.ts", title: "if every aggregator is silent" },
+    test: { file: "protocol/consensus/aggregation/aggregators.test.ts", title: "if every aggregator is silent" },
   },
   {
     name: "aggregators: needless fallback",
     breaks: "Aggregators: an answered vote goes to no other member",
     edits: [
-      { file: "protocol/consensus/vote-routing.ts", search: "!vote || !isUnanswered(state, vote)", replace: "!vote" },
+      {
+        file: "protocol/consensus/aggregation/vote-routing.ts",
+        search: "!vote || !isUnanswered(state, vote)",
+        replace: "!vote",
+      },
     ],
-    test: { file: "protocol/consensus/aggregators.test.ts", title: "healthy members vote only" },
+    test: { file: "protocol/consensus/aggregation/aggregators.test.ts", title: "healthy members vote only" },
   },
   {
     name: "aggregators: unseen member stays quiet",
     breaks: "Aggregators: a member that certificates leave out votes to all",
     edits: [
-      { file: "protocol/consensus/vote-routing.ts", search: "view - state.seenIn >= maxUnseenViews", replace: "false" },
+      {
+        file: "protocol/consensus/aggregation/vote-routing.ts",
+        search: "view - state.seenIn >= maxUnseenViews",
+        replace: "false",
+      },
     ],
-    test: { file: "protocol/consensus/aggregators.test.ts", title: "a member that every aggregator leaves out" },
+    test: {
+      file: "protocol/consensus/aggregation/aggregators.test.ts",
+      title: "a member that every aggregator leaves out",
+    },
   },
   {
     name: "aggregators: censored region stays quiet",
     breaks: "Aggregators: a region that finalizations leave out votes to all",
     edits: [
       {
-        file: "protocol/consensus/vote-routing.ts",
+        file: "protocol/consensus/aggregation/vote-routing.ts",
         search: 'kind === "finalize" && isOwnRegionMissed(state)',
         replace: "false",
       },
     ],
-    test: { file: "protocol/consensus/aggregators.test.ts", title: "a region that every aggregator leaves out" },
+    test: {
+      file: "protocol/consensus/aggregation/aggregators.test.ts",
+      title: "a region that every aggregator leaves out",
+    },
   },
   {
     name: "aggregators: signers are not live",
@@ -62,19 +83,27 @@ export const aggregatorMutants: readonly Mutant[] = [
     edits: [
       { file: "protocol/consensus/member-activity.ts", search: "activity.set(seat, seen)", replace: "void seen" },
     ],
-    test: { file: "protocol/consensus/aggregators.test.ts", title: "healthy members vote only" },
+    test: { file: "protocol/consensus/aggregation/aggregators.test.ts", title: "healthy members vote only" },
   },
   {
     name: "aggregators: one region",
     breaks: "Aggregators: they are drawn from different regions",
-    edits: [{ file: "protocol/consensus/aggregators.ts", search: "elsewhere.length > 0", replace: "false" }],
-    test: { file: "protocol/consensus/aggregators.test.ts", title: "members of other regions" },
+    edits: [
+      { file: "protocol/consensus/aggregation/aggregators.ts", search: "elsewhere.length > 0", replace: "false" },
+    ],
+    test: { file: "protocol/consensus/aggregation/aggregators.test.ts", title: "members of other regions" },
   },
   {
     name: "aggregators: barred seats drawn",
     breaks: "Aggregators: convicted and demoted seats collect no votes",
-    edits: [{ file: "protocol/consensus/aggregators.ts", search: "?.power && !barred.has(seat)", replace: "?.power" }],
-    test: { file: "protocol/consensus/aggregators.test.ts", title: "member is no aggregator" },
+    edits: [
+      {
+        file: "protocol/consensus/aggregation/aggregators.ts",
+        search: "?.power && !barred.has(seat)",
+        replace: "?.power",
+      },
+    ],
+    test: { file: "protocol/consensus/aggregation/aggregators.test.ts", title: "member is no aggregator" },
   },
   {
     name: "aggregators: received certificates withheld",
@@ -86,25 +115,25 @@ export const aggregatorMutants: readonly Mutant[] = [
         replace: "if (assembledHere && isAggregator(state, view) && ",
       },
     ],
-    test: { file: "protocol/consensus/aggregators.test.ts", title: "that it only received" },
+    test: { file: "protocol/consensus/aggregation/aggregators.test.ts", title: "that it only received" },
   },
   {
     name: "aggregators: late votes one by one",
     breaks: "Aggregators: late votes are verified as one sum",
     edits: [
       {
-        file: "protocol/consensus/finalize-aggregation.ts",
+        file: "protocol/consensus/aggregation/finalize-votes.ts",
         search: "!isDue && !completesRegions",
         replace: "!held && !isDue && !completesRegions",
       },
     ],
-    test: { file: "protocol/consensus/aggregators.test.ts", title: "verifies later votes as one sum" },
+    test: { file: "protocol/consensus/aggregation/aggregators.test.ts", title: "verifies later votes as one sum" },
   },
   {
     name: "aggregators: forgers forgotten",
     breaks: "Aggregators: a forger's vote is verified before it enters a sum",
     edits: [{ file: "protocol/consensus/voting-rules.ts", search: "state.forgers.has(from)", replace: "false" }],
-    test: { file: "protocol/consensus/aggregators.test.ts", title: "enters a sum only after" },
+    test: { file: "protocol/consensus/aggregation/aggregators.test.ts", title: "enters a sum only after" },
   },
   {
     name: "aggregators: forgers never count",
@@ -112,7 +141,7 @@ export const aggregatorMutants: readonly Mutant[] = [
     edits: [
       { file: "protocol/consensus/voting-rules.ts", search: "recordVote(draft, vote, false)", replace: "void vote" },
     ],
-    test: { file: "protocol/consensus/aggregators.test.ts", title: "enters a sum only after" },
+    test: { file: "protocol/consensus/aggregation/aggregators.test.ts", title: "enters a sum only after" },
   },
   {
     name: "aggregators: nullify votes not passed on",

@@ -21,12 +21,12 @@ export const batchMutants: readonly Mutant[] = [
     breaks: "a batch counts as held while the disk still works on it",
     edits: [
       {
-        file: "validator/driver/mempool/batch-store.ts",
+        file: "validator/driver/mempool/batches/store.ts",
         search: "await guard.persist([...entries,",
         replace: "void guard.persist([...entries,",
       },
       // The member that received it looks again before it answers.
-      { file: "validator/driver/mempool/batch-receiver.ts", search: "!batches.isHeld(digest)", replace: "false" },
+      { file: "validator/driver/mempool/batches/receiver.ts", search: "!batches.isHeld(digest)", replace: "false" },
     ],
     scenario: "all-killed",
     seeds: 5,
@@ -37,7 +37,7 @@ export const batchMutants: readonly Mutant[] = [
     breaks: "accepted needs direct acknowledgements from members with more than F power, or a final block",
     edits: [
       {
-        file: "validator/driver/mempool/submit-handler.ts",
+        file: "validator/driver/mempool/submission/handler.ts",
         search: "if (options.state().finalBatches.has(batch)) return",
         replace: "if (options.state()) return",
       },
@@ -51,7 +51,7 @@ export const batchMutants: readonly Mutant[] = [
     breaks: "a member's quota holds only for batches that it pushes",
     edits: [
       {
-        file: "validator/driver/mempool/batch-fetcher.ts",
+        file: "validator/driver/mempool/batches/fetcher.ts",
         search: "(wanted.get(digest) ?? entries.get(digest))?.payer",
         replace: "undefined",
       },
@@ -65,7 +65,7 @@ export const batchMutants: readonly Mutant[] = [
     breaks: "a private payload must match its commitment",
     edits: [
       {
-        file: "validator/driver/mempool/batch-receiver.ts",
+        file: "validator/driver/mempool/batches/receiver.ts",
         search: "!(yield* matchesMessage(message, items.value, sha256))",
         replace: "false",
       },

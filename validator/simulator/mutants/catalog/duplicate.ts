@@ -43,9 +43,13 @@ export const duplicateMutants: readonly Mutant[] = [
     name: "admission before duplicates",
     breaks: "a settled payment is never refused as late",
     edits: [
-      { file: "validator/driver/mempool/submit-handler.ts", search: "return cause && ", replace: "return cause;\n" },
+      {
+        file: "validator/driver/mempool/submission/handler.ts",
+        search: "return cause && ",
+        replace: "return cause;\n",
+      },
     ],
-    test: { file: "validator/driver/mempool/submission-refusal.test.ts", title: "never refused as late" },
+    test: { file: "validator/driver/mempool/submission/refusal.test.ts", title: "never refused as late" },
   },
   {
     name: "forgotten dates accepted",

@@ -167,7 +167,7 @@ export const leaderMutants: readonly Mutant[] = [
     breaks: "a full pool evicts from the signer with the most requests",
     edits: [
       {
-        file: "protocol/consensus/governance-pool.ts",
+        file: "protocol/consensus/governance/pool.ts",
         search: "= pickRequestToEvict(same, next)",
         replace: "= undefined",
       },

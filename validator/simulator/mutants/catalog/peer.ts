@@ -101,7 +101,7 @@ export const peerMutants: readonly Mutant[] = [
     breaks: "a message that only waits uses up no id",
     edits: [
       {
-        file: "validator/driver/mempool/submit-handler.ts",
+        file: "validator/driver/mempool/submission/handler.ts",
         search: "return whenOrdered(held.batch, submission);",
         replace: "return whenOrdered(held.batch, submission);\nif (held) return duplicate;",
       },
@@ -133,7 +133,7 @@ export const peerMutants: readonly Mutant[] = [
     breaks: "regions that sign in turns are suspected too",
     edits: [
       {
-        file: "protocol/consensus/region-coverage.ts",
+        file: "protocol/consensus/regions/coverage.ts",
         search: "return blocks >= share * suspectBlocks &&",
         replace: "return lacking.length === uncovered.size && blocks >= share * suspectBlocks &&",
       },
@@ -145,24 +145,24 @@ export const peerMutants: readonly Mutant[] = [
     breaks: "a region that fails repeatedly stays degraded for ever longer",
     edits: [
       {
-        file: "protocol/consensus/region-coverage.ts",
+        file: "protocol/consensus/regions/coverage.ts",
         search: "minOutageMs * 2 ** (times - 1)",
         replace: "minOutageMs",
       },
     ],
-    test: { file: "protocol/consensus/faulty-region.test.ts", title: "signs only while it is not required" },
+    test: { file: "protocol/consensus/regions/faulty-region.test.ts", title: "signs only while it is not required" },
   },
   {
     name: "suspicion not refuted",
     breaks: "a member that has the signature of a suspected region shows it",
     edits: [
       {
-        file: "protocol/consensus/region-liveness-votes.ts",
+        file: "protocol/consensus/regions/liveness-votes.ts",
         search: "if (proof) rebroadcast",
         replace: "if (false) rebroadcast",
       },
     ],
-    test: { file: "protocol/consensus/faulty-region.test.ts", title: "accuses itself" },
+    test: { file: "protocol/consensus/regions/faulty-region.test.ts", title: "accuses itself" },
   },
   {
     name: "nullified views not fetched",
@@ -255,12 +255,12 @@ export const peerMutants: readonly Mutant[] = [
     breaks: "relayed gossip needs its author's signature",
     edits: [
       {
-        file: "validator/network/gossip.ts",
+        file: "validator/network/gossip/gossip.ts",
         search: "!isSingleHop && !verifyEnvelope(envelope, topic)",
         replace: "false",
       },
     ],
-    test: { file: "validator/network/gossip.test.ts", title: "needs its author's signature" },
+    test: { file: "validator/network/gossip/gossip.test.ts", title: "needs its author's signature" },
   },
   {
     name: "every proposal verified",
@@ -303,7 +303,7 @@ export const peerMutants: readonly Mutant[] = [
     breaks: "gossip needs its author's signature or connection",
     edits: [
       {
-        file: "validator/network/gossip.ts",
+        file: "validator/network/gossip/gossip.ts",
         search: "!isSingleHop && !verifyEnvelope(envelope, topic)",
         replace: "false",
       },

@@ -91,7 +91,7 @@ export const singleMemberMutants: readonly Mutant[] = [
     breaks: "Governance in blocks: a leader repeats orders at will",
     edits: [
       {
-        file: "protocol/consensus/governance-transaction-selection.ts",
+        file: "protocol/consensus/governance/selection.ts",
         search: "used < orderQuotaBytes",
         replace: "true",
       },
@@ -101,14 +101,14 @@ export const singleMemberMutants: readonly Mutant[] = [
   {
     name: "regions only as a list",
     breaks: "Silent regions: members that disagree on the list degrade none",
-    edits: [{ file: "protocol/consensus/region-coverage.ts", search: "regions.filter(isOverdue)", replace: "[]" }],
-    test: { file: "protocol/consensus/many-regions.test.ts", title: "one by one" },
+    edits: [{ file: "protocol/consensus/regions/coverage.ts", search: "regions.filter(isOverdue)", replace: "[]" }],
+    test: { file: "protocol/consensus/regions/many-regions.test.ts", title: "one by one" },
   },
   {
     name: "regions in any number of lists",
     breaks: "Silent regions: a member's votes are unbounded",
-    edits: [{ file: "protocol/consensus/region-liveness-votes.ts", search: "regions.length > 1", replace: "false" }],
-    test: { file: "protocol/consensus/many-regions.test.ts", title: "every subset" },
+    edits: [{ file: "protocol/consensus/regions/liveness-votes.ts", search: "regions.length > 1", replace: "false" }],
+    test: { file: "protocol/consensus/regions/many-regions.test.ts", title: "every subset" },
   },
   {
     name: "convicted member leads",

@@ -1,0 +1,148 @@
+/** Status reports: pacs.002 for a file and its payments. */
+
+import type { Recipient } from "../bank-profiles.ts";
+import { agentXml, messageIdXml } from "../envelope.ts";
+import { escapeXml, optionalXml, xmlText } from "../escape.ts";
+import { dayAt, formatTime } from "../field-validation.ts";
+import type { Version } from "../pacs008-types.ts";
+import { isUetr } from "../uetr.ts";
+
+/**
+ * The ISO external status codes that this gateway reports: ACTC accepted (its batches are durable), ACSP ordered, ACSC
+ * settled, PDNG waiting in the ledger, PART some payments refused or rejected, RJCT rejected.
+ */
+export type Status = "ACTC" | "ACSP" | "PDNG" | "ACSC" | "PART" | "RJCT";
+
+/** A code of `ExternalStatusReason1Code` and a sentence, which is cut to the length that the schema allows. */
+export interface StatusReason {
+  readonly code: string;
+  readonly message: string;
+}
+
+/** One payment of the report. */
+export interface TransactionStatus {
+  /** Names an attempt that is or was pending in the ledger, hexadecimal. Like `pending`, it is in JSON only. */
+  readonly pendingId?: string | undefined;
+  readonly pending?:
+    | { readonly waitsFor: "decision" | "funds" | "date" | "review"; readonly deadline?: string }
+    | undefined;
+  readonly instructionId: string | undefined;
+  readonly endToEndId: string | undefined;
+  readonly transactionId: string | undefined;
+  /** Given or derived. XML carries only given ones, because the schema admits no others. */
+  readonly uetr: string | undefined;
+  /** The UETR in a document other than pacs.008, whose key is always derived. */
+  readonly statedUetr?: string | undefined;
+  readonly status: Exclude<Status, "PART">;
+  readonly reason: StatusReason | undefined;
+  /** The business day that booked it, YYYY-MM-DD. */
+  readonly settlementDate?: string | undefined;
+  /** What could not be checked, in at most 105 characters. */
+  readonly note?: string | undefined;
+}
+
+export interface StatusReport {
+  /** MsgId of at most 35 characters; the same report has the same id. */
+  readonly messageId: string;
+  /** ms since the Unix epoch. */
+  readonly time: number;
+  /** Name and version of the original; undefined when it could not be read. */
+  readonly version: Version | undefined;
+  readonly original: {
+    readonly messageId: string | undefined;
+    readonly creationTime: string | undefined;
+    readonly numberOfTransactions: string | undefined;
+    readonly controlSum: string | undefined;
+  };
+  readonly status: Status;
+  /** It lists only some of the file's payments, so it has no `GrpSts`, which a bank would apply to the others too. */
+  readonly isExcerpt?: boolean;
+  /** Why the whole file is rejected. */
+  readonly reasons: readonly StatusReason[];
+  /** What the status does not cover, in at most 105 characters. */
+  readonly note?: string | undefined;
+  readonly transactions: readonly TransactionStatus[];
+}
+
+/** Schemes have no status between receipt and outcome, and in some ACTC or ACSP means that the creditor's bank agrees. */
+function statusFor(status: Status, to: Recipient | undefined): string {
+  if (to === undefined || status === "RJCT" || status === "PART") return status;
+  return status === "ACSC" ? to.profile.settled : "PDNG";
+}
+
+const headerXml = ({ messageId, time }: StatusReport, to: Recipient | undefined, agents = ""): string =>
+  `<FIToFIPmtStsRpt><GrpHdr><MsgId>${messageIdXml(messageId, to?.profile)}</MsgId><CreDtTm>${formatTime(time)}</CreDtTm>${agents}</GrpHdr>`;
+
+const originalXml = ({ messageId, creationTime }: StatusReport["original"], version = "pacs.008.001"): string =>
+  `<OrgnlMsgId>${escapeXml(messageId ?? "NOTPROVIDED")}</OrgnlMsgId><OrgnlMsgNmId>${escapeXml(version)}</OrgnlMsgNmId>${optionalXml("OrgnlCreDtTm", creationTime)}`;
+
+/** Writes the root of a report with a group status, payment by payment. */
+export function* groupReportXml(report: StatusReport, to: Recipient | undefined): Generator<string> {
+  const { original } = report;
+  const head = [
+    headerXml(report, to, to && agentXml("InstdAgt", to.agent)),
+    `<OrgnlGrpInfAndSts>${originalXml(original, report.version)}`,
+    optionalXml("OrgnlNbOfTxs", original.numberOfTransactions),
+    optionalXml("OrgnlCtrlSum", original.controlSum),
+    report.isExcerpt ? "" : `<GrpSts>${statusFor(report.status, to)}</GrpSts>`,
+    ...report.reasons.map(reasonXml),
+    `${noteXml(report.note)}</OrgnlGrpInfAndSts>`,
+  ];
+  yield head.join("");
+  let count = 0;
+  for (const one of report.transactions) {
+    const id = to ? `<StsId>${xmlText(report.messageId, 27)}-${++count}</StsId>` : "";
+    yield `<TxInfAndSts>${id}${referencesXml(one)}<TxSts>${statusFor(one.status, to)}</TxSts>${one.reason ? reasonXml(one.reason) : ""}${noteXml(one.note)}${dateXml(one)}</TxInfAndSts>`;
+  }
+  yield "</FIToFIPmtStsRpt>";
+}
+
+/** Writes the root of a report on at most one payment, with everything in the transaction, for a profile with a header. */
+export function transactionReportXml(report: StatusReport, to: Recipient): string {
+  const {
+    time,
+    transactions: [one],
+  } = report;
+  const isFedwire = to.profile.hasFedwireReports;
+  const reasons = one?.reason ? [one.reason] : report.reasons;
+  const notes = [report.note, one?.note].filter((note) => note !== undefined);
+  // Fedwire's schema demands both, also where only the ledger's key of a payment is left.
+  const { messageId = `${dayAt(time)}NOTKNOWN000000`, creationTime = formatTime(time) } = report.original;
+  const original = isFedwire ? { ...report.original, messageId, creationTime } : report.original;
+  return [
+    `${headerXml(report, to)}<TxInfAndSts><OrgnlGrpInf>${originalXml(original, report.version)}</OrgnlGrpInf>`,
+    one && (isFedwire ? optionalXml("OrgnlUETR", uetrOf(one)) : referencesXml(one)),
+    `<TxSts>${statusFor(one?.status ?? report.status, to)}</TxSts>`,
+    ...(isFedwire
+      ? [...reasons, ...notes.map((message) => ({ code: "NARR", message }))].map(proprietaryReasonXml)
+      : [...reasons.map(reasonXml), ...notes.map(noteXml)]),
+    one && dateXml(one),
+    `${agentXml("InstgAgt", to.profile.header?.operator ?? to.agent)}${agentXml("InstdAgt", to.agent)}</TxInfAndSts></FIToFIPmtStsRpt>`,
+  ].join("");
+}
+
+/** Returns the UETR that the payment's document had, if any. */
+export function uetrOf({ uetr = "", statedUetr = uetr }: TransactionStatus): string | undefined {
+  return isUetr(statedUetr) ? statedUetr : undefined;
+}
+
+const referencesXml = (one: TransactionStatus): string =>
+  `${optionalXml("OrgnlInstrId", one.instructionId)}${optionalXml("OrgnlEndToEndId", one.endToEndId)}${optionalXml("OrgnlTxId", one.transactionId)}${optionalXml("OrgnlUETR", uetrOf(one))}`;
+
+const dateXml = ({ settlementDate: date }: TransactionStatus): string =>
+  date === undefined ? "" : `<FctvIntrBkSttlmDt><Dt>${date}</Dt></FctvIntrBkSttlmDt>`;
+
+const noteXml = (note: string | undefined): string =>
+  note === undefined ? "" : `<StsRsnInf><AddtlInf>${xmlText(note, 105)}</AddtlInf></StsRsnInf>`;
+
+const proprietaryReasonXml = ({ code, message }: StatusReason): string =>
+  `<StsRsnInf><Rsn><Prtry>${escapeXml(code)}</Prtry></Rsn><AddtlInf>${xmlText(message || code, 105)}</AddtlInf></StsRsnInf>`;
+
+/** Splits the sentence into lines, since the schema allows 105 characters in each. */
+function reasonXml(reason: StatusReason): string {
+  const lines: string[] = [];
+  for (let at = 0; at < reason.message.length && lines.length < 4; at += 105) {
+    lines.push(`<AddtlInf>${xmlText(reason.message.slice(at, at + 105), 105)}</AddtlInf>`);
+  }
+  return `<StsRsnInf><Rsn><Cd>${escapeXml(reason.code)}</Cd></Rsn>${lines.join("")}</StsRsnInf>`;
+}

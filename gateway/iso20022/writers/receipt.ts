@@ -1,0 +1,38 @@
+/** Receipts for documents with one transaction that are no payments to another bank. */
+import { hash } from "node:crypto";
+import type { BankProfile } from "../bank-profiles.ts";
+import { messageIdXml } from "../envelope.ts";
+import { optionalXml, xmlText } from "../escape.ts";
+import { formatTime } from "../field-validation.ts";
+import type { StatusReport } from "./pacs002-status.ts";
+
+/** Writes camt.025: the first `ReqHdlg` has the status, and further ones have the reasons. */
+export function receiptXml(report: StatusReport, isNotice: boolean, profile: BankProfile | undefined): string {
+  const {
+    messageId,
+    time,
+    original,
+    version,
+    status,
+    transactions: [transaction],
+  } = report;
+  const isDelivered = isNotice && status === "ACSC";
+  const first = { code: status, message: isDelivered ? "delivered to the assignee; no money moved" : report.note };
+  const handling = [first, ...report.reasons, ...(transaction?.reason ? [transaction.reason] : [])].map(
+    ({ code, message }) =>
+      `<ReqHdlg>${optionalXml("StsCd", code)}${message ? `<Desc>${xmlText(message, 140)}</Desc>` : ""}</ReqHdlg>`,
+  );
+  const id = optionalXml("TxId", transaction?.transactionId);
+  return [
+    `<Rct><MsgHdr><MsgId>${messageIdXml(messageId, profile)}</MsgId><CreDtTm>${formatTime(time)}</CreDtTm></MsgHdr><RctDtls>`,
+    `<OrgnlMsgId>${optionalXml("MsgId", original.messageId || "NOTPROVIDED")}${optionalXml("MsgNmId", version)}</OrgnlMsgId>`,
+    `${id && `<OrgnlPmtId>${id}</OrgnlPmtId>`}${handling.join("")}</RctDtls></Rct>`,
+  ].join("");
+}
+
+/** Writes admi.007, by which Fedwire acknowledges a message without value. */
+export function acknowledgementXml({ messageId, time, original, version }: StatusReport): string {
+  const id = hash("sha256", messageId).slice(0, 34).toUpperCase();
+  const related = optionalXml("Ref", original.messageId || "NOTPROVIDED") + optionalXml("MsgNm", version);
+  return `<RctAck><MsgId><MsgId>${id}</MsgId><CreDtTm>${formatTime(time)}</CreDtTm></MsgId><Rpt><RltdRef>${related}</RltdRef><ReqHdlg><StsCd>TS01</StsCd></ReqHdlg></Rpt></RctAck>`;
+}

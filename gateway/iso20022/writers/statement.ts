@@ -1,0 +1,123 @@
+/**
+ * Writes camt.052, .053 and .054 in version 08. Many readers get other valid shapes wrong without an error, so read
+ * docs/integration/statements.md before changing this one.
+ */
+import type { Currency } from "../../../protocol/ledger/accounts/currencies.ts";
+import { escapeXml, unescapeXml, xmlText } from "../escape.ts";
+import { formatDate, formatTime } from "../field-validation.ts";
+import { formatMinorUnits } from "../money.ts";
+import type { PrivateFields } from "../private-fields.ts";
+import { isUetr } from "../uetr.ts";
+
+const FORMS = {
+  "camt.052": { root: "BkToCstmrAcctRpt", body: "Rpt", lastBalance: "ITBD" },
+  "camt.053": { root: "BkToCstmrStmt", body: "Stmt", lastBalance: "CLBD" },
+  "camt.054": { root: "BkToCstmrDbtCdtNtfctn", body: "Ntfctn", lastBalance: "" },
+} as const;
+
+/** Amounts are in minor units, times in ms since the Unix epoch, dates yyyymmdd. */
+export interface StatementHeader {
+  readonly name: keyof typeof FORMS;
+  /** At most 35 characters; the same for the same bookings. */
+  readonly id: string;
+  readonly time: number;
+  /** `id` stands in for a missing IBAN. `owner`: BIC. */
+  readonly account: { readonly iban: string | undefined; readonly id: string; readonly owner: string };
+  readonly currency: Currency;
+  /** Absent in a notification. */
+  readonly day?: {
+    readonly date: number;
+    readonly from: number;
+    readonly to: number;
+    readonly opening: bigint;
+    readonly closing: bigint;
+  };
+}
+
+export interface StatementEntry {
+  /** Unique within the chain. */
+  readonly reference: string;
+  /** Minor units; negative for a debit. */
+  readonly amount: bigint;
+  /** Business date, yyyymmdd. */
+  readonly date: number;
+  /** Family and subfamily of ISO's bank transaction codes, in the domain PMNT. */
+  readonly code: readonly [string, string];
+  readonly uetr: string | undefined;
+  /** BICs of the owners of the debited and the credited account. */
+  readonly agents: readonly [string, string] | undefined;
+  readonly fields?: PrivateFields | undefined;
+  readonly note?: string | undefined;
+}
+
+const element = (name: string, content: string | undefined) => (content ? `<${name}>${content}</${name}>` : "");
+const amountXml = (amount: bigint, { code, digits }: Currency) =>
+  `<Amt Ccy="${code}">${formatMinorUnits(amount < 0n ? -amount : amount, digits)}</Amt>`;
+const signedXml = (amount: bigint, currency: Currency) =>
+  amountXml(amount, currency) + element("CdtDbtInd", amount < 0n ? "DBIT" : "CRDT");
+const dateXml = (name: string, date: number) => element(name, element("Dt", formatDate(date)));
+
+/** Returns the XML before and after the entries. */
+export function writeStatementFrame({ name, id, time, account, currency, day }: StatementHeader): [string, string] {
+  const { root, body, lastBalance } = FORMS[name];
+  const created = element("CreDtTm", formatTime(time));
+  const balance = (type: string, amount: bigint, date: number) =>
+    `<Bal><Tp><CdOrPrtry><Cd>${type}</Cd></CdOrPrtry></Tp>${signedXml(amount, currency)}${dateXml("Dt", date)}</Bal>\n`;
+  const number = account.iban ? element("IBAN", escapeXml(account.iban)) : element("Othr", element("Id", account.id));
+  const head = [
+    `<?xml version="1.0" encoding="UTF-8"?>\n<Document xmlns="urn:iso:std:iso:20022:tech:xsd:${name}.001.08">`,
+    `<${root}><GrpHdr><MsgId>${id}</MsgId>${created}</GrpHdr>\n<${body}><Id>${id}</Id>`,
+    day && element("ElctrncSeqNb", String(day.date)),
+    created,
+    day && element("FrToDt", element("FrDtTm", formatTime(day.from)) + element("ToDtTm", formatTime(day.to))),
+    `<Acct><Id>${number}</Id><Ccy>${currency.code}</Ccy>`,
+    `<Ownr><Id><OrgId><AnyBIC>${account.owner}</AnyBIC></OrgId></Id></Ownr></Acct>\n`,
+    day && balance("OPBD", day.opening, day.date) + balance(lastBalance, day.closing, day.date),
+  ];
+  return [head.join(""), `</${body}></${root}></Document>\n`];
+}
+
+export function writeStatementEntry(entry: StatementEntry, currency: Currency): string {
+  const { reference, amount, date, code, agents, fields, note } = entry;
+  const id = (name: string, value = "") => element(name, textXml(value, 35));
+  const agent = (name: string, bic: string) => element(name, element("FinInstnId", element("BICFI", bic)));
+  const uetr = [entry.uetr, fields?.statedUetr].find((each) => each !== undefined && isUetr(each));
+  const parties = fields?.parties ?? "";
+  return [
+    `<Ntry><NtryRef>${reference}</NtryRef>${signedXml(amount, currency)}<Sts><Cd>BOOK</Cd></Sts>`,
+    `${dateXml("BookgDt", date)}${dateXml("ValDt", date)}<AcctSvcrRef>${reference}</AcctSvcrRef>`,
+    `<BkTxCd><Domn><Cd>PMNT</Cd><Fmly><Cd>${code[0]}</Cd><SubFmlyCd>${code[1]}</SubFmlyCd></Fmly></Domn></BkTxCd>`,
+    `<NtryDtls><TxDtls><Refs>${id("MsgId", fields?.messageId)}<AcctSvcrRef>${reference}</AcctSvcrRef>`,
+    `${id("InstrId", fields?.instructionId)}${id("EndToEndId", fields?.endToEndId)}`,
+    `${element("UETR", uetr)}${id("TxId", fields?.transactionId)}</Refs>`,
+    `${signedXml(amount, currency)}<AmtDtls><TxAmt>${amountXml(amount, currency)}</TxAmt></AmtDtls>`,
+    element("RltdPties", partyXml(parties, "Dbtr") + partyXml(parties, "Cdtr")),
+    agents && element("RltdAgts", agent("InstgAgt", agents[0]) + agent("InstdAgt", agents[1])),
+    element("RmtInf", remittanceXml(contentOf(parties, "RmtInf"))),
+    `</TxDtls></NtryDtls>${element("AddtlNtryInf", note)}</Ntry>\n`,
+  ].join("");
+}
+
+/** Cuts between characters: the schema counts those, and half of one is not XML. */
+const textXml = (text: string, characters: number) =>
+  xmlText([...text.slice(0, 2 * characters)].slice(0, characters).join(""), Number.POSITIVE_INFINITY);
+
+/** The sender wrote this XML, in any version. Only text is taken from it, so it cannot add to a statement. */
+function contentOf(xml: string, name: string): string {
+  const start = xml.indexOf(`<${name}>`);
+  const end = start < 0 ? -1 : xml.indexOf(`</${name}>`, start);
+  return end < 0 ? "" : xml.slice(start + name.length + 2, end);
+}
+
+const copyText = (xml: string, name: string, characters: number) =>
+  element(name, textXml(unescapeXml(contentOf(xml, name).slice(0, 6 * characters)), characters));
+
+function partyXml(parties: string, role: "Dbtr" | "Cdtr"): string {
+  const iban = contentOf(contentOf(parties, `${role}Acct`), "IBAN");
+  const account = /^[A-Z]{2}\d{2}[a-zA-Z0-9]{1,30}$/.test(iban) ? element("Id", element("IBAN", iban)) : "";
+  return element(role, element("Pty", copyText(contentOf(parties, role), "Nm", 140))) + element(`${role}Acct`, account);
+}
+
+const remittanceXml = (xml: string) =>
+  copyText(xml, "Ustrd", 140) +
+  element("Strd", element("CdtrRefInf", copyText(contentOf(xml, "CdtrRefInf"), "Ref", 35)));

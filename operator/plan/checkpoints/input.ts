@@ -1,0 +1,88 @@
+/** The observed state from which checkpoints are planned. */
+import type { SwarmCheckpointStatus } from "../../api/swarm-checkpoint.ts";
+import type { Condition } from "../observed-state-types.ts";
+
+/** The spec's policy for checkpoints. Times in ms. */
+export interface CheckpointPolicy {
+  /** Five cron fields, UTC. */
+  readonly schedule: string | undefined;
+  readonly everyBlocks: number | undefined;
+  /** Number of scheduled checkpoints that are kept, the newest ones. */
+  readonly retention: number;
+  readonly maxAge: number;
+  readonly verify: boolean;
+}
+
+/** A SwarmCheckpoint as it stands in the API. */
+export interface ObservedCheckpoint {
+  readonly name: string;
+  readonly uid: string;
+  readonly generation: number;
+  /** ms since the Unix epoch. */
+  readonly createdAt: number;
+  /**
+   * Whether the swarm's `checkpoints` policy made it, by schedule or by height; only these are deleted by retention.
+   */
+  readonly scheduled: boolean;
+  readonly deleting: boolean;
+  readonly verify: boolean;
+  /** Whether a destination is known. */
+  readonly hasDestination: boolean;
+  readonly status: SwarmCheckpointStatus | undefined;
+}
+
+/** The result that a run's pod reported at its end (protocol/checkpoint/pod-termination-message.ts). */
+export interface RunResult {
+  readonly written?:
+    | undefined
+    | {
+        readonly chainId: string;
+        readonly height: number;
+        readonly epoch: number;
+        readonly stateRoot: string;
+        readonly manifest: string;
+        readonly manifestDigest: string;
+        readonly chunks: number;
+        readonly bytes: number;
+        readonly completedAt: number;
+      };
+  readonly verification?:
+    | undefined
+    | { readonly verifiedAt: number; readonly replayedTo: number; readonly stateRoot: string };
+  /** Set when the audit trails were stored, which comes after the verification. */
+  readonly archived?: undefined | { readonly trails: number };
+  readonly failure?: undefined | { readonly reason: string; readonly message: string };
+}
+
+/** A pod that works on a checkpoint. */
+export interface ObservedRun {
+  readonly checkpoint: string;
+  readonly pod: string;
+  readonly podUid: string;
+  readonly deleting: boolean;
+  /** Whether it was deleted and stays only because its node does not answer. */
+  readonly abandoned: boolean;
+  /** Whether its program has begun. */
+  readonly started: boolean;
+  /** ms since the Unix epoch. */
+  readonly createdAt: number;
+  readonly end: { readonly at: number; readonly result: RunResult } | undefined;
+}
+
+export interface CheckpointSnapshot {
+  readonly swarm: string;
+  /** ms since the Unix epoch. */
+  readonly createdAt: number;
+  readonly generation: number;
+  /** Hexadecimal; "" before genesis. */
+  readonly chainId: string;
+  /** Newest proven height of the chain. */
+  readonly height: number;
+  /** Why no run may start now; "" when one may. */
+  readonly held: string;
+  readonly policy: CheckpointPolicy | undefined;
+  readonly checkpoints: readonly ObservedCheckpoint[];
+  readonly runs: readonly ObservedRun[];
+  /** Conditions of the swarm. */
+  readonly conditions: readonly Condition[];
+}

@@ -1,0 +1,214 @@
+/** Restarts pods that have ended, replaces lost identities on chain, and removes identities that no set names. */
+
+import type { PodLocation } from "../actions.ts";
+import { awaitsArchive } from "../archive.ts";
+import { revisionFor } from "../blue-green/revision-for-pod.ts";
+import { describeLoss } from "../bootstrap.ts";
+import type { Chain } from "../chain-state.ts";
+import { isNodeReachable } from "../chain-state.ts";
+import { type Facts, type Identity, isConvicted, isKept, type Seat } from "../derived-facts.ts";
+import type { Pod, Snapshot } from "../observed-state-types.ts";
+import { powerOf } from "../placement.ts";
+import { waitForSeal } from "../seals.ts";
+import { isGoverned } from "../sites.ts";
+import { act, type Decision, wait } from "../sub-planner-decision-types.ts";
+import { formatTime } from "../time.ts";
+import { ensureAdmitted, membershipClaim, waitForCatchUp, waitIfChainBusy } from "./governed-changes.ts";
+
+/** Keeps one pod per identity; a new one is created only after the end of the old one was confirmed. */
+export function planPods(facts: Facts): readonly Decision[] {
+  return facts.identities.filter((identity) => isKept(facts, identity)).flatMap((identity) => planPod(facts, identity));
+}
+
+function planPod(facts: Facts, identity: Identity): readonly Decision[] {
+  const { seats } = facts;
+  const { name, pod, volume, generation } = identity;
+  const seat = seats.find(({ id }) => id === identity.seat);
+  if (pod && hasEnded(identity)) {
+    const message = `The pod of ${name} has certainly ended.`;
+    return [act("Repair", { kind: "release-pod", identity: name, uid: pod.uid, reason: "PodEnded", message })];
+  }
+  if (pod?.state === "unscheduled") {
+    const message = `The pod of ${name} has no node yet. If that lasts, see its events: its region needs a node with free capacity that can mount its volume.`;
+    return [wait("Repair", "NotScheduled", message)];
+  }
+  if (pod)
+    return pod.deleting && !isNodeReachable(pod, facts.snapshot) ? [waitForTermination(pod, facts.snapshot)] : [];
+  if (!volume || identity.loss?.reason === "volume-gone" || seat?.memory === undefined) return [];
+  const volumeSeen =
+    generation < seat.memory.generation || (generation === seat.memory.generation && seat.memory.volumeSeen);
+  if (!volumeSeen) return [];
+  return [
+    act("Repair", {
+      kind: "create-pod",
+      identity: name,
+      seat: identity.seat,
+      generation,
+      revision: revisionFor(facts, identity),
+      restart: facts.desired.restart,
+      volumeUid: volume.uid,
+      // The volume determines the zone; a second constraint could only contradict it.
+      place: placeOf(seat),
+      reason: "PodMissing",
+      message: `${name} has a volume, but no pod.`,
+    }),
+  ];
+}
+
+const placeOf = ({ plan, member, id }: Seat): PodLocation => ({
+  region: plan?.region ?? member?.region ?? id,
+  zone: undefined,
+  node: plan?.place.node,
+});
+
+/**
+ * Whether its processes have certainly ended, or never began and never will: a pod that is being deleted is bound to no
+ * node.
+ */
+export const hasEnded = ({ pod }: Identity) =>
+  pod !== undefined && (pod.state === "ended" || (pod.state === "unscheduled" && pod.deleting));
+
+const waitForTermination = (pod: Pod, snapshot: Snapshot): Decision =>
+  wait(
+    "Repair",
+    "TerminationNotConfirmed",
+    `Node ${pod.node} has not confirmed that ${pod.name} ended, so it is not started elsewhere. ${howToConfirm(pod, snapshot)}`,
+  );
+
+/**
+ * Says how a person can confirm a pod's end in place of its node. A node that was deleted cannot be declared out of
+ * service, and an operator that may not list nodes would not see it.
+ */
+export const howToConfirm = ({ name, node }: Pod, { nodes }: Snapshot): string =>
+  nodes?.some((each) => each.name === node)
+    ? "Bring the node back, or declare it out of service."
+    : `If its machine is certainly off, free the pod with \`kubectl delete pod ${name} --force --wait=false && kubectl patch pod ${name} --type=merge -p '{"metadata":{"finalizers":null}}'\`.`;
+
+/** Reports countdowns, and takes a successor through its steps: created, admitted, caught up, seated. */
+export function planReplacements(facts: Facts): readonly Decision[] {
+  const { chain, desired } = facts;
+  if (!chain) return [];
+  const waiting = facts.identities.flatMap(({ name, loss }) =>
+    loss && !loss.due
+      ? [
+          wait(
+            "Repair",
+            "IdentityMissing",
+            `${name}: ${loss.reason.replace("-", " ")}. It is replaced by a new identity at ${formatTime(loss.since + desired.identityTimeout)} unless it comes back.`,
+          ),
+        ]
+      : [],
+  );
+  const orphans = facts.seats.filter(({ orphaned }) => orphaned);
+  return [
+    ...waiting,
+    ...orphans.flatMap((seat): readonly Decision[] => {
+      // A convicted seat gets its keys together with its power (`equivocator-key-replacement.ts`), unless that is
+      // governance's to move.
+      if (isConvicted(seat) && !(isGoverned(desired, chain) && seat.member?.offender)) return [];
+      if (!seat.needsIdentity)
+        return [wait("Repair", "ReplacementQueued", `${describeLoss(seat)} Another seat is being replaced first.`)];
+      return seat.candidate ? planReplacement(facts, chain, seat, seat.candidate) : [];
+    }),
+    ...(orphans.length > 0 && chain.available < chain.quorum
+      ? [waitForOtherSites(chain, facts.snapshot) ?? reportQuorumLost(chain)]
+      : []),
+  ];
+}
+
+/** Says that the chain may go on unseen; undefined if it is seen, or cannot go on without the seats here. */
+export function waitForOtherSites({ current, quorum, trusted }: Chain, { remote }: Snapshot): Decision | undefined {
+  if (trusted || powerOf(current.members.filter(({ managed }) => !managed)) < quorum) return undefined;
+  return wait(
+    "Repair",
+    "ChainNotSeen",
+    `No quorum is seen voting from here. The other sites may be down, not started or unreachable, or may have expelled this one: ask them. ${remote?.problem ?? ""}`.trimEnd(),
+  );
+}
+
+function reportQuorumLost(chain: Chain): Decision {
+  return wait(
+    "Repair",
+    "QuorumLost",
+    `${chain.available} of the ${chain.quorum} power that a quorum needs vote, so no seat can be replaced on chain. Bring back seats that are only unreachable; if more than F = ${chain.fault} is lost for good, start a new swarm with spec.restoreFrom.`,
+  );
+}
+
+function planReplacement(facts: Facts, chain: Chain, seat: Seat, successor: Identity): readonly Decision[] {
+  const blocked =
+    waitIfChainBusy(facts, chain, true) ?? ensureAdmitted(facts, chain, successor) ?? waitForCatchUp(chain, successor);
+  if (blocked) return [blocked];
+  const { member } = seat;
+  const { keys } = successor;
+  if (!member || !keys) return [];
+  return [
+    membershipClaim({
+      topic: "Repair",
+      epoch: chain.epoch,
+      what: `${seat.id} to ${successor.name}`,
+      seats: [seat.id],
+      identities: [successor.name, ...(seat.holder ? [seat.holder.name] : [])],
+      power: member.power,
+      body: { kind: "rotate-seat", seat: seat.id, currentKey: member.blsKey, keys },
+      reason: "SuccessorCaughtUp",
+      message: `${describeLoss(seat)} ${successor.name} has caught up, and takes over its ${member.power} power.`,
+    }),
+  ];
+}
+
+/** Removes identities that are not needed, once a quorum's fresh reports show that no set names them. */
+export function planRetirement(facts: Facts): readonly Decision[] {
+  const unkept = facts.identities.filter((identity) => !isKept(facts, identity));
+  return unkept.flatMap((identity): readonly Decision[] =>
+    mayBeNamed(facts, identity)
+      ? [
+          wait(
+            "Repair",
+            "MembershipUnknown",
+            `${identity.name} does not seem to be needed. It stays until a quorum reports that no validator set contains it.`,
+          ),
+        ]
+      : retireIdentity(facts, identity),
+  );
+}
+
+/** Whether a set may still name the identity: reports may be old, or its keys may be gone with its volume. */
+export function mayBeNamed({ chain, seats }: Facts, { name, seat, volume, keys }: Identity): boolean {
+  if (!chain || (volume && !keys)) return false;
+  if (!chain.trusted) return true;
+  if (keys) return false;
+  if (chain.pending) return true;
+  const current = seats.find(({ id }) => id === seat);
+  return current?.member !== undefined && (current.holder === undefined || current.holder.name === name);
+}
+
+function retireIdentity(facts: Facts, identity: Identity): readonly Decision[] {
+  const { snapshot } = facts;
+  const { name, pod, volume } = identity;
+  if (!pod?.deleting && awaitsArchive(facts, identity))
+    return [
+      wait(
+        "Repair",
+        "AwaitingArchive",
+        `${name} stays until its blocks and its audit trail are archived. If that lasts, see status.archive.`,
+      ),
+    ];
+  // A former member signs late seals only for as long as its process runs.
+  const unsealed = identity.report && !pod?.deleting && waitForSeal(facts, "Repair", `The removal of ${name}`);
+  if (unsealed) return [unsealed];
+  const message = `No validator set contains ${name}, and nothing waits for it.`;
+  const reason = "IdentityRetired";
+  const dropped: readonly Decision[] =
+    volume && !volume.deleting
+      ? [act("Repair", { kind: "delete-volume", identity: name, uid: volume.uid, reason, message })]
+      : [];
+  if (!pod) return dropped;
+  if (!pod.deleting && !hasEnded(identity))
+    return [act("Repair", { kind: "delete-pod", identity: name, uid: pod.uid, version: undefined, reason, message })];
+  const release = act("Repair", { kind: "release-pod", identity: name, uid: pod.uid, reason, message });
+  if (hasEnded(identity)) return [release];
+  if (isNodeReachable(pod, snapshot)) return [];
+  // No member counts its votes, and without its volume its name is never used again: it does no harm if the pod still
+  // runs.
+  return dropped.length > 0 ? dropped : [release];
+}

@@ -1,0 +1,186 @@
+/**
+ * Computes revisions of pods, digests of what a running pod was made from, and finds the spec that a revision's pods
+ * are made from.
+ */
+
+import { sha256 } from "@noble/hashes/sha2.js";
+import { bytesToHex, utf8ToBytes } from "@noble/hashes/utils.js";
+import { podResources } from "../../api/capacity.ts";
+import { isObject, parseStored } from "../../api/common.ts";
+import { quantityPattern, toMillionths } from "../../api/rules/quantities.ts";
+import { spec as schema, type ValidatorSwarmSpec } from "../../api/spec/spec.ts";
+import { affectsOnlyNewPods, type Change, entryKeys, rowOf } from "../../api/spec-change-effects.ts";
+import type { DesiredCanary } from "../desired-state.ts";
+
+/**
+ * Digest of what every validator's process is started with, the fields that the API's parameter table calls `rolling`:
+ * it changes if and only if all running pods have to be replaced. It leaves out a canary's overrides, and an image
+ * that the spec does not name, so that an upgrade of the operator restarts no pod.
+ */
+export const revisionOf = (spec: ValidatorSwarmSpec): string => digestOf(revisionText(spec));
+
+/**
+ * The JSON text that the revision is the digest of; enough to make pods of this revision after the spec has changed.
+ */
+export function revisionText({ canary: _, ...spec }: ValidatorSwarmSpec): string {
+  const { tracing } = spec.monitoring;
+  const monitoring = { ...spec.monitoring, tracing: tracing.endpoint === undefined ? undefined : tracing };
+  return canonical(pickFields({ ...spec, monitoring }, "", isRolling) ?? {});
+}
+
+/** Digest of the resources; equal amounts have equal digests, however they are written. */
+export const resourcesOf = (spec: ValidatorSwarmSpec): string =>
+  digest(normalize(podResources(spec).validator, "resources") ?? {});
+
+/** Digests by region of the fields that only the start of a pod depends on. */
+export function placingsOf(spec: ValidatorSwarmSpec): Readonly<Record<string, string>> {
+  const of = (regions: ValidatorSwarmSpec["regions"]) =>
+    digest(pickFields({ ...spec, regions }, "", affectsOnlyNewPods) ?? {});
+  return Object.fromEntries(spec.regions.map((region) => [region.name, of([region])]));
+}
+
+/**
+ * Maps recorded revisions to the names that this release gives them, where they differ because another release wrote
+ * the same spec in another form. Only names that are recorded themselves, or the spec's, are used.
+ */
+export function revisionAliases(spec: ValidatorSwarmSpec, records: readonly string[]): ReadonlyMap<string, string> {
+  const current = revisionOf(spec);
+  const names = new Set([current, ...records.map(digestOf)]);
+  return new Map(
+    records.flatMap((record): [string, string][] => {
+      const name = digestOf(record);
+      const made = name === current ? undefined : specOfRevision(spec, name, record);
+      const present = made && revisionOf(made);
+      return present !== undefined && present !== name && names.has(present) ? [[name, present]] : [];
+    }),
+  );
+}
+
+/** Converts the spec's canary to the planner's form. */
+export function canaryOf(spec: ValidatorSwarmSpec): DesiredCanary | undefined {
+  const { canary } = spec;
+  if (!canary) return undefined;
+  const { seats, overrides, durationSeconds, analysis } = canary;
+  return {
+    trial: digest([seats, overrides, revisionOf(spec)]),
+    terms: digest([durationSeconds, analysis]),
+    seats,
+    revision: revisionOf(withTrialOverrides(spec, canary)),
+    promotedRevision: revisionOf(withOverrides(spec, canary)),
+    duration: durationSeconds * 1_000,
+    analysis,
+  };
+}
+
+/**
+ * The spec that a pod of this revision is made from: the present one, the one with a canary's overrides, or the one
+ * with the recorded `rolling` fields. `record` is the `revisionText` kept for the revision. Undefined when neither spec
+ * nor record matches.
+ */
+export function specOfRevision(
+  spec: ValidatorSwarmSpec,
+  revision: string,
+  record: string | undefined,
+): ValidatorSwarmSpec | undefined {
+  const { canary, ...all } = spec;
+  const known = [spec, ...(canary ? [withTrialOverrides(spec, canary), withOverrides(spec, canary)] : [])];
+  const found = known.find((each) => revisionOf(each) === revision);
+  if (found || record === undefined || digestOf(record) !== revision) return found;
+  // Resources apply to running pods, so they follow the present capacity.
+  const present = { ...all, resources: podResources(spec).validator };
+  // An upgraded operator may know more fields; the schema fills them in.
+  return parseStored(schema, withRollingFields(present, JSON.parse(record), "")).data;
+}
+
+type Canary = NonNullable<ValidatorSwarmSpec["canary"]>;
+
+/** The spec with the overrides, as all seats have it after promotion. */
+function withOverrides(spec: ValidatorSwarmSpec, { overrides }: Canary): ValidatorSwarmSpec {
+  const { image, timeoutPolicy, minTimeout } = overrides;
+  return {
+    ...spec,
+    ...(image === undefined ? {} : { image }),
+    consensus: {
+      ...spec.consensus,
+      ...(timeoutPolicy === undefined ? {} : { timeoutPolicy }),
+      ...(minTimeout === undefined ? {} : { minTimeout }),
+    },
+  };
+}
+
+/** Adds more detailed logs and traces, which end with the trial. */
+function withTrialOverrides(spec: ValidatorSwarmSpec, canary: Canary): ValidatorSwarmSpec {
+  const { logLevel, tracingPercent } = canary.overrides;
+  const tried = withOverrides(spec, canary);
+  const tracing = { ...spec.monitoring.tracing, samplePercent: tracingPercent };
+  return { ...tried, monitoring: { ...tried.monitoring, logLevel, tracing } };
+}
+
+const digest = (value: unknown) => digestOf(canonical(value));
+const digestOf = (text: string) => bytesToHex(sha256(utf8ToBytes(text))).slice(0, 16);
+
+const isRolling = (row: Change) => row.class === "rolling";
+
+/**
+ * The fields of a value whose rows are wanted; undefined when none is. Lists become records by their entries' keys, so
+ * that order does not matter.
+ */
+function pickFields(value: unknown, path: string, wanted: (row: Change) => boolean): unknown {
+  const row = path === "" ? undefined : rowOf(path);
+  if (row) return wanted(row) ? normalize(value, path) : undefined;
+  const under = path === "" ? "" : `${path}.`;
+  if (Array.isArray(value))
+    return compactRecord(
+      value
+        .filter(isObject)
+        .map((each) => [String(each[entryKeys[path] ?? ""]), pickFields(each, `${path}[]`, wanted)]),
+    );
+  if (!isObject(value)) return undefined;
+  return compactRecord(
+    Object.entries(value).map(([name, each]) => [name, pickFields(each, `${under}${name}`, wanted)]),
+  );
+}
+
+/** Omits empty values, which the schema fills in, and normalizes quantities. */
+function normalize(value: unknown, path: string): unknown {
+  if (Array.isArray(value)) return value.length === 0 ? undefined : value;
+  if (isObject(value)) return compactRecord(Object.entries(value).map(([name, each]) => [name, normalize(each, path)]));
+  return path === "resources" ? normalizeQuantity(value) : value;
+}
+
+function compactRecord(entries: readonly (readonly [string, unknown])[]): unknown {
+  const there = entries.filter(([, value]) => value !== undefined);
+  return there.length === 0 ? undefined : Object.fromEntries(there);
+}
+
+/** Gives `1`, `"1"` and `1000m` the same form. */
+function normalizeQuantity(value: unknown): unknown {
+  const amount = typeof value === "string" || typeof value === "number" ? toMillionths(value) : undefined;
+  if (amount === undefined) return value;
+  const [whole, milli] = [1_000_000n, 1_000n];
+  const text = amount % whole === 0n ? `${amount / whole}` : `${amount / milli}m`;
+  return amount % milli === 0n && quantityPattern.test(text) ? text : value;
+}
+
+/**
+ * The present values, with the `rolling` fields as they were then. Entries of lists stay as they are now, because
+ * members are dialled at their present addresses.
+ */
+function withRollingFields(now: unknown, then: unknown, path: string): unknown {
+  const row = path === "" ? undefined : rowOf(path);
+  if (row) return isRolling(row) ? then : now;
+  if (!isObject(now)) return now;
+  const before = isObject(then) ? then : {};
+  const under = path === "" ? "" : `${path}.`;
+  const names = new Set([...Object.keys(now), ...Object.keys(before)]);
+  return Object.fromEntries(
+    [...names].map((name) => [name, withRollingFields(now[name], before[name], `${under}${name}`)]),
+  );
+}
+
+/** JSON with sorted keys; absent fields are left out. */
+function canonical(value: unknown): string {
+  return JSON.stringify(value, (_, each: unknown) =>
+    isObject(each) ? Object.fromEntries(Object.entries(each).toSorted(([a], [b]) => (a < b ? -1 : 1))) : each,
+  );
+}

@@ -1,0 +1,221 @@
+/**
+ * Replaces pods of an old revision and pods that a person wants restarted, one at a time: broken ones first, then the
+ * lightest. The first that does not come back halts the rollout.
+ */
+import { revisionFor } from "../blue-green/revision-for-pod.ts";
+import { type Chain, isNodeReachable, type Voting } from "../chain-state.ts";
+import { byName, type Facts, type Identity, isKept } from "../derived-facts.ts";
+import { describeWindowWait } from "../disruption/maintenance-windows.ts";
+import { mayBeNamed } from "../membership/repair.ts";
+import type { Pod } from "../observed-state-types.ts";
+import { act, type Decision, wait } from "../sub-planner-decision-types.ts";
+import { describeRevisionChange } from "./canary.ts";
+
+interface Outdated {
+  readonly seat: string;
+  readonly identity: Identity;
+  readonly pod: Pod;
+  readonly power: number;
+  readonly voting: Voting;
+}
+
+export function planRollout(facts: Facts): readonly Decision[] {
+  const { chain, memory } = facts;
+  // Without a quorum the disruption lock is never released, so the recovery itself restarts these pods.
+  if (memory.rollout?.stage === "Recovering" && (!chain || chain.available < chain.quorum)) return [];
+  const unstarted = facts.identities.filter((identity) => isUnstarted(facts, identity));
+  const others = facts.identities.filter((identity) => !unstarted.includes(identity));
+  const voters = chain ? outdatedVoters(facts, chain, others) : [];
+  const halted = chain ? haltedBy(facts, chain) : undefined;
+  return [
+    ...unstarted.flatMap((identity) => recreateUnstartedPod(facts, identity)),
+    ...others.flatMap((identity) => planLearnerRestart(facts, identity)),
+    ...voters.map(
+      (each) =>
+        waitIfUnreachable(facts, each) ??
+        (halted && each.voting !== "no" ? halted : (waitIfOutsideWindow(facts, each) ?? claimRestart(facts, each))),
+    ),
+  ];
+}
+
+/**
+ * Whether no container ever ran in the pod, so that replacing it loses nothing, and its node, if it has one, confirms
+ * that.
+ */
+const isUnstarted = (facts: Facts, identity: Identity) =>
+  identity.pod !== undefined &&
+  !identity.pod.started &&
+  !identity.pod.deleting &&
+  isKept(facts, identity) &&
+  isNodeReachable(identity.pod, facts.snapshot);
+
+/**
+ * Replaces a pod that never started, without the lock, once the spec is corrected: its image may not exist, or its
+ * region may have had no suitable node.
+ */
+function recreateUnstartedPod(facts: Facts, identity: Identity): readonly Decision[] {
+  const { name, seat, pod } = identity;
+  const region = facts.seats.find(({ id }) => id === seat)?.plan?.region ?? "";
+  const placing = facts.desired.placing[region] ?? pod?.placing;
+  const isMisplaced = pod !== undefined && pod.placing !== placing;
+  if (!pod || !(isMisplaced || isOutdated(facts, identity))) return [];
+  return [
+    act("Rollout", {
+      kind: "delete-pod",
+      identity: name,
+      uid: pod.uid,
+      version: pod.version,
+      reason: "NeverStarted",
+      message: `The pod of ${name} never started, and the spec has changed since, so it is created again.`,
+    }),
+  ];
+}
+
+/**
+ * Replaces the pod of an identity without a vote at any time. An identity that an unseen set may name is left alone,
+ * unless it is broken.
+ */
+function planLearnerRestart(facts: Facts, identity: Identity): readonly Decision[] {
+  const { name, seat, pod, inSet, named } = identity;
+  // The lock held for this very restart does not block it.
+  const { lock } = facts.snapshot;
+  const restarting = lock?.purpose === "restart" && lock.podUid === pod?.uid;
+  if (!pod || inSet || (named && !restarting) || !isOutdated(facts, identity) || !isKept(facts, identity)) return [];
+  const why = whyReplaced(facts, identity);
+  if (!mayBeNamed(facts, identity))
+    return [
+      act("Rollout", {
+        kind: "delete-pod",
+        identity: name,
+        uid: pod.uid,
+        version: undefined,
+        reason: why.reason,
+        message: `${why.message}; it has no vote.`,
+      }),
+    ];
+  if (isBroken(identity, false)) return [claimRestart(facts, { seat, identity, pod, power: 0, voting: "no" })];
+  return [
+    wait("Rollout", "MembershipUnknown", `${why.message}. It is restarted once a quorum reports whether it votes.`),
+  ];
+}
+
+/** Waits while the pod's node does not answer: the pod's end could not be confirmed. */
+function waitIfUnreachable(facts: Facts, { identity, pod }: Outdated): Decision | undefined {
+  if (isNodeReachable(pod, facts.snapshot)) return undefined;
+  return wait(
+    "Rollout",
+    "NodeUnreachable",
+    `${whyReplaced(facts, identity).message}, but its node ${pod.node} does not answer. It is restarted when the node is back.`,
+  );
+}
+
+/**
+ * Holds a new revision back until a maintenance window. Rollbacks, members that are down and restarts that a person
+ * asks for do not wait.
+ */
+function waitIfOutsideWindow(facts: Facts, { identity, pod, voting }: Outdated): Decision | undefined {
+  const { reason, message } = whyReplaced(facts, identity);
+  const canWait = reason === "RevisionOutdated" || reason === "CanaryPromoted";
+  if (!canWait || voting === "no" || facts.memory.rollout || isRestartRequested(facts, pod)) return undefined;
+  const window = describeWindowWait(facts.desired, facts.now);
+  return window === undefined ? undefined : wait("Rollout", "MaintenanceWindow", `${message}. ${window}`);
+}
+
+/** Whether the pod was started with other settings than it would be now, or before a restart that a person asks for. */
+export function isOutdated(facts: Facts, identity: Identity): boolean {
+  const { pod } = identity;
+  return (
+    pod !== undefined &&
+    !pod.deleting &&
+    pod.state !== "ended" &&
+    (isRevised(facts, identity, pod) || isRestartRequested(facts, pod))
+  );
+}
+
+function isRevised(facts: Facts, identity: Identity, pod: Pod): boolean {
+  const { resources } = facts.desired;
+  return pod.revision !== revisionFor(facts, identity) || pod.refused === resources;
+}
+
+const isRestartRequested = ({ desired: { restart } }: Facts, pod: Pod) =>
+  restart !== undefined && pod.restart !== restart;
+
+function whyReplaced(facts: Facts, identity: Identity): ReturnType<typeof describeRevisionChange> {
+  const { name, pod } = identity;
+  return !pod || isRevised(facts, identity, pod)
+    ? describeRevisionChange(facts, identity)
+    : { reason: "RestartRequested", message: `${name} was started before the restart that was asked for` };
+}
+
+function outdatedVoters(facts: Facts, chain: Chain, among: readonly Identity[]): readonly Outdated[] {
+  const { seats } = facts;
+  const order: Readonly<Record<Voting, number>> = { no: 0, unknown: 1, yes: 2 };
+  return seats
+    .flatMap((seat): Outdated[] => {
+      const { member, holder } = seat;
+      if (!member || !holder?.pod || !among.includes(holder) || !isOutdated(facts, holder)) return [];
+      const voting = isBroken(holder, chain.liveMembers.has(member.id))
+        ? "no"
+        : (chain.voting.get(member.id) ?? "unknown");
+      return [{ seat: seat.id, identity: holder, pod: holder.pod, power: member.power, voting }];
+    })
+    .toSorted(
+      (a, b) => order[a.voting] - order[b.voting] || a.power - b.power || byName(a.identity.name, b.identity.name),
+    );
+}
+
+/**
+ * Whether the kubelet calls the pod unready, the validator does not say that it votes, and no peers show that it does.
+ * Its repair then needs no reports.
+ */
+export const isBroken = ({ pod, report }: Identity, isLive: boolean) =>
+  pod !== undefined && !pod.ready && report?.voting !== true && !isLive;
+
+function claimRestart(facts: Facts, { seat, identity, pod, power, voting }: Outdated): Decision {
+  const why = whyReplaced(facts, identity);
+  const { reason } = why;
+  const message = `${why.message}${voting === "no" ? "; it does not vote" : ""}.`;
+  return {
+    kind: "claim",
+    topic: "Rollout",
+    reason,
+    message,
+    claim: {
+      id: `restart ${identity.name} ${pod.uid}`,
+      purpose: "restart",
+      seats: [seat],
+      identities: [identity.name],
+      power: voting === "no" ? 0 : power,
+      podUid: pod.uid,
+      transaction: undefined,
+    },
+    steps: () => [
+      {
+        kind: "delete-pod",
+        identity: identity.name,
+        uid: pod.uid,
+        version: voting === "no" ? pod.version : undefined,
+        reason,
+        message,
+      },
+    ],
+  };
+}
+
+/** Halts the rollout when an updated pod does not vote: the new revision may be at fault. */
+function haltedBy(facts: Facts, chain: Chain): Decision | undefined {
+  const bad = facts.seats.find(
+    ({ member, holder }) =>
+      member !== undefined &&
+      holder?.pod !== undefined &&
+      holder.pod.revision === revisionFor(facts, holder) &&
+      chain.voting.get(member.id) !== "yes",
+  );
+  return bad?.holder
+    ? wait(
+        "Rollout",
+        "UpdatedPodNotVoting",
+        `${bad.holder.name} runs the new revision, but does not vote. The rollout continues when it votes; if the new revision is at fault, correct the spec.`,
+      )
+    : undefined;
+}

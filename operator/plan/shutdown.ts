@@ -1,0 +1,77 @@
+/** Plans the finalizer, hibernation and deletion of a swarm. */
+
+import type { Action } from "./actions.ts";
+import { servicesOf } from "./bootstrap.ts";
+import { isNodeReachable } from "./chain-state.ts";
+import type { Facts } from "./derived-facts.ts";
+import { hasEnded, howToConfirm } from "./membership/repair.ts";
+import { act, type Decision, wait } from "./sub-planner-decision-types.ts";
+
+export function planFinalizer({ snapshot }: Facts): readonly Decision[] {
+  if (snapshot.swarm.finalizer) return [];
+  const message = "Nothing else is deleted before the swarm's pods have ended.";
+  return [act("Bootstrap", { kind: "add-finalizer", reason: "FirstReconcile", message })];
+}
+
+/** Ends all pods; volumes and seats stay. No budget applies, because the user has asked for everything to stop. */
+export function planHibernation(facts: Facts): readonly Decision[] {
+  return endPods(facts, "Hibernate", "The spec asks for hibernation: volumes and seats stay.", false);
+}
+
+function endPods(facts: Facts, reason: string, message: string, unconfirmed: boolean): readonly Decision[] {
+  return facts.identities.flatMap((identity): readonly Decision[] => {
+    const { name, pod } = identity;
+    if (!pod) return [];
+    const isUnreachable = pod.deleting && !isNodeReachable(pod, facts.snapshot);
+    if (hasEnded(identity) || (unconfirmed && isUnreachable))
+      return [act("Deletion", { kind: "release-pod", identity: name, uid: pod.uid, reason, message })];
+    if (!pod.deleting)
+      return [
+        act("Deletion", { kind: "delete-pod", identity: name, uid: pod.uid, version: undefined, reason, message }),
+      ];
+    if (!isUnreachable) return [];
+    return [
+      wait(
+        "Deletion",
+        "TerminationNotConfirmed",
+        `Node ${pod.node} has not confirmed that ${name} ended. ${howToConfirm(pod, facts.snapshot)}`,
+      ),
+    ];
+  });
+}
+
+/**
+ * Deletes pods first, then what they used, and the finalizer last. Retained volumes keep their genesis, so that a swarm
+ * of the same name continues the chain: every pod's end must then be confirmed, or an identity could run twice.
+ */
+export function planDeletion(facts: Facts): readonly Decision[] {
+  const { desired, snapshot } = facts;
+  const reason = "SwarmDeleted";
+  const remove = desired.retainPolicy === "Delete";
+  const message = remove ? "The swarm is deleted with its volumes." : "The swarm is deleted; volumes and genesis stay.";
+  if (!snapshot.swarm.finalizer) return [];
+  if (snapshot.pods.length > 0) return endPods(facts, reason, message, remove);
+  const services = servicesOf(desired.name).filter(({ service }) => snapshot.services.includes(service));
+  const left: Action[] = [
+    ...snapshot.budgets.map(({ budget, version }) => ({
+      kind: "delete-budget" as const,
+      budget,
+      version,
+      reason,
+      message,
+    })),
+    ...services.map(({ service }) => ({ kind: "delete-service" as const, service, reason, message })),
+    ...(snapshot.lock
+      ? [{ kind: "release-lock" as const, id: snapshot.lock.id, version: snapshot.lock.version, reason, message }]
+      : []),
+    ...(remove
+      ? snapshot.volumes
+          .filter(({ deleting }) => !deleting)
+          .map(({ name, uid }) => ({ kind: "delete-volume" as const, identity: name, uid, reason, message }))
+      : []),
+    ...(remove && snapshot.genesis ? [{ kind: "delete-genesis" as const, reason, message }] : []),
+  ];
+  if (left.length > 0) return left.map((action) => act("Deletion", action));
+  if (remove && snapshot.volumes.length > 0) return [];
+  return [act("Deletion", { kind: "remove-finalizer", reason, message: "Nothing is left to wait for." })];
+}

@@ -1,0 +1,43 @@
+/**
+ * Refuses authentic messages that no block would execute. A bank takes a refusal to mean that its payments are unpaid,
+ * so duplicates come first here as they do in the ledger.
+ */
+import { creditBundle, type PaymentMessage, readRecord } from "../../../../protocol/codec/payment-message.ts";
+import { isRemembered } from "../../../../protocol/ledger/executed-keys/duplicate-window.ts";
+import type { SubmitResult, ValidatorServices } from "../../service-interfaces.ts";
+import type { IngressContext } from "./validation.ts";
+
+export type Refusal = Extract<SubmitResult, { readonly kind: "refused" }>;
+
+const refuse = (code: string, reason: string): Refusal => ({ kind: "refused", code, reason });
+
+/** Returns why the message cannot execute now; undefined if it may. The ledger judges a bundle entry by entry. */
+export function checkExecutable(
+  { header }: PaymentMessage,
+  { chain, wall, maxClockDrift }: IngressContext,
+): Refusal | undefined {
+  if (header.kind === creditBundle) return undefined;
+  // Not by the wall clock: a block that is not executed here yet may have settled the message in time.
+  if (header.expiry <= chain.time) return refuse("TM01", "the message has expired");
+  if (header.expiry > Math.max(wall, chain.time) + chain.expiryWindow - maxClockDrift)
+    return refuse("TM01", "the message's expiry lies beyond the window");
+  return chain.isActive(header.institution) ? undefined : refuse("RC01", "the institution is suspended");
+}
+
+/** Returns the refusal if none of the message's payments can have settled, and otherwise one that says so. */
+export async function qualifyRefusal(
+  refusal: Refusal,
+  { header, records }: PaymentMessage,
+  { paidAt, horizon }: Pick<ValidatorServices, "paidAt" | "horizon">,
+): Promise<Refusal> {
+  const payments = Array.from({ length: header.count }, (_, i) => readRecord(records, i));
+  const uses = await paidAt(header.institution, payments);
+  const paid = uses.filter(({ height }) => height > 0).length;
+  if (paid === header.count) return refuse("DU03", "every payment of the message has settled before");
+  if (paid > 0) return refuse("NARR", `${paid} of ${header.count} payments have settled before; ${refusal.reason}`);
+  const pending = uses.filter(({ pendingId }) => pendingId).length;
+  if (pending > 0) return refuse("NARR", `${pending} of ${header.count} payments are pending; ${refusal.reason}`);
+  const oldest = Math.min(...payments.map(({ valueDate }) => valueDate));
+  if (isRemembered(oldest, horizon().forgottenUntil)) return refusal;
+  return refuse("DT01", `whether payments dated ${oldest} have settled is no longer known`);
+}

@@ -52,7 +52,8 @@ export function createExport(options: ExportOptions) {
   const { sink, signal } = options;
   const reader = createRangeReader(options);
   let position: Position | undefined;
-  let [head, time] = [0, 0];
+  let head = 0;
+  let time = 0;
 
   async function open(): Promise<Position> {
     requireConsent(options);

@@ -122,7 +122,8 @@ function assembleGateway(
 ): Gateway {
   const { submitTimeoutMs: timeoutMs, messageLifetimeMs } = config;
   const { institutions } = keys;
-  const [store, recent] = [new Store(), new RecentBlocks()];
+  const store = new Store();
+  const recent = new RecentBlocks();
   const chain = (): Directory | undefined => watch.newest;
   const connections = connectValidators(config, log, metrics, chain);
   const { validators, archives, use: useValidators, close: disconnect } = connections;

@@ -70,7 +70,8 @@ export function* verifySegment(
 ): Generator<void, Summary | Refusal> {
   const { members } = view.group;
   const { generation, paymentLimit, cycleLimit, retired } = members[debtor]!;
-  const [entries, expiresAt] = [segment.leaves.length / 32, Number(segment.expiresAt)];
+  const entries = segment.leaves.length / 32;
+  const expiresAt = Number(segment.expiresAt);
   if (segment.generation !== generation) return "other-generation";
   if (entries > maxSegmentEntries || bytes > maxSegmentBytes) return "too-large";
   if (segment.debtor !== debtor || entries === 0 || !Number.isSafeInteger(expiresAt)) return "malformed";

@@ -23,7 +23,8 @@ const scarceBytes = 1 << 30;
  */
 function prune({ store, storedCycles, config, log }: AgentState, { group }: GroupView): void {
   const stored = group.members.flatMap(({ retired }, member) => (retired ? [] : (storedCycles.get(member) ?? 0)));
-  const [last, before] = [lastCycle(group) - 1, Date.now() - 86_400_000 * config.retentionDays];
+  const last = lastCycle(group) - 1;
+  const before = Date.now() - 86_400_000 * config.retentionDays;
   if (store.pruneOne(Math.min(last, ...stored), before) || store.headroom() >= scarceBytes) return;
   const cycle = store.pruneOne(last, before);
   if (cycle) log.warn({ cycle }, "unfetched-cycle-pruned");

@@ -46,7 +46,8 @@ export function createAuthenticator() {
     identify({ chainId, group, banks }: GroupView, authorization: string, now: number): Caller {
       if (auditor?.key === group.auditorKey && hash("sha256", authorization) === auditor.digest) return "auditor";
       const [, index, expiry, signature = ""] = /^Bearer (\d{1,2})\.(\d{1,15})\.(.+)$/.exec(authorization) ?? [];
-      const [member, expiresAt] = [Number(index), Number(expiry)];
+      const member = Number(index);
+      const expiresAt = Number(expiry);
       const key = banks[member]?.key;
       if (!key || expiresAt < now || expiresAt > now + maxTokenLifetimeMs) return "anonymous";
       const digest = tokenDigest(chainId, group, member, expiresAt);

@@ -65,7 +65,8 @@ async function submit(state: AgentState, proposal: Proposal, evidence: Pick<Sett
 async function settleCoSigned(state: AgentState, view: GroupView): Promise<boolean> {
   const proposal = await cutOff(state, view, maxCycleEntries);
   if (!proposal || isOutdated(state, proposal)) return true;
-  const [{ cycle }, entries] = [proposal.cycle, sumOf(proposal.segments, "entries")];
+  const { cycle } = proposal.cycle;
+  const entries = sumOf(proposal.segments, "entries");
   const missing = () => activeMembers(view).filter((member) => !hasSigned(proposal, member));
   const canProve = state.proverFor(view) !== undefined;
   state.proposal = proposal;

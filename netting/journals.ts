@@ -53,7 +53,8 @@ function catchUp(store: Store, view: GroupView) {
       return { cycle: cycle.cycle, proven: cycle.proven, entries: sumOf(segments, "entries") };
     });
   for (const [debtor, journal] of byDebtor(store)) {
-    const [member, first] = [group.members[debtor], journal[0]!];
+    const member = group.members[debtor];
+    const first = journal[0]!;
     if (isNewChain || first.generation !== member?.generation || first.from !== member.head) store.drop(journal);
   }
   return settled;

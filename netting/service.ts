@@ -34,7 +34,8 @@ function memberOf({ values }: HandlerContext): number {
 }
 
 function statusFor(state: AgentState, member: number) {
-  const [view, { proposal }] = [state.view!, state];
+  const view = state.view!;
+  const { proposal } = state;
   const { head, generation, retired } = view.group.members[member]!;
   const settledCycle = lastCycle(view.group);
   const isAsked = proposal && proposal.cycle.cycle > settledCycle && !retired && !hasSigned(proposal, member);
@@ -116,7 +117,8 @@ function coSign({ proposal, notify }: AgentState, member: number, { signature, .
 }
 
 function* readAuditRecord({ store }: AgentState, number: number): Generator<void, AuditRecord> {
-  const [cycle, segments] = [store.cycle(number), store.segments(number)];
+  const cycle = store.cycle(number);
+  const segments = store.segments(number);
   if (!cycle || segments.length === 0) throw new ConnectError(`the agent does not have cycle ${number}`, Code.NotFound);
   const from = cycle.positions.map(
     ({ head }, member) => segments.find(({ debtor }) => debtor === member)?.from ?? head,

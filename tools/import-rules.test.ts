@@ -248,6 +248,15 @@ describe("one owner for each capability", () => {
   });
 });
 
+/** `const [a, b] = [x, y]` and `...{ a, b }`, which only put several thoughts into one line. */
+const packed = /^ *(const|let) \[.*,.*\] = \[(?!\.\.\.)[^;]*\]( as const)?;|\.\.\.\{/gm;
+
+test("the product declares one thing in a line", () => {
+  const product = layers.flat().slice(0, layers.flat().indexOf("tools"));
+  const rigs = ["validator/simulator", "operator/plan/model-checker", "operator/contract"];
+  expect(findText(selectSources(product, rigs), packed)).toEqual([]);
+});
+
 test("the checks detect violations", () => {
   const files = [
     parseSource("lib/a.ts", 'import type { B } from "../gateway/b.ts";'),
@@ -257,5 +266,6 @@ test("the checks detect violations", () => {
   expect(findCycle(files)).toEqual(["lib/a.ts", "gateway/b.ts", "operator/c.ts", "lib/a.ts"]);
   expect(findUpwardImports(files, layers)).toEqual(["lib/a.ts: gateway/b.ts", "gateway/b.ts: operator/c.ts"]);
   expect(findText(files, impure)).toEqual(["operator/c.ts: Date.now"]);
+  expect("const [a, b] = [x, y];\nconst [c, d] = pair;".match(packed)).toEqual(["const [a, b] = [x, y];"]);
   expect(() => selectSources(["moved"])).toThrow("no source file");
 });

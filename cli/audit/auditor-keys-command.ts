@@ -8,7 +8,8 @@ import type { Output } from "../output/output.ts";
 export async function generateAuditorKeys(folder: string, output: Output): Promise<ExitCode> {
   return reportSigningErrors(output, async () => {
     await makeAuditorKeys(folder);
-    const [forReaders, forValidators] = [join(folder, "auditor.pub"), join(folder, "trail.pub")];
+    const forReaders = join(folder, "auditor.pub");
+    const forValidators = join(folder, "trail.pub");
     output.line(`Give ${forReaders} to verifiers of signed totals, and ${forValidators} to the validators.`);
     return exitCodes.ok;
   });

@@ -59,7 +59,8 @@ function openPaths(checkpoint: Buffer | undefined): readonly string[] {
   const size = Number(checkpoint?.toString("latin1").split("\n")[1] ?? 0);
   const paths: string[] = [];
   for (let level = 0, width = size; width > 0; level++, width = Math.floor(width / tileWidth)) {
-    const [index, open] = [Math.floor(width / tileWidth), width % tileWidth];
+    const index = Math.floor(width / tileWidth);
+    const open = width % tileWidth;
     if (open > 0) paths.push(tilePath(level, index, open), ...(level === 0 ? [bundlePath(index, open)] : []));
   }
   return paths;

@@ -31,7 +31,8 @@ const floating = [
 /** Unlike the government, the Federal Reserve stays open on the Friday before a holiday on a Saturday. */
 function isFederalReserveHoliday(date: Date): boolean {
   const isFixed = (day: Date) => ["01-01", "06-19", "07-04", "11-11", "12-25"].includes(monthAndDay(day));
-  const [weekday, day] = [date.getUTCDay(), monthAndDay(date)];
+  const weekday = date.getUTCDay();
+  const day = monthAndDay(date);
   if (isFixed(date) || (weekday === 1 && isFixed(new Date(date.getTime() - dayMs)))) return true;
   return floating.some(([on, first, last]) => weekday === on && day >= first && day <= last);
 }

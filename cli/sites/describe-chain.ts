@@ -35,7 +35,8 @@ function powerLines({ genesis: { faultModel }, directory: { sites, members } }: 
   const total = powerOf(members);
   const names = new Set([...sites.map(({ name }) => name), ...members.map(({ site }) => site)]);
   const rows = [...names].map((name) => {
-    const [site, seats] = [sites.find((each) => each.name === name), members.filter((each) => each.site === name)];
+    const site = sites.find((each) => each.name === name);
+    const seats = members.filter((each) => each.site === name);
     return [
       name ?? "(no site)",
       `${powerOf(seats)} (${Math.round((100 * powerOf(seats)) / total)} %)`,

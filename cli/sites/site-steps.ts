@@ -123,7 +123,8 @@ export const createInvitation = (at: ApiAccess, name: string, timeoutMs = 15_000
         );
       const genesis = await fetchGenesis(at, name);
       if (genesis.kind === "failed") return genesis;
-      const [anchor, sites] = [await getMap(at, anchorName(name)), await getMap(at, directoryRecord.name(swarm))];
+      const anchor = await getMap(at, anchorName(name));
+      const sites = await getMap(at, directoryRecord.name(swarm));
       if (anchor.kind === "failed" || sites.kind === "failed") return undefined;
       const directory = directoryRecord.parse(sites.object);
       if (!directory?.sites.some(({ profile }) => profile.endpoints.length > 0)) return undefined;

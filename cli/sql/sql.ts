@@ -70,7 +70,9 @@ async function settledHeightOf(validators: readonly Connection[]): Promise<numbe
 async function update(database: PGlite, chain: ExportedChain, sources: RangeSource[], settled: number, output: Output) {
   const connection = { query: database.query.bind(database), exec: database.exec.bind(database), async close() {} };
   const reached = new AbortController();
-  let [target, exported, reportedAt] = [settled, 0, performance.now()];
+  let target = settled;
+  let exported = 0;
+  let reportedAt = performance.now();
   const noteStart = (height: number) => output.error(`The books begin with the balances of block ${height}.`);
   const awaitsBalances = () => chain.startFromBalances && exported === 0;
   const { catchUp } = createExport({

@@ -120,7 +120,8 @@ function isUnchanged(before: JsonRecord, after: JsonRecord): boolean {
 
 /** The fields of a swarm's spec that differ, each with what its change requires. */
 function changesOf(before: JsonRecord, after: JsonRecord): readonly Change[] {
-  const [old, now] = [specOf(before), specOf(after)];
+  const old = specOf(before);
+  const now = specOf(after);
   return old && now ? classifyChange(old, now) : [];
 }
 

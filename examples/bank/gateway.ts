@@ -25,7 +25,8 @@ export function connect({ url, bic, tls, log, signal }: Connection) {
     for (let delay = 100; ; delay = Math.min(2 * delay, 5_000)) {
       try {
         const response = await fetch(request.url, { ...init, dispatcher, signal });
-        const [{ status, headers }, body] = [response, await response.text()];
+        const { status, headers } = response;
+        const body = await response.text();
         if (![429, 502, 503, 504].includes(status))
           return new Response(body || null, { status, headers: [...headers] });
         log(`retrying: ${body.trim()}`);

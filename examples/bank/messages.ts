@@ -9,7 +9,9 @@ export type Incoming = Record<"uetr" | "sender" | "amount" | "currency" | "iban"
 
 /** Returns the entry's payments; none for a notice, such as a recall. Its documents may be in envelopes or a batch. */
 export function readPayments({ xml, name, messageId, from, uetrs }: Schemas["FeedEntry"]): Incoming[] {
-  const [parser, path, payments] = [new SaxesParser(), [] as string[], [] as Incoming[]];
+  const parser = new SaxesParser();
+  const path = [] as string[];
+  const payments = [] as Incoming[];
   const common = { sender: from, amount: "", currency: "", iban: "", message: name, messageId };
   // Whole paths are compared, because the sender controls the supplementary data, and may reuse any name there.
   const isAt = (...paths: string[]) => paths.includes(path.slice(path.indexOf("Document") + 2).join("/"));

@@ -28,7 +28,8 @@ export function connectFabric({ peer, channel, chaincode, mspId, tls, serverName
     const text = readSecretKey(secretFolder, key);
     return text === undefined ? null : Buffer.from(`${text}\n`);
   }
-  const [certificate, key] = [read("identity.crt"), read("identity.key")];
+  const certificate = read("identity.crt");
+  const key = read("identity.key");
   if (!certificate || !key) throw new SinkRefusedError("the Secret needs identity.crt and identity.key");
   const signer = signers.newPrivateKeySigner(createPrivateKey(key));
   const transport = tls

@@ -19,7 +19,8 @@ export function createFabricSink(config: FabricConfig, connect = connectFabric):
     async commit({ before, after, response: { range, handovers, balances } }) {
       // Needless handovers are not verified, so a source could fill the channel's blocks with them.
       const needed = after.trusted.set.epoch === (before?.trusted.set.epoch ?? 0) ? [] : [...handovers];
-      const [{ submit }, position] = [client!, positionOf(before)];
+      const { submit } = client!;
+      const position = positionOf(before);
       const bytes = toBinary(
         GetBlockRangeResponseSchema,
         create(GetBlockRangeResponseSchema, { range, handovers: needed, ...(balances && { balances }) }),

@@ -74,7 +74,8 @@ export function recordsOf(bookings: readonly Booking[], { chainId, accounts }: C
   let isoTime = "";
   return bookings.map(({ height, index, time, kind, amount, record, debit: from, credit: to }, i) => {
     if (time !== bookings[i - 1]?.time) isoTime = new Date(time).toISOString();
-    const [debit, credit] = [sideOf(from), sideOf(to)];
+    const debit = sideOf(from);
+    const credit = sideOf(to);
     return {
       version: 1,
       id: keyOf({ chainId, height, index }),

@@ -25,7 +25,8 @@ const layouts = {
 export async function ensureTopics({ admin }: Clients, topics: Topics): Promise<void> {
   const existing = await admin.listTopics();
   for (const role of ["bookings", "cursor", "journal"] as const) {
-    const [topic, { partitions, configs }] = [topics[role], layouts[role]];
+    const topic = topics[role];
+    const { partitions, configs } = layouts[role];
     if (!existing.includes(topic)) {
       const listed = Object.entries(configs).map(([name, value]) => ({ name, value: String(value) }));
       await admin.createTopics({ topics: [topic], partitions, replicas: -1, configs: listed }).catch((error) => {
@@ -38,7 +39,8 @@ export async function ensureTopics({ admin }: Clients, topics: Topics): Promise<
       configurationKeys: ["cleanup.policy"],
     };
     const [described] = await admin.describeConfigs({ resources: [resource] });
-    const [policy, needed] = [described?.configs[0]?.value, configs["cleanup.policy"]];
+    const policy = described?.configs[0]?.value;
+    const needed = configs["cleanup.policy"];
     if (policy !== needed)
       throw new SinkRefusedError(`topic ${topic} has cleanup.policy=${policy}, and needs ${needed}`);
   }

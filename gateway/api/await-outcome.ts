@@ -11,7 +11,8 @@ export async function awaitOutcome(
   messageId: string,
   timeoutMs: number,
 ) {
-  const [signal, end] = [AbortSignal.timeout(timeoutMs), performance.now() + timeoutMs];
+  const signal = AbortSignal.timeout(timeoutMs);
+  const end = performance.now() + timeoutMs;
   const file = await store.find(caller.index, messageId);
   if (file === undefined) return;
   while (!isDone(file.parts) && !signal.aborted) await recent.waitFor(recent.height + 1, signal);

@@ -41,7 +41,8 @@ export function createBulkThrottle(now = () => performance.now()): BulkThrottle 
       debts.set(bic, debt);
     },
     reserve(bic, bytes) {
-      const [debt, at] = [debts.get(bic), now()];
+      const debt = debts.get(bic);
+      const at = now();
       const otherAt = bic === latest.bic ? latest.otherAt : latest.at;
       if (!debt || debt.paidAt - at <= BURST_MS || at - otherAt > CONTENTION_MS)
         return at - otherAt < IN_FLIGHT_MS ? bytes / PARSED_BYTES_PER_MS : 0;

@@ -75,7 +75,8 @@ async function cancel({ gateway, caller: { index: institution, institution: clie
   if (earlier && !("outcome" in earlier && leavesIdFree(earlier.outcome))) return "repeated";
   if (earlier === undefined || wasDelivered === undefined) return "unknown";
   // The ledger forgets the key, so the date must end a recall's effect first. Validation refuses it.
-  const [[first, last], date = 0] = [timeContextAt(Date.now()).days, parseDate(recall.date)];
+  const [first, last] = timeContextAt(Date.now()).days;
+  const date = parseDate(recall.date) ?? 0;
   if (wasDelivered || date < first || date > last) return "deliver";
 
   const found = await findRecalled(scope, client, recall);

@@ -75,7 +75,8 @@ export async function getTransferStatus(query: StatusQuery, asked: FilePayment, 
   const isUnknown = ({ status }: HttpResponse) => status === 404 || status === 410;
   const answer = await getPaymentStatus(query, asked, isOwn);
   if (!isUnknown(answer)) return answer;
-  const [kind, statedUetr = ""] = ["pacs.009", normalizeUuid(asked.uetr ?? "")];
+  const kind = "pacs.009";
+  const statedUetr = normalizeUuid(asked.uetr ?? "") ?? "";
   const other = await getPaymentStatus(query, { kind, statedUetr, uetr: typedKey(kind, statedUetr) }, isOwn);
   return isUnknown(other) ? answer : other;
 }

@@ -46,7 +46,8 @@ export async function readExecutedHeights<Payment extends PaymentKeys, Judgement
         { timeoutMs },
       );
       if (horizon === undefined || heights.length !== some.length) return undefined;
-      const [forgottenUntil, time] = [Number(horizon.forgottenUntil), Number(horizon.time)];
+      const forgottenUntil = Number(horizon.forgottenUntil);
+      const time = Number(horizon.time);
       const covered = { forgottenUntil, time, settledHeight: Number(settledHeight) };
       const heightAt = (at: number) =>
         Number(heights[at]) || (pendingIds[at]?.length ? PENDING_HEIGHT : pending[at] ? Number.POSITIVE_INFINITY : 0);

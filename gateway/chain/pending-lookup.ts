@@ -35,7 +35,8 @@ export async function readPendingStates(
   const states: (PendingState | undefined)[] = ids.map((id) => recent.resolutionOf(id));
   const open = [...states.keys().filter((at) => !states[at])];
   while (open.length > 0) {
-    const [some, minHeight] = [open.splice(0, MAX_LOOKED_UP_IDS), recent.height];
+    const some = open.splice(0, MAX_LOOKED_UP_IDS);
+    const minHeight = recent.height;
     const request = { ids: some.map((at) => Buffer.from(ids[at]!, "hex")) };
     const ask = oncePerValidator(({ findPending }) => findPending(request, { timeoutMs }));
     // Each id has its own quorum: under load, validators that are a block apart differ in some of them.

@@ -66,9 +66,12 @@ export async function fetchMessages(
   { recipient, maxBytes = 0 }: FetchOptions = {},
 ): Promise<FetchResult> {
   const request = { height, maxBytes, ...(recipient && { creditor: recipient.institution }) };
-  let [bytes, isTooLarge] = [0, false];
+  let bytes = 0;
+  let isTooLarge = false;
   const opened = new Map<string, MessageWithPayload>();
-  const [absentAt, othersAt, behindAt] = [new Set<string>(), new Set<string>(), new Set<string>()];
+  const absentAt = new Set<string>();
+  const othersAt = new Set<string>();
+  const behindAt = new Set<string>();
   const missing = new Map(outcomes.map(({ message }) => [toHex(message), message]));
   // What the own validators lack is usually of another zone, and each other site costs a round trip between regions.
   const rank = ({ seat, isRemote }: Validator) =>

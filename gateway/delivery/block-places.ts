@@ -27,7 +27,8 @@ export interface Placed extends ChainPosition {
 }
 
 export function* placeBlock(block: SettledBlock, institution: number, name: FeedName): Generator<Placed> {
-  const [height, time] = [Number(block.height), Number(block.time)];
+  const height = Number(block.height);
+  const time = Number(block.time);
   const role = name === "feed" ? "delivery" : name === "requests" ? name : "report";
   let position = 0;
   for (const outcome of block.messages) {
@@ -47,7 +48,8 @@ export function* placeBlock(block: SettledBlock, institution: number, name: Feed
     // Messages of one block are fetched together.
     wanted.sort((a, b) => Number(a.payment!.height - b.payment!.height));
     for (const resolutions of Map.groupBy(wanted, ({ payment }) => toHex(payment!.message)).values()) {
-      const [span, origin] = [each === "outcomes" ? resolutions.length : 1, Number(resolutions[0]!.payment!.height)];
+      const span = each === "outcomes" ? resolutions.length : 1;
+      const origin = Number(resolutions[0]!.payment!.height);
       yield { height, time, position, role: each, span, outcome: outcomeOf(resolutions), origin, resolutions };
       position += span;
     }

@@ -54,7 +54,8 @@ export function buildEntry(
   { height, position, time }: ChainPosition,
   directory: Directory,
 ): FeedEntry {
-  const [from, settled] = [bicOf(directory, sender), formatTime(time)];
+  const from = bicOf(directory, sender);
+  const settled = formatTime(time);
   return { kind, height, position, name, messageId, from, sender, settled, uetrs, xml };
 }
 

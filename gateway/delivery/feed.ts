@@ -107,14 +107,16 @@ export function createFeedReader(sources: FeedSources): ReadFeed {
   const payloads = createPayloadCache();
   return async function* (institution, name, after, signal, { delayMs, behind } = {}) {
     const heldOf = (lane?: number): Held => {
-      const [key, max] = [`${institution}/${name}/${lane}`, lane === undefined ? MAX_HELD_BYTES : MAX_LANE_BYTES];
+      const key = `${institution}/${name}/${lane}`;
+      const max = lane === undefined ? MAX_HELD_BYTES : MAX_LANE_BYTES;
       if (!heldBy.has(key)) heldBy.set(key, { groups: 0, messages: 0, max });
       return heldBy.get(key)!;
     };
     const reader = { ...sources, institution, name, signal, payloads, delayMs, after };
     if (name === "requests") return yield* readRequests(reader, behind, heldOf);
     if (name === "netting") return yield* readNettingFeed(reader, recipientFor(reader));
-    let [cursor, failures] = [after, 0];
+    let cursor = after;
+    let failures = 0;
     const memo = () => `${institution}/${name}/${cursor}`;
     for (let from = searched.get(memo()) ?? heightAfter(cursor); !signal.aborted; ) {
       const isCurrent = from > recent.height;
@@ -241,7 +243,8 @@ async function* runSteps(
   share: "groups" | "messages" = "groups",
 ): AsyncGenerator<readonly FeedEntry[]> {
   const running: ReturnType<Step["run"]>[] = [];
-  let [next, bytes] = [0, 0];
+  let next = 0;
+  let bytes = 0;
   const hold = (more: number) => {
     bytes += more;
     held[share] += more;
@@ -317,11 +320,13 @@ function* buildFromSources(
   sources: readonly EntrySource[],
 ): Generator<void, readonly FeedEntry[]> {
   const { institution, scopeOf, recent, payloads, after } = reader;
-  const [{ directory }, to] = [scopeOf(institution), recipientFor(reader)];
+  const { directory } = scopeOf(institution);
+  const to = recipientFor(reader);
   const creditor = { institution, directory, recent, to };
   const entries: (FeedEntry | undefined)[] = [];
   for (const [at, place] of group.entries()) {
-    const [source, { outcome, role }] = [sources[at], place];
+    const source = sources[at];
+    const { outcome, role } = place;
     const opened = typeof source === "object" && "items" in source ? source : undefined;
     if (source === undefined) continue;
     if (role === "outcomes") entries.push(...(yield* buildOutcomes(creditor, place, opened)));

@@ -25,7 +25,8 @@ export type FetchedMessage = MessageWithPayload | "delayed" | "erased";
 export function groupMessages<Item extends { readonly outcome: MessageOutcome }>(items: readonly Item[]) {
   const groups: { readonly group: Item[]; payments: number }[] = [];
   for (const item of items) {
-    const [last, payments] = [groups.at(-1), recordCount(item.outcome)];
+    const last = groups.at(-1);
+    const payments = recordCount(item.outcome);
     if (last && last.group.length < MAX_FETCH_MESSAGES && last.payments + payments <= MAX_GROUP_PAYMENTS) {
       last.group.push(item);
       last.payments += payments;
@@ -55,7 +56,9 @@ export async function fetchSettled(
   } = {},
 ): Promise<ReadonlyMap<string, FetchedMessage> | undefined> {
   const found = new Map<string, FetchedMessage>();
-  let [missing, denied, gone] = [outcomes, 0, 0];
+  let missing = outcomes;
+  let denied = 0;
+  let gone = 0;
   for (let round = 0; missing.length > 0; round++) {
     if (round > 0) await sleep(Math.min(round, MAX_BACKOFF_FACTOR) * retryMs, signal);
     if (signal.aborted || !isWanted()) break;

@@ -61,7 +61,8 @@ function* toFeedEntry(entry: NettedEntry, scope: LookupScope, to: Recipient | un
     const { record, report } = yield* buildNettedReport(entry, scope);
     return buildReportEntry(record, report, place, directory, to);
   }
-  const [sender, currency] = [directory.institution(entry.sender)!, references.currency!];
+  const sender = directory.institution(entry.sender)!;
+  const currency = references.currency!;
   const accountOf = (owner: number) => directory.account(owner, currencyByNumber(currency)!.code)!;
   const valueDate = businessDayAt(directory.calendars.get(currency) ?? [], time).date;
   const none = new Uint8Array(0);

@@ -36,13 +36,15 @@ export function* buildRequests(
   place: Placed,
   opened: MessageWithPayload,
 ): Generator<void, readonly FeedEntry[]> {
-  const [{ outcome }, { header, records }] = [place, opened.message];
+  const { outcome } = place;
+  const { header, records } = opened.message;
   const entries: FeedEntry[] = [];
   for (const [at, code] of outcome.reasons.entries()) {
     yield;
     const record = readRecord(records, at);
     if (code !== HELD || directory.accounts.get(record.creditor)?.institution !== institution) continue;
-    const [id, deadline] = [pendingId(outcome.message, at), holdDeadline(header.expiry, place.time, record)];
+    const id = pendingId(outcome.message, at);
+    const deadline = holdDeadline(header.expiry, place.time, record);
     if (deadline <= Date.now() || recent.resolutionOf(toHex(id))) continue;
     // A view would retain the message's private data.
     const bytes = new Uint8Array(records.subarray(at * recordLength, (at + 1) * recordLength));

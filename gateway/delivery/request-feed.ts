@@ -77,7 +77,8 @@ export class RequestFeed {
     this.divert(places.filter(isBehind));
     const prompt = places.filter((one) => !isBehind(one) && this.isUnread(one));
     if (prompt.length === 0) return;
-    const [steps, end] = [build(prompt), performance.now() + IN_ORDER_MS + (delayMs?.() ?? 0)];
+    const steps = build(prompt);
+    const end = performance.now() + IN_ORDER_MS + (delayMs?.() ?? 0);
     try {
       for (;;) {
         const next = steps.next();
@@ -108,7 +109,8 @@ export class RequestFeed {
     this.lanes.set(sender, waiting);
     while (waiting.length > 0) {
       if (this.source.signal.aborted) return;
-      const [read, start] = [this.placeOf(sender), cursorOf(waiting[0]!) - 1n];
+      const read = this.placeOf(sender);
+      const start = cursorOf(waiting[0]!) - 1n;
       this.behind.set(sender, read > start ? read : start);
       for await (const entries of this.source.build(waiting.splice(0), sender)) await this.offer(entries);
     }

@@ -90,7 +90,8 @@ export function createService({ gateway, quotas, log }: ApiContext, stopWaiting:
 
     const { bic } = caller.institution;
     if (!pacers.has(bic)) pacers.set(bic, createPacer());
-    const [intake, closed] = [new AbortController(), new AbortController()];
+    const intake = new AbortController();
+    const closed = new AbortController();
     const call = { exchange, log, intake, closed: closed.signal, pacer: pacers.get(bic)! };
     intake.signal.addEventListener("abort", quotas.released.notify);
     stream.once("close", () => {

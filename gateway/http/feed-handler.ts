@@ -26,8 +26,10 @@ export async function serveFeed(
   if (!exchange.takeStream()) return retryLater(429, 1000, TOO_MANY_STREAMS.reason);
   const { directory: chain, timeoutMs } = exchange.gateway.scopeOf(exchange.caller.index);
   const follow = query.follow === "true";
-  const [ended, waited] = [new AbortController(), new AbortController()];
-  let [sent, isCurrent] = [0, false];
+  const ended = new AbortController();
+  const waited = new AbortController();
+  let sent = 0;
+  let isCurrent = false;
   const stopWaiting = () => waited.abort();
   if (stopping.aborted || (!follow && query.wait === 0)) stopWaiting();
   const begin = () => {

@@ -64,7 +64,8 @@ export function routePayment(
   const isShared = (code: string) => [sender, payee].every((one) => participants.account(one, code) !== undefined);
   const currency = wanted ?? participants.currencies(sender).find(isShared);
   if (currency === undefined) return wrongAgent("InstdAgt", "sender and receiver have no currency in common");
-  const [debtor, creditor] = [participants.account(sender, currency), participants.account(payee, currency)];
+  const debtor = participants.account(sender, currency);
+  const creditor = participants.account(payee, currency);
   if (debtor !== undefined && creditor !== undefined) return { debtor, creditor, currency };
   const message = `the ${debtor === undefined ? "sender" : "receiver"} has no settlement account in ${currency}`;
   return { code: "AM03", element: "IntrBkSttlmAmt/@Ccy", message };

@@ -139,7 +139,8 @@ function checkGroup(context: Context): Finding[] {
     );
   if (group.expiry !== undefined && (parseDateTime(group.expiry) ?? 0) <= context.times.now)
     addFinding("TM01", "XpryDtTm", "the expiry has passed");
-  const [declared, count] = [Number(group.numberOfTransactions), transfer.transactions.length];
+  const declared = Number(group.numberOfTransactions);
+  const count = transfer.transactions.length;
   if (declared !== count) addFinding("AM18", "NbOfTxs", `the header says ${declared}, the file has ${count} payments`);
   checkSums(context, addFinding);
   if (group.instructingAgent !== undefined && context.participants.agent(group.instructingAgent) !== context.sender)

@@ -19,7 +19,8 @@ const layouts = new Map<Version, Layout>();
 
 function layoutOf(version: Version): Layout | undefined {
   if (layouts.has(version)) return layouts.get(version);
-  const [type, root] = [orderTypeOf(version), treeOf(namespaceOf(version))?.content.inOrder[0]];
+  const type = orderTypeOf(version);
+  const root = treeOf(namespaceOf(version))?.content.inOrder[0];
   if (type === undefined || root === undefined) return undefined;
   const transaction = type.paths.transaction
     .split("/")

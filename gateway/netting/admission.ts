@@ -140,7 +140,8 @@ function refusalOf(
   { references, order }: Required<Offer>,
   available: number,
 ): StatusReason | undefined {
-  const [debtor, creditor] = [group.members[member]!, group.members.find(({ bic }) => bic === order.creditor)];
+  const debtor = group.members[member]!;
+  const creditor = group.members.find(({ bic }) => bic === order.creditor);
   if (references.currency !== currencyOf(group.currency)?.numeric)
     return { code: "AM03", message: `the netting group's currency is ${group.currency}` };
   if (!creditor?.writer || creditor.retired || creditor === debtor)

@@ -239,7 +239,8 @@ export class BankWriter implements WriterApi, MemberBank {
       throw new WriterUnavailable(`neither a validator nor the archive proves the cycle from epoch ${fromEpoch}`);
     if (this.tree?.cycle !== json)
       this.tree = { cycle: json, built: runCooperatively(buildCycleTree(leavesOf({ leaves }))) };
-    const [entry, before] = [entryOf(row), fieldFromHex(row.before!)];
+    const entry = entryOf(row);
+    const before = fieldFromHex(row.before!);
     const slot = Buffer.from(leaves).indexOf(fieldToBytes(appendEntry(before, entry))) / 32;
     const share = JSON.parse(json).proven ? undefined : proveShare(JSON.parse(row.shares), entry);
     const inclusion = { entry, before, slot, share, siblings: (await this.tree.built).siblingsOf(slot) };

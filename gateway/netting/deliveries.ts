@@ -70,9 +70,12 @@ export async function deliverNextCycle(
   }
   if (typeof checked === "string") throw new Error(`the agent's copy of cycle ${cycle.cycle} is wrong: ${checked}`);
   // Progress counts leaves, which the root fixes. The agent could move the borders of segments.
-  let [position, slot, left] = [0, 0, checked.fingerprints.size];
+  let position = 0;
+  let slot = 0;
+  let left = checked.fingerprints.size;
   for await (const segment of left > 0 ? segmentsOf(cycle.cycle) : []) {
-    const [expected, first] = [checked.fingerprints.get(position++), slot];
+    const expected = checked.fingerprints.get(position++);
+    const first = slot;
     slot += segment.leaves.length / 32;
     if (!checked.leaves.subarray(32 * first, 32 * slot).equals(segment.leaves)) break;
     if (expected === undefined) continue;

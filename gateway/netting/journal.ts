@@ -158,7 +158,8 @@ export class Journal {
   }
 
   private async append(segment: Segment, rows: readonly PaymentRow[], changes: readonly Statement[]): Promise<void> {
-    const [head, paid] = [fieldToHex(headOf(segment)), rows.reduce((sum, { amount }) => sum + amount, 0)];
+    const head = fieldToHex(headOf(segment));
+    const paid = rows.reduce((sum, { amount }) => sum + amount, 0);
     const sql = "INSERT INTO segments (journal, head, paid, bytes) VALUES (?, ?, ?, ?)";
     await this.owner.tables.database.runAll([
       ...changes,

@@ -43,10 +43,15 @@ export interface MemberBank {
   isReplaced(): boolean;
 }
 
-const [IDLE_MS, RETRY_MS, ORDER_RETRY_MS] = [200, 1_000, 3_000];
-const [HEAD_LIFETIME_MS, ORDER_LIFETIME_MS] = [86_400_000, 600_000];
-/** The agent is not trusted, so it may delay a starting writer only this long, and less once it has failed. */
-const [FIRST_SYNC_MS, FAILED_SYNC_MS] = [30_000, 5_000];
+const IDLE_MS = 200;
+const RETRY_MS = 1_000;
+const ORDER_RETRY_MS = 3_000;
+const HEAD_LIFETIME_MS = 86_400_000;
+const ORDER_LIFETIME_MS = 600_000;
+/** The agent is not trusted, so it may delay a starting writer only this long. */
+const FIRST_SYNC_MS = 30_000;
+/** The same once it has failed. */
+const FAILED_SYNC_MS = 5_000;
 const PAST_ALL_SEGMENTS = 0xffff_ffff;
 
 export class Membership {
@@ -200,7 +205,8 @@ export class Membership {
     if (lastCycle(group) === journal.cycle) return journal.cycle + 1;
     for (let cycle = group.cycles.at(-1)!; ; ) {
       await journal.storeCycle(cycle);
-      const [number, isOld] = [cycle.cycle - 1, cycle.time <= bank.horizon()];
+      const number = cycle.cycle - 1;
+      const isOld = cycle.time <= bank.horizon();
       const isBeforeJoining = !cycle.positions[journal.member] || !group.members[journal.member]!.writer;
       if (number === journal.cycle || isBeforeJoining || (isOld && journal.generation < 0)) return cycle.cycle;
       const earlier =
@@ -333,7 +339,8 @@ export class Membership {
     // because a suspended bank cannot register, and would stop the group.
     if (!this.isRegistered && positions[member]!.head !== group.members[member]!.head) return;
     // Everything but the result comes from the chain.
-    const [heads, nets] = [positions.map(({ head }) => fieldFromHex(head)), positions.map(({ net }) => BigInt(net))];
+    const heads = positions.map(({ head }) => fieldFromHex(head));
+    const nets = positions.map(({ net }) => BigInt(net));
     const cycle = nextCycle(group, { root: fieldFromHex(root), sharesRoot, heads, nets });
     const paid = journal.upTo(positions[member]!.head)?.reduce((sum, each) => sum + each.paid, 0);
     if (paid === undefined) throw new Error(`cycle ${number} is refused: the bank's journal does not have its head`);

@@ -45,7 +45,8 @@ export async function serveReplicas(
   async function answer(request: http.IncomingMessage): Promise<unknown> {
     const [, bic = "", name] = (request.url ?? "").split("/");
     const method = WRITER_METHODS.find((each) => each === name);
-    const [given, expected] = [Buffer.from(request.headers.authorization ?? ""), Buffer.from(`Bearer ${tokenOf(bic)}`)];
+    const given = Buffer.from(request.headers.authorization ?? "");
+    const expected = Buffer.from(`Bearer ${tokenOf(bic)}`);
     if (given.length !== expected.length || !timingSafeEqual(given, expected))
       throw new WriterUnavailable("the netting writer has another key of the bank");
     if (!method || !(Number(request.headers["content-length"]) <= MAX_REQUEST_BYTES))

@@ -39,7 +39,8 @@ export async function* writePeriod(
   const { directory } = scope;
   const ownerOf = (index: number) => directory.institutions.get(directory.accounts.get(index)?.institution ?? -1)?.bic;
   const { iban, currency: code } = directory.accounts.get(account)!;
-  const [currency, owner] = [currencyOf(code)!, ownerOf(account)!];
+  const currency = currencyOf(code)!;
+  const owner = ownerOf(account)!;
 
   function* entriesOf(detailed: Detailed): Generator<string> {
     for (const [booking, content] of detailed) {

@@ -18,7 +18,9 @@ const nameOf = ({ origin }: Booking) => (origin ? toHex(origin.message) : "");
 function groupByOrigin(bookings: readonly Booking[], limit: number): readonly (readonly Booking[])[] {
   const groups: { readonly height: number | undefined; readonly names: Set<string>; readonly run: Booking[] }[] = [];
   for (const booking of bookings) {
-    const [last, name, height] = [groups.at(-1), nameOf(booking), booking.origin?.height];
+    const last = groups.at(-1);
+    const name = nameOf(booking);
+    const height = booking.origin?.height;
     if (last && last.height === height && last.names.add(name).size <= limit) last.run.push(booking);
     else groups.push({ height, names: new Set([name]), run: [booking] });
   }

@@ -78,7 +78,8 @@ async function sumDay({ account, calendar, read }: AccountBooks, first: number) 
 export async function findStatement(books: AccountBooks, date: number | undefined): Promise<Period> {
   const closed = closedDays(books.calendar);
   const at = date === undefined ? closed.length - 1 : closed.findIndex((each) => each.date >= date);
-  const [before, day] = [closed[at - 1], closed[at]];
+  const before = closed[at - 1];
+  const day = closed[at];
   if (!day) throw new StatementError(409, `${date ? formatDate(date) : "the first business day"} has not closed yet`);
   if (!before && closed.length === maxClosedDays)
     throw new StatementError(410, `statements are kept for the days after ${formatDate(day.date)}`);

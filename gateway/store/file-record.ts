@@ -107,7 +107,8 @@ const HELD = receiptCode("held");
 
 /** Yields the payments that the ledger has not made, except held ones: nearly all of those settle within seconds. */
 export function* unpaidPayments({ payments, messages, parts }: FileState): Generator<FilePayment> {
-  let [part, position] = [0, 0];
+  let part = 0;
+  let position = 0;
   for (const payment of payments) {
     const state = parts[part];
     if (payment.refused || state?.kind !== "settled" || (state.reasons[position] || HELD) !== HELD) yield payment;

@@ -345,7 +345,8 @@ export class Store {
   }
 
   private async saveChanges(): Promise<void> {
-    const [records, reports] = [[...this.changed], [...this.unsavedReports]];
+    const records = [...this.changed];
+    const reports = [...this.unsavedReports];
     this.changed.clear();
     this.savedHeight = this.height;
     const rows = reports.map(([report, id]) => [id, report]);

@@ -24,12 +24,15 @@ export interface Outbox {
 /** Returns the 32-byte keys that a message may be encrypted under, newest first; undefined for an unknown owner. */
 type KeysOf = (owner: string, hash: Uint8Array) => readonly Uint8Array[] | undefined;
 
-const [NONCE_BYTES, LENGTH_BYTES, TAG_BYTES] = [12, 4, 16];
+const NONCE_BYTES = 12;
+const LENGTH_BYTES = 4;
+const TAG_BYTES = 16;
 
 export function createOutbox(store: Pick<Store, "tables">, keysOf: KeysOf): Outbox {
   return {
     async add(hash, owner, { message, privatePayload }) {
-      const [nonce, length] = [randomBytes(NONCE_BYTES), Buffer.alloc(LENGTH_BYTES)];
+      const nonce = randomBytes(NONCE_BYTES);
+      const length = Buffer.alloc(LENGTH_BYTES);
       length.writeUInt32LE(message.length);
       const cipher = createCipheriv("aes-256-gcm", keysOf(owner, hash)![0]!, nonce);
       const pieces = [length, message, privatePayload].map((piece) => cipher.update(piece));

@@ -24,7 +24,8 @@ const POSITIONS = { expired: 2 ** 21, conflicting: 2 ** 22, disputed: 3 * 2 ** 2
  */
 export async function applyBlock(options: ApplyOptions, block: SettledBlock, isAfterGap: boolean): Promise<number> {
   const { store, recent, metrics, signal } = options;
-  const [height, time] = [Number(block.height), Number(block.time)];
+  const height = Number(block.height);
+  const time = Number(block.time);
   const { indeterminate, abandoned } = await reconcileExpired(options, block, isAfterGap);
   if (signal.aborted) return 0;
   recent.noteKeys(block);

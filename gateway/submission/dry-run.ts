@@ -59,7 +59,8 @@ async function predictReceipts(
   const own = new Map(states.accounts.map((account) => [account.index, account]));
   const accounts = Array.from({ length: Math.max(-1, ...directory.accounts.keys()) + 1 }, (_, index) => {
     const { institution: owner = 0, currency = "", confirmInstant, queue } = directory.accounts.get(index) ?? {};
-    const [state, numeric] = [own.get(index), currencyOf(currency)?.numeric ?? 0];
+    const state = own.get(index);
+    const numeric = currencyOf(currency)?.numeric ?? 0;
     return {
       institution: owner,
       currency: numeric,

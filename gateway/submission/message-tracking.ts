@@ -203,7 +203,8 @@ export function restoreTracking(
   sent: SentMessage,
 ): readonly (TrackedMessage | undefined)[] {
   const directory = options.directory();
-  const [parsed, items] = [parseMessage(sent.message), decodePrivatePayload(sent.privatePayload)];
+  const parsed = parseMessage(sent.message);
+  const items = decodePrivatePayload(sent.privatePayload);
   if (parsed.kind === "refused" || items.kind === "refused" || directory === undefined) return [];
   const { header, records } = parsed.value;
   // The message stays in the residency zone that it was made for, whatever zone its institution has now.

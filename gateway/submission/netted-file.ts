@@ -35,7 +35,8 @@ import { declineFile, type FileResult, rejectDuplicate, toFileResult } from "./s
 
 export async function acceptNettedFile(attempt: SubmissionAttempt, isDryRun: boolean): Promise<FileResult> {
   const { options, client, messageId, transfer } = attempt;
-  const [writer, scope] = [options.netting.of(client.bic), lookupScopeOf(attempt)];
+  const writer = options.netting.of(client.bic);
+  const scope = lookupScopeOf(attempt);
   const earlier = await writer.findFile({ messageId });
   if (earlier.file && !isSameFile(earlier.file, fingerprintOf(attempt)))
     return rejectDuplicate(options.now(), transfer);
@@ -69,7 +70,8 @@ async function resultOf(attempt: SubmissionAttempt, found: NettedPayments, isRep
 }
 
 function checkFile({ transfer, file, directory, institution }: SubmissionAttempt): Finding | undefined {
-  const [element, count] = ["GrpHdr/SttlmInf/ClrSys", transfer.transactions.length];
+  const element = "GrpHdr/SttlmInf/ClrSys";
+  const count = transfer.transactions.length;
   if (transfer.type.kind !== "pacs.008") return { code: "AG03", element, message: "only pacs.008 can be netted" };
   if (file.atomic && count > 1)
     return {
@@ -112,7 +114,8 @@ function* buildOffers(attempt: SubmissionAttempt, prepared: PreparedFile, verdic
   );
   const offers = payments.map((references): Offer => ({ references }));
   for (const [at, payment] of prepared.checked.payments.entries()) {
-    const [references, verdict] = [payments[payment.index]!, verdicts[at]];
+    const references = payments[payment.index]!;
+    const verdict = verdicts[at];
     const refused =
       verdict === "settled" || verdict === "pending" ? DUPLICATE_REASONS[verdict] : checkPayment(attempt, payment);
     const order = {

@@ -96,7 +96,8 @@ export function createBundles({ keys, directory, resubmitter, now }: BundlesOpti
     const { zone, submitOptions } = queued[0]!;
     const { entries, privatePayload, payments } = joinEntries(queued, zone);
     const submitUnbundled = () => Promise.all(payments.map((one, i) => one.submitUnbundled(queued[i]!.submitOptions)));
-    const [signer, known] = [delegate && signerOf(delegate), directory()];
+    const signer = delegate && signerOf(delegate);
+    const known = directory();
     if (signer === undefined || known === undefined) return submitUnbundled();
     const chainId = toHex(known.chainId) as Digest;
     const privateRoot = merkleRoot(Buffer.concat(queued.map(({ leaf }) => leaf)));

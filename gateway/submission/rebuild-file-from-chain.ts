@@ -186,7 +186,8 @@ async function collectMessages(
   const [first] = found;
   if (first === undefined) return undefined;
   const records = found.map(({ record }) => record);
-  const [payments, messages] = [records.flatMap((one) => one.payments), records.flatMap((one) => one.messages)];
+  const payments = records.flatMap((one) => one.payments);
+  const messages = records.flatMap((one) => one.messages);
   const expiry = records.reduce((last, one) => Math.max(last, one.expiry), 0);
   const record = { ...first.record, institution: scope.institution, messageId, expiry, payments, messages };
   return {

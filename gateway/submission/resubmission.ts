@@ -229,7 +229,8 @@ async function isHeldByQuorum(
   message: Uint8Array,
   { directory, submitTimeoutMs }: ResubmitterOptions,
 ): Promise<boolean> {
-  const [known, parsed] = [directory(), parseMessage(message)];
+  const known = directory();
+  const parsed = parseMessage(message);
   if (known === undefined || parsed.kind === "refused") return false;
   const { header } = parsed.value;
   const scope = { validators, directory: known, institution: header.institution, timeoutMs: submitTimeoutMs };

@@ -64,7 +64,8 @@ export async function checkReturns(
     returned.set(key, sum);
     return undefined;
   };
-  const [payments, refused] = [[] as Payment[], [...checked.refused]];
+  const payments = [] as Payment[];
+  const refused = [...checked.refused];
   for (const payment of checked.payments) {
     const { index } = payment;
     const code = judge(payment);

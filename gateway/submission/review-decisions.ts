@@ -37,8 +37,10 @@ export const reviewDecision = z.object({
 });
 export type ReviewDecision = z.infer<typeof reviewDecision>;
 
-/** How long a decision may wait for its block, and how long a request waits for that, ms. */
-const [LIFETIME_MS, WAIT_MS] = [30_000, 10_000];
+/** How long a decision may wait for its block, ms. */
+const LIFETIME_MS = 30_000;
+/** How long a request waits for that, ms. */
+const WAIT_MS = 10_000;
 
 const keyOf = (id: string) => decisionKey(`review/${id}`);
 
@@ -87,12 +89,15 @@ function signDecision(
   decision: ReviewDecision,
 ) {
   const item = { salt: randomBytes(16), content: Buffer.from(JSON.stringify(decision)) };
-  const [key, leaves, records] = [keyOf(toHex(payment.id)), privateLeaf(item, sha256), Buffer.alloc(recordLength)];
+  const key = keyOf(toHex(payment.id));
+  const leaves = privateLeaf(item, sha256);
+  const records = Buffer.alloc(recordLength);
   const verdict = decision.action === "release" ? "accept" : "reject";
   const record = decisionRecord({ pendingId: payment.id, record: readRecord(payment.record, 0), verdict });
   writeRecord(records, 0, { ...record, commitment: leaves });
   const expiry = Date.parse(decision.time) + Math.min(LIFETIME_MS, Math.floor(0.9 * directory.expiryWindow));
-  const [zone, chainId] = [zoneIndex({ zone: client.zone, directory }), toHex(directory.chainId) as Digest];
+  const zone = zoneIndex({ zone: client.zone, directory });
+  const chainId = toHex(directory.chainId) as Digest;
   const fields = { kind: creditTransfer, atomic: false, messageKey: key, institution, zone, chainId, expiry };
   const privatePayload = encodePrivatePayload([item]);
   const [own] = signingKeysOf({ client, directory, institution });

@@ -113,7 +113,8 @@ function* subjectsOf({ directory, transfer }: SubmissionAttempt, { payments }: C
 }
 
 function* applyResults(attempt: SubmissionAttempt, checked: Checked, results: Results): Generator<void, Checked> {
-  const [payments, refused] = [[] as Payment[], [...checked.refused]];
+  const payments = [] as Payment[];
+  const refused = [...checked.refused];
   for (const payment of checked.payments) {
     const { index } = payment;
     const { verdict = "clear", reasonCode: code = "RR04" } = results[index] ?? {};

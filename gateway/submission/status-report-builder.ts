@@ -136,7 +136,8 @@ function outcomeInBlock(
   currency: number | undefined,
   directory: Directory | undefined,
 ): Outcome {
-  const [code, { height, time, adopted }] = [receiptAt(state, position), state];
+  const code = receiptAt(state, position);
+  const { height, time, adopted } = state;
   const outcome = outcomeOfResolution(
     directory,
     { height, time: adopted ? undefined : time, code, reasonCode: "" },

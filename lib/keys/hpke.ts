@@ -39,6 +39,7 @@ export async function hpkeSeal(publicKey: Uint8Array, info: string, plaintext: U
 export async function hpkeOpen(seed: Uint8Array, info: string, sealed: Uint8Array): Promise<Uint8Array | undefined> {
   const suite = await loadSuite();
   const keys = await suite.DeriveKeyPair(seed);
-  const [encapsulation, ciphertext] = [sealed.subarray(0, encapsulationLength), sealed.subarray(encapsulationLength)];
+  const encapsulation = sealed.subarray(0, encapsulationLength);
+  const ciphertext = sealed.subarray(encapsulationLength);
   return suite.Open(keys, encapsulation, ciphertext, { info: Buffer.from(info) }).catch(() => undefined);
 }

@@ -67,7 +67,8 @@ export function recoverHybridKey(message: Uint8Array, signature: Uint8Array): Ui
   const part = (from: number, to?: number) => signature.subarray(from, to);
   if (signature.length !== hybridSignatureLength || !mlDsa65.equals(part(algorithm, firstKey))) return undefined;
   const key = hybridKeyOf(part(algorithm, secondSignature));
-  const [digest, first] = [firstDigest(key, message), part(0, algorithm)];
+  const digest = firstDigest(key, message);
+  const first = part(0, algorithm);
   const isValid =
     verifyEd25519(part(firstKey, secondKey), digest, first) &&
     verifyMlDsa(part(secondKey, secondSignature), secondDigest(digest, first), part(secondSignature));

@@ -7,7 +7,8 @@ const PAGE_BYTES = 16 * 1024;
  * HTTP/2 flow control counts only those, but Node's chunk for a one-byte frame keeps a whole socket read in memory.
  */
 export function coalesceUnreadChunks(stream: Readable): void {
-  const [push, read] = [stream.push.bind(stream), stream.read.bind(stream)];
+  const push = stream.push.bind(stream);
+  const read = stream.read.bind(stream);
   let page: Buffer | undefined;
   let filled = 0;
   function flush(): void {

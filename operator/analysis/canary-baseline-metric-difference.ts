@@ -50,7 +50,8 @@ export function compareWindow(
   changed: ReadonlySet<string>,
 ): Difference | undefined {
   const seats = (isChanged: boolean) => window.seats.filter(({ seat }) => changed.has(seat) === isChanged);
-  const [candidates, others] = [seats(true), seats(false)];
+  const candidates = seats(true);
+  const others = seats(false);
   if (candidates.length < changed.size || others.length === 0) return undefined;
   const { metric } = analysis;
   if (isProportion(metric))
@@ -69,7 +70,8 @@ type Maybe<T> = readonly (T | undefined)[];
 /** The known values of both sides; undefined when a changed seat has none, or all others have none. */
 function knownValues<T>(candidates: Maybe<T>, others: Maybe<T>): readonly [readonly T[], readonly T[]] | undefined {
   const known = (values: Maybe<T>) => values.flatMap((value) => (value === undefined ? [] : [value]));
-  const [a, b] = [known(candidates), known(others)];
+  const a = known(candidates);
+  const b = known(others);
   return a.length < candidates.length || b.length === 0 ? undefined : [a, b];
 }
 

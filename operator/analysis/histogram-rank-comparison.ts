@@ -19,9 +19,11 @@ export function mergeHistograms(a: Histogram, b: Histogram): Histogram | undefin
  * Whitney). 0.5 means that neither is larger; undefined when one histogram is empty.
  */
 export function probabilityAbove(a: Histogram, b: Histogram, scale: number): number | undefined {
-  const [sizeA, sizeB] = [sizeOf(a), sizeOf(b)];
+  const sizeA = sizeOf(a);
+  const sizeB = sizeOf(b);
   if (sizeA === 0 || sizeB === 0) return undefined;
-  const [edgesA, edgesB] = [edgesOf(a, 1), edgesOf(b, scale)];
+  const edgesA = edgesOf(a, 1);
+  const edgesB = edgesOf(b, scale);
   const edges = [...new Set([...edgesA, ...edgesB])].toSorted((x, y) => x - y);
   let above = 0;
   let belowB = 0;
@@ -42,7 +44,8 @@ export function quantile(histogram: Histogram, share: number): number | undefine
   const edges = edgesOf(histogram, 1);
   let below = 0;
   for (const [i, count] of histogram.counts.entries()) {
-    const [from = 0, to = from] = [edges[i], edges[i + 1]];
+    const from = edges[i] ?? 0;
+    const to = edges[i + 1] ?? from;
     if (count > 0 && below + count >= wanted) return from + ((to - from) * (wanted - below)) / count;
     below += count;
   }
@@ -58,7 +61,8 @@ function edgesOf({ bounds }: Histogram, scale: number): readonly number[] {
 /** Number of values in an interval that crosses no bound. */
 function countWithin({ counts }: Histogram, edges: readonly number[], from: number, to: number): number {
   const i = edges.findLastIndex((edge) => edge <= from);
-  const [low, high] = [edges[i], edges[i + 1]];
+  const low = edges[i];
+  const high = edges[i + 1];
   if (low === undefined || high === undefined) return 0;
   return ((counts[i] ?? 0) * (to - from)) / (high - low);
 }

@@ -7,7 +7,8 @@ import type { ValidatorSwarmStatus } from "./status.ts";
 /** Sizes as Kubernetes quantities, each for one pod. */
 export type Sizing = NonNullable<ValidatorSwarmStatus["capacity"]>;
 
-const [mebibyte, gibibyte] = [2 ** 20, 2 ** 30];
+const mebibyte = 2 ** 20;
+const gibibyte = 2 ** 30;
 /** Bytes on disk, for single payments with names and accounts. */
 const bytesOf = { key: 40, payment: 1_124, block: 683, openPayment: 3_000 } as const;
 /** Bytes of a payment in the archive: measured for blocks and index, and its private payload before compression. */
@@ -80,7 +81,8 @@ const memoryOf = ({ requests, limits }: ValidatorSwarmSpec["resources"]) => requ
 
 /** Returns a phrase with both numbers for each field that is too small. */
 export function findShortfalls(spec: ValidatorSwarmSpec, needed: Sizing): readonly string[] {
-  const [volumes, { validator, gateway }] = [volumeSizes(spec), podResources(spec)];
+  const volumes = volumeSizes(spec);
+  const { validator, gateway } = podResources(spec);
   const fields = [
     ["storage.size", volumes.validator, needed.validatorVolume],
     ["resources.requests.memory", validator.requests.memory, needed.validatorMemory],

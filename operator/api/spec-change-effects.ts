@@ -167,7 +167,8 @@ function diffListEntries(before: readonly unknown[], now: readonly unknown[], pa
   const key = entryKeys[path] ?? "";
   const named = (entries: readonly unknown[]) =>
     new Map(entries.filter(isObject).map((entry): [unknown, Readonly<Record<string, unknown>>] => [entry[key], entry]));
-  const [old, next] = [named(before), named(now)];
+  const old = named(before);
+  const next = named(now);
   const order = isDeepStrictEqual([...old.keys()], [...next.keys()]) ? [] : [`${path}[].${key}`];
   return [
     ...order,

@@ -101,7 +101,8 @@ async function ensureObject(context: GatewayContext, kind: Kind, object: KubeObj
  * grow (`volume-lifecycle.ts`).
  */
 function withClaimsOf(known: StoredObject, object: KubeObject): KubeObject {
-  const [was, spec] = [known["spec"], object["spec"]];
+  const was = known["spec"];
+  const spec = object["spec"];
   if (!isRecord(was) || !isRecord(spec) || was["volumeClaimTemplates"] === undefined) return object;
   return { ...object, spec: { ...spec, volumeClaimTemplates: was["volumeClaimTemplates"] } };
 }

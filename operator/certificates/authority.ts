@@ -37,7 +37,8 @@ const algorithm = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" };
  * How long before its issue a certificate becomes valid, ms, so that a clock that is behind or stepped back accepts it.
  */
 const backdateMs = 3_600_000;
-const [serverUse, clientUse] = ["1.3.6.1.5.5.7.3.1", "1.3.6.1.5.5.7.3.2"];
+const serverUse = "1.3.6.1.5.5.7.3.1";
+const clientUse = "1.3.6.1.5.5.7.3.2";
 
 /** Creates an authority with a new key. */
 export async function createAuthority(options: AuthorityOptions): Promise<Authority> {

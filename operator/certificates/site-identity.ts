@@ -22,7 +22,8 @@ export function siteAuthorities(
   published: readonly string[] = [],
 ): string[] {
   if (ca === undefined) return [...published];
-  const [known, own] = [parseCertificates(published), parsePemCertificates(String(cert))];
+  const known = parseCertificates(published);
+  const own = parsePemCertificates(String(cert));
   return parsePemCertificates(String(ca))
     .sort((a, b) => Number(leadsTo(own, [b])) - Number(leadsTo(own, [a])))
     .map((authority) => (known.find((each) => canStandFor(each, authority)) ?? authority).raw.toString("base64"))

@@ -241,7 +241,8 @@ const base64 = (text: string) => Buffer.from(text).toString("base64");
 /** Whether two thirds of the certificate's life are over. */
 function needsRenewal(certificate: string, now: number): boolean {
   const { validFromDate, validToDate } = new X509Certificate(certificate);
-  const [from, to] = [validFromDate.getTime(), validToDate.getTime()];
+  const from = validFromDate.getTime();
+  const to = validToDate.getTime();
   return now >= from + ((to - from) * 2) / 3;
 }
 

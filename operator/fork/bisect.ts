@@ -167,7 +167,8 @@ export function findDoubleSigners([one, other]: readonly Side[]): DoubleSigners 
     side?.block.proof.finalization.signers.flatMap((seat) => side.block.proof.config.members[seat] ?? []) ?? [];
   const keys = new Set(signersOf(other).map(({ blsKey }) => blsKey));
   const members = signersOf(one).filter(({ blsKey }) => keys.has(blsKey));
-  const [a, b] = [one?.block.proof, other?.block.proof];
+  const a = one?.block.proof;
+  const b = other?.block.proof;
   return {
     members,
     power: members.reduce((sum, { power }) => sum + power, 0),

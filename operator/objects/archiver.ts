@@ -184,7 +184,11 @@ function configOf(input: ArchiverInput, instance: Instance, platform: Platform) 
     otherSites: otherSitesOf(input),
     // A verifier accepts only those gaps that the validator has recorded for its own volume.
     ...(auditGigabytes && { trailBytes: 1e9 * Math.max(auditGigabytes, (spec.audit?.gigabytes ?? 2) + 1) }),
-    ...{ intervalSeconds, retentionDays, personalData, genesis, anchor },
+    intervalSeconds,
+    retentionDays,
+    personalData,
+    genesis,
+    anchor,
   };
 }
 

@@ -32,7 +32,8 @@ const labelsOf = ({ swarm }: Input, { group }: Agent) => ({
 export function nettingAgentObjects(input: Input, platform: Platform): readonly { kind: Kind; object: KubeObject }[] {
   const { swarm, spec } = input;
   return spec.nettingAgents.flatMap((agent) => {
-    const [own, selector] = [nameOf(input, agent), labelsOf(input, agent)];
+    const own = nameOf(input, agent);
+    const selector = labelsOf(input, agent);
     const metadata = ownedMetadata(swarm, own, selector);
     const config = { ...startupConfig(input, agent, platform), ...validatorsOf(input, platform) };
     const data = { "config.json": `${JSON.stringify(config, undefined, 2)}\n` };
@@ -64,7 +65,9 @@ function startupConfig(input: Input, agent: Agent, platform: Platform) {
     metricsPort: platform.metricsPort(nameOf(input, agent)),
     tls: platform.tlsSecret(input.swarm.metadata.name) === undefined ? undefined : tlsFilesOf("tls"),
     prover: provingKeysClaim && { keys: relativePath("proving-keys") },
-    ...{ cycleSeconds, coSignSeconds, retentionDays },
+    cycleSeconds,
+    coSignSeconds,
+    retentionDays,
   };
 }
 
@@ -75,7 +78,8 @@ const claimMount = (name: Mount, claimName: string, options = {}) => ({
 
 function buildDeployment(input: Input, agent: Agent, platform: Platform): KubeObject {
   const { swarm, spec } = input;
-  const [own, labels] = [nameOf(input, agent), labelsOf(input, agent)];
+  const own = nameOf(input, agent);
+  const labels = labelsOf(input, agent);
   const startup = startupConfig(input, agent, platform);
   const mounts = [
     configMount(own),

@@ -25,7 +25,8 @@ export function seatEndpoints(
       const { port = standard, nodePort = 0 } = isRecord(found) ? found : {};
       return Number(exposure.type === "NodePort" ? nodePort : port);
     };
-    const [p2p, rpc] = [announced?.port ?? portOf("p2p", exposure.port), announced?.rpcPort ?? portOf("rpc", 7_101)];
+    const p2p = announced?.port ?? portOf("p2p", exposure.port);
+    const rpc = announced?.rpcPort ?? portOf("rpc", 7_101);
     const [first] = hosts;
     if (first === undefined || p2p === 0 || rpc === 0) return [];
     return {

@@ -58,7 +58,8 @@ export function createExportMonitor(): ExportMonitor {
 
   function summaryOf(pod: StoredObject | undefined): Summary {
     if (!pod) return unknown("The exporter has no pod.");
-    const [address, waiting] = [portAddress(pod, "metrics"), whyNotReady([pod])];
+    const address = portAddress(pod, "metrics");
+    const waiting = whyNotReady([pod]);
     if (address === undefined || waiting) return unknown(waiting || "The exporter has not started yet.");
     // Rejects only if the entry is evicted meanwhile.
     answers.fetch(pod.metadata.uid, { context: address }).catch(() => {});

@@ -173,7 +173,8 @@ function externalReporters(
   const block = observers.length === 0 && remote?.set.epoch === epoch && ![...ready].some(isUp) && remote.block;
   if (block && now - block.time <= maxBlockAgeMs) {
     const signers = members.filter(({ managed, id }) => !managed && block.signers.includes(id));
-    const [liveMembers, perhaps] = [signers.map(({ id }) => id), members.map(({ id }) => id)];
+    const liveMembers = signers.map(({ id }) => id);
+    const perhaps = members.map(({ id }) => id);
     return signers.map((member) => ({ member, liveMembers, perhaps }));
   }
   const heard = observers.map(({ liveMembers }) => new Set(liveMembers));
@@ -193,7 +194,8 @@ function tallyLiveness(all: readonly Reporter[]) {
         if (id !== reporter.member.id) powers.set(id, (powers.get(id) ?? 0) + reporter.member.power);
     return powers;
   };
-  const [heard, perhaps] = [tally((each) => each.liveMembers), tally((each) => each.perhaps)];
+  const heard = tally((each) => each.liveMembers);
+  const perhaps = tally((each) => each.perhaps);
   const reporters = new Set(all.map(({ member }) => member));
   const reporting = powerOf([...reporters]);
   return (member: SetMember) => ({

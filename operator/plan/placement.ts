@@ -244,12 +244,14 @@ export function findLostGuarantee(
   to: readonly WeightedMember[],
   { faultModel, surviveRegionLoss, requiredRegions }: Desired,
 ): string | undefined {
-  const [before, after] = [faultPower(from, faultModel), faultPower(to, faultModel)];
+  const before = faultPower(from, faultModel);
+  const after = faultPower(to, faultModel);
   if (from.every((member) => member.power <= before)) {
     const heavy = to.find((member) => member.power > after);
     if (heavy) return `${heavy.id} would hold ${heavy.power} > F = ${after}: no seat of its weight could be replaced`;
   }
-  const [held, next] = [regionPowers(from), regionPowers(to)];
+  const held = regionPowers(from);
+  const next = regionPowers(to);
   if (surviveRegionLoss && held.every(([, power]) => power <= before)) {
     const heavy = next.find(([, power]) => power > after);
     if (heavy) return `region ${heavy[0]} would hold ${heavy[1]} > F = ${after}: losing it would stop the swarm`;

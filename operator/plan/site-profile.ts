@@ -12,7 +12,8 @@ export function planProfile(facts: Facts): readonly Decision[] {
   if (!chain || !published) return [];
   const protocolVersion = versionToPublish(facts, chain, published.protocolVersion);
   const profile: SiteProfile = { ...published, ...snapshot.connectivity, protocolVersion };
-  const [before, after] = [partsOf(published), partsOf(profile)];
+  const before = partsOf(published);
+  const after = partsOf(profile);
   const changed = [...after].flatMap(([part, text]) => (before.get(part) === text ? [] : part)).join(", ");
   if (changed === "") return [];
   if (isProfileTooLarge(profile)) {

@@ -355,7 +355,8 @@ function zonesCondition({ chain, desired }: Facts): ConditionValue {
   const haltedWithout = (isMissing: (voting: SeatStatus["voting"] | undefined) => boolean) =>
     zones.flatMap(([zone, inside]) => {
       const missing = inside.filter(({ id }) => isMissing(chain.voting.get(id)));
-      const [left, total] = [powerOf(inside) - powerOf(missing), powerOf(inside)];
+      const left = powerOf(inside) - powerOf(missing);
+      const total = powerOf(inside);
       return coversResidency(left, total) ? [] : [`${zone} (${left} of ${total} power)`];
     });
   const down = haltedWithout((voting) => voting === "no");

@@ -33,7 +33,8 @@ export interface OfferedChain {
 
 /** Reads the chain that a request names. `now`: ms since the Unix epoch. */
 export function openChain({ genesis: text, invitation }: JoinRequest, now: number): OfferedChain | Invalid {
-  const [trusted, parsed] = [trustGenesis(text), parseGenesis(tryParseJson(text))];
+  const trusted = trustGenesis(text);
+  const parsed = parseGenesis(tryParseJson(text));
   if (trusted.kind === "invalid" || parsed.kind === "refused")
     return invalid(`The genesis is not valid: ${trusted.kind === "invalid" ? trusted.reason : ""}.`);
   const { genesis, chainId } = parsed;

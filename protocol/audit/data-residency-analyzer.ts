@@ -64,8 +64,10 @@ export function createResidencyAnalyzer(
   const bodies = createCache<string, readonly BatchReference[]>(4 * maxHeaders);
   /** Records of batches by digest, the oldest first, until their blocks are shown. */
   const batchRecords = new Map<string, AuditRecord & { readonly readAt: number }>();
-  /** The newest record's time, and the time until then without pauses, ms. */
-  let [newest, elapsed] = [0, 0];
+  /** The newest record's time, ms. */
+  let newest = 0;
+  /** The time until then without pauses, ms. */
+  let elapsed = 0;
   /** The blocks that are not shown yet. */
   const waiting: BlockWithBatches[] = [];
 

@@ -276,7 +276,9 @@ interface LatePayments extends Pick<Incident, "earlier"> {
 /** Returns the payments of the last incident. */
 function selectLastIncident(waits: LatePayments["waited"]): LatePayments {
   const sorted = [...waits].sort((a, b) => a.time - b.time);
-  let [first, earlier, until] = [0, 0, 0];
+  let first = 0;
+  let earlier = 0;
+  let until = 0;
   for (const [i, { time, end = Number.POSITIVE_INFINITY }] of sorted.entries()) {
     if (time > until + quietPeriodMs) [first, earlier] = [i, until];
     until = Math.max(until, end);
@@ -297,7 +299,9 @@ function createSilenceTracker() {
   /** Per member: the second of its last vote, and the number of seconds with votes until then. */
   const lastSeen = new Map<string, { readonly second: number; readonly count: number }>();
   const pauses: Incident["silent"][number][] = [];
-  let [now, counted, count] = [0, 0, 0];
+  let now = 0;
+  let counted = 0;
+  let count = 0;
   let voters = new Set<string>();
 
   return {

@@ -54,7 +54,8 @@ export function createZoneHolders(): ZoneHolders {
     },
     addFinalBlocks(blocks) {
       for (const [{ members }, own] of Map.groupBy(blocks, ({ set }) => set)) {
-        const [since, until] = [own[0]!.header.time, own.at(-1)!.header.time];
+        const since = own[0]!.header.time;
+        const until = own.at(-1)!.header.time;
         for (const { id: name, region: location, zones: names } of members)
           for (const zone of names) add(zone, { role: "validator", name, location, since, until });
       }

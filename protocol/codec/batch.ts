@@ -100,7 +100,9 @@ function* readBatch(
   const view = viewOf(bytes);
   if (!bytesEqual(bytes.subarray(0, 4), magic) || view.getUint16(4, true) !== version)
     return refused("batch: magic or version");
-  const [zone, count, privateBytes] = [view.getUint16(6, true), view.getUint32(8, true), view.getUint32(12, true)];
+  const zone = view.getUint16(6, true);
+  const count = view.getUint32(8, true);
+  const privateBytes = view.getUint32(12, true);
   if (privateBytes > maxBatchPrivateBytes) return refused("batch: too many private bytes", "too-large");
   const messages: PaymentMessage[] = [];
   const hashes: Uint8Array[] = [];

@@ -90,7 +90,8 @@ export function decodeHeader(bytes: Uint8Array): Decoded<Header> {
   const turnDelay = input.u32();
   input.zeros(headerLength - 344);
   if (input.failed || input.remaining > 0) return refused("header: invalid layout");
-  const [hasReveal, hasTrail] = [(flags & 2) !== 0, (flags & 4) !== 0];
+  const hasReveal = (flags & 2) !== 0;
+  const hasTrail = (flags & 4) !== 0;
   const isTrailZero = trail.trail === 0 && trail.size === 0 && trail.root === zeroDigest;
   // Every other field has only one encoding.
   if (flags > 7 || (!hasReveal && !isZero(reveal)) || (!hasTrail && !isTrailZero))
@@ -138,7 +139,9 @@ export function decodeBody(bytes: Uint8Array): Decoded<Body> {
   const input = createReader(bytes);
   if (!readMagic(input, bodyMagic)) return refused("body: magic or version");
   input.zeros(2);
-  const [batches, governance, coverage] = [input.u32(), input.u32(), input.u32()];
+  const batches = input.u32();
+  const governance = input.u32();
+  const coverage = input.u32();
   if (batches > maxBatches || governance > maxGovernance || coverage > maxCoverage)
     return refused("body: too many entries", "too-large");
   const body: Body = {

@@ -109,7 +109,8 @@ function recordChunks(records: Uint8Array): Uint8Array {
   const count = records.length / recordLength;
   const memory = count <= maxMessagePayments ? scratch : new Uint8Array(96 * count);
   const chunks = memory.subarray(0, 64 * count);
-  const [from, to] = [viewOf(records), viewOf(chunks)];
+  const from = viewOf(records);
+  const to = viewOf(chunks);
   for (let i = 0; i < count; i++) copyWords(from, recordLength * i, to, 64 * i, 16);
   const heads = viewOf(hashChunks(chunks, memory.subarray(chunks.length)));
   chunks.fill(0);

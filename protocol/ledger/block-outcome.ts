@@ -55,7 +55,8 @@ export function receiversOf(
   institutionOf: (account: number) => number,
   isWanted: (code: number) => boolean,
 ): number[] {
-  const [view, stride] = [viewOf(records), strideOf(header.kind)];
+  const view = viewOf(records);
+  const stride = strideOf(header.kind);
   const receivers = new Set<number>();
   for (let i = 0; i < codes.length; i++)
     if (isWanted(codes[i]!)) receivers.add(institutionOf(creditorOf(view, i * stride)));

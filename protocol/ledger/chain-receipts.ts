@@ -70,7 +70,8 @@ export function chainSources({ resolutions, closings }: ChainReceipts): ReceiptS
     sources.push({ ...unsigned, kind: resolutionsKind, records, codes, recordsRoot });
   }
   if (closings.length > 0) {
-    const [out, none] = [createWriter(), new Uint8Array(0)];
+    const out = createWriter();
+    const none = new Uint8Array(0);
     writeClosings(out, closings);
     sources.push({ ...unsigned, kind: closingsKind, records: none, codes: none, recordsRoot: flatHash(out.finish()) });
   }
@@ -109,10 +110,13 @@ export function readChainReceipts(input: Reader): ChainReceipts | undefined {
 }
 
 function readClosing(input: Reader): Closing | undefined {
-  const [currency, date] = [currencyByNumber(input.u16())?.code, input.u32()];
+  const currency = currencyByNumber(input.u16())?.code;
+  const date = input.u32();
   const balances: [number, number][] = [];
   for (let left = input.u32(); left > 0; left--) {
-    const [account, sign, units] = [input.u32(), input.u8(), input.u64()];
+    const account = input.u32();
+    const sign = input.u8();
+    const units = input.u64();
     if (input.failed || sign > Math.min(1, units)) return undefined;
     balances.push([account, sign === 1 ? -units : units]);
   }

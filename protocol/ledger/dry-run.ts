@@ -32,7 +32,8 @@ export function createDryRun(
 ): DryRun {
   const keys = createMemoryKeys();
   const accounts = createAccounts(fields);
-  const [days, table] = [openDaysAt(calendars, time), new PendingTable(accounts)];
+  const days = openDaysAt(calendars, time);
+  const table = new PendingTable(accounts);
   const rules = { count: accounts.count, columns: accounts.columns, suspended, time, days, dates, table };
   const credited = new Uint8Array(suspended.length);
   const context = { rules, accounts, keys, height: 0, institutions: [], restoredHeight: 0, ended: [], credited };

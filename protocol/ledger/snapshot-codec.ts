@@ -69,7 +69,9 @@ export function encodeSnapshot(content: SnapshotContent): readonly Uint8Array[] 
 export function decodeSnapshot(parts: readonly Uint8Array[]): Decoded<SnapshotContent> {
   const input = createReader(concat(...parts));
   if (!bytesEqual(input.bytes(4), magic)) return refused("snapshot: magic");
-  const [smallLength, historyLength, accountCount] = [input.u32(), input.u32(), input.u32()];
+  const smallLength = input.u32();
+  const historyLength = input.u32();
+  const accountCount = input.u32();
   const small = snapshotSchema.safeParse(parseCanonicalJson(input.bytes(smallLength))).data;
   const history = decodeHistory(input.bytes(historyLength));
   if (input.failed || !history || accountCount > maxAccounts || input.remaining < accountLength * accountCount)
@@ -95,7 +97,8 @@ function readSlots(input: Reader, accounts: number): PendingSlot[] | undefined {
   if (input.failed || input.remaining !== slotLength * count) return undefined;
   const slots: PendingSlot[] = [];
   while (slots.length < count) {
-    const [slot, bytes] = [input.u32(), input.bytes(resolutionLength)];
+    const slot = input.u32();
+    const bytes = input.bytes(resolutionLength);
     const payment = readPending(bytes);
     if (slot >= maxSlots || slot <= (slots.at(-1)?.slot ?? -1) || payment.record.debtor >= accounts) return undefined;
     if (!bytesEqual(encodePending(payment), bytes)) return undefined;

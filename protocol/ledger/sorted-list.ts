@@ -4,7 +4,8 @@ const maxChunk = 256;
 
 /** Returns the number of leading items for which `isBefore` holds. */
 function countBefore<Item>(items: readonly Item[], isBefore: (item: Item) => boolean): number {
-  let [low, high] = [0, items.length];
+  let low = 0;
+  let high = items.length;
   while (low < high) {
     const middle = (low + high) >> 1;
     if (isBefore(items[middle] as Item)) low = middle + 1;

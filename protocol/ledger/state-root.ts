@@ -92,7 +92,8 @@ export function decodeCoverage(bytes: Uint8Array): ProvenCoverage | undefined {
     for (let i = 0; i < count && !input.failed; i++) list.push(new TextDecoder().decode(input.bytes(input.u16())));
     return list;
   };
-  const [degraded, zones] = [names(), names()];
+  const degraded = names();
+  const zones = names();
   return input.failed || input.remaining > 0 ? undefined : { coverage: { modeSeq, degraded }, zones };
 }
 

@@ -62,7 +62,10 @@ const readG2 = (bytes: Uint8Array, at: number) => readPoint(new (library().G2)()
 
 function parseKey(bytes: Uint8Array) {
   if (bytes.length !== verifyingKeyLength) return undefined;
-  const [alpha, beta, gamma, delta] = [readG1(bytes, 0), readG2(bytes, 48), readG2(bytes, 144), readG2(bytes, 240)];
+  const alpha = readG1(bytes, 0);
+  const beta = readG2(bytes, 48);
+  const gamma = readG2(bytes, 144);
+  const delta = readG2(bytes, 240);
   const bases = Array.from({ length: (bytes.length - 336) / 48 }, (_, index) => readG1(bytes, 336 + 48 * index));
   if (!alpha || !beta || !gamma || !delta || !bases.every((base) => base !== undefined)) return undefined;
   // γ equals δ until the ceremony's second phase, and such a key is unsound.
@@ -94,9 +97,12 @@ function publicInputs({ root, positions }: CycleStatement): bigint[] | undefined
 /** Checks e(A, B) = e(α, β) · e(Σ inputs·K, γ) · e(C, δ), in about 15 ms. Returns false for any malformed argument. */
 export function verifyCycleProof(verifyingKey: Uint8Array, statement: CycleStatement, proof: Uint8Array): boolean {
   const mcl = library();
-  const [key, inputs] = [keyOf(verifyingKey), publicInputs(statement)];
+  const key = keyOf(verifyingKey);
+  const inputs = publicInputs(statement);
   if (!key || !inputs || proof.length !== proofLength) return false;
-  const [a, b, c] = [readG1(proof, 0), readG2(proof, 48), readG1(proof, 144)];
+  const a = readG1(proof, 0);
+  const b = readG2(proof, 48);
+  const c = readG1(proof, 144);
   if (!a || !b || !c) return false;
   const scalars = [1n, ...inputs].map((input) => mcl.deserializeHexStrToFr(fieldToHex(input)));
   const sum = mcl.mulVec(key.bases.slice(0, scalars.length), scalars);

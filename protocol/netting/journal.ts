@@ -40,7 +40,8 @@ export interface CycleTree {
 export function* buildCycleTree(leaves: readonly bigint[]): Generator<void, CycleTree> {
   if (leaves.length > maxCycleEntries) throw new RangeError(`a cycle has at most ${maxCycleEntries} entries`);
   const levels: { readonly nodes: readonly bigint[]; readonly empty: bigint }[] = [];
-  let [nodes, empty] = [leaves, 0n];
+  let nodes = leaves;
+  let empty = 0n;
   while (levels.length < cycleTreeDepth) {
     levels.push({ nodes, empty });
     const parents: bigint[] = [];
@@ -72,7 +73,8 @@ export interface NettedCycle {
 
 /** Appends valid entries between members to the heads `from`. Blocks for 0.3 ms an entry. */
 export function netCycle(from: readonly bigint[], entries: readonly JournalEntry[]): NettedCycle {
-  const [heads, nets] = [[...from], from.map(() => 0n)];
+  const heads = [...from];
+  const nets = from.map(() => 0n);
   const befores: bigint[] = [];
   const leaves = entries.map((entry) => {
     const { debtor, creditor, amount } = entry;

@@ -55,7 +55,8 @@ export const sharesRootOf = (leaves: readonly string[]): string => bytesToHex(me
 
 /** Appends a cycle's next segment. Returns false if a share that the member pays or receives is missing or wrong. */
 export function addSegment(tree: ShareTree, segment: Segment, member: number): boolean {
-  const [{ debtor }, digests] = [segment, digestsOf(segment)];
+  const { debtor } = segment;
+  const digests = digestsOf(segment);
   const shares: Record<number, string[]> = {};
   for (const creditor of debtor === member ? digests.keys() : [member]) {
     const share = segment.shares.find((each) => each.creditor === creditor);

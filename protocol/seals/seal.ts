@@ -136,7 +136,9 @@ export function decodeSeals(bytes: Uint8Array): Seal[] | undefined {
   const seals: Seal[] = [];
   while (input.remaining > 0) {
     const header = decodeHeader(input.bytes(headerLength));
-    const [set, setPath, count] = [input.bytes(input.u32()), input.bytes(componentPathLength), input.u16()];
+    const set = input.bytes(input.u32());
+    const setPath = input.bytes(componentPathLength);
+    const count = input.u16();
     const shares = new Map<string, Uint8Array>();
     for (let i = 0; i < Math.min(count, maxMembers) && input.u8() === mlDsa65; i++) {
       const share = input.bytes(shareLength);

@@ -105,7 +105,8 @@ export function verifySealedProof(bytes: Uint8Array, anchor: TrustAnchor, clock:
   const inner = input.bytes(input.u32());
   const paths = { ...readPaths(input), parties: readParties(input) };
   const seals = input.failed ? undefined : decodeSeals(input.bytes(input.remaining));
-  const [proof, seal] = [decodeProof(inner), seals?.at(-1)];
+  const proof = decodeProof(inner);
+  const seal = seals?.at(-1);
   if (!seals || !seal || proof.kind === "refused") return refuse("sealed proof: invalid layout");
   if (!coversPayment(proof.value, paths, seal)) return refuse("the payment is not under the sealed root");
   const verdict = verifyProof(inner, anchor, clock);

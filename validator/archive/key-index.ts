@@ -185,7 +185,8 @@ export async function extendIndex(
         runs,
         children: { ...children, [fuller[0]]: await mergeFullest(fuller[1], depth + 1) },
       });
-    const [merged, rest] = [runs.slice(0, runsPerMerge), runs.slice(runsPerMerge)];
+    const merged = runs.slice(0, runsPerMerge);
+    const rest = runs.slice(runsPerMerge);
     garbage.push(...merged.map(({ key }) => key));
     const parts = partition(await mapConcurrently(merged, (run) => readRun(blobs, run)), 16, (all, at) =>
       heightAt(all, at) < from ? -1 : nibbleAt(all, at, depth),

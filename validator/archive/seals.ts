@@ -58,7 +58,8 @@ async function fetchSeal({ settlement }: ArchiveSource, snapshot: ArchiveSnapsho
   const root = decodeSealedRoot(response.sealedRoot);
   const directory = response.directory.length > 0 ? decodeDirectory(response.directory) : snapshot.directory;
   if (!root || !directory) return undefined;
-  const [seal, height] = [root.seals.at(-1)!, root.history.count];
+  const seal = root.seals.at(-1)!;
+  const height = root.history.count;
   const isUsable =
     height > Math.max(head.from - 1, head.seal?.height ?? 0) &&
     height <= head.height &&

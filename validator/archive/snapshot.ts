@@ -127,7 +127,8 @@ export async function openSnapshot(blobs: BlobReader, head: ArchiveHead): Promis
   if (!head.directory) return undefined;
   const stored = { blobs, head };
   const newest = await readEraEnd(stored, eraOf(head.height));
-  const [directoryRef, directoryPath] = [head.directory.ref, hexToBytes(head.directory.path)];
+  const directoryRef = head.directory.ref;
+  const directoryPath = hexToBytes(head.directory.path);
   const directory = decodeDirectory(await blobs.bytes(directoryRef));
   if (
     !directory ||

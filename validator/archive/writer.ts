@@ -95,7 +95,12 @@ async function firstHead({ chain, blobs, onProblem }: WriterContext): Promise<Ar
   const { from, forgottenUntil, index, expiredBefore } = earlier;
   return {
     ...emptyHead,
-    ...{ from, forgottenUntil, index, expiredBefore, height, time: chain.genesis.time },
+    from,
+    forgottenUntil,
+    index,
+    expiredBefore,
+    height,
+    time: chain.genesis.time,
     indexed: Math.min(earlier.indexed, height),
     catalog: clipSpans(earlier.catalog, height),
     earlierChains: [...earlier.earlierChains, chainId],
@@ -138,7 +143,8 @@ async function appendSegment(
   const snapshot = await openSnapshot(blobs, head);
   const state = followerStateOf(chain, head.height, snapshot);
   const fetched = await fetchSegment(context, state);
-  const [oldest, newest] = [fetched[0], fetched.at(-1)];
+  const oldest = fetched[0];
+  const newest = fetched.at(-1);
   if (!oldest || !newest) return { head, isBehind: false };
   const { height, range } = newest;
   const pack = createPack(uniqueKey(`${archiveFolder(chain.chainId)}/blocks`, height));

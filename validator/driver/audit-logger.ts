@@ -106,7 +106,8 @@ export function createAuditLogger({ clock, store: { trail }, membership, state }
       if (view === undefined) return undefined;
       const tally = tallyOf(from, view);
       tally.received += 1;
-      const [quota, cost] = [quotaOf(from), bytes.length + recordOverheadBytes];
+      const quota = quotaOf(from);
+      const cost = bytes.length + recordOverheadBytes;
       const log = () => {
         tally.logged += 1;
         quota.bytes = Math.max(-maxQuotaBytes, quota.bytes - cost);
@@ -142,7 +143,8 @@ export function createAuditLogger({ clock, store: { trail }, membership, state }
 function createQuotas({ membership, state }: Pick<AuditLoggerOptions, "membership" | "state">) {
   const quotas = new Map<number | undefined, { bytes: number; view: number }>();
   return (from: PeerName): { bytes: number } => {
-    const [seat, { view, config }] = [membership().seatOf(from), state()];
+    const seat = membership().seatOf(from);
+    const { view, config } = state();
     const quota = quotas.get(seat) ?? { bytes: maxQuotaBytes, view };
     quotas.set(seat, quota);
     // Views count from 1 in each epoch.
@@ -204,7 +206,8 @@ function encodeBatchRecord({ digest, messages }: Batch): Uint8Array {
   for (const { bytes, header, records } of messages) {
     const stride = strideOf(header.kind);
     const uetrs = new Uint8Array((records.length / stride) * uetrLength);
-    const [source, target] = [viewOf(records), viewOf(uetrs)];
+    const source = viewOf(records);
+    const target = viewOf(uetrs);
     for (let to = 0, from = 0; to < uetrs.length; to += uetrLength, from += stride)
       copyWords(source, from, target, to, uetrLength / 4);
     parts.push(bytes.subarray(0, messageHeaderLength), uetrs);

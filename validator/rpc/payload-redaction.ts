@@ -12,7 +12,8 @@ export function redactPayload(
 ): Uint8Array {
   // A bundle's entry is served alone, and only to its parties.
   if (signed.length === entryLength) return content;
-  const [message, items] = [parseMessage(signed), decodePrivatePayload(content)];
+  const message = parseMessage(signed);
+  const items = decodePrivatePayload(content);
   if (message.kind === "refused" || items.kind === "refused") return new Uint8Array(0);
   const { records } = message.value;
   return encodePrivatePayload(

@@ -106,7 +106,8 @@ function writeCode(out: Uint8Array, start: number, code: number): number {
 /** Encodes each entry's outcome as one of a block's messages, as the library would, omitting fields that are zero. */
 function encodeEntries(entries: Uint8Array, codes: Uint8Array, wanted: ReadonlySet<number> | undefined): Uint8Array {
   const out = new Uint8Array(maxEntryBytes * codes.length);
-  const [from, to] = [viewOf(entries), viewOf(out)];
+  const from = viewOf(entries);
+  const to = viewOf(out);
   let at = 0;
   const writeVarint = (value: number) => {
     let rest = value;

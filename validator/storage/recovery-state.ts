@@ -95,7 +95,8 @@ function finalAt(
 
 function isSameCertificate(one: RetainedEntry["entry"], other: RetainedEntry["entry"]): boolean {
   if (one.kind !== "certificate" || other.kind !== "certificate") return false;
-  const [{ kind, epoch, view, block }, same] = [one.certificate, other.certificate];
+  const { kind, epoch, view, block } = one.certificate;
+  const same = other.certificate;
   return same.kind === kind && same.epoch === epoch && same.view === view && same.block === block;
 }
 

@@ -80,7 +80,8 @@ function length(text: string): number {
 
 /** Trims white space, which matters in texts only. XML allows no other characters up to code 32. */
 export function collapse(text: string): string {
-  let [from, to] = [0, text.length];
+  let from = 0;
+  let to = text.length;
   while (from < to && text.charCodeAt(from) <= 32) from += 1;
   while (to > from && text.charCodeAt(to - 1) <= 32) to -= 1;
   return to - from === text.length ? text : text.slice(from, to);
@@ -96,10 +97,12 @@ export function digitsOf(
   if (!NUMBER.test(number)) return undefined;
   const point = number.indexOf(".");
   const end = point < 0 ? number.length : point;
-  let [from, to] = [0, number.length];
+  let from = 0;
+  let to = number.length;
   while (from < end && !(number.charCodeAt(from) > 48)) from += 1;
   if (point >= 0) while (to > end + 1 && number.charCodeAt(to - 1) === 48) to -= 1;
-  const [whole, fraction] = [number.slice(from, end), number.slice(end + 1, to)];
+  const whole = number.slice(from, end);
+  const fraction = number.slice(end + 1, to);
   return { whole, fraction, negative: number.charCodeAt(0) === 45 && whole.length + fraction.length > 0 };
 }
 
@@ -136,7 +139,9 @@ const isTime = (text: string): boolean => TIME.test(text);
 
 function isDay(match: RegExpExecArray | null): boolean {
   if (match === null) return false;
-  const [year, month, day] = [Number(match[1]), Number(match[2]), Number(match[3])];
+  const year = Number(match[1]);
+  const month = Number(match[2]);
+  const day = Number(match[3]);
   if (year === 0) return false;
   if (day <= 28) return true;
   const isLeap = year % 4 === 0 && (year % 100 !== 0 || year % 400 === 0);

@@ -130,14 +130,13 @@ function readSignedContent(signed: Signed): Uint8Array | Finding {
     return contentOf(undefined, enveloped) ?? ALTERED;
   }
   const [toKeyInfo, toBody] = ["starts-with(@URI, '#')", "not(@URI)"].map((uri) => readReference(signed, uri, false));
-  const [keyInfo, body] = [
-    signature.get("ds:KeyInfo", NS),
-    header.get("following-sibling::*[local-name()='Document']"),
-  ];
+  const keyInfo = signature.get("ds:KeyInfo", NS);
+  const body = header.get("following-sibling::*[local-name()='Document']");
   if (!toKeyInfo || !toBody || !keyInfo || !body) return WRONG_FORM;
   if (contentOf(keyInfo, toKeyInfo) === undefined) return ALTERED;
   signature.remove();
-  const [head, rest] = [contentOf(header, enveloped), contentOf(body, toBody)];
+  const head = contentOf(header, enveloped);
+  const rest = contentOf(body, toBody);
   return head && rest ? Buffer.concat([Buffer.from("<Envelope>"), head, rest, Buffer.from("</Envelope>")]) : ALTERED;
 }
 

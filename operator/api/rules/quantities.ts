@@ -31,7 +31,8 @@ export function toMillionths(quantity: string | number): bigint | undefined {
 
 /** Compares two quantities. Returns 0 also when one of them is invalid, which another rule reports. */
 export function compareQuantities(a: string | number, b: string | number): -1 | 0 | 1 {
-  const [left, right] = [toMillionths(a), toMillionths(b)];
+  const left = toMillionths(a);
+  const right = toMillionths(b);
   if (left === undefined || right === undefined || left === right) return 0;
   return left < right ? -1 : 1;
 }

@@ -10,7 +10,8 @@ function requestWithinLimitRule(
   name: "cpu" | "memory",
   of: (spec: Spec) => Spec["resources"],
 ): Rule<Spec> {
-  const [request, limit] = [`self.${field}.requests.${name}`, `self.${field}.limits.${name}`];
+  const request = `self.${field}.requests.${name}`;
+  const limit = `self.${field}.limits.${name}`;
   return {
     field: `${field}.requests.${name}`,
     // An invalid quantity is reported at its own field, and must not cause an error here.
@@ -299,7 +300,8 @@ export const settingRules: readonly Rule<Spec>[] = [
 ];
 
 function celUsableStores(of: string): string {
-  const [s3, keys] = [`${of}.destination.s3`, `${of}.keys`];
+  const s3 = `${of}.destination.s3`;
+  const keys = `${of}.keys`;
   const addressed = [s3, keys].map(
     (bucket) => `(!has(${bucket}) || has(${bucket}.endpoint) || ${bucket}.region != '')`,
   );

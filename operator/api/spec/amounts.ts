@@ -19,7 +19,9 @@ const patternByDecimals: Readonly<Record<number, RegExp>> = {
   4: /^[0-8]?[0-9]{1,11}(\.[0-9]{1,3})?$/,
 };
 const codesOf = (wanted: number) => currencies.filter(({ digits }) => digits === wanted).map(({ code }) => code);
-const [none, three, four] = [codesOf(0), codesOf(3), codesOf(4)];
+const none = codesOf(0);
+const three = codesOf(3);
+const four = codesOf(4);
 const invalidAmountMessage =
   "The amount has more decimals than its currency (ISO 4217), or is above 9000000000000000 of the currency's smallest unit. Round or lower it.";
 

@@ -83,7 +83,8 @@ export function createPoller(options: PollerOptions) {
     if (!known || !status) return;
     pod.polling = true;
     pod.pollState = { ...pod.pollState, polledAt: clock.monotonic() };
-    const [wanted, then] = [followed, followings];
+    const wanted = followed;
+    const then = followings;
     let result: ReportVerification | undefined;
     const governed = known.governance()?.governance;
     try {

@@ -116,7 +116,10 @@ export function createReportCollector(options: ReportCollectorOptions): ReportCo
   });
 
   const others = createOtherSites({
-    ...{ clock, site, roundEveryMs, followed: poller.followed },
+    clock,
+    site,
+    roundEveryMs,
+    followed: poller.followed,
     lightClient: () => lightClient,
     isFollowed: () => pods.values().some(followsChain),
     onChange: () => options.onChange(""),

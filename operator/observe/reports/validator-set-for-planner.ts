@@ -19,7 +19,8 @@ interface Prover {
  */
 export function certifiedSets(trusted: TrustedSet, lightClient: Prover, site: string): CertifiedSets {
   const known = cache.get(trusted);
-  const [coverage, governance] = [lightClient.coverage(), lightClient.governance()?.governance];
+  const coverage = lightClient.coverage();
+  const governance = lightClient.governance()?.governance;
   if (known?.coverage === coverage && known.governance === governance && known.site === site) return known.sets;
   const sets = { current: plannerSetOf({ set: trusted.set, coverage, governance }, site), pending: undefined };
   cache.set(trusted, { coverage, governance, site, sets });

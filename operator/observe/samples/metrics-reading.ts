@@ -53,7 +53,8 @@ export function readingOf(seat: string, podUid: string, samples: readonly Sample
   const of = (metric: string) => samples.filter(({ name }) => name === metric);
   const sum = (some: readonly Sample[]) => some.reduce((total, { value }) => total + value, 0);
   const height = (state: string) => of(heights).find(({ labels }) => labels["state"] === state)?.value;
-  const [final, executed] = [height("final"), height("executed")];
+  const final = height("final");
+  const executed = height("executed");
   return {
     seat,
     podUid,

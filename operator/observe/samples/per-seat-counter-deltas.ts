@@ -51,7 +51,8 @@ function viewsOf(seat: string, observers: readonly Pair[]): MemberViews | undefi
   const observations = observers
     .filter(({ now }) => now.seat !== seat)
     .flatMap(({ then, now }): readonly MemberViews[] => {
-      const [a, b] = [then.views.get(seat), now.views.get(seat)];
+      const a = then.views.get(seat);
+      const b = now.views.get(seat);
       if (!a || !b) return [];
       const grown = { voted: b.voted - a.voted, nullified: b.nullified - a.nullified, missed: b.missed - a.missed };
       return Math.min(grown.voted, grown.nullified, grown.missed) < 0 || total(grown) === 0 ? [] : [grown];
@@ -67,7 +68,8 @@ function rejectionsOf({ then, now }: Pair): Proportion | undefined {
 }
 
 function finalityOf({ then, now }: Pair): Histogram | undefined {
-  const [a, b] = [then.finality, now.finality];
+  const a = then.finality;
+  const b = now.finality;
   if (!a || !b || a.bounds.length !== b.bounds.length) return undefined;
   if (!a.bounds.every((bound, i) => bound === b.bounds[i])) return undefined;
   const counts = b.counts.map((count, i) => count - (a.counts[i] ?? 0));

@@ -144,7 +144,8 @@ export function planBudgets(facts: Facts): readonly Decision[] {
   const { maxUnavailable, held, obstacle: why } = evictionsOf(facts, chain);
   const seats = managed(chain).map(({ id }) => id);
   const fixed = seats.filter((id) => held.has(id)).sort();
-  const [open, closed] = [openBudget(desired.name), heldBudget(desired.name)];
+  const open = openBudget(desired.name);
+  const closed = heldBudget(desired.name);
   const known = (name: string) => snapshot.budgets.find(({ budget }) => budget === name);
   // Without a quorum of reports the existing budget stays: the API server still counts readiness, but only in this site.
   const keeps = !chain.trusted && !turnOf(facts) && known(open) !== undefined;

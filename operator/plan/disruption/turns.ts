@@ -73,7 +73,8 @@ export function turnOf(facts: Facts): Turn | undefined {
   const current = Math.floor(now / turnMs);
   let next = current;
   while (!sitesOf(next).includes(desired.name) || !isUsable(next * turnMs)) next += 1;
-  const [sites, nextAt] = [sitesOf(current), next * turnMs];
+  const sites = sitesOf(current);
+  const nextAt = next * turnMs;
   if (next > current) {
     const message = `Sites take turns to disrupt validators. This site's next turn begins at ${formatTime(nextAt)}.`;
     const untilNotice = nextAt - noticeMs + 1 - now;

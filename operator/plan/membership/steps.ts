@@ -61,7 +61,8 @@ function shiftPower(
   changes: readonly Change[],
   amount: number,
 ): readonly SetMember[] {
-  let [down, up] = [amount, amount];
+  let down = amount;
+  let up = amount;
   const powers = new Map<string, number>();
   for (const { id, from, to } of changes) {
     const lost = Math.min(down, Math.max(0, from - to));

@@ -157,7 +157,8 @@ function compactRecord(entries: readonly (readonly [string, unknown])[]): unknow
 function normalizeQuantity(value: unknown): unknown {
   const amount = typeof value === "string" || typeof value === "number" ? toMillionths(value) : undefined;
   if (amount === undefined) return value;
-  const [whole, milli] = [1_000_000n, 1_000n];
+  const whole = 1_000_000n;
+  const milli = 1_000n;
   const text = amount % whole === 0n ? `${amount / whole}` : `${amount / milli}m`;
   return amount % milli === 0n && quantityPattern.test(text) ? text : value;
 }

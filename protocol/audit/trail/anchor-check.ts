@@ -67,9 +67,11 @@ export function createAnchorCheck(open: () => TrailFiles): AnchorCheck {
 
 /** Returns whether `copy` is an archive's copy of the first records of the longer trail `whole`. */
 export function isArchivedPrefix(copy: TrailFiles, whole: TrailFiles): boolean {
-  const [size, all] = [sizeOf(copy), sizeOf(whole)];
+  const size = sizeOf(copy);
+  const all = sizeOf(whole);
   if (copy.read("head") !== undefined || size === 0 || size >= all) return false;
-  const [own, expected] = [rootAt(copy, size, size), rootAt(whole, size, all)];
+  const own = rootAt(copy, size, size);
+  const expected = rootAt(whole, size, all);
   return own !== undefined && expected !== undefined && bytesEqual(own, expected);
 }
 
@@ -79,7 +81,8 @@ const sizeOf = (files: TrailFiles): number => parseCheckpointSize(files.read("ch
 function rootAt(files: TrailFiles, size: number, all: number): Uint8Array | undefined {
   const tiles: Uint8Array[] = [];
   for (let [width, total] = [size, all]; width > 0; width = Math.floor(width / tileWidth)) {
-    const [index, open] = [Math.floor(width / tileWidth), width % tileWidth];
+    const index = Math.floor(width / tileWidth);
+    const open = width % tileWidth;
     const path = tilePath(tiles.length, index, Math.min(tileWidth, total - index * tileWidth));
     const tile = open === 0 ? new Uint8Array(0) : files.read(path);
     if (!tile) return undefined;

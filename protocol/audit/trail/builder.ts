@@ -78,7 +78,8 @@ export function publishTrail(
     if (tile.length > 0) files.push({ path: tilePath(level, index, tile.length / hashLength), bytes: tile });
   }
   if (width > 0) files.push({ path: bundlePath(bundles, width), bytes: bundle });
-  const [size, root] = [sizeOf(trail), rootOfTiles(levels)];
+  const size = sizeOf(trail);
+  const root = rootOfTiles(levels);
   return { open: files, checkpoint: Buffer.from(signCheckpoint({ origin, size, root }, signer)), size, root };
 }
 
@@ -114,7 +115,11 @@ export function decodeHead(source: Uint8Array): Head | undefined {
   let at = numbersLength + keyLength;
   if (file.length < at || !hash("sha256", file, "buffer").equals(source.subarray(0, hashLength))) return undefined;
   const number = (i: number) => Number(file.readBigUInt64BE(8 * i));
-  const [bundles, width, given, lowest, bytes] = [number(0), number(1), number(2), number(3), number(4)];
+  const bundles = number(0);
+  const width = number(1);
+  const given = number(2);
+  const lowest = number(3);
+  const bytes = number(4);
   const tiles: Uint8Array[] = [];
   for (let above = bundles; above > 0; above = Math.floor(above / tileWidth)) {
     const end = at + (above % tileWidth) * hashLength;

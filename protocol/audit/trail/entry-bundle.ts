@@ -20,7 +20,8 @@ const endOf = (bytes: Uint8Array, at: number): number => at + 2 + ((bytes[at] ??
 
 /** Counts the complete entries at the start of these bytes, up to `max`, and returns where the last one ends. */
 export function countEntries(bytes: Uint8Array, max = Number.POSITIVE_INFINITY): { count: number; end: number } {
-  let [count, end] = [0, 0];
+  let count = 0;
+  let end = 0;
   for (; count < max && end + 2 <= bytes.length && endOf(bytes, end) <= bytes.length; count++) end = endOf(bytes, end);
   return { count, end };
 }

@@ -64,7 +64,8 @@ export function* mergeTrails<End>(
       first = i;
       time = each.value.record.time;
     }
-    const [read, trail] = [next[first], trails[first]];
+    const read = next[first];
+    const trail = trails[first];
     if (!read || read.done || !trail) return next.flatMap((each) => (each.done ? [each.value] : []));
     yield { origin: trail.origin, ...read.value };
     next[first] = trail.records.next();

@@ -161,7 +161,8 @@ function* readBundles(
   // Bundles that became full after the last checkpoint are read too.
   for (; ; index++, key &&= nextKey(key)) {
     if (index < full && (index < wanted || isPast)) continue;
-    const [first, place] = [index * tileWidth, index % tileWidth];
+    const first = index * tileWidth;
+    const place = index % tileWidth;
     const bytes = files.read(bundlePath(index));
     if (index >= full && !isWritten(bytes, files.read(tilePath(0, index)))) break;
     if (index < full && (place === 0 || !roots))
@@ -279,7 +280,8 @@ function diffHashes(found: Uint8Array, expected: Uint8Array): readonly [TrailVio
     Array.from({ length: hashes.length / hashLength }, (_, i) =>
       Buffer.from(hashes.subarray(i * hashLength, (i + 1) * hashLength)).toString("latin1"),
     );
-  const [are, were] = [list(found), list(expected)];
+  const are = list(found);
+  const were = list(expected);
   const at = were.findIndex((hash, i) => are[i] !== hash);
   if (at < 0) return ["added", were.length];
   const here = are[at];
@@ -330,7 +332,8 @@ function checkRoot(
  * before it.
  */
 function findBundleSince(files: TrailFiles, full: number, time: number): number {
-  let [low, high] = [0, full];
+  let low = 0;
+  let high = full;
   while (low < high) {
     const middle = Math.floor((low + high) / 2);
     // A missing bundle is as early as the next one that is there.

@@ -17,7 +17,8 @@ export function regionBitmap(config: Config, regions: readonly string[]): Digest
 
 /** Returns the regions of a bitmap, sorted; none if it has a bit beyond the required regions. */
 export function regionsIn(config: Config, bitmap: Digest): readonly string[] {
-  const [required, bits] = [requiredOf(config), BigInt(`0x${bitmap}`)];
+  const required = requiredOf(config);
+  const bits = BigInt(`0x${bitmap}`);
   return bits >> BigInt(required.length) > 0n ? [] : required.filter((_, i) => ((bits >> BigInt(i)) & 1n) === 1n);
 }
 

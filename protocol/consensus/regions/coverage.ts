@@ -154,7 +154,8 @@ export function coversMore(
   one: readonly SeatIndex[],
   other: readonly SeatIndex[],
 ): boolean {
-  const [mine, theirs] = [coverageOf(config, current, one), coverageOf(config, current, other)];
+  const mine = coverageOf(config, current, one);
+  const theirs = coverageOf(config, current, other);
   const first = mine.findIndex((covered, i) => covered !== theirs[i]);
   return mine[first] ?? one.length > other.length;
 }

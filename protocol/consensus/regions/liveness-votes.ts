@@ -13,7 +13,8 @@ import { isRegionPresent, regionBallots, regionKey, regionVoteResendMs } from ".
 const ballotCache = new WeakMap<object, { readonly key: string; readonly ballots: readonly RegionBallot[] }>();
 
 function dueBallots({ coverage, config }: State, current: CoverageState): readonly RegionBallot[] {
-  const [{ epoch }, { modeSeq }] = [config, current];
+  const { epoch } = config;
+  const { modeSeq } = current;
   const key = `${epoch} ${modeSeq}`;
   // Each finalization replaces `uncovered`; votes do not.
   const known = ballotCache.get(coverage.uncovered);
@@ -77,7 +78,8 @@ function receiveRegionVote(draft: Draft, from: SeatIndex, vote: RegionVote): voi
 
 /** Keeps one vote on several regions for each member and kind: a faulty member could vote on every subset. */
 function dropEarlierList({ state }: Draft, { kind, signer }: RegionVote): void {
-  const [slots, cast] = [new Map(state.coverage.slots), new Map(state.coverage.cast)];
+  const slots = new Map(state.coverage.slots);
+  const cast = new Map(state.coverage.cast);
   for (const [key, slot] of state.coverage.slots) {
     const earlier = slot.get(signer);
     if (earlier?.kind !== kind || !namesSeveral(earlier.regions)) continue;

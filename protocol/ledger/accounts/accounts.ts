@@ -153,7 +153,8 @@ export function createAccounts(initial: readonly AccountFields[]): Accounts {
 
 function copyLeaves(leaves: Uint8Array, indexes: Uint32Array) {
   const before = new Uint8Array(accountLength * indexes.length);
-  const [from, to] = [viewOf(leaves), viewOf(before)];
+  const from = viewOf(leaves);
+  const to = viewOf(before);
   for (const [i, index] of indexes.entries()) copyWords(from, accountLength * index, to, accountLength * i, 16);
   return { indexes, before };
 }
@@ -177,7 +178,9 @@ function hashLevel(indexes: Uint32Array, chunks: Uint8Array, start: number, node
     return;
   }
   const input = new Uint8Array(64 * length);
-  const [chunkView, inputView, nodeView] = [viewOf(chunks), viewOf(input), viewOf(nodes)];
+  const chunkView = viewOf(chunks);
+  const inputView = viewOf(input);
+  const nodeView = viewOf(nodes);
   for (let i = 0; i < length; i++) copyWords(chunkView, start + 64 * (indexes[i] as number), inputView, 64 * i, 16);
   const hashes = viewOf(hashChunks(input));
   for (let i = 0; i < length; i++) copyWords(hashes, 32 * i, nodeView, into + 32 * (indexes[i] as number), 8);

@@ -9,7 +9,8 @@ export const loggedBlocks = 1_024;
 
 export function createAccountUndoLog(accounts: Accounts) {
   const log = new Map<number, ReturnType<Accounts["touchedLeaves"]>>();
-  let [newest, until] = [0, -1];
+  let newest = 0;
+  let until = -1;
   return {
     /** Call before the block's `accounts.root()`. */
     record(height: number): void {

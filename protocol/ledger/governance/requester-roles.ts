@@ -34,7 +34,8 @@ export function updateRoles(
   transaction: ParsedTransaction,
   time: number,
 ): ChainState {
-  const [had, has] = [keysByRole(before), keysByRole(after)];
+  const had = keysByRole(before);
+  const has = keysByRole(after);
   const isReplaced = (role: string) => had.get(role) !== undefined && had.get(role) !== has.get(role);
   const { requesters: known = {}, epoch } = before.set;
   const orphans = Object.entries(known).flatMap(([role, { admitted }]) => (isReplaced(role) ? admitted : []));

@@ -131,7 +131,8 @@ function parse(bytes: Uint8Array): Decoded<EquivocationProof> {
   if (!bytesEqual(input.bytes(4), evidenceMagic) || input.u16() !== 1 || input.u16() !== 0)
     return refused("evidence: magic or version");
   const chainId = input.digest();
-  const [epochNumber, viewNumber] = [input.u64(), input.u64()];
+  const epochNumber = input.u64();
+  const viewNumber = input.u64();
   const blsKey = toHex(input.bytes(48));
   const read = (): EvidenceStatement | undefined => {
     const code = input.u32();
@@ -142,7 +143,8 @@ function parse(bytes: Uint8Array): Decoded<EquivocationProof> {
     const isShort = kind === "proposal" || peerCodes.has(code);
     return { kind, block, signature: padded.slice(0, isShort ? peerSignatureLength : signatureBytes) };
   };
-  const [first, second] = [read(), read()];
+  const first = read();
+  const second = read();
   if (input.failed || input.remaining > 0 || !first || !second) return refused("evidence: invalid layout");
   const statements = [first, second] as const;
   const proof: EquivocationProof = { chainId, epoch: epoch(epochNumber), view: view(viewNumber), blsKey, statements };

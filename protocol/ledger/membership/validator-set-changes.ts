@@ -266,7 +266,8 @@ function restoredPower(from: readonly Member[], to: readonly Member[]): number {
 /** Checks the rules for every new set, whatever action asked for it. `before`: the set of the current epoch. */
 function changeSet(state: ChainState, before: ValidatorSet, set: LedgerSet): ActionResult {
   const { members, faultModel, requiredRegions } = set;
-  const [was, will] = [computeThresholds(before.members, faultModel), computeThresholds(members, faultModel)];
+  const was = computeThresholds(before.members, faultModel);
+  const will = computeThresholds(members, faultModel);
   // A set that cannot spare a seat, as after an expulsion, may grow by what the next set can spare. Its own F may be 0.
   const fault = isRotatable(before.members, faultModel) ? Math.min(was.fault, will.fault) : will.fault;
   const restored = restoredPower(before.members, members);

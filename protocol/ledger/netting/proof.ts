@@ -127,7 +127,8 @@ export const encodeNettedProof = (
 /** Returns the cycle that a proof of `proveCycle` shows, or why it is refused. */
 export function verifySettledCycle(given: CycleProof, anchor: TrustAnchor, clock: VerifierClock) {
   const { index, count, path } = given.receipt;
-  const [transaction, root] = [hexToBytes(given.transaction), hexToBytes(given.receipt.root)];
+  const transaction = hexToBytes(given.transaction);
+  const root = hexToBytes(given.receipt.root);
   const cycle = cycleOf({ transaction, granted: true }, given);
   const proof = decodeRangeProof(hexToBytes(given.block));
   const handovers = given.handovers.map((handover) => decodeHandover(hexToBytes(handover)));
@@ -170,7 +171,8 @@ export function verifyNettedProof(text: string, anchor: TrustAnchor, clock: Veri
   if (payment && fieldFromHex(commitmentOf(payment.salt, payment.content)) !== entry.commitment)
     return refuse("the payment's details are not those that settled");
   const { positions, root, proven } = settled.cycle;
-  const [debtorBic, creditorBic] = [positions[entry.debtor]?.bic, positions[entry.creditor]?.bic];
+  const debtorBic = positions[entry.debtor]?.bic;
+  const creditorBic = positions[entry.creditor]?.bic;
   return debtorBic &&
     creditorBic &&
     verifyInclusion(given.inclusion, fieldFromHex(root)) &&

@@ -229,7 +229,9 @@ export function encodeEntryOutcomes(
 ): Uint8Array {
   const entry = recordWords(message);
   const outcomes = new Uint8Array(entryOutcomeLength * codes.length);
-  const [view, records, hashes] = [viewOf(outcomes), viewOf(message.records), viewOf(entryHashes)];
+  const view = viewOf(outcomes);
+  const records = viewOf(message.records);
+  const hashes = viewOf(entryHashes);
   for (let i = 0; i < codes.length; i++) {
     const at = entryOutcomeLength * i;
     const credited =

@@ -40,7 +40,8 @@ export const calendarSchema = z.array(plannedDay.extend({ height: z.int().nonneg
 
 /** Returns the business day that a block of this time, ms, belongs to. Exact back to the oldest day of the calendar. */
 export function businessDayAt(calendar: Calendar, time: number): BusinessDay {
-  let [low, high] = [0, calendar.length];
+  let low = 0;
+  let high = calendar.length;
   while (low < high) {
     const middle = (low + high) >> 1;
     if ((calendar[middle] as BusinessDay).closesAt > time) high = middle;

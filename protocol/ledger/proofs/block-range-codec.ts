@@ -117,7 +117,8 @@ export function decodeRange(bytes: Uint8Array): Decoded<BlockRange> {
   if (bytes.length > maxRangeBytes) return refused("range: too large", "too-large");
   const input = createReader(bytes);
   if (!bytesEqual(input.bytes(4), magic)) return refused("range: magic");
-  const [first, last] = [input.u64(), input.u64()];
+  const first = input.u64();
+  const last = input.u64();
   if (first < 1 || last < first || last > eraEndOf(first)) return refused("range: its heights are not of one era");
   const genesis = input.bytes(input.u32());
   const blocks: RangeBlock[] = [];
@@ -135,7 +136,8 @@ export function decodeRange(bytes: Uint8Array): Decoded<BlockRange> {
 }
 
 function readRangeBlock(input: Reader): Decoded<RangeBlock> {
-  const [height, time] = [input.u64(), input.u64()];
+  const height = input.u64();
+  const time = input.u64();
   const messages: RangeMessage[] = [];
   for (let left = input.u32(); left > 0; left--) {
     const message = checkMessage(input.bytes(input.u32()));
@@ -148,7 +150,8 @@ function readRangeBlock(input: Reader): Decoded<RangeBlock> {
   const transactions = input.u32();
   if (transactions > 0xffff) return refused("range: too many transactions in a block", "too-large");
   while (governance.length < transactions) {
-    const [transaction, granted] = [input.bytes(input.u32()), input.u8()];
+    const transaction = input.bytes(input.u32());
+    const granted = input.u8();
     if (input.failed || granted > 1) return refused("range: a transaction has an invalid layout");
     governance.push({ transaction, granted: granted === 1 });
   }

@@ -176,7 +176,10 @@ export function provesOutcome(
   receipt: Uint8Array,
 ): boolean {
   const input = createReader(receipt);
-  const [height, time, leaf, leaves] = [input.u64(), input.u64(), input.u32(), input.u32()];
+  const height = input.u64();
+  const time = input.u64();
+  const leaf = input.u32();
+  const leaves = input.u32();
   const path = readPath(input);
   const keys = input.bytes(32);
   const history = readHistory(input);

@@ -188,11 +188,27 @@ export function decodeProof(bytes: Uint8Array): Decoded<Proof> {
   const institution = input.u32();
   const zone = input.u16();
   input.zeros(2);
-  const [position, first, payments] = [input.u32(), input.u32(), input.u32()];
-  const [receipts, message, leaves] = [input.u32(), input.u32(), input.u32()];
-  const [height, time] = [input.u64(), input.u64()];
+  const position = input.u32();
+  const first = input.u32();
+  const payments = input.u32();
+  const receipts = input.u32();
+  const message = input.u32();
+  const leaves = input.u32();
+  const height = input.u64();
+  const time = input.u64();
   const receipt = {
-    ...{ kind, record, institution, zone, position, first, payments, receipts, message, leaves, height, time },
+    kind,
+    record,
+    institution,
+    zone,
+    position,
+    first,
+    payments,
+    receipts,
+    message,
+    leaves,
+    height,
+    time,
     recordPath: readPath(input),
     recordsRoot: input.bytes(32).slice(),
     messageHash: input.bytes(32).slice(),

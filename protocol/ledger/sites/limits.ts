@@ -86,7 +86,8 @@ function checkWithinGrant(
   const held = seatsOfSite(set, site.name);
   for (const [region, seats] of Map.groupBy([...held, ...members], (seat) => seat.region)) {
     const { weight = 0, zones = seats[0]?.zones ?? [] } = site.regions.find(({ name }) => name === region) ?? {};
-    const [from, to] = [powerIn(held, region), powerIn(members, region)];
+    const from = powerIn(held, region);
+    const to = powerIn(members, region);
     if (to > Math.max(from, weight) || to < Math.min(from, weight))
       return `${site.name} would hold ${to} power in ${region}, and is granted ${weight}`;
     const misplaced = members.find((seat) => seat.region === region && !sameZones(seat.zones, zones));

@@ -10,7 +10,8 @@ const maxParts = 64;
 
 export async function serveOutcome(store: Pick<Store, "outcome">, request: Uint8Array, partBytes: number) {
   const input = createReader(request);
-  const [height, offset] = [input.u64(), input.u32()];
+  const height = input.u64();
+  const offset = input.u32();
   if (input.failed || input.remaining > 0) throw new Error("the request names no outcome");
   const outcome = await store.outcome(toHeight(height));
   if (!outcome) throw new Error("the block is not kept here");

@@ -32,7 +32,8 @@ export async function servePayload(
   request: Uint8Array,
 ): Promise<Uint8Array> {
   const input = createReader(request);
-  const [height, name] = [input.u64(), input.bytes(32)];
+  const height = input.u64();
+  const name = input.bytes(32);
   if (input.failed || input.remaining > 0) throw new Error("the request names no message");
   const found = await queries.privatePayload(name, toHeight(height));
   if (found.kind !== "found" || found.zone === undefined) return new Uint8Array(0);

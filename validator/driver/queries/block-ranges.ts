@@ -79,7 +79,8 @@ export function createRangeQueries(
     const signed = proofs.settledHeader(fromEpoch);
     if (!signed || signed.header.rootHeight <= baseHeight(chain)) return undefined;
     const { rootHeight } = signed.header;
-    const [accounts, state] = [ledger().balancesProof(rootHeight), ledger().stateProof(rootHeight, rootHeight)];
+    const accounts = ledger().balancesProof(rootHeight);
+    const state = ledger().stateProof(rootHeight, rootHeight);
     if (!accounts || !state) return undefined;
     return {
       balances: encodeBalances(accounts, { ...state, ...signed }),

@@ -147,7 +147,8 @@ export function createPeerRequestHandler(
       found.push({ block, outcome: outcome.length > limits.replyBytes ? new Uint8Array(0) : outcome });
     }
     found.reverse();
-    const [blocks, outcomes] = [found.map(({ block }) => block), found.map(({ outcome }) => outcome)];
+    const blocks = found.map(({ block }) => block);
+    const outcomes = found.map(({ outcome }) => outcome);
     return { blocks, outcomes, finalization: undefined };
   }
 

@@ -78,7 +78,8 @@ export async function openSealLinks(options: SealOptions) {
     /** Answers `fetch-seals`. */
     serve(request: Uint8Array): Uint8Array {
       const input = createReader(request);
-      const [after, upTo] = [input.u64(), input.u64()];
+      const after = input.u64();
+      const upTo = input.u64();
       const first = links.find(({ header }) => header.epoch > after && header.epoch <= upTo);
       const last = links.findLast(({ header }) => header.epoch > after && header.epoch < upTo);
       return encodeSeals([...new Set([last, first])].filter((each) => each !== undefined));

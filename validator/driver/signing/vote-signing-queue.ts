@@ -128,7 +128,8 @@ const slowWriteMs = 50;
  */
 function createTimedPersist({ clock, guard, feed, onFatal }: OutboxOptions) {
   let isTiming = false;
-  let [last, reported] = [0, 0];
+  let last = 0;
+  let reported = 0;
   function record(elapsed: number): void {
     const sustained = Math.min(last, elapsed);
     const milliseconds = sustained < slowWriteMs ? 0 : sustained;

@@ -91,7 +91,8 @@ export function createDiagnosis(timeoutMs: number) {
   return async (address: string, error: unknown, answered: boolean): Promise<DialFailure> => {
     const known = classify(error) ?? (answered ? "Rejected" : undefined);
     if (known) return known;
-    const [last, at] = [probes.get(address), performance.now()];
+    const last = probes.get(address);
+    const at = performance.now();
     if (last && at < last.at + probeIntervalMs) return last.result;
     const result = probe(address, timeoutMs).catch(() => "InvalidAddress" as const);
     probes.set(address, { at, result });

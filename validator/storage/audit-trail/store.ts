@@ -172,11 +172,13 @@ export function createTrail(
   let readAt = 0;
   const limit = () => (isArchived?.() ? unarchivedQuotaFactor * quota : quota);
   let written = 0;
-  const [directory, name] = [folder.slice(0, folder.lastIndexOf("/")), folder.slice(folder.lastIndexOf("/") + 1)];
+  const directory = folder.slice(0, folder.lastIndexOf("/"));
+  const name = folder.slice(folder.lastIndexOf("/") + 1);
   let signed: TrailHead | undefined;
 
   function drainPending() {
-    const [first, entries] = [taken, waiting.drain()];
+    const first = taken;
+    const entries = waiting.drain();
     taken += entries.length;
     return entries.length === 0 ? undefined : { first, bundle: encodeEntryBundle(entries) };
   }

@@ -29,8 +29,10 @@ export function exportKeys(disk: Disk, path: (number: number) => string, manifes
     for (const row of segments) {
       if (row.ceiling <= above || row.minHeight > upTo || passed >= skip + keysPerPart) continue;
       await withFile(disk, path(row.number), async (file) => {
-        const [start, end] = [await countUpTo(file, row, above), await countUpTo(file, row, upTo)];
-        const [from, to] = [start + Math.max(0, skip - passed), Math.min(end, start + skip + keysPerPart - passed)];
+        const start = await countUpTo(file, row, above);
+        const end = await countUpTo(file, row, upTo);
+        const from = start + Math.max(0, skip - passed);
+        const to = Math.min(end, start + skip + keysPerPart - passed);
         if (from < to) found.push(bytesOf(await readRows(file, entrySection(row.count), from, to)));
         passed += end - start;
       });

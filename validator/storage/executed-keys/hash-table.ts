@@ -60,7 +60,8 @@ export interface KeyTable {
 /** Creates a table for at least so many keys. It grows, because within a block it must take every key. */
 export function createTable(keys: number): KeyTable {
   const size = 2 ** Math.ceil(Math.log2(keys));
-  const [entries, index] = [new Uint32Array(size * entryWords), new Uint32Array(size * indexWords)];
+  const entries = new Uint32Array(size * entryWords);
+  const index = new Uint32Array(size * indexWords);
   return { entries, index, slots: new Int32Array(2 * size), count: 0, newest: 0 };
 }
 

@@ -232,7 +232,9 @@ function decodeHead(bytes: Buffer): Head {
     at += length;
     return bytes.subarray(at - length, at);
   };
-  const [block, finalization, outcome] = [next(0), next(1), next(2)];
+  const block = next(0);
+  const finalization = next(1);
+  const outcome = next(2);
   const parts = new Map<string, { offset: number; length: number; checksum: number }>();
   for (let row = at; row < bytes.length; row += partBytes) {
     const field = (offset: number) => bytes.readUInt32LE(row + offset);

@@ -62,7 +62,8 @@ export async function openHandovers(
  */
 function findTrustPath(older: readonly Uint8Array[]): ReadonlySet<number> {
   const [first, ...later] = older.map((bytes) => () => decodeHandover(bytes));
-  const [oldest, newest] = [first?.(), later.pop()?.()];
+  const oldest = first?.();
+  const newest = later.pop()?.();
   const trusted = oldest && parseHandoverSet(oldest);
   const way = trusted && newest && selectHandoverPath(trusted, later, newest);
   return new Set([oldest, ...(way ?? []), newest].flatMap((each) => each?.header.epoch ?? []));

@@ -99,7 +99,8 @@ export function encodeGroup(
   const offsets: number[] = [];
   const copied = Buffer.alloc(copiedBytes(records));
   /** The part of it that is filled and not among the chunks yet. */
-  let [from, to] = [0, groupHeaderBytes];
+  let from = 0;
+  let to = groupHeaderBytes;
   let at = start + groupHeaderBytes;
   let zeros = 0;
   for (const record of records) {

@@ -54,7 +54,8 @@ export interface SubmitHandlerOptions
 }
 
 /** Thousands of messages may wait to be checked. There are two queues, so that payments do not wait for files. */
-const [payments, files] = [{ sender: "clients" }, { sender: "clients" }];
+const payments = { sender: "clients" };
+const files = { sender: "clients" };
 
 const duplicate = {
   kind: "refused",

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { agreeOnDirectory } from "../gateway/chain/participant-directory.ts";
-import { testDirectory } from "../gateway/testing/fake-swarm.ts";
+import { testDirectory } from "../gateway/testing/directory-fixture.ts";
 import { type BlockQuorum, createBlockQuorum } from "./block-quorum.ts";
 import { configuredTrust, equalTrust } from "./trust.ts";
 

@@ -6,6 +6,7 @@ import { afterAll, expect, onTestFinished, test, vi } from "vitest";
 import type { BlockRange } from "../protocol/ledger/proofs/block-range-codec.ts";
 import { settleFirstCycle } from "../protocol/ledger/testing/netting.ts";
 import { createSignedChain, restorePoint } from "../protocol/ledger/testing/signed-chain.ts";
+import { serveSwarm } from "../testkit/virtual-time/validators.ts";
 import {
   runArchiver,
   type ServedChain,
@@ -13,7 +14,6 @@ import {
   settingsFor,
   temporaryFolder,
 } from "../validator/archive/testing/archive-fixture.ts";
-import { serveSwarm } from "../validator/archive/testing/served-swarm.ts";
 import { BlockPrunedError } from "../validator/driver/service-interfaces.ts";
 import { createSwarm } from "../validator/driver/testing/swarm.ts";
 import { allSettled } from "../validator/driver/testing/swarm-helpers.ts";

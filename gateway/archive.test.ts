@@ -2,15 +2,15 @@
 import { join } from "node:path";
 import { Code } from "@connectrpc/connect";
 import { expect, test } from "vitest";
-import { startArchive } from "./testing/fake-archive.ts";
-import { failWith } from "./testing/fake-swarm.ts";
+import { failWith } from "../testkit/virtual-time/lying-proxy.ts";
+import { unfunded } from "../testkit/virtual-time/stepped-swarm.ts";
 import { harness, statusesIn } from "./testing/harness.ts";
 import { uetrAt, writeFile } from "./testing/pacs008-fixtures.ts";
 
 const it = harness();
 const [sender, receiver] = ["QSWADEFFXXX", "QSWDSESSXXX"];
 const HOUR = 3_600_000;
-const file = writeFile({ payments: [{}, {}] });
+const file = writeFile({ payments: [{}, unfunded] });
 const queries = [
   ["/messages/FILE-1", sender],
   [`/payments/${uetrAt(1)}`, sender],
@@ -37,17 +37,17 @@ async function pay(): Promise<void> {
     }),
   );
   await it.post(file);
-  await it.settle((payment) => (payment === 1 ? 9 : 0));
+  await it.settle();
 }
 
 /** Archives the chain, has validators drop it, and starts a gateway with an empty volume so many hours later. */
 async function age(hours: number, more = {}) {
-  const archive = await startArchive(it.swarm);
-  it.swarm.keptFrom = 2;
-  it.swarm.forgePrivate = failWith("pruned", Code.NotFound);
-  if (hours > 120) it.swarm.forget();
+  const archived = it.swarm.validator.services.horizon();
+  const archive = await it.swarm.startArchive();
+  it.swarm.validator.keptFrom = 2;
+  if (hours > 120) it.swarm.validator.forgetUpTo(archived);
   const now = Date.now() + hours * HOUR;
-  it.swarm.pass(now);
+  await it.swarm.pass(now);
   await it.restart({ ...archive.settings, dataDir: join(it.folder, "new"), ...more }, undefined, () => now);
   return archive;
 }
@@ -73,26 +73,26 @@ test("after the duplicate window, the same ids with a new date are a new payment
   const now = Date.now() + 30 * 24 * HOUR;
   const date = new Date(now).toISOString().slice(0, 10);
   await it.post(writeFile({ payments: [{ date }, { date }] }));
-  expect(await it.statusOf()).toMatchObject({ status: "ACSP" });
-  await it.settle(undefined, now);
-  expect(await it.statusOf()).toMatchObject({ status: "ACSC", heights: [3] });
+  expect(await it.statusOf()).toMatchObject({ status: "ACTC" });
+  await it.settle(now);
+  expect(await it.statusOf()).toMatchObject({ status: "ACSC", heights: [4] });
 });
 
 test.each([Code.Unavailable, Code.DataLoss])("an archive that fails with code %i denies nothing", async (code) => {
   await pay();
-  const { failures } = await age(30 * 24, { submitTimeoutMs: 500 });
+  const archive = await age(30 * 24, { submitTimeoutMs: 500 });
   const feed = [`/institutions/${receiver}/feed`, receiver] as const;
   for (const [method, ask] of [
     ["getMessage", () => it.get(...queries[0])],
     ["getPayment", () => it.get(...queries[1])],
     ["getReceivedPayment", () => it.get(...queries[3])],
     ["findPayments", () => it.post(file)],
-    ["watchSettlements", () => it.get(...feed)],
+    ["report", () => it.get(...feed)],
     ["getPrivate", () => it.get(...feed)],
   ] as const) {
-    failures.set(method, code);
+    archive.script = { [method]: failWith("not now", code) };
     expect((await ask()).status, method).toBe(503);
-    failures.clear();
+    archive.script = {};
   }
   expect(await it.feedOf(receiver, "?wait=30")).toHaveLength(1);
 });
@@ -100,38 +100,42 @@ test.each([Code.Unavailable, Code.DataLoss])("an archive that fails with code %i
 test("after an erasure a payment is still settled, its entry is a notice, and no partly refused file reads as settled", async () => {
   await pay();
   const [entry] = await it.feedOf(receiver);
-  (await age(30 * 24)).failures.set("getPrivate", Code.FailedPrecondition);
+  (await age(30 * 24)).script = { getPrivate: failWith("erased", Code.FailedPrecondition) };
   expect(await it.feedOf(receiver)).toMatchObject([{ kind: "erased", cursor: entry?.cursor, xml: "" }]);
   expect(await (await it.get(...queries[1])).json()).toMatchObject({ status: "ACSC" });
   expect(await it.statusOf("PART")).toMatchObject({ status: "ACSP", note: expect.stringContaining("ask for each") });
 });
 
 test("a file that was open while its gateway was down for six days gets its outcome from the archive", async () => {
-  await it.post(file);
+  await it.post(writeFile({ payments: [{}, {}] }));
   await it.stop();
-  it.swarm.settle();
+  await it.swarm.settle();
   await age(150, { dataDir: join(it.folder, "data") });
   await expect.poll(() => it.statusOf()).toMatchObject({ status: "ACSC" });
 });
 
 test("a recent payment has its status while the archive is down", async () => {
   await pay();
-  const { failures, settings } = await startArchive(it.swarm);
-  it.swarm.forget();
-  for (const method of ["getPayment", "findPayments"] as const) failures.set(method, Code.Unavailable);
-  await it.restart(settings);
+  const archive = await it.swarm.startArchive();
+  await it.swarm.forget();
+  const down = failWith("down", Code.Unavailable);
+  archive.script = { getPayment: down, findPayments: down };
+  await it.restart(archive.settings);
   await it.post(writeFile({ messageId: "NEW", payments: [{ uetr: uetrAt(9) }] }));
   await it.settle();
   expect(await (await it.get(`/payments/${uetrAt(9)}`, receiver)).json()).toMatchObject({ status: "ACSC" });
 });
 
 test("an archive that a restore left behind reports and delivers no undone payment", async () => {
+  await it.settle();
+  const backup = await it.swarm.validator.backup();
   await pay();
-  const { settings } = await startArchive(it.swarm, Buffer.from(it.gateway.directory()!.chainId).toString("hex"));
+  const { url } = await it.swarm.startArchive();
   await it.stop();
-  it.swarm.restore(0);
-  it.swarm.pass(Date.now());
-  await it.restart(settings);
+  await it.swarm.restore(backup);
+  await it.swarm.pass();
+  await it.restart({ archives: [{ url }] });
   expect((await it.get(...queries[1])).status).toBe(404);
-  expect(await it.feedOf(receiver)).toEqual([]);
+  // The feed begins before the backup, where only an archive of this chain may answer.
+  expect((await it.get(`/institutions/${receiver}/feed`, receiver)).status).toBe(503);
 });

@@ -5,10 +5,10 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { BANKS } from "./testing/fake-swarm.ts";
+import { BANKS } from "./testing/directory-fixture.ts";
 import { harness, until } from "./testing/harness.ts";
 
-const it = harness();
+const it = harness({ time: Date.UTC(2026, 11, 20), startsGateway: false });
 
 /** The time of the test: five seconds after the creation time of most files. */
 const NOW = Date.UTC(2026, 11, 21, 0, 10, 5);
@@ -280,7 +280,6 @@ const cases: readonly Case[] = [
 ];
 
 test("banks' files get the responses in the table, which marks those that are not yet correct", async () => {
-  await it.stop();
   let now = NOW;
   await it.start({}, undefined, () => now);
   const rows: string[] = [];
@@ -308,11 +307,11 @@ Situations of public bug reports, samples and rulebooks, with invented names and
 /** Sends a file and lets it settle. */
 async function send(name: string, sender: string, now: number): Promise<Outcome> {
   const file = readFileSync(join(import.meta.dirname, "cases", `${name}.xml`), "utf8");
-  it.swarm.pass(now);
+  await it.swarm.pass(now);
   const response = await it.post(file, { "x-institution": sender });
   const answer = await response.text();
-  const block = it.swarm.settle(undefined, now);
-  await until(() => it.settledHeight() >= Number(block.height) || block.messages.length === 0);
+  const block = await it.swarm.settle(now);
+  await until(() => it.settledHeight() >= block.height || block.messages.length === 0);
   const messageId = response.headers.get("x-message-id") ?? "";
   const { payments } = response.status === 202 ? await it.statusOf(messageId, sender) : { payments: [] };
   const entries = (await Promise.all(BANKS.map((bic) => it.feedOf(bic)))).flat();
@@ -327,7 +326,7 @@ async function send(name: string, sender: string, now: number): Promise<Outcome>
     final: payments.map(({ status, reason }) => (reason === undefined ? status : `${status} ${reason.code}`)),
     settled: block.messages.reduce((sum, message) => sum + message.settled, 0),
     delivered: entries
-      .filter(({ height }) => height === Number(block.height))
+      .filter(({ height }) => height === block.height)
       .map(({ xml }) => xml)
       .join(""),
   };

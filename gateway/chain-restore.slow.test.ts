@@ -2,8 +2,8 @@
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { startArchive } from "./testing/fake-archive.ts";
-import { startSwarm } from "./testing/fake-swarm.ts";
+import { SteppedSwarm } from "../testkit/virtual-time/stepped-swarm.ts";
+import type { Backup } from "../testkit/virtual-time/stepped-validator.ts";
 import { harness, until } from "./testing/harness.ts";
 import { uetrAt, writeFile } from "./testing/pacs008-fixtures.ts";
 import { startWebhookServer } from "./testing/webhook-server.ts";
@@ -13,16 +13,20 @@ const receiver = "QSWDSESSXXX";
 
 const fileOf = (n: number) => writeFile({ messageId: `FILE-${n}`, payments: [{ uetr: uetrAt(n) }] });
 
+/** The state after block 1. */
+let backup: Backup;
+
 /** Settles a file of one payment in a block of its own. */
 async function pay(n: number, height: number): Promise<void> {
   expect((await it.post(fileOf(n))).status).toBe(202);
-  it.swarm.settle();
+  await it.swarm.settle();
   await until(() => it.settledHeight() === height);
+  if (height === 1) backup = await it.swarm.validator.backup();
 }
 
 /** Restores the chain from block 1, which has the first file, and starts the gateway as its process does. */
 async function restore(more: Record<string, unknown> = {}, webhook?: string): Promise<void> {
-  it.swarm.restore(1);
+  await it.swarm.restore(backup);
   await it.restart(more, webhook);
 }
 
@@ -75,8 +79,8 @@ test("a cursor from before the restore skips no payment, and the response says w
 test("a lagging reader gets what settled before the checkpoint from the archive, or learns that it is missing", async () => {
   await it.post(fileOf(0));
   await pay(1, 1);
-  const { settings } = await startArchive(it.swarm);
-  await pay(2, 2);
+  const { settings } = await it.swarm.startArchive();
+  await pay(2, 3);
   const [first] = await it.feedOf(receiver);
   await restore({ dataDir: join(it.folder, "other") });
   await pay(3, 2);
@@ -97,8 +101,8 @@ test("a webhook gets what had settled before the checkpoint, nothing that was lo
   });
   await it.restart({}, url);
   await pay(1, 1);
-  const { settings } = await startArchive(it.swarm);
-  await pay(2, 2);
+  const { settings } = await it.swarm.startArchive();
+  await pay(2, 3);
   await restore(settings, url);
   await pay(3, 2);
   isOpen = true;
@@ -109,7 +113,7 @@ test("a webhook gets what had settled before the checkpoint, nothing that was lo
 
 test("a gateway that was running during the restore stops serving its old records", async () => {
   await pay(1, 1);
-  it.swarm.restore(1);
+  await it.swarm.restore(backup);
   await it.gateway.outdated;
   expect((await it.post(fileOf(2))).status).toBe(503);
   expect((await it.get("/readyz")).status).toBe(503);
@@ -121,9 +125,9 @@ test("a reader is notified of pruned blocks before it gets later entries", async
   await pay(1, 1);
   await pay(2, 2);
   const all = await it.feedOf(receiver);
-  it.swarm.keptFrom = 3;
+  await it.swarm.prune();
   await it.restart({ dataDir: join(it.folder, "other") });
-  await pay(3, 3);
+  await pay(3, 4);
   const { status, detail, from } = await problemOf(`?from=${all[0]!.cursor}`);
   expect([status, detail]).toEqual([410, expect.stringContaining("blocks 1 to 2")]);
   expect(uetrsOf(await it.feedOf(receiver, `?from=${from}`))).toEqual([uetrAt(3)]);
@@ -136,15 +140,14 @@ test("records of an earlier chain are removed after a week", async () => {
   await pay(2, 2);
   const stores = async () => (await readdir(join(it.folder, "data"))).filter((name) => name.endsWith(".sqlite"));
   expect(await stores()).toHaveLength(2);
-  it.swarm.pass(Date.now() + 8 * 86_400_000);
-  await expect.poll(stores).toEqual([`${"04".repeat(8)}.sqlite`]);
+  await it.swarm.pass(Date.now() + 8 * 86_400_000);
+  await expect.poll(stores).toEqual([`${it.swarm.validator.chain.chainId.slice(0, 16)}.sqlite`]);
 });
 
 test("a cursor from before the swarm was recreated skips no payment", async () => {
   await pay(1, 1);
   const old = `?from=${(await it.feedOf(receiver))[0]?.cursor}`;
-  const other = await startSwarm();
-  Object.assign(other, { chain: { chainId: new Uint8Array(32).fill(9) } });
+  const other = await SteppedSwarm.start();
   await it.restart({ validators: other.validators });
   expect(await problemOf(old)).toMatchObject({ status: 410, from: "0" });
   await other.close();
@@ -152,11 +155,12 @@ test("a cursor from before the swarm was recreated skips no payment", async () =
 
 test("a chain that the validators come back to has its records again", async () => {
   await pay(1, 1);
-  const other = await startSwarm();
-  other.restore(0);
+  await pay(2, 2);
+  const other = await SteppedSwarm.start();
+  await other.restore(backup);
   await it.restart({ validators: other.validators });
-  expect((await it.get("/messages/FILE-1")).status).toBe(404);
+  expect((await it.get("/messages/FILE-2")).status).toBe(404);
   await it.restart({}, undefined, () => Date.now() + 2 * 86_400_000);
-  expect(await it.statusOf("FILE-1")).toMatchObject({ status: "ACSC" });
+  expect(await it.statusOf("FILE-2")).toMatchObject({ status: "ACSC" });
   await other.close();
 });

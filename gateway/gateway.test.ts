@@ -9,9 +9,11 @@ import { seedSigner } from "../lib/keys/signer.ts";
 import { checkMessage, messageSignedBytes } from "../protocol/codec/payment-message.ts";
 import { RetryInfoSchema } from "../protocol/proto/google/rpc/error_details_pb.js";
 import { SubmitResponse_Outcome as Outcome } from "../protocol/proto/validator/v1/validator_pb.js";
+import { failLookups, failWith } from "../testkit/virtual-time/lying-proxy.ts";
+import { unfunded } from "../testkit/virtual-time/stepped-swarm.ts";
 import { deriveSalts } from "./chain/institution-keys.ts";
 import { parseCreditTransfer } from "./iso20022/pacs008-parser.ts";
-import { failWith } from "./testing/fake-swarm.ts";
+import { bankSeed } from "./testing/directory-fixture.ts";
 import { asSender, harness, until } from "./testing/harness.ts";
 import { fetchChecked, loadContract, readCheckedStatus } from "./testing/openapi-client.ts";
 import { longestRemittance, uetrAt, writeFile, writeHeader } from "./testing/pacs008-fixtures.ts";
@@ -27,7 +29,7 @@ test("a file is accepted, settles, is delivered to the creditor's bank and repor
   const report = await answer.text();
   expect(report).toContain("urn:iso:std:iso:20022:tech:xsd:pacs.002.001.10");
   expect(report).toContain("<GrpSts>ACTC</GrpSts>");
-  expect(await it.statusOf()).toMatchObject({ status: "ACSP" });
+  expect(await it.statusOf()).toMatchObject({ status: "ACTC" });
   expect(await it.feedOf("QSWDSESSXXX")).toEqual([]);
 
   await it.settle();
@@ -77,8 +79,8 @@ test("the signed message carries nothing private, and its payload matches its co
 });
 
 test("a payment the ledger rejects is reported with its reason and not delivered", async () => {
-  await it.post(writeFile({ payments: [{}, {}, {}] }));
-  await it.settle((payment) => (payment === 1 ? 9 : 0));
+  await it.post(writeFile({ payments: [{}, unfunded, {}] }));
+  await it.settle();
   expect(await it.statusOf()).toMatchObject({
     status: "PART",
     payments: [{ status: "ACSC" }, { status: "RJCT", reason: { code: "AM04" } }, { status: "ACSC" }],
@@ -152,10 +154,15 @@ test("an unacknowledged file keeps its original signing key; other files get the
   it.swarm.scriptAll(unavailable);
   expect((await it.post(writeFile())).status).toBe(503);
   it.swarm.scripts.clear();
+  const seed = bankSeed("next");
+  const next = { signer: seedSigner(seed), salts: deriveSalts(seed) };
+  const key = Buffer.from(next.signer.publicKey).toString("hex");
+  await it.swarm.validator.govern({ kind: "rotate-institution", bic: "QSWADEFFXXX", key, overlapSeconds: 3_600 });
+  await it.settle();
+  await it.restart();
 
   const bank = it.gateway.institutions.get("QSWADEFFXXX")!;
   const [old] = bank.keys.all();
-  const next = { signer: seedSigner(new Uint8Array(32).fill(7)), salts: deriveSalts(new Uint8Array(32).fill(7)) };
   Object.assign(bank, { keys: { ...bank.keys, all: () => [next, old] } });
   expect((await it.post(writeFile())).status).toBe(202);
   expect((await it.post(writeFile({ messageId: "FILE-2", payments: [{ uetr: uetrAt(9) }] }))).status).toBe(202);
@@ -262,10 +269,10 @@ test("a file that its deadlines would split into more than 8,000 messages is ref
 });
 
 test("a large file is split into numbered messages and its status joins them", async () => {
-  const payments = Array.from({ length: 8_001 }, () => ({ after: "" }));
+  const payments = Array.from({ length: 8_001 }, (_, at) => ({ after: "", ...(at === 8_000 && unfunded) }));
   expect((await it.post(writeFile({ payments }))).status).toBe(202);
   expect(it.swarm.submissions.length).toBeGreaterThan(1);
-  await it.settle((payment, message) => (message === 1 && payment === 0 ? 7 : 0));
+  await it.settle();
   const status = await it.statusOf();
   expect(status.status).toBe("PART");
   expect(status.payments.filter((one) => one.status === "RJCT")).toHaveLength(1);
@@ -276,7 +283,7 @@ test("a retry completes a partly submitted file, although its first part has set
   const file = writeFile({ payments: Array.from({ length: 8_001 }, () => ({ after: "" })) });
   const isSecond = (message: Uint8Array) => message.length < 100_000;
   it.swarm.scriptAll({
-    submit(message) {
+    submit({ message }) {
       if (isSecond(message)) throw new ConnectError("the queue is full", Code.ResourceExhausted);
       return undefined;
     },
@@ -296,7 +303,7 @@ test("a bank has one large message in flight at a time, and its other payments o
   await it.restart({ submitTimeoutMs: 120_000 });
   const held = Promise.withResolvers<undefined>();
   const isLarge = (message: Uint8Array) => message.length > 200_000;
-  it.swarm.scriptAll({ submit: (message) => (isLarge(message) ? held.promise : undefined) });
+  it.swarm.scriptAll({ submit: ({ message }) => (isLarge(message) ? held.promise : undefined) });
   const payments = Array.from({ length: 5_000 }, () => ({ after: "" }));
   const files = ["LARGE-1", "LARGE-2"].map((messageId, file) =>
     it.post(
@@ -344,9 +351,7 @@ test("a payment's status is visible only to its two parties, from the ledger if 
 });
 
 test("a receiver finds its payment however many banks might have sent it", async () => {
-  await it.stop();
-  it.swarm.others = 100;
-  await it.start();
+  await it.startOver({ otherBanks: 100 });
   await it.post(writeFile());
   await it.settle();
   expect(await (await it.get(`/payments/${uetrAt(1)}`, "QSWDSESSXXX")).json()).toMatchObject({ from: "QSWADEFFXXX" });
@@ -354,9 +359,9 @@ test("a receiver finds its payment however many banks might have sent it", async
 
 test("a receiver must retry while too few validators can look up its payment", async () => {
   const status = async () => (await it.get(`/payments/${uetrAt(1)}`, "QSWDSESSXXX")).status;
-  it.swarm.scripts.set("a", { failsLookups: true });
+  it.swarm.scripts.set("a", failLookups);
   expect(await status()).toBe(404);
-  for (const seat of ["b", "c"]) it.swarm.scripts.set(seat, { failsLookups: true });
+  for (const seat of ["b", "c"]) it.swarm.scripts.set(seat, failLookups);
   expect(await status()).toBe(503);
 });
 
@@ -364,7 +369,7 @@ test("a validator that takes over a seat at run time is followed", async () => {
   const { validators } = it.swarm;
   it.gateway.useValidators({ validators: validators.slice(0, 1) });
   await it.post(writeFile());
-  it.swarm.settle();
+  await it.swarm.settle();
   it.gateway.useValidators({ validators: [...validators] });
   await until(() => it.settledHeight() === 1);
   expect((await it.statusOf()).status).toBe("ACSC");
@@ -381,7 +386,7 @@ test("a validator that does not answer holds up no payment's status", async () =
   await it.post(writeFile());
   await it.settle();
   const waiting: AbortSignal[] = [];
-  it.swarm.scripts.set("a", { hang: (signal) => void waiting.push(signal) });
+  it.swarm.scripts.set("a", { getPayment: (_request, _truth, signal) => new Promise(() => waiting.push(signal)) });
   expect((await it.get(`/payments/${uetrAt(1)}`, "QSWDSESSXXX")).status).toBe(200);
   expect((await it.get(`/payments/${uetrAt(1)}`, "QSWCSGSGXXX")).status).toBe(404);
   expect(waiting.length).toBeGreaterThan(0);

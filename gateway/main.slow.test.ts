@@ -8,12 +8,14 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { findFreePort } from "../lib/testing/free-port.ts";
-import { SubmitResponse_Outcome as Outcome } from "../protocol/proto/validator/v1/validator_pb.js";
-import { startSwarm, type TestSwarm } from "./testing/fake-swarm.ts";
+import { acceptAndDrop } from "../testkit/virtual-time/lying-proxy.ts";
+import { SteppedSwarm } from "../testkit/virtual-time/stepped-swarm.ts";
+import { bankSeed } from "./testing/directory-fixture.ts";
 import { asSender } from "./testing/harness.ts";
 import { fetchChecked } from "./testing/openapi-client.ts";
 import { writeFile as writePayments } from "./testing/pacs008-fixtures.ts";
 
+const seed = bankSeed("QSWADEFFXXX").toString("hex");
 let folder: string;
 
 beforeEach(async () => {
@@ -27,8 +29,8 @@ const program = join(import.meta.dirname, "main.ts");
 const startProcess = () =>
   spawn(process.execPath, [program, "--config", join(folder, "config.json")], { stdio: ["ignore", "pipe", "inherit"] });
 
-async function startGateway({ validators }: TestSwarm, port: number) {
-  await writeFile(join(folder, "seed"), "0b".repeat(32));
+async function startGateway({ validators }: SteppedSwarm, port: number) {
+  await writeFile(join(folder, "seed"), seed);
   const config = {
     listen: { port },
     validators,
@@ -41,12 +43,12 @@ async function startGateway({ validators }: TestSwarm, port: number) {
 }
 
 test("it becomes ready, and SIGTERM ends it with code 0", async () => {
-  const swarm = await startSwarm();
+  const swarm = await SteppedSwarm.start();
   const child = await startGateway(swarm, 0);
   const lines = createInterface(child.stdout);
   for await (const line of lines) {
     if (!line.includes("directory agreed")) continue;
-    expect(line).not.toContain("0b0b");
+    expect(line).not.toContain(seed.slice(0, 12));
     child.kill("SIGTERM");
     break;
   }
@@ -56,14 +58,14 @@ test("it becomes ready, and SIGTERM ends it with code 0", async () => {
 });
 
 test("on shutdown it first reports the outcomes of accepted payments, because it may not restart", async () => {
-  const swarm = await startSwarm();
+  const swarm = await SteppedSwarm.start();
   const port = await findFreePort();
   const child = await startGateway(swarm, port);
   const exited = once(child, "exit");
   for await (const line of createInterface(child.stdout)) if (line.includes("directory agreed")) break;
   child.stdout.resume();
   // Validators accept the message and never order it.
-  swarm.scriptAll({ submit: (message) => ({ outcome: Outcome.ACCEPTED, message }) });
+  swarm.scriptAll(acceptAndDrop);
   const url = `http://127.0.0.1:${port}`;
   const headers = { ...asSender, "content-type": "application/xml" };
   await expect.poll(() => fetchChecked(`${url}/readyz`).then(({ status }) => status, String)).toBe(200);
@@ -72,14 +74,14 @@ test("on shutdown it first reports the outcomes of accepted payments, because it
 
   child.kill("SIGTERM");
   await expect.poll(() => fetchChecked(`${url}/healthz`).then(String, () => "closed")).toBe("closed");
-  swarm.pass(Date.now() + 2 * 60 * 60 * 1000);
+  await swarm.pass(Date.now() + 2 * 60 * 60 * 1000);
   expect(await reports.text()).toContain("<Cd>AB03</Cd>");
   expect(await exited).toEqual([0, null]);
   await swarm.close();
 });
 
 test("it starts again by itself, on the same port, when the chain was restored", async () => {
-  const swarm = await startSwarm();
+  const swarm = await SteppedSwarm.start();
   const port = await findFreePort();
   const child = await startGateway(swarm, port);
   let agreed = 0;
@@ -87,8 +89,8 @@ test("it starts again by itself, on the same port, when the chain was restored",
     if (!line.includes("directory agreed")) continue;
     agreed += 1;
     if (agreed === 2) break;
-    swarm.settle();
-    swarm.restore(1);
+    await swarm.settle();
+    await swarm.restore(await swarm.validator.backup());
   }
   expect((await fetchChecked(`http://127.0.0.1:${port}/readyz`)).status).toBe(200);
   child.kill("SIGTERM");

@@ -1,4 +1,4 @@
-/** Pending payments under faults that real validators do not produce on demand. `e2e/payments/schemes` has the usual cases. */
+/** Pending payments under faults of validators and webhooks. `e2e/payments/schemes` has the usual cases. */
 import { once } from "node:events";
 import { createServer, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
@@ -6,39 +6,43 @@ import { join } from "node:path";
 import { pino } from "pino";
 import { expect, onTestFinished, test } from "vitest";
 import { utcDayOf } from "../lib/utc-day.ts";
-import { readRecord } from "../protocol/codec/payment-message.ts";
+import { parseMessage, readRecord } from "../protocol/codec/payment-message.ts";
+import { idOf } from "../protocol/codec/pending-payment.ts";
+import { unwrap } from "../protocol/codec/testing/unwrap.ts";
 import { receiptCode } from "../protocol/ledger/payments/receipt-codes.ts";
 import {
   GetMessageResponse_State as State,
   SubmitResponse_Outcome,
 } from "../protocol/proto/validator/v1/validator_pb.js";
-import { HELD } from "./chain/message-outcome.ts";
+import { unfunded } from "../testkit/virtual-time/stepped-swarm.ts";
 import { pendingIdIn, requestIdOf } from "./chain/pending-lookup.ts";
 import { settlementDateOf } from "./chain/settlement-date.ts";
 import { pushRequests } from "./delivery/request-webhook.ts";
-import { parseStoredMessage } from "./testing/fake-ledger.ts";
-import { openPayments } from "./testing/fake-pending.ts";
 import { harness, until } from "./testing/harness.ts";
-import { outcomesIn, writeDecision, writeStatusRequest } from "./testing/instant-fixtures.ts";
+import { outcomesIn, writeDecision, writeHeld, writeStatusRequest } from "./testing/instant-fixtures.ts";
 import { uetrAt, writeFile } from "./testing/pacs008-fixtures.ts";
 
-const it = harness();
+const it = harness({ euro: { confirmInstant: true }, time: Date.now() - 60_000 });
 const [payer, payee] = ["QSWADEFFXXX", "QSWDSESSXXX"];
-const TIMED_OUT = receiptCode("timed-out");
 
 /** Returns the MsgIds of the requests. Validators then accept every decision, and lose it. */
 async function hold(count = 1, time = Date.now()): Promise<readonly string[]> {
-  await it.post(writeFile({ payments: Array(count).fill({}) }));
+  await it.post(writeHeld({ payments: Array(count).fill({}) }));
   it.swarm.submissions.length = 0;
   it.swarm.scriptAll({ submit: () => ({ outcome: SubmitResponse_Outcome.ACCEPTED }) });
-  await it.settle(() => HELD, time);
-  return openPayments(it.swarm).map(({ id, record }) => requestIdOf(id, readRecord(record, 0).valueDate));
+  await it.settle(time);
+  return it.swarm.pending().map((payment) => requestIdOf(idOf(payment), payment.record.valueDate));
 }
 
-async function resolve(...codes: number[]): Promise<void> {
-  const { height } = it.swarm.resolve(codes);
-  await until(() => it.settledHeight() === Number(height));
+/** Ends the oldest pending payments in one block. */
+async function resolve(...decisions: ("accept" | "reject")[]): Promise<void> {
+  for (const [at, decision] of decisions.entries()) await it.swarm.decide(it.swarm.pending()[at]!, decision);
+  await it.settle();
 }
+
+const afterDeadline = () => Date.now() + 60_000;
+const fundOnePayment = () =>
+  it.swarm.validator.govern({ kind: "fund", institution: payer, currency: "EUR", amount: 10_000 });
 
 /** Starts a webhook that leaves its responses to the test. */
 async function listen() {
@@ -82,7 +86,7 @@ test("requests go out concurrently, and only a 2xx with a pacs.002 on the reques
       .end(body);
   await until(() => calls.length === 8 && it.swarm.submissions.length > 0);
   expect(new Set(calls.slice(6).map(({ id }) => id))).toEqual(new Set(ids.slice(3, 5)));
-  for (const { header, records } of it.swarm.submissions.map(({ message }) => parseStoredMessage(message))) {
+  for (const { header, records } of it.swarm.submissions.map(({ message }) => unwrap(parseMessage(message)))) {
     const { type, uetr, valueDate } = readRecord(records, 0);
     expect([header.count, type, requestIdOf(uetr, valueDate)]).toEqual([1, "accept", ids[5]]);
   }
@@ -91,7 +95,7 @@ test("requests go out concurrently, and only a 2xx with a pacs.002 on the reques
 test("a gateway without the Lease posts only the requests that are undecided after two seconds", async () => {
   const [webhook, stop, time] = [await listen(), new AbortController(), Date.now() - 1_700];
   const ids = await hold(2, time);
-  await resolve(0);
+  await resolve("accept");
   const standby = { bic: payee, webhook, isSender: () => false, onAnswer: async () => "", signal: stop.signal };
   const running = pushRequests({ ...it.gateway, ...standby, log: pino({ level: "silent" }) });
   await until(() => webhook.calls.length > 0);
@@ -106,7 +110,7 @@ test("requests beyond the bound wait, and are dropped if their holds end meanwhi
   const sender = { bic: payee, webhook, isSender: () => true, onAnswer: async () => "", signal: stop.signal };
   const running = pushRequests({ ...it.gateway, ...sender, log: pino({ level: "silent" }) }, 1);
   await until(() => webhook.calls.length > 0);
-  await resolve(TIMED_OUT, TIMED_OUT);
+  await resolve("reject", "reject");
   webhook.calls[0]!.response.writeHead(500).end();
   await until(() => webhook.calls.length > 1);
   expect(webhook.calls).toMatchObject([{ id: ids[0] }, { id: ids[2] }]);
@@ -118,9 +122,9 @@ test("a lost decision goes to another validator, a second one to none, and only 
   const [messageId = ""] = await hold();
   const answer = it.post(writeDecision({ messageId }, { messageId, reason: "AC04" }), { "x-institution": payee });
   await until(() => new Set(it.swarm.submissions.map(({ seat }) => seat)).size === 2);
-  await resolve(TIMED_OUT);
+  await it.settle(afterDeadline());
   expect(outcomesIn(await (await answer).text())).toBe("AB05 AB05");
-  expect(parseStoredMessage(it.swarm.submissions[0]!.message).header.count).toBe(1);
+  expect(unwrap(parseMessage(it.swarm.submissions[0]!.message)).header.count).toBe(1);
 });
 
 test("one validator's forged resolution settles nothing", async () => {
@@ -130,32 +134,38 @@ test("one validator's forged resolution settles nothing", async () => {
   it.swarm.scripts.set("a", {
     report: (block) => ({ ...block, resolutions: block.resolutions.map((one) => ({ ...one, code: 0 })) }),
   });
-  it.swarm.resolve([TIMED_OUT]);
+  await it.swarm.pass(afterDeadline());
   expect(await it.statusOf()).toMatchObject({ status: "RJCT" });
   expect([await it.feedOf(payee), it.settledHeight()]).toEqual([[], 1]);
 });
 
 test("a gateway that missed the blocks finds each pending payment's state, and admits when it is forgotten", async () => {
+  // A queue ends with its business day, so the story begins in the morning.
+  const morning = new Date().setUTCHours(6);
+  await it.startOver({ euro: { queue: true, openingBalance: 0 }, time: morning });
+  await it.restart({}, undefined, () => morning);
   await it.post(writeFile({ payments: [{}, {}, {}] }));
   await it.stop();
-  it.swarm.settle(() => receiptCode("queued"));
-  it.swarm.resolve([0, receiptCode("day-closed")]);
-  it.swarm.keptFrom = 3;
-  it.swarm.pass(Date.now() + 3_700_000);
+  await it.swarm.settle(morning);
+  await it.swarm.decide(it.swarm.pending()[1]!, "cancel");
+  await fundOnePayment();
+  await it.swarm.pass(morning);
+  await it.swarm.settle(morning);
+  await it.swarm.prune(morning + 3_700_000);
   await it.start();
-  await until(() => it.settledHeight() === 3);
+  await it.caughtUp();
   const pending = { status: "PDNG", pending: { waitsFor: "funds" } };
-  expect((await it.statusOf()).payments).toMatchObject([{ status: "ACSC" }, { reason: { code: "AM04" } }, pending]);
-  it.swarm.forget();
+  expect((await it.statusOf()).payments).toMatchObject([{ status: "ACSC" }, { reason: { code: "DS02" } }, pending]);
+  await it.swarm.forget(morning);
   const unknown = { status: "ACTC", reason: { code: "NARR" } };
   expect((await it.statusOf()).payments).toMatchObject([unknown, unknown, pending]);
 });
 
 test("a hold that timed out is found by its UETR after a restart, when its blocks are gone", async () => {
   await hold();
-  await resolve(TIMED_OUT);
+  await it.settle(afterDeadline());
   await it.restart();
-  it.swarm.keptFrom = 3;
+  await it.swarm.prune();
   expect(await (await it.get(`/payments/${uetrAt(1)}`)).json()).toMatchObject({
     payments: [{ reason: { code: "AB05" } }],
   });
@@ -163,8 +173,8 @@ test("a hold that timed out is found by its UETR after a restart, when its block
 
 test("both banks get the final report even if the payload is gone", async () => {
   await hold();
-  await resolve(receiptCode("chain-restored"));
-  it.swarm.held.clear();
+  await it.swarm.restore(await it.swarm.validator.backup());
+  await it.swarm.pass();
   await it.restart({ dataDir: join(it.folder, "empty") });
   for (const bic of [payer, payee])
     expect(await it.feedOf(bic, "", "reports")).toMatchObject([
@@ -178,7 +188,7 @@ test("a notice under a payment's UETR does not read as money received", async ()
     ["delivered", 404],
   ] as const) {
     it.swarm.scriptAll({
-      received: () => ({ state: State.SETTLED, sender: 1, height: 1n, reason: receiptCode(receipt) }),
+      getReceivedPayment: () => ({ state: State.SETTLED, sender: 1, height: 1n, reason: receiptCode(receipt) }),
     });
     expect((await it.get(`/payments/${uetrAt(1)}`)).status).toBe(status);
   }
@@ -186,8 +196,8 @@ test("a notice under a payment's UETR does not read as money received", async ()
 
 test("the payment of a forgotten request is no longer known, rather than not found", async () => {
   const [messageId = ""] = await hold();
-  await resolve(0);
-  it.swarm.forget();
+  await resolve("accept");
+  await it.swarm.forget();
   await it.restart();
   for (const original of [{ messageId }, { messageId, uetr: uetrAt(1) }])
     expect((await it.post(writeStatusRequest(original), { "x-institution": payee })).status).toBe(410);
@@ -203,18 +213,25 @@ const writeTimed = (...payments: ReturnType<typeof timed>[]) =>
   writeFile({ payments }).replace(/(<ChrgBr>\w+<\/ChrgBr>)\s*(<SttlmTmReq>.*?<\/SttlmTmReq>)/g, "$2$1");
 
 test("a report on some of a file's payments has no group status, at any gateway", async () => {
-  await it.post(writeTimed(timed("RjctTm", "11:00:00Z", 1), timed("RjctTm", "12:00:00Z", 2)));
-  await it.settle((_, message) => (message === 0 ? receiptCode("insufficient-funds") : HELD));
-  await resolve(0);
+  await it.startOver({ euro: { queue: true, openingBalance: 0, perPaymentLimit: 10_000 } });
+  await it.post(writeTimed({ ...timed("RjctTm", "11:00:00Z", 1), ...unfunded }, timed("RjctTm", "12:00:00Z", 2)));
+  await it.settle();
+  await fundOnePayment();
+  await it.swarm.pass();
+  await it.settle();
   const reports = await it.feedOf(payer, "", "reports");
-  expect(reports.map(({ xml }) => xml.match(/<(GrpSts|TxSts)>\w+/g))).toEqual([["<TxSts>RJCT"], ["<TxSts>ACSC"]]);
+  expect(reports.map(({ xml }) => xml.match(/<(GrpSts|TxSts)>\w+/g))).toEqual([
+    ["<TxSts>RJCT"],
+    ["<TxSts>PDNG"],
+    ["<TxSts>ACSC"],
+  ]);
   await it.restart({ dataDir: join(it.folder, "empty") });
   expect(await it.feedOf(payer, "", "reports")).toEqual(reports);
 });
 
 test("a file that is resent with another time is the same file at another gateway", async () => {
   await it.post(writeTimed(timed("FrTm", "11:00:00Z", 1)));
-  await it.settle(() => receiptCode("scheduled"));
+  await it.settle();
   await it.restart({ dataDir: join(it.folder, "empty") });
   await until(() => it.settledHeight() === 1);
   it.swarm.scriptAll({ submit: () => ({ outcome: SubmitResponse_Outcome.REFUSED, reasonCode: "DU01" }) });

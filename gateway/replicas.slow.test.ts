@@ -3,7 +3,8 @@ import { join } from "node:path";
 import { Code, ConnectError } from "@connectrpc/connect";
 import { expect, test } from "vitest";
 import { SubmitResponse_Outcome as Outcome } from "../protocol/proto/validator/v1/validator_pb.js";
-import { failWith } from "./testing/fake-swarm.ts";
+import { acceptAndDrop, failWith } from "../testkit/virtual-time/lying-proxy.ts";
+import { unfunded } from "../testkit/virtual-time/stepped-swarm.ts";
 import { harness, until } from "./testing/harness.ts";
 import { uetrAt, writeFile } from "./testing/pacs008-fixtures.ts";
 
@@ -23,16 +24,16 @@ test("another gateway with the same keys builds the same messages for a file who
 });
 
 test("a file that another gateway has settled with the same messages gets that outcome at once, after a restart too", async () => {
-  const file = { creationTime: new Date().toISOString(), payments: [{}, {}] };
+  const file = { creationTime: new Date().toISOString(), payments: [{}, unfunded] };
   await it.post(writeFile(file));
-  it.swarm.settle((payment) => (payment === 1 ? 9 : 0));
+  await it.swarm.settle();
   await it.stop();
   const payments = [{ status: "ACSC" }, { status: "RJCT", reason: { code: "AM04" } }];
   for (const name of ["other", "third"]) {
     await it.start({ dataDir: join(it.folder, name) });
-    await until(() => it.settledHeight() === it.swarm.blocks.length);
+    await it.caughtUp();
     const messageId = `FILE-${name}`;
-    await it.post(writeFile({ messageId, payments: [{ uetr: uetrAt(it.swarm.blocks.length + 2) }] }));
+    await it.post(writeFile({ messageId, payments: [{ uetr: uetrAt(it.swarm.height + 2) }] }));
     await it.settle();
     if (name === "third") {
       // From here on the gateway relies on its record of blocks, which has nothing of other gateways' files.
@@ -49,11 +50,11 @@ test("a file that another gateway has settled with the same messages gets that o
 test("payments that were rejected through another gateway are not made when their file comes here, after a restart too", async () => {
   const file = writeFile({ payments: [{}, {}] });
   await it.post(file);
-  it.swarm.settle(() => 9);
+  await it.swarm.settleUnfunded();
   await it.stop();
   const other = { dataDir: join(it.folder, "other") };
   await it.start(other);
-  await until(() => it.settledHeight() === 1);
+  await it.caughtUp();
   // With an outcome of its own on record, the gateway reads no earlier block again.
   await it.post(writeFile({ messageId: "OWN", payments: [{ uetr: uetrAt(9) }] }));
   await it.settle();
@@ -68,21 +69,21 @@ test("payments that were rejected through another gateway are not made when thei
 test("rejected payments that settle later, through a gateway unaware of the rejection, are settled at every gateway", async () => {
   const file = writeFile();
   await it.post(file);
-  await it.settle(() => 9);
+  await it.settleUnfunded();
   expect(await it.statusOf()).toMatchObject({ status: "RJCT" });
   await it.stop();
-  it.swarm.keptFrom = 2;
+  await it.swarm.prune();
   await it.start({ dataDir: join(it.folder, "new") });
   await it.post(file);
   await it.settle();
   expect(await it.statusOf()).toMatchObject({ status: "ACSC" });
   await it.restart();
-  await until(() => it.settledHeight() === 2);
+  await it.caughtUp();
   expect(await it.statusOf()).toMatchObject({ status: "ACSC" });
   await it.stop();
 
   // A gateway that saw both outcomes keeps the second.
-  it.swarm.keptFrom = 0;
+  it.swarm.validator.keptFrom = 0;
   const other = { dataDir: join(it.folder, "other") };
   await it.start(other);
   await it.post(writeFile({ messageId: "OWN", payments: [{ uetr: uetrAt(9) }] }));
@@ -95,29 +96,29 @@ test("rejected payments that settle later, through a gateway unaware of the reje
 
 test("an evicted file gets the same response, and settles when another gateway makes its payment", async () => {
   const first = await (await it.post(writeFile())).text();
-  it.swarm.settle(() => 9);
+  await it.swarm.settleUnfunded();
   await it.post(writeFile({ messageId: "FILE-2", payments: [{ uetr: uetrAt(2) }] }));
   await it.settle();
   await it.restart();
   expect(await (await it.post(writeFile())).text()).toBe(first);
   expect(await it.statusOf()).toMatchObject({ status: "RJCT", payments: [{ reason: { code: "AM04" } }] });
   await it.stop();
-  it.swarm.keptFrom = 3;
+  await it.swarm.prune();
   await it.start({ dataDir: join(it.folder, "new") });
   await it.post(writeFile());
   await it.settle();
   await it.restart();
-  await until(() => it.settledHeight() === 3);
+  await it.caughtUp();
   expect(await it.statusOf()).toMatchObject({ status: "ACSC" });
 });
 
 test("a settled payment is settled at every gateway, whatever the outcome of other files that contain it", async () => {
   const status = async () => (await it.get(`/payments/${uetrAt(1)}`)).json();
-  const settle = async (messageId: string, code = 0) => {
+  const settle = async (messageId: string, addBlock = it.settle) => {
     expect((await it.post(writeFile({ messageId }))).status).toBe(202);
-    await it.settle(() => code);
+    await addBlock();
   };
-  await settle("REJECTED", 9);
+  await settle("REJECTED", it.settleUnfunded);
   expect(await status()).toMatchObject({ status: "RJCT", payments: [{ reason: { code: "AM04" } }] });
   await it.restart({ dataDir: join(it.folder, "other") });
   await settle("MADE");
@@ -133,10 +134,10 @@ test("a settled payment is settled at every gateway, whatever the outcome of oth
 const statusRequest = `<Document xmlns="urn:iso:std:iso:20022:tech:xsd:pacs.028.001.03"><FIToFIPmtStsReq><GrpHdr><MsgId>ASK-1</MsgId><CreDtTm>2026-11-23T09:00:00Z</CreDtTm></GrpHdr><OrgnlGrpInf><OrgnlMsgId>FILE-1</OrgnlMsgId><OrgnlMsgNmId>pacs.008.001.08</OrgnlMsgNmId></OrgnlGrpInf></FIToFIPmtStsReq></Document>`;
 
 test("every gateway reports the same status for a file, whichever accepted it", async () => {
-  const payments = [{}, {}, { uetr: undefined }];
+  const payments = [{}, unfunded, { uetr: undefined }];
   await it.post(writeFile({ payments }));
   await it.post(writeFile({ messageId: "FILE-2", version: 4, payments: [{ transactionId: "TX-9" }] }));
-  await it.settle((payment) => (payment === 1 ? 9 : 0));
+  await it.settle();
   const paths = ["/messages/FILE-1", "/messages/FILE-2", `/payments/${uetrAt(2)}`];
   const readStatuses = async () => ({
     statuses: await Promise.all(
@@ -175,7 +176,7 @@ test("another gateway's file is not reported as unknown while too few validators
   await it.post(writeFile());
   await it.restart({ dataDir: join(it.folder, "other") });
   const message = failWith("not now", Code.Unavailable);
-  for (const { seat } of it.swarm.validators.slice(1)) it.swarm.scripts.set(seat, { message });
+  for (const { seat } of it.swarm.validators.slice(1)) it.swarm.scripts.set(seat, { getMessage: message });
   expect((await it.get("/messages/FILE-1")).status).toBe(503);
   const asked = await it.post(statusRequest);
   expect([asked.status, await asked.text()]).toEqual([503, expect.not.stringContaining("NOTFOUND")]);
@@ -188,6 +189,8 @@ test("of two files that two gateways accept under one message id, one is paid an
   await it.post(writeFile({ payments: [{ amount: "7.00" }] }));
   await it.post(writeFile({ messageId: "FILE-2", payments: [{ uetr: uetrAt(2) }] }));
   await it.restart({ dataDir: join(it.folder, "other") });
+  // A validator takes only one message under an id; the copies that other validators take leave no outcome.
+  it.swarm.scriptAll(acceptAndDrop);
   const now = new Date().toISOString();
   await it.post(writeFile({ payments: [{ uetr: uetrAt(3) }] }));
   await it.post(writeFile({ messageId: "FILE-2", creationTime: now, payments: [{ uetr: uetrAt(2) }] }));
@@ -208,12 +211,13 @@ test("a file with a corrected account is a duplicate at another gateway, too, on
   const corrected = (messageId: string, uetr: string) =>
     writeFile({ messageId, payments: [{ uetr }] }).replace(/<IBAN>SE\d+<\/IBAN>/, "<Othr><Id>1001</Id></Othr>");
   await it.post(writeFile());
-  it.swarm.settle();
+  await it.swarm.settle();
   await it.post(writeFile({ messageId: "FILE-2", payments: [{ uetr: uetrAt(2) }] }));
   await it.restart({ dataDir: join(it.folder, "other") });
   await until(() => it.settledHeight() === 1);
   expect(await (await it.post(corrected("FILE-1", uetrAt(1)))).text()).toContain("<Cd>DU01</Cd>");
-  // The first gateway's file has not settled yet, so both are accepted.
+  // The first gateway's file has not settled yet, so another validator accepts this one.
+  it.swarm.scriptAll(acceptAndDrop);
   expect((await it.post(corrected("FILE-2", uetrAt(2)))).status).toBe(202);
   await it.settle();
   expect(await it.statusOf("FILE-2")).toMatchObject({ payments: [{ status: "RJCT", reason: { code: "DU01" } }] });
@@ -236,7 +240,7 @@ test("a payment that another gateway sent in time is not called late while it ma
  * again only after that block.
  */
 async function settleLater(copy: string, first: number, wasDown: boolean): Promise<readonly (string | undefined)[]> {
-  const submit = (message: Uint8Array) => {
+  const submit = ({ message }: { message: Uint8Array }) => {
     if (first === 429) throw new ConnectError("full", Code.ResourceExhausted);
     return { outcome: Outcome.ACCEPTED, message };
   };
@@ -249,11 +253,11 @@ async function settleLater(copy: string, first: number, wasDown: boolean): Promi
   expect((await it.post(copy)).status).toBe(202);
   await it.stop();
 
-  it.swarm.pass(later);
-  if (wasDown) it.swarm.settle(undefined, later);
+  await it.swarm.pass(later);
+  if (wasDown) await it.swarm.settle(later);
   await it.start();
   await until(() => it.settledHeight() >= 1);
-  if (!wasDown) it.swarm.settle(undefined, later);
+  if (!wasDown) await it.swarm.settle(later);
   await until(() => it.settledHeight() === 2);
   const reports = await it.feedOf("QSWADEFFXXX", "", "reports");
   return reports.map(({ xml }) => /<GrpSts>(\w+)</.exec(xml)?.[1]);
@@ -277,9 +281,9 @@ test("a file that expires while another one settles under its message id is repo
 });
 
 test("a file that another gateway has settled gets that outcome, however late it is retried", async () => {
-  const file = { payments: [{}, {}] };
+  const file = { payments: [{}, unfunded] };
   await it.post(writeFile(file));
-  it.swarm.settle((payment) => (payment === 1 ? 9 : 0));
+  await it.swarm.settle();
   await it.restart({ dataDir: join(it.folder, "other") });
   await until(() => it.settledHeight() === 1);
   // Validators know the message id with other bytes, because this gateway counts the expiry from now.
@@ -293,7 +297,7 @@ test("a file that another gateway has settled gets that outcome, however late it
 
   await it.stop();
   const days = 3 * 24 * 60 * 60 * 1000;
-  it.swarm.pass(Date.now() + days);
+  await it.swarm.pass(Date.now() + days);
   await it.start({ dataDir: join(it.folder, "third") }, undefined, () => Date.now() + days);
   await until(() => it.settledHeight() === 2);
   expect((await it.post(writeFile(file))).status).toBe(202);
@@ -312,7 +316,7 @@ test("a file that another gateway has settled gets that outcome, however late it
 async function settleElsewhere(byzantine: number): Promise<void> {
   await it.post(writeFile());
   await it.post(writeFile({ messageId: "FILE-2", payments: [{ uetr: uetrAt(2) }] }));
-  it.swarm.settle();
+  await it.swarm.settle();
   await it.stop();
   const other = { dataDir: join(it.folder, "other") };
   await it.start(other);
@@ -338,15 +342,15 @@ test("if that validator is the first one asked, the outcome is adopted when the 
   await settleElsewhere(0);
   expect((await it.post(writeFile(createdNow()))).status).toBe(202);
   expect(await it.statusOf()).not.toMatchObject({ status: "ACSC" });
-  it.swarm.pass(Date.now() + 20_000);
+  await it.swarm.pass(Date.now() + 20_000);
   await expect.poll(async () => (await it.statusOf()).status, { timeout: 4_000 }).toBe("ACSC");
 });
 
 test("a new gateway needs no block that validators have pruned", async () => {
   await it.post(writeFile());
-  it.swarm.settle();
+  await it.swarm.settle();
   await it.stop();
-  it.swarm.keptFrom = 2;
+  await it.swarm.prune();
   await it.start({ dataDir: join(it.folder, "new") });
   await it.post(writeFile({ messageId: "FILE-2", payments: [{ uetr: uetrAt(2) }] }));
   await it.settle();
@@ -357,7 +361,7 @@ test("a payment in a pruned block is settled for its two parties, and hidden fro
   await it.post(writeFile());
   await it.settle();
   await it.stop();
-  it.swarm.keptFrom = 2;
+  await it.swarm.prune();
   await it.start({ dataDir: join(it.folder, "new") });
   const getPayment = (bic?: string) => it.get(`/payments/${uetrAt(1)}`, bic);
   expect(await (await getPayment()).json()).toMatchObject({ uetr: uetrAt(1), status: "ACSC", heights: [1] });

@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { readDirectory } from "./chain/participant-directory.ts";
 import { parseCreditTransfer } from "./iso20022/pacs008-parser.ts";
 import { validateTransfer } from "./iso20022/pacs008-validation.ts";
-import { testDirectory } from "./testing/fake-swarm.ts";
+import { testDirectory } from "./testing/directory-fixture.ts";
 
 const folder = join(import.meta.dirname, "../manifests/samples");
 

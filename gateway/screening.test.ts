@@ -5,18 +5,18 @@ import { join } from "node:path";
 import { json } from "node:stream/consumers";
 import fc from "fast-check";
 import { afterAll, expect, onTestFinished, test, vi } from "vitest";
-import { readRecord } from "../protocol/codec/payment-message.ts";
+import { parseMessage, readRecord } from "../protocol/codec/payment-message.ts";
+import { unwrap } from "../protocol/codec/testing/unwrap.ts";
 import { MAX_ANSWER_BYTES, TIMED_OUT } from "./screening/connection.ts";
 import { type ScreeningRequest, screeningRequest } from "./screening/schema.ts";
 import { watchScreening } from "./screening/watch.ts";
-import { parseStoredMessage } from "./testing/fake-ledger.ts";
-import { BANKS } from "./testing/fake-swarm.ts";
+import { BANKS } from "./testing/directory-fixture.ts";
 import { asSender, harness, statusesIn, until } from "./testing/harness.ts";
 import { writeInstant } from "./testing/instant-fixtures.ts";
 import { uetrAt, writeFile } from "./testing/pacs008-fixtures.ts";
 import { sample } from "./testing/sample-documents.ts";
 
-const it = harness();
+const it = harness({ startsGateway: false });
 const bic = "QSWADEFFXXX";
 type Answer = { listVersion: unknown; results: { id: string; verdict: unknown }[] };
 /** Gets the answer that clears everything. */
@@ -62,8 +62,8 @@ const send = async (...args: Parameters<typeof it.post>) => {
 };
 /** For each record that a validator has got: whether it waits for the desk. */
 const submitted = () =>
-  [...it.swarm.held.values()].flatMap(({ message }) => {
-    const { header, records } = parseStoredMessage(message);
+  [...new Map(it.swarm.submissions.map(({ message }) => [message.join(), message])).values()].flatMap((message) => {
+    const { header, records } = unwrap(parseMessage(message));
     return Array.from({ length: header.count }, (_, at) => readRecord(records, at).review === true);
   });
 
@@ -145,7 +145,8 @@ test("a retry of a recorded file keeps its verdicts, even after the hook is remo
 async function sendInVain(...args: Parameters<typeof send>) {
   it.swarm.scriptAll({ submit: () => Promise.reject(new Error("down")) });
   expect(await send(...args)).toBe(503);
-  it.swarm.scriptAll({ submit: () => undefined });
+  it.swarm.scripts.clear();
+  it.swarm.submissions.length = 0;
 }
 
 test("a retry with another name is not signed on the first attempt's verdict", async () => {
@@ -172,6 +173,7 @@ test("a payment that one gateway has refused is not paid on another's earlier ve
 });
 
 test("a file that was recorded before the hook was added is screened at its retry", async () => {
+  await it.start();
   await sendInVain(three);
   await start(answering("clear", "hold"));
   expect([await send(three), submitted()]).toEqual(["ACTC ACTC ACTC", [false, true, false]]);

@@ -4,7 +4,7 @@ import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "nod
 import { join } from "node:path";
 import { inspect } from "node:util";
 import { expect, test, vi } from "vitest";
-import { BANKS } from "./testing/fake-swarm.ts";
+import { BANKS } from "./testing/directory-fixture.ts";
 import { harness, until } from "./testing/harness.ts";
 import { uetrAt, writeFile } from "./testing/pacs008-fixtures.ts";
 

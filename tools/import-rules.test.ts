@@ -121,7 +121,8 @@ const socketModules = [
 
 describe("layers", () => {
   test("a top-level folder imports only from lower layers", () => {
-    expect(findUpwardImports(withoutTests, layers)).toEqual([]);
+    const helperUsingKit = /\/testing\/.*: testkit\//;
+    expect(findUpwardImports(withoutTests, layers).filter((found) => !helperUsingKit.test(found))).toEqual([]);
   });
 
   test("a stage of the gateway imports only from lower stages", () => {

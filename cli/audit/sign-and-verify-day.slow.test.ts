@@ -10,8 +10,8 @@ import { decodeSignedDay, type SignedDay } from "../../protocol/audit/daily/sign
 import { dayMs } from "../../protocol/ledger/executed-keys/duplicate-window.ts";
 import { encodeGenesis } from "../../protocol/ledger/genesis.ts";
 import { encodeAnchor } from "../../protocol/ledger/proofs/trust-anchor.ts";
+import { storeSwarm } from "../../testkit/virtual-time/validators.ts";
 import { runArchiver, serveChain, settingsFor } from "../../validator/archive/testing/archive-fixture.ts";
-import { storeSwarm } from "../../validator/archive/testing/served-swarm.ts";
 import { openDirectoryStore } from "../../validator/checkpoint/directory-store.ts";
 import { outputSchemas } from "../output/schemas.ts";
 import { failure, parseDocumentedOutput } from "../testing/api-server-fixture.ts";

@@ -3,10 +3,11 @@ import { writeFileSync } from "node:fs";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from "vitest";
-import { startSwarm, type TestSwarm } from "../../gateway/testing/fake-swarm.ts";
+import { testAccounts } from "../../gateway/testing/directory-fixture.ts";
 import { startTlsGateway, type TlsGateway } from "../../gateway/testing/tls-gateway.ts";
 import { issueCertificate, makeAuthority } from "../../lib/testing/certificates.ts";
 import { until } from "../../operator/kube/testing/until.ts";
+import { SteppedSwarm } from "../../testkit/virtual-time/stepped-swarm.ts";
 import { outputSchemas } from "../output/schemas.ts";
 import { failure, parseDocumentedOutput } from "../testing/api-server-fixture.ts";
 import { createHome, type Home } from "../testing/run-cli-process.ts";
@@ -14,7 +15,7 @@ import { createHome, type Home } from "../testing/run-cli-process.ts";
 const sample = join(import.meta.dirname, "../../manifests/samples/pacs.008.xml");
 
 let home: Home;
-let swarm: TestSwarm;
+let swarm: SteppedSwarm;
 let gateway: string;
 let served: TlsGateway;
 /** One function for each response of the gateway, which throws if it violates the OpenAPI document. */
@@ -34,7 +35,8 @@ function recordResponse({ method = "", url = "" }: IncomingMessage, response: Se
 
 beforeAll(async () => {
   home = createHome();
-  swarm = await startSwarm();
+  swarm = await SteppedSwarm.start();
+  swarm.scriptAll({ getAccounts: () => testAccounts() });
   const root = await makeAuthority();
   const { cert, key } = await issueCertificate(root, "CN=QSWADEFFXXX");
   writeFileSync(join(home.path, "bank.pem"), cert);
@@ -102,9 +104,8 @@ describe("check", () => {
 describe("submit --gateway", () => {
   test("waits until the file is settled", async () => {
     const running = home.start(["submit", "--today", sample, "--output", "json", "--gateway", gateway, ...tls]);
-    const before = swarm.submissions.length;
-    await until(() => swarm.submissions.length > before);
-    swarm.settle();
+    await until(() => swarm.validator.services.status().queuedPayments > 0);
+    await swarm.settle();
     const { code, out, err } = await running.ended;
     expect([code, err]).toEqual([0, ""]);
     const result = parseDocumentedOutput(outputSchemas.submit, out);

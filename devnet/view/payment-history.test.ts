@@ -1,6 +1,6 @@
 import { create, type MessageInitShape } from "@bufbuild/protobuf";
 import { expect, test } from "vitest";
-import { testDirectory } from "../../gateway/testing/fake-swarm.ts";
+import { testDirectory } from "../../gateway/testing/directory-fixture.ts";
 import { entryLength, writeRecord } from "../../protocol/codec/payment-message.ts";
 import { receiptCode } from "../../protocol/ledger/payments/receipt-codes.ts";
 import { SettledBlockSchema } from "../../protocol/proto/validator/v1/validator_pb.js";

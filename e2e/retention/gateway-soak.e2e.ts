@@ -1,6 +1,6 @@
 /**
  * A million payments with non-Latin names through a gateway process whose store holds a tenth of them. A fifth are
- * documents of their own, and the others come in files of 1,000. Validators are scripted, and forget what was delivered.
+ * documents of their own, and the others come in files of 1,000. One validator answers for all seats.
  */
 import { spawn } from "node:child_process";
 import { randomUUID } from "node:crypto";
@@ -15,13 +15,14 @@ import { setTimeout as delay } from "node:timers/promises";
 import { inflateSync } from "node:zlib";
 import { expect } from "vitest";
 import { decodeFiles } from "../../gateway/store/file-record.ts";
-import { BANKS, startSwarm } from "../../gateway/testing/fake-swarm.ts";
+import { BANKS } from "../../gateway/testing/directory-fixture.ts";
+import { writeKeyFiles } from "../../gateway/testing/harness.ts";
 import { writeFile } from "../../gateway/testing/pacs008-fixtures.ts";
 import { runToCompletion } from "../../lib/async/cooperative-scheduler.ts";
-import { seedSigner } from "../../lib/keys/signer.ts";
 import { findFreePort } from "../../lib/testing/free-port.ts";
 import { mallocEnv } from "../../operator/objects/pod.ts";
 import { scenario, useCleanup, useLogDirectory } from "../../testkit/scenario.ts";
+import { SteppedSwarm } from "../../testkit/virtual-time/stepped-swarm.ts";
 
 const total = Number(process.env["PAYMENTS"] ?? 1_000_000);
 const round = { payments: 5_000, files: 4, singles: 1_000, connections: 200 };
@@ -37,13 +38,16 @@ const dataDir = join(directory, "data");
 const port = await findFreePort();
 
 async function startGateway() {
-  const swarm = await startSwarm();
-  defer(swarm.close);
-  const [keyFile, file] = [join(directory, "key"), join(directory, "config.json")];
-  writeFileSync(keyFile, "07".repeat(32));
-  swarm.delegate = seedSigner(new Uint8Array(32).fill(7)).publicKey;
-  const institutions = BANKS.map((bic) => ({ bic, keyFile }));
-  const settings = { dataDir, delegateKeyFile: keyFile, allowInsecureInstitutionHeader: true, limits: { storeBytes } };
+  const swarm = await SteppedSwarm.start();
+  defer(() => swarm.close());
+  const file = join(directory, "config.json");
+  const institutions = await writeKeyFiles(directory);
+  const settings = {
+    dataDir,
+    delegateKeyFile: join(directory, "delegate"),
+    allowInsecureInstitutionHeader: true,
+    limits: { storeBytes },
+  };
   writeFileSync(file, JSON.stringify({ listen: { port }, validators: swarm.validators, institutions, ...settings }));
   const args = [...heapFlags, join(import.meta.dirname, "../../gateway/main.ts"), "--config", file];
   const env = { ...process.env, ...Object.fromEntries(mallocEnv.map(({ name, value }) => [name, value])) };
@@ -113,8 +117,6 @@ scenario("memory stays flat and below 400 MB, and each payment is delivered and 
   const resident: number[] = [];
   for (let sent = 0; sent < total; sent += round.payments) {
     await Promise.race([payRound(), ...readers]);
-    swarm.forget();
-    swarm.held.clear();
     swarm.submissions.length = 0;
     resident.push(megabytes("VmRSS"));
     const used = readdirSync(dataDir).reduce((sum, name) => sum + statSync(join(dataDir, name)).size, 0);

@@ -1,6 +1,7 @@
 /** Status requests by any reference. */
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import { unfunded } from "../../testkit/virtual-time/stepped-swarm.ts";
 import { harness, statusesIn, until } from "../testing/harness.ts";
 import { uetrAt, writeFile } from "../testing/pacs008-fixtures.ts";
 
@@ -20,8 +21,10 @@ const ask = async (references: string, bic?: string) => statusesIn(await send(re
 const startOther = (volume = "other") => it.restart({ dataDir: join(it.folder, volume) });
 
 test("a payment is found by any of its references, at any gateway", async () => {
-  await it.post(writeFile({ payments: [{ endToEndId: "E-1" }, { endToEndId: "RENT" }, { endToEndId: "RENT" }] }));
-  await it.settle((payment) => (payment === 1 ? 9 : 0));
+  await it.post(
+    writeFile({ payments: [{ endToEndId: "E-1" }, { endToEndId: "RENT", ...unfunded }, { endToEndId: "RENT" }] }),
+  );
+  await it.settle();
   const copy = { uetr: uetrAt(9), transactionId: "TX-1", endToEndId: "E-9" };
   await it.post(writeFile({ messageId: "COPY", payments: [copy] }));
   await it.settle();
@@ -50,14 +53,14 @@ test("a gateway that never saw a payment finds it by its file or its key, and ne
   it.swarm.scriptAll({ report: () => undefined });
   await startOther();
   expect(await ask(inFile("FILE-1") + by("EndToEndId", "E-1"))).toBe("ACSC");
-  it.swarm.keptFrom = 2;
+  await it.swarm.prune();
   expect(await ask(by("TxId", "TX-1"))).toBe("ACSC");
   const indirect = by("TxId", "TX-2") + ofAgent("KLNBDE33");
   for (const bic of ["QSWADEFFXXX", "QSWDSESSXXX"]) expect(await ask(indirect, bic)).toBe("ACSC");
   expect(await ask(indirect, "QSWCSGSGXXX")).toBe("NOLONGERKNOWN");
   for (const references of [by("TxId", "TX-2"), by("EndToEndId", "E-1")])
     expect(await ask(references)).toBe("NOLONGERKNOWN");
-  it.swarm.forget();
+  await it.swarm.forget();
   expect(await ask(by("UETR", uetrAt(1)))).toBe("NOLONGERKNOWN");
 });
 
@@ -97,7 +100,7 @@ test("a copy that was refused for its message id does not make a settled payment
   const copy = writeFile({ payments: [{ uetr: uetrAt(9), transactionId: "TX-1" }] });
   expect(await statusesIn(await it.post(copy))).toBe("DU01");
   expect(await ask(by("UETR", uetrAt(9)))).toBe("DU03");
-  it.swarm.forget();
+  await it.swarm.forget();
   expect(await ask(by("UETR", uetrAt(9)))).toBe("NARR");
 });
 
@@ -120,7 +123,7 @@ test("a received payment does not answer for the one that passes it on under the
 test("without the block, a report confirms only the reference that the ledger has", async () => {
   await it.post(writeFile());
   await it.settle();
-  it.swarm.keptFrom = 2;
+  await it.swarm.prune();
   await startOther();
   for (const key of [by("TxId", "TX-1"), by("UETR", uetrAt(1))])
     expect(await (await send(by("EndToEndId", "NEVER SENT") + key)).text()).toContain(`<TxInfAndSts>${key}<TxSts>ACSC`);

@@ -2,7 +2,7 @@ import { Code, ConnectError } from "@connectrpc/connect";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import type { Validator } from "../../client/validator-pool.ts";
 import { SubmitResponse_Outcome as Outcome } from "../../protocol/proto/validator/v1/validator_pb.js";
-import { testDirectory } from "../testing/fake-swarm.ts";
+import { testDirectory } from "../testing/directory-fixture.ts";
 import { nearestMaker } from "./batch-makers.ts";
 import { readDirectory } from "./participant-directory.ts";
 import { submitWithFailover } from "./validator-client.ts";

@@ -1,11 +1,10 @@
-import { once } from "node:events";
 import { createServer } from "node:http2";
 import { BinaryWriter, WireType } from "@bufbuild/protobuf/wire";
 import { Code } from "@connectrpc/connect";
 import { pino } from "pino";
 import { expect, onTestFinished, test } from "vitest";
+import { listen } from "../../testkit/virtual-time/validators.ts";
 import { createMetrics } from "../runtime/metrics.ts";
-import { urlOf } from "../testing/fake-swarm.ts";
 import { connectValidators } from "./validator-client.ts";
 
 test("a validator's response of 160 MiB is read, and one more byte is refused", async () => {
@@ -16,10 +15,10 @@ test("a validator's response of 160 MiB is read, and one more byte is refused", 
     response.write(new BinaryWriter().tag(1, WireType.LengthDelimited).uint32(length).finish());
     response.end(Buffer.alloc(length));
   });
-  await once(server.listen(0, "127.0.0.1"), "listening");
-  const config = { validators: [{ seat: "a", url: urlOf(server) }], archives: [] };
+  const served = await listen(server);
+  const config = { validators: [{ seat: "a", url: served.url }], archives: [] };
   const { validators, close } = connectValidators(config, pino({ level: "silent" }), createMetrics());
-  onTestFinished(() => void server.close());
+  onTestFinished(served.close);
   onTestFinished(close);
   const read = async () => (await validators[0]!.client.getPrivate({})).contents[0]?.length;
   expect(await read()).toBe(length);

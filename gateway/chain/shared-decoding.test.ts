@@ -1,12 +1,11 @@
-import { once } from "node:events";
 import { createServer } from "node:http2";
 import { create, toBinary } from "@bufbuild/protobuf";
 import { encodeEnvelope } from "@connectrpc/connect/protocol";
 import { pino } from "pino";
 import { expect, onTestFinished, test } from "vitest";
 import { SettledBlockSchema } from "../../protocol/proto/validator/v1/validator_pb.js";
+import { listen } from "../../testkit/virtual-time/validators.ts";
 import { createMetrics } from "../runtime/metrics.ts";
-import { urlOf } from "../testing/fake-swarm.ts";
 import { connectValidators } from "./validator-client.ts";
 
 /** Connects to validators that each stream one of these messages, and then keep the stream open. */
@@ -16,13 +15,13 @@ async function connect(...messages: readonly Uint8Array[]) {
     response.once("close", closed.resolve).writeHead(200, { "content-type": "application/connect+proto" });
     response.write(encodeEnvelope(0, messages[Number(url.split("/")[1])]!));
   });
-  await once(server.listen(0, "127.0.0.1"), "listening");
+  const served = await listen(server);
   const config = {
-    validators: messages.map((_, at) => ({ seat: `${at}`, url: `${urlOf(server)}/${at}` })),
+    validators: messages.map((_, at) => ({ seat: `${at}`, url: `${served.url}/${at}` })),
     archives: [],
   };
   const { validators, close } = connectValidators(config, pino({ level: "silent" }), createMetrics());
-  onTestFinished(() => void server.close());
+  onTestFinished(served.close);
   onTestFinished(close);
   const read = async (at: number) =>
     (await validators[at]!.client.watchSettlements({})[Symbol.asyncIterator]().next()).value;

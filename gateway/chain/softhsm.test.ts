@@ -6,11 +6,12 @@ import { verifyEd25519 } from "../../lib/keys/ed25519.ts";
 import { seedSigner } from "../../lib/keys/signer.ts";
 import { createSoftHsm, hasSoftHsm, needsSoftHsm, type SoftHsm } from "../../lib/keys/testing/softhsm.ts";
 import { messageSignedBytes, parseMessage } from "../../protocol/codec/payment-message.ts";
+import { bankSeed } from "../testing/directory-fixture.ts";
 import { harness } from "../testing/harness.ts";
 import { writeFile } from "../testing/pacs008-fixtures.ts";
 
-const seed = Buffer.alloc(32, 5);
 const bic = "QSWADEFFXXX";
+const seed = bankSeed(bic);
 
 describe.skipIf(!hasSoftHsm)(`a PKCS #11 token (${needsSoftHsm})`, () => {
   const it = harness();

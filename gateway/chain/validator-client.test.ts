@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import type { Validator } from "../../client/validator-pool.ts";
 import { RetryInfoSchema } from "../../protocol/proto/google/rpc/error_details_pb.js";
 import { SubmitResponse_Outcome as Outcome } from "../../protocol/proto/validator/v1/validator_pb.js";
-import { testDirectory } from "../testing/fake-swarm.ts";
+import { testDirectory } from "../testing/directory-fixture.ts";
 import { fetchDirectory, submitWithFailover } from "./validator-client.ts";
 
 const full = Code.ResourceExhausted;

@@ -2,10 +2,12 @@
 import { join } from "node:path";
 import { Code } from "@connectrpc/connect";
 import { expect, test, vi } from "vitest";
+import { parseMessage } from "../../protocol/codec/payment-message.ts";
 import { decodePrivatePayload, encodePrivatePayload } from "../../protocol/codec/private-payload.ts";
+import { unwrap } from "../../protocol/codec/testing/unwrap.ts";
 import { SubmitResponse_Outcome as Outcome } from "../../protocol/proto/validator/v1/validator_pb.js";
-import { parseStoredMessage } from "../testing/fake-ledger.ts";
-import { BANKS, failWith } from "../testing/fake-swarm.ts";
+import { failWith } from "../../testkit/virtual-time/lying-proxy.ts";
+import { BANKS } from "../testing/directory-fixture.ts";
 import { harness, until } from "../testing/harness.ts";
 import { uetrAt, writeFile } from "../testing/pacs008-fixtures.ts";
 import { cursorOf, formatCursor, heightAfter, parseCursor } from "./feed-cursor.ts";
@@ -24,14 +26,16 @@ const heights = async (bic: string, feed?: "reports") => (await it.feedOf(bic, "
 async function pay(height: number): Promise<void> {
   const file = writeFile({ messageId: `FILE-${height}`, payments: [{ uetr: uetrAt(height) }] });
   expect((await it.post(file)).status).toBe(202);
-  it.swarm.settle();
+  await it.swarm.settle();
   await until(() => it.settledHeight() === height);
 }
 
 /** Has the new bank send a file that validators accept and no block ever includes. */
 async function sendDroppedFile(): Promise<void> {
-  const isTheirs = (message: Uint8Array) => BANKS[parseStoredMessage(message).header.institution] === newcomer;
-  it.swarm.scriptAll({ submit: (message) => (isTheirs(message) ? { outcome: Outcome.ACCEPTED, message } : undefined) });
+  const isTheirs = (message: Uint8Array) => BANKS[unwrap(parseMessage(message)).header.institution] === newcomer;
+  it.swarm.scriptAll({
+    submit: ({ message }) => (isTheirs(message) ? { outcome: Outcome.ACCEPTED, message } : undefined),
+  });
   const payments = [{ uetr: uetrAt(0), debtorAgent: newcomer, creditorAgent: "QSWCSGSGXXX" }];
   const file = writeFile({ messageId: "IN-VAIN", instructingAgent: newcomer, payments });
   expect((await it.post(file, { "x-institution": newcomer })).status).toBe(202);
@@ -39,7 +43,7 @@ async function sendDroppedFile(): Promise<void> {
 
 /** Adds a block without messages in which everything that was sent before has expired. */
 async function expire(height: number): Promise<void> {
-  it.swarm.pass(Date.now() + 2 * 60 * 60 * 1000);
+  await it.swarm.pass(Date.now() + 2 * 60 * 60 * 1000);
   await until(() => it.settledHeight() === height);
 }
 
@@ -66,7 +70,7 @@ test("a stalled feed blocks no other bank, and later delivers payments and gatew
   await expire(3);
   expect(await heights("QSWADEFFXXX", "reports")).toEqual([1, 2]);
   it.swarm.forgePrivate = undefined;
-  await serve(BANKS);
+  await it.restart({ dataDir: join(it.folder, "other") }, undefined, () => it.swarm.validator.services.horizon().time);
   await pay(4);
   await expect.poll(() => heights(newcomer)).toEqual([1, 2, 4]);
   await pay(5);
@@ -81,7 +85,7 @@ test("a returning bank is notified of a gap if no validator has all the blocks s
   await serve(others);
   await pay(2);
   await pay(3);
-  it.swarm.keptFrom = 3;
+  it.swarm.validator.keptFrom = 3;
   await serve(BANKS);
   const readOn = () => it.get(`/institutions/${newcomer}/feed?from=${last!.cursor}`, newcomer);
   await expect.poll(async () => (await readOn()).status).toBe(410);
@@ -110,7 +114,7 @@ test("entries of one block keep their own cursors at any height", () => {
 
 test("a bank that polls with an old cursor has the blocks after it read once", async () => {
   await pay(1);
-  for (let block = 0; block < 50; block++) it.swarm.pass(Date.now());
+  for (let block = 0; block < 50; block++) await it.swarm.pass();
   await serve(BANKS);
   const [last] = await it.feedOf(newcomer);
   const streams = it.gateway.validators.map(({ client }) => vi.spyOn(client, "watchSettlements"));

@@ -6,7 +6,7 @@ import { hashEntry } from "../../protocol/codec/payment-bundle.ts";
 import { entryLength } from "../../protocol/codec/payment-message.ts";
 import type { MessageOutcome } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { readDirectory } from "../chain/participant-directory.ts";
-import { testDirectory } from "../testing/fake-swarm.ts";
+import { testDirectory } from "../testing/directory-fixture.ts";
 import { fetchSettled } from "./message-fetcher.ts";
 
 const entry = new Uint8Array(entryLength);

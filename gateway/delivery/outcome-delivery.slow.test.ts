@@ -5,12 +5,12 @@ import { clone } from "@bufbuild/protobuf";
 import { Code, ConnectError } from "@connectrpc/connect";
 import { expect, test, vi } from "vitest";
 import {
-  SubmitResponse_Outcome as Outcome,
   type SettledBlock,
   SettledBlockSchema,
   GetMessageResponse_State as State,
 } from "../../protocol/proto/validator/v1/validator_pb.js";
-import { failWith } from "../testing/fake-swarm.ts";
+import { acceptAndDrop, failWith } from "../../testkit/virtual-time/lying-proxy.ts";
+import { unfunded } from "../../testkit/virtual-time/stepped-swarm.ts";
 import { harness, until } from "../testing/harness.ts";
 import { type TestFile, uetrAt, writeFile } from "../testing/pacs008-fixtures.ts";
 import { startWebhookServer } from "../testing/webhook-server.ts";
@@ -30,7 +30,7 @@ test("an outcome counts only when F + 1 validators report the same", async () =>
   it.swarm.scripts.set("b", { report: () => undefined });
   it.swarm.scripts.set("c", { report: () => undefined });
   await it.post(writeFile());
-  it.swarm.settle();
+  await it.swarm.settle();
   await until(() => forged > 0);
   expect(await it.statusOf()).toMatchObject({ status: "ACSP" });
   expect(it.settledHeight()).toBe(0);
@@ -51,7 +51,7 @@ test("a forged private payload is not delivered; the true one is once it is serv
     return copy;
   };
   await it.post(writeFile());
-  it.swarm.settle();
+  await it.swarm.settle();
   await until(() => it.settledHeight() === 1);
   expect((await it.get("/institutions/QSWDSESSXXX/feed", "QSWDSESSXXX")).status).toBe(503);
   expect(forged).toBeGreaterThanOrEqual(4);
@@ -63,7 +63,7 @@ test("a forged private payload is not delivered; the true one is once it is serv
 async function settleThreeFiles() {
   for (let file = 1; file <= 3; file++) {
     await it.post(writeFile({ messageId: `FILE-${file}`, payments: [{ uetr: uetrAt(file) }] }));
-    it.swarm.settle();
+    await it.swarm.settle();
   }
   await until(() => it.settledHeight() === 3);
   return it.feedOf("QSWDSESSXXX");
@@ -89,7 +89,7 @@ test("a cursor of one gateway is valid at any other, also at one that is behind"
   // The other gateway learns of the second block only when a reader waits there for the next entry.
   it.swarm.scriptAll({
     report: (block) => (block.height > 1n ? undefined : block),
-    payments: () => ({ settledHeight: 1n }),
+    findPayments: () => ({ settledHeight: 1n }),
   });
   await it.start({ dataDir: join(it.folder, "other") });
   await until(() => it.settledHeight() === 1);
@@ -103,7 +103,7 @@ test("a cursor of one gateway is valid at any other, also at one that is behind"
 test("a long poll answers when something settles", async () => {
   await it.post(writeFile());
   const poll = it.feedOf("QSWDSESSXXX", "?wait=30");
-  it.swarm.settle();
+  await it.swarm.settle();
   expect(await poll).toHaveLength(1);
 });
 
@@ -117,14 +117,14 @@ test("a webhook gets each delivery until it acknowledges it, also across a resta
   });
   await it.restart({}, url);
   await it.post(writeFile());
-  it.swarm.settle();
+  await it.swarm.settle();
   await expect
     .poll(async () => (await it.get("/metrics")).text(), { timeout: 20_000 })
     .toContain('{result="delivered"} 1');
   await until(() => it.settledHeight() === 1);
   await it.restart({}, url);
   await it.post(writeFile({ messageId: "FILE-2", payments: [{ uetr: uetrAt(2) }] }));
-  it.swarm.settle();
+  await it.swarm.settle();
   await until(() => delivered.length === 2);
   expect(delivered).toEqual(["pacs.008.001.08", "pacs.008.001.08"]);
   close();
@@ -139,7 +139,7 @@ test("unacknowledged entries count as webhook lag, even if the other feed is up 
   const bank = "QSWDSESSXXX";
   const payments = [{ uetr: uetrAt(2), debtorAgent: bank, creditorAgent: "QSWADEFFXXX" }];
   await it.post(writeFile({ instructingAgent: bank, payments }), { "x-institution": bank });
-  it.swarm.settle();
+  await it.swarm.settle();
   const metrics = async () => (await it.get("/metrics")).text();
   await expect.poll(metrics).toMatch(/^gateway_webhooks_total\{result="delivered"\} 1$/m);
   await expect.poll(metrics).toContain('gateway_webhook_lag_blocks{bic="QSWDSESSXXX",feed="feed"} 1');
@@ -158,14 +158,14 @@ test("a report on one payment of a file is a message of its own, not a repetitio
 
 test("a message that no block includes in time is reported as expired", async () => {
   // Validators accept the message and never order it.
-  it.swarm.scriptAll({ submit: (message) => ({ outcome: Outcome.ACCEPTED, message }) });
+  it.swarm.scriptAll(acceptAndDrop);
   expect((await it.post(writeFile())).status).toBe(202);
   it.swarm.scripts.clear();
   await it.post(writeFile({ messageId: "FILE-2", payments: [{ uetr: uetrAt(2) }] }));
   await it.settle();
   expect(await it.statusOf()).toMatchObject({ status: "ACTC" });
   // A block without messages carries a time, too.
-  it.swarm.pass(Date.now() + 2 * 60 * 60 * 1000);
+  await it.swarm.pass(Date.now() + 2 * 60 * 60 * 1000);
   await until(() => it.settledHeight() === 2);
   expect(await it.statusOf()).toMatchObject({ status: "RJCT", payments: [{ reason: { code: "AB03" } }] });
   const reports = await it.feedOf("QSWADEFFXXX", "", "reports");
@@ -175,9 +175,9 @@ test("a message that no block includes in time is reported as expired", async ()
 test("an unaccepted payment delays no other when it expires, and a retry learns of the expiry", async () => {
   const submit = failWith("full", Code.ResourceExhausted);
   const message = vi.fn(() => ({ state: State.UNKNOWN }));
-  it.swarm.scriptAll({ submit, message });
+  it.swarm.scriptAll({ submit, getMessage: message });
   expect((await it.post(writeFile())).status).toBe(429);
-  it.swarm.pass(Date.now() + 2 * 60 * 60 * 1000);
+  await it.swarm.pass(Date.now() + 2 * 60 * 60 * 1000);
   await until(() => it.settledHeight() === 1);
   expect([message.mock.calls.length, await it.feedOf("QSWADEFFXXX", "", "reports")]).toEqual([0, []]);
   expect(await (await it.post(writeFile())).text()).toContain("<Cd>AB03</Cd>");
@@ -185,10 +185,10 @@ test("an unaccepted payment delays no other when it expires, and a retry learns 
 
 test("a payment that is accepted while it expires is reported", async () => {
   const held = Promise.withResolvers<undefined>();
-  it.swarm.scriptAll({ submit: () => held.promise });
+  it.swarm.scriptAll({ submit: (_, truth) => truth().finally(() => held.promise) });
   const answer = it.post(writeFile());
-  await until(() => it.swarm.submissions.length === 1);
-  it.swarm.pass(Date.now() + 2 * 60 * 60 * 1000);
+  await until(() => it.swarm.validator.services.status().queuedPayments === 1);
+  await it.swarm.pass(Date.now() + 2 * 60 * 60 * 1000);
   await until(() => it.settledHeight() === 1);
   held.resolve(undefined);
   expect((await answer).status).toBe(202);
@@ -199,30 +199,30 @@ test("a payment that is accepted while it expires is reported", async () => {
 test("a payment that another gateway has settled is never reported as expired, whatever validators hide", async () => {
   const file = writeFile({ creationTime: new Date().toISOString() });
   await it.post(file);
-  it.swarm.settle();
+  await it.swarm.settle();
   await it.restart({ dataDir: join(it.folder, "other") });
   await until(() => it.settledHeight() === 1);
-  it.swarm.scriptAll({ submit: (message) => ({ outcome: Outcome.ACCEPTED, message }) });
+  it.swarm.scriptAll(acceptAndDrop);
   expect((await it.post(file)).status).toBe(202);
   it.swarm.scripts.clear();
   await it.post(writeFile({ messageId: "FILE-2", payments: [{ uetr: uetrAt(2) }] }));
-  await it.settle(() => 0, Date.now() + 2 * 60 * 60 * 1000);
+  await it.settle(Date.now() + 2 * 60 * 60 * 1000);
   expect(await it.statusOf()).toMatchObject({ status: "ACSC" });
 });
 
 test("a payment that settled while the gateway was down never expires, even if validators pruned the block or do not reply", async () => {
-  await it.post(writeFile({ payments: [{}, { uetr: uetrAt(2) }] }));
+  await it.post(writeFile({ payments: [{}, unfunded] }));
   await it.post(writeFile({ messageId: "FILE-2", payments: [{ uetr: uetrAt(3) }] }));
   await it.stop();
-  it.swarm.settle((payment) => (payment === 1 ? 9 : 0));
-  it.swarm.pass(Date.now() + 2 * 60 * 60 * 1000);
-  it.swarm.keptFrom = 2;
+  await it.swarm.settle();
+  await it.swarm.pass(Date.now() + 2 * 60 * 60 * 1000);
+  it.swarm.validator.keptFrom = 2;
   let silent = 20;
   const message = () => {
     if (silent-- > 0) throw new ConnectError("not now", Code.Unavailable);
     return { state: State.SETTLED, height: 1n };
   };
-  it.swarm.scriptAll({ message });
+  it.swarm.scriptAll({ getMessage: message });
   await it.start();
   await until(() => it.settledHeight() === 2);
   expect(await it.statusOf()).toMatchObject({
@@ -235,10 +235,10 @@ test("a payment that settled while the gateway was down never expires, even if v
 test("a pruned message is never reported as expired: it may have settled while the gateway was down", async () => {
   await it.post(writeFile());
   await it.stop();
-  it.swarm.settle();
-  it.swarm.pass(Date.now() + 6 * 24 * 60 * 60 * 1000);
-  it.swarm.keptFrom = 2;
-  it.swarm.scriptAll({ message: () => ({ state: State.UNKNOWN }) });
+  await it.swarm.settle();
+  await it.swarm.pass(Date.now() + 6 * 24 * 60 * 60 * 1000);
+  it.swarm.validator.keptFrom = 2;
+  it.swarm.scriptAll({ getMessage: () => ({ state: State.UNKNOWN }) });
   await it.start();
   await until(() => it.settledHeight() === 2);
   const unknown = { status: "ACTC", payments: [{ reason: { message: expect.stringContaining("audit trail") } }] };
@@ -269,10 +269,10 @@ test("a bank whose payments cannot be fetched keeps no other waiting, and gets t
   await it.post(writeFile());
   await it.settle();
   const stalled = it.get("/institutions/QSWDSESSXXX/feed", "QSWDSESSXXX");
-  for (let block = 2; block < 1_000; block++) it.swarm.pass(Date.now());
+  for (let block = 2; block < 1_000; block++) await it.swarm.pass();
   const other = { uetr: uetrAt(2), creditorAgent: "QSWCSGSGXXX", after: "" };
   await it.post(writeFile({ messageId: "FILE-2", payments: [other] }));
-  it.swarm.settle();
+  await it.swarm.settle();
   expect(await it.feedOf("QSWCSGSGXXX", "?wait=30")).toMatchObject([{ uetrs: [uetrAt(2)] }]);
   const reported = async () => (await it.feedOf("QSWADEFFXXX", "", "reports")).map(({ height }) => height);
   await expect.poll(reported).toEqual([1, 1_000]);

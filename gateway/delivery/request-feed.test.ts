@@ -1,31 +1,29 @@
-import { join } from "node:path";
 import { Code, ConnectError } from "@connectrpc/connect";
 import { expect, onTestFinished, test } from "vitest";
-import { HELD } from "../chain/message-outcome.ts";
-import { BANKS } from "../testing/fake-swarm.ts";
+import { BANKS } from "../testing/directory-fixture.ts";
 import { harness, until } from "../testing/harness.ts";
-import { uetrAt, writeFile } from "../testing/pacs008-fixtures.ts";
+import { writeHeld } from "../testing/instant-fixtures.ts";
+import { uetrAt } from "../testing/pacs008-fixtures.ts";
 
-const it = harness();
+const it = harness({ euro: { confirmInstant: true } });
 const [honest, hostile, , payee] = BANKS;
 
 /** Settles a block with the holds `first`, of the hostile sender, and `first + 1`. */
 async function holdPair(first: number): Promise<void> {
   for (const [at, bic] of [hostile, honest].entries()) {
     const payments = [{ uetr: uetrAt(first + at), debtorAgent: bic }];
-    const file = writeFile({ messageId: `F-${first}`, instructingAgent: bic, payments });
+    const file = writeHeld({ messageId: `F-${first}`, instructingAgent: bic, payments });
     expect((await it.post(file, { "x-institution": bic })).status).toBe(202);
   }
-  await it.settle(() => HELD);
+  await it.settle();
 }
 
 test.for(["hang", "are withheld"])("a sender whose payloads %s delays only its own requests", async (fault) => {
-  await it.restart({ institutions: BANKS.map((bic) => ({ bic, keyFile: join(it.folder, bic) })) });
   const [back, stop] = [Promise.withResolvers<void>(), new AbortController()];
   onTestFinished(() => stop.abort());
-  it.swarm.beforePrivate = async (contents, seat) => {
-    if (!contents.some((content) => Buffer.from(content).includes(hostile))) return;
-    if (fault === "hang") return back.promise;
+  it.swarm.forgePrivate = async (content, seat) => {
+    if (!Buffer.from(content).includes(hostile)) return content;
+    if (fault === "hang") return back.promise.then(() => content);
     throw new ConnectError("withheld", seat === "d" ? Code.Unavailable : Code.NotFound);
   };
   const streamed: string[] = [];
@@ -47,7 +45,7 @@ test.for(["hang", "are withheld"])("a sender whose payloads %s delays only its o
     expect(performance.now() - start).toBeLessThan(1_400);
   }
 
-  it.swarm.beforePrivate = undefined;
+  it.swarm.forgePrivate = undefined;
   back.resolve();
   for (const late of [1, 3, 5]) expect(await poll("wait=5&limit=1")).toEqual([uetrAt(late)]);
   expect(await poll("wait=0")).toEqual([]);

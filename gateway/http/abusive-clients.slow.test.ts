@@ -44,7 +44,8 @@ test("a bank's next large file waits while two others are in memory, and its sin
   await it.restart({ limits: { maxFileBytes: large(1).length }, submitTimeoutMs: 60_000 });
   const held = Promise.withResolvers<undefined>();
   let waiting = 2;
-  const submit = (message: Uint8Array) => (message.length > 10_000 && waiting-- > 0 ? held.promise : undefined);
+  const submit = ({ message }: { message: Uint8Array }) =>
+    message.length > 10_000 && waiting-- > 0 ? held.promise : undefined;
   it.swarm.scriptAll({ submit });
   const first = [1, 2].map((nth) => it.post(large(nth)));
   // Each file is on record before it is submitted.

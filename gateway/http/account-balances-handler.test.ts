@@ -1,12 +1,13 @@
 import { expect, test, vi } from "vitest";
-import { testAccounts } from "../testing/fake-swarm.ts";
+import { testAccounts } from "../testing/directory-fixture.ts";
 import { harness } from "../testing/harness.ts";
 
 const it = harness();
 
 test("a bank sees its balances and limits as of a block, despite one Byzantine validator", async () => {
   const accounts = vi.fn(() => ({ height: 9n, accounts: [{ currency: "EUR", balance: 1_000_000n }] }));
-  it.swarm.scripts.set("a", { accounts });
+  it.swarm.scriptAll({ getAccounts: () => testAccounts() });
+  it.swarm.scripts.set("a", { getAccounts: accounts });
   const answer = await it.get("/accounts");
   await expect.poll(() => accounts).toHaveBeenCalled();
   expect(answer.status).toBe(200);
@@ -48,7 +49,7 @@ test("the read is retried while validators are at different heights", async () =
   for (const [at, seat] of ["a", "b", "c", "d"].entries()) {
     let asked = 0;
     // Each validator is one block further every time it is asked, and no two are ever at the same height.
-    it.swarm.scripts.set(seat, { accounts: () => testAccounts(0, 10 * at + asked++ * 10) });
+    it.swarm.scripts.set(seat, { getAccounts: () => testAccounts(10 * at + asked++ * 10) });
   }
   expect(await (await it.get("/accounts")).json()).toMatchObject({ height: 10 });
 });

@@ -19,15 +19,15 @@ import {
   makeAuthority,
 } from "../../lib/testing/certificates.ts";
 import { Feed, Outcome } from "../../protocol/proto/gateway/v1/gateway_pb.js";
+import { SteppedSwarm } from "../../testkit/virtual-time/stepped-swarm.ts";
 import type { Gateway } from "../gateway.ts";
-import { startSwarm, type TestSwarm } from "../testing/fake-swarm.ts";
 import { openFeed, openSubmission } from "../testing/grpc-client.ts";
 import { type Contract, readCheckedStatus } from "../testing/openapi-client.ts";
 import { writeFile } from "../testing/pacs008-fixtures.ts";
 import { startTlsGateway, type TlsGateway } from "../testing/tls-gateway.ts";
 
 let folder: string;
-let swarm: TestSwarm;
+let swarm: SteppedSwarm;
 let gateway: Gateway;
 let served: TlsGateway;
 let root: Authority;
@@ -35,7 +35,7 @@ let contract: Contract;
 
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), "gateway-tls-"));
-  swarm = await startSwarm();
+  swarm = await SteppedSwarm.start();
   root = await makeAuthority();
   served = await startTlsGateway(folder, swarm, root, 10);
   ({ gateway, contract } = served);

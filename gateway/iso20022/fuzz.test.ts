@@ -3,7 +3,7 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { sized } from "../../testkit/size.ts";
 import { readDirectory } from "../chain/participant-directory.ts";
-import { testDirectory } from "../testing/fake-swarm.ts";
+import { testDirectory } from "../testing/directory-fixture.ts";
 import { writeFile } from "../testing/pacs008-fixtures.ts";
 import { parseCreditTransfer } from "./pacs008-parser.ts";
 import { validateTransfer } from "./pacs008-validation.ts";

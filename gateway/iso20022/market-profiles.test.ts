@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { readDirectory } from "../chain/participant-directory.ts";
-import { testDirectory } from "../testing/fake-swarm.ts";
+import { testDirectory } from "../testing/directory-fixture.ts";
 import { type TestFile, writeFile } from "../testing/pacs008-fixtures.ts";
 import { PROFILES } from "./market-profiles.ts";
 import { parseCreditTransfer } from "./pacs008-parser.ts";

@@ -6,7 +6,7 @@ import { expect, test } from "vitest";
 import { AccountSchema } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { readDirectory } from "../chain/participant-directory.ts";
 import { toSettledPayment } from "../delivery/feed-entry-builder.ts";
-import { testDirectory } from "../testing/fake-swarm.ts";
+import { testDirectory } from "../testing/directory-fixture.ts";
 import { writeHeader } from "../testing/pacs008-fixtures.ts";
 import { SAMPLE_UETR, sample } from "../testing/sample-documents.ts";
 import type { ProfileName } from "./bank-profiles.ts";

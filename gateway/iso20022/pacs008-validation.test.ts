@@ -1,7 +1,7 @@
 /** Each kind of invalid input gets its reason code, for the file or for the payment. */
 import { expect, test } from "vitest";
 import { readDirectory } from "../chain/participant-directory.ts";
-import { testDirectory } from "../testing/fake-swarm.ts";
+import { testDirectory } from "../testing/directory-fixture.ts";
 import { type TestFile, type TestPayment, uetrAt, writeFile } from "../testing/pacs008-fixtures.ts";
 import { parseCreditTransfer } from "./pacs008-parser.ts";
 import { type ValidationResult, validateTransfer } from "./pacs008-validation.ts";

@@ -1,7 +1,6 @@
 /** Files that are large in any respect do not block the gateway's event loop or delay other clients. */
 
 import { type ChildProcess, fork } from "node:child_process";
-import { createHash } from "node:crypto";
 import { once } from "node:events";
 import { mkdtemp, rm, writeFile as writeToDisk } from "node:fs/promises";
 import { createServer, type Server } from "node:http";
@@ -10,10 +9,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
-import { messageHash } from "../../protocol/codec/payment-message.ts";
-import { SubmitResponse_Outcome as Outcome } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { isLong, sized } from "../../testkit/size.ts";
-import { BANKS, startSwarm, type TestSwarm } from "../testing/fake-swarm.ts";
+import { acceptAndDrop } from "../../testkit/virtual-time/lying-proxy.ts";
+import { SteppedSwarm } from "../../testkit/virtual-time/stepped-swarm.ts";
+import { BANKS } from "../testing/directory-fixture.ts";
+import { writeKeyFiles } from "../testing/harness.ts";
 import { LARGE_FILES } from "../testing/large-files.ts";
 import { fetchChecked } from "../testing/openapi-client.ts";
 import { uetrAt } from "../testing/pacs008-fixtures.ts";
@@ -26,7 +26,7 @@ const ATTEMPTS = 8;
 const largest = sized({ usual: 8 * 1024 * 1024, long: 66_000_000 });
 
 let folder: string;
-let swarm: TestSwarm;
+let swarm: SteppedSwarm;
 let gateway: ChildProcess;
 let base: string;
 /** Webhook that receives Stockholm's deliveries. */
@@ -35,9 +35,9 @@ let pushed = 0;
 
 async function startGateway(): Promise<void> {
   folder = await mkdtemp(join(tmpdir(), "turns-"));
-  swarm = await startSwarm();
+  swarm = await SteppedSwarm.start();
   const keyOf = (bic: string) => join(folder, bic);
-  for (const bic of BANKS) await writeToDisk(keyOf(bic), createHash("sha256").update(bic).digest("hex"));
+  await writeKeyFiles(folder);
   hook = createServer((request, response) => {
     request.resume().once("end", () => response.end());
     pushed += 1;
@@ -118,7 +118,7 @@ async function post(body: Buffer<ArrayBuffer>): Promise<number> {
 test.each(kinds)("no turn is long for a file of: $kind", async ({ file }) => {
   await expectShortTurns(async (attempt) => {
     // All files have the same UETRs, and a pending copy would postpone a refusal, so the validators keep nothing.
-    swarm.scriptAll({ submit: (message) => ({ outcome: Outcome.ACCEPTED, message: messageHash(message) }) });
+    swarm.scriptAll(acceptAndDrop);
     expect([202, 422]).toContain(await post(file(attempt)));
   });
 });
@@ -130,8 +130,8 @@ test("no turn is long while large files settle, are reported, delivered and aske
   await expectShortTurns(async (attempt) => {
     const messageId = `SETTLES-${attempt}`;
     expect(await post(LARGE_FILES["payments"]!(largest, messageId))).toBe(202);
-    swarm.settle();
-    await expect.poll(async () => (await get("/metrics")).text()).toContain(`gateway_settled_height ${attempt}\n`);
+    while (swarm.validator.services.status().queuedPayments > 0) await swarm.settle();
+    await expect.poll(async () => (await get("/metrics")).text()).toContain(`gateway_settled_height ${swarm.height}\n`);
     const paths = ["/institutions/QSWADEFFXXX/reports", `/messages/${messageId}`, `/payments/${uetrAt(1)}`];
     for (const path of paths) expect((await (await get(path)).text()).length).toBeGreaterThan(0);
     const delivered = await (await get("/institutions/QSWDSESSXXX/feed", "QSWDSESSXXX")).text();

@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { receiptCode } from "../../protocol/ledger/payments/receipt-codes.ts";
+import { unfunded } from "../../testkit/virtual-time/stepped-swarm.ts";
 import { asSender, harness } from "../testing/harness.ts";
 import { type TestFile, uetrAt, writeFile } from "../testing/pacs008-fixtures.ts";
 
@@ -15,7 +15,7 @@ const postDryRun = (file: TestFile, headers: Record<string, string> = inJson, qu
 /** Sets the bank's balance; by default it covers everything. */
 const setBalance = (amount: bigint, more: object = {}) => {
   const accounts = [{ index: 0, currency: "EUR", balance: amount, ...more }];
-  it.swarm.scriptAll({ accounts: () => ({ time: 0n, accounts }) });
+  it.swarm.scriptAll({ getAccounts: () => ({ time: 0n, accounts }) });
 };
 /** Returns everything that the gateway has on disk. */
 const hashDataFiles = () => {
@@ -72,9 +72,9 @@ test("payments that the ledger would reject now are reported with their reasons"
 
 test("a previously submitted payment is a duplicate, unless it did not settle", async () => {
   setBalance(1_000_000n);
-  await it.post(writeFile({ payments: [{}, {}] }));
+  await it.post(writeFile({ payments: [{}, unfunded] }));
   const again = { messageId: "FILE-2", payments: [{}, {}, { uetr: uetrAt(3) }] };
-  await it.settle((payment) => (payment === 1 ? receiptCode("insufficient-funds") : 0));
+  await it.settle();
   expect(await (await postDryRun(again)).json()).toMatchObject({
     payments: [{ reason: { code: "DU03" } }, { status: "ACTC" }, { status: "ACTC" }],
   });
@@ -88,7 +88,7 @@ test("a previously submitted file gets its first response, also from another gat
   const other = await postDryRun({ payments: [{ amount: "1.00" }] });
   expect(await other.json()).toMatchObject({ reasons: [{ code: "DU01" }] });
 
-  it.swarm.settle();
+  await it.swarm.settle();
   await it.restart({ dataDir: join(it.folder, "other") });
   const elsewhere = await postDryRun({});
   expect([elsewhere.headers.get("x-repeated"), await elsewhere.json()]).toMatchObject(["true", { status: "ACTC" }]);

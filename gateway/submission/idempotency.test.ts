@@ -2,16 +2,16 @@
 import { join } from "node:path";
 import { Code } from "@connectrpc/connect";
 import { expect, test } from "vitest";
-import { receiptCode } from "../../protocol/ledger/payments/receipt-codes.ts";
+import { utcDayOf } from "../../lib/utc-day.ts";
 import { SubmitResponse_Outcome as Outcome } from "../../protocol/proto/validator/v1/validator_pb.js";
-import { failWith } from "../testing/fake-swarm.ts";
+import { failLookups, failWith } from "../../testkit/virtual-time/lying-proxy.ts";
+import { testAccounts } from "../testing/directory-fixture.ts";
 import { asSender, harness, statusesIn, until } from "../testing/harness.ts";
 import { type TestFile, type TestPayment, uetrAt, writeFile, writeHeader } from "../testing/pacs008-fixtures.ts";
 import { decide } from "./idempotency.ts";
 
 const it = harness();
 const HOUR = 3_600_000;
-const unfunded = () => receiptCode("insufficient-funds");
 
 const answerTo = async (file: TestFile, query = "", headers: Record<string, string> = asSender) =>
   statusesIn(await it.post(writeFile(file), headers, query));
@@ -19,17 +19,17 @@ const statusAt = async (path: string, bic?: string) =>
   statusesIn(await it.get(path, bic, { accept: "application/xml" }));
 
 /** Sends a file and returns its final statuses. */
-async function pay(messageId: string, payments: readonly TestPayment[] = [{}], reason?: () => number) {
+async function pay(messageId: string, payments: readonly TestPayment[] = [{}], settle = it.settle) {
   await it.post(writeFile({ messageId, payments }));
-  await it.settle(reason);
+  await settle();
   return statusAt(`/messages/${messageId}`);
 }
 
 /** Moves the chain and the gateway with this volume to a time. */
 async function travel(time: number, volume = "data"): Promise<void> {
-  const { height } = it.swarm.pass(time);
+  await it.swarm.pass(time);
   await it.restart({ dataDir: join(it.folder, volume) }, undefined, () => time);
-  await until(() => it.settledHeight() === Number(height));
+  await it.caughtUp();
 }
 
 test("the decision table, at the bounds of each row", () => {
@@ -75,12 +75,13 @@ test.each([
 });
 
 test("a payment is unfunded until it has settled, and never afterwards", async () => {
-  expect(await pay("BEFORE", [{ uetr: undefined }], unfunded)).toBe("AM04");
+  expect(await pay("BEFORE", [{ uetr: undefined }], it.settleUnfunded)).toBe("AM04");
   expect(await pay("MADE")).toBe("ACSC");
   expect(await statusAt("/messages/BEFORE")).toBe("DU03");
   // The account has less than this payment left.
+  it.swarm.scriptAll({ getAccounts: () => testAccounts() });
   expect(await answerTo({ messageId: "AFTER", payments: [{}, {}] }, "?dry-run")).toBe("DU03 AM04");
-  expect(await pay("AFTER", [{}], unfunded)).toBe("DU03");
+  expect(await pay("AFTER", [{}], it.settleUnfunded)).toBe("DU03");
 });
 
 test("the header names a message whose MsgId is NONREF", async () => {
@@ -96,14 +97,14 @@ test("the header names a message whose MsgId is NONREF", async () => {
   expect(await answerTo({ messageId: "NONREF", payments: [{ uetr: uetrAt(4) }] })).toBe("CH21");
 });
 
-const MORNING = Date.UTC(2027, 1, 1, 5);
-const dated = { date: "2027-02-01" };
+const MORNING = new Date().setUTCHours(48 + 5, 0, 0, 0);
+const dated = { date: utcDayOf(MORNING) };
 const original = { creationTime: new Date(MORNING).toISOString(), payments: [dated] };
 
 async function payInTheMorning(): Promise<void> {
   await travel(MORNING);
   await it.post(writeFile(original));
-  await it.settle(undefined, MORNING);
+  await it.settle(MORNING);
 }
 
 test.each([
@@ -112,14 +113,14 @@ test.each([
   ["a new gateway, without the block", "DU03"],
 ])("for 110 hours a settled payment is neither made again nor denied at %s", async (where, sameBytes) => {
   await payInTheMorning();
-  if (where.endsWith("block")) it.swarm.keptFrom = it.swarm.blocks.length + 1;
+  if (where.endsWith("block")) await it.swarm.prune();
   for (const hours of [0, 27, 72, 110]) {
     const now = MORNING + hours * HOUR;
     await travel(now, where.includes("new") ? `after ${hours}` : "data");
     for (const query of ["?dry-run", ""]) expect(await answerTo(original, query), `${hours} h`).toBe(sameBytes);
     const copies = [dated, { ...dated, uetr: undefined }, { date: new Date(now).toISOString().slice(0, 10) }];
     for (const [at, copy] of copies.entries()) await answerTo({ messageId: `${hours}-${at}`, payments: [copy] });
-    await it.settle(unfunded, now);
+    await it.settleUnfunded(now);
     for (const at of copies.keys()) expect(await statusAt(`/messages/${hours}-${at}`)).toBe("DU03");
     expect(await it.statusOf()).toMatchObject({ status: where.endsWith("block") ? "ACSP" : "ACSC" });
     for (const bic of ["QSWADEFFXXX", "QSWDSESSXXX"])
@@ -129,7 +130,7 @@ test.each([
 
 test("beyond the duplicate window the answer is that it is no longer known", async () => {
   await payInTheMorning();
-  it.swarm.forget();
+  await it.swarm.forget();
   await travel(MORNING + 150 * HOUR, "other");
   const unknown = expect.stringContaining("no longer known");
   const path = `/payments/${uetrAt(1)}`;
@@ -137,14 +138,14 @@ test("beyond the duplicate window the answer is that it is no longer known", asy
     expect([answer.status, await answer.text()]).toEqual([410, unknown]);
   for (const query of ["?dry-run", ""])
     expect(await (await it.post(writeFile(original), asSender, query)).text()).toEqual(unknown);
-  expect(await answerTo({ payments: [dated, { date: "2027-02-03" }] })).toBe("NARR DT05");
+  expect(await answerTo({ payments: [dated, { date: utcDayOf(MORNING + 48 * HOUR) }] })).toBe("NARR DT05");
   expect(it.swarm.submissions).toHaveLength(1);
 });
 
 test("a message id that the ledger has forgotten is free, although the gateway saw it settle", async () => {
   await pay("FILE-1");
   await travel(Date.now(), "other");
-  it.swarm.forget();
+  await it.swarm.forget();
   expect(await pay("FILE-1", [{ uetr: uetrAt(2) }])).toBe("ACSC");
 });
 
@@ -170,8 +171,8 @@ test("no refusal before the ledger hides that a payment has settled", async () =
 test("the copy of a settled payment that expires is reported as a duplicate", async () => {
   await pay("MADE");
   expect(await answerTo({ payments: [{}, {}] })).toBe("ACTC ACTC");
-  it.swarm.scriptAll({ message: () => ({}) });
-  it.swarm.pass(Date.now() + 2 * HOUR);
+  it.swarm.scriptAll({ getMessage: () => ({}) });
+  await it.swarm.pass(Date.now() + 2 * HOUR);
   await until(() => it.settledHeight() === 2);
   expect(await statusAt("/messages/FILE-1")).toBe("DU03 AB03");
   const [, report] = await it.feedOf("QSWADEFFXXX", "", "reports");
@@ -184,16 +185,17 @@ test("a payment that was refused for its date does not settle afterwards", async
   expect(await answerTo(original)).toBe("ACTC");
   await travel(end, "other");
   expect(await answerTo(original)).toBe("DT05");
-  expect(it.swarm.settle(undefined, end + 1).messages).toEqual([]);
+  const { messages } = await it.swarm.settle(end + 1);
+  expect(messages).toMatchObject([{ settled: 0 }]);
 });
 
 test("validators that lie, lag or fail cannot make a settled payment late", async () => {
   await pay("MADE");
   const late = { payments: [{ date: "2020-01-01" }] };
   const denial = (settledHeight: bigint) => ({
-    payments: () => ({ heights: [0n], settledHeight, horizon: { time: BigInt(Date.now()) } }),
+    findPayments: () => ({ heights: [0n], settledHeight, horizon: { time: BigInt(Date.now()) } }),
   });
-  it.swarm.scriptAll({ failsLookups: true });
+  it.swarm.scriptAll(failLookups);
   it.swarm.scripts.set("a", denial(1n)).set("b", denial(0n));
   expect((await it.post(writeFile(late))).status).toBe(503);
   for (const seat of ["b", "c"]) it.swarm.scripts.delete(seat);
@@ -205,7 +207,7 @@ test("a settled file whose payload or block is gone is a duplicate, also while a
   it.swarm.forgePrivate = failWith("no longer kept", Code.NotFound);
   it.swarm.scripts.set("a", { submit: failWith("down", Code.Unavailable) });
   for (const keptFrom of [0, 2]) {
-    it.swarm.keptFrom = keptFrom;
+    it.swarm.validator.keptFrom = keptFrom;
     await travel(Date.now(), `from ${keptFrom}`);
     expect(await answerTo({})).toBe("DU03");
     expect(await it.statusOf()).toMatchObject({ status: "ACSP", heights: [1] });
@@ -244,7 +246,7 @@ test("debtor agents without a BIC use up neither each other's TxIds nor the send
 });
 
 test("a payment is neither refused nor denied while an attempt through another gateway may settle", async () => {
-  await pay("REJECTED", [{}], unfunded);
+  await pay("REJECTED", [{}], it.settleUnfunded);
   await travel(Date.now(), "other");
   await answerTo({ payments: [{}, {}] });
   await travel(Date.now());
@@ -257,14 +259,14 @@ test("a payment is neither refused nor denied while an attempt through another g
 
 test("another amount under a settled file's ids is not reported as settled once the block is gone", async () => {
   await pay("FILE-1");
-  it.swarm.keptFrom = 2;
+  it.swarm.validator.keptFrom = 2;
   await travel(Date.now(), "other");
   // As for a bundle, validators accept the message without looking at its id.
   it.swarm.scriptAll({ submit: () => ({ outcome: Outcome.ACCEPTED }) });
   expect(await answerTo({ creationTime: new Date().toISOString(), payments: [{ amount: "999.00" }, {}] })).toBe(
     "ACTC ACTC",
   );
-  await it.settle(undefined, Date.now() + 2 * HOUR);
+  await it.settle(Date.now() + 2 * HOUR);
   expect(await statusAt("/messages/FILE-1")).toBe("DU03 DU01");
 });
 
@@ -274,7 +276,7 @@ test("a file of which only a part reached the ledger is neither settled nor unkn
   const [date, time] = new Date(deadline).toISOString().split("T");
   const file = writeFile({ messageId: "LATE", payments: [{ uetr: uetrAt(3), date }, { uetr: uetrAt(4) }] });
   await it.post(file.replace("<ChrgBr>", `<SttlmTmReq><RjctTm>${time}</RjctTm></SttlmTmReq><ChrgBr>`));
-  await it.settle(undefined, deadline + 1);
+  await it.settle(deadline + 1);
   expect(await statusAt("/messages/LATE")).toBe("AB03 ACSC");
   await travel(deadline + 2, "other");
   for (const id of ["REFUSED", "LATE"])
@@ -282,7 +284,7 @@ test("a file of which only a part reached the ledger is neither settled nor unkn
 });
 
 test("another gateway does not report a file as rejected while the rest of it may still come", async () => {
-  expect(await pay("HALF", [{}, { currency: "SEK" }], unfunded)).toBe("AM04 AM03");
+  expect(await pay("HALF", [{}, { currency: "SEK" }], it.settleUnfunded)).toBe("AM04 AM03");
   await travel(Date.now(), "other");
   expect((await it.get("/messages/HALF")).status).toBe(503);
 });
@@ -296,6 +298,6 @@ test("one validator cannot turn a refusal into a duplicate", async () => {
 test("validators that lie or lag cannot deny a payment to its receiver", async () => {
   await pay("MADE");
   for (const [seat, height] of Object.entries({ a: 1n, b: 0n, c: 0n }))
-    it.swarm.scripts.set(seat, { received: () => ({ horizon: { height } }) });
+    it.swarm.scripts.set(seat, { getReceivedPayment: () => ({ horizon: { height } }) });
   expect((await it.get(`/payments/${uetrAt(1)}`, "QSWDSESSXXX")).status).toBe(503);
 });

@@ -1,19 +1,16 @@
 /** Instant payments settle by their scheme's deadline, or never. */
-import { writeFile as writeToDisk } from "node:fs/promises";
 import { join } from "node:path";
 import { beforeEach, expect, test } from "vitest";
-import { seedSigner } from "../../lib/keys/signer.ts";
 import { SubmitResponse_Outcome as Outcome } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { harness, until } from "../testing/harness.ts";
 import { writeFile } from "../testing/pacs008-fixtures.ts";
 
-const it = harness();
 const accepted = Date.now();
+const it = harness({ time: accepted, startsGateway: false });
 const deadline = accepted + 10_000;
 const type = "<PmtTpInf><LclInstrm><Cd>INST</Cd></LclInstrm></PmtTpInf>";
 const file = (messageId = "FILE-1") =>
   writeFile({ messageId, creationTime: new Date(accepted).toISOString() }).replace("</PmtId>", `</PmtId>${type}`);
-const seed = new Uint8Array(32).fill(7);
 
 const statusesIn = (xml: string) =>
   [...xml.matchAll(/<TxSts>(\w+)<|<Rsn><Cd>(\w+)</g)].map(([, ...found]) => found.join(""));
@@ -28,23 +25,21 @@ beforeEach(() => startOther(accepted));
 test.each(["its bank's key", "a delegate's"])(
   "under %s, one that no block takes is rejected at its deadline",
   async (key) => {
-    const delegateKeyFile = join(it.folder, "delegate");
-    await writeToDisk(delegateKeyFile, Buffer.from(seed).toString("hex"));
-    if (key === "a delegate's") it.swarm.delegate = seedSigner(seed).publicKey;
-    await startOther(accepted, { delegateKeyFile });
+    if (key === "a delegate's") await startOther(accepted, { delegateKeyFile: join(it.folder, "delegate") });
 
     expect((await it.post(file())).status).toBe(202);
-    it.swarm.pass(deadline - 1);
+    await it.swarm.pass(deadline - 1);
     await until(() => it.settledHeight() === 1);
-    expect(await it.statusOf()).toMatchObject({ status: "ACSP" });
-    it.swarm.pass(deadline + 1);
+    expect(await it.statusOf()).toMatchObject({ status: "ACTC" });
+    await it.swarm.pass(deadline + 1);
     await until(() => it.settledHeight() === 2);
     expect(await it.statusOf()).toMatchObject({ status: "RJCT", payments: [{ reason: { code: "AB03" } }] });
     const [report] = await it.feedOf("QSWADEFFXXX", "", "reports");
     expect(statusesIn(report?.xml ?? "")).toEqual(["RJCT", "AB03"]);
 
     // Messages still in flight move no money, and each is reported once.
-    expect(it.swarm.settle(undefined, deadline + 2).messages.every(({ settled }) => settled === 0)).toBe(true);
+    const { messages } = await it.swarm.settle(deadline + 2);
+    expect(messages.every(({ settled }) => settled === 0)).toBe(true);
     await until(() => it.settledHeight() === 3);
     expect(await it.feedOf("QSWADEFFXXX", "", "reports")).toHaveLength(1);
   },
@@ -52,17 +47,17 @@ test.each(["its bank's key", "a delegate's"])(
 
 test("retried at another gateway after its deadline, it is late only once the chain has passed the deadline", async () => {
   await it.post(file());
-  it.swarm.pass(deadline - 1);
+  await it.swarm.pass(deadline - 1);
   await startOther(deadline + 1);
   expect((await it.post(file())).status).toBe(503);
   expect((await it.post(file("OTHER"))).status).toBe(503);
-  it.swarm.pass(deadline);
+  await it.swarm.pass(deadline);
   expect(statusesIn(await (await it.post(file())).text())).toEqual(["RJCT", "TM01"]);
 });
 
 test("retried after settling in time, it is never reported as late", async () => {
   await it.post(file());
-  it.swarm.settle(undefined, deadline - 1);
+  await it.swarm.settle(deadline - 1);
   await startOther(deadline + 1);
   await until(() => it.settledHeight() === 1);
   expect((await it.post(file())).status).toBe(202);

@@ -1,19 +1,19 @@
 import { expect, test } from "vitest";
-import { SubmitResponse_Outcome as Outcome } from "../../protocol/proto/validator/v1/validator_pb.js";
+import { acceptAndDrop } from "../../testkit/virtual-time/lying-proxy.ts";
 import { harness, until } from "../testing/harness.ts";
 import { uetrAt, writeFile } from "../testing/pacs008-fixtures.ts";
 
-const it = harness(Array.from({ length: 17 }, (_, n) => `seat-${n}`));
+const it = harness({ seats: Array.from({ length: 17 }, (_, n) => `seat-${n}`) });
 const pay = (n: number) => it.post(writeFile({ messageId: `FILE-${n}`, payments: [{ uetr: uetrAt(n) }] }));
 
 test("payments go to few batch makers, and no longer to one that has dropped a payment", async () => {
-  it.swarm.scriptAll({ submit: (message) => ({ outcome: Outcome.ACCEPTED, message }) });
+  it.swarm.scriptAll(acceptAndDrop);
   await pay(0);
   it.swarm.scripts.clear();
-  it.swarm.pass(Date.now() + 10_000);
+  await it.swarm.pass(Date.now() + 10_000);
   await until(() => it.swarm.submissions.length === 2);
   await expect
-    .poll(async () => it.swarm.settle() && (await it.statusOf("FILE-0")).status, { timeout: 20_000 })
+    .poll(async () => (await it.swarm.settle()) && (await it.statusOf("FILE-0")).status, { timeout: 20_000 })
     .toBe("ACSC");
   const before = it.swarm.submissions.length;
   for (let n = 1; n <= 12; n++) expect((await pay(n)).status).toBe(202);

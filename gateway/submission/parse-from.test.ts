@@ -11,7 +11,7 @@ import { writeHeader } from "../testing/pacs008-fixtures.ts";
 import { sample } from "../testing/sample-documents.ts";
 import { parseFrom } from "./parse-from.ts";
 
-const it = harness();
+const it = harness({ startsGateway: false });
 const bic = "QSWADEFFXXX";
 const [old, next, stranger] = await Promise.all([makeAuthority(), makeAuthority(), makeAuthority()]);
 

@@ -1,5 +1,4 @@
 /** Single payments are signed by the key that banks named as their delegate. */
-import { writeFile as writeToDisk } from "node:fs/promises";
 import { join } from "node:path";
 import { Code } from "@connectrpc/connect";
 import { beforeEach, expect, test, vi } from "vitest";
@@ -13,26 +12,19 @@ import {
   creditTransfer,
   messageSignedBytes,
 } from "../../protocol/codec/payment-message.ts";
-import { receiptCode } from "../../protocol/ledger/payments/receipt-codes.ts";
 import {
   SubmitResponse_Outcome as Outcome,
   GetMessageResponse_State as State,
 } from "../../protocol/proto/validator/v1/validator_pb.js";
-import { failWith } from "../testing/fake-swarm.ts";
+import { acceptAndDrop, failWith } from "../../testkit/virtual-time/lying-proxy.ts";
+import { delegateSeed } from "../testing/directory-fixture.ts";
 import { harness, until } from "../testing/harness.ts";
 import { type TestFile, uetrAt, writeFile } from "../testing/pacs008-fixtures.ts";
 
-const it = harness();
-const seed = new Uint8Array(32).fill(7);
-
+const it = harness({ startsGateway: false });
 const start = (more = {}) => it.start({ delegateKeyFile: join(it.folder, "delegate"), ...more });
 
-beforeEach(async () => {
-  await writeToDisk(join(it.folder, "delegate"), Buffer.from(seed).toString("hex"));
-  await it.stop();
-  it.swarm.delegate = seedSigner(seed).publicKey;
-  await start();
-});
+beforeEach(() => start());
 
 const isBundle = (message: Uint8Array): boolean => {
   const checked = checkMessage(message);
@@ -64,13 +56,13 @@ test("many banks' payments share one signature, and each is settled, delivered a
   expect(answers.map(({ status }) => status)).toEqual([202, 202, 202]);
   const bundles = submitted();
   expect(bundles.reduce((sum, { header }) => sum + header.count, 0)).toBe(3);
-  const { publicKey } = seedSigner(seed);
+  const { publicKey } = seedSigner(delegateSeed);
   for (const { bytes, header } of bundles) {
     expect([header.kind, header.messageKey]).toEqual([creditBundle, new Uint8Array(publicKey)]);
     expect(verifyEd25519(publicKey, messageSignedBytes(bytes), header.signature)).toBe(true);
   }
 
-  await it.settle((_, message) => (message === 1 ? receiptCode("insufficient-funds") : 0));
+  await it.settleUnfunded();
   const delivered = await it.feedOf("QSWDSESSXXX");
   expect(delivered).toHaveLength(2);
   for (const { xml } of delivered) expect(xml).toContain("Erika Mustermann");
@@ -89,14 +81,14 @@ test("a gateway delivers from its own bundle without fetching, and gives the sam
   // Keeps the bundle tracked, however slow the machine is.
   vi.spyOn(it.gateway.store, "isPending").mockReturnValue(true);
   await Promise.all(files.map((file) => it.post(writeFile(file), { "x-institution": file.sender })));
-  await it.settle((_, message) => (message === 1 ? receiptCode("insufficient-funds") : 0));
+  await it.settleUnfunded();
   const own = await it.feedOf("QSWDSESSXXX");
   expect(own).toHaveLength(2);
   expect(await it.feedOf("QSWBUS33XXX")).toEqual([]);
   expect(served).not.toHaveBeenCalled();
 
   await it.restart({ dataDir: join(it.folder, "replica") });
-  await until(() => it.settledHeight() === 1);
+  await it.caughtUp();
   expect(await it.feedOf("QSWDSESSXXX", "?from=0")).toEqual(own);
   expect(served).toHaveBeenCalled();
 });
@@ -133,7 +125,7 @@ test("a bank's own key signs payments above the delegate's limit, and multi-paym
 });
 
 test("a bundle that no validator accepts falls back to each bank's own key", async () => {
-  it.swarm.scriptAll({ submit: (message) => (isBundle(message) ? notDelegated : undefined) });
+  it.swarm.scriptAll({ submit: ({ message }) => (isBundle(message) ? notDelegated : undefined) });
   expect((await it.post(writeFile())).status).toBe(202);
   await it.settle();
   expect(await it.statusOf()).toMatchObject({ status: "ACSC" });
@@ -152,11 +144,11 @@ test.each([
   { says: "its id was used", answer: usedBefore },
   { says: "a block has it", answer: { outcome: Outcome.ACCEPTED, height: 1n } },
 ])("no payment of a new bundle is looked up because one validator says that $says", async ({ answer }) => {
-  it.swarm.pass(Date.now());
-  await until(() => it.settledHeight() === 1);
+  await it.swarm.pass();
+  await it.caughtUp();
   const message = vi.fn(() => ({ state: State.UNKNOWN }));
-  it.swarm.scriptAll({ message });
-  it.swarm.scripts.set(it.swarm.validators[0]!.seat, { submit: () => answer, message });
+  it.swarm.scriptAll({ getMessage: message });
+  it.swarm.scripts.set(it.swarm.validators[0]!.seat, { submit: () => answer, getMessage: message });
   expect((await it.post(writeFile())).status).toBe(202);
   expect([it.swarm.submissions.length, message.mock.calls.length]).toEqual([2, 0]);
 });
@@ -165,19 +157,20 @@ test("a bundle that one validator drops, and no other accepts any more, falls ba
   const [byzantine, ...others] = it.swarm.validators.map(({ seat }) => seat);
   it.swarm.scripts.set(byzantine!, { submit: () => ({ outcome: Outcome.ACCEPTED }) });
   for (const seat of others)
-    it.swarm.scripts.set(seat, { submit: (message) => (isBundle(message) ? notDelegated : undefined) });
+    it.swarm.scripts.set(seat, { submit: ({ message }) => (isBundle(message) ? notDelegated : undefined) });
   expect((await it.post(writeFile())).status).toBe(202);
   expect(it.swarm.submissions.map(({ seat, message }) => [seat, isBundle(message)]).at(-1)).toEqual([byzantine, true]);
   it.swarm.scripts.delete(byzantine!);
-  it.swarm.pass(Date.now() + 5_000);
+  await it.swarm.pass(Date.now() + 5_000);
   await expect.poll(() => submitted().at(-1)?.header.kind, { timeout: 4_000 }).toBe(creditTransfer);
   await it.settle();
   expect(await it.statusOf()).toMatchObject({ status: "ACSC" });
 });
 
 test("a payment above the delegate's daily limit is paid with the bank's own key, and no rejection is reported", async () => {
+  await it.startOver({ delegateDayLimit: 1 }, { delegateKeyFile: join(it.folder, "delegate") });
   expect((await it.post(writeFile())).status).toBe(202);
-  it.swarm.settle(() => receiptCode("delegate-limit"));
+  await it.swarm.settle();
   await until(() => it.swarm.submissions.length === 2);
   expect(submitted().map(({ header }) => header.kind)).toEqual([creditBundle, creditTransfer]);
   await it.settle();
@@ -187,15 +180,16 @@ test("a payment above the delegate's daily limit is paid with the bank's own key
 });
 
 test("after a restart, too, the bank's own key pays what the delegate may not, and the status is what the chain decides then", async () => {
+  await it.startOver({ delegateDayLimit: 1 }, { delegateKeyFile: join(it.folder, "delegate") });
   expect((await it.post(writeFile())).status).toBe(202);
   const outbox = () => it.gateway.store.tables.run(["SELECT hash FROM outbox"]);
   expect(await outbox()).toHaveLength(1);
   await it.stop();
-  it.swarm.settle(() => receiptCode("delegate-limit"));
+  await it.swarm.settle();
   await start();
   await until(() => it.swarm.submissions.length === 2);
   expect(submitted().map(({ header }) => header.kind)).toEqual([creditBundle, creditTransfer]);
-  await it.settle(() => receiptCode("insufficient-funds"));
+  await it.settleUnfunded();
   expect(await it.statusOf()).toMatchObject({ status: "RJCT", payments: [{ reason: { code: "AM04" } }] });
   const [report] = await it.feedOf("QSWADEFFXXX", "", "reports");
   expect(report?.xml).toContain("<Cd>AM04</Cd>");
@@ -205,7 +199,7 @@ test("after a restart, too, the bank's own key pays what the delegate may not, a
 
 test("a payment that another gateway settled long ago gets that outcome, though its new bundle leaves none", async () => {
   await it.post(writeFile());
-  it.swarm.settle();
+  await it.swarm.settle();
   await it.stop();
   const other = { dataDir: join(it.folder, "other") };
   await start(other);
@@ -214,9 +208,9 @@ test("a payment that another gateway settled long ago gets that outcome, though 
   // From here on the gateway relies on its record of blocks, which has nothing of other gateways' files.
   await it.stop();
   await start(other);
-  it.swarm.scriptAll({ submit: (message) => (isBundle(message) ? undefined : usedBefore) });
+  it.swarm.scriptAll({ submit: ({ message }) => (isBundle(message) ? undefined : usedBefore) });
   expect((await it.post(writeFile())).status).toBe(202);
-  it.swarm.settle(undefined, Date.now() + 20_000);
+  await it.swarm.settle(Date.now() + 20_000);
   await expect.poll(async () => (await it.statusOf()).status, { timeout: 4_500 }).toBe("ACSC");
 });
 
@@ -225,11 +219,11 @@ test("a bundled payment under a message id that was used before the gateway star
   await it.settle();
   await it.stop();
   await start({ dataDir: join(it.folder, "new") });
-  it.swarm.scriptAll({ submit: (message) => ({ outcome: Outcome.ACCEPTED, message }) });
+  it.swarm.scriptAll(acceptAndDrop);
   const other = writeFile({ creationTime: new Date().toISOString(), payments: [{ uetr: uetrAt(2) }] });
   expect((await it.post(other)).status).toBe(202);
   const readReports = async () => {
-    it.swarm.pass(Date.now() + 20_000);
+    await it.swarm.pass(Date.now() + 20_000);
     return (await it.feedOf("QSWADEFFXXX", "", "reports"))[1]?.xml ?? "";
   };
   await expect.poll(readReports, { timeout: 15_000 }).toContain("DU01");

@@ -6,10 +6,10 @@ import {
   SubmitResponse_Outcome as Outcome,
   GetMessageResponse_State as State,
 } from "../../protocol/proto/validator/v1/validator_pb.js";
+import { acceptAndDrop, failWith } from "../../testkit/virtual-time/lying-proxy.ts";
 import type { Directory } from "../chain/participant-directory.ts";
 import type { Metrics } from "../runtime/metrics.ts";
 import { createOutbox, type SentMessage } from "../store/outbox.ts";
-import { failWith } from "../testing/fake-swarm.ts";
 import { harness, until } from "../testing/harness.ts";
 import { uetrAt, writeFile } from "../testing/pacs008-fixtures.ts";
 import { createResubmitter } from "./resubmission.ts";
@@ -30,29 +30,31 @@ test.each(["", ", after a restart of the gateway, too"])(
   "a payment that one validator accepts and drops gets into a block by another one%s",
   async (restart) => {
     const byzantine = it.swarm.validators[0]!.seat;
-    it.swarm.scripts.set(byzantine, { submit: (message) => ({ outcome: Outcome.ACCEPTED, message }) });
+    it.swarm.scripts.set(byzantine, acceptAndDrop);
     expect(await postAll()).toEqual([202, 202, 202, 202]);
     if (restart !== "") {
       it.swarm.scripts.clear();
       await it.restart();
     }
-    it.swarm.settle(() => 0, Date.now());
-    it.swarm.pass(Date.now() + 10_000);
+    await it.swarm.settle();
+    await it.swarm.pass(Date.now() + 10_000);
     await until(() => it.swarm.submissions.length === files.length + 1);
     const [dropped, again] = [it.swarm.submissions.find(({ seat }) => seat === byzantine), it.swarm.submissions.at(-1)];
     if (restart === "") expect(again?.seat).not.toBe(byzantine);
     expect([again?.message, again?.private]).toEqual([dropped?.message, dropped?.private]);
-    await expect.poll(async () => it.swarm.settle() && (await statuses())).toEqual(["ACSC", "ACSC", "ACSC", "ACSC"]);
+    await expect
+      .poll(async () => (await it.swarm.settle()) && (await statuses()))
+      .toEqual(["ACSC", "ACSC", "ACSC", "ACSC"]);
   },
 );
 
 test("a payment is resubmitted only within its original residency zone, even if its bank's zone has changed", async () => {
   const { seat = "" } = it.swarm.validators.at(-1) ?? {};
   await it.serve(["QSWADEFFXXX"], { zone: "EU" });
-  it.swarm.scripts.set(seat, { submit: (message) => ({ outcome: Outcome.ACCEPTED, message }) });
+  it.swarm.scripts.set(seat, acceptAndDrop);
   expect((await it.post(writeFile())).status).toBe(202);
   await it.serve(["QSWADEFFXXX"]);
-  it.swarm.pass(Date.now() + 10_000);
+  await it.swarm.pass(Date.now() + 10_000);
   await until(() => it.swarm.submissions.length > 1);
   expect(it.swarm.submissions.slice(0, 2).map((each) => each.seat)).toEqual([seat, seat]);
 });
@@ -73,7 +75,7 @@ test.each([
   { says: "another message has this message id", answer: { outcome: Outcome.REFUSED, reasonCode: "DU01" } },
   { says: "a block has the message", answer: { outcome: Outcome.ACCEPTED, height: 1n } },
 ])("a single validator's claim that $says blocks no payment", async ({ answer }) => {
-  it.swarm.pass(Date.now());
+  await it.swarm.pass();
   await until(() => it.settledHeight() === 1);
   it.swarm.scripts.set(it.swarm.validators[0]!.seat, { submit: () => answer });
   expect(await postAll()).toEqual([202, 202, 202, 202]);

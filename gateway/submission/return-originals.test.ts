@@ -19,7 +19,9 @@ test.for([
 ] as const)("a return to bank 0 with the UETR of a %s payment of bank %i gets %s", async ([name, sender, status]) => {
   const reason = receiptCode(name);
   const found = { state: isPending(reason) ? State.PENDING : State.SETTLED, reason, sender };
-  it.swarm.scriptAll({ received: (asked = sender) => (asked === sender ? found : { state: State.UNKNOWN }) });
+  it.swarm.scriptAll({
+    getReceivedPayment: ({ sender: asked = sender }) => (asked === sender ? found : { state: State.UNKNOWN }),
+  });
   const xml = sample.replaceAll("2026-12-21", new Date().toISOString().slice(0, 10));
   for (const copy of [xml, `${xml}\n`])
     expect(await statusesIn(await it.post(copy, { "x-institution": "QSWDSESSXXX" }))).toBe(status);

@@ -1,6 +1,5 @@
 /** A gateway with its HTTP server in front of a small swarm, new for each test. */
 
-import { hash } from "node:crypto";
 import { once } from "node:events";
 import { mkdtemp, rm, writeFile as writeToDisk } from "node:fs/promises";
 import type { AddressInfo } from "node:net";
@@ -10,10 +9,11 @@ import { setTimeout as delay } from "node:timers/promises";
 import { pino } from "pino";
 import { afterEach, beforeEach } from "vitest";
 import { parseConfig } from "../../lib/service/config.ts";
+import { type SteppedOptions, SteppedSwarm } from "../../testkit/virtual-time/stepped-swarm.ts";
 import { type Gateway, openGateway } from "../gateway.ts";
 import { gatewayProgram } from "../runtime/config.ts";
 import { createGatewayServers } from "../servers.ts";
-import { BANKS, startSwarm, type TestSwarm } from "./fake-swarm.ts";
+import { BANKS, bankSeed, delegateSeed } from "./directory-fixture.ts";
 import { fetchChecked } from "./openapi-client.ts";
 
 export const asSender = { "x-institution": "QSWADEFFXXX" };
@@ -34,7 +34,7 @@ interface ReadStatus {
 }
 
 export interface Harness {
-  readonly swarm: TestSwarm;
+  readonly swarm: SteppedSwarm;
   readonly gateway: Gateway;
   readonly folder: string;
   readonly base: string;
@@ -50,7 +50,13 @@ export interface Harness {
   statusOf(messageId?: string, bic?: string): Promise<ReadStatus>;
   settledHeight(): number;
   /** Settles the pending submissions in one block, and waits until the gateway has processed it. */
-  settle(...args: Parameters<TestSwarm["settle"]>): Promise<void>;
+  settle(time?: number): Promise<void>;
+  /** The same in two blocks, of which the first leaves the sender without funds. */
+  settleUnfunded(time?: number): Promise<void>;
+  /** Waits until the gateway has processed the newest block. */
+  caughtUp(): Promise<void>;
+  /** Replaces the chain by a new one, and starts the gateway again with these settings. */
+  startOver(options: SteppedOptions, more?: Record<string, unknown>): Promise<void>;
 }
 
 /** Summarises an XML response: for each payment the reason of its rejection, or else its status. */
@@ -95,10 +101,18 @@ export async function serveGateway(settings: object, now?: () => number, renewMs
   return { gateway, server, port: (server.address() as AddressInfo).port, grpcPort, quotas, drain, close };
 }
 
+/** Writes each bank's key under its BIC, and `delegate`. Returns the gateway's `institutions`. */
+export async function writeKeyFiles(folder: string) {
+  const institutions = BANKS.map((bic) => ({ bic, keyFile: join(folder, bic) }));
+  for (const { bic, keyFile } of institutions) await writeToDisk(keyFile, bankSeed(bic).toString("hex"));
+  await writeToDisk(join(folder, "delegate"), delegateSeed.toString("hex"));
+  return institutions;
+}
+
 /** Registers the setup before each test of the calling file; Stockholm has the webhook. */
-export function harness(seats?: readonly string[]): Harness {
+export function harness(options: SteppedOptions & { readonly startsGateway?: false } = {}): Harness {
   let folder: string;
-  let swarm: TestSwarm;
+  let swarm: SteppedSwarm;
   let served: Awaited<ReturnType<typeof serveGateway>>;
 
   const it: Harness = {
@@ -136,7 +150,7 @@ export function harness(seats?: readonly string[]): Harness {
       served = await serveGateway(settings, now);
       if (!(await awaitReady(it.gateway))) await it.restart(more, webhook, now);
     },
-    stop: () => served.close(),
+    stop: async () => served?.close(),
     restart: (...args) => it.stop().then(() => it.start(...args)),
     serve: (bics, { zone, ...more } = {}) =>
       it.restart({
@@ -162,18 +176,23 @@ export function harness(seats?: readonly string[]): Harness {
     statusOf: async (messageId = "FILE-1", bic?) =>
       JSON.parse(await (await it.get(`/messages/${messageId}`, bic)).text()),
     settledHeight: () => it.gateway.store.height,
-    async settle(...args) {
-      const { height } = swarm.settle(...args);
-      await until(() => it.settledHeight() === Number(height));
+    caughtUp: () => until(() => it.settledHeight() === swarm.height),
+    settle: (time) => swarm.settle(time).then(it.caughtUp),
+    settleUnfunded: (time) => swarm.settleUnfunded(time).then(it.caughtUp),
+    async startOver(changes, more) {
+      await it.stop();
+      await swarm.close();
+      swarm = await SteppedSwarm.start({ ...options, ...changes });
+      await it.start(more);
     },
   };
 
   beforeEach(async () => {
     folder = await mkdtemp(join(tmpdir(), "gateway-"));
-    swarm = await startSwarm(seats);
-    for (const [at, bic] of BANKS.entries()) await writeToDisk(join(folder, bic), hash("sha256", String(at)));
+    swarm = await SteppedSwarm.start(options);
+    await writeKeyFiles(folder);
     await writeToDisk(join(folder, "secret"), WEBHOOK_SECRET);
-    await it.start();
+    if (options.startsGateway !== false) await it.start();
   });
   afterEach(async () => {
     await it.stop();

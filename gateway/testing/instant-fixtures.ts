@@ -13,6 +13,9 @@ export function writeInstant(file: TestFile, acceptedAt = Date.now()): string {
     .replaceAll("<ChrgBr>SHAR", `<AccptncDtTm>${time}</AccptncDtTm><ChrgBr>SLEV`);
 }
 
+/** Writes instant payments of no scheme, which an account with `confirmInstant` holds for ten seconds. */
+export const writeHeld = (file: TestFile): string => writeInstant(file).replaceAll(/<SvcLvl>.*?<\/SvcLvl>/g, "");
+
 const documentOf = (name: string, root: string, body: string) =>
   `<Document xmlns="urn:iso:std:iso:20022:tech:xsd:${name}"><${root}>${body}</${root}></Document>`;
 const now = () => `<CreDtTm>${new Date().toISOString()}</CreDtTm>`;

@@ -1,25 +1,24 @@
 /** A gateway that identifies its callers only by certificates, in front of a small swarm. */
-import { hash } from "node:crypto";
 import { once } from "node:events";
 import { writeFile } from "node:fs/promises";
 import { get } from "node:https";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { type Authority, issueCertificate } from "../../lib/testing/certificates.ts";
-import { BANKS, type TestSwarm } from "./fake-swarm.ts";
-import { serveGateway, until } from "./harness.ts";
+import type { SteppedSwarm } from "../../testkit/virtual-time/stepped-swarm.ts";
+import { serveGateway, until, writeKeyFiles } from "./harness.ts";
 import { parseContract } from "./openapi-client.ts";
 
 export type TlsGateway = Awaited<ReturnType<typeof startTlsGateway>>;
 
 /** Resolves once the gateway is ready. Its files are in `folder`, where `ca.pem` is the authority that it trusts. */
-export async function startTlsGateway(folder: string, { validators }: TestSwarm, root: Authority, renewMs?: number) {
+export async function startTlsGateway(folder: string, { validators }: SteppedSwarm, root: Authority, renewMs?: number) {
   const own = await issueCertificate(root, "CN=gateway");
   const at = (name: string) => join(folder, name);
-  const files = { cert: own.cert, key: own.key, "ca.pem": root.cert, seed: hash("sha256", "seed") };
+  const files = { cert: own.cert, key: own.key, "ca.pem": root.cert };
   for (const [name, content] of Object.entries(files)) await writeFile(at(name), content);
   const listen = { port: 0, grpcPort: 0, tls: { cert: at("cert"), key: at("key"), ca: at("ca.pem") } };
-  const institutions = BANKS.map((bic) => ({ bic, keyFile: at("seed") }));
+  const institutions = await writeKeyFiles(folder);
   const served = await serveGateway({ listen, validators, institutions, dataDir: at("data") }, undefined, renewMs);
   await until(() => served.gateway.notReady() === undefined);
   const url = `https://127.0.0.1:${served.port}`;

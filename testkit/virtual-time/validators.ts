@@ -1,16 +1,24 @@
-/** A chain of simulated validators, with their services on real sockets, for tests of the report collector. */
-import { createServer, type Http2Server, type ServerHttp2Session } from "node:http2";
-import type { AddressInfo } from "node:net";
+/** A chain of simulated validators, with their services on real sockets. */
+import { createServer } from "node:http2";
+import type { AddressInfo, Server, Socket } from "node:net";
+import { setTimeout as delay } from "node:timers/promises";
 import { create } from "@bufbuild/protobuf";
 import type { ServiceImpl } from "@connectrpc/connect";
 import { connectNodeAdapter } from "@connectrpc/connect-node";
+import { onTestFinished } from "vitest";
+import { utcDayOf } from "../../lib/utc-day.ts";
 import { signChallenge } from "../../protocol/crypto/peer-key-challenge.ts";
+import { encodeGenesis } from "../../protocol/ledger/genesis.ts";
 import {
   AdminService,
   type GetChainReportResponse,
   GetChainReportResponseSchema,
 } from "../../protocol/proto/validator/v1/validator_pb.js";
+import { runArchiver, settingsFor, temporaryFolder } from "../../validator/archive/testing/archive-fixture.ts";
+import { archiveCheckpoint } from "../../validator/checkpoint/testing/recorded-checkpoint.ts";
 import { createSwarm, type Swarm } from "../../validator/driver/testing/swarm.ts";
+import type { RecordAction } from "../../validator/rpc/call-audit.ts";
+import { scriptedHost, startTestServer } from "../../validator/rpc/testing/servers.ts";
 import { chainReportMessage, statusMessage } from "../../validator/rpc/to-proto.ts";
 
 export interface SimulatedChain {
@@ -74,6 +82,8 @@ export const waitForAbort = (signal: AbortSignal): Promise<void> =>
 
 export interface Served {
   readonly url: string;
+  /** Cuts every connection. */
+  readonly disconnect: () => void;
   readonly close: () => Promise<void>;
 }
 
@@ -82,19 +92,62 @@ export function serveBehaviour(behaviour: Behaviour): Promise<Served> {
   return listen(createServer(connectNodeAdapter({ routes: (router) => router.service(AdminService, behaviour) })));
 }
 
-export async function listen(server: Http2Server): Promise<Served> {
-  const sessions = new Set<ServerHttp2Session>();
-  server.on("session", (session) => {
-    sessions.add(session);
-    session.once("close", () => sessions.delete(session));
+export async function listen(server: Server): Promise<Served> {
+  const sockets = new Set<Socket>();
+  server.on("connection", (socket) => {
+    sockets.add(socket);
+    socket.once("close", () => sockets.delete(socket));
   });
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
+  function disconnect(): void {
+    for (const socket of sockets) socket.destroy();
+  }
   return {
+    disconnect,
     url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
     close: () =>
       new Promise((resolve) => {
         server.close(() => resolve());
-        for (const session of sessions) session.destroy();
+        disconnect();
       }),
+  };
+}
+
+/** Serves a simulated swarm's validators, and runs its virtual time while the test waits for sockets. */
+export async function serveSwarm(swarm: Swarm, note: RecordAction = () => {}) {
+  const servers = await Promise.all(
+    swarm.nodes.map(({ store }, i) =>
+      startTestServer({
+        ...scriptedHost(swarm.driver(i).services),
+        note,
+        readTrail: (known) => store?.trail?.read(known),
+      }),
+    ),
+  );
+  let isRunning = true;
+  const running = (async () => {
+    while (isRunning) {
+      const until = swarm.nodes[0]!.clock.now().monotonic + 5;
+      swarm.nodes[0]!.clock.after(5, () => {});
+      await swarm.until(() => swarm.nodes[0]!.clock.now().monotonic >= until, 10_000);
+      await delay(2);
+    }
+  })();
+  onTestFinished(async () => {
+    isRunning = false;
+    await Promise.all([running, ...servers.map(({ rpc }) => rpc.close())]);
+  });
+  return servers.map(({ url }) => url);
+}
+
+/** Writes a checkpoint, audit trails and an archive of one swarm into the folder. `day`: its only day, `YYYY-MM-DD`. */
+export async function storeSwarm(folder: string) {
+  const swarm = await archiveCheckpoint(folder, temporaryFolder());
+  const { genesis } = swarm.chain;
+  const archiver = await runArchiver(settingsFor(genesis, await serveSwarm(swarm), folder));
+  await archiver.sync();
+  return {
+    genesis: encodeGenesis(genesis),
+    day: utcDayOf(swarm.nodes[0]!.clock.now().wall),
   };
 }

@@ -10,11 +10,11 @@ import { genesisAnchor } from "../../protocol/ledger/membership/validator-set-ha
 import { bookRange } from "../../protocol/ledger/payments/bookings.ts";
 import { verifyRange } from "../../protocol/ledger/proofs/block-range.ts";
 import { verifyProof } from "../../protocol/ledger/proofs/settlement-proof.ts";
+import { serveSwarm } from "../../testkit/virtual-time/validators.ts";
 import { createSwarm } from "../driver/testing/swarm.ts";
 import { allSettled } from "../driver/testing/swarm-helpers.ts";
 import { createClients } from "../rpc/testing/servers.ts";
 import { runArchiver, settingsFor, temporaryFolder } from "./testing/archive-fixture.ts";
-import { serveSwarm } from "./testing/served-swarm.ts";
 
 /** Settles a payment of a zone and a bundle, funds an account, and changes the epoch. */
 async function settleSamples() {

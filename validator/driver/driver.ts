@@ -42,7 +42,8 @@ export async function startDriver({ clock, ...rest }: DriverOptions): Promise<Dr
   const options = { ...rest, clock: createGuardedClock(clock, rest.observe) };
   let stopped = false;
   const core = createCoreLoop(options);
-  const context = createDriverContext(options, core, () => stopped);
+  const shared = createDriverContext(options, core, () => stopped);
+  const context = options.wrapContext?.(shared) ?? shared;
   const { network, store, signingGuard, auditLogger, ledger, keys, membership, feed } = context;
 
   const signing = createSigning({

@@ -26,6 +26,8 @@ export interface DriverOptions {
    * absent: the real one.
    */
   readonly createSigningGuard?: typeof createSigningGuard;
+  /** Lets a test stand between the driver's components and the core. */
+  readonly wrapContext?: ((context: DriverContext) => DriverContext) | undefined;
   /** The network's name of an ed25519 public key (hexadecimal). */
   readonly peerName: (peerKey: string) => PeerName;
   /** Returns the configured addresses of a seat or learner. The driver adds those that its site has published. */

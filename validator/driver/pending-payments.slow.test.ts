@@ -12,8 +12,8 @@ import {
   PendingStatus_State as Pending,
   GetMessageResponse_State as State,
 } from "../../protocol/proto/validator/v1/validator_pb.js";
+import { serveSwarm } from "../../testkit/virtual-time/validators.ts";
 import { runArchiver, settingsFor, temporaryFolder } from "../archive/testing/archive-fixture.ts";
-import { serveSwarm } from "../archive/testing/served-swarm.ts";
 import { createClients } from "../rpc/testing/servers.ts";
 import type { MessageOptions } from "./testing/payment-messages.ts";
 import { createSwarm, pendingAccountOf, type Swarm, trueTime } from "./testing/swarm.ts";

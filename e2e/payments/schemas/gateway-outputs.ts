@@ -1,20 +1,13 @@
 /** Collects everything that a gateway writes (answers, reports, deliveries) for valid and invalid files. */
 
-import { createHash } from "node:crypto";
-import { once } from "node:events";
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import type { AddressInfo } from "node:net";
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { setTimeout as delay } from "node:timers/promises";
-import { pino } from "pino";
-import { openGateway } from "../../../gateway/gateway.ts";
-import { gatewayProgram } from "../../../gateway/runtime/config.ts";
-import { createGatewayServers } from "../../../gateway/servers.ts";
-import { BANKS, startSwarm } from "../../../gateway/testing/fake-swarm.ts";
+import { BANKS } from "../../../gateway/testing/directory-fixture.ts";
+import { serveGateway, until, writeKeyFiles } from "../../../gateway/testing/harness.ts";
 import { fetchChecked } from "../../../gateway/testing/openapi-client.ts";
 import { writeFile } from "../../../gateway/testing/pacs008-fixtures.ts";
-import { parseConfig } from "../../../lib/service/config.ts";
+import { SteppedSwarm } from "../../../testkit/virtual-time/stepped-swarm.ts";
 import { mutateDocument } from "./xml-document-mutator.ts";
 
 const cases = join(import.meta.dirname, "../../../gateway/cases");
@@ -26,32 +19,20 @@ export async function collectGatewayOutputs(
   random: (below: number) => number,
   mutated: number,
 ): Promise<ReadonlyMap<string, readonly string[]>> {
-  const log = pino({ level: "silent" });
   const folder = mkdtempSync(join(tmpdir(), "outputs-"));
-  const swarm = await startSwarm();
-  // A late instant payment gets its rejection only once the chain's time has passed its deadline.
-  swarm.pass(NOW);
-  const institutions = BANKS.map((bic, at) => {
-    writeFileSync(join(folder, bic), createHash("sha256").update(`${at}`).digest("hex"));
-    return { bic, keyFile: join(folder, bic) };
-  });
-  const config = parseConfig(gatewayProgram, {
-    listen: { port: 0 },
-    validators: swarm.validators,
-    institutions,
-    dataDir: join(folder, "data"),
-    allowInsecureInstitutionHeader: true,
-  });
-  const opened = await openGateway(config, log, () => NOW);
-  if (opened.kind === "invalid") throw new Error(opened.message);
-  const { gateway } = opened;
-  const { server } = await createGatewayServers(gateway, log);
-  server.listen(0, "127.0.0.1");
-  await once(server, "listening");
-  const base = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  const until = async (holds: () => boolean) => {
-    while (!holds()) await delay(5);
-  };
+  const swarm = await SteppedSwarm.start({ time: NOW });
+  const institutions = await writeKeyFiles(folder);
+  const { gateway, port, close } = await serveGateway(
+    {
+      listen: { port: 0 },
+      validators: swarm.validators,
+      institutions,
+      dataDir: join(folder, "data"),
+      allowInsecureInstitutionHeader: true,
+    },
+    () => NOW,
+  );
+  const base = `http://127.0.0.1:${port}`;
   await until(() => gateway.notReady() === undefined);
 
   const written = new Map<string, string[]>();
@@ -63,10 +44,11 @@ export async function collectGatewayOutputs(
   for (const [at, file] of buildInputFiles(random, mutated).entries()) {
     const headers = { "x-institution": BANKS[0], "content-type": "application/xml" };
     collect(await (await fetchChecked(`${base}/iso20022`, { method: "POST", headers, body: file })).text());
-    if (at % 50 === 0) swarm.settle((payment) => (payment % 3 === 2 ? 9 : 0), NOW);
+    if (at % 100 === 50) await swarm.settle(NOW);
+    if (at % 100 === 60) await swarm.settleUnfunded(NOW);
   }
-  const last = swarm.settle(() => 0, NOW);
-  await until(() => last.messages.length === 0 || gateway.store.height >= Number(last.height));
+  const last = await swarm.settle(NOW);
+  await until(() => last.messages.length === 0 || gateway.store.height >= last.height);
   for (const bic of BANKS)
     for (const feed of ["feed", "reports"]) {
       const answer = await fetchChecked(`${base}/institutions/${bic}/${feed}?limit=1000`, {
@@ -75,9 +57,7 @@ export async function collectGatewayOutputs(
       for (const line of (await answer.text()).split("\n").filter(Boolean)) collect(JSON.parse(line).xml);
     }
 
-  server.close();
-  server.closeAllConnections();
-  await gateway.close();
+  await close();
   await swarm.close();
   rmSync(folder, { recursive: true });
   return written;

@@ -4,7 +4,7 @@ import { toSettledPayment } from "../../../gateway/delivery/feed-entry-builder.t
 import { writeDelivery } from "../../../gateway/iso20022/output.ts";
 import { parseCreditTransfer } from "../../../gateway/iso20022/pacs008-parser.ts";
 import { writePrivateFields } from "../../../gateway/iso20022/private-fields.ts";
-import { testDirectory } from "../../../gateway/testing/fake-swarm.ts";
+import { testDirectory } from "../../../gateway/testing/directory-fixture.ts";
 import { generateDocument } from "./document-generator.ts";
 
 const directory = readDirectory(testDirectory());

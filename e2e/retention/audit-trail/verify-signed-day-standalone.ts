@@ -3,8 +3,8 @@ import { execFileSync } from "node:child_process";
 import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { runProcess } from "../../../lib/testing/run-process.ts";
+import { storeSwarm } from "../../../testkit/virtual-time/validators.ts";
 import { buildKubectlPlugin, pluginName } from "../../../tools/release/kubectl-plugin.ts";
-import { storeSwarm } from "../../../validator/archive/testing/served-swarm.ts";
 
 const source = join(import.meta.dirname, "../../../cli/main.ts");
 

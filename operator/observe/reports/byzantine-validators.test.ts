@@ -1,6 +1,5 @@
-import { once } from "node:events";
 import { createServer } from "node:http2";
-import { type AddressInfo, createServer as createTcpServer, type Socket } from "node:net";
+import { createServer as createTcpServer, type Socket } from "node:net";
 import { afterEach, beforeAll, expect, test } from "vitest";
 import {
   type Behaviour,
@@ -66,22 +65,11 @@ const isProven = (report: Report | undefined) => (report?.sets.kind === "verifie
 
 /** A TCP server that treats every connection this way. */
 async function serveTcp(onConnection: (socket: Socket) => void): Promise<Served> {
-  const sockets = new Set<Socket>();
   const server = createTcpServer((socket) => {
-    sockets.add(socket);
     socket.on("error", () => {});
     onConnection(socket);
   });
-  await once(server.listen(0, "127.0.0.1"), "listening");
-  const { port } = server.address() as AddressInfo;
-  const served = {
-    url: `http://127.0.0.1:${port}`,
-    close: () =>
-      new Promise<void>((resolve) => {
-        server.close(() => resolve());
-        for (const socket of sockets) socket.destroy();
-      }),
-  };
+  const served = await listen(server);
   open.push(served);
   return served;
 }

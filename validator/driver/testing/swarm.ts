@@ -34,6 +34,7 @@ import { type Driver, startDriver } from "../driver.ts";
 import { type Chain, ledgerFromGenesis } from "../execution/open-ledger.ts";
 import type { Network } from "../io-interfaces.ts";
 import type { Limits } from "../limits.ts";
+import type { DriverOptions } from "../options.ts";
 import type { DriverEvent, SettledBlock, SubmitResult, ValidatorStatus } from "../service-interfaces.ts";
 import { createMessages, type MessageOptions, seeded, signerNamed } from "./payment-messages.ts";
 import { trailOptions } from "./trail-options.ts";
@@ -79,6 +80,11 @@ export interface SwarmOptions {
   readonly keys?: (node: number, keys: Store["keys"]) => Store["keys"];
   /** Wraps the volume of a node's driver. */
   readonly store?: (node: number, store: Store) => Store;
+  readonly wrapContext?: DriverOptions["wrapContext"];
+  /** Replaces fields of the genesis document. */
+  readonly genesis?: Partial<GenesisDocument>;
+  /** Number from which the nodes' keys are derived; absent: 0. */
+  readonly firstKey?: number;
   /** Rules known to a node's release; absent: this release's. */
   readonly rules?: (node: number) => RuleBook | undefined;
   /** Trust anchor that a node is given when it starts. */
@@ -162,11 +168,11 @@ export interface Swarm {
   stream(index: number, from: number): { readonly blocks: SettledBlock[]; stop(): void };
 }
 
-const seededSigners = (i: number, { seals }: SwarmOptions) =>
+const seededSigners = (i: number, { seals, firstKey = 0 }: SwarmOptions) =>
   memberSigners(
-    blsSigner(seeded(`bls ${i}`)),
-    ed25519Signer(seeded(`peer ${i}`)),
-    seals ? mlDsaSigner(seeded(`seal ${i}`)) : undefined,
+    blsSigner(seeded(`bls ${firstKey + i}`)),
+    ed25519Signer(seeded(`peer ${firstKey + i}`)),
+    seals ? mlDsaSigner(seeded(`seal ${firstKey + i}`)) : undefined,
   );
 
 const sizesOf = ({ segmentBytes = 1 << 18, batchGrace = 1_024 }: SwarmOptions) => ({ segmentBytes, batchGrace });
@@ -204,8 +210,7 @@ export function createSwarm(options: SwarmOptions): Swarm {
     return signers;
   }
   const nodes: Node[] = [...keys.keys(), ...twins.keys()].map((_, index) => {
-    const signers = signersOf(index);
-    const name = bytesToHex(signers.peer.publicKey);
+    const name = bytesToHex(signersOf(index).peer.publicKey);
     return {
       name,
       disk: createSimDisk(world.random),
@@ -279,6 +284,7 @@ export function createSwarm(options: SwarmOptions): Swarm {
       store: options.keys ? Object.create(store, { keys: { value: options.keys(index, opening.store.keys) } }) : store,
       chain: { ...chain, rules: options.rules?.(index), anchor: options.anchor?.(index) },
       rehearseProtocol: options.rehearseProtocol,
+      wrapContext: options.wrapContext,
       signers: options.signers?.(index, signers) ?? signers,
       createSigningGuard(...made) {
         const signingGuard = createSigningGuard(...made);
@@ -449,5 +455,6 @@ function genesisOf(options: SwarmOptions, keys: Keys, start: number): GenesisDoc
       delegate: { key: bytesToHex(delegate.publicKey), limits, ...(options.pendingAccounts && { decides: true }) },
     })),
     accounts: options.pendingAccounts ? [...main, ...main.map((each) => ({ ...each, ...second }))] : main,
+    ...options.genesis,
   };
 }

@@ -1,0 +1,189 @@
+/**
+ * What a gateway's tests run against: a real validator whose blocks the test makes, behind one lying proxy for each
+ * seat. Honest seats agree, so one validator answers for all of them (docs/decisions/testing.md).
+ */
+import assert from "node:assert";
+import { onTestFinished } from "vitest";
+import { BANKS, bankSeed, delegateSeed, testDirectory } from "../../gateway/testing/directory-fixture.ts";
+import { ed25519Signer } from "../../lib/keys/ed25519.ts";
+import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
+import { idOf, type PendingPayment } from "../../protocol/codec/pending-payment.ts";
+import type { GenesisDocument } from "../../protocol/ledger/genesis.ts";
+import { runArchiver, settingsFor, temporaryFolder } from "../../validator/archive/testing/archive-fixture.ts";
+import type { SettledBlock } from "../../validator/driver/service-interfaces.ts";
+import { createMessages } from "../../validator/driver/testing/payment-messages.ts";
+import { scriptedHost, startTestServer } from "../../validator/rpc/testing/servers.ts";
+import { forwardTo, handlersOf, type Script, startProxy } from "./lying-proxy.ts";
+import { type Backup, SteppedValidator } from "./stepped-validator.ts";
+import type { Served } from "./validators.ts";
+
+export interface SteppedOptions {
+  /** Absent: `a` to `d`. Each has one unit of power, and only the last is in the residency zone `EU`. */
+  readonly seats?: readonly string[];
+  /** Time of genesis, ms since the Unix epoch; absent: now. */
+  readonly time?: number;
+  /** Changes every bank's euro account. */
+  readonly euro?: Partial<NonNullable<GenesisDocument["accounts"]>[number]>;
+  /** Cents a day that the delegate may sign for a bank. It may sign 1,000 euros a payment. */
+  readonly delegateDayLimit?: number;
+  /** Number of further banks, without accounts. */
+  readonly otherBanks?: number;
+}
+
+const signers = BANKS.map((bic) => ed25519Signer(bankSeed(bic)));
+const delegate = ed25519Signer(delegateSeed);
+/** Minor units. */
+const openingBalance = 1e12;
+/** A payment that no account covers. */
+export const unfunded = { amount: "20000000000.00" };
+
+function genesisOf({ time = Date.now(), euro, delegateDayLimit, otherBanks = 0 }: SteppedOptions) {
+  const { institutions, accounts } = testDirectory();
+  const limits = [{ currency: "EUR", perPaymentLimit: 100_000, perDayLimit: delegateDayLimit }];
+  const banks = institutions.map(({ index, bic, certificateSubject, reachableParties }) => ({
+    bic,
+    key: toHex(signers[index]!.publicKey),
+    certificateSubject,
+    reachableParties,
+    delegate: { key: toHex(delegate.publicKey), limits },
+  }));
+  const others = Array.from({ length: otherBanks }, (_, at) => `${1_000 + at}DEFFXXX`);
+  return {
+    time,
+    institutions: [...banks, ...others.map((bic) => ({ bic, key: toHex(bankSeed(bic)) }))],
+    accounts: accounts
+      .toSorted((one, other) => one.index - other.index)
+      .map(({ institution, currency }) => ({
+        institution: BANKS[institution]!,
+        currency,
+        openingBalance,
+        ...(currency === "EUR" && euro),
+      })),
+  };
+}
+
+export class SteppedSwarm {
+  readonly validators: { readonly seat: string; readonly url: string }[] = [];
+  /** Lies by seat. */
+  readonly scripts = new Map<string, Script>();
+  /** Every submission in order, with the seat that got it. */
+  readonly submissions: { seat: string; message: Uint8Array; private: Uint8Array }[] = [];
+  /** Forges, delays or withholds each private payload that a seat serves. */
+  forgePrivate: ((content: Uint8Array, seat: string) => Uint8Array | Promise<Uint8Array>) | undefined;
+  validator: SteppedValidator;
+  readonly #proxies: Served[] = [];
+
+  static async start(options: SteppedOptions = {}): Promise<SteppedSwarm> {
+    const swarm = new SteppedSwarm(await SteppedValidator.start(genesisOf(options)));
+    const handlers = handlersOf(() => swarm.validator.services);
+    const { members, faultPower } = testDirectory(options.seats);
+    const asSwarm: Script = { getDirectory: async (_, truth) => ({ ...(await truth()), members, faultPower }) };
+    for (const { seat } of members) {
+      const proxy = await startProxy(handlers, () => [swarm.#tap(seat), swarm.scripts.get(seat) ?? {}, asSwarm]);
+      swarm.#proxies.push(proxy);
+      swarm.validators.push({ seat, url: proxy.url });
+    }
+    return swarm;
+  }
+
+  private constructor(validator: SteppedValidator) {
+    this.validator = validator;
+  }
+
+  #tap(seat: string): Script {
+    return {
+      submit: ({ message, private: content }) => void this.submissions.push({ seat, message, private: content }),
+      getPrivate: async (_, truth) => {
+        const { contents, signed } = await truth();
+        const forged = contents.map((content) => this.forgePrivate?.(content, seat) ?? content);
+        return { contents: await Promise.all(forged), signed };
+      },
+    };
+  }
+
+  get height(): number {
+    return this.validator.services.horizon().height;
+  }
+
+  scriptAll(script: Script): void {
+    for (const { seat } of this.validators) this.scripts.set(seat, script);
+  }
+
+  /** Adds a block with all waiting messages. `time`, here and below: the block's, ms since the Unix epoch. */
+  settle(time = Date.now()): Promise<SettledBlock> {
+    return this.validator.addBlock(time, "all");
+  }
+
+  /** Adds a block that takes none of the waiting messages. */
+  pass(time = Date.now()): Promise<SettledBlock> {
+    return this.validator.addBlock(time, "none");
+  }
+
+  /** Adds a block that empties the first bank's euro account, then one with the waiting messages that refills it. */
+  async settleUnfunded(time = Date.now()): Promise<void> {
+    const amount = Number(this.validator.services.accounts(0).accounts[0]!.balance);
+    await this.validator.govern({ kind: "withdraw", institution: BANKS[0], currency: "EUR", amount });
+    await this.pass(0);
+    await this.validator.govern({ kind: "fund", institution: BANKS[0], currency: "EUR", amount });
+    await this.settle(time);
+  }
+
+  /** Adds an empty block, and drops all before it. */
+  async prune(time = Date.now()): Promise<void> {
+    this.validator.keptFrom = (await this.pass(time)).height;
+  }
+
+  /** Like `prune`, and the dropped blocks leave the duplicate window: nothing is kept of them. */
+  async forget(time = Date.now()): Promise<void> {
+    this.validator.forgetUpTo(this.validator.services.horizon());
+    await this.prune(time);
+  }
+
+  /** Returns the first bank's pending payments, oldest first. */
+  pending(): readonly PendingPayment[] {
+    return this.validator.services.listPending(0, { from: { height: 0, position: 0 }, count: 1_000, filter: "all" });
+  }
+
+  /** Submits the decision of the bank that may make it, past the proxies. */
+  async decide(payment: PendingPayment, type: "accept" | "reject" | "cancel"): Promise<void> {
+    const { chain, services } = this.validator;
+    const wall = () => services.horizon().time;
+    const { message } = createMessages({ chainId: chain.chainId, institutions: signers, delegate, wall });
+    const institution = type === "cancel" ? payment.sender : payment.receiver;
+    const { debtor, creditor, amount } = payment.record;
+    const terms = { type, debtor, creditor, amount, uetr: idOf(payment), reference: new Uint8Array(16) };
+    const result = await services.submit(message({ id: toHex(terms.uetr), institution, terms }), undefined, "");
+    assert.equal(result.kind, "accepted", JSON.stringify(result));
+  }
+
+  /** Continues with a new chain from the backup: what came later never happened. */
+  async restore(backup: Backup): Promise<void> {
+    this.validator = await SteppedValidator.start({ time: Date.now(), institutions: [], accounts: [] }, backup);
+    this.disconnect();
+  }
+
+  /**
+   * Has a real archiver store the blocks so far, which takes one more block to prove them. It stops with the test.
+   * `url` is its own address; the gateway's `settings` name a proxy, which follows `script` and serves any chain.
+   */
+  async startArchive() {
+    await this.pass();
+    const source = await startTestServer(scriptedHost(this.validator.services));
+    const archiver = await runArchiver(settingsFor(this.validator.chain.genesis, [source.url], temporaryFolder()));
+    await archiver.sync().finally(source.rpc.close);
+    const proxy = await startProxy(forwardTo(archiver.client), (): Script[] => [archive.script]);
+    onTestFinished(proxy.close);
+    const url = `http://127.0.0.1:${archiver.port}`;
+    const archive = { url, script: {} as Script, settings: { archives: [{ url: proxy.url }] } };
+    return archive;
+  }
+
+  /** Cuts every connection; clients open their streams again. */
+  disconnect(): void {
+    for (const proxy of this.#proxies) proxy.disconnect();
+  }
+
+  async close(): Promise<void> {
+    await Promise.all(this.#proxies.map((proxy) => proxy.close()));
+  }
+}

@@ -234,7 +234,7 @@ async function followChain(gateway: Running): Promise<void> {
   const directory = () => gateway.scopeOf(0).directory;
   const [only = ""] = institutions.size === 1 ? institutions.keys() : [];
   const options = { ...gateway, files: () => files };
-  let isAfterGap = false;
+  let missedUpTo = 0;
   await followSettlements({
     ...gateway,
     directory,
@@ -242,8 +242,7 @@ async function followChain(gateway: Running): Promise<void> {
     bics: [...institutions.keys()],
     height: store.height,
     async onBlock(block) {
-      gateway.includedUpTo = await applyBlock(options, block, isAfterGap);
-      isAfterGap = false;
+      gateway.includedUpTo = await applyBlock(options, block, missedUpTo);
     },
     onStream: (seat, open) => metrics.streams.set({ seat }, open ? 1 : 0),
     onWarning: (seat, reason) => log.warn({ seat, reason }, "settlements cannot be followed"),
@@ -251,7 +250,7 @@ async function followChain(gateway: Running): Promise<void> {
     onGap(first, last) {
       log.warn({ first, last }, "no validator keeps these blocks: the outcomes of open files are looked up one by one");
       recent.skipTo(last, gateway.now());
-      isAfterGap = true;
+      missedUpTo = last;
     },
   });
 }

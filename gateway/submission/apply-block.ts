@@ -22,11 +22,11 @@ const POSITIONS = { expired: 2 ** 21, conflicting: 2 ** 22, disputed: 3 * 2 ** 2
  * Returns the acceptance time up to which messages are included in blocks, ms since the Unix epoch: that of the newest
  * file that the block finished, since later ones may still be queued, or else the block's time.
  */
-export async function applyBlock(options: ApplyOptions, block: SettledBlock, isAfterGap: boolean): Promise<number> {
+export async function applyBlock(options: ApplyOptions, block: SettledBlock, missedUpTo: number): Promise<number> {
   const { store, recent, metrics, signal } = options;
   const height = Number(block.height);
   const time = Number(block.time);
-  const { indeterminate, abandoned } = await reconcileExpired(options, block, isAfterGap);
+  const { indeterminate, abandoned } = await reconcileExpired(options, block, missedUpTo);
   if (signal.aborted) return 0;
   recent.noteKeys(block);
   store.appliedHeight = height;

@@ -70,19 +70,20 @@ interface ExpiredMessages {
 
 /**
  * Adopts the outcomes of expired messages that did settle: through another gateway, or in blocks that this one never
- * received. A missing reply is not an outcome, so this retries until every message has a quorum. `isAfterGap`: the
- * gateway lacks the preceding blocks, in which messages may have settled.
+ * received. A missing reply is not an outcome, so this retries until every message has a quorum. `missedUpTo`: the
+ * newest block that the gateway had to skip, or 0. A message may settle in a gap, and expire many blocks after it.
  */
 export async function reconcileExpired(
   options: ExpiryOptions,
   block: SettledBlock,
-  isAfterGap: boolean,
+  missedUpTo: number,
 ): Promise<ExpiredMessages> {
   const { store, log, signal } = options;
   const expired = () => store.findExpired(Number(block.time), Number(block.height));
   if (expired().length === 0) return { indeterminate: new Set(), abandoned: new Set() };
+  const spansGap = ({ file }: FilePart) => (file.receivedAfter ?? 0) < missedUpTo;
   const abandoned = new Set(
-    isAfterGap ? [] : expired().flatMap((part) => (isAbandoned(part, options) ? part.hash : [])),
+    expired().flatMap((part) => (!spansGap(part) && isAbandoned(part, options) ? part.hash : [])),
   );
   const resolved = new Set([...abandoned, ...block.messages.map(({ message }) => toHex(message))]);
   const unresolved = () => expired().filter(({ hash }) => !resolved.has(hash));
@@ -97,7 +98,7 @@ export async function reconcileExpired(
     await forEachConcurrently(parts, async (part) => {
       const result = await reconcileMessage(options, part, block);
       if (result !== "no-quorum") resolved.add(part.hash);
-      if (result === "unsettled" && isAfterGap && mayBePruned(options, part, block)) pruned.add(part.hash);
+      if (result === "unsettled" && spansGap(part) && mayBePruned(options, part, block)) pruned.add(part.hash);
     });
     if (parts.some(({ hash }) => !resolved.has(hash))) await sleep(RETRY_DELAY_MS, signal);
   }

@@ -65,7 +65,7 @@ export const coveredElsewhere: Readonly<Record<string, string>> = {
   "npm start --banks": "e2e/sites/banks/banks.e2e.ts",
   "npm start --file": "testkit/docs/devnet-process.ts",
   "npm start --port-base": "testkit/docs/devnet-process.ts",
-  "npx node validator/checkpoint/main.ts --config": "validator/checkpoint/main.test.ts",
+  "npx node validator/checkpoint/main.ts --config": "validator/checkpoint/main.slow.test.ts",
   "npx node e2e/kubernetes/cluster/main.ts": "e2e/kubernetes/kubernetes.e2e.ts starts the same cluster",
   "npx node validator/main.ts --config": "every devnet",
   "swarm calendar": "e2e/payments/schemes/statements.e2e.ts",
@@ -92,10 +92,10 @@ export const coveredElsewhere: Readonly<Record<string, string>> = {
   "swarm netting --as --sign": "e2e/extensions/netting/commands.e2e.ts",
   "swarm netting --currency --agent --agent-key --auditor-key --member --verifying-key":
     "e2e/extensions/netting/commands.e2e.ts",
-  "swarm pause": "cli/swarms/rollout.test.ts",
-  "swarm promote": "cli/swarms/rollout.test.ts",
+  "swarm pause": "cli/swarms/rollout.slow.test.ts",
+  "swarm promote": "cli/swarms/rollout.slow.test.ts",
   "swarm propose --account": "e2e/sites/sites.e2e.ts",
-  "swarm restart": "cli/swarms/lifecycle.test.ts",
-  "swarm resume": "cli/swarms/rollout.test.ts",
+  "swarm restart": "cli/swarms/lifecycle.slow.test.ts",
+  "swarm resume": "cli/swarms/rollout.slow.test.ts",
   "swarm wake": "e2e/faults/operator/operator.e2e.ts",
 };

@@ -76,7 +76,7 @@ export const batchMutants: readonly Mutant[] = [
     name: "refused batch proposed for ever",
     breaks: "a leader leaves out a batch that others keep refusing",
     edits: [{ file: "protocol/consensus/batch-index.ts", search: " && !isBackedOff(state, entry)", replace: "" }],
-    test: { file: "validator/driver/rejoin.test.ts", title: "that forgot it in a restart" },
+    test: { file: "validator/driver/rejoin.slow.test.ts", title: "that forgot it in a restart" },
   },
   {
     name: "one member fills the index",

@@ -157,7 +157,7 @@ export const gatewayMutants: readonly Mutant[] = [
         replace: "false",
       },
     ],
-    test: { file: "gateway/submission/payment-bundler.test.ts", title: "that one validator drops" },
+    test: { file: "gateway/submission/payment-bundler.slow.test.ts", title: "that one validator drops" },
     failsWith: "expected 2 to be 1",
   },
   {
@@ -170,6 +170,6 @@ export const gatewayMutants: readonly Mutant[] = [
         replace: "acceptedBy.includes(seat)",
       },
     ],
-    test: { file: "gateway/submission/resubmission.test.ts", title: "accepts and drops" },
+    test: { file: "gateway/submission/resubmission.slow.test.ts", title: "accepts and drops" },
   },
 ];

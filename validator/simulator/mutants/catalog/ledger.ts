@@ -92,7 +92,7 @@ export const ledgerMutants: readonly Mutant[] = [
         replace: "notBefore: false ?",
       },
     ],
-    test: { file: "validator/driver/stolen-keys.test.ts", title: "requests are rate-limited" },
+    test: { file: "validator/driver/stolen-keys.slow.test.ts", title: "requests are rate-limited" },
   },
   {
     name: "one governor suffices",

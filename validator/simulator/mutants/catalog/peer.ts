@@ -308,7 +308,7 @@ export const peerMutants: readonly Mutant[] = [
         replace: "false",
       },
     ],
-    test: { file: "validator/network/malicious-peers.test.ts", title: "in another's name" },
+    test: { file: "validator/network/malicious-peers.slow.test.ts", title: "in another's name" },
   },
   {
     name: "copied keys believed",
@@ -320,6 +320,6 @@ export const peerMutants: readonly Mutant[] = [
         replace: "",
       },
     ],
-    test: { file: "operator/observe/reports/byzantine-validators.test.ts", title: "without a signed challenge" },
+    test: { file: "operator/observe/reports/byzantine-validators.slow.test.ts", title: "without a signed challenge" },
   },
 ];

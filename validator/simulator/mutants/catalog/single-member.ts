@@ -84,7 +84,7 @@ export const singleMemberMutants: readonly Mutant[] = [
         replace: "true) return false",
       },
     ],
-    test: { file: "validator/driver/trail-flooding.test.ts", title: "with one unsigned order" },
+    test: { file: "validator/driver/trail-flooding.slow.test.ts", title: "with one unsigned order" },
   },
   {
     name: "orders without a quota",
@@ -96,7 +96,7 @@ export const singleMemberMutants: readonly Mutant[] = [
         replace: "true",
       },
     ],
-    test: { file: "validator/driver/trail-flooding.test.ts", title: "that repeat a signed order" },
+    test: { file: "validator/driver/trail-flooding.slow.test.ts", title: "that repeat a signed order" },
   },
   {
     name: "regions only as a list",

@@ -1,7 +1,7 @@
 /** Mutants that order a residency zone's payments without the zone, or let it delay other payments. */
 import type { Mutant } from "../types.ts";
 
-const outage = (title: string) => ({ file: "validator/driver/zone-outage.test.ts", title });
+const outage = (title: string) => ({ file: "validator/driver/zone-outage.slow.test.ts", title });
 
 export const zoneMutants: readonly Mutant[] = [
   {

@@ -1,17 +1,17 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { parseDocument } from "yaml";
 import { fetchChecked } from "../gateway/testing/openapi-client.ts";
 import { writeFile } from "../gateway/testing/pacs008-fixtures.ts";
+import { temporaryFolder } from "../lib/testing/temporary-folder.ts";
 import { startDevnetProcess } from "../testkit/docs/devnet-process.ts";
 import { reservePorts } from "../testkit/swarm/ports.ts";
 
 const replicas = 3;
 
 test("with three gateways, each has its own port and settles a payment", async () => {
-  const directory = mkdtempSync(join(tmpdir(), "gateways-"));
+  const directory = temporaryFolder();
   const manifest = parseDocument(readFileSync(join(import.meta.dirname, "../manifests/quickstart.yaml"), "utf8"));
   manifest.setIn(["spec", "gateway", "replicas"], replicas);
   const file = join(directory, "swarm.yaml");
@@ -21,7 +21,6 @@ test("with three gateways, each has its own port and settles a payment", async (
   onTestFinished(async () => {
     await devnet.stop();
     release();
-    rmSync(directory, { recursive: true });
   });
   expect((await devnet.waitForLine(/http\S+iso20022/))[0]).toBe(`http://127.0.0.1:${portBase}/iso20022`);
 

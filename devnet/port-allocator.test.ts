@@ -1,19 +1,18 @@
 import { once } from "node:events";
-import { mkdtempSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { statSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import fc from "fast-check";
-import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { beforeEach, describe, expect, test } from "vitest";
+import { temporaryFolder } from "../lib/testing/temporary-folder.ts";
 import { describePortConflicts, openPortAllocator } from "./port-allocator.ts";
 
 let directory: string;
 let file: string;
 beforeEach(() => {
-  directory = mkdtempSync(join(tmpdir(), "ports-"));
+  directory = temporaryFolder();
   file = join(directory, "deep", "ports.json");
 });
-afterEach(() => rmSync(directory, { recursive: true }));
 
 describe("port allocator", () => {
   test("assigns each use a distinct port that is stable across restarts", async () => {

@@ -1,20 +1,11 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import {
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-} from "node:fs";
-import { tmpdir } from "node:os";
+import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import { createInterface } from "node:readline";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { backoffDelayMs } from "../lib/async/backoff.ts";
+import { temporaryFolder } from "../lib/testing/temporary-folder.ts";
 import { acquireLock } from "./lock-file.ts";
 import { rotateWhenLarge } from "./log-rotation.ts";
 import { killOrphans, writePidFile } from "./pid-files.ts";
@@ -26,12 +17,11 @@ let directory: string;
 let runtime: ProcessRuntime;
 
 beforeEach(() => {
-  directory = mkdtempSync(join(tmpdir(), "runtime-"));
+  directory = temporaryFolder();
   runtime = createProcessRuntime(join(directory, "run"));
 });
 afterEach(async () => {
   await runtime.close(0);
-  rmSync(directory, { recursive: true });
 });
 
 const spec = (...args: string[]): ProcessSpec => ({

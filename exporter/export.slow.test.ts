@@ -3,6 +3,7 @@ import { createServer } from "node:http2";
 import type { AddressInfo } from "node:net";
 import { PGlite } from "@electric-sql/pglite";
 import { afterAll, expect, onTestFinished, test, vi } from "vitest";
+import { temporaryFolder } from "../lib/testing/temporary-folder.ts";
 import type { BlockRange } from "../protocol/ledger/proofs/block-range-codec.ts";
 import { settleFirstCycle } from "../protocol/ledger/testing/netting.ts";
 import { createSignedChain, restorePoint } from "../protocol/ledger/testing/signed-chain.ts";
@@ -12,7 +13,6 @@ import {
   type ServedChain,
   serveChain,
   settingsFor,
-  temporaryFolder,
 } from "../validator/archive/testing/archive-fixture.ts";
 import { BlockPrunedError } from "../validator/driver/service-interfaces.ts";
 import { createSwarm } from "../validator/driver/testing/swarm.ts";

@@ -1,9 +1,9 @@
-import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { mkdir, readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { pino } from "pino";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
 import { parseConfig } from "../lib/service/config.ts";
+import { temporaryFolder } from "../lib/testing/temporary-folder.ts";
 import { openGateway } from "./gateway.ts";
 import { gatewayProgram } from "./runtime/config.ts";
 
@@ -12,8 +12,7 @@ test.each([
   ["format 1", "format", "1\n"],
   ["an unknown format", "format", "two"],
 ])("a data directory of %s is refused and left untouched", async (found, file, content) => {
-  const dataDir = await mkdtemp(join(tmpdir(), "gateway-"));
-  onTestFinished(() => rm(dataDir, { recursive: true }));
+  const dataDir = temporaryFolder();
   await mkdir(join(dataDir, "intake"));
   await writeFile(join(dataDir, file), content);
   const parsed = parseConfig(gatewayProgram, {

@@ -2,12 +2,12 @@
 
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { beforeEach, expect, test } from "vitest";
 import { findFreePort } from "../lib/testing/free-port.ts";
+import { temporaryFolder } from "../lib/testing/temporary-folder.ts";
 import { acceptAndDrop } from "../testkit/virtual-time/lying-proxy.ts";
 import { SteppedSwarm } from "../testkit/virtual-time/stepped-swarm.ts";
 import { bankSeed } from "./testing/directory-fixture.ts";
@@ -18,11 +18,9 @@ import { writeFile as writePayments } from "./testing/pacs008-fixtures.ts";
 const seed = bankSeed("QSWADEFFXXX").toString("hex");
 let folder: string;
 
-beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), "gateway-main-"));
+beforeEach(() => {
+  folder = temporaryFolder();
 });
-
-afterEach(() => rm(folder, { recursive: true, force: true }));
 
 const program = join(import.meta.dirname, "main.ts");
 

@@ -1,6 +1,4 @@
 /** The agent with its volume, TLS and the real ledger. `e2e/extensions/netting` adds processes and the prover. */
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pino } from "pino";
 import { expect, onTestFinished, test, vi } from "vitest";
@@ -11,6 +9,7 @@ import { Membership } from "../gateway/netting/membership.ts";
 import { WriterTables } from "../gateway/netting/tables.ts";
 import { hpkeOpen, hpkePublicKey } from "../lib/keys/hpke.ts";
 import { findFreePort } from "../lib/testing/free-port.ts";
+import { temporaryFolder } from "../lib/testing/temporary-folder.ts";
 import { digest } from "../protocol/consensus/types.ts";
 import {
   agent,
@@ -41,8 +40,7 @@ const viewOf = ({ chainId, group }: NettingChain) => ({
 const run = (ledger: NettingChain, bytes: Uint8Array) => ledger.run({ bytes, closesEpoch: false });
 
 function newFolder(): string {
-  const folder = mkdtempSync(join(tmpdir(), "agent-"));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const folder = temporaryFolder();
   return folder;
 }
 

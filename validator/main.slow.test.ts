@@ -2,15 +2,15 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { hash, randomInt } from "node:crypto";
 import { once } from "node:events";
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { Code, ConnectError } from "@connectrpc/connect";
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { ed25519Signer } from "../lib/keys/ed25519.ts";
+import { sharedFolder } from "../lib/testing/temporary-folder.ts";
 import {
   buildMessage,
   creditTransfer,
@@ -29,11 +29,10 @@ import { allInstitutions } from "./rpc/settlement-service.ts";
 import { createClients } from "./rpc/testing/servers.ts";
 import { volumeFormats } from "./storage/volume-format.ts";
 
-const directory = mkdtempSync(join(tmpdir(), "validator-"));
+const directory = sharedFolder();
 const running = new Set<Seat>();
 /** The processes run from a bundle, as in images, because dozens of them then start in half the time. */
 beforeAll(() => bundleInto(directory, ["validator"]));
-afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
 interface Seat {
   readonly name: string;

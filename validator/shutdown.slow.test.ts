@@ -1,16 +1,15 @@
 /** How a validator process exits: on a signal, and when it cannot serve. */
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { afterAll, expect, test } from "vitest";
+import { expect, test } from "vitest";
 import { connectValidator } from "../client/connect.ts";
+import { sharedFolder } from "../lib/testing/temporary-folder.ts";
 import { toHex } from "../protocol/codec/binary-reader-writer.ts";
 
-const directory = mkdtempSync(join(tmpdir(), "ending-"));
-afterAll(() => rmSync(directory, { recursive: true, force: true }));
+const directory = sharedFolder();
 
 type Line = Readonly<Record<string, unknown>>;
 

@@ -1,13 +1,12 @@
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, describe, expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
+import { sharedFolder } from "../../lib/testing/temporary-folder.ts";
 import { readExperiments } from "./experiment-parser.ts";
 
 const directory = join(import.meta.dirname, "..");
 const files = readdirSync(directory).filter((name) => name.endsWith(".yaml"));
-const scratch = mkdtempSync(join(tmpdir(), "experiment-"));
-afterAll(() => rmSync(scratch, { recursive: true }));
+const scratch = sharedFolder();
 
 /** Validation errors of the region partition's manifest after replacing `search` with `replacement`. */
 function problemsWith(search: string, replacement: string): readonly string[] {

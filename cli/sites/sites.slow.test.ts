@@ -1,10 +1,10 @@
 /** The commands against real operators, each with an API server of its own. Validators are models. */
 import { hash, randomUUID } from "node:crypto";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { parse } from "yaml";
+import { temporaryFolder } from "../../lib/testing/temporary-folder.ts";
 import { readSites } from "../../operator/api/testing/samples.ts";
 import { clusterPlatform } from "../../operator/cluster/platform.ts";
 import { startOperator } from "../../operator/controller.ts";
@@ -47,8 +47,7 @@ async function startCluster() {
 
 /** Gives each bank a cluster, a kube context, `BANK.yaml` with these additions, and `BANK.hex`. */
 async function startBanks(additions: object = {}) {
-  const folder = mkdtempSync(join(tmpdir(), "sites-"));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const folder = temporaryFolder();
   const write = (file: string, text: string) => writeFileSync(join(folder, file), text);
   const servers = new Map(await Array.fromAsync(banks, async (bank) => [bank, await startCluster()] as const));
   for (const [bank, text] of sample.sites) {

@@ -1,9 +1,9 @@
 /** Tests what survives a crash of the API server, and what happens to objects whose owners are gone. */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import fc from "fast-check";
-import { afterAll, describe, expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
+import { sharedFolder } from "../../lib/testing/temporary-folder.ts";
 import type { ApiClient, ApiResponse, ContentType } from "../../operator/kube/api-client.ts";
 import { systemClock } from "../../operator/kube/clock.ts";
 import { configMaps, pods } from "../../operator/kube/kinds.ts";
@@ -17,8 +17,7 @@ import {
 } from "../../operator/kube/object-types-and-accessors.ts";
 import { type ApiServer, createApiServer } from "./api-server.ts";
 
-const root = mkdtempSync(join(tmpdir(), "api-server-"));
-afterAll(() => rmSync(root, { recursive: true }));
+const root = sharedFolder();
 let directories = 0;
 
 async function open(directory: string, compactBytes?: number): Promise<ApiServer> {

@@ -1,20 +1,18 @@
 /** Every invalid request gets a descriptive error, and the server keeps running. */
 import { statSync } from "node:fs";
-import { mkdtemp, rm } from "node:fs/promises";
 import { request } from "node:https";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import fc from "fast-check";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { sharedFolder } from "../../lib/testing/temporary-folder.ts";
 import { systemClock } from "../../operator/kube/clock.ts";
 import { type ApiServer, createApiServer } from "./api-server.ts";
 
-let directory: string;
+const directory = sharedFolder();
 let server: ApiServer;
 let base: { readonly port: number; readonly ca: string; readonly token: string };
 
 beforeAll(async () => {
-  directory = await mkdtemp(join(tmpdir(), "http-server-"));
   const opened = await createApiServer({ clock: systemClock });
   if (opened.kind === "failed") throw new Error(opened.message);
   ({ server } = opened);
@@ -30,7 +28,6 @@ beforeAll(async () => {
 
 afterAll(async () => {
   await server.close();
-  await rm(directory, { recursive: true });
 });
 
 interface TestRequest {

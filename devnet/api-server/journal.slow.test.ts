@@ -1,13 +1,12 @@
 /** Tests recovery from torn writes, and that other corruption is not mistaken for one. */
-import { appendFileSync, copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { appendFileSync, copyFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import fc from "fast-check";
-import { afterAll, describe, expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
+import { sharedFolder } from "../../lib/testing/temporary-folder.ts";
 import { openJournal } from "./journal.ts";
 
-const root = mkdtempSync(join(tmpdir(), "journal-"));
-afterAll(() => rmSync(root, { recursive: true }));
+const root = sharedFolder();
 let directories = 0;
 const createDirectory = () => {
   const directory = join(root, String(directories++));

@@ -1,7 +1,7 @@
-import { appendFileSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { appendFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { beforeEach, expect, test } from "vitest";
+import { temporaryFolder } from "../../lib/testing/temporary-folder.ts";
 import { rotateWhenLarge } from "../log-rotation.ts";
 import { readLog } from "./logs.ts";
 
@@ -9,10 +9,9 @@ let directory: string;
 let file: string;
 const stop = new AbortController();
 beforeEach(() => {
-  directory = mkdtempSync(join(tmpdir(), "logs-"));
+  directory = temporaryFolder();
   file = join(directory, "pod.log");
 });
-afterEach(() => rmSync(directory, { recursive: true }));
 
 async function read(tailLines?: number): Promise<string> {
   const options = { signal: stop.signal, ...(tailLines === undefined ? {} : { tailLines }) };

@@ -1,10 +1,10 @@
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { pino } from "pino";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { createKeyring, type Keyring } from "../../lib/keys/keyring.ts";
 import { type SignResult, seedSigner } from "../../lib/keys/signer.ts";
+import { temporaryFolder } from "../../lib/testing/temporary-folder.ts";
 import { type Keys, watchKeyFile, watchOptionalKeyFile } from "./institution-keys.ts";
 
 const seeds = [1, 2].map((fill) => Buffer.alloc(32, fill));
@@ -25,13 +25,12 @@ const watch = async (keyring: Keyring) => {
 };
 
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), "signing-"));
+  folder = temporaryFolder();
   file = join(folder, "BANK.hex");
   logged = [];
 });
 afterEach(() => {
   keys?.close();
-  rmSync(folder, { recursive: true });
 });
 
 test("a rotated key is used and the previous one is retained; an invalid key file changes nothing", async () => {

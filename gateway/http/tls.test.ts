@@ -1,11 +1,10 @@
 /** The client certificate decides which institution calls, whatever a header says. */
 
 import { once } from "node:events";
-import { mkdtemp, rm, writeFile as writeToDisk } from "node:fs/promises";
+import { rm, writeFile as writeToDisk } from "node:fs/promises";
 import type { IncomingMessage } from "node:http";
 import { connect as connectHttp2 } from "node:http2";
 import { type RequestOptions, request } from "node:https";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { connect, type TLSSocket } from "node:tls";
@@ -18,6 +17,7 @@ import {
   issueCertificate,
   makeAuthority,
 } from "../../lib/testing/certificates.ts";
+import { sharedFolder } from "../../lib/testing/temporary-folder.ts";
 import { Feed, Outcome } from "../../protocol/proto/gateway/v1/gateway_pb.js";
 import { SteppedSwarm } from "../../testkit/virtual-time/stepped-swarm.ts";
 import type { Gateway } from "../gateway.ts";
@@ -26,7 +26,7 @@ import { type Contract, readCheckedStatus } from "../testing/openapi-client.ts";
 import { writeFile } from "../testing/pacs008-fixtures.ts";
 import { startTlsGateway, type TlsGateway } from "../testing/tls-gateway.ts";
 
-let folder: string;
+const folder = sharedFolder();
 let swarm: SteppedSwarm;
 let gateway: Gateway;
 let served: TlsGateway;
@@ -34,7 +34,6 @@ let root: Authority;
 let contract: Contract;
 
 beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), "gateway-tls-"));
   swarm = await SteppedSwarm.start();
   root = await makeAuthority();
   served = await startTlsGateway(folder, swarm, root, 10);
@@ -44,7 +43,6 @@ beforeAll(async () => {
 afterAll(async () => {
   await served.close();
   await swarm.close();
-  await rm(folder, { recursive: true, force: true });
 });
 
 async function send(options: RequestOptions, body?: string): Promise<IncomingMessage> {

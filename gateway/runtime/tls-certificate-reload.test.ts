@@ -1,19 +1,18 @@
 import { once } from "node:events";
-import { mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { pino } from "pino";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { beforeEach, expect, test } from "vitest";
 import { issueCertificate, makeAuthority } from "../../lib/testing/certificates.ts";
+import { temporaryFolder } from "../../lib/testing/temporary-folder.ts";
 import { connectValidators } from "../chain/validator-client.ts";
 import { createMetrics } from "./metrics.ts";
 import { certificateRenewalDeadline, readTls, type TlsMaterial, watchTlsFiles } from "./tls-certificate-reload.ts";
 
 let folder: string;
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), "gateway-certificates-"));
+  folder = temporaryFolder();
 });
-afterEach(() => rmSync(folder, { recursive: true }));
 
 const put = (name: string, text: string) => {
   writeFileSync(join(folder, `${name}.new`), text);

@@ -1,14 +1,14 @@
 /** A gateway with its HTTP server in front of a small swarm, new for each test. */
 
 import { once } from "node:events";
-import { mkdtemp, rm, writeFile as writeToDisk } from "node:fs/promises";
+import { writeFile as writeToDisk } from "node:fs/promises";
 import type { AddressInfo } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { pino } from "pino";
 import { afterEach, beforeEach } from "vitest";
 import { parseConfig } from "../../lib/service/config.ts";
+import { temporaryFolder } from "../../lib/testing/temporary-folder.ts";
 import { type SteppedOptions, SteppedSwarm } from "../../testkit/virtual-time/stepped-swarm.ts";
 import { type Gateway, openGateway } from "../gateway.ts";
 import { gatewayProgram } from "../runtime/config.ts";
@@ -188,7 +188,7 @@ export function harness(options: SteppedOptions & { readonly startsGateway?: fal
   };
 
   beforeEach(async () => {
-    folder = await mkdtemp(join(tmpdir(), "gateway-"));
+    folder = temporaryFolder();
     swarm = await SteppedSwarm.start(options);
     await writeKeyFiles(folder);
     await writeToDisk(join(folder, "secret"), WEBHOOK_SECRET);
@@ -197,7 +197,6 @@ export function harness(options: SteppedOptions & { readonly startsGateway?: fal
   afterEach(async () => {
     await it.stop();
     await swarm.close();
-    await rm(folder, { recursive: true, force: true });
   });
   return it;
 }

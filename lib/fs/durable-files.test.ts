@@ -1,17 +1,15 @@
-import { mkdir, mkdtemp, readFile, rm, stat } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { mkdir, readFile, stat } from "node:fs/promises";
 import { join, relative } from "node:path";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { beforeEach, expect, test } from "vitest";
 import { watchSyncs } from "../testing/fsync-spy.ts";
+import { temporaryFolder } from "../testing/temporary-folder.ts";
 import { makeFolder, replaceFile } from "./durable-files.ts";
 
 let root: string;
 
-beforeEach(async () => {
-  root = await mkdtemp(join(tmpdir(), "durable-"));
+beforeEach(() => {
+  root = temporaryFolder();
 });
-
-afterEach(() => rm(root, { recursive: true }));
 
 test("every new folder of a path is synced into its parent, also of a relative path", async () => {
   const unsynced = await watchSyncs(root);

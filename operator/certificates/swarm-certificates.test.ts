@@ -1,13 +1,11 @@
 /** Certificates over a real API server and real TLS, all in one process. */
 import { X509Certificate } from "node:crypto";
 import { once } from "node:events";
-import { mkdtempSync, rmSync } from "node:fs";
 import type { AddressInfo } from "node:net";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { connect, createServer } from "node:tls";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { type ApiServer, createApiServer } from "../../devnet/api-server/api-server.ts";
+import { temporaryFolder } from "../../lib/testing/temporary-folder.ts";
 import { readQuickstart } from "../api/testing/quickstart.ts";
 import type { ApiResponse } from "../kube/api-client.ts";
 import { type Clock, systemClock } from "../kube/clock.ts";
@@ -35,7 +33,7 @@ let server: ApiServer;
 let now: number;
 let swarm: StoredObject;
 beforeEach(async () => {
-  folder = mkdtempSync(join(tmpdir(), "certificates-"));
+  folder = temporaryFolder();
   const opened = await createApiServer({ directory: folder, clock: systemClock });
   if (opened.kind === "failed") throw new Error(opened.message);
   server = opened.server;
@@ -48,7 +46,6 @@ beforeEach(async () => {
 });
 afterEach(async () => {
   await server.close();
-  rmSync(folder, { recursive: true });
 });
 
 const { spec, ...rest } = readQuickstart();

@@ -1,12 +1,11 @@
-import { mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, renameSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, expect, test } from "vitest";
+import { expect, test } from "vitest";
 import { type Issued, issueCertificate, makeAuthority } from "../../lib/testing/certificates.ts";
+import { sharedFolder } from "../../lib/testing/temporary-folder.ts";
 import { openCredentials } from "./client-certificate-reloader.ts";
 
-const directory = mkdtempSync(join(tmpdir(), "credentials-"));
-afterAll(() => rmSync(directory, { recursive: true }));
+const directory = sharedFolder();
 const files = { ca: join(directory, "ca.crt"), cert: join(directory, "tls.crt"), key: join(directory, "tls.key") };
 const authority = await makeAuthority("CN=authority");
 const ca = authority.cert;

@@ -1,12 +1,11 @@
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, expect, test } from "vitest";
+import { expect, test } from "vitest";
 import { UsageError } from "../../lib/service/exit.ts";
+import { sharedFolder } from "../../lib/testing/temporary-folder.ts";
 import { type OperatorSettings, parseOptions } from "./command-line-options.ts";
 
-const directory = mkdtempSync(join(tmpdir(), "options-"));
-afterAll(() => rmSync(directory, { recursive: true }));
+const directory = sharedFolder();
 const kubeconfig = join(directory, "kubeconfig");
 writeFileSync(
   kubeconfig,

@@ -6,6 +6,7 @@ import { create } from "@bufbuild/protobuf";
 import type { ServiceImpl } from "@connectrpc/connect";
 import { connectNodeAdapter } from "@connectrpc/connect-node";
 import { onTestFinished } from "vitest";
+import { temporaryFolder } from "../../lib/testing/temporary-folder.ts";
 import { utcDayOf } from "../../lib/utc-day.ts";
 import { signChallenge } from "../../protocol/crypto/peer-key-challenge.ts";
 import { encodeGenesis } from "../../protocol/ledger/genesis.ts";
@@ -14,7 +15,7 @@ import {
   type GetChainReportResponse,
   GetChainReportResponseSchema,
 } from "../../protocol/proto/validator/v1/validator_pb.js";
-import { runArchiver, settingsFor, temporaryFolder } from "../../validator/archive/testing/archive-fixture.ts";
+import { runArchiver, settingsFor } from "../../validator/archive/testing/archive-fixture.ts";
 import { archiveCheckpoint } from "../../validator/checkpoint/testing/recorded-checkpoint.ts";
 import { createSwarm, type Swarm } from "../../validator/driver/testing/swarm.ts";
 import type { RecordAction } from "../../validator/rpc/call-audit.ts";

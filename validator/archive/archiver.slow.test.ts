@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { Code } from "@connectrpc/connect";
 import { expect, onTestFinished, test } from "vitest";
 import { issueCertificate, makeAuthority } from "../../lib/testing/certificates.ts";
+import { temporaryFolder } from "../../lib/testing/temporary-folder.ts";
 import { StoreError } from "../../protocol/checkpoint/errors.ts";
 import { concat } from "../../protocol/codec/binary-reader-writer.ts";
 import { timelessClock } from "../../protocol/crypto/followed-chain.ts";
@@ -19,7 +20,7 @@ import { type ArchiverSettings, archiverSchema } from "./config.ts";
 import { archiveFolder, headKey } from "./head.ts";
 import { openDataKeys } from "./personal-data.ts";
 import { connectSource } from "./sources.ts";
-import { expectServed, runArchiver, serveChain, settingsFor, temporaryFolder } from "./testing/archive-fixture.ts";
+import { expectServed, runArchiver, serveChain, settingsFor } from "./testing/archive-fixture.ts";
 import { verifyArchive } from "./verify.ts";
 import { extendArchive, resetIndex } from "./writer.ts";
 

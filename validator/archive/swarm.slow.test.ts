@@ -2,6 +2,7 @@ import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { Code } from "@connectrpc/connect";
 import { expect, test, vi } from "vitest";
+import { temporaryFolder } from "../../lib/testing/temporary-folder.ts";
 import { utcDayOf } from "../../lib/utc-day.ts";
 import { messageKey } from "../../protocol/codec/payment-message.ts";
 import { timelessClock } from "../../protocol/crypto/followed-chain.ts";
@@ -14,7 +15,7 @@ import { serveSwarm } from "../../testkit/virtual-time/validators.ts";
 import { createSwarm } from "../driver/testing/swarm.ts";
 import { allSettled } from "../driver/testing/swarm-helpers.ts";
 import { createClients } from "../rpc/testing/servers.ts";
-import { runArchiver, settingsFor, temporaryFolder } from "./testing/archive-fixture.ts";
+import { runArchiver, settingsFor } from "./testing/archive-fixture.ts";
 
 /** Settles a payment of a zone and a bundle, funds an account, and changes the epoch. */
 async function settleSamples() {

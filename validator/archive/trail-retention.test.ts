@@ -1,9 +1,9 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import { temporaryFolder } from "../../lib/testing/temporary-folder.ts";
 import { bundlePath, tilePath } from "../../protocol/audit/trail/tiled-merkle-tree.ts";
 import { openDirectoryStore } from "../checkpoint/directory-store.ts";
-import { temporaryFolder } from "./testing/archive-fixture.ts";
 import { trimTrails } from "./trail-retention.ts";
 
 test("a trail loses its oldest bundles and their partial tiles, and nothing that verifies the rest", async () => {

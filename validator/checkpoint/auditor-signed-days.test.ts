@@ -1,23 +1,19 @@
 /** Which days an auditor has to sign, from what is in the store. */
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { beforeAll, expect, test } from "vitest";
+import { sharedFolder } from "../../lib/testing/temporary-folder.ts";
 import { encodeManifest, manifestKey } from "../../protocol/checkpoint/manifest.ts";
 import { dayKey, findCheckpointOfDay, readSignedUntil } from "./auditor-signed-days.ts";
 import { openDirectoryStore } from "./directory-store.ts";
 import type { ObjectStore } from "./object-store.ts";
 
 const chainId = "ab".repeat(32);
-let root: string;
+const root = sharedFolder();
 let store: ObjectStore;
 beforeAll(async () => {
-  root = await mkdtemp(join(tmpdir(), "days-"));
   store = openDirectoryStore(root);
   // A checkpoint every eight hours, none on the 4th.
   for (let height = 1; height <= 24; height++) if (height < 10 || height > 12) await addCheckpoint(height);
 });
-afterAll(() => rm(root, { recursive: true, force: true }));
 
 const dayMs = 86_400_000;
 const december = (day: number) => Date.UTC(2026, 11, day);

@@ -1,10 +1,10 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
+import { temporaryFolder } from "../../lib/testing/temporary-folder.ts";
 import { sha256Hex } from "../../protocol/checkpoint/manifest.ts";
 import { encodeGenesis } from "../../protocol/ledger/genesis.ts";
 import { startBucket } from "./testing/fake-bucket.ts";
@@ -14,8 +14,7 @@ const main = join(import.meta.dirname, "main.ts");
 const chainId = "ab".repeat(32);
 
 function makeFolder(): string {
-  const folder = mkdtempSync(join(tmpdir(), "checkpoint-"));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const folder = temporaryFolder();
   return folder;
 }
 

@@ -1,9 +1,8 @@
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { bytesToHex } from "@noble/hashes/utils.js";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { beforeAll, describe, expect, test } from "vitest";
 import { type Ed25519Signer, ed25519Signer, verifyEd25519 } from "../../lib/keys/ed25519.ts";
+import { sharedFolder } from "../../lib/testing/temporary-folder.ts";
 import { parseRecovery, signRecovery } from "../../protocol/checkpoint/recovery-statement.ts";
 import { messageKey } from "../../protocol/codec/payment-message.ts";
 import { digest } from "../../protocol/consensus/types.ts";
@@ -22,7 +21,7 @@ import type { SourceHead } from "./validator-checkpoint-reader.ts";
 
 let recorded: RecordedCheckpoint;
 let head: SourceHead;
-let root: string;
+const root = sharedFolder();
 let folders = 0;
 const folder = () => join(root, String(folders++));
 const seeded = (name: string) => sha256(new TextEncoder().encode(name));
@@ -35,9 +34,7 @@ beforeAll(async () => {
   const [first] = recorded.parts;
   if (first?.kind !== "head") throw new Error("no head");
   head = first;
-  root = await mkdtemp(join(tmpdir(), "restored-"));
 });
-afterAll(() => rm(root, { recursive: true, force: true }));
 
 const restorable = (): RestorePoint => ({
   chainId: recorded.chainId,

@@ -1,8 +1,8 @@
-import { mkdtemp, readdir, rm, utimes } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { readdir, utimes } from "node:fs/promises";
 import { join } from "node:path";
 import fc from "fast-check";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { expect, test } from "vitest";
+import { sharedFolder } from "../../lib/testing/temporary-folder.ts";
 import {
   chunkKey,
   chunksOf,
@@ -21,13 +21,8 @@ import { openManifest } from "./verify.ts";
 
 const day = 86_400_000;
 const chainId = "ab".repeat(32);
-let root: string;
+const root = sharedFolder();
 let folders = 0;
-
-beforeAll(async () => {
-  root = await mkdtemp(join(tmpdir(), "keep-"));
-});
-afterAll(() => rm(root, { recursive: true, force: true }));
 
 const bytes = (text: string) => new TextEncoder().encode(text);
 const chunk = (text: string) => ({ digest: sha256Hex(bytes(text)), size: bytes(text).length });

@@ -1,11 +1,11 @@
-import { mkdir, mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { Code, ConnectError } from "@connectrpc/connect";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { expect, test } from "vitest";
 import { ed25519Signer, verifyEd25519 } from "../../lib/keys/ed25519.ts";
 import { trailPublicKey } from "../../lib/keys/trail-key.ts";
 import { createRandom } from "../../lib/random.ts";
+import { sharedFolder } from "../../lib/testing/temporary-folder.ts";
 import { type TrailVerdict, verifyTrail } from "../../protocol/audit/trail/verification.ts";
 import { type Failure, StoreError } from "../../protocol/checkpoint/errors.ts";
 import { createSimDisk } from "../simulator/ports/sim-disk.ts";
@@ -20,11 +20,7 @@ import { archiveTrails } from "./trail-archive.ts";
 import type { TrailSource } from "./validator-checkpoint-reader.ts";
 
 const chainId = "ab".repeat(32);
-let root: string;
-beforeAll(async () => {
-  root = await mkdtemp(join(tmpdir(), "trails-"));
-});
-afterAll(() => rm(root, { recursive: true, force: true }));
+const root = sharedFolder();
 
 const auditorKey = await trailPublicKey(Buffer.alloc(32, 1));
 

@@ -1,12 +1,12 @@
 import { once } from "node:events";
-import { mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { Code, ConnectError } from "@connectrpc/connect";
 import fc from "fast-check";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { beforeAll, describe, expect, test } from "vitest";
 import { createTransferDeadline } from "../../lib/async/transfer-deadline.ts";
 import { parseConfig } from "../../lib/service/config.ts";
+import { sharedFolder } from "../../lib/testing/temporary-folder.ts";
 import { StoreError } from "../../protocol/checkpoint/errors.ts";
 import { chunkKey, encodeManifest, manifestKey } from "../../protocol/checkpoint/manifest.ts";
 import type { RunOutcome } from "../../protocol/checkpoint/pod-termination-message.ts";
@@ -27,15 +27,13 @@ import { openManifest } from "./verify.ts";
 import type { WrittenCheckpoint } from "./write.ts";
 
 let recorded: RecordedCheckpoint;
-let root: string;
+const root = sharedFolder();
 let folders = 0;
 const folder = () => join(root, String(folders++));
 
 beforeAll(async () => {
   recorded = await recordCheckpoint();
-  root = await mkdtemp(join(tmpdir(), "checkpoint-"));
 });
-afterAll(() => rm(root, { recursive: true, force: true }));
 
 async function write(parts: readonly SourcePart[], directory = folder(), chainId = recorded.chainId, notBelow = 0) {
   const store = openDirectoryStore(directory);

@@ -1,8 +1,8 @@
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import fc from "fast-check";
-import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { beforeEach, describe, expect, test } from "vitest";
+import { temporaryFolder } from "../../../lib/testing/temporary-folder.ts";
 import type { StoredObject } from "../../../operator/kube/object-types-and-accessors.ts";
 import { resolveCommand } from "../container-env-and-args.ts";
 import { kubeletLayout, podPath } from "../directory-layout.ts";
@@ -12,9 +12,8 @@ import { type PodPlan, readPod } from "./spec.ts";
 
 let directory: string;
 beforeEach(() => {
-  directory = mkdtempSync(join(tmpdir(), "pod-files-"));
+  directory = temporaryFolder();
 });
-afterEach(() => rmSync(directory, { recursive: true }));
 
 function podOf(container: object, volumes: readonly object[] = []): StoredObject {
   return {

@@ -12,6 +12,7 @@ import { withTodaysDate } from "../../../cli/client/gateway-client.ts";
 import { startLoad } from "../../../devnet/load/load-generator.ts";
 import { scaledNow } from "../../../lib/testing/cpu-speed-clock.ts";
 import { runProcess } from "../../../lib/testing/run-process.ts";
+import { temporaryFolder } from "../../../lib/testing/temporary-folder.ts";
 import type { ValidatorSwarmStatus } from "../../../operator/api/status.ts";
 import { timelessClock } from "../../../protocol/crypto/followed-chain.ts";
 import { eraBlocks } from "../../../protocol/ledger/proofs/receipt-history-tree.ts";
@@ -23,7 +24,6 @@ import {
   runArchiver,
   serveChain,
   settingsFor,
-  temporaryFolder,
 } from "../../../validator/archive/testing/archive-fixture.ts";
 import { verifyArchive } from "../../../validator/archive/verify.ts";
 import type { ObjectStore } from "../../../validator/checkpoint/object-store.ts";

@@ -1,8 +1,5 @@
 /** Archivers in temporary folders, and a validator's server for a chain that tests can age. All end with the test. */
 
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { expect, onTestFinished } from "vitest";
 import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import { checkMessage, messageHash, messageKey } from "../../../protocol/codec/payment-message.ts";
@@ -18,12 +15,6 @@ import { createClients, scriptedHost, scriptedServices, startTestServer } from "
 import type { ArchiveReport } from "../../storage/history/archive-progress.ts";
 import { startArchiver } from "../archiver.ts";
 import type { ArchiverSettings } from "../config.ts";
-
-export function temporaryFolder(): string {
-  const folder = mkdtempSync(join(tmpdir(), "archive-"));
-  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
-  return folder;
-}
 
 export const settingsFor = (genesis: Genesis, urls: readonly string[], folder: string): ArchiverSettings => ({
   genesis: canonicalJson(genesis),

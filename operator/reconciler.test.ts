@@ -1,6 +1,8 @@
 /** The quickstart from its creation to its deletion, over a real HTTP API. */
 import { randomBytes, randomUUID } from "node:crypto";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import type { JsonObject } from "../devnet/api-server/json.ts";
+import { statusError } from "../devnet/api-server/responses.ts";
 import { swarmConditions } from "./api/conditions.ts";
 import { readQuickstart } from "./api/testing/quickstart.ts";
 import type { ValidatorSwarm } from "./api/validator-swarm.ts";
@@ -10,8 +12,6 @@ import { systemClock } from "./kube/clock.ts";
 import { persistentVolumeClaims, pods, services, validatorSwarms } from "./kube/kinds.ts";
 import { createMetrics } from "./kube/metrics.ts";
 import { arrayAt, isRecord, type JsonRecord, numberAt, pathOf, textAt } from "./kube/object-types-and-accessors.ts";
-import { statusReply } from "./kube/testing/api-server-store.ts";
-import type { JsonObject } from "./kube/testing/field-ownership.ts";
 import { createFixture, type Fixture } from "./kube/testing/fixture.ts";
 import { configAnnotation, seatLabel, swarmLabels } from "./objects/names.ts";
 import { startModelKubelet } from "./testing/model-kubelet.ts";
@@ -116,7 +116,7 @@ async function create(value: ValidatorSwarm | JsonRecord, kind = validatorSwarms
     signal: stop.signal,
     deadlineMs: 5_000,
   });
-  expect(answer.kind).toBe("ok");
+  expect(answer.kind, JSON.stringify(answer)).toBe("ok");
 }
 
 const change = (spec: JsonObject) => fixture.server.objects.merge(path, { spec }, "kubectl");
@@ -137,7 +137,8 @@ describe("a new swarm", () => {
     const { genesis } = right.spec;
     const accounts = genesis.accounts.map((account, i) => (i === 0 ? { ...account, currency: "JPY" } : account));
     const wrong = accounts.map((account, i) => (i === 0 ? { ...account, balance: "10.50" } : account));
-    await create({ ...right, spec: { ...right.spec, genesis: { ...genesis, accounts: wrong } } });
+    const invalid = { ...right, spec: { ...right.spec, genesis: { ...genesis, accounts: wrong } } };
+    fixture.server.objects.create(path, JSON.parse(JSON.stringify(invalid)), "kubectl");
     await waitForSwarm((each) => JSON.stringify(each).includes("more decimals than its currency"));
     change({ genesis: JSON.parse(JSON.stringify(genesis)) });
     await waitForSwarm((each) => textAt(each["status"], "chainId") !== "");
@@ -151,7 +152,7 @@ describe("a new swarm", () => {
     expect(arrayAt(swarm["status"], "conditions")).toHaveLength(Object.keys(swarmConditions).length);
     expect(textAt(swarm["status"], "chainId")).toMatch(/^[0-9a-f]{64}$/);
     // The NetworkPolicy comes before the first pod, because the namespace may deny traffic by default.
-    const made = fixture.server.objects.since(0).map((entry) => entry.path.resource);
+    const made = fixture.server.objects.history().map(({ entry }) => entry.resource.id);
     expect(made.find((resource) => /networkpolicies|pods$/.test(resource))).toMatch(/networkpolicies$/);
   });
 
@@ -162,9 +163,9 @@ describe("a new swarm", () => {
     for (const { name } of [first, second]) await create({ ...quickstart(), metadata: { name, namespace }, spec });
     const status = () => JSON.stringify(read(second)["status"]);
     await waitForObjects(() => status()?.includes("already has objects with the names that this swarm needs"));
-    fixture.server.objects.remove(first, {});
+    fixture.server.objects.remove(first);
     await waitForObjects(() => status().includes("Paused"));
-    fixture.server.objects.remove(second, {});
+    fixture.server.objects.remove(second);
   });
 
   test("does not interfere with a swarm whose name and region concatenate to the same string", async () => {
@@ -176,14 +177,13 @@ describe("a new swarm", () => {
     await create({ ...quickstart(), metadata: { name, namespace }, spec: { ...spec, regions, consensus } });
     const at = { ...path, name };
     await waitForObjects(() => isTrue(read(at), "Ready"));
-    fixture.server.objects.remove(at, {});
+    fixture.server.objects.remove(at);
     await waitForObjects(() => textAt(read(at), "kind") === "Status");
     // The volumes are kept, and this server has no garbage collector.
     for (const resource of ["/v1/persistentvolumeclaims", "apps/v1/statefulsets"])
       for (const { metadata } of fixture.server.objects.list(resource, namespace)) {
         const left = textAt(metadata, "name");
-        if (/^quickstart-eu-(-|gateway)/.test(left))
-          fixture.server.objects.remove({ resource, namespace, name: left }, {});
+        if (/^quickstart-eu-(-|gateway)/.test(left)) fixture.server.objects.remove({ resource, namespace, name: left });
       }
   });
 });
@@ -236,7 +236,7 @@ describe("a running swarm", () => {
     const made: unknown[] = [];
     const unsubscribe = fixture.server.objects.onEntry(() => made.push(...selectorOf()));
     apply(regions);
-    fixture.server.objects.remove({ resource: "/v1/pods", namespace, name: "quickstart-north-0-g1" }, {});
+    fixture.server.objects.remove({ resource: "/v1/pods", namespace, name: "quickstart-north-0-g1" });
     await waitForSwarm((each) => isTrue(each, "Ready") && isObserved(each) && list(pods).length === 4);
     unsubscribe();
     for (const selector of made) expect(selector).toMatchObject({ pool: "north" });
@@ -250,7 +250,7 @@ describe("a running swarm", () => {
     const progressing = (swarm: JsonRecord) => conditionOf(swarm, "Progressing");
     const isReported = (swarm: JsonRecord) => textAt(progressing(swarm), "message").includes(rejection);
     fixture.server.admission(({ resource }) =>
-      resource === "/v1/pods" ? statusReply(403, "Forbidden", rejection) : undefined,
+      resource === "/v1/pods" ? statusError(403, "Forbidden", rejection) : undefined,
     );
     change({ replicas: 5 });
     expect(progressing(await waitForSwarm(isReported))).toMatchObject({ status: "False", reason: "Refused" });
@@ -368,7 +368,7 @@ describe("a swarm that loses objects", () => {
       );
     const lose = async (pod: string) => {
       const { metadata } = read({ resource: "/v1/pods", namespace, name: pod });
-      fixture.server.objects.remove({ resource: "/v1/pods", namespace, name: pod }, {});
+      fixture.server.objects.remove({ resource: "/v1/pods", namespace, name: pod });
       await waitForObjects(() => !JSON.stringify(list(pods)).includes(`"${textAt(metadata, "uid")}"`));
     };
     const records = () =>
@@ -391,7 +391,7 @@ describe("a swarm that loses objects", () => {
     await lose("quickstart-us-east-0-g1");
     await waitForObjects(() => imageOf("quickstart-us-east-0-g1")[0] === "validator-swarm:next");
 
-    fixture.server.objects.remove({ ...maps, name: former }, {});
+    fixture.server.objects.remove({ ...maps, name: former });
     await lose("quickstart-eu-north-0-g1");
     await waitForSwarm((each) => JSON.stringify(each["status"]).includes(`ConfigMap ${former}`));
     expect(imageOf("quickstart-eu-north-0-g1")).toEqual([]);
@@ -409,7 +409,7 @@ describe("a swarm that loses objects", () => {
     fixture.server.objects.create({ resource: "/v1/persistentvolumeclaims", namespace, name }, claim, "controller");
     change({ exposure: { announce: [{ seat: "unknown", host: "seat.example.org" }] } });
     await waitForSwarm((each) => JSON.stringify(each["status"]).includes("No seat can be named unknown"));
-    fixture.server.objects.remove(path, {});
+    fixture.server.objects.remove(path);
     await waitForSwarm((each) => textAt(each, "kind") === "Status");
     expect(list(pods)).toHaveLength(0);
     expect(list(persistentVolumeClaims)).toHaveLength(5);

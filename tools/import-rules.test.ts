@@ -121,8 +121,8 @@ const socketModules = [
 
 describe("layers", () => {
   test("a top-level folder imports only from lower layers", () => {
-    const helperUsingKit = /\/testing\/.*: testkit\//;
-    expect(findUpwardImports(withoutTests, layers).filter((found) => !helperUsingKit.test(found))).toEqual([]);
+    const helperUsesTestKit = /\/testing\/.*: (testkit|devnet\/api-server)\//;
+    expect(findUpwardImports(withoutTests, layers).filter((found) => !helperUsesTestKit.test(found))).toEqual([]);
   });
 
   test("a stage of the gateway imports only from lower stages", () => {

@@ -2,8 +2,8 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { parse, stringify } from "yaml";
+import { statusError } from "../../devnet/api-server/responses.ts";
 import { invalidSpecs, withEdits } from "../../operator/api/testing/invalid-specs.ts";
-import { statusReply } from "../../operator/kube/testing/api-server-store.ts";
 import { outputSchemas } from "../output/schemas.ts";
 import {
   type Cluster,
@@ -43,9 +43,9 @@ test("reports created, then unchanged, then configured with the impact of each c
     err: "",
   });
   expect(spec()).toMatchObject({ paused: true });
-  // Applying removes fields that the file no longer has.
+  // A field that the file no longer has goes back to its default.
   expect((await apply(quickstart())).code).toBe(0);
-  expect(spec()).not.toHaveProperty("paused");
+  expect(spec()).toHaveProperty("paused", false);
 });
 
 test("a dry run says what would change and changes nothing", async () => {
@@ -59,7 +59,7 @@ test("a dry run says what would change and changes nothing", async () => {
   await apply(quickstart());
   const second = await apply(withEdits(quickstart(), { "spec.paused": true }), "--dry-run");
   expect(second.out).toMatch(/^validatorswarm\/quickstart configured \(dry run: nothing was changed\)\n {2}paused /);
-  expect(spec()).not.toHaveProperty("paused");
+  expect(spec()).toHaveProperty("paused", false);
 });
 
 test("an object read from the server can be applied again", async () => {
@@ -149,7 +149,7 @@ describe("invalid input", () => {
 
   test("rejected only by the server: its causes are shown", async () => {
     cluster.server.admission(() =>
-      statusReply(422, "Invalid", "refused", {
+      statusError(422, "Invalid", "refused", {
         causes: [{ reason: "FieldValueInvalid", field: "spec.faultModel", message: "is immutable" }],
       }),
     );
@@ -184,21 +184,21 @@ describe("conflicts", () => {
   });
 });
 
-test.each<[string, number, ReturnType<typeof statusReply>, string]>([
+test.each<[string, number, ReturnType<typeof statusError>, string]>([
   [
     "no such namespace",
     3,
-    statusReply(404, "NotFound", 'namespaces "default" not found'),
+    statusError(404, "NotFound", 'namespaces "default" not found'),
     "There is no namespace default at http",
   ],
   [
     "types that are not installed",
     3,
-    statusReply(404, "NotFound", "the server could not find the requested resource"),
+    statusError(404, "NotFound", "the server could not find the requested resource"),
     "Are the definitions in crds/ installed there?",
   ],
-  ["no right to do it", 4, statusReply(403, "Forbidden", "you may not"), "you may not"],
-  ["a server in trouble", 6, statusReply(500, "InternalError", "etcd is away"), "says 500: etcd is away."],
+  ["no right to do it", 4, statusError(403, "Forbidden", "you may not"), "you may not"],
+  ["a server in trouble", 6, statusError(500, "InternalError", "etcd is away"), "says 500: etcd is away."],
 ])("%s", async (_, code, reply, message) => {
   cluster.server.admission(() => reply);
   const ended = await apply(quickstart());

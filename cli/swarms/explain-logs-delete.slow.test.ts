@@ -1,8 +1,8 @@
 /** `explain`, `logs` and `delete`. */
 import type { ServerResponse } from "node:http";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { statusError } from "../../devnet/api-server/responses.ts";
 import { explanationData } from "../../operator/api/plan-explanation-config-map.ts";
-import { statusReply } from "../../operator/kube/testing/api-server-store.ts";
 import { outputSchemas } from "../output/schemas.ts";
 import {
   type Cluster,
@@ -113,7 +113,7 @@ describe("logs", () => {
       ...pod("quickstart-eu-west-0", 3),
       metadata: { ...(pod("quickstart-eu-west-0", 3)["metadata"] as object), finalizers: ["a/b"] },
     });
-    cluster.server.objects.remove({ resource: podResource, namespace: "default", name: "quickstart-eu-west-0-g3" }, {});
+    cluster.server.objects.remove({ resource: podResource, namespace: "default", name: "quickstart-eu-west-0-g3" });
     serveLogs();
     const seat = await cluster.run(["logs", "quickstart-eu-west-0", "--tail", "5", "--follow"]);
     expect(seat).toMatchObject({ code: 0, out: '{"msg":"quickstart-eu-west-0-g2"}\nfollow=true&tailLines=5\n' });
@@ -170,7 +170,7 @@ describe("logs", () => {
 
   test("a container that has not started says so", async () => {
     putQuickstart(cluster);
-    const { body } = statusReply(400, "BadRequest", "container is waiting to start");
+    const { body } = statusError(400, "BadRequest", "container is waiting to start");
     serveLogs((response) => response.writeHead(400).end(JSON.stringify(body)));
     const ended = await cluster.run(["logs", "quickstart-us-east-0"]);
     expect(ended).toEqual({ code: 1, out: "", err: "container is waiting to start.\n" });

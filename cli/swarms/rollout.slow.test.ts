@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import type { JsonObject } from "../../devnet/api-server/json.ts";
 import type { StoredObject } from "../../operator/kube/object-types-and-accessors.ts";
-import type { JsonObject } from "../../operator/kube/testing/field-ownership.ts";
 import { outputSchemas } from "../output/schemas.ts";
 import {
   type Cluster,

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import type { JsonObject } from "../../operator/kube/testing/field-ownership.ts";
+import type { JsonObject } from "../../devnet/api-server/json.ts";
 import { outputSchemas } from "../output/schemas.ts";
 import {
   type Cluster,
@@ -22,7 +22,7 @@ beforeEach(async () => {
 afterEach(() => cluster[Symbol.asyncDispose]());
 
 const path = { resource: swarmResource, namespace: "default", name: "quickstart" };
-const remove = () => cluster.server.objects.remove(path, {});
+const remove = () => cluster.server.objects.remove(path);
 const setStatus = (status: JsonObject) => cluster.put(swarmResource, "quickstart", { status });
 /** Calls `act` once, when the program has requested another number of seats. */
 function onScaled(act: () => void): void {

@@ -276,7 +276,7 @@ test("--watch shows it again whenever it changes, until the swarm is gone", asyn
       cluster.put(swarmResource, "quickstart", { status: { epoch: 5 } });
     }
     if (epoch === 5)
-      cluster.server.objects.remove({ resource: swarmResource, namespace: "default", name: "quickstart" }, {});
+      cluster.server.objects.remove({ resource: swarmResource, namespace: "default", name: "quickstart" });
   }
   const { code, err } = await watching.ended;
   expect(epochs).toEqual([3, 4, 5]);

@@ -3,9 +3,9 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "vitest";
 import type { z } from "zod";
-import type { ObjectPath } from "../../operator/kube/testing/api-server-store.ts";
-import { type FaultyServer, startFaultyServer } from "../../operator/kube/testing/faulty-server.ts";
-import { isObject, type Json, type JsonObject } from "../../operator/kube/testing/field-ownership.ts";
+import type { JsonObject } from "../../devnet/api-server/json.ts";
+import type { ObjectPath } from "../../testkit/api-server/backend.ts";
+import { FaultyServer } from "../../testkit/api-server/faulty-server.ts";
 import { createHome, type Home } from "./run-cli-process.ts";
 
 export interface Cluster extends Pick<Home, "run" | "start"> {
@@ -22,7 +22,7 @@ export const podResource = "/v1/pods";
 export const mapResource = "/v1/configmaps";
 
 export async function createCluster(): Promise<Cluster> {
-  const server = await startFaultyServer();
+  const server = await FaultyServer.start();
   const home = createHome();
   mkdirSync(join(home.path, ".kube"));
   writeFileSync(join(home.path, ".kube", "config"), server.config.exportConfig());
@@ -34,10 +34,7 @@ export async function createCluster(): Promise<Cluster> {
     start: home.start,
     put(resource, name, fields, namespace) {
       const path = at(resource, name, namespace);
-      const [group, version] = resource.split("/");
-      const metadata = { name, namespace: path.namespace ?? "", ...part(fields["metadata"]) };
-      const whole = { apiVersion: group ? `${group}/${version}` : "v1", kind: "Any", ...fields, metadata };
-      const { status } = server.objects.create(path, whole, "another-manager");
+      const { status } = server.objects.create(path, fields, "another-manager");
       if (status === 409) server.objects.merge(path, fields, "another-manager");
     },
     get(resource, name) {
@@ -50,8 +47,6 @@ export async function createCluster(): Promise<Cluster> {
     },
   };
 }
-
-const part = (value: Json | undefined): JsonObject => (isObject(value) ? value : {});
 
 /** Parses a program's output; throws unless it matches the documented schema exactly, without further fields. */
 export function parseDocumentedOutput<T extends z.ZodType>(schema: T, text: string): z.infer<T> {

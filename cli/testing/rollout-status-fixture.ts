@@ -1,5 +1,5 @@
 /** A blue-green rollout as an operator reports it. */
-import type { JsonObject } from "../../operator/kube/testing/field-ownership.ts";
+import type { JsonObject } from "../../devnet/api-server/json.ts";
 import { regions } from "./swarm-status-fixture.ts";
 
 export const revision = "0123abcd";

@@ -2,7 +2,7 @@
 import { copyFileSync, mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
-import type { JsonObject } from "../../operator/kube/testing/field-ownership.ts";
+import type { JsonObject } from "../../devnet/api-server/json.ts";
 import { type Cluster, podResource, swarmResource } from "./api-server-fixture.ts";
 
 export const quickstartFile: string = join(import.meta.dirname, "../../manifests/quickstart.yaml");

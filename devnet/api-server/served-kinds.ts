@@ -60,7 +60,7 @@ export interface ServedKind {
 
 type KindOverrides = Partial<Omit<ServedKind, "kind" | "admission">> & { readonly admit?: BuiltInAdmission };
 
-function defineBuiltInKind(kind: Kind, { admit = admitAny, ...overrides }: KindOverrides = {}): ServedKind {
+export function defineBuiltInKind(kind: Kind, { admit = admitAny, ...overrides }: KindOverrides = {}): ServedKind {
   return {
     kind,
     singular: kind.kind.toLowerCase(),

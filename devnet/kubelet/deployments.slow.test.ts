@@ -10,7 +10,7 @@ import {
   validatorSwarms,
 } from "../../operator/kube/kinds.ts";
 import type { StoredObject } from "../../operator/kube/object-types-and-accessors.ts";
-import type { JsonObject } from "../../operator/kube/testing/field-ownership.ts";
+import type { JsonObject } from "../api-server/json.ts";
 import { sourcesImage } from "./images.ts";
 import { createKubeletFixture, type KubeletFixture, ready, statusOf } from "./testing/kubelet-fixture.ts";
 

@@ -167,7 +167,12 @@ describe("a pod", () => {
       "ImagePullBackOff",
       "there is no bundle sha256:0000",
     ],
-    ["two containers", { spec: { containers: [] } }, "CreateContainerConfigError", "must be exactly one"],
+    [
+      "two containers",
+      { spec: { containers: ["a", "b"].map((name) => ({ name, image: name })) } },
+      "CreateContainerConfigError",
+      "must be exactly one",
+    ],
   ])("reports the problem with %s", async (_, options, reason, message) => {
     await env.start();
     await env.createMember("quick-a", options);

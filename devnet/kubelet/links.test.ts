@@ -26,7 +26,8 @@ test("each pair of members has a link each way, with the conditions set through 
   await env.start();
   // The test program serves only its metrics port, so peers use that port here.
   const sharePort = (pod: string) => ({
-    ports: ["p2p", "metrics"].map((name) => ({ name, containerPort: env.ports.port(`${pod} metrics`) })),
+    ports: [{ name: "p2p", containerPort: env.ports.port(`${pod} metrics`) }],
+    readinessProbe: { httpGet: { path: "/readyz", port: "p2p" }, periodSeconds: 1 },
   });
   const names = ["quick-a", "quick-b"];
   for (const name of names) await env.createMember(name, { container: sharePort(name) });

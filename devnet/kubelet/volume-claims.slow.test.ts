@@ -4,7 +4,7 @@ import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { watchSyncs } from "../../lib/testing/fsync-spy.ts";
 import { configMaps, persistentVolumeClaims, pods } from "../../operator/kube/kinds.ts";
 import type { StoredObject } from "../../operator/kube/object-types-and-accessors.ts";
-import { statusReply } from "../../operator/kube/testing/api-server-store.ts";
+import { statusError } from "../api-server/responses.ts";
 import { identifyProcess } from "../process-identity.ts";
 import { createKubeletFixture, type KubeletFixture, labelsOf, ready, statusOf } from "./testing/kubelet-fixture.ts";
 import { markerFile } from "./volume-claims.ts";
@@ -57,7 +57,7 @@ describe("a new volume", () => {
     server.admission(({ resource }, body) => {
       if (open || !resource.endsWith("claims") || !JSON.stringify(body).includes('"Bound"')) return undefined;
       refused.resolve();
-      return statusReply(500, "InternalError", "no");
+      return statusError(500, "InternalError", "no");
     });
     await env.start();
     await env.createMember("quick-a");
@@ -147,7 +147,8 @@ describe("a volume", () => {
 
   test("with a name that is unsafe in a path is rejected", async () => {
     await env.start();
-    env.put(persistentVolumeClaims, { metadata: { name: "..", labels: labelsOf("..") }, spec: {} });
+    const metadata = { namespace: "default", name: "..", uid: "1", labels: labelsOf("..") };
+    env.fixture.server.objects.plant({ resource: "/v1/persistentvolumeclaims", ...metadata }, { metadata, spec: {} });
     await expect.poll(() => env.problems.join()).toContain('".." cannot be part of a path');
     expect(statusOf(env.get(persistentVolumeClaims, ".."))).toEqual({});
   });

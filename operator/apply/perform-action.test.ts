@@ -1,9 +1,9 @@
 /** The planner's actions over a real HTTP API, after external edits to the operator's objects. */
 import { afterAll, expect, test } from "vitest";
+import type { JsonObject } from "../../devnet/api-server/json.ts";
 import type { ObjectCache } from "../kube/informers.ts";
 import { configMaps, persistentVolumeClaims, podDisruptionBudgets, pods } from "../kube/kinds.ts";
 import type { Kind } from "../kube/object-types-and-accessors.ts";
-import type { JsonObject } from "../kube/testing/field-ownership.ts";
 import { swarmOf } from "../objects/names.ts";
 import { readLock } from "../objects/state-config-maps.ts";
 import type { Action } from "../plan/actions.ts";
@@ -89,13 +89,13 @@ test("a validator's next pod starts even if its ConfigMap was edited or deleted"
   const written = find(configMaps, name)?.["data"];
 
   edit("/v1/configmaps", name, { data: { "config.json": "{}" } });
-  fixture.server.objects.remove(pathOf("/v1/pods", name), {});
+  fixture.server.objects.remove(pathOf("/v1/pods", name));
   await act({ kind: "release-pod", identity: name, uid: find(pods, name)?.metadata.uid ?? "", ...why });
   expect(await start()).toEqual({ kind: "done" });
   expect(find(configMaps, name)?.["data"]).toEqual(written);
 
   // While the pod runs, a deleted one comes back: the pod could not start again once its node restarts.
-  fixture.server.objects.remove(pathOf("/v1/configmaps", name), {});
+  fixture.server.objects.remove(pathOf("/v1/configmaps", name));
   expect(await updateRunningPods({ ...context, genesis: undefined })).toEqual({ kind: "ensured" });
   expect(find(configMaps, name)?.["data"]).toEqual(written);
 });

@@ -1,10 +1,10 @@
 /** The test creates the Secrets that cert-manager would issue. */
 import { afterEach, beforeEach, expect, test } from "vitest";
+import { statusError } from "../../devnet/api-server/responses.ts";
 import { issueCertificate, makeAuthority } from "../../lib/testing/certificates.ts";
 import { readQuickstart } from "../api/testing/quickstart.ts";
 import { systemClock } from "../kube/clock.ts";
 import { keyOf, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
-import { statusReply } from "../kube/testing/api-server-store.ts";
 import { createFixture, type Fixture } from "../kube/testing/fixture.ts";
 import { createWriter } from "../kube/writer.ts";
 import { createCertificates } from "./swarm-certificates.ts";
@@ -50,12 +50,12 @@ async function issueOwn() {
 
 /** Takes cert-manager's definitions away, with all Certificates. */
 function removeCertManager() {
-  const { objects, admission } = fixture.server;
+  const { objects } = fixture.server;
   for (const { metadata } of objects.list(resource, namespace))
-    objects.remove({ resource, namespace, name: textAt(metadata, "name") }, {});
-  admission((path) =>
+    objects.remove({ resource, namespace, name: textAt(metadata, "name") });
+  fixture.server.admission((path) =>
     path.resource === resource
-      ? statusReply(404, "NotFound", "the server could not find the requested resource")
+      ? statusError(404, "NotFound", "the server could not find the requested resource")
       : undefined,
   );
 }

@@ -1,9 +1,9 @@
 /** Runs of checkpoints over a real HTTP API. */
 import { afterAll, expect, test } from "vitest";
+import { statusError } from "../../devnet/api-server/responses.ts";
 import { checkpoints } from "../api/spec/storage.ts";
 import { createSwarmFixture } from "../apply/testing/swarm-fixture.ts";
 import { persistentVolumeClaims } from "../kube/kinds.ts";
-import { statusReply } from "../kube/testing/api-server-store.ts";
 import { planSwarmCheckpoints, reconcileCheckpoints } from "./reconcile.ts";
 
 const namespace = "bank";
@@ -23,7 +23,7 @@ async function run(size: string, storageClassName = "standard") {
     validators: [],
     events: { report: () => {}, flush: async () => {}, dropped: () => 0 },
   });
-  const started = fixture.server.objects.remove(at("/v1/pods", "checkpoint-mine"), {}).status === 200;
+  const started = fixture.server.objects.remove(at("/v1/pods", "checkpoint-mine")).status === 200;
   const [volume] = all().map((claim) => Object(claim["spec"]));
   return [result.kind, started, volume.resources.requests.storage, volume.storageClassName];
 }
@@ -38,7 +38,7 @@ test("the volume grows with the spec, and stops no run if it is larger, of anoth
   expect(await run("50Gi", "fast")).toEqual(["ensured", true, "80Gi", "standard"]);
   expect(await run("100Gi", "fast")).toEqual(["ensured", true, "100Gi", "standard"]);
   fixture.server.admission(({ resource }) =>
-    resource === "/v1/persistentvolumeclaims" ? statusReply(403, "Forbidden", "its class cannot resize") : undefined,
+    resource === "/v1/persistentvolumeclaims" ? statusError(403, "Forbidden", "its class cannot resize") : undefined,
   );
   expect(await run("200Gi")).toEqual(["ensured", true, "100Gi", "standard"]);
 });

@@ -121,7 +121,7 @@ test("a follower is ready but idle, and reconciles existing objects once it lead
   const bob = start("bob", recordKeys(seen));
   await until(() => bob.controller.ready() === "");
   putConfigMap(fixture, "b", {});
-  fixture.server.objects.remove(pathOfMap("a"), {});
+  fixture.server.objects.remove(pathOfMap("a"));
   await until(() => fixture.server.watches() === 2);
   expect((await bob.metrics.scrape()).text).toContain("operator_queue_depth 0");
   expect(seen).toEqual([]);

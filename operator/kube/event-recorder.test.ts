@@ -50,7 +50,7 @@ test("records the reporter, the message and the object", async () => {
       ...report,
       reportingController: "example.org/operator",
       reportingInstance: "ann",
-      regarding: { kind: "ConfigMap", name: "a", namespace: "swarm", uid: "uid-1" },
+      regarding: { kind: "ConfigMap", name: "a", namespace: "swarm", uid: object("a").metadata.uid },
     },
   ]);
 });
@@ -86,7 +86,7 @@ test("a series continues after the server has deleted its Event", async () => {
   const about = object("a");
   events.report(about, report);
   await events.flush();
-  fixture.server.objects.remove({ resource: "events.k8s.io/v1/events", namespace: "swarm", name: "a.id1" }, {});
+  fixture.server.objects.remove({ resource: "events.k8s.io/v1/events", namespace: "swarm", name: "a.id1" });
   events.report(about, report);
   await events.flush();
   expect(stored()).toMatchObject([{ metadata: { name: "a.id1" }, series: { count: 2 } }]);

@@ -65,7 +65,7 @@ describe("a term", () => {
 
   test.each([
     ["is taken by force", () => void fixture.server.objects.merge(lease, { spec: { holderIdentity: "eve" } }, "eve")],
-    ["is deleted", () => void fixture.server.objects.remove(lease, {})],
+    ["is deleted", () => void fixture.server.objects.remove(lease)],
   ])("ends when the lease %s", async (_, act) => {
     const ann = election.add({ name: "ann" });
     await election.pass(3_000);
@@ -99,7 +99,7 @@ test("no candidate acquires a deleted lease while its holder is still acting", a
   await election.pass(250);
   election.add({ name: "bob" });
   await election.pass(5_000);
-  fixture.server.objects.remove(lease, {});
+  fixture.server.objects.remove(lease);
   await election.pass(20_000, () => expect(election.acting().length).toBeLessThanOrEqual(1));
   expect(election.acting()).toHaveLength(1);
 });

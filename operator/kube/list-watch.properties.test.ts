@@ -5,11 +5,11 @@
 import { setImmediate } from "node:timers/promises";
 import fc from "fast-check";
 import { expect, test } from "vitest";
+import type { Fault, Verb } from "../../testkit/api-server/faults.ts";
 import { systemClock } from "./clock.ts";
 import type { Change } from "./informer-cache.ts";
 import { startListWatch } from "./list-watch.ts";
 import type { StoredObject } from "./object-types-and-accessors.ts";
-import type { Fault, Verb } from "./testing/faults.ts";
 import { configMaps, createFixture, type Fixture, pathOfMap, putConfigMap } from "./testing/fixture.ts";
 import { until } from "./testing/until.ts";
 
@@ -110,7 +110,7 @@ async function perform(
     case "put":
       return putConfigMap(fixture, one.name, { value: one.value });
     case "remove":
-      return void fixture.server.objects.remove(pathOfMap(one.name), {});
+      return void fixture.server.objects.remove(pathOfMap(one.name));
     case "fault":
       return fixture.server.inject(one.verb, one.fault);
     case "bookmark":

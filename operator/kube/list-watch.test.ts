@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import type { Fault } from "../../testkit/api-server/faults.ts";
 import { type ApiClient, createFailure } from "./api-client.ts";
 import { systemClock } from "./clock.ts";
 import type { Change } from "./informer-cache.ts";
@@ -9,7 +10,6 @@ import {
   type Observation,
   startListWatch,
 } from "./list-watch.ts";
-import type { Fault } from "./testing/faults.ts";
 import { configMaps, createFixture, type Fixture, pathOfMap, putConfigMap } from "./testing/fixture.ts";
 import { createManualTime } from "./testing/manual-clock.ts";
 import { until } from "./testing/until.ts";
@@ -52,19 +52,19 @@ async function startWatching() {
 }
 
 /** Builds a client that calls `hook` before each request. */
-function onRequest(hook: () => void): ApiClient {
+function onRequest(hook: () => unknown): ApiClient {
   return {
     ...fixture.api,
-    request(request) {
-      hook();
+    async request(request) {
+      await hook();
       return fixture.api.request(request);
     },
   };
 }
 
-function compactWith(name: string): void {
+async function compactWith(name: string): Promise<void> {
   putConfigMap(fixture, name, {});
-  fixture.server.objects.compact();
+  await fixture.server.objects.compact();
 }
 
 const sent = (verb: string) => fixture.server.requests.filter((request) => request.verb === verb);
@@ -88,8 +88,8 @@ describe("list", () => {
   });
 
   test("items get the type that lists leave out, and lose their managed fields", async () => {
-    putConfigMap(fixture, "a", { colour: "red" });
-    fixture.server.objects.merge(pathOfMap("a"), { metadata: { managedFields: [{ manager: "x" }] } }, "x");
+    const metadata = { name: "a", namespace: "swarm", uid: "1", managedFields: [{ manager: "x" }] };
+    fixture.server.objects.plant(pathOfMap("a"), { metadata, data: { colour: "red" } });
     const { listWatch } = start();
     await listWatch.synced;
     const object = listWatch.store.get("swarm/a");
@@ -141,7 +141,7 @@ describe("watch", () => {
     await listWatch.synced;
     putConfigMap(fixture, "a", { n: "1" });
     putConfigMap(fixture, "a", { n: "2" });
-    fixture.server.objects.remove(pathOfMap("a"), {});
+    fixture.server.objects.remove(pathOfMap("a"));
     putConfigMap(fixture, "a", { n: "3" });
     await until(() => changes.length === 4);
     expect(history()).toEqual(["added", "updated", "deleted", "added"].map((kind) => `${kind} swarm/a`));
@@ -154,7 +154,7 @@ describe("watch", () => {
     fixture.server.inject("list", { kind: "hold" });
     const refreshed = listWatch.refresh();
     await until(() => fixture.server.held() === 1);
-    fixture.server.objects.remove(pathOfMap("a"), {});
+    fixture.server.objects.remove(pathOfMap("a"));
     putConfigMap(fixture, "a", {});
     fixture.server.release();
     await refreshed;
@@ -164,8 +164,8 @@ describe("watch", () => {
   test("a bookmark advances the resume version, so an unrelated compaction causes no relist", async () => {
     await startWatching();
     putConfigMap(fixture, "elsewhere", {}, "other");
-    fixture.server.objects.compact();
-    fixture.server.bookmark();
+    await fixture.server.objects.compact();
+    await fixture.server.bookmark();
     fixture.server.dropWatches();
     await until(() => sent("watch").length === 2 && fixture.server.watches() === 1);
     expect(sent("watch")[1]?.query.get("resourceVersion")).toBe(String(fixture.server.objects.version()));
@@ -223,9 +223,9 @@ describe("watch", () => {
     fixture.server.partition("test");
     fixture.server.dropWatches();
     await until(() => fixture.server.held() === 1);
-    fixture.server.objects.remove(pathOfMap("a"), {});
+    fixture.server.objects.remove(pathOfMap("a"));
     putConfigMap(fixture, "c", {});
-    fixture.server.objects.compact();
+    await fixture.server.objects.compact();
     fixture.server.heal("test");
     await until(() => listWatch.store.get("swarm/c") !== undefined);
     expect(history()).toEqual(["added swarm/a", "added swarm/b", "deleted swarm/a", "added swarm/c"]);
@@ -234,8 +234,7 @@ describe("watch", () => {
   test("relists when the server was restored from a backup", async () => {
     putConfigMap(fixture, "a", {});
     const { listWatch, observed, history } = await startWatching();
-    fixture.server.objects.restore();
-    fixture.server.dropWatches();
+    await fixture.server.restore();
     await until(() => sent("list").length === 2 && fixture.server.watches() === 1);
     expect(observed.some(({ kind }) => kind === "expired")).toBe(true);
     putConfigMap(fixture, "b", {});
@@ -300,7 +299,7 @@ describe("time", () => {
     await until(() => fixture.server.watches() === 1 && clock.waiting().includes(9_000));
     time.advance(8_999);
     putConfigMap(fixture, "elsewhere", {}, "other");
-    fixture.server.bookmark();
+    await fixture.server.bookmark();
     const dueBefore = time.now() + 1;
     await until(() => time.nextDue(clock) > dueBefore);
     time.advance(8_999);

@@ -1,7 +1,8 @@
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { statusError } from "../../devnet/api-server/responses.ts";
 import { createFailure, failureFromStatus } from "./api-client.ts";
+import { services } from "./kinds.ts";
 import { readObject, type StoredObject } from "./object-types-and-accessors.ts";
-import { statusReply } from "./testing/api-server-store.ts";
 import { configMap, configMaps, createFixture, type Fixture, pathOfMap, putConfigMap } from "./testing/fixture.ts";
 import { classifyFailure, createWriter, type Writer } from "./writer.ts";
 
@@ -47,7 +48,7 @@ describe("apply", () => {
 
   test("with a uid neither creates nor touches another object of the same name", async () => {
     const { metadata } = await applied("a", {});
-    fixture.server.objects.remove(pathOfMap("a"), {});
+    fixture.server.objects.remove(pathOfMap("a"));
     const object = { ...configMap("a", { x: "1" }), metadata };
     const precondition = { kind: "conflict", conflict: { kind: "precondition" } };
     expect(await writer.apply(configMaps, object)).toMatchObject(precondition);
@@ -57,12 +58,14 @@ describe("apply", () => {
   });
 
   test("a status goes to the subresource and leaves the rest alone", async () => {
-    await applied("a", { x: "1" });
-    const object = { ...configMap("a", { x: "2" }), status: { seen: true } };
-    expect((await writer.applyStatus(configMaps, object)).kind).toBe("applied");
-    expect(fixture.server.objects.get(pathOfMap("a")).body).toMatchObject({ data: { x: "1" }, status: { seen: true } });
+    const path = { resource: "/v1/services", namespace: "swarm", name: "a" };
+    fixture.server.objects.create(path, { spec: { x: 1 } }, "other");
+    const metadata = { name: "a", namespace: "swarm" };
+    const object = { apiVersion: "v1", kind: "Service", metadata, spec: { x: 2 }, status: { seen: true } };
+    expect((await writer.applyStatus(services, object)).kind).toBe("applied");
+    expect(fixture.server.objects.get(path).body).toMatchObject({ spec: { x: 1 }, status: { seen: true } });
     expect(
-      await writer.applyStatus(configMaps, { ...object, metadata: { name: "b", namespace: "swarm" } }),
+      await writer.applyStatus(services, { ...object, metadata: { name: "b", namespace: "swarm" } }),
     ).toMatchObject({ kind: "gone" });
   });
 });
@@ -119,7 +122,7 @@ test("nothing is sent without leadership", async () => {
 
 test("an admission rule's refusal names its fields", async () => {
   const causes = [{ reason: "FieldValueInvalid", field: "data.x", message: "x must be small" }];
-  fixture.server.admission(() => statusReply(422, "Invalid", "ConfigMap is invalid", { causes }));
+  fixture.server.admission(() => statusError(422, "Invalid", "ConfigMap is invalid", { causes }));
   expect(await writer.apply(configMaps, configMap("a"))).toMatchObject({
     kind: "invalid",
     causes: [{ field: "data.x", message: "x must be small" }],

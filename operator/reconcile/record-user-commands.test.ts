@@ -60,7 +60,7 @@ test("a name that a client could have forged is not trusted", async () => {
 
 test("a deletion is recorded too, though only the devnet's local user can be named", async () => {
   merge({ metadata: { finalizers: ["validatorswarm.io/swarm"] } });
-  fixture.server.objects.remove(path, {});
+  fixture.server.objects.remove(path);
   const order = "delete the swarm";
   expect(await reconcileOnce(undefined, () => false)).toEqual([]);
   expect(await reconcileOnce()).toEqual([{ order, by: "", source: "not known" }]);

@@ -30,6 +30,14 @@ export function startModelKubelet(api: ApiClient, signal: AbortSignal): { readon
       signal,
       deadlineMs: 5_000,
     });
+  const endGracePeriod = ({ metadata: { namespace, name, uid } }: StoredObject) =>
+    void api.request({
+      method: "DELETE",
+      path: pathOf(pods, namespace, name),
+      body: { type: "application/json", value: { gracePeriodSeconds: 0, preconditions: { uid } } },
+      signal,
+      deadlineMs: 5_000,
+    });
 
   const pod = (object: StoredObject) => {
     const { metadata, spec, status } = object;
@@ -41,7 +49,10 @@ export function startModelKubelet(api: ApiClient, signal: AbortSignal): { readon
       if (!deleting) patch(pods, object, { spec: { nodeName: "model" } });
       return;
     }
-    if (textAt(status, "phase") === phase) return;
+    if (textAt(status, "phase") === phase) {
+      if (deleting) endGracePeriod(object);
+      return;
+    }
     const ready = phase === "Running";
     const waiting = isMissing ? { waiting: { reason: "ImagePullBackOff" } } : { running: {} };
     const state = deleting ? { terminated: { exitCode: 0 } } : waiting;

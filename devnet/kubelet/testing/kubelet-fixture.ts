@@ -12,10 +12,10 @@ import {
   readObject,
   type StoredObject,
 } from "../../../operator/kube/object-types-and-accessors.ts";
-import type { ObjectPath } from "../../../operator/kube/testing/api-server-store.ts";
-import type { JsonObject } from "../../../operator/kube/testing/field-ownership.ts";
 import { createFixture, type Fixture } from "../../../operator/kube/testing/fixture.ts";
+import type { ObjectPath } from "../../../testkit/api-server/backend.ts";
 import { createAddresses } from "../../addresses.ts";
+import type { JsonObject } from "../../api-server/json.ts";
 import { createLinks, type Links } from "../../links/links.ts";
 import { killOrphans } from "../../pid-files.ts";
 import { openPortAllocator, type PortAllocator } from "../../port-allocator.ts";
@@ -104,7 +104,7 @@ export async function createKubeletFixture(): Promise<KubeletFixture> {
     get,
     waitFor,
     patch: (kind, name, patch) => void objects.merge(pathOf(kind, name), patch, "test"),
-    remove: (kind, name) => void objects.remove(pathOf(kind, name), {}),
+    remove: (kind, name) => void objects.remove(pathOf(kind, name)),
     async start() {
       await killOrphans(kubeletLayout(directory).run);
       const kubelet = await startKubelet({

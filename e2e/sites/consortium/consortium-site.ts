@@ -8,10 +8,10 @@ import { type DevnetSite, startSite } from "../../../devnet/sites/site.ts";
 import { runProcess } from "../../../lib/testing/run-process.ts";
 import type { ValidatorSwarmStatus } from "../../../operator/api/status.ts";
 import type { ControlPlane } from "../../../testkit/control-plane/control-plane.ts";
+import { startRealControlPlane } from "../../../testkit/control-plane/devnet-node.ts";
 import { install } from "../../../testkit/programs.ts";
 import { waitForCondition } from "../../../testkit/wait.ts";
 import { root } from "../../../tools/image/bundle.ts";
-import { startRealControlPlane } from "./real-control-plane.ts";
 
 export interface Site extends DevnetSite {
   /** Undefined for a site on the embedded API server. */

@@ -1,10 +1,11 @@
 /** Common fixture of the tests: a faulty server, clients and helpers for config maps. */
+
+import type { JsonObject } from "../../../devnet/api-server/json.ts";
+import type { ObjectPath } from "../../../testkit/api-server/backend.ts";
+import { FaultyServer } from "../../../testkit/api-server/faulty-server.ts";
 import { type ApiClient, createApiClient } from "../api-client.ts";
 import { type Clock, systemClock } from "../clock.ts";
 import type { KubeObject } from "../object-types-and-accessors.ts";
-import type { ObjectPath } from "./api-server-store.ts";
-import { type FaultyServer, startFaultyServer } from "./faulty-server.ts";
-import type { JsonObject } from "./field-ownership.ts";
 
 export { configMaps } from "../kinds.ts";
 
@@ -18,7 +19,7 @@ export interface Fixture {
 }
 
 export async function createFixture(options: { readonly maxLineBytes?: number } = {}): Promise<Fixture> {
-  const server = await startFaultyServer();
+  const server = await FaultyServer.start();
   const stop = new AbortController();
   const clients: ApiClient[] = [];
   const client = (userAgent: string, clock: Clock = systemClock) => {

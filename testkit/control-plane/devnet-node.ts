@@ -1,10 +1,10 @@
 import { join } from "node:path";
-import { type ApiClient, createApiClient } from "../../../operator/kube/api-client.ts";
-import { systemClock } from "../../../operator/kube/clock.ts";
-import { KubeConfig } from "../../../operator/kube/kube-config.ts";
-import { isRecord, textAt } from "../../../operator/kube/object-types-and-accessors.ts";
-import { type ControlPlane, startControlPlane } from "../../../testkit/control-plane/control-plane.ts";
-import { root } from "../../../tools/image/bundle.ts";
+import { type ApiClient, createApiClient } from "../../operator/kube/api-client.ts";
+import { systemClock } from "../../operator/kube/clock.ts";
+import { KubeConfig } from "../../operator/kube/kube-config.ts";
+import { isRecord, textAt } from "../../operator/kube/object-types-and-accessors.ts";
+import { root } from "../../tools/image/bundle.ts";
+import { type ControlPlane, startControlPlane } from "./control-plane.ts";
 
 /** Resolves when the CRDs are served. */
 export async function startRealControlPlane(): Promise<ControlPlane & { readonly api: ApiClient }> {

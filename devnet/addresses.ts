@@ -23,7 +23,7 @@ export interface Addresses {
 }
 
 /** Maps pods to ports of the allocator, stable across restarts. Its functions throw `NoPortsLeft`. */
-export function createAddresses(allocator: PortAllocator): Addresses {
+export function createAddresses(allocator: Pick<PortAllocator, "port" | "uses" | "release">): Addresses {
   const other = (pod: string, port: string) => allocator.port(`${pod} ${port}`);
   return {
     other,

@@ -201,6 +201,16 @@ export async function applyDefaultDeny(suite: Suite, host: string): Promise<void
       egress: [{}],
     },
   };
+  await applyPolicies(suite, specs);
+}
+
+/** Lets this machine read blocks in a cluster that sees it under an unknown address. */
+export function openValidatorsToHosts(suite: Suite): Promise<void> {
+  const podSelector = { matchLabels: swarmLabels(swarm, "validator") };
+  return applyPolicies(suite, { hosts: { podSelector, ingress: [{ ports: [{ port: "rpc", protocol: "TCP" }] }] } });
+}
+
+async function applyPolicies(suite: Suite, specs: Readonly<Record<string, object>>): Promise<void> {
   const items = Object.entries(specs).map(([name, spec]) => ({
     apiVersion: "networking.k8s.io/v1",
     kind: "NetworkPolicy",

@@ -8,7 +8,6 @@ import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { parseAllDocuments } from "yaml";
 import { findFreePorts } from "../../testkit/control-plane/control-plane.ts";
-import { install } from "../../testkit/programs.ts";
 import { pollUntil } from "./api/api-clients-fixture.ts";
 import { createHostService } from "./host-service.ts";
 import { type Prometheus, startPrometheus } from "./monitoring/prometheus.ts";
@@ -65,16 +64,12 @@ async function startScraper(
   port: number,
   exporterPort: number,
 ): Promise<Prometheus> {
-  const prometheus = install("prometheus");
   const bank = {
     job_name: "bank",
     static_configs: [{ targets: [`127.0.0.1:${exporterPort}`], labels: { namespace } }],
   };
   const config = { global: { scrape_interval: "2s" }, scrape_configs: [...buildScrapeJobs(plane.kubeconfig), bank] };
-  return startPrometheus({
-    ...{ binary: prometheus, directory: join(plane.directory, "prometheus"), port },
-    ...{ config, rules: { groups: [] } },
-  });
+  return startPrometheus({ directory: join(plane.directory, "prometheus"), port, config, rules: { groups: [] } });
 }
 
 /** Waits until all validators, gateways and operators are scraped; resolves with their number. */
@@ -124,9 +119,9 @@ function loadAutoscalers(): object {
 }
 
 /** Starts sending files without ending them, like banks with slow connections. */
-function holdUploadsOpen({ gateways, ca, bank }: ScenarioContext): readonly ClientRequest[] {
+function holdUploadsOpen({ gateways, bank }: ScenarioContext): readonly ClientRequest[] {
   const agents = [...bank.clients.values()].map(
-    ({ certificate: cert, key }) => new Agent({ ca, cert, key, servername: gatewayHost }),
+    ({ certificate: cert, key }) => new Agent({ ca: bank.authority.certificate, cert, key, servername: gatewayHost }),
   );
   return Array.from({ length: openUploads }, (_, n) => {
     const options = {

@@ -4,12 +4,16 @@ import { join } from "node:path";
 import { startStopwatch } from "../../lib/testing/cpu-speed-clock.ts";
 import { runProcess } from "../../lib/testing/run-process.ts";
 import { assertSymptoms, copyExperiments, findExceededBounds } from "../../testkit/faults/chaos-experiments.ts";
+import { sized } from "../../testkit/size.ts";
 import { installChaosMeshChart, installCompiledChaosMesh } from "./cluster/chaos-mesh.ts";
 import { namespace, swarm } from "./production-manifest-fixture.ts";
 import type { ScenarioContext } from "./scenario-context.ts";
 
 const root = join(import.meta.dirname, "../..");
-const experiments = ["pod-kill", "container-kill", "pod-failure", "region-partition"];
+const experiments = sized({
+  usual: ["container-kill", "region-partition"],
+  long: ["pod-kill", "container-kill", "pod-failure", "region-partition"],
+});
 
 export async function testChaosExperiments({ suite, cluster, isLocal }: ScenarioContext): Promise<string> {
   const run = (...files: readonly string[]) =>

@@ -1,4 +1,4 @@
-/** The cluster of the Kubernetes suites: one on this machine, or an existing one. */
+/** The cluster of the suite: one on this machine, or an existing one. */
 import { cpSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { useCleanup, useFailureCheck } from "../../testkit/scenario.ts";
@@ -9,7 +9,8 @@ import { namespace } from "./production-manifest-fixture.ts";
 import { loadReleases } from "./upgrade.ts";
 
 /**
- * Admin kubeconfig of an existing, disposable cluster: nothing is uninstalled. Its nodes have the labels of kind.yaml.
+ * Admin kubeconfig of an existing, disposable cluster: nothing is uninstalled. Its nodes have the labels of kind.yaml,
+ * and this machine has routes to its pods.
  */
 export const existingKubeconfig = process.env["E2E_KUBECONFIG"];
 /** Loads an OCI archive, passed as its last argument, into every node of the existing cluster. */
@@ -23,14 +24,14 @@ const output = join(import.meta.dirname, "../output/kubernetes");
 export function useCluster() {
   const defer = useCleanup();
   const hasFailed = useFailureCheck();
-  return async ({ withNextRelease }: { readonly withNextRelease: boolean }) => {
+  return async () => {
     const began = performance.now();
     const { cluster, own } = await openCluster();
     defer(() => cluster.stop());
     const suite = createSuite(cluster.plane);
     defer(() => suite.close());
     defer(() => hasFailed() && saveDiagnostics(cluster, own));
-    await loadReleases(cluster, withNextRelease);
+    await loadReleases(cluster);
     console.log(`a cluster of ${cluster.nodes.length} nodes in ${((performance.now() - began) / 1_000).toFixed(1)} s`);
     return { suite, cluster, own };
   };

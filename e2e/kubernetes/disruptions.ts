@@ -57,12 +57,6 @@ export async function testNodeLoss({ suite, cluster, watcher }: LocalScenarioCon
   return `${node.name} of ${node.region} was cut off for ${outageMs} ms; every seat votes ${recoveryMs} ms after it was back`;
 }
 
-export async function testPodDeletion(context: ScenarioContext): Promise<string> {
-  const [victim] = await listValidatorPods(context.suite);
-  const { name = "" } = victim?.metadata ?? {};
-  return `${name} votes again after ${await replacePod(context, name)} ms, with its keys and volume`;
-}
-
 /** Deletes a pod and waits until another pod of the same identity votes; resolves with the milliseconds it took. */
 async function replacePod({ suite, watcher }: ScenarioContext, name: string): Promise<number> {
   const started = performance.now();

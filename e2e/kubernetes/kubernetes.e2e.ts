@@ -1,30 +1,25 @@
 /**
- * `npm run e2e`: the product as a bank installs it, in six regions of a real Kubernetes: the chart, the manifest,
+ * The product as a bank installs it, in six regions of a real Kubernetes: the chart, the manifest,
  * payments through the gateways from outside, while machines, pods, disks and releases fail or are replaced.
  * Needs root, Go the first time, and Linux with cgroup v1; installs the rest on Debian. Most scenarios also work on an
  * existing cluster, for instance of kind (see cluster-fixture.ts).
  */
 import assert from "node:assert/strict";
-import { afterAll, beforeAll, describe, test } from "vitest";
+import { beforeAll, describe, test } from "vitest";
 import { startStopwatch } from "../../lib/testing/cpu-speed-clock.ts";
+import { install } from "../../testkit/programs.ts";
 import { scenario, useCleanup } from "../../testkit/scenario.ts";
-import { applyDefaultDeny, testNetworkAccess, testSecretAccess } from "./access-control.ts";
+import { isLong } from "../../testkit/size.ts";
+import { applyDefaultDeny, openValidatorsToHosts, testNetworkAccess, testSecretAccess } from "./access-control.ts";
 import { testAutoscaling } from "./autoscaling.ts";
 import { testChaosExperiments } from "./chaos.ts";
-import type { Cluster } from "./cluster/cluster.ts";
 import { existingKubeconfig, useCluster } from "./cluster-fixture.ts";
-import {
-  testDrain,
-  testNodeLoss,
-  testOperatorDeletion,
-  testPodDeletion,
-  testScale,
-  testVolumeLoss,
-} from "./disruptions.ts";
+import { testDrain, testNodeLoss, testOperatorDeletion, testScale, testVolumeLoss } from "./disruptions.ts";
 import { applySwarm, gatewayAddresses, installChart } from "./install.ts";
-import { openTerminal } from "./on-call-shell-fixture.ts";
+import { testFirstPayment } from "./install-guide-walkthrough.ts";
+import { openTerminal, terminalOf } from "./on-call-shell-fixture.ts";
 import { startPayments } from "./payment-load.ts";
-import { openBank } from "./production-manifest-fixture.ts";
+import { namespace, openBank, swarm } from "./production-manifest-fixture.ts";
 import {
   testCertificateRotation,
   testDisasterRecovery,
@@ -37,93 +32,74 @@ import { watchBlocks, watchSwarm } from "./swarm-watcher.ts";
 import { testTracing } from "./tracing.ts";
 import { testUpgrade } from "./upgrade.ts";
 
-/** `own` scenarios need a cluster whose nodes run on this machine. */
-type Scenario = { readonly title: string } & (
-  | { readonly run: (context: ScenarioContext) => Promise<string> }
-  | { readonly own: (context: LocalScenarioContext) => Promise<string> }
-);
-
-const scenarios: Readonly<Record<string, Scenario>> = {
-  "network-access": {
-    title: "clients without a certificate are rejected; pods reach only what NetworkPolicies allow",
-    run: testNetworkAccess,
-  },
-  keys: { title: "an account without a role reads no keys", run: testSecretAccess },
-  "pod-delete": { title: "a validator's pod is deleted", run: testPodDeletion },
-  "operator-delete": { title: "the operators are deleted", run: testOperatorDeletion },
-  "node-loss": { title: "a region's only node is lost and comes back", own: testNodeLoss },
-  "volume-loss": { title: "a validator's volume is lost", run: testVolumeLoss },
-  drain: { title: "a node is drained; an eviction beyond the budget is refused", run: testDrain },
-  chaos: { title: "experiments of chaos/, injected by Chaos Mesh", run: testChaosExperiments },
-  scale: { title: "kubectl scale, one seat more and back", run: testScale },
-  tracing: { title: "a payment produces one end-to-end trace at a real receiver", own: testTracing },
-  autoscaling: { title: "autoscalers of gateways and seats, driven by Prometheus metrics", own: testAutoscaling },
-  runbooks: { title: "the diagnostic commands of operations/on-call.md and every runbook", run: testRunbooks },
-  governance: { title: "funding an account, onboarding a bank, rotating a governance key", run: testGovernance },
-  replacement: { title: "a seat gets new keys", run: testSeatReplacement },
-  certificates: { title: "every certificate is replaced, and their authority", own: testCertificateRotation },
-  upgrade: { title: "a new release, blue-green, and back", run: testUpgrade },
-};
-/** A low rate, because two cores run seven nodes and sixteen validators while a release is replaced. */
-const loadIntervalMs = 5_000;
-const paymentsPerFile = 20;
 /** Longest allowed pause between commits when one region fails, ms of the reference machine. */
 const maxCommitGapMs = 15_000;
 
 const openCluster = useCluster();
-const defer = useCleanup();
+let opened: Awaited<ReturnType<typeof openCluster>>;
 let context: ScenarioContext;
-let own: Cluster | undefined;
-let pay: (gateways: readonly string[]) => ReturnType<typeof startPayments>;
-let payments: ReturnType<typeof startPayments>;
 let blocks: ReturnType<typeof watchBlocks>;
 
 beforeAll(async () => {
-  const { suite, cluster, own: local } = await openCluster({ withNextRelease: true });
-  own = local;
-  const bank = await openBank(suite, openTerminal(suite));
-  console.log(`the chart is installed, with helm test: ${await installChart(suite)}`);
-  if (own) await applyDefaultDeny(suite, own.host);
-  const watcher = watchSwarm(suite);
-  defer(() => watcher.stop());
-  console.log(`manifests/production/ is applied: ${await applySwarm(suite, watcher, bank)}`);
-  const [[from, client] = []] = bank.clients;
-  if (!from || !client) throw new Error("the bank has no client");
-  const gateways = await gatewayAddresses(suite, cluster);
-  const ca = bank.authority.certificate;
-  pay = (to) => startPayments({ gateways: to, ca, client, from, intervalMs: loadIntervalMs, paymentsPerFile });
-  context = { suite, cluster, isLocal: own !== undefined, watcher, bank, gateways, ca, client };
+  opened = await openCluster();
+  openTerminal(opened.suite);
 });
 
-/** Runs a scenario under load, and checks that every file accepted meanwhile has settled. */
-const underLoad = (title: string, act: () => Promise<string>) =>
+scenario("first-payment: from an empty cluster to a settled payment, and back", () => testFirstPayment(opened.suite));
+
+/** Runs a scenario while a bank pays from outside, and checks that every payment settles once. */
+function underLoad(title: string, act: (context: ScenarioContext) => Promise<string>): void {
   scenario(title, async () => {
+    using payments = startPayments(context);
+    await payments.accepted(1);
     const watch = startStopwatch();
-    const summary = await act();
-    const settled = await payments.waitForSettlement();
+    const summary = await act(context);
+    await payments.expectSettledOnce({ balances: false });
     const gap = await blocks.longestGap();
     assert(gap <= maxCommitGapMs * watch().slowdown, `commits stalled for ${gap} ms. ${summary}`);
-    return `${summary}\n        ${settled * paymentsPerFile} payments settled, none lost; longest commit gap ${gap} ms`;
+    return `${summary}\n        ${payments.uetrs.length} payments settled once; longest commit gap ${gap} ms`;
   });
+}
 
-describe("under load", () => {
+/** For scenarios that need nodes on this machine. */
+function underLoadHere(title: string, act: (context: LocalScenarioContext) => Promise<string>): void {
+  if (existingKubeconfig === undefined) underLoad(title, () => act({ ...context, cluster: opened.own! }));
+  else test(title, ({ skip }) => skip("the nodes of E2E_KUBECONFIG are out of reach"));
+}
+
+describe("production", () => {
+  const defer = useCleanup();
   beforeAll(async () => {
-    payments = pay(context.gateways);
-    blocks = watchBlocks(context.suite);
-    while (payments.accepted() < 3) await new Promise((resolve) => setTimeout(resolve, loadIntervalMs));
+    const { suite, cluster, own } = opened;
+    // Compiling them later would stall the swarm.
+    if (own) for (const name of ["chaos-controller-manager", "chaos-daemon", "chaos-mesh-crds"] as const) install(name);
+    if (own && isLong) install("prometheus");
+    const bank = await openBank(suite, terminalOf(suite));
+    console.log(`the chart is installed, with helm test: ${await installChart(suite)}`);
+    await (own ? applyDefaultDeny(suite, own.host) : openValidatorsToHosts(suite));
+    const watcher = watchSwarm(suite, namespace, swarm);
+    defer(watcher.stop);
+    console.log(`manifests/production/ is applied: ${await applySwarm(suite, watcher, bank)}`);
+    const gateways = await gatewayAddresses(suite, cluster);
+    context = { suite, cluster, isLocal: own !== undefined, watcher, bank, gateways };
+    blocks = watchBlocks(suite);
   });
-  afterAll(() => payments.stop());
 
-  underLoad("payments: pacs.008 files from outside, until settled", async () => `${payments.accepted()} files`);
-  for (const [name, each] of Object.entries(scenarios)) {
-    const title = `${name}: ${each.title}`;
-    if ("run" in each) underLoad(title, () => each.run(context));
-    else if (existingKubeconfig === undefined) underLoad(title, () => each.own({ ...context, cluster: own! }));
-    else test.skip(title, () => {});
-  }
+  underLoad("network-access: no client without a certificate, no pod beyond its NetworkPolicy", testNetworkAccess);
+  underLoad("keys: an account without a role reads no keys", testSecretAccess);
+  underLoad("pod-delete: a validator's pod is deleted together with the operators", testOperatorDeletion);
+  underLoadHere("node-loss: a region's only node is lost and comes back", testNodeLoss);
+  if (isLong) underLoad("volume-loss: a validator's volume is lost", testVolumeLoss);
+  underLoad("drain: a node is drained; an eviction beyond the budget is refused", testDrain);
+  underLoad("chaos: experiments of chaos/, injected by Chaos Mesh", testChaosExperiments);
+  if (isLong) underLoad("scale: kubectl scale, one seat more and back", testScale);
+  underLoadHere("tracing: a payment produces one end-to-end trace at a real receiver", testTracing);
+  if (isLong) underLoadHere("autoscaling: gateways and seats follow Prometheus' metrics", testAutoscaling);
+  underLoad("runbooks: the diagnostic commands of operations/on-call.md and every runbook", testRunbooks);
+  underLoad("governance: funding an account, onboarding a bank, rotating a governance key", testGovernance);
+  if (isLong) underLoad("replacement: a seat gets new keys", testSeatReplacement);
+  underLoadHere("certificates: every certificate is replaced, and their authority", testCertificateRotation);
+  underLoad("upgrade: a new release, blue-green, and back", testUpgrade);
+  // Loses the payments since the checkpoint, so it comes last and without load.
+  if (isLong) scenario("disaster: a new swarm goes on from a checkpoint", () => testDisasterRecovery(context));
 });
-
-// Loses the payments since the checkpoint, so it comes last and without load.
-scenario("disaster: more than F volumes are lost; a new swarm goes on from a checkpoint", () =>
-  testDisasterRecovery(context, pay),
-);

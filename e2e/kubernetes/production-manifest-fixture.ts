@@ -34,7 +34,7 @@ export interface Bank {
   /** Issues a client certificate for the subject that the chain has for an institution. */
   readonly issueClient: (subject: string) => Promise<IssuedCertificate>;
   /** Client certificates by BIC. */
-  readonly clients: ReadonlyMap<string, IssuedCertificate>;
+  readonly clients: Map<string, IssuedCertificate>;
 }
 
 const smallArchive = {
@@ -74,7 +74,7 @@ export async function openBank({ kubectl }: Suite, terminal: Terminal): Promise<
   spec.consensus = { ...spec.consensus, idleInterval: 10_000 };
   // There are few files, so all are traced.
   spec.monitoring.tracing.samplePercent = 100;
-  // This suite has no object store; `e2e:rollouts` has one.
+  // This suite has no object store; `faults` has one.
   spec.checkpoints = { ...spec.checkpoints, destination: { pvc: { size: "1Gi" } } };
   spec.archive = { ...spec.archive, ...smallArchive };
 

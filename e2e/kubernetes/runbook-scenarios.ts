@@ -13,7 +13,7 @@ import { runDocCommands } from "../../testkit/docs/command-runner.ts";
 import { bodyOf, pollUntil } from "./api/api-clients-fixture.ts";
 import { gatewayAddresses } from "./install.ts";
 import { terminalOf } from "./on-call-shell-fixture.ts";
-import { type Payments, startPayments } from "./payment-load.ts";
+import { startPayments } from "./payment-load.ts";
 import { gateway, namespace, swarm } from "./production-manifest-fixture.ts";
 import type { ScenarioContext } from "./scenario-context.ts";
 import { isReconciled, listValidatorPods } from "./swarm-watcher.ts";
@@ -42,7 +42,7 @@ const newBank = { bic: "QSWNNL2AXXX", subject: "CN=payments,O=Another Bank,C=NL"
  * Adds another bank, which pays. Then replaces a governance key, the operator's and a bank's; everything has to work
  * with the new ones.
  */
-export async function testGovernance({ suite, bank, gateways, ca }: ScenarioContext): Promise<string> {
+export async function testGovernance({ suite, bank, gateways }: ScenarioContext): Promise<string> {
   const started = performance.now();
   await runDocCommands("operations/governance.md", terminalOf(suite));
   const set = ["-n", namespace, `statefulset/${gateway}`];
@@ -51,14 +51,10 @@ export async function testGovernance({ suite, bank, gateways, ca }: ScenarioCont
     (await suite.kubectl(served)).includes("institutions"),
   );
   await suite.kubectl(["rollout", "status", ...set, "--timeout=5m"]);
-  const client = await bank.issueClient(newBank.subject);
-  const payments = startPayments({ gateways, ca, client, from: newBank.bic, intervalMs: 1_000, paymentsPerFile: 1 });
-  try {
-    await pollUntil("its file is accepted", recoveryTimeoutMs, () => payments.accepted() > 0);
-    await payments.waitForSettlement();
-  } finally {
-    await payments.stop();
-  }
+  bank.clients.set(newBank.bic, await bank.issueClient(newBank.subject));
+  using payments = startPayments({ bank, gateways }, newBank.bic);
+  await payments.accepted(1);
+  await payments.expectSettledOnce({ balances: false });
   const paid = formatElapsed(started);
   await runDocCommands("operations/on-call.md#governance-keys", terminalOf(suite));
   await runDocCommands("operations/on-call.md#the-operators-key", terminalOf(suite));
@@ -101,11 +97,7 @@ function fetchFingerprint(address: string): Promise<string> {
   return promise;
 }
 
-/** `pay` starts sending files to gateways. */
-export async function testDisasterRecovery(
-  { suite, cluster }: ScenarioContext,
-  pay: (gateways: readonly string[]) => Payments,
-): Promise<string> {
+export async function testDisasterRecovery({ suite, cluster, bank }: ScenarioContext): Promise<string> {
   const started = performance.now();
   await runDocCommands("operations/on-call.md#back-up", terminalOf(suite));
   const backedUp = formatElapsed(started);
@@ -115,11 +107,9 @@ export async function testDisasterRecovery(
   const since = performance.now();
   await runDocCommands("operations/on-call.md#disaster-more-than-f-seats-are-lost-for-good", terminalOf(suite));
   const back = formatElapsed(since);
-  const payments = pay(await gatewayAddresses(suite, cluster, gatewayName(`${swarm}-2`)));
-  try {
-    await pollUntil("the new gateways take files", recoveryTimeoutMs, () => payments.accepted() >= 3);
-    return `backed up in ${backedUp}; a new swarm after ${back}, and ${await payments.waitForSettlement()} files settled on it`;
-  } finally {
-    await payments.stop();
-  }
+  const gateways = await gatewayAddresses(suite, cluster, gatewayName(`${swarm}-2`));
+  using payments = startPayments({ bank, gateways });
+  await payments.accepted(60);
+  await payments.expectSettledOnce();
+  return `backed up in ${backedUp}; a new swarm after ${back}, and ${payments.uetrs.length} payments settled on it`;
 }

@@ -1,5 +1,3 @@
-/** The common basis of the scenarios: a cluster with a swarm that settles payments, and a bank's client. */
-import type { IssuedCertificate } from "../../operator/certificates/authority.ts";
 import type { Suite } from "./api/api-clients-fixture.ts";
 import type { AnyCluster, Cluster } from "./cluster/cluster.ts";
 import type { Bank } from "./production-manifest-fixture.ts";
@@ -13,9 +11,6 @@ export interface ScenarioContext {
   readonly watcher: SwarmWatcher;
   /** Addresses of gateways, `address:port`; any may be down. */
   readonly gateways: readonly string[];
-  /** Authority of the gateways' certificates, PEM. */
-  readonly ca: string;
-  readonly client: IssuedCertificate;
   readonly bank: Bank;
 }
 

@@ -16,6 +16,7 @@ import {
 import { seatLabel, tlsSecret } from "../../operator/objects/names.ts";
 import { portAddress } from "../../operator/objects/pod.ts";
 import { SettlementService } from "../../protocol/proto/validator/v1/validator_pb.js";
+import { isSteady } from "../../testkit/swarm/status.ts";
 import { subscribeTo, waitForCondition } from "../../testkit/wait.ts";
 import { allInstitutions } from "../../validator/rpc/settlement-service.ts";
 import { bodyOf, type Suite } from "./api/api-clients-fixture.ts";
@@ -28,7 +29,7 @@ export interface SwarmWatcher {
   readonly stop: () => Promise<void>;
 }
 
-export function watchSwarm({ client }: Suite): SwarmWatcher {
+export function watchSwarm({ client }: Suite, namespace: string, swarm: string): SwarmWatcher {
   const stop = new AbortController();
   const waiting = new Set<() => void>();
   const watch = startListWatch({
@@ -55,17 +56,11 @@ export function watchSwarm({ client }: Suite): SwarmWatcher {
   };
 }
 
-const condition = (status: ValidatorSwarmStatus, type: string) =>
-  status.conditions.find((each) => each.type === type)?.status;
-
 /** Whether the spec is met, every seat votes, and nothing is under way. */
 export const isReconciled =
   (seats: number) =>
   (status: ValidatorSwarmStatus): boolean =>
-    condition(status, "Ready") === "True" &&
-    condition(status, "Progressing") === "False" &&
-    status.seats.length === seats &&
-    status.seats.every(({ voting }) => voting === "yes");
+    isSteady(status) && status.seats.length === seats && status.seats.every(({ voting }) => voting === "yes");
 
 function describeStatus(status: ValidatorSwarmStatus | undefined): string {
   if (!status) return "It has no status.";

@@ -20,9 +20,9 @@ const rolloutTimeoutMs = 300_000;
  * Loads the image of these sources into every node. Loads the next release's image too, now, because loading it later
  * would slow down the swarm.
  */
-export async function loadReleases(cluster: AnyCluster, withNext: boolean): Promise<void> {
+export async function loadReleases(cluster: AnyCluster): Promise<void> {
   await loadImage(cluster, "0.1.0");
-  if (withNext) await loadImage(cluster, "0.2.0", [createPatchPlugin(nextRelease)]);
+  await loadImage(cluster, "0.2.0", [createPatchPlugin(nextRelease)]);
 }
 
 async function loadImage({ plane, load }: AnyCluster, tag: string, plugins: Plugin[] = []): Promise<void> {

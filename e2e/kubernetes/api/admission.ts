@@ -3,13 +3,11 @@ import assert from "node:assert/strict";
 import { globSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
-import type { InvalidSpec } from "../../../operator/api/testing/invalid-spec-types.ts";
 import { invalidSpecs, withEdits } from "../../../operator/api/testing/invalid-specs.ts";
-import type { ApiFailure } from "../../../operator/kube/api-client.ts";
 import { validatorSwarms } from "../../../operator/kube/kinds.ts";
 import { arrayAt, isRecord, numberAt, pathOf, textAt } from "../../../operator/kube/object-types-and-accessors.ts";
 import { scenario } from "../../../testkit/scenario.ts";
-import { bodyOf, installCrds, namespace, type Suite } from "./api-clients-fixture.ts";
+import { bodyOf, namespace, type Suite } from "./api-clients-fixture.ts";
 
 const root = join(import.meta.dirname, "../../..");
 const definitions = ["validatorswarms", "swarmcheckpoints"];
@@ -19,14 +17,12 @@ const quickstart: unknown = parse(readFileSync(join(root, "manifests/quickstart.
 export function defineAdmissionScenarios(suite: Suite): void {
   scenario("kubectl apply -f crds/: accepted with every rule, within the cost limits", () => testCrdInstall(suite));
   scenario("kubectl apply of every manifest, again and unchanged", () => testIdempotentApply(suite));
-  scenario("every invalid spec is rejected with its expected message", () => testInvalidSpecs(suite));
   scenario("specs that only the planner can reject are admitted", () => testPlannerSpecsAdmitted(suite));
   scenario("short name, category, columns and the scale subresource", () => testKubectlIntegration(suite));
 }
 
-/** Installs the CRDs. The server rejects a rule whose cost it cannot bound. */
+/** The server would have refused a definition with a rule whose cost it cannot bound. */
 async function testCrdInstall(suite: Suite): Promise<string> {
-  await installCrds(suite);
   const sizes: string[] = [];
   for (const plural of definitions) {
     const path = `/apis/apiextensions.k8s.io/v1/customresourcedefinitions/${plural}.validatorswarm.io`;
@@ -49,9 +45,16 @@ async function testIdempotentApply(suite: Suite): Promise<string> {
   const files = readdirSync(manifests).filter((name) => name.endsWith(".yaml"));
   // A dry run, because the two samples have sites of the same name.
   const sites = globSync(join(manifests, "{consortium,production}/!(terms).yaml"));
-  await suite.kubectl(["apply", "-n", namespace, "--dry-run=server", ...sites.flatMap((file) => ["-f", file])]);
+  await suite.kubectl([
+    "apply",
+    "--validate=strict",
+    "-n",
+    namespace,
+    "--dry-run=server",
+    ...sites.flatMap((file) => ["-f", file]),
+  ]);
   const all = files.flatMap((name) => ["-f", join(manifests, name)]);
-  await suite.kubectl(["apply", "-n", namespace, ...all]);
+  await suite.kubectl(["apply", "--validate=strict", "-n", namespace, ...all]);
   const again = (await suite.kubectl(["apply", "-n", namespace, ...all])).trim().split("\n");
   const changed = again.filter((line) => !line.endsWith(" unchanged"));
   assert(changed.length === 0, changed.join("; "));
@@ -60,55 +63,6 @@ async function testIdempotentApply(suite: Suite): Promise<string> {
   assert(isRecord(spec) && isRecord(spec["storage"]), "the server filled in no defaults");
   await suite.kubectl(["delete", "-n", namespace, ...all]);
   return `${again.length} objects of ${files.join(", ")}`;
-}
-
-async function testInvalidSpecs(suite: Suite): Promise<string> {
-  const schema = invalidSpecs.filter(({ layer }) => layer === "schema");
-  const wrong: string[] = [];
-  for (const each of schema) {
-    const problem = await checkRejection(suite, each);
-    if (problem !== "") wrong.push(`${each.name}: ${problem}`);
-  }
-  assert(wrong.length === 0, `${wrong.length} of ${schema.length}:\n${wrong.join("\n")}`);
-  const changes = schema.filter(({ before }) => before !== undefined).length;
-  return `${schema.length} refused, ${changes} of them changes; ${schema.filter(({ server }) => server === undefined).length} by rules of ours, word for word`;
-}
-
-/** Returns "" when the server refuses the object with the message in the table. */
-async function checkRejection(suite: Suite, each: InvalidSpec): Promise<string> {
-  const path = pathOf(validatorSwarms, namespace);
-  const strict = { fieldValidation: "Strict" };
-  const object = withEdits(quickstart, each.set);
-  if (each.before === undefined) {
-    const answer = await suite.send("POST", path, object, { ...strict, dryRun: "All" });
-    return answer.kind === "ok" ? "admitted" : describeMismatch(each, answer.failure);
-  }
-  const before = withEdits(quickstart, each.before);
-  bodyOf(await suite.send("POST", path, before, strict));
-  const one = pathOf(validatorSwarms, namespace, "quickstart");
-  try {
-    if (isRecord(before) && isRecord(before["status"]))
-      bodyOf(await suite.send("PATCH", `${one}/status`, { status: before["status"] }));
-    const answer = await suite.send("PUT", one, await withStoredMetadata(suite, one, object), strict);
-    return answer.kind === "ok" ? "admitted" : describeMismatch(each, answer.failure);
-  } finally {
-    bodyOf(await suite.send("DELETE", one));
-  }
-}
-
-/** The new spec with the metadata of the stored object. */
-async function withStoredMetadata(suite: Suite, path: string, object: unknown): Promise<unknown> {
-  const { metadata } = bodyOf(await suite.send("GET", path));
-  return { ...(isRecord(object) ? object : {}), metadata };
-}
-
-function describeMismatch({ field, message, server }: InvalidSpec, failure: ApiFailure): string {
-  const actual = JSON.stringify({ message: failure.message, causes: failure.causes });
-  if (server !== undefined) return failure.message.includes(server) ? "" : actual;
-  const [cause, ...more] = failure.causes;
-  if (!cause || more.length > 0) return actual;
-  const at = cause.field.replaceAll(/\[([^\]]+)\]/g, ".$1").replace(/^<nil>$/, "");
-  return at === field && cause.message.endsWith(`: ${message}`) ? "" : actual;
 }
 
 async function testPlannerSpecsAdmitted(suite: Suite): Promise<string> {

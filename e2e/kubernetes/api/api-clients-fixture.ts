@@ -1,5 +1,3 @@
-/** Shared fixture of the API scenarios: API server clients. */
-import { join } from "node:path";
 import { scaledNow } from "../../../lib/testing/cpu-speed-clock.ts";
 import type { ProcessResult } from "../../../lib/testing/run-process.ts";
 import {
@@ -9,13 +7,17 @@ import {
   createApiClient,
 } from "../../../operator/kube/api-client.ts";
 import { systemClock } from "../../../operator/kube/clock.ts";
-import { swarmCheckpoints, validatorSwarms } from "../../../operator/kube/kinds.ts";
 import { KubeConfig } from "../../../operator/kube/kube-config.ts";
 import type { Kind, KubeObject } from "../../../operator/kube/object-types-and-accessors.ts";
 import { pathOf } from "../../../operator/kube/object-types-and-accessors.ts";
 import type { ApiServerAccess } from "../../../testkit/control-plane/control-plane.ts";
+import { compiledKubernetes, packagedKubernetes } from "../../../testkit/control-plane/kubernetes.ts";
+import { install } from "../../../testkit/programs.ts";
+import { isLong } from "../../../testkit/size.ts";
 
 export const namespace = "e2e";
+
+export const kubernetesUnderTest = () => (isLong ? compiledKubernetes(install("hyper-newest")) : packagedKubernetes);
 
 /** `P` is the part of the server that the scenarios need. */
 export interface Suite<P extends ApiServerAccess = ApiServerAccess> {
@@ -73,18 +75,6 @@ export function createSuite<P extends ApiServerAccess>(plane: P): Suite<P> {
       for (const one of clients) one.close();
     },
   };
-}
-
-/** Installs crds/, also over those of the chart, and resolves when the server serves both kinds. */
-export async function installCrds({ kubectl, send }: Suite): Promise<void> {
-  await kubectl(["apply", "--server-side", "--force-conflicts", "-f", join(import.meta.dirname, "../../../crds")]);
-  // `kubectl wait` fails for a definition that has no conditions yet.
-  for (const kind of [validatorSwarms, swarmCheckpoints])
-    await pollUntil(
-      `${kind.plural} are served`,
-      30_000,
-      async () => (await send("GET", pathOf(kind, "default"))).kind !== "failed",
-    );
 }
 
 /** Returns the body of a successful response; throws otherwise. */

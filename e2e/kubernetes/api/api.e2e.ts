@@ -1,43 +1,43 @@
-/**
- * `npm run e2e:api`: the operator's side of the Kubernetes API against a real server: etcd, kube-apiserver and
- * kube-controller-manager, without nodes.
- */
-import { afterAll, beforeAll, describe } from "vitest";
-import { startControlPlane } from "../../../testkit/control-plane/control-plane.ts";
-import { install } from "../../../testkit/programs.ts";
+/** The operator's side of the Kubernetes API against a real etcd, kube-apiserver and kube-controller-manager. */
+import { beforeAll, describe } from "vitest";
+import { describeContract } from "../../../operator/contract/api-server-contract-suite.ts";
+import { startRealControlPlane } from "../../../testkit/control-plane/devnet-node.ts";
+import { scenario, useCleanup, useLogDirectory } from "../../../testkit/scenario.ts";
 import { defineAdmissionScenarios } from "./admission.ts";
-import { createSuite, namespace } from "./api-clients-fixture.ts";
-import { defineContractScenarios } from "./contract.ts";
+import { createSuite, kubernetesUnderTest, namespace } from "./api-clients-fixture.ts";
 import { defineDevnetScenarios } from "./devnet-kubectl.ts";
-import { definePodLifecycleScenarios } from "./fake-kubelet-scenarios.ts";
 import { defineElectionScenarios } from "./leader-election.ts";
 import { defineListWatchScenarios } from "./list-watch.ts";
-import { defineReconcileScenarios } from "./swarm-lifecycle-scenarios.ts";
+import { testNamespacedOperator } from "./operator-rbac.ts";
+import { defineLifecycleScenarios } from "./swarm-lifecycle-scenarios.ts";
 import { defineOrderAttributionScenarios } from "./user-attribution-policy.ts";
 import { defineWriteScenarios } from "./write-semantics.ts";
 
-const started = performance.now();
-const plane = await startControlPlane();
-console.log(`a control plane in ${((performance.now() - started) / 1_000).toFixed(1)} s`);
+const directory = useLogDirectory("kubernetes-api-");
+const defer = useCleanup();
+const plane = await startRealControlPlane(kubernetesUnderTest());
+defer(plane.stop);
 const suite = createSuite(plane);
-beforeAll(async () => {
-  await suite.kubectl(["create", "namespace", namespace]);
-});
-afterAll(async () => {
-  suite.close();
-  await plane.stop();
-});
+defer(suite.close);
+beforeAll(() => createNamespace(namespace));
 
-// The parts that kill the API server come last, because the controllers need a minute to recover.
-const parts = {
-  admission: defineAdmissionScenarios,
-  orders: defineOrderAttributionScenarios,
-  embedded: () => defineDevnetScenarios(suite, install("kubectl")),
-  writing: defineWriteScenarios,
-  nodes: definePodLifecycleScenarios,
-  reconcile: defineReconcileScenarios,
-  contract: defineContractScenarios,
-  watching: defineListWatchScenarios,
-  election: defineElectionScenarios,
-};
-for (const [name, define] of Object.entries(parts)) describe(name, () => define(suite));
+async function createNamespace(name: string): Promise<void> {
+  await suite.kubectl(["create", "namespace", name]);
+  // The server admits no pod before this account exists.
+  await suite.kubectl(["wait", "-n", name, "--for=create", "serviceaccount/default", "--timeout=60s"]);
+}
+
+// This comes first, because its operators would also reconcile the swarms that other parts leave.
+describe("lifecycle", () => defineLifecycleScenarios(suite, directory));
+scenario("a namespace-scoped operator needs no permissions in other namespaces", () => testNamespacedOperator(suite));
+describe("admission", () => defineAdmissionScenarios(suite));
+describe("orders", () => defineOrderAttributionScenarios(suite));
+describe("embedded", () => defineDevnetScenarios(suite));
+describe("writing", () => defineWriteScenarios(suite));
+describeContract("contract", async () => {
+  await createNamespace("contract");
+  return { api: suite.client("contract"), namespace: "contract", compact: undefined, async close() {} };
+});
+// These kill the API server and come last, because the controllers need a minute to recover.
+describe("watching", () => defineListWatchScenarios(suite));
+describe("election", () => defineElectionScenarios(suite));

@@ -12,6 +12,7 @@ import { systemClock } from "../../../operator/kube/clock.ts";
 import { events, pods } from "../../../operator/kube/kinds.ts";
 import { type JsonRecord, type Kind, pathOf } from "../../../operator/kube/object-types-and-accessors.ts";
 import { runDocCommands } from "../../../testkit/docs/command-runner.ts";
+import { install } from "../../../testkit/programs.ts";
 import { scenario, useCleanup } from "../../../testkit/scenario.ts";
 import { bodyOf, type Suite } from "./api-clients-fixture.ts";
 
@@ -23,7 +24,8 @@ const running = {
   ],
 };
 
-export function defineDevnetScenarios({ plane }: Suite, kubectl: string): void {
+export function defineDevnetScenarios({ plane }: Suite): void {
+  const kubectl = install("kubectl");
   const kubeconfig = join(plane.directory, "embedded.kubeconfig");
   const defer = useCleanup();
   let api: ApiClient;

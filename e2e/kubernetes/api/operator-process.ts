@@ -30,18 +30,20 @@ export async function writeAccountKubeconfig(suite: Suite, namespace: string, ac
   return file;
 }
 
+/** Its log is `NAME.log` in `directory`. */
 export function startOperatorProcess(
-  suite: Suite,
+  directory: string,
   name: string,
   kubeconfig: string,
   args: readonly string[],
+  env: Readonly<Record<string, string>> = {},
 ): OperatorProcess {
   const child: ChildProcess = spawn(
     process.execPath,
     [join(root, "operator/main.ts"), "--kubeconfig", kubeconfig, "--health-address", "127.0.0.1:0", ...args],
-    { env: { PATH: process.env["PATH"], POD_NAME: name }, stdio: ["ignore", "pipe", "inherit"] },
+    { env: { PATH: process.env["PATH"], POD_NAME: name, ...env }, stdio: ["ignore", "pipe", "inherit"] },
   );
-  const log = createWriteStream(join(suite.plane.directory, `${name}.log`));
+  const log = createWriteStream(join(directory, `${name}.log`));
   const lines: JsonRecord[] = [];
   let leads = false;
   let port = 0;

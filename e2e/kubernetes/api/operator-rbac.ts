@@ -5,7 +5,7 @@ import { clusterPermissions, ownNamespacePermissions, swarmPermissions } from ".
 import { certificates } from "../../../operator/kube/kinds.ts";
 import { textAt } from "../../../operator/kube/object-types-and-accessors.ts";
 import type { AuditedRequest, ControlPlane } from "../../../testkit/control-plane/control-plane.ts";
-import { installCrds, pollUntil, type Suite } from "./api-clients-fixture.ts";
+import { pollUntil, type Suite } from "./api-clients-fixture.ts";
 import { startOperatorProcess, writeAccountKubeconfig } from "./operator-process.ts";
 
 const root = join(import.meta.dirname, "../../..");
@@ -17,11 +17,10 @@ export const accountNamespace = "validator-swarm-system";
 export async function testNamespacedOperator(suite: Suite<ControlPlane>): Promise<string> {
   const own = "payments";
   await suite.kubectl(["create", "namespace", own]);
-  await installCrds(suite);
   await suite.kubectl(["apply", "-f", join(root, "manifests/operator/namespace.yaml")]);
   const kubeconfig = await writeAccountKubeconfig(suite, own, account);
   const args = ["--image", "validator-swarm:e2e", "--namespace", own, "--lease-namespace", own];
-  const operator = startOperatorProcess(suite, "operator-of-one", kubeconfig, args);
+  const operator = startOperatorProcess(suite.plane.directory, "operator-of-one", kubeconfig, args);
   try {
     const ms = await pollUntil("it leads", 60_000, operator.isLeader);
     const code = await operator.kill("SIGTERM");
@@ -39,11 +38,9 @@ export function listOperatorRequests(suite: Suite<ControlPlane>): readonly Audit
   return suite.plane.readAuditLog().filter((each) => each.user === user);
 }
 
-/** Asserts that no request was denied and no permission is unused. */
-export function assertLeastPrivilege(suite: Suite<ControlPlane>): string {
+/** Returns those that no request so far has needed. */
+export function findUnusedPermissions(suite: Suite<ControlPlane>): readonly string[] {
   const requests = listOperatorRequests(suite);
-  const refused = requests.filter(({ code }) => code === 401 || code === 403);
-  assert(refused.length === 0, `refused: ${JSON.stringify(refused.slice(0, 3))}`);
   const used = new Set(requests.map(({ verb, group, resource }) => `${verb} ${group}/${resource}`));
   const granted = [...swarmPermissions, ...clusterPermissions, ...ownNamespacePermissions].flatMap(
     ({ kind, subresource, verbs }) =>
@@ -55,7 +52,5 @@ export function assertLeastPrivilege(suite: Suite<ControlPlane>): string {
     used.has(permission) || used.has(permission.replace(/^(create|delete) /, "patch "));
   // cert-manager is not installed here, so its permissions stay unused (operator/certificates/cert-manager.test.ts tests
   // them).
-  const unused = granted.filter((right) => !isUsed(right) && !right.includes(`${certificates.group}/`));
-  assert(unused.length === 0, `granted and not used: ${unused.join(", ")}`);
-  return `${requests.length} requests, none refused, none of ${granted.length} permissions unused`;
+  return granted.filter((right) => !isUsed(right) && !right.includes(`${certificates.group}/`));
 }

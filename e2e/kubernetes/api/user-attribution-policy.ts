@@ -19,8 +19,8 @@ import { authorOf, readUserCommands } from "../../../operator/objects/user-comma
 import { isPolicyInForce } from "../../../operator/reconcile/record-user-commands.ts";
 import type { ControlPlane } from "../../../testkit/control-plane/control-plane.ts";
 import { scenario } from "../../../testkit/scenario.ts";
-import { bodyOf, installCrds, pollUntil, type Suite } from "./api-clients-fixture.ts";
-import { loadQuickstartManifest } from "./quickstart-manifest.ts";
+import { readManifest } from "../../../testkit/swarm/manifests.ts";
+import { bodyOf, pollUntil, type Suite } from "./api-clients-fixture.ts";
 
 const namespace = "orders";
 
@@ -32,7 +32,6 @@ export function defineOrderAttributionScenarios(suite: Suite<ControlPlane>): voi
 
 async function testAttribution(suite: Suite<ControlPlane>): Promise<string> {
   const { plane, api, kubectl, send } = suite;
-  await installCrds(suite);
   await kubectl(["create", "namespace", namespace]);
   const eve = await plane.kubeconfigFor("eve@bank.example", ["system:masters"]);
   const read = async (kind: Kind, name: string): Promise<StoredObject> => {
@@ -45,7 +44,7 @@ async function testAttribution(suite: Suite<ControlPlane>): Promise<string> {
     return found.map((order) => `${order.written} ${authorOf(order, isStamped).by}`).join(", ");
   };
 
-  const swarm = { ...loadQuickstartManifest(), metadata: { name: "quickstart", namespace } };
+  const swarm = { ...readManifest("quickstart"), metadata: { name: "quickstart", namespace } };
   await kubectl(["apply", "-f", "-"], JSON.stringify(swarm));
   const writer = createWriter({ api, fieldManager: "e2e", signal: new AbortController().signal });
   const isInForce = async () => isPolicyInForce(writer, await read(validatorSwarms, "quickstart"));

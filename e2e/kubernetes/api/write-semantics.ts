@@ -8,7 +8,7 @@ import { randomBytes } from "node:crypto";
 import { expect } from "vitest";
 import { systemClock } from "../../../operator/kube/clock.ts";
 import { createEventRecorder } from "../../../operator/kube/event-recorder.ts";
-import { configMaps, events, pods } from "../../../operator/kube/kinds.ts";
+import { configMaps, events } from "../../../operator/kube/kinds.ts";
 import {
   arrayAt,
   isRecord,
@@ -29,7 +29,6 @@ export function defineWriteScenarios(suite: Suite): void {
   scenario("server-side apply: conflicts by field and manager, preconditions", () => testFieldOwnership(suite));
   scenario("the garbage collector removes the dependents of a deleted owner", () => testGarbageCollection(suite));
   scenario("Events: once, then a series", () => testEventSeries(suite));
-  scenario("a disruption budget refuses an eviction", () => testDisruptionBudget(suite));
 }
 
 const buildConfigMap = (name: string, data: Readonly<Record<string, string>>, extra: object = {}) => ({
@@ -119,45 +118,6 @@ async function testEventSeries(suite: Suite): Promise<string> {
   const shown = await suite.kubectl(["describe", "-n", namespace, "configmap/talked-about"]);
   assert(/SeatAdded/.test(shown) && shown.includes(event.note), shown);
   return `one Event with a series of ${numberAt(series, "count")}, shown by kubectl describe`;
-}
-
-async function testDisruptionBudget(suite: Suite): Promise<string> {
-  const labels = { app: "budgeted" };
-  const pod = {
-    apiVersion: "v1",
-    kind: "Pod",
-    metadata: { name: "budgeted", namespace, labels },
-    spec: { containers: [{ name: "validator", image: "localhost/validator" }], nodeName: "node-a" },
-  };
-  bodyOf(await suite.create(pods, pod));
-  const ready = { type: "Ready", status: "True", lastTransitionTime: "2026-01-01T00:00:00Z" };
-  const status = { phase: "Running", conditions: [ready] };
-  bodyOf(await suite.send("PATCH", pathOf(pods, namespace, "budgeted", "status"), { status }));
-  const pdb = {
-    apiVersion: "policy/v1",
-    kind: "PodDisruptionBudget",
-    metadata: { name: "budgeted", namespace },
-    spec: { minAvailable: 1, selector: { matchLabels: labels } },
-  };
-  const path = `/apis/policy/v1/namespaces/${namespace}/poddisruptionbudgets`;
-  bodyOf(await suite.send("POST", path, pdb));
-  await pollUntil("the budget counts its pod", 60_000, async () => {
-    const found = bodyOf(await suite.send("GET", `${path}/budgeted`));
-    return numberAt(found["status"], "currentHealthy") === 1;
-  });
-  const eviction = { apiVersion: "policy/v1", kind: "Eviction", metadata: { name: "budgeted", namespace } };
-  const evict = () => suite.send("POST", `${pathOf(pods, namespace, "budgeted")}/eviction`, eviction);
-  const refused = await evict();
-  assert(refused.kind === "failed" && refused.failure.status === 429, JSON.stringify(refused));
-  bodyOf(await suite.send("PATCH", `${path}/budgeted`, { spec: { minAvailable: 0 } }));
-  await pollUntil(
-    "the eviction is admitted once the budget is open",
-    60_000,
-    async () => (await evict()).kind === "ok",
-  );
-  bodyOf(await suite.send("DELETE", `${path}/budgeted`));
-  await suite.kubectl(["delete", "-n", namespace, "pod/budgeted", "--force", "--ignore-not-found"]);
-  return "429 with minAvailable 1, admitted with 0";
 }
 
 async function createConfigMap(suite: Suite, object: ReturnType<typeof buildConfigMap>): Promise<StoredObject> {

@@ -7,9 +7,9 @@ import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { cpSync, readdirSync, readFileSync, realpathSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { expect } from "vitest";
+import { beforeAll, expect } from "vitest";
 import { parse, parseAllDocuments, stringify } from "yaml";
-import { type ProcessResult, runProcess } from "../../../lib/testing/run-process.ts";
+import { runProcess } from "../../../lib/testing/run-process.ts";
 import { pods } from "../../../operator/kube/kinds.ts";
 import {
   arrayAt,
@@ -20,10 +20,11 @@ import {
   textAt,
 } from "../../../operator/kube/object-types-and-accessors.ts";
 import packageJson from "../../../package.json" with { type: "json" };
+import { install } from "../../../testkit/programs.ts";
 import { scenario } from "../../../testkit/scenario.ts";
+import { eventually } from "../../../testkit/wait.ts";
 import { bodyOf, pollUntil, type Suite } from "../api/api-clients-fixture.ts";
 import { startOperatorProcess, writeAccountKubeconfig } from "../api/operator-process.ts";
-import { loadQuickstartManifest } from "../api/quickstart-manifest.ts";
 import { testEditorPolicy } from "./editor-policy.ts";
 
 const root = join(import.meta.dirname, "../../..");
@@ -55,13 +56,14 @@ const allValues = {
   monitoring: { enabled: true, runbooks: "https://bank.example/runbooks", labels: { release: "prometheus" } },
 };
 
-export function defineChartScenarios(suite: Suite, program: string): void {
+export function defineChartScenarios(suite: Suite): void {
   const { plane, kubectl } = suite;
-  const helm = async (...args: readonly string[]) => {
-    const { code, stdout, stderr } = await runHelm(program, plane.directory, plane.kubeconfig, args);
+  async function helm(...args: readonly string[]): Promise<string> {
+    const env = { HOME: plane.directory, KUBECONFIG: plane.kubeconfig, PATH: process.env["PATH"] };
+    const { code, stdout, stderr } = await runProcess(install("helm"), args, { env, timeout: 120_000 });
     assert(code === 0, `helm ${args.join(" ")}: ${stderr || stdout}`);
     return stdout;
-  };
+  }
   const all = join(plane.directory, "everything.yaml");
   writeFileSync(all, stringify(allValues));
 
@@ -69,16 +71,18 @@ export function defineChartScenarios(suite: Suite, program: string): void {
   const packed = join(plane.directory, `${release}-${packageJson.version}.tgz`);
   const render = (name: string, template: string, ...args: readonly string[]) =>
     helm("template", name, packed, "--show-only", `templates/${template}`, ...args);
+  const installChart = () => helm("upgrade", "--install", "--reset-values", release, packed, "-n", namespace);
+  beforeAll(async () => {
+    await helm("package", source, "--destination", plane.directory);
+    for (const each of [namespace, swarmNamespace]) await kubectl(["create", "namespace", each]);
+    await kubectl(["label", "namespace", namespace, "pod-security.kubernetes.io/enforce=restricted"]);
+  });
+
   scenario("helm lint --strict and package; invalid values are rejected", async () => {
     await helm("lint", "--strict", source);
     await helm("lint", "--strict", source, "--values", all);
-    await helm("package", source, "--destination", plane.directory);
-    for (const wrong of ["replicas=0", "replica=3", "image.digest=latest"]) {
-      const { code, stderr } = await runHelm(program, plane.directory, plane.kubeconfig, [
-        ...["template", release, packed, "--set", wrong],
-      ]);
-      assert(code !== 0 && /schema/i.test(stderr), `${wrong}: ${stderr}`);
-    }
+    for (const wrong of ["replicas=0", "replica=3", "image.digest=latest"])
+      await expect(helm("template", release, packed, "--set", wrong)).rejects.toThrow(/schema/i);
     return "with the defaults and with every value";
   });
 
@@ -131,11 +135,8 @@ export function defineChartScenarios(suite: Suite, program: string): void {
     return "accepted";
   });
 
-  let uid = "";
   scenario("installed; its pods pass the restricted standard, its operator leads, helm test", async () => {
-    await kubectl(["create", "namespace", namespace]);
-    await kubectl(["label", "namespace", namespace, "pod-security.kubernetes.io/enforce=restricted"]);
-    await helm("install", release, packed, "-n", namespace);
+    await installChart();
     const listPods = () => suite.send("GET", pathOf(pods, namespace));
     await pollUntil(
       "both pods are admitted",
@@ -144,7 +145,7 @@ export function defineChartScenarios(suite: Suite, program: string): void {
     );
     const kubeconfig = await writeAccountKubeconfig(suite, namespace, account);
     const args = ["--image", "validator-swarm:e2e", "--lease-namespace", namespace];
-    const operator = startOperatorProcess(suite, account, kubeconfig, args);
+    const operator = startOperatorProcess(plane.directory, account, kubeconfig, args);
     try {
       const ms = await pollUntil("it leads", 60_000, operator.isLeader);
       // The Service only sends requests to ready pods.
@@ -162,15 +163,14 @@ export function defineChartScenarios(suite: Suite, program: string): void {
   });
 
   scenario("swarm editors are limited to the allowlists; existing values stay valid", async () => {
-    await kubectl(["create", "namespace", swarmNamespace]);
+    await installChart();
     return testEditorPolicy(suite, swarmNamespace, (values) =>
       helm("upgrade", release, packed, "-n", namespace, "--set", values),
     );
   });
 
   scenario("an upgrade updates the CRDs and preserves swarms", async () => {
-    await kubectl(["apply", "-n", swarmNamespace, "-f", "-"], stringify(loadQuickstartManifest()));
-    uid = await uidOf();
+    const uid = await installWithSwarm();
     const next = join(plane.directory, "next");
     // Node always copies a link to a directory as a link, so writing below it would change the repository's own files.
     cpSync(source, next, { recursive: true, filter: (path) => path !== join(source, "files/crds") });
@@ -191,6 +191,7 @@ export function defineChartScenarios(suite: Suite, program: string): void {
   });
 
   scenario("uninstalled, swarms and definitions stay; installed again, it takes them over", async () => {
+    const uid = await installWithSwarm();
     await helm("uninstall", release, "-n", namespace);
     assert((await uidOf()) === uid, "the swarm was recreated");
     const { code } = await plane.kubectl(["get", "-n", namespace, `deploy/${account}`]);
@@ -200,6 +201,14 @@ export function defineChartScenarios(suite: Suite, program: string): void {
     await helm("uninstall", release, "-n", namespace);
     return `uid ${uid}`;
   });
+
+  /** Returns the swarm's uid. */
+  async function installWithSwarm(): Promise<string> {
+    await installChart();
+    // A new definition is served after a moment.
+    await eventually(() => kubectl(["apply", "-n", swarmNamespace, "-f", join(root, "manifests/quickstart.yaml")]));
+    return uidOf();
+  }
 
   function uidOf(): Promise<string> {
     return kubectl(["get", "-n", swarmNamespace, "vsw/quickstart", "-o", "jsonpath={.metadata.uid}"]);
@@ -252,9 +261,4 @@ function normalizeObject(value: unknown): unknown {
       !helmLabels.test(key) && key !== "imagePullPolicy" && !(Array.isArray(inner) && inner.length === 0),
   );
   return Object.fromEntries(kept.map(([key, inner]) => [key, normalizeObject(inner)]));
-}
-
-function runHelm(program: string, home: string, kubeconfig: string, args: readonly string[]): Promise<ProcessResult> {
-  const env = { HOME: home, KUBECONFIG: kubeconfig, PATH: process.env["PATH"] };
-  return runProcess(program, args, { env, timeout: 120_000 });
 }

@@ -1,10 +1,10 @@
 /** Tests, on a real API server, what a user can set whose only permission is to edit swarms. */
 import assert from "node:assert/strict";
 import { stringify } from "yaml";
+import { readManifest } from "../../../testkit/swarm/manifests.ts";
 import { pollUntil, type Suite } from "../api/api-clients-fixture.ts";
-import { loadQuickstartManifest } from "../api/quickstart-manifest.ts";
 
-const object = loadQuickstartManifest();
+const object = readManifest("quickstart");
 const { apiVersion } = object;
 const checkpoint = { apiVersion, kind: "SwarmCheckpoint", metadata: { name: "one" }, spec: { swarm: "quickstart" } };
 const own = { image: "validator-swarm:0.1.0" };

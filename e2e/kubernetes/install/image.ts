@@ -18,23 +18,22 @@ const root = join(import.meta.dirname, "../../..");
 
 export function defineImageScenarios(): void {
   let directory: string;
-  beforeAll(() => {
+  let first: ReturnType<typeof parseBuildOutput>;
+  let unpacked: UnpackedImage;
+  beforeAll(async () => {
+    const terminal = { directory: root, env: process.env };
+    first = parseBuildOutput(await runDocCommands("operations/install.md#the-image", terminal));
     directory = mkdtempSync(join(tmpdir(), "swarm-image-"));
+    unpacked = unpackImage(first.archive, directory);
     return () => rmSync(directory, { recursive: true });
   });
-  let unpacked: UnpackedImage | undefined;
   scenario("two builds give the same bytes", async () => {
-    const first = parseBuildOutput(
-      await runDocCommands("operations/install.md#the-image", { directory: root, env: process.env }),
-    );
     const second = await buildImage(join(directory, "b"), 0o077);
     assert(first.digest === second.digest, `${first.digest} and ${second.digest}`);
     assert(readFileSync(first.archive).equals(readFileSync(second.archive)), "the archives differ");
-    unpacked = unpackImage(first.archive, directory);
     return `${first.digest}, ${first.sizes}`;
   });
   scenario("everything in it is listed, with its licence", async () => {
-    if (!unpacked) throw new Error("there is no image");
     const { components } = JSON.parse(readFileSync(join(unpacked.root, "app/validator-swarm.cdx.json"), "utf8"));
     const terms = new Set(readFileSync(join(unpacked.root, "app/LICENSES.txt"), "utf8").split("\n"));
     const names: readonly string[] = components.map(
@@ -46,7 +45,6 @@ export function defineImageScenarios(): void {
     return `${names.length} components`;
   });
   scenario("every program runs from its files alone, read-only and unprivileged", async () => {
-    if (!unpacked) throw new Error("there is no image");
     const expectedOutput = {
       operator: "--image",
       validator: "--config",
@@ -62,12 +60,10 @@ export function defineImageScenarios(): void {
     }
     return Object.keys(expectedOutput).join(", ");
   });
-  scenario("a validator makes its keys in its volume and ends on SIGTERM", () => {
-    if (!unpacked) throw new Error("there is no image");
-    return testKeyGeneration(unpacked, directory);
-  });
+  scenario("a validator makes its keys in its volume and ends on SIGTERM", () =>
+    testKeyGeneration(unpacked, directory),
+  );
   scenario("runs under an arbitrary UID, as on OpenShift", async () => {
-    if (!unpacked) throw new Error("there is no image");
     const chosen = { ...unpacked, config: { ...unpacked.config, User: "1000650000:0" } };
     const home = await runToCompletion(chosen, ["--print", "os.homedir()"]);
     assert(home.code === 0 && home.text === "/\n", home.text);

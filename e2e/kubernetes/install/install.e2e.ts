@@ -1,28 +1,21 @@
 /**
- * `npm run e2e:install`: installs everything as people do: the image without a container tool, the Helm chart and every
- * manifest on a real API server. Needs root and util-linux.
+ * Installs everything as people do: the image without a container tool, a release, and the Helm chart on an API server
+ * that has none of our definitions yet. Needs root and util-linux.
  */
-import { afterAll, describe } from "vitest";
+import { describe } from "vitest";
 import { startControlPlane } from "../../../testkit/control-plane/control-plane.ts";
-import { install } from "../../../testkit/programs.ts";
-import { createSuite } from "../api/api-clients-fixture.ts";
+import { useCleanup } from "../../../testkit/scenario.ts";
+import { createSuite, kubernetesUnderTest } from "../api/api-clients-fixture.ts";
 import { defineChartScenarios } from "./chart.ts";
 import { defineImageScenarios } from "./image.ts";
-import { defineManifestScenarios } from "./manifests.ts";
 import { defineReleaseScenarios } from "./release.ts";
 
-const plane = await startControlPlane();
+const defer = useCleanup();
+const plane = await startControlPlane({ kubernetes: kubernetesUnderTest() });
+defer(plane.stop);
 const suite = createSuite(plane);
-afterAll(async () => {
-  suite.close();
-  await plane.stop();
-});
+defer(suite.close);
 
-// The chart has to own the definitions that it installs, so the part that applies them by hand comes after it.
-const parts = {
-  image: defineImageScenarios,
-  release: () => defineReleaseScenarios(suite),
-  chart: () => defineChartScenarios(suite, install("helm")),
-  manifests: () => defineManifestScenarios(suite),
-};
-for (const [name, define] of Object.entries(parts)) describe(name, define);
+describe("image", defineImageScenarios);
+describe("release", () => defineReleaseScenarios(suite));
+describe("chart", () => defineChartScenarios(suite));

@@ -19,28 +19,30 @@ export function defineReleaseScenarios({ plane }: Suite): void {
   const env = { PATH: `${bin}:${process.env["PATH"]}`, HOME: home, KUBECONFIG: plane.kubeconfig };
   const files = join(home, "release");
   const bank: Terminal = { directory: files, env };
-  beforeAll(() => {
+  beforeAll(async () => {
     install("minisign");
     clone = copySources();
     mkdirSync(bin, { recursive: true });
     symlinkSync(install("kubectl"), join(bin, "kubectl"));
     commitSources(clone);
     execFileSync("minisign", ["-G", "-W", "-p", join(home, "validator-swarm.pub"), "-s", join(home, "release.key")]);
+    await makeRelease(files);
   });
 
-  scenario("one command makes and signs it, the same bytes each time", async () => {
+  async function makeRelease(directory: string): Promise<void> {
     const outputDirectory = join(clone, "dist/release");
     await using advisories = await serveAdvisories(noAdvisories);
     // Go keeps its settings and caches, although the home directory is new.
     const go = JSON.parse(execFileSync("go", ["env", "-json", "GOENV", "GOPATH", "GOCACHE"], { encoding: "utf8" }));
     const signer: Terminal = { directory: clone, env: { ...env, ...go, ...advisories.env } };
-    const make = async (directory: string) => {
-      await runDocCommands("operations/releases.md#make-a-release", signer);
-      cpSync(outputDirectory, directory, { recursive: true });
-      rmSync(outputDirectory, { recursive: true });
-    };
+    await runDocCommands("operations/releases.md#make-a-release", signer);
+    cpSync(outputDirectory, directory, { recursive: true });
+    rmSync(outputDirectory, { recursive: true });
+  }
+
+  scenario("one command makes and signs it, the same bytes each time", async () => {
     const again = join(home, "again");
-    for (const directory of [files, again]) await make(directory);
+    await makeRelease(again);
     const names = readdirSync(files);
     const differing = names.filter((name) => !readFileSync(join(files, name)).equals(readFileSync(join(again, name))));
     assert(differing.length === 0, `${differing.join(", ")} differ in the second build`);

@@ -1,8 +1,7 @@
 /** Faults of the swarm, each with the alerts that it has to cause. */
 import { execFileSync } from "node:child_process";
-import type { Devnet } from "../../../devnet/devnet.ts";
 import { configMaps } from "../../../operator/kube/kinds.ts";
-import { createObject, deleteObject } from "./create-delete-kubernetes-objects.ts";
+import type { Swarm } from "../../../testkit/swarm.ts";
 
 /** Name of the ConfigMap that docs/internals/devnet-cluster.md describes. */
 const links = "quickstart-links";
@@ -12,13 +11,13 @@ export interface Fault {
   /** Exactly these alerts have to fire. */
   readonly alerts: readonly string[];
   /** Causes the fault; the returned function repairs it. */
-  readonly inject: (devnet: Devnet) => Promise<() => Promise<void>>;
+  readonly inject: (swarm: Swarm) => Promise<() => Promise<unknown>>;
 }
 
-const killSeats = (seats: number) => async (devnet: Devnet) => {
-  const victims = devnet.view.seats.slice(0, seats).map(({ identity }) => identity);
-  const revive = devnet.killAndHold(victims);
-  return async () => revive();
+const killSeats = (seats: number) => async (swarm: Swarm) => {
+  const victims = swarm.validators().slice(0, seats);
+  await Promise.all(victims.map((victim) => victim.hold()));
+  return () => Promise.all(victims.map((victim) => victim.release()));
 };
 
 export const faults: readonly Fault[] = [
@@ -31,19 +30,19 @@ export const faults: readonly Fault[] = [
   {
     name: "a region of the zone EU is cut off",
     alerts: ["ResidencyZoneUnavailable", "SwarmOneFailureFromStopping"],
-    async inject(devnet) {
-      const region = devnet.view.seats.at(-1)!.region;
-      await createObject(devnet.cluster, configMaps, links, {
+    async inject(swarm) {
+      const region = swarm.view.seats.at(-1)!.region;
+      await swarm.objects.create(configMaps, links, {
         data: { [`any.${region}`]: "cut", [`${region}.any`]: "cut" },
       });
-      return () => deleteObject(devnet.cluster, configMaps, links);
+      return () => swarm.objects.delete(configMaps, links);
     },
   },
   {
     name: "a validator's disk is full",
     alerts: ["SwarmOneFailureFromStopping"],
-    async inject(devnet) {
-      const pid = devnet.pidOf(devnet.view.seats[1]!.identity);
+    async inject(swarm) {
+      const pid = swarm.validator(1).pid();
       const limit = (bytes: string) => execFileSync("prlimit", [`--pid=${pid}`, `--fsize=${bytes}`]);
       // Limits the size of files: the validator's log is already larger, its standard output is not. A soft limit can
       // be removed again.

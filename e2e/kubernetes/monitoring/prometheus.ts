@@ -3,10 +3,10 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { closeSync, mkdirSync, openSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { setTimeout as delay } from "node:timers/promises";
 import { stringify } from "yaml";
 import { z } from "zod";
-import { scaledNow } from "../../../lib/testing/cpu-speed-clock.ts";
+import { install } from "../../../testkit/programs.ts";
+import { eventually } from "../../../testkit/wait.ts";
 
 const startTimeoutMs = 20_000;
 
@@ -24,7 +24,6 @@ export interface Prometheus {
 }
 
 export interface PrometheusOptions {
-  readonly binary: string;
   /** Directory for data, configuration and log. */
   readonly directory: string;
   /** Port on 127.0.0.1. */
@@ -47,13 +46,13 @@ const targetsSchema = z.object({
 
 /** Resolves when Prometheus answers queries. */
 export async function startPrometheus(options: PrometheusOptions): Promise<Prometheus> {
-  const { binary, directory, port, config, rules } = options;
+  const { directory, port, config, rules } = options;
   mkdirSync(directory, { recursive: true });
   writeFileSync(join(directory, "rules.yaml"), stringify(rules));
   writeFileSync(join(directory, "prometheus.yaml"), stringify({ ...config, rule_files: ["rules.yaml"] }));
   const log = openSync(join(directory, "prometheus.log"), "a");
   const child = spawn(
-    binary,
+    install("prometheus"),
     [
       `--config.file=${join(directory, "prometheus.yaml")}`,
       `--storage.tsdb.path=${join(directory, "data")}`,
@@ -68,7 +67,7 @@ export async function startPrometheus(options: PrometheusOptions): Promise<Prome
     if (!response.ok) throw new Error(`${path} ${body?.get("query") ?? ""}: ${await response.text()}`);
     return response.json();
   };
-  await waitUntilReady(`${url}/-/ready`, () => child.exitCode);
+  await eventually(() => callApi("targets"), startTimeoutMs);
   return {
     async query(expr) {
       const { data } = vectorSchema.parse(await callApi("query", new URLSearchParams({ query: expr })));
@@ -86,13 +85,4 @@ export async function startPrometheus(options: PrometheusOptions): Promise<Prome
       await once(child, "exit");
     },
   };
-}
-
-async function waitUntilReady(url: string, exitCode: () => number | null): Promise<void> {
-  for (const until = scaledNow() + startTimeoutMs; scaledNow() < until; await delay(50)) {
-    if (exitCode() !== null) throw new Error(`Prometheus ended with ${exitCode()}`);
-    const answer = await fetch(url).catch(() => undefined);
-    if (answer?.ok) return;
-  }
-  throw new Error(`Prometheus is not ready after ${startTimeoutMs} ms`);
 }

@@ -34,6 +34,11 @@ export async function bundledPrograms(): Promise<Readonly<Record<(typeof names)[
   };
 }
 
+/** Returns the directory where Node keeps its compiled code for the processes of all test swarms. */
+export async function sharedCompileCache(): Promise<string> {
+  return join((await bundledPrograms()).validator, "../compiled");
+}
+
 function digestOfSources(): string {
   const hash = createHash("sha256");
   for (const file of globSync(inputs, { cwd: root }).sort()) {

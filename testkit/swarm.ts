@@ -1,8 +1,8 @@
 /** A swarm for tests and benchmarks: a manifest, run by the real operator, with mutual TLS, on free ports. */
 import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
-import { dirname, join } from "node:path";
-import { bundledPrograms } from "../devnet/bundled-programs.ts";
+import { join } from "node:path";
+import { bundledPrograms, sharedCompileCache } from "../devnet/bundled-programs.ts";
 import { readSeeds } from "../devnet/development-keys.ts";
 import type { PodOverrides } from "../devnet/kubelet/pod/reconciler-dependencies.ts";
 import type { SwarmObserver } from "../devnet/live-swarm-state.ts";
@@ -163,7 +163,7 @@ async function openSwarm(
     portBase: options.portBase ?? resources.adopt(await reservePorts(), ({ release }) => release()).base,
     direct: !options.linked,
     programs: { ...programs, ...options.programs },
-    env: { NODE_COMPILE_CACHE: join(dirname(programs.validator), "compiled"), ...options.env },
+    env: { NODE_COMPILE_CACHE: await sharedCompileCache(), ...options.env },
     overrides: overridePods(held, options.configure),
   });
   resources.defer(site.close);

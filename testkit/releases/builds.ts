@@ -7,6 +7,7 @@ import { mkdirSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { join, relative } from "node:path";
 import { promisify } from "node:util";
 import type { Plugin } from "esbuild";
+import { sharedCompileCache } from "../../devnet/bundled-programs.ts";
 import { hostEnvironment } from "../../devnet/kubelet/container-env-and-args.ts";
 import { kubeletLayout } from "../../devnet/kubelet/directory-layout.ts";
 import { digestOfBundle } from "../../devnet/kubelet/images.ts";
@@ -172,7 +173,7 @@ export async function buildReleaseImage(
   const began = performance.now();
   const { name } = release;
   const plugin = createPatchPlugin(release);
-  const { bundles, compiled } = kubeletLayout(devnetDirectory);
+  const { bundles } = kubeletLayout(devnetDirectory);
   const staging = join(bundles, `making-${name}`);
   mkdirSync(staging, { recursive: true });
   await bundleInto(staging, programs, { plugins: [plugin] });
@@ -181,6 +182,7 @@ export async function buildReleaseImage(
   rmSync(directory, { recursive: true, force: true });
   renameSync(staging, directory);
   const program = join(directory, "validator.mjs");
+  const compiled = await sharedCompileCache();
   // Fills the compile cache before many processes start at once on two cores under load. A release that crashes at its
   // start also does so here.
   await promisify(execFile)(process.execPath, [program, "--help"], { env: hostEnvironment(compiled) }).catch(() => {});

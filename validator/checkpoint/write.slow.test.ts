@@ -8,7 +8,7 @@ import { createTransferDeadline } from "../../lib/async/transfer-deadline.ts";
 import { parseConfig } from "../../lib/service/config.ts";
 import { sharedFolder } from "../../lib/testing/temporary-folder.ts";
 import { StoreError } from "../../protocol/checkpoint/errors.ts";
-import { chunkKey, encodeManifest, manifestKey } from "../../protocol/checkpoint/manifest.ts";
+import { chunkKey, encodeManifest, manifestKey, sha256Hex } from "../../protocol/checkpoint/manifest.ts";
 import type { RunOutcome } from "../../protocol/checkpoint/pod-termination-message.ts";
 import { runBackup } from "./backup-run.ts";
 import { checkpointProgram } from "./config.ts";
@@ -47,9 +47,9 @@ async function writeRecorded(): Promise<{ readonly result: WrittenCheckpoint; re
   return { result, directory };
 }
 
-async function verify(directory: string, key: string) {
+async function verify(directory: string, key: string, expected: object = {}) {
   const store = openDirectoryStore(directory);
-  const opened = await openManifest(store, key, { chainId: recorded.chainId });
+  const opened = await openManifest(store, key, { chainId: recorded.chainId, ...expected });
   if (opened.kind === "failed") return opened;
   return rehearseRestore({ store, opened, scratch: folder(), onProgress: () => {} });
 }
@@ -138,6 +138,29 @@ describe("reading", () => {
       { numRuns: 10 },
     );
     expect(await verify(directory, result.key)).toMatchObject({ kind: "rehearsed" });
+  });
+
+  test("a changed state is corrupted, or forged if its digests were changed to match", async () => {
+    const { result, directory } = await writeRecorded();
+    const { key, manifest } = result;
+    const path = join(directory, chunkKey(manifest.state.at(-1)!.digest));
+    const bytes = await readFile(path);
+    bytes[bytes.length - 48]! ^= 1;
+    await writeFile(path, bytes);
+    expect(await verify(directory, key)).toMatchObject({ reason: "Corrupted" });
+
+    const store = openDirectoryStore(directory);
+    const chunk = { digest: sha256Hex(bytes), size: bytes.length };
+    await store.put(chunkKey(chunk.digest), bytes);
+    await store.put(key, encodeManifest({ ...manifest, state: manifest.state.with(-1, chunk) }));
+    expect(await verify(directory, key)).toMatchObject({ reason: "Forged" });
+  });
+
+  test("a stored checkpoint that is too old, or of another chain, is refused", async () => {
+    const { result, directory } = await writeRecorded();
+    const { key, manifest } = result;
+    expect(await verify(directory, key, { notBelow: manifest.height + 1 })).toMatchObject({ reason: "Stale" });
+    expect(await verify(directory, key, { chainId: "ab".repeat(32) })).toMatchObject({ reason: "AnotherChain" });
   });
 
   test("a chunk that ends too soon, or is gone, is truncated", async () => {

@@ -58,7 +58,7 @@ npx swarm delete quickstart --wait`;
 export const coveredElsewhere: Readonly<Record<string, string>> = {
   "kubectl apply --server-side": "e2e/kubernetes/api/swarm-lifecycle-scenarios.ts",
   "npm run bench --peer": "a comparison benchmark that needs Go; run manually",
-  "npm run chaos": "e2e/faults/chaos/chaos.e2e.ts",
+  "npm run chaos": "e2e/faults/chaos.e2e.ts",
   "npm run chaos --kubeconfig -n --swarm": "e2e/kubernetes/chaos.ts",
   "npm run check": "the suite `unit` runs it",
   "npm run verify": "it runs this suite",
@@ -97,5 +97,5 @@ export const coveredElsewhere: Readonly<Record<string, string>> = {
   "swarm propose --account": "e2e/sites/sites.e2e.ts",
   "swarm restart": "cli/swarms/lifecycle.slow.test.ts",
   "swarm resume": "cli/swarms/rollout.slow.test.ts",
-  "swarm wake": "e2e/faults/operator/operator.e2e.ts",
+  "swarm wake": "e2e/faults/identities.e2e.ts",
 };

@@ -5,7 +5,7 @@
 import { constants, setPriority } from "node:os";
 import { missingSteps } from "./attack-steps.ts";
 import { attacks } from "./denial-of-service-attacks.ts";
-import type { Target } from "./mtls-swarm-fixture.ts";
+import type { Target } from "./target.ts";
 
 // Real attackers use their own hosts, so this one must not take CPU from the swarm.
 setPriority(constants.priority.PRIORITY_LOW);

@@ -6,7 +6,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { connect as connectTls } from "node:tls";
 import { LARGE_FILES } from "../../../gateway/testing/large-files.ts";
 import { expectStep } from "./attack-steps.ts";
-import { banks, type Target } from "./mtls-swarm-fixture.ts";
+import { banks, type Target } from "./target.ts";
 
 export const host = "127.0.0.1";
 /** Delays before reconnecting, before retrying a throttled request, and before abandoning unread responses. */

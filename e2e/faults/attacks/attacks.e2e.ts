@@ -1,27 +1,25 @@
 /**
- * `npm run e2e:attacks`: a bank sends ten payments a second while unauthorized clients and another bank attack a swarm
- * of real processes. No payment may be rejected, p99 latency must stay within twice the baseline, and health probes
- * must succeed. While another bank's largest files settle, the bound applies to p50.
+ * A bank sends ten payments a second while unauthorized clients and another bank attack the swarm. No payment may be
+ * rejected, p99 latency must stay within twice the baseline, and health probes must succeed. While another bank's
+ * largest files settle, the bound applies to p50.
  */
 import { fork } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
-import { beforeAll } from "vitest";
+import { expect, onTestFinished } from "vitest";
 import { sleepScaled, withScaledTimeout } from "../../../lib/testing/cpu-speed-clock.ts";
-import { scenario, useCleanup, useLogDirectory } from "../../../testkit/scenario.ts";
+import { lazy, scenario, useSwarm } from "../../../testkit/scenario.ts";
+import { sized } from "../../../testkit/size.ts";
 import { type Percentiles, percentiles } from "../../../testkit/statistics.ts";
+import { eventually } from "../../../testkit/wait.ts";
 import { attacks, LARGEST_FILES } from "./denial-of-service-attacks.ts";
-import { type Swarm, startSwarm, stopProcess, type Target } from "./mtls-swarm-fixture.ts";
 import { openPayments } from "./payment-latency-probe.ts";
+import { banks, type Target, targetOf } from "./target.ts";
 
-const portBase = 24_400;
-/**
- * Durations in scaled time. The p99 of the first 150 payments is the second slowest, so if one exceeds the bound, 300
- * more are measured.
- */
-const firstSampleMs = 15_000;
-const secondSampleMs = 30_000;
-const attackStartTimeoutMs = 60_000;
+/** In scaled time. The first sample is too small to excuse a slow payment, so the second follows if it has one. */
+const firstSampleMs = sized({ usual: 7_000, long: 15_000 });
+const secondSampleMs = sized({ usual: 25_000, long: 30_000 });
+const attackerTimeoutMs = 60_000;
 /** Maximum ratio of p99 under attack to the baseline. */
 const maxSlowdown = 2;
 /** Interval, timeout and allowed failures in a row of a kubelet's probes. */
@@ -46,43 +44,32 @@ async function watchProbes({ validators, gateway }: Target, stopped: AbortSignal
   await Promise.all(urls.map(watch));
 }
 
-interface RunningAttack {
-  /** Rejects unless the attacker still runs, and every step of its attack has happened. */
-  confirm(): Promise<void>;
-  end(): Promise<void>;
-}
-
-async function startAttack(name: string, target: Target): Promise<RunningAttack> {
+/** Starts an attacker for the rest of the test. The result rejects unless it still runs, and took each of its steps. */
+async function startAttack(name: string, target: Target): Promise<() => Promise<void>> {
   const attacker = fork(join(import.meta.dirname, "attack-child-process.ts"));
-  const inPlace = once(attacker, "message");
-  attacker.send({ name, target });
-  const end = () => stopProcess(attacker, "SIGKILL");
-  try {
-    await withScaledTimeout(attackStartTimeoutMs, () => `the attack is not in place: ${name}`, inPlace);
-  } catch (error) {
-    await end();
-    throw error;
+  const ended = once(attacker, "exit");
+  onTestFinished(async () => {
+    attacker.kill("SIGKILL");
+    await ended;
+  });
+  async function ask(message: object | string): Promise<unknown> {
+    attacker.send(message);
+    const [answer] = await withScaledTimeout(
+      attackerTimeoutMs,
+      () => "the attacker's answer",
+      once(attacker, "message"),
+    );
+    return answer;
   }
-  async function confirm(): Promise<void> {
-    let missing = ["the attacker does not answer"];
-    const poll = async () => {
-      while (missing.length > 0) {
-        const answer = once(attacker, "message");
-        attacker.send("steps");
-        [missing] = await answer;
-        // An upload that began during the measurement may be answered after it.
-        if (missing.length > 0) await sleepScaled(probeIntervalMs);
-      }
-    };
-    await withScaledTimeout(attackStartTimeoutMs, () => `the attack did not happen: ${missing.join("; ")}`, poll());
-  }
-  return { confirm, end };
+  await ask({ name, target });
+  // An upload that began during the measurement may be answered after it.
+  return () => eventually(async () => expect(await ask("steps"), "missing steps").toEqual([]), attackerTimeoutMs);
 }
 
 /** Times from submission to the report of settlement, ms; if one exceeds `boundMs`, more payments are sent. */
-async function measureLatency(swarm: Swarm, boundMs = Number.POSITIVE_INFINITY, name?: string): Promise<Percentiles> {
-  const payments = await openPayments(swarm.target);
-  const attack = name === undefined ? undefined : await startAttack(name, swarm.target);
+async function measureLatency(target: Target, boundMs = Number.POSITIVE_INFINITY, name?: string): Promise<Percentiles> {
+  const payments = await openPayments(target);
+  const confirmAttack = name === undefined ? undefined : await startAttack(name, target);
   const stop = new AbortController();
   const send = async () => {
     const first = await payments.send(firstSampleMs);
@@ -90,38 +77,41 @@ async function measureLatency(swarm: Swarm, boundMs = Number.POSITIVE_INFINITY, 
   };
   try {
     const sent = send().finally(() => stop.abort());
-    const [latenciesMs] = await Promise.all([sent, watchProbes(swarm.target, stop.signal)]);
-    await attack?.confirm();
+    const [latenciesMs] = await Promise.all([sent, watchProbes(target, stop.signal)]);
+    await confirmAttack?.();
     return percentiles(latenciesMs);
   } finally {
     stop.abort();
     payments.close();
-    await attack?.end();
   }
 }
 
 const formatPercentiles = ({ count, p50, p99, max }: Percentiles) =>
   `${count} payments, p50 ${p50.toFixed(0)} ms, p99 ${p99.toFixed(0)} ms, longest ${max.toFixed(0)} ms`;
 
-const directory = useLogDirectory("attacks-");
-const defer = useCleanup();
-let swarm: Swarm;
-let baseline: Percentiles;
-beforeAll(async () => {
-  swarm = await startSwarm(directory, portBase);
-  defer(() => swarm.close());
+// Banks sign for themselves, and neither a limit nor a lack of funds stops the largest files.
+const accounts = Object.values(banks).map((institution) => ({
+  institution,
+  currency: "EUR",
+  balance: "10000000000.00",
+}));
+const spec = { archive: null, consensus: null, genesis: { delegate: null, accounts } };
+const shared = useSwarm("quickstart", spec, { ownCertificates: true });
+
+const measureQuiet = lazy(async () => {
+  const target = await targetOf(await shared());
   // A one-second disk stall would loosen every bound, so the baseline is the median of three runs.
-  const baselines = [await measureLatency(swarm), await measureLatency(swarm), await measureLatency(swarm)];
-  baseline = baselines.sort((a, b) => a.p99 - b.p99)[1]!;
-  console.log(`quiet: ${formatPercentiles(baseline)}`);
+  const baselines = [await measureLatency(target), await measureLatency(target), await measureLatency(target)];
+  return { target, baseline: baselines.sort((a, b) => a.p99 - b.p99)[1]! };
 });
 
 for (const name of Object.keys(attacks))
   scenario(name, async () => {
+    const { target, baseline } = await measureQuiet();
     const percentile = name === LARGEST_FILES ? "p50" : "p99";
     const boundMs = maxSlowdown * baseline[percentile];
-    const underAttack = await measureLatency(swarm, boundMs, name);
-    if (underAttack[percentile] > boundMs)
-      throw new Error(`latency exceeds twice the baseline: ${formatPercentiles(underAttack)}`);
-    return formatPercentiles(underAttack);
+    const underAttack = await measureLatency(target, boundMs, name);
+    const figures = `${formatPercentiles(underAttack)}; quiet: ${formatPercentiles(baseline)}`;
+    expect(underAttack[percentile], figures).toBeLessThanOrEqual(boundMs);
+    return figures;
   });

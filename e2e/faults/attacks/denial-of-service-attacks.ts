@@ -25,7 +25,7 @@ import {
   unreadTimeoutMs,
 } from "./attack-tools.ts";
 import { grpcAttacks } from "./grpc-attacks.ts";
-import { banks, type Target } from "./mtls-swarm-fixture.ts";
+import { banks, type Target } from "./target.ts";
 
 /** Legitimate load rather than an attack: it competes for CPU, so other payments' tail latency grows. */
 export const LARGEST_FILES = "a bank's largest files, which settle";

@@ -17,7 +17,7 @@ import {
   rejectedFiles,
   retryAfterMs,
 } from "./attack-tools.ts";
-import type { Target } from "./mtls-swarm-fixture.ts";
+import type { Target } from "./target.ts";
 
 /** Just below the largest message that gateways accept, bytes. */
 const maxMessageBytes = 4_000_000;

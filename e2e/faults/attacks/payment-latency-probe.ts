@@ -1,17 +1,17 @@
 /** A bank that sends payments over HTTP and gRPC in turn, and measures each until that transport reports it settled. */
 
-import { randomUUID } from "node:crypto";
 import { once } from "node:events";
 import type { IncomingMessage } from "node:http";
 import { connect } from "node:http2";
 import { request } from "node:https";
 import { createInterface } from "node:readline";
+import { text } from "node:stream/consumers";
 import { openFeed, openSubmission } from "../../../gateway/testing/grpc-client.ts";
-import { writeFile } from "../../../gateway/testing/pacs008-fixtures.ts";
+import { parseContract } from "../../../gateway/testing/openapi-client.ts";
 import { scaledNow, sleepScaled, withScaledTimeout } from "../../../lib/testing/cpu-speed-clock.ts";
 import { Feed, Outcome } from "../../../protocol/proto/gateway/v1/gateway_pb.js";
-import { fetchContract } from "../../payments/gateways/bank-client.ts";
-import { banks, type Target } from "./mtls-swarm-fixture.ts";
+import { paymentFile } from "../../../testkit/bank/payments.ts";
+import { banks, type Target } from "./target.ts";
 
 export interface Payments {
   /**
@@ -42,7 +42,8 @@ type OpenTransport = (
 const openHttp: OpenTransport = async ({ gateway, ca, certificates }, onReport, fail) => {
   const at = { host: "127.0.0.1", port: gateway.clients, agent: false as const, ca, ...certificates.payer };
   const path = `/institutions/${banks.payer}/reports`;
-  const contract = await fetchContract(at);
+  const [document] = await once(request({ ...at, path: "/openapi.json" }).end(), "response");
+  const contract = parseContract(await text(document));
   const follow = request({ ...at, path: `${path}?follow=true` }).end();
   follow.on("error", fail);
   const [reports] = (await once(follow, "response")) as [IncomingMessage];
@@ -101,16 +102,10 @@ export async function openPayments(target: Target): Promise<Payments> {
 
   /** Resolves when the payment has settled; rejects when it is refused. */
   async function pay(via: number): Promise<number> {
-    const uetr = randomUUID();
-    const now = new Date().toISOString();
-    const body = writeFile({
-      messageId: uetr.replaceAll("-", ""),
-      creationTime: now,
-      payments: [{ uetr, amount: "1.00", date: now.slice(0, 10) }],
-    });
+    const { uetrs, xml } = paymentFile(banks.payer, banks.payee);
     const { promise, resolve } = Promise.withResolvers<number>();
-    open.set(`${via} ${uetr}`, { sent: scaledNow(), settled: resolve });
-    await transports[via]!.submit(body);
+    open.set(`${via} ${uetrs[0]}`, { sent: scaledNow(), settled: resolve });
+    await transports[via]!.submit(xml);
     return promise;
   }
 

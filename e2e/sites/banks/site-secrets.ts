@@ -2,9 +2,8 @@
 import { createPrivateKey } from "node:crypto";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import type { DevnetSite } from "../../../devnet/sites/site.ts";
 import { secrets } from "../../../operator/kube/kinds.ts";
-import { pathOf } from "../../../operator/kube/object-types-and-accessors.ts";
+import type { Swarm } from "../../../testkit/swarm.ts";
 
 const filesIn = (directory: string) =>
   readdirSync(directory, { recursive: true, withFileTypes: true }).flatMap((entry) =>
@@ -27,17 +26,10 @@ function encodingsOf(content: Buffer): Buffer[] {
 }
 
 /** Returns the encodings of everything private in the site's Secrets and key files, and of its API token, by name. */
-export async function secretsOf({ api, namespace, directory, cluster }: DevnetSite) {
-  const listed = await api.request({
-    method: "GET",
-    path: pathOf(secrets, namespace),
-    signal: new AbortController().signal,
-    deadlineMs: 60_000,
-  });
-  if (listed.kind === "failed") throw new Error(listed.failure.message);
+export async function secretsOf({ objects, directory, cluster }: Swarm) {
   const found = new Map<string, Buffer[]>();
-  for (const { metadata, data } of Object(listed.body["items"]))
-    for (const [key, value] of Object.entries<string>(data))
+  for (const { metadata, data } of await objects.list(secrets))
+    for (const [key, value] of Object.entries<string>(Object(data)))
       if (!key.endsWith(".crt")) found.set(`${metadata.name}/${key}`, encodingsOf(Buffer.from(value, "base64")));
   for (const file of filesIn(directory))
     if (/\.(key|hex)$/.test(file)) found.set(file, encodingsOf(readFileSync(file)));

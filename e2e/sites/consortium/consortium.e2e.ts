@@ -1,60 +1,52 @@
-/**
- * `npm run e2e:consortium`: banks with an operator each, two of them on real control planes, with HAProxy between them
- * and payments in all directions. Needs micromamba, and root to install HAProxy. Scenarios build on each other, except
- * the rounds: `-t round` runs only those, and `-t story` only the rest.
- */
-import { readFileSync, writeFileSync } from "node:fs";
+/** Banks with an operator each, two of them on real control planes, with HAProxy between them, pay in all directions. */
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { beforeAll, describe, expect } from "vitest";
-import { bundlePrograms } from "../../../devnet/devnet.ts";
-import { termsFor } from "../../../devnet/sites/manifests.ts";
-import { install } from "../../../testkit/programs.ts";
-import { scenario, useCleanup, useLogDirectory } from "../../../testkit/scenario.ts";
-import { openSite, type Site, type SiteContext } from "./consortium-site.ts";
-import { listProcesses, type Maintenance, maintain, monitorChain, patchSpec, untilReconciled } from "./maintenance.ts";
-import { createLoad } from "./payment-load.ts";
+import { expect } from "vitest";
+import { connectValidator } from "../../../client/connect.ts";
+import { bankManifest } from "../../../devnet/sites/manifests.ts";
+import { messageKey } from "../../../protocol/codec/payment-message.ts";
+import { payEachOther, whilePaying } from "../../../testkit/bank/all-directions.ts";
+import { startRealControlPlane } from "../../../testkit/control-plane/devnet-node.ts";
+import { lazy, scenario } from "../../../testkit/scenario.ts";
+import { createHaproxy } from "../../../testkit/servers/haproxy.ts";
+import { foundConsortium, type Site, useSites, writeCard } from "../../../testkit/sites.ts";
+import { sized } from "../../../testkit/size.ts";
+import { waitUntilReconciled } from "../../../testkit/swarm/changes.ts";
+import { findCondition } from "../../../testkit/swarm/status.ts";
+import { eventually } from "../../../testkit/wait.ts";
+import { type Maintenance, maintain, monitorChain, twoCyclesMs } from "./maintenance.ts";
 
 const maxGapMs = 3_000;
+const { directory, defer, launch } = useSites();
+const banksOf = (sites: readonly Site[]) => sites.map(({ ownBank }) => ownBank);
 
-const directory = useLogDirectory("consortium-");
-const defer = useCleanup();
-const load = createLoad();
-let context: SiteContext;
-let frankfurt: Site;
-let stockholm: Site;
-let newYork: Site;
-let singapore: Site;
-let toronto: Site;
-let sites: readonly Site[];
+async function launchBank(index: number, apiServer: "real" | "embedded") {
+  const haproxy = createHaproxy();
+  const plane = apiServer === "real" ? await startRealControlPlane() : undefined;
+  defer(() => plane?.stop());
+  const access = plane && { api: plane.api, kubeconfig: plane.kubeconfig };
+  const site = await launch(bankManifest(index), {}, { ...access, announce: haproxy.announce });
+  defer(haproxy.start(site.directory));
+  return { ...site, plane };
+}
 
-const save = (file: string, text: string) => writeFileSync(join(directory, file), text);
-const saveCard = async (site: Site) =>
-  save(`${site.name}.card`, await site.swarm(`card ${site.name} --sign ${site.key}`));
-const seconds = (ms: number) => `${Math.round(ms / 1_000)} s`;
-
-beforeAll(async () => {
-  install("haproxy");
-  context = { directory, defer, programs: await bundlePrograms(directory) };
-  frankfurt = await openSite(context, 0, "real");
-  stockholm = await openSite(context, 1, "embedded");
-  newYork = await openSite(context, 2, "real");
-  singapore = await openSite(context, 3, "embedded");
-  sites = [frankfurt, stockholm, newYork, singapore];
-  defer(load.close);
-  await Promise.all(sites.map(saveCard));
-  save("terms.yaml", JSON.stringify(termsFor(sites.map((site) => site.gateway().bic))));
-  save("genesis.json", await frankfurt.swarm(`found terms.yaml ${sites.map(({ name }) => `${name}.card`).join(" ")}`));
-  await Promise.all(sites.map((site) => site.swarm(`join ${site.name} genesis.json --yes`)));
-  await Promise.all(sites.map(untilReconciled));
-  console.log(await load.during(sites, async () => "founded"));
+const found = lazy(async () => {
+  const frankfurt = await launchBank(0, "real");
+  const stockholm = await launchBank(1, "embedded");
+  const newYork = await launchBank(2, "real");
+  const singapore = await launchBank(3, "embedded");
+  const founders = [frankfurt, stockholm, newYork, singapore];
+  await foundConsortium(founders);
+  await Promise.all(founders.map((site) => waitUntilReconciled(site)));
+  return { founders, frankfurt, stockholm, newYork, singapore };
 });
 
 /** What Frankfurt, Stockholm, New York and Singapore begin at the same moment. */
 const rounds: readonly (readonly Maintenance[])[] = [
   ["drain", "drain", "drain", "drain"],
+  ["blue-green", "drain", "rolling", "scale up"],
+  ["drain", "blue-green", "drain", "scale down"],
   ["rolling", "rolling", "rolling", "rolling"],
-  ["blue-green", "drain", "scale up", "rolling"],
-  ["drain", "blue-green", "scale down", "drain"],
   ["rolling", "drain", "blue-green", "drain"],
   ["drain", "rolling", "drain", "blue-green"],
   ["drain", "drain", "rolling", "rolling"],
@@ -63,124 +55,133 @@ const rounds: readonly (readonly Maintenance[])[] = [
   ["drain", "rolling", "drain", "rolling"],
 ];
 
-for (const [round, kinds] of rounds.entries())
-  scenario(`round ${round + 1}: ${kinds.join(", ")}`, () =>
-    load.during(sites, async () => {
-      const stop = monitorChain(sites);
-      await Promise.all(sites.map((site, i) => maintain(site, kinds[i]!, round)));
-      const { away, gapMs, gapEnd } = stop();
-      // Each site has 12 of 48, and F is 15.
-      expect(away, "sites away at once").toBe(1);
-      expect(gapMs, `gap between blocks, until ${gapEnd}`).toBeLessThanOrEqual(maxGapMs);
-      return `${away} site away, longest gap ${gapMs} ms`;
-    }),
-  );
+for (const [round, kinds] of rounds.slice(0, sized({ usual: 2, long: 10 })).entries())
+  scenario(`round ${round + 1}: ${kinds.join(", ")}`, async () => {
+    const { founders, singapore } = await found();
+    if (kinds.includes("scale down") && singapore.validators().length === 1) await maintain(singapore, "scale up");
+    const stop = monitorChain(founders);
+    await whilePaying(banksOf(founders), () =>
+      Promise.all(founders.map((site, i) => maintain(site, kinds[i]!, round))),
+    );
+    const { away, gapMs, gapEnd } = stop();
+    // Each site has 12 of 48, and F is 15.
+    expect(away, "sites away at once").toBe(1);
+    expect(gapMs, `gap between blocks, until ${gapEnd}`).toBeLessThanOrEqual(maxGapMs);
+    return `longest gap ${gapMs} ms`;
+  });
 
 /** The first site proposes, and the others approve through their own clusters. They must be exactly the threshold. */
 async function govern(change: string, proposer: Site, ...approvers: readonly Site[]): Promise<void> {
-  await proposer.swarm(`propose ${proposer.name} ${change} --sign ${proposer.key}`);
-  for (const site of approvers) {
-    await site.until("shown the proposal", ({ governance }) => governance?.proposals?.length === 1);
-    await site.swarm(
-      `approve ${site.name} ${site.observer.status()?.governance?.proposals?.[0]?.id} --sign ${site.key}`,
-    );
+  await proposer.run(`swarm propose ${proposer.name} ${change} --sign ${proposer.ownerKey}`);
+  for (const { name, ownerKey, run, status, waitForStatus } of approvers) {
+    await waitForStatus(`${name} shows the proposal`, ({ governance }) => governance?.proposals?.length === 1);
+    await run(`swarm approve ${name} ${status()?.governance?.proposals?.[0]?.id} --sign ${ownerKey}`);
   }
   for (const site of [proposer, ...approvers])
-    await site.until("executed", ({ governance }) => !governance?.proposals?.length);
+    await site.waitForStatus("it is executed", ({ governance }) => !governance?.proposals?.length);
 }
 
-/** Deletes the volume of the site's only seat with its key, and returns the time until another identity votes, ms. */
-async function loseSeat(site: Site): Promise<number> {
-  const { name, identity } = site.observer.status()!.seats.find((seat) => seat.identity !== "")!;
-  await site.kubectl(`delete pvc,pod ${identity} --wait=false`);
-  return site.until("repaired", ({ seats }) =>
-    seats.some((seat) => seat.name === name && seat.identity !== identity && seat.identity && seat.voting === "yes"),
-  );
+/** All who remain must agree. */
+async function expel(site: Site, remaining: readonly Site[]): Promise<void> {
+  await govern(`expel ${site.name}`, remaining[0]!, ...remaining.slice(1));
+  for (const { waitForStatus } of remaining)
+    await waitForStatus(`${site.name} is gone`, ({ power }) => power?.total === 12 * remaining.length, twoCyclesMs);
 }
 
-async function expel(site: Site, proposer: Site, ...approvers: readonly Site[]): Promise<void> {
-  await govern(`expel ${site.name}`, proposer, ...approvers);
-  for (const each of sites) await each.until("without the site", ({ power }) => power?.total === 12 * sites.length);
+/** Reads the customers' details in a message of Frankfurt from a site's archive. */
+async function readArchived({ name, cluster, tls }: Site, messageId: string): Promise<Uint8Array | undefined> {
+  const port = cluster.addresses.other(`${name}-archive-main`, "rpc");
+  using archive = connectValidator(`https://localhost:${port}`, { tls: () => tls });
+  const request = await eventually(async () => {
+    const { height, outcome } = await archive.settlement.getMessage({
+      institution: 0,
+      messageKey: messageKey(messageId),
+    });
+    return { height, messages: [outcome!.message] };
+  });
+  return (await archive.settlement.getPrivate(request)).contents[0];
 }
 
-describe("story", () => {
-  scenario("a site's only seat is lost, and returns unaided", () =>
-    load.during(sites, async () => `back after ${seconds(await loseSeat(newYork))}`),
-  );
-
-  scenario("one control plane is killed, and the others still pay, repair and govern", () =>
-    load.during(sites, async () => {
-      await frankfurt.plane!.killApiServer();
-      await expect(frankfurt.kubectl("get pods")).rejects.toThrow("refused");
-      const repairedMs = await loseSeat(stockholm);
-      const { bic } = stockholm.gateway();
-      save("fund.yaml", `{ kind: fund, institution: ${bic}, currency: EUR, amount: 5.00 }`);
-      await govern("-f fund.yaml", singapore, newYork, stockholm);
-      load.net.set(bic, load.net.get(bic)! + 500);
-      await frankfurt.plane!.startApiServer();
-      await frankfurt.until("up to date", ({ epoch }) => epoch >= stockholm.observer.status()!.epoch);
-      return `repaired after ${seconds(repairedMs)}`;
-    }),
-  );
-
-  scenario("a fifth bank joins by one proposal, and no other process restarts", async () => {
-    const founders = sites;
-    const processes = () => Promise.all(founders.map((site) => listProcesses(site, "app.kubernetes.io/component")));
-    const before = await processes();
-    const joined = await load.during(sites, async () => {
-      toronto = await openSite(context, 4, "embedded");
-      await saveCard(toronto);
-      save("altered.card", readFileSync(join(directory, "toronto.card"), "utf8").replace("localhost", "localghost"));
-      await expect(govern("admit altered.card", newYork)).rejects.toThrow(/altered|signature/);
-      await govern(
-        `admit toronto.card --account ${toronto.gateway().bic}:EUR:100000000.00`,
-        newYork,
-        stockholm,
-        frankfurt,
-      );
-      save("invitation.json", await newYork.swarm("invite newyork"));
-      await toronto.swarm("join toronto invitation.json --yes");
-      return `voting after ${seconds(await toronto.until("voting", ({ power }) => power?.available === 60))}`;
-    });
-    await untilReconciled(toronto);
-    sites = [...sites, toronto];
-    const figures = await load.during(sites, async () => joined);
-    expect(await processes()).toEqual(before);
-    return figures;
+scenario("one control plane is killed, and the others pay, repair a site's only seat, archive and govern", async () => {
+  const { founders, frankfurt, stockholm, newYork, singapore } = await found();
+  const runs = await whilePaying(banksOf(founders), async () => {
+    await frankfurt.plane!.killApiServer();
+    await expect(frankfurt.run("kubectl get pods")).rejects.toThrow("refused");
+    const lost = newYork.validator(0).name;
+    await newYork.run(`kubectl delete pvc,pod ${lost} --wait=false`);
+    await newYork.waitForStatus(
+      "another identity votes",
+      ({ seats }) => seats.some(({ identity, voting }) => identity !== "" && identity !== lost && voting === "yes"),
+      twoCyclesMs,
+    );
   });
 
-  scenario("an absent site delays a drain, status names it, and its expulsion ends that", () => {
-    sites = [frankfurt, stockholm, newYork, toronto];
-    return load.during(sites, async () => {
-      await patchSpec(singapore, { hibernate: true });
-      await newYork.until("aware of it", ({ sites }) =>
-        sites?.some(({ name, voting }) => name === "singapore" && voting === "no"),
-      );
-      const blocked = newYork.observer.status()?.conditions.find(({ type }) => type === "EvictionAllowed");
-      expect(blocked).toMatchObject({ status: "False", message: expect.stringContaining("singapore") });
-      await expel(singapore, toronto, frankfurt, stockholm, newYork);
-      await maintain(newYork, "drain");
-      return "drained";
-    });
-  });
+  // Details from the EU reach the creditor's archive, also those from while it had no seat, and no other outside the EU.
+  const { files } = runs.find(({ from, to }) => from === frankfurt.ownBank && to === newYork.ownBank)!.payments;
+  for (const { messageId } of files) expect((await readArchived(newYork, messageId))?.length).toBeGreaterThan(100);
+  await expect(readArchived(singapore, files[0]!.messageId)).rejects.toThrow(/another zone/);
 
-  scenario("one of four is expelled while it runs, and its card is not accepted again", () => {
-    sites = [frankfurt, stockholm, newYork];
-    return load.during(sites, async () => {
-      await expel(toronto, stockholm, newYork, frankfurt);
-      await expect(govern("admit toronto.card", newYork)).rejects.toThrow(/used|expelled/);
-      return "expelled";
-    });
-  });
+  const { bic } = stockholm.ownBank;
+  const funded = (await stockholm.ownBank.balance()) / 100 + 5;
+  singapore.save("fund.yaml", { kind: "fund", institution: bic, currency: "EUR", amount: "5.00" });
+  await govern("-f fund.yaml", singapore, newYork, stockholm);
+  const tls = `stockholm/tls/${bic}`;
+  const access = `--gateway ${stockholm.gateway(0).url} --ca ${tls}/ca.crt --cert ${tls}/tls.crt --key ${tls}/tls.key`;
+  const shownBalance = async () => (await stockholm.run(`swarm balance ${bic} ${access}`)).replaceAll(",", "");
+  await eventually(async () => expect(await shownBalance()).toContain(funded.toFixed(2)));
+
+  await frankfurt.plane!.startApiServer();
+  await frankfurt.waitForStatus("it is up to date", ({ epoch }) => epoch >= stockholm.status()!.epoch, twoCyclesMs);
+  for (const site of founders)
+    await site.waitForStatus("its archive is current", ({ archive }) => archive?.state === "Current");
 });
 
-scenario("after each round and story, balances equal the payments that the banks saw", async () => {
-  for (const site of sites) {
-    const { bic, url } = site.gateway();
-    const tls = `${site.name}/tls/${bic}`;
-    const shown = await site.swarm(
-      `balance ${bic} --gateway ${url} --ca ${tls}/ca.crt --cert ${tls}/tls.crt --key ${tls}/tls.key`,
+const admitToronto = lazy(async () => {
+  const { founders, frankfurt, stockholm, newYork } = await found();
+  const processes = () => founders.flatMap((site) => site.pods().map((pod) => `${pod.name} ${pod.pid()}`));
+  const before = processes();
+  const toronto = await launchBank(4, "embedded");
+  await whilePaying(banksOf(founders), async () => {
+    const card = readFileSync(join(directory, await writeCard(toronto)), "utf8");
+    toronto.save("other.card", card.replace("localhost", "localghost"));
+    await expect(govern("admit other.card", newYork)).rejects.toThrow(/altered|signature/);
+    await govern(`admit toronto.card --account ${toronto.ownBank.bic}:EUR:100000000.00`, newYork, stockholm, frankfurt);
+    await newYork.run("swarm invite newyork > invitation.json");
+    await toronto.run("swarm join toronto invitation.json --yes");
+    await toronto.waitForStatus("it votes", ({ power }) => power?.available === 60, twoCyclesMs);
+  });
+  await waitUntilReconciled(toronto, twoCyclesMs);
+  await payEachOther(banksOf([...founders, toronto]));
+  expect(processes()).toEqual(before);
+  return toronto;
+});
+scenario("a fifth bank joins by one proposal, and no other process restarts", admitToronto);
+
+const expelSingapore = lazy(async () => {
+  const { frankfurt, stockholm, newYork, singapore } = await found();
+  const remaining = [await admitToronto(), frankfurt, stockholm, newYork];
+  await whilePaying(banksOf(remaining), async () => {
+    await singapore.patchSpec({ hibernate: true });
+    await newYork.waitForStatus(
+      "singapore is absent",
+      ({ sites = [] }) => sites.some(({ name, voting }) => name === "singapore" && voting === "no"),
+      twoCyclesMs,
     );
-    expect(shown.replaceAll(",", "")).toContain((100_000_000 + load.net.get(bic)! / 100).toFixed(2));
-  }
+    const blocked = findCondition(newYork.status()!, "EvictionAllowed");
+    expect(blocked).toMatchObject({ status: "False", message: expect.stringContaining("singapore") });
+    await expel(singapore, remaining);
+    const turnOf = (site: Site) => Date.parse(site.status()!.turn!.nextAt);
+    const [next] = remaining.toSorted((a, b) => turnOf(a) - turnOf(b));
+    await maintain(next!, "drain");
+  });
+});
+scenario("an absent site delays a drain, status names it, and its expulsion ends that", expelSingapore);
+
+scenario("one of four is expelled while it runs, and its card is not accepted again", async () => {
+  const { frankfurt, stockholm, newYork } = await found();
+  const toronto = await admitToronto();
+  await expelSingapore();
+  const remaining = [stockholm, newYork, frankfurt];
+  await whilePaying(banksOf(remaining), () => expel(toronto, remaining));
+  await expect(govern("admit toronto.card", newYork)).rejects.toThrow(/used|expelled/);
 });

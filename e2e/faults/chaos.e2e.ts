@@ -1,14 +1,15 @@
+/** Runs experiments of `chaos/` on a swarm of their own, as a person would. Every hypothesis has to hold. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { beforeEach } from "vitest";
-import { startStopwatch } from "../../../lib/testing/cpu-speed-clock.ts";
-import { assertSymptoms, copyExperiments, findExceededBounds } from "../../../testkit/faults/chaos-experiments.ts";
-import { scenario, useCleanup } from "../../../testkit/scenario.ts";
+import { startStopwatch } from "../../lib/testing/cpu-speed-clock.ts";
+import { assertSymptoms, copyExperiments, findExceededBounds } from "../../testkit/faults/chaos-experiments.ts";
+import { scenario, useCleanup } from "../../testkit/scenario.ts";
 
-const root = join(import.meta.dirname, "../../..");
-/** One experiment of each kind that works on one machine; `e2e:crashes` kills processes, `e2e:rollouts` delays links. */
+const root = join(import.meta.dirname, "../..");
+/** One experiment of each kind that works on one machine. Other scenarios kill processes and delay links. */
 const experiments = ["region-partition", "io-fault", "clock-skew", "pod-kill"];
 
 const defer = useCleanup();

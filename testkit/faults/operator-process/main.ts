@@ -1,26 +1,28 @@
 /**
- * The devnet's operator, connected over HTTP, as a program that is killed right after its first write on which the next
- * plan depends. Its last line on standard output names that write. Arguments: the swarm's name, the kubeconfig, the
- * file of its ports, the first port, and `mortal` or `immortal`.
+ * The devnet's operator, connected over HTTP. It kills itself after some writes on which the next plan depends, and
+ * prints the last. Arguments: the swarm's name, the kubeconfig, the first port for pods, and the number of writes.
  */
 import { readFileSync, writeSync } from "node:fs";
 import { flushCompileCache } from "node:module";
 import { parse } from "yaml";
-import { createAddresses } from "../../../../devnet/addresses.ts";
-import { startDevnetOperator } from "../../../../devnet/operator.ts";
-import { openPortAllocator } from "../../../../devnet/port-allocator.ts";
-import { type ApiClient, type ApiClientOptions, createApiClient } from "../../../../operator/kube/api-client.ts";
-import { systemClock } from "../../../../operator/kube/clock.ts";
-import { validatorSwarms } from "../../../../operator/kube/kinds.ts";
-import { createMetrics } from "../../../../operator/kube/metrics.ts";
-import { isRecord, pathOf, textAt } from "../../../../operator/kube/object-types-and-accessors.ts";
-import { operatorName } from "../../../../operator/objects/names.ts";
+import { createAddresses } from "../../../devnet/addresses.ts";
+import { startDevnetOperator } from "../../../devnet/operator.ts";
+import { openPortAllocator } from "../../../devnet/port-allocator.ts";
+import { type ApiClient, type ApiClientOptions, createApiClient } from "../../../operator/kube/api-client.ts";
+import { systemClock } from "../../../operator/kube/clock.ts";
+import { validatorSwarms } from "../../../operator/kube/kinds.ts";
+import { createMetrics } from "../../../operator/kube/metrics.ts";
+import { isRecord, pathOf, textAt } from "../../../operator/kube/object-types-and-accessors.ts";
+import { operatorName } from "../../../operator/objects/names.ts";
 
 // A killed process never writes its compile cache, so write it now.
 flushCompileCache();
+// It ends with the test, however that ends.
+process.stdin.resume().on("end", () => process.exit(1));
 
 const namespace = "default";
-const [swarm = "", kubeconfig = "", file = "", base = "", mode = ""] = process.argv.slice(2);
+const [swarm = "", kubeconfig = "", base, writes] = process.argv.slice(2);
+let writesLeft = Number(writes);
 // The client library's own parser loads 17 MB of models, which would take half of the time of each of a hundred starts.
 const { clusters, users } = parse(readFileSync(kubeconfig, "utf8"));
 const [{ cluster }] = clusters;
@@ -39,7 +41,7 @@ const memoryOf = (object: unknown) => {
 const signal = new AbortController().signal;
 const deadlineMs = 10_000;
 const now = await api.request({ method: "GET", path, signal, deadlineMs });
-const memory = now.kind === "ok" ? memoryOf(now.body) : "";
+let memory = now.kind === "ok" ? memoryOf(now.body) : "";
 
 /** Events, leases and explanations: no plan depends on them. */
 const isInformational = (to: string) => /\/(events|leases)(\/|$)|-(explain|anchor)$/.test(to);
@@ -56,7 +58,12 @@ const crashingApi: ApiClient = {
     if (answer.kind === "failed") return answer;
     // A patch that changed nothing does not count as a write.
     if (method === "PATCH" && found.kind === "ok" && versionOf(found.body) === versionOf(answer.body)) return answer;
-    if (request.path === `${path}/status` && memoryOf(answer.body) === memory) return answer;
+    if (request.path === `${path}/status`) {
+      if (memoryOf(answer.body) === memory) return answer;
+      memory = memoryOf(answer.body);
+    }
+    writesLeft -= 1;
+    if (writesLeft > 0) return answer;
     writeSync(1, `${method} ${request.path.split("/").slice(-2).join("/")}\n`);
     process.kill(process.pid, "SIGKILL");
     return answer;
@@ -64,10 +71,12 @@ const crashingApi: ApiClient = {
 };
 
 const operator = await startDevnetOperator({
-  api: mode === "mortal" ? crashingApi : api,
+  api: crashingApi,
   namespace,
-  addresses: createAddresses(openPortAllocator({ file, base: Number(base) })),
+  addresses: createAddresses(openPortAllocator({ file: "operator-ports.json", base: Number(base) })),
   direct: true,
+  secured: true,
+  kubeconfig,
   metrics: createMetrics(),
   // The process lives only for seconds, and first needs every validator's report.
   roundEveryMs: 200,

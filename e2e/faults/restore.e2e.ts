@@ -1,0 +1,142 @@
+/** Disaster recovery: every volume and every object of the API is lost, and an object store has a checkpoint. */
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { DeleteObjectCommand, S3Client } from "@aws-sdk/client-s3";
+import { expect, onTestFinished } from "vitest";
+import { trustGenesis, verifyOffline } from "../../client/trusted-chain.ts";
+import type { EmbeddedCluster } from "../../devnet/embedded-cluster.ts";
+import { startLoad } from "../../devnet/load/load-generator.ts";
+import { scaledNow } from "../../lib/testing/cpu-speed-clock.ts";
+import { institutionKeys, operatorKeySecret } from "../../operator/objects/names.ts";
+import { chunkKey, decodeManifest, maxManifestBytes } from "../../protocol/checkpoint/manifest.ts";
+import { waitForBlocks } from "../../testkit/faults/load.ts";
+import { scenario, useLogDirectory } from "../../testkit/scenario.ts";
+import { type ObjectStoreServer, startObjectStore } from "../../testkit/servers/s3.ts";
+import { waitUntilReconciled } from "../../testkit/swarm/changes.ts";
+import { takeCheckpoint } from "../../testkit/swarm/checkpoints.ts";
+import { commandLine } from "../../testkit/swarm/command-line.ts";
+import { deriveManifest } from "../../testkit/swarm/manifests.ts";
+import { objectsOf } from "../../testkit/swarm/objects.ts";
+import type { Validator } from "../../testkit/swarm/pods.ts";
+import { reservePorts } from "../../testkit/swarm/ports.ts";
+import { type Swarm, startSwarm } from "../../testkit/swarm.ts";
+import { eventually } from "../../testkit/wait.ts";
+import { openS3Store } from "../../validator/checkpoint/s3/store.ts";
+import { minPaymentsPerSecond, validatorsOnly } from "./bounds.ts";
+
+const spec = { ...validatorsOnly, consensus: { checkpointInterval: 20 } };
+const paymentsPerMessage = 400;
+const bucket = "ledger";
+const credentialsSecret = "store-keys";
+const storeDirectory = useLogDirectory("restore-store-");
+
+const bucketOf = ({ endpoint, region }: ObjectStoreServer) => ({ bucket, endpoint, region, credentialsSecret });
+
+/** Returns the cents in the account that a load debits. */
+async function payerBalance({ settlement }: Validator): Promise<number> {
+  const { accounts } = await settlement.getAccounts({ institution: 0 });
+  return Number(accounts[0]!.balance);
+}
+
+/** Returns what survives the loss of the swarm. */
+async function backUpUnderLoad(server: ObjectStoreServer) {
+  await using swarm = await startSwarm("quickstart", spec);
+  await swarm.objects.createSecret(credentialsSecret, server.credentials);
+  const opening = await payerBalance(swarm.validator(0));
+  const load = await startLoad(swarm, 300, paymentsPerMessage);
+  onTestFinished(load.stop);
+  const began = scaledNow();
+  const sendUntil = (messages: number) => eventually(() => expect(load.acknowledged.size).toBeGreaterThan(messages));
+  await sendUntil(30);
+  const s3 = { ...bucketOf(server), objectLock: { mode: "Compliance", days: 1 } };
+  const checkpoint = await takeCheckpoint(swarm, "before-disaster", { s3 });
+  const { proof } = await swarm.validator(0).settlement.getProof({ institution: 0, uetr: load.series.uetr(0, 0) });
+  // Payments after the checkpoint are lost with the volumes, acknowledged or not.
+  await sendUntil(load.acknowledged.size + 15);
+  const seconds = (scaledNow() - began) / 1_000;
+  expect((load.acknowledged.size * paymentsPerMessage) / seconds).toBeGreaterThanOrEqual(minPaymentsPerSecond);
+  await load.stop();
+  const { settledHeight } = await swarm.validator(0).admin.getStatus({});
+  const genesis = readFileSync(swarm.view.layout.genesis, "utf8");
+  return { checkpoint, load, opening, proof, genesis, settledHeight, seeds: await swarm.seeds() };
+}
+type Backup = Awaited<ReturnType<typeof backUpUnderLoad>>;
+
+/** Overwrites one chunk and hides one, as a thief of the store's credentials could. Only the locked versions are left. */
+async function spoilChunks({ endpoint, region, credentials }: ObjectStoreServer, manifestKey: string): Promise<void> {
+  const store = openS3Store({ bucket, prefix: "", endpoint, region, credentials, now: Date.now });
+  const read = decodeManifest((await store.get(manifestKey, maxManifestBytes))!);
+  assert(read.kind !== "failed");
+  const chunks = read.manifest.state.map(({ digest }) => chunkKey(digest));
+  expect(await store.remove(chunks[0]!)).toMatchObject({ kind: "held" });
+  await store.put(chunks[0]!, Buffer.from("spoilt"));
+  const client = new S3Client({ endpoint, region, credentials: { ...credentials }, forcePathStyle: true });
+  await client.send(new DeleteObjectCommand({ Bucket: bucket, Key: chunks.at(-1) }));
+  client.destroy();
+}
+
+/** Uses the three documented commands. The chain has no governance keys, so its operator's key signs. */
+function restore(server: ObjectStoreServer, { checkpoint, seeds, settledHeight }: Backup): Promise<Swarm> {
+  const restoreFrom = { s3: { ...bucketOf(server), manifest: checkpoint.manifest } };
+  const manifest = deriveManifest("quickstart", { ...spec, restoreFrom });
+  async function prepare(cluster: EmbeddedCluster): Promise<void> {
+    const { createSecret } = objectsOf(cluster);
+    const bankKeys = [...seeds].filter(([bic]) => bic !== "").map(([bic, seed]) => [`${bic}.hex`, seed]);
+    await createSecret(credentialsSecret, server.credentials);
+    await createSecret(operatorKeySecret("quickstart"), { key: seeds.get("") });
+    await createSecret(institutionKeys("quickstart"), Object.fromEntries(bankKeys));
+    const { save, run } = commandLine(cluster);
+    save("next.yaml", manifest);
+    save("checkpoint.json", checkpoint);
+    save("operator.hex", seeds.get("")!);
+    await run(`swarm found next.yaml --from checkpoint.json --settled-height ${settledHeight} > genesis.json`);
+    await run("swarm sign-recovery genesis.json --sign operator.hex > recovery.json");
+    await run("swarm join quickstart genesis.json --recovery recovery.json --yes");
+  }
+  return startSwarm(manifest, {}, { prepare });
+}
+
+/** Sends every message again, signed for the new chain. Returns how many were refused as duplicates. */
+async function resend(swarm: Swarm, { load, opening }: Backup): Promise<number> {
+  const sign = await load.series.signerFor(swarm);
+  const submit = (n: number) => swarm.validator(n % 4).settlement.submit({ message: sign(n).bytes });
+  const answers = await Promise.all(Array.from(load.acknowledged, (_, n) => eventually(() => submit(n))));
+  await waitForBlocks(swarm, 3);
+  const closing = opening - answers.length * paymentsPerMessage;
+  for (const validator of swarm.validators())
+    await eventually(async () => expect(await payerBalance(validator)).toBe(closing));
+  return answers.filter(({ reasonCode }) => reasonCode === "DU03").length;
+}
+
+scenario("a swarm is restored from a locked checkpoint, and resent payments settle once", async () => {
+  const ports = await reservePorts();
+  onTestFinished(ports.release);
+  const server = await startObjectStore(storeDirectory, ports.base);
+  onTestFinished(server.close);
+  await server.createBucket(bucket);
+  const backup = await backUpUnderLoad(server);
+  await spoilChunks(server, backup.checkpoint.manifest!);
+
+  const swarm = await restore(server, backup);
+  const restored = swarm
+    .validators()
+    .flatMap((each) => each.logs())
+    .filter((line) => line.includes('"state-restored"'));
+  expect(restored.map((line) => JSON.parse(line).root)).toEqual(Array(4).fill(backup.checkpoint.stateRoot));
+  expect(swarm.status()?.chainId).not.toBe(backup.checkpoint.chainId);
+
+  const messagesKept = (backup.opening - (await payerBalance(swarm.validator(0)))) / paymentsPerMessage;
+  expect(messagesKept).toBeGreaterThan(0);
+  expect(await resend(swarm, backup)).toBe(messagesKept);
+  await resend(swarm, backup);
+
+  // A restarted validator has its own checkpoint. A new one has only the genesis document, and fetches a peer's.
+  await swarm.validator(0).kill();
+  await swarm.patchSpec({ replicas: 5 });
+  await waitUntilReconciled(swarm);
+
+  const trusted = trustGenesis(backup.genesis);
+  assert(trusted.kind === "trusted");
+  expect(verifyOffline(backup.proof, trusted.genesis)).toMatchObject({ kind: "settled" });
+  return `${messagesKept} of ${backup.load.acknowledged.size} messages were in the checkpoint`;
+});

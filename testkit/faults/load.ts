@@ -1,0 +1,66 @@
+/** A load on the validators while a fault happens. It needs no gateway, so it leaves the cores to the validators. */
+import assert from "node:assert/strict";
+import { watchGaps } from "../../devnet/load/commit-gaps.ts";
+import { type Load, startLoad } from "../../devnet/load/load-generator.ts";
+import { assertAllSettled } from "../../devnet/load/settlement-check.ts";
+import { scaledNow } from "../../lib/testing/cpu-speed-clock.ts";
+import type { Swarm } from "../swarm.ts";
+import { eventually } from "../wait.ts";
+
+/** All times are scaled. */
+export interface LoadFigures {
+  /** Acknowledged, and settled. */
+  readonly payments: number;
+  readonly paymentsPerSecond: number;
+  readonly commitGapMs: number;
+  readonly settlementGapMs: number;
+  readonly summary: string;
+}
+
+/** Resolves when some seat has finalized this many more blocks. */
+export async function waitForBlocks({ view: { state } }: Swarm, count: number): Promise<void> {
+  const height = () => Math.max(...state.seats().map(({ status }) => status?.finalizedHeight ?? 0));
+  const wanted = height() + count;
+  await eventually(() => assert(height() >= wanted, `the chain stands at block ${height()}`));
+}
+
+/**
+ * Submits a message every `intervalMs` of scaled time while `work` runs. Rejects unless every acknowledged message then
+ * settles on every seat, with equal state roots.
+ */
+export async function underLoad(
+  swarm: Swarm,
+  { intervalMs, paymentsPerMessage }: { readonly intervalMs: number; readonly paymentsPerMessage: number },
+  work: (load: Load) => Promise<unknown>,
+): Promise<LoadFigures> {
+  await using running = new AsyncDisposableStack();
+  const load = await startLoad(swarm, intervalMs, paymentsPerMessage);
+  running.defer(load.stop);
+  const began = scaledNow();
+  await waitForBlocks(swarm, 5);
+  const gaps = watchGaps(swarm, { clock: scaledNow });
+  running.defer(gaps.stop);
+  await work(load);
+  const commitGapMs = gaps.commit();
+  const settlementGapMs = gaps.settlement();
+  await running.disposeAsync();
+
+  const payments = load.acknowledged.size * paymentsPerMessage;
+  const paymentsPerSecond = Math.floor((1_000 * payments) / (scaledNow() - began));
+  assert(payments > 0, "no message was acknowledged");
+  await assertAllSettled(swarm, load);
+  await assertSeatsAgree(swarm);
+  const summary = `${payments} payments settled at ${paymentsPerSecond}/s; commit gap ${commitGapMs} ms, settlement gap ${settlementGapMs} ms`;
+  return { payments, paymentsPerSecond, commitGapMs, settlementGapMs, summary };
+}
+
+/** Compares heights and roots, because an identity that joined late cannot look up the earlier messages. */
+async function assertSeatsAgree({ view }: Swarm): Promise<void> {
+  const statuses = await eventually(() => Promise.all(view.links.map(({ admin }) => admin.getStatus({}))));
+  const height = Math.max(...statuses.map(({ settledHeight }) => Number(settledHeight)));
+  await eventually(() => {
+    for (const { seat, status } of view.state.seats())
+      assert(status && status.settledHeight >= height, `${seat.name} has not settled block ${height}`);
+  }, 30_000);
+  assert(view.state.divergedAt() === undefined, `state roots differ at block ${view.state.divergedAt()}`);
+}

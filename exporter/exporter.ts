@@ -25,10 +25,14 @@ function reasonOf(error: unknown): StopReason {
 
 /** Resolves after the signal has aborted, when the last commit has ended. */
 export async function runExporter(options: ExporterOptions): Promise<void> {
-  const { monitor, log, signal } = options;
+  const { chain, restoredChainId, sources, sink, monitor, log, signal } = options;
   let failures = 0;
   const { catchUp, close } = createExport({
-    ...options,
+    chain,
+    restoredChainId,
+    sources,
+    sink,
+    signal,
     onOpened: (cursor) => monitor.opened(cursor?.height ?? 0),
     onProgress(progress) {
       if (monitor.status().phase !== "Exporting") log.info({ height: progress.height }, "exporting");

@@ -120,47 +120,41 @@ function assembleGateway(
   metrics: Metrics,
   now: () => number,
 ): Gateway {
-  const { submitTimeoutMs: timeoutMs, messageLifetimeMs } = config;
+  const { submitTimeoutMs: timeoutMs } = config;
   const { institutions } = keys;
   const store = new Store();
   const recent = new RecentBlocks();
   const chain = (): Directory | undefined => watch.newest;
   const connections = connectValidators(config, log, metrics, chain);
-  const { validators, archives, use: useValidators, close: disconnect } = connections;
+  const { validators, unlistedPower, archives, use: useValidators, close: disconnect } = connections;
   const stop = new AbortController();
   const { signal } = stop;
-  const hooks = { prepare: (found: Directory) => openStore(gateway, found), onPoll: () => void measure(gateway) };
-  const watch = watchDirectory({ ...connections, log, timeoutMs, signal, ...hooks });
+  const prepare = (found: Directory) => openStore(gateway, found);
+  const onPoll = () => void measure(gateway);
+  const watch = watchDirectory({ validators, unlistedPower, log, timeoutMs, signal, prepare, onPoll });
   void watch.outdated.then(() => stop.abort());
   const directory = () => watch.served;
   const scopeOf = (institution: number) => ({ validators, archives, directory: watch.newest!, institution, timeoutMs });
-  const shared = { scopeOf, recent, metrics, log, now, signal };
-  const netting = new Netting({ ...shared, config, institutions, cursorOf });
-  const common = { ...shared, validators, archives, directory, store, netting, submitTimeoutMs: timeoutMs };
-  // No institution has this index, so these keys are independent of all salts.
-  const outbox = createOutbox(store, (owner, hash) =>
-    institutions
-      .get(owner)
-      ?.keys.all()
-      .map(({ salts }) => salts.for(ALL_INSTITUTIONS, hash, 2)),
-  );
-  const resubmitter = createResubmitter({ ...common, outbox, includedUpTo: () => gateway.includedUpTo });
-  const bundles = createBundles({ keys: keys.delegate, directory, resubmitter, now });
+  const netting = new Netting({ scopeOf, recent, metrics, log, now, signal, config, institutions, cursorOf });
+  const parts = { config, validators, archives, directory, store, recent, netting, metrics, now, signal };
+  const { files, sentEntries } = createSubmission(parts, keys, () => gateway.includedUpTo);
   const whenReady = async (task: (running: Running) => Promise<unknown>): Promise<void> => {
     while (watch.newest === undefined && !signal.aborted) await sleep(10, signal);
     if (!signal.aborted) await task(gateway);
   };
   const tasks = [watch.running, ...[followChain, sendWebhooks, watchScreening, () => netting.run()].map(whenReady)];
   const gateway: Running = {
-    ...common,
-    config,
+    ...parts,
+    scopeOf,
+    log,
+    submitTimeoutMs: timeoutMs,
     institutions,
     useValidators,
     includedUpTo: 0,
-    files: createFileSubmitter({ ...common, bundles, resubmitter, messageLifetimeMs }),
-    decider: new Decider({ ...common, delegate: keys.delegate }),
-    sentEntries: resubmitter.entries,
-    readFeed: createFeedReader({ ...common, institutions, sentEntries: resubmitter.entries }),
+    files,
+    decider: new Decider({ scopeOf, recent, metrics, now, signal, delegate: keys.delegate }),
+    sentEntries,
+    readFeed: createFeedReader({ scopeOf, recent, store, netting, metrics, institutions, sentEntries }),
     notReady: () => {
       if (directory() === undefined)
         return store.failure ?? "the gateway does not know the participants yet; try again";
@@ -178,6 +172,42 @@ function assembleGateway(
     },
   };
   return gateway;
+}
+
+type SubmissionParts = Pick<
+  Running,
+  "config" | "validators" | "archives" | "directory" | "store" | "recent" | "netting" | "metrics" | "now" | "signal"
+>;
+
+/** Creates what signs payments and submits them until they are in a block. */
+function createSubmission(parts: SubmissionParts, keys: GatewayKeys, includedUpTo: () => number) {
+  const { validators, archives, directory, store, recent, netting, metrics, now, signal } = parts;
+  const { submitTimeoutMs, messageLifetimeMs } = parts.config;
+  const { institutions } = keys;
+  // No institution has this index, so these keys are independent of all salts.
+  const outbox = createOutbox(store, (owner, hash) =>
+    institutions
+      .get(owner)
+      ?.keys.all()
+      .map(({ salts }) => salts.for(ALL_INSTITUTIONS, hash, 2)),
+  );
+  const resubmitter = createResubmitter({ directory, metrics, submitTimeoutMs, now, signal, outbox, includedUpTo });
+  const bundles = createBundles({ keys: keys.delegate, directory, resubmitter, now });
+  const files = createFileSubmitter({
+    validators,
+    archives,
+    directory,
+    store,
+    recent,
+    netting,
+    metrics,
+    now,
+    bundles,
+    resubmitter,
+    submitTimeoutMs,
+    messageLifetimeMs,
+  });
+  return { files, sentEntries: resubmitter.entries };
 }
 
 /** Rejects when one of the tasks fails before the signal aborts. */
@@ -227,7 +257,7 @@ async function measure({ config, institutions, metrics, store, log }: Running): 
 }
 
 async function followChain(gateway: Running): Promise<void> {
-  const { institutions, files, store, recent, metrics, log } = gateway;
+  const { validators, institutions, files, store, recent, metrics, log, signal } = gateway;
   for (const bic of institutions.keys())
     for (const result of METRICS.holds.labels.result) metrics.holds.inc({ bic, result }, 0);
   await files.resume(institutions);
@@ -236,7 +266,8 @@ async function followChain(gateway: Running): Promise<void> {
   const options = { ...gateway, files: () => files };
   let missedUpTo = 0;
   await followSettlements({
-    ...gateway,
+    validators,
+    signal,
     directory,
     institution: directory().institution(only) ?? ALL_INSTITUTIONS,
     bics: [...institutions.keys()],
@@ -256,18 +287,19 @@ async function followChain(gateway: Running): Promise<void> {
 }
 
 function askBank(gateway: Running, bic: string, webhook: Webhook, isSender: () => boolean): Promise<void> {
+  const { readFeed, scopeOf, recent, metrics, log } = gateway;
   const institution = gateway.institutions.get(bic)!;
   const onAnswer = (index: number, requestId: string, body: Uint8Array) =>
     takeWebhookAnswer({ gateway, caller: { institution, index } }, requestId, body);
   const signal = AbortSignal.any([gateway.signal]);
   return runAsInstitution(`${bic} requests`, () =>
-    pushRequests({ ...gateway, bic, webhook, isSender, onAnswer, signal }),
+    pushRequests({ readFeed, scopeOf, recent, metrics, log, bic, webhook, isSender, onAnswer, signal }),
   );
 }
 
 /** The Lease's holder pushes what is on the chain. Every gateway pushes the reports that only it has. */
 async function sendWebhooks(gateway: Running): Promise<unknown> {
-  const { config, store, signal } = gateway;
+  const { config, store, metrics, log, signal } = gateway;
   const receivers = config.institutions.flatMap(({ bic, zone, webhook }) =>
     webhook && !outsideZoneError(config, zone) ? { bic, webhook } : [],
   );
@@ -295,7 +327,7 @@ async function sendWebhooks(gateway: Running): Promise<unknown> {
       ({ bic, webhook: { requestsUrl: url, secretFile } }) =>
         url && askBank(gateway, bic, { url, secretFile }, () => !term.aborted),
     ),
-    client && sendWhileLeader({ ...gateway, client }, lead),
+    client && sendWhileLeader({ metrics, log, signal, client }, lead),
     sendWithLocalCursors(
       join(config.dataDir, "webhook-cursors.json"),
       send(["local-reports", ...(isNettingWriter(config) ? (["netting"] as const) : []), ...(client ? [] : shared)]),

@@ -62,7 +62,7 @@ function programSection([title, program]: [string, Program<unknown>]): string {
 export function configurationPage(): string {
   return `# Configuration of the programs
 
-Each program explains itself with \`--help\`. \`--config\` names a file with one JSON object, in which unknown fields are errors. In a cluster the operator writes these files. The [operator](operator-permissions.md) and the Fabric chaincode take options instead. A file that becomes invalid while its program runs is logged as \`configuration-refused\`, and changes nothing.
+Each program explains itself with \`--help\`. \`--config\` names a file with one JSON object, in which unknown fields are errors. In a cluster the operator writes these files. The [operator](../reference/operator-permissions.md) and the Fabric chaincode take options instead. A file that becomes invalid while its program runs is logged as \`configuration-refused\`, and changes nothing.
 
 Logs are JSON lines on standard output, with \`level\`, \`time\` and \`event\`. A server logs \`started\` once it listens. SIGTERM or SIGINT makes it finish its work and exit; the same signal again ends it at once.
 ${meaningsTable("variable", commonEnvironment)}

@@ -41,6 +41,16 @@ const publishIntervalMs = 5_000;
 /** Maximum actions recorded per party and minute. Further ones are only counted. */
 const maxActionsPerMinute = 60;
 
+function setGauges(metrics: Metrics, trail: NonNullable<Store["trail"]>): void {
+  const { bytes, unarchived, archiveSeen, dropped } = trail.status;
+  metrics.set("audit_trail_bytes", {}, bytes);
+  metrics.set("audit_trail_limit_bytes", {}, trail.status.limit);
+  metrics.set("audit_trail_records", {}, trail.head?.size ?? 0);
+  metrics.set("audit_trail_dropped_records", {}, dropped);
+  metrics.set("audit_trail_unarchived_bytes", {}, unarchived);
+  metrics.set("audit_trail_archive_seen", {}, Number(archiveSeen));
+}
+
 export function createProcessTrail(options: ProcessTrailOptions): ProcessTrail {
   const { seat, metrics, log } = options;
   let trail: Store["trail"];
@@ -80,15 +90,10 @@ export function createProcessTrail(options: ProcessTrailOptions): ProcessTrail {
       log("audit-trail-fault", { error: error instanceof Error ? error.message : String(error) });
     }
     if (!trail) return;
-    const { bytes, written, unarchived, archiveSeen, dropped } = trail.status;
-    metrics.set("audit_trail_bytes", {}, bytes);
-    metrics.set("audit_trail_limit_bytes", {}, trail.status.limit);
+    setGauges(metrics, trail);
+    const { written } = trail.status;
     metrics.count("audit_trail_written_bytes_total", {}, written - counted);
     counted = written;
-    metrics.set("audit_trail_records", {}, trail.head?.size ?? 0);
-    metrics.set("audit_trail_dropped_records", {}, dropped);
-    metrics.set("audit_trail_unarchived_bytes", {}, unarchived);
-    metrics.set("audit_trail_archive_seen", {}, Number(archiveSeen));
   }
 
   return {

@@ -369,16 +369,16 @@ interface Instruments {
 async function startServers(
   config: ValidatorConfig,
   host: Host,
-  instruments: Instruments,
+  { metrics, log, telemetry, release, settlementLatency }: Instruments,
   closers: Closer[],
 ): Promise<{ readonly rpcPort: number; readonly metricsPort: number }> {
   const files = config.rpc.tls;
   const tls = files && readTls(files);
-  const health = await serveProbes(config.metrics, validatorProbes(instruments.metrics, host));
+  const health = await serveProbes(config.metrics, validatorProbes(metrics, host));
   closers.push(health.close);
-  const rpc = await startRpc({ config: config.rpc, tls, host, ...instruments });
+  const rpc = await startRpc({ config: config.rpc, tls, host, metrics, log, telemetry, release, settlementLatency });
   closers.push(rpc.close);
-  if (tls) closers.push(watchTlsFiles(tls, () => readTls(files), rpc, instruments.log));
+  if (tls) closers.push(watchTlsFiles(tls, () => readTls(files), rpc, log));
   return { rpcPort: rpc.port, metricsPort: health.port };
 }
 

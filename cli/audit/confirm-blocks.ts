@@ -9,7 +9,7 @@ import type { Output } from "../output/output.ts";
 
 /** `named`: the anchor of `--anchor`. Without one, genesis confirms every block until it expires, and then none. */
 export function createConfirmation(genesis: TrustAnchor, named: TrustAnchor | undefined, options: TrustOptions) {
-  const expired = checkExpiry(named ?? genesis, { ...options, now: Date.now() });
+  const expired = checkExpiry(named ?? genesis, { trustingPeriod: options.trustingPeriod, now: Date.now() });
   const unconfirmed = createUnconfirmedBlocks(expired ? undefined : named?.config);
   return {
     add(blocks: readonly CertifiedBlock[]): void {

@@ -57,7 +57,7 @@ export async function signDay(location: string, options: SignDayOptions, output:
   const current = options.anchor === undefined ? trusted : loadAnchorFile(options.anchor);
   if (current.kind === "failed") return output.fail(current.code, current.reason);
   // Readers of a signed day rely on the auditor for this check, long after the day's validators have gone.
-  const expired = checkExpiry(current.genesis.anchor, { ...options, now: Date.now() });
+  const expired = checkExpiry(current.genesis.anchor, { trustingPeriod: options.trustingPeriod, now: Date.now() });
   if (expired)
     return output.fail(exitCodes.refused, `Nothing is signed: ${expired.reason}. ${remedies["anchor-expired"]}`);
   return withSigners(options.keys ?? developmentAuditorDirectory(), output, async (signers) => {
@@ -97,7 +97,7 @@ async function openArchive(store: ObjectStore, anchor: TrustAnchor, options: Sig
   const head = await loadHead(store, anchor.config.chainId);
   const archive = head && (await openSnapshot(createBlobReader(store), head));
   if (!archive) throw new Error(`${store.name} has no archive of this chain`);
-  const untrusted = checkTrust(archive, anchor, { ...options, now: Date.now() });
+  const untrusted = checkTrust(archive, anchor, { trustingPeriod: options.trustingPeriod, now: Date.now() });
   if (untrusted !== undefined) throw new Error(`the archive's newest header is not trusted: ${untrusted}`);
   return archive;
 }

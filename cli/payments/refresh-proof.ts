@@ -53,7 +53,7 @@ export async function refreshProofFile(
   const options = { ...given, sealed: given.sealed || saved.isSealed };
   const trusted = await loadTrust(open, options);
   if (trusted.kind === "failed") return output.fail(trusted.code, trusted.reason);
-  const expired = checkExpiry(trusted.genesis.anchor, { ...options, now: Date.now() });
+  const expired = checkExpiry(trusted.genesis.anchor, { trustingPeriod: options.trustingPeriod, now: Date.now() });
   if (expired) return output.fail(exitCodes.refused, `Not refreshed: ${expired.reason}. ${remedies["anchor-expired"]}`);
   const found = await connectValidators(open, options);
   if (found.kind === "failed") return output.fail(found.code, found.reason);

@@ -115,13 +115,17 @@ export async function runSql(open: OpenAccess, query: string, options: SqlOption
   }));
   const settled = await settledHeightOf(validators);
   try {
-    return await withLocalBooks(loaded.chain, { ...options, progress: output.error }, async (database) => {
-      await update(database, loaded.chain, sources, settled, output);
-      return printQuery(database, query, options.csv, output).then(
-        () => exitCodes.ok,
-        (error) => output.fail(exitCodes.usage, `The query failed: ${messageOf(error)}. --help lists the views.`),
-      );
-    });
+    return await withLocalBooks(
+      loaded.chain,
+      { rebuild: options.rebuild, progress: output.error },
+      async (database) => {
+        await update(database, loaded.chain, sources, settled, output);
+        return printQuery(database, query, options.csv, output).then(
+          () => exitCodes.ok,
+          (error) => output.fail(exitCodes.usage, `The query failed: ${messageOf(error)}. --help lists the views.`),
+        );
+      },
+    );
   } catch (error) {
     if (!(error instanceof ExportStoppedError))
       return output.fail(exitCodes.failed, `The local database failed: ${messageOf(error)}. Try --rebuild.`);

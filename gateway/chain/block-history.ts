@@ -99,7 +99,8 @@ async function readValidators(scope: LookupScope, from: number, add: AddBlock, s
   const done = new AbortController();
   let pruned = 0;
   await followSettlements({
-    ...scope,
+    validators: scope.validators,
+    institution: scope.institution,
     directory: () => scope.directory,
     height: from - 1,
     onBlock: async (block) => void (add(block) || done.abort()),

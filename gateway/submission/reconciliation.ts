@@ -162,7 +162,8 @@ async function completeFromArchive(
   known: FoundSettlement | "unsettled",
 ) {
   const archive = archiveScope({
-    ...options,
+    validators: options.validators,
+    archives: options.archives ?? [],
     directory,
     institution: part.institution,
     timeoutMs: options.submitTimeoutMs,

@@ -39,7 +39,7 @@ const debtorCheckAnchor = "  if (debtor >= count) return unknownDebtor;\n";
 const executionAnchor = "  async function executed(block: Block, result: ExecutedBlock): Promise<void> {\n";
 const mainAnchor = "if (import.meta.main) main();";
 const startupAnchor = "  return driver.services;\n";
-const epochChangeAnchor = "  const next = options.epochAfter(closing);\n";
+const epochChangeAnchor = "  const next = context.epochAfter(closing);\n";
 
 /** Number of blocks that the release executes after it has caught up, before it stalls. */
 const blocksBeforeStall = 10;

@@ -202,14 +202,15 @@ export async function startArchiver(
   let chain = followedChainOf(config);
   const stopping = new AbortController();
   const { signal } = stopping;
-  const { trails, ...stores } = await openArchiveStores(config, signal);
+  const { trails, blobs, unlocked, keys } = await openArchiveStores(config, signal);
   let problem = { message: "", until: 0 };
   const onProblem = (message: string) => {
     log("archive-failed", { error: message });
     problem = { message, until: performance.now() + problemMs };
   };
-  const snapshots = createSnapshots(stores.blobs, () => chain);
-  const server = await startArchiveServer(config, { chain, ...stores, ...snapshots, onProblem }, log);
+  const snapshots = createSnapshots(blobs, () => chain);
+  const { current, refresh } = snapshots;
+  const server = await startArchiveServer(config, { chain, keys, current, refresh, onProblem }, log);
   const step = createStep(snapshots, () => (performance.now() < problem.until ? problem.message : ""));
   const slowLast = createSourceOrder();
 
@@ -221,7 +222,16 @@ export async function startArchiver(
       if (pems) server.renew(pems);
       await withSources(config, signal, async (sources, remote) => {
         const otherSites = config.otherSites && { ...config.otherSites, sources: slowLast(remote) };
-        isBehind = await step({ chain, config, ...stores, sources: slowLast(sources), otherSites, onProblem });
+        isBehind = await step({
+          chain,
+          config,
+          blobs,
+          unlocked,
+          keys,
+          sources: slowLast(sources),
+          otherSites,
+          onProblem,
+        });
       });
       log("archived", { height: snapshots.head()?.height ?? 0 });
     }

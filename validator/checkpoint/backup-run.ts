@@ -76,6 +76,7 @@ export const createRunDeadline = ({ config, signal }: Pick<RunOptions, "config" 
 async function writeFromAny(options: RunOptions): Promise<WrittenCheckpoint | Failure> {
   const { config, sources } = options;
   const runDeadline = createRunDeadline(options);
+  const { chainId, anchor, height, notBelow, replay } = config;
   let last: Failure = failed("NoSource", "no validator is configured");
   while (sources.length > 0 && !runDeadline.aborted) {
     for (const source of sources) {
@@ -86,7 +87,18 @@ async function writeFromAny(options: RunOptions): Promise<WrittenCheckpoint | Fa
         options.onProgress(progress);
       };
       const attempt = await withScratchVolume(join(config.scratch, "write"), (volume) =>
-        writeCheckpoint({ ...options, ...config, source, volume, signal, onProgress }),
+        writeCheckpoint({
+          store: options.store,
+          chainId,
+          anchor,
+          height,
+          notBelow,
+          replay,
+          source,
+          volume,
+          signal,
+          onProgress,
+        }),
       );
       if (attempt.kind === "written") return attempt;
       if (attempt.message !== last.message) options.onProblem(attempt);
@@ -102,7 +114,8 @@ async function writeFromAny(options: RunOptions): Promise<WrittenCheckpoint | Fa
 export async function runTrailArchival(options: RunOptions): Promise<Pick<RunOutcome, "archived">> {
   // The next run resumes where this one ends.
   const signal = createRunDeadline(options);
-  return { archived: await archiveTrails({ ...options, chainId: options.config.chainId, signal }) };
+  const { config, store, trailSources, onProblem } = options;
+  return { archived: await archiveTrails({ store, trailSources, onProblem, chainId: config.chainId, signal }) };
 }
 
 async function pruneIfConfigured(options: RunOptions): Promise<RunOutcome> {

@@ -28,7 +28,7 @@ import { createPeers, type Peers } from "./peers/connections.ts";
 import { createQueryLayer, type QueryLayer } from "./queries/query-layer.ts";
 import { createSealer } from "./seals/sealer.ts";
 import type { ValidatorServices } from "./service-interfaces.ts";
-import { createSigning } from "./signing/consensus-messaging.ts";
+import { createSigning, type Signing } from "./signing/consensus-messaging.ts";
 
 export interface Driver {
   readonly services: ValidatorServices;
@@ -44,10 +44,9 @@ export async function startDriver({ clock, ...rest }: DriverOptions): Promise<Dr
   const core = createCoreLoop(options);
   const shared = createDriverContext(options, core, () => stopped);
   const context = options.wrapContext?.(shared) ?? shared;
-  const { network, store, signingGuard, auditLogger, ledger, keys, membership, feed } = context;
+  const { network, store, signingGuard, auditLogger, observe, ledger, keys, membership, state, feed } = context;
 
-  const signing = createSigning({
-    ...context,
+  const signing = createSigning(context, {
     onVoting(allowed) {
       if (!core.hasStarted) return;
       feed({ kind: "disk", healthy: allowed });
@@ -61,48 +60,48 @@ export async function startDriver({ clock, ...rest }: DriverOptions): Promise<Dr
       catchUp.memberDiscovery.onLaterEpoch(seat);
     },
   });
-  const mempool: Mempool = createMempool({ ...context, ...signing, answers: () => answers, catchUp: () => catchUp });
-  const sealing = { ...context, ...signing, hasStopped: () => stopped, settled: (): number => settlement.height };
+  const { guard, voting, shadow } = signing;
+  const mempool: Mempool = createMempool(context, { guard, answers: () => answers, catchUp: () => catchUp });
+  const sealing = { ...context, guard, voting, hasStopped: () => stopped, settled: (): number => settlement.height };
   const sealer = options.signers.seal && (await createSealer({ ...sealing, onLink: () => answers.status.changed() }));
-  const execution: Execution = await createExecution({
-    ...context,
-    ...signing,
-    ...mempool,
-    advanceEpoch: (closing, executed) => beginNextEpoch({ ...components, peers }, closing, executed),
+  const execution: Execution = await createExecution(context, {
+    signing,
+    mempool,
+    advanceEpoch: (closing, executed) =>
+      beginNextEpoch(context, { signing, mempool, execution, answers, peers }, closing, executed),
     onExecuted({ header }) {
       sealer?.executed(header);
       answers.status.changed();
     },
   });
-  signing.voting.checkProtocolSupport(ledger());
-  const { executor, replayed, settlement } = execution;
+  voting.checkProtocolSupport(ledger());
+  const { executor, replayed, settlement, checkpoints } = execution;
   const { self } = membership();
   const recovered = await recoverCore(store, keys(), self, signingGuard, replayed.executed, settlement.height);
   core.replace(withHeldBatches(recovered, mempool.batches));
   auditLogger.logRecovered(core.state, signingGuard);
   const target = () => catchUp.blocks.target;
-  const answers: QueryLayer = createQueryLayer({ ...context, ...signing, ...mempool, ...execution, target, sealer });
-  const components = { ...context, ...signing, ...mempool, ...execution, ...answers };
-  const commits = createCommits(components);
-  const catchUp: CatchUp = createCatchUp({ ...components, commit: commits.commit, peers: () => peers });
-  const perform = createEffectDispatcher({ ...components, ...catchUp, commits, timers: core.timers });
+  const answers: QueryLayer = createQueryLayer(context, { signing, mempool, execution, target, sealer });
+  const { proofs, status } = answers;
+  const { ordered } = mempool;
+  const commits = createCommits({ store, observe, state, shadow, ordered, executor, checkpoints, proofs, status });
+  const catchUp: CatchUp = createCatchUp(context, {
+    signing,
+    mempool,
+    execution,
+    answers,
+    commits,
+    peers: () => peers,
+  });
+  const { timers } = core;
+  const perform = createEffectDispatcher(context, { signing, mempool, execution, answers, catchUp, commits, timers });
   core.start(perform, (error) => signing.equivocationDetector.relayBeforeExit(error, context.onFatal));
 
-  const peers: Peers = createPeers({
-    ...components,
-    learners: () => ledger().state.set.learners,
-    newest: catchUp.memberDiscovery.membership,
-    ownKey: toHex(signingGuard.keys.peer),
-    connected(seat) {
-      signing.staleStateCheck.connected(seat);
-      mempool.dissemination.connected(seat);
-      catchUp.blocks.probePeer(seat);
-    },
-  });
+  const peers: Peers = connectPeers(context, signing, mempool, catchUp, status);
   signing.listen();
   network.onRequest(answers.serve);
   peers.dial();
-  if (!signing.voting.allowed) feed({ kind: "disk", healthy: false });
+  if (!voting.allowed) feed({ kind: "disk", healthy: false });
   mempool.batchFetcher.begin();
   feed({ kind: "start" });
   for (const block of replayed.rest) executor.enqueue(block);
@@ -119,6 +118,34 @@ export async function startDriver({ clock, ...rest }: DriverOptions): Promise<Dr
       await catchUp.stop();
     },
   };
+}
+
+/** Keeps the connections to members and learners, and tells each component that has something for a new one. */
+function connectPeers(
+  context: DriverContext,
+  signing: Signing,
+  mempool: Mempool,
+  catchUp: CatchUp,
+  status: QueryLayer["status"],
+): Peers {
+  const { network, observe, peerName, addressesOf, signingGuard, membership, ledger, feed } = context;
+  return createPeers({
+    network,
+    observe,
+    peerName,
+    addressesOf,
+    membership,
+    feed,
+    status,
+    learners: () => ledger().state.set.learners,
+    newest: catchUp.memberDiscovery.membership,
+    ownKey: toHex(signingGuard.keys.peer),
+    connected(seat) {
+      signing.staleStateCheck.connected(seat);
+      mempool.dissemination.connected(seat);
+      catchUp.blocks.probePeer(seat);
+    },
+  });
 }
 
 /**

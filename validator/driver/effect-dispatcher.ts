@@ -9,23 +9,29 @@ import type { DriverContext } from "./options.ts";
 import type { QueryLayer } from "./queries/query-layer.ts";
 import type { Signing } from "./signing/consensus-messaging.ts";
 
-export interface EffectsOptions
-  extends Pick<DriverContext, "observe" | "onFatal" | "auditLogger">,
-    Pick<Signing, "outbox" | "verify" | "evidenceReporter" | "equivocationDetector" | "staleStateCheck">,
-    Pick<Mempool, "batchFetcher" | "zoneCertifier">,
-    Pick<Execution, "settlement">,
-    Pick<QueryLayer, "status">,
-    Pick<CatchUp, "blocks" | "fetchViews">,
-    Pick<CoreLoop, "timers"> {
+export interface EffectsOptions {
+  readonly signing: Pick<
+    Signing,
+    "outbox" | "verify" | "evidenceReporter" | "equivocationDetector" | "staleStateCheck"
+  >;
+  readonly mempool: Pick<Mempool, "batchFetcher" | "zoneCertifier">;
+  readonly execution: Pick<Execution, "settlement">;
+  readonly answers: Pick<QueryLayer, "status">;
+  readonly catchUp: Pick<CatchUp, "blocks" | "fetchViews">;
+  readonly timers: CoreLoop["timers"];
   readonly commits: Commits;
 }
 
-export function createEffectDispatcher(options: EffectsOptions): (effect: Effect) => void {
-  const { observe, timers, outbox, commits, status } = options;
+export function createEffectDispatcher(
+  { observe, onFatal, auditLogger }: DriverContext,
+  { signing, mempool, execution, answers, catchUp, timers, commits }: EffectsOptions,
+): (effect: Effect) => void {
+  const { outbox } = signing;
+  const { status } = answers;
   return (effect) => {
     switch (effect.kind) {
       case "cast":
-        if (effect.block) options.auditLogger.logUsed(effect.block);
+        if (effect.block) auditLogger.logUsed(effect.block);
         return outbox.cast(effect);
       case "cast-region":
         return outbox.castRegion(effect.ballot);
@@ -37,11 +43,11 @@ export function createEffectDispatcher(options: EffectsOptions): (effect: Effect
       case "verify-certificate":
       case "verify-activity":
       case "verify-vote":
-        return options.verify(effect);
+        return signing.verify(effect);
       case "keep-certificate":
-        options.auditLogger.logUsed(effect.certificate);
-        options.equivocationDetector.certified(effect.certificate);
-        options.staleStateCheck.certified(effect.certificate);
+        auditLogger.logUsed(effect.certificate);
+        signing.equivocationDetector.certified(effect.certificate);
+        signing.staleStateCheck.certified(effect.certificate);
         return commits.storeCertificate(effect.certificate);
       case "broadcast":
         return outbox.send(effect.message, effect.to);
@@ -50,21 +56,21 @@ export function createEffectDispatcher(options: EffectsOptions): (effect: Effect
       case "clear-timer":
         return timers.clear(effect.timer);
       case "fetch-batches":
-        return options.batchFetcher.fetch(effect.batches, effect.from);
+        return mempool.batchFetcher.fetch(effect.batches, effect.from);
       case "certify-batch":
-        return options.zoneCertifier.certify(effect.batch);
+        return mempool.zoneCertifier.certify(effect.batch);
       case "fetch-blocks":
-        return options.blocks.fetch(effect);
+        return catchUp.blocks.fetch(effect);
       case "fetch-views":
-        return void options.fetchViews(effect).catch(options.onFatal);
+        return void catchUp.fetchViews(effect).catch(onFatal);
       case "commit":
-        options.auditLogger.logUsed(effect.block);
+        auditLogger.logUsed(effect.block);
         return commits.commit(effect.block, effect.finalization);
       case "settle":
-        options.settlement.settle(effect.height, effect.finalization);
+        execution.settlement.settle(effect.height, effect.finalization);
         return status.changed();
       case "report-evidence":
-        return options.evidenceReporter.reportFromCore(effect);
+        return signing.evidenceReporter.reportFromCore(effect);
       case "quarantine":
         observe({ kind: "quarantined", height: effect.height, own: effect.own, certified: effect.certified });
         observe({ kind: "voting", allowed: false, reason: "quarantined: a quorum certified another state root" });

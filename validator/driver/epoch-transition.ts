@@ -10,42 +10,43 @@ import type { Peers } from "./peers/connections.ts";
 import type { QueryLayer } from "./queries/query-layer.ts";
 import type { Signing } from "./signing/consensus-messaging.ts";
 
-export interface NextEpochOptions
-  extends DriverContext,
-    Pick<Signing, "governance" | "inbound">,
-    Pick<Mempool, "batches" | "dissemination" | "batchFetcher" | "zoneCertifier">,
-    Pick<Execution, "settlement">,
-    Pick<QueryLayer, "status"> {
+export interface NextEpochOptions {
+  readonly signing: Pick<Signing, "governance" | "inbound">;
+  readonly mempool: Pick<Mempool, "batches" | "dissemination" | "batchFetcher" | "zoneCertifier">;
+  readonly execution: Pick<Execution, "settlement">;
+  readonly answers: Pick<QueryLayer, "status">;
   readonly peers: Peers;
 }
 
 export async function beginNextEpoch(
-  options: NextEpochOptions,
+  context: DriverContext,
+  { signing, mempool, execution, answers, peers }: NextEpochOptions,
   closing: Block,
   executed: ExecutedState,
 ): Promise<void> {
-  const { store, signingGuard, state, feed, observe, governance, peers } = options;
-  const next = options.epochAfter(closing);
+  const { store, signingGuard, state, feed, observe } = context;
+  const { governance } = signing;
+  const next = context.epochAfter(closing);
   const { self, others } = next.membership;
   const { config } = next.keys;
   const recovered = hasRecord(store.recovered, config.epoch)
-    ? await recoverCore(store, next.keys, self, signingGuard, [executed], options.settlement.height)
+    ? await recoverCore(store, next.keys, self, signingGuard, [executed], execution.settlement.height)
     : undefined;
   const before = state();
   // Clients see this epoch's last block as soon as it is final, so the next one's transactions may be here.
   const previous = { ...before, governance: governance.carriedOver(before.governance) };
-  options.enter(next);
-  options.status.epochChanged(previous);
+  context.enter(next);
+  answers.status.epochChanged(previous);
   const begun = recovered ? carryOverLocalState(previous, recovered) : startEpoch(config, self, executed, previous);
-  options.replaceCore(withHeldBatches(begun, options.batches));
+  context.replaceCore(withHeldBatches(begun, mempool.batches));
   peers.dial();
   const powers = config.members.map((seat) => seat.power);
   observe({ kind: "epoch", epoch: config.epoch, powers, others: others.map(({ member }) => member.id) });
   peers.reportUnreachable();
-  options.batchFetcher.begin();
+  mempool.batchFetcher.begin();
   feed({ kind: "start" });
-  options.dissemination.epochChanged();
-  options.zoneCertifier.epochChanged();
+  mempool.dissemination.epochChanged();
+  mempool.zoneCertifier.epochChanged();
   governance.epochChanged();
-  options.inbound.epochChanged();
+  signing.inbound.epochChanged();
 }

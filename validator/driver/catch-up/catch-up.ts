@@ -22,37 +22,51 @@ import { createPayloadRetention } from "./payload-retention.ts";
 import type { PayloadSource } from "./payload-transfer.ts";
 import { createViewSync } from "./view-sync.ts";
 
-export interface CatchUpOptions
-  extends DriverContext,
-    PayloadSource,
-    Pick<Signing, "guard" | "voting" | "shadow" | "outbox">,
-    Pick<Mempool, "batches" | "index" | "submissions" | "ordered">,
-    Pick<Execution, "executor" | "settlement" | "checkpoints" | "neededPayloads">,
-    Pick<Commits, "commit"> {
+export interface CatchUpOptions {
+  readonly signing: Pick<Signing, "guard" | "voting" | "shadow" | "outbox">;
+  readonly mempool: Pick<Mempool, "batches" | "index" | "submissions" | "ordered">;
+  readonly execution: Pick<Execution, "executor" | "settlement" | "checkpoints" | "neededPayloads">;
+  readonly commits: Pick<Commits, "commit">;
+  readonly answers: PayloadSource;
   readonly peers: () => Peers;
 }
 
 export type CatchUp = ReturnType<typeof createCatchUp>;
 
-export function createCatchUp(options: CatchUpOptions) {
-  const { ledger, voting, shadow, executor, peers } = options;
-  const restore = createCheckpointSync({
-    ...options,
-    replaceLedger(restored: SettlementLedger, time: number) {
-      shadow.resetComputed();
-      options.jump(restored, time);
-      voting.checkProtocolSupport(restored);
-    },
-  });
+export function createCatchUp(context: DriverContext, options: CatchUpOptions) {
+  const { clock, network, limits, observe, signingGuard, onFatal, peerName, addressesOf, penalizePeer } = context;
+  const { joinAnchor, needsCheckpoint, keys, membership, ledger, state, feed } = context;
+  const { guard, voting } = options.signing;
+  const { executor, neededPayloads } = options.execution;
+  const { answers, peers } = options;
+  const restore = createRestore(context, options);
   const memberDiscovery = createMemberDiscovery({
-    ...options,
+    clock,
+    network,
+    limits,
+    signingGuard,
+    peerName,
+    addressesOf,
+    penalizePeer,
+    joinAnchor,
+    keys,
+    membership,
     isConnected: (peer) => peers().isConnected(peer),
     onFound: () => peers().dial(),
   });
   const blocks = createBlockSync({
-    ...options,
+    clock,
+    network,
+    limits,
+    observe,
+    onFatal,
+    penalizePeer,
+    needsCheckpoint,
+    keys,
+    state,
+    feed,
     membership: memberDiscovery.membership,
-    peerAt: (seat) => options.membership().others.find((other) => other.seat === seat)?.peer,
+    peerAt: (seat) => membership().others.find((other) => other.seat === seat)?.peer,
     backlog: () => executor.backlog,
     executed: () => ledger().executed.height,
     // A validator that diverged, or that lacks the chain's rules, must not take over a state that others computed.
@@ -62,11 +76,11 @@ export function createCatchUp(options: CatchUpOptions) {
   return {
     blocks,
     memberDiscovery,
-    fetchViews: createViewSync(options),
+    fetchViews: createViewSync({ clock, network, limits, penalizePeer, keys, membership, state, feed }),
     /** Starts to fetch blocks, eras and payloads older than those on the volume. */
     startBackfill() {
       backfills = [createBackfill, createEraBackfill, createPayloadRetention].map((create) =>
-        create({ ...options, peers: peers().all }),
+        create({ ...context, guard, neededPayloads, queries: answers.queries, peers: peers().all }),
       );
     },
     async stop() {
@@ -75,4 +89,29 @@ export function createCatchUp(options: CatchUpOptions) {
       await Promise.all(backfills.map((each) => each.stop()));
     },
   };
+}
+
+/** Returns the function that puts a peer's checkpoint in place of ledger and core. */
+function createRestore(context: DriverContext, { signing, mempool, execution, commits }: CatchUpOptions) {
+  const { guard, voting, shadow, outbox } = signing;
+  const { batches, index, submissions, ordered } = mempool;
+  const { executor, settlement, checkpoints } = execution;
+  return createCheckpointSync({
+    ...context,
+    guard,
+    outbox,
+    batches,
+    index,
+    submissions,
+    ordered,
+    executor,
+    settlement,
+    checkpoints,
+    commit: commits.commit,
+    replaceLedger(restored: SettlementLedger, time: number) {
+      shadow.resetComputed();
+      context.jump(restored, time);
+      voting.checkProtocolSupport(restored);
+    },
+  });
 }

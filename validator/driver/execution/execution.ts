@@ -19,10 +19,9 @@ import { createNeededPayloads } from "./needed-payloads.ts";
 import { createRehearsal } from "./protocol-upgrade-rehearsal.ts";
 import { createSettlement, storeOutcome } from "./settled-block-tracker.ts";
 
-export interface ExecutionOptions
-  extends DriverContext,
-    Pick<Signing, "guard" | "voting" | "shadow" | "governance">,
-    Pick<Mempool, "batches" | "batchFetcher" | "index" | "submissions" | "paidFor"> {
+export interface ExecutionOptions {
+  readonly signing: Pick<Signing, "guard" | "voting" | "shadow" | "governance">;
+  readonly mempool: Pick<Mempool, "batches" | "batchFetcher" | "index" | "submissions" | "paidFor">;
   /** Called when the ledger has executed the last block of an epoch. */
   readonly advanceEpoch: (closing: Block, executed: ExecutedState) => Promise<void>;
   /** Called after each block. */
@@ -32,59 +31,79 @@ export interface ExecutionOptions
 export type Execution = Awaited<ReturnType<typeof createExecution>>;
 
 /** Writes the newest executed keys. Execution does not wait for the merge, which takes several times as long. */
-async function flushKeys({ store: { keys }, guard, onFatal }: ExecutionOptions): Promise<void> {
+async function flushKeys({ store: { keys }, onFatal }: DriverContext, guard: Signing["guard"]): Promise<void> {
   await guard.retry(keys.flush);
   guard.retry(keys.merge).catch(onFatal);
 }
 
+/** Executes the final blocks above the volume's checkpoint again. */
+function replayVolume(context: DriverContext, executor: ReturnType<typeof createExecutor>) {
+  const { store, ledger } = context;
+  store.keys.setWindow(ledger().state.duplicateWindow);
+  return replayBlocks(store, ledger(), async (block) => {
+    if (store.keys.needsFlush) await store.keys.flush().then(store.keys.merge);
+    const result = await executor.execute(block);
+    context.passed(block);
+    // The process may have died when the block was durable and its outcome was not.
+    if (!(await store.outcome(result.height))) storeOutcome(store, result);
+    if (block.header.closing) context.enter(context.epochAfter(block));
+    return result;
+  });
+}
+
 /** Resolves when all final blocks that are complete on the volume have been executed. */
-export async function createExecution(options: ExecutionOptions) {
-  const { store, observe, feed, state, ledger, membership, voting, shadow, governance, index } = options;
+export async function createExecution(context: DriverContext, options: ExecutionOptions) {
+  const { clock, store, limits, observe, onFatal, rehearseProtocol } = context;
+  const { chain, membership, ledger, view, state, feed } = context;
+  const { guard, voting, shadow, governance } = options.signing;
+  const { batches, batchFetcher, index, submissions, paidFor } = options.mempool;
   const governanceOutcomes = createGovernanceOutcomes();
   const neededPayloads = createNeededPayloads();
-  const rehearsal = createRehearsal(options);
+  const rehearsal = createRehearsal({ store, limits, chain, membership, rehearseProtocol });
   const executor = createExecutor({
-    ...options,
+    clock,
+    observe,
+    onFatal,
+    view,
+    guard,
+    batches,
+    batchFetcher,
     ledger: () => rehearsal.wrapLedger(ledger()),
     applied(stored, { messages }) {
       for (const { batch } of stored) {
         index.remove(batch);
-        options.batches.executed(batch.digest);
+        batches.executed(batch.digest);
       }
-      options.paidFor(stored, messages);
+      paidFor(stored, messages);
     },
     ended: [governanceOutcomes.executed, shadow.executed],
     executed,
   });
-  store.keys.setWindow(ledger().state.duplicateWindow);
-  const replayed = await replayBlocks(store, ledger(), async (block) => {
-    if (store.keys.needsFlush) await store.keys.flush().then(store.keys.merge);
-    const result = await executor.execute(block);
-    options.passed(block);
-    // The process may have died when the block was durable and its outcome was not.
-    if (!(await store.outcome(result.height))) storeOutcome(store, result);
-    if (block.header.closing) options.enter(options.epochAfter(block));
-    return result;
-  });
-  const settlement = createSettlement(options);
+  const replayed = await replayVolume(context, executor);
+  const settlement = createSettlement({ clock, store, limits, observe, chain, ledger, guard, submissions });
   const checkpoints = createCheckpoints({
-    ...options,
+    store,
+    observe,
+    onFatal,
+    ledger,
+    state,
+    guard,
     interval: () => membership().config.parameters.checkpointInterval,
     settled: () => settlement.height,
   });
 
   async function executed(block: Block, result: ExecutedBlock): Promise<void> {
-    options.passed(block);
+    context.passed(block);
     const before = state().executed.at(-1)?.coverage.degraded ?? [];
     const { height, root, coverage, closesEpoch, resolutions } = result;
     settlement.executed(block, result);
     neededPayloads.resolved(resolutions, block.header.time);
     const { calendars } = ledger().state;
     observe({ kind: "pending-payments", counts: ledger().pending.counts, resolutions, calendars });
-    const lacking = [...state().awaitedBatches.keys()].filter((digest) => options.batches.lacks(digest) !== undefined);
+    const lacking = [...state().awaitedBatches.keys()].filter((digest) => batches.lacks(digest) !== undefined);
     feed({ kind: "executed", height, root, coverage, closesEpoch, lacking });
     // After a restart only reading a batch shows what is missing, so it has not been requested yet.
-    for (const batch of block.body.batches) if (lacking.includes(batch.digest)) options.batchFetcher.fetchFinal(batch);
+    for (const batch of block.body.batches) if (lacking.includes(batch.digest)) batchFetcher.fetchFinal(batch);
     governance.executed(block, result);
     for (const region of new Set([...before, ...coverage.degraded])) {
       const degraded = coverage.degraded.includes(region);
@@ -94,7 +113,7 @@ export async function createExecution(options: ExecutionOptions) {
     await checkpoints.executed(block, result);
     if (block.header.closing) await options.advanceEpoch(block, { height, root, coverage });
     options.onExecuted(block);
-    if (store.keys.needsFlush) await flushKeys(options);
+    if (store.keys.needsFlush) await flushKeys(context, guard);
     voting.checkProtocolSupport(ledger());
   }
 

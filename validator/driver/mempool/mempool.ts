@@ -23,7 +23,7 @@ import { createBatchReceiver } from "./batches/receiver.ts";
 import { createQuotas, type Quotas } from "./batches/storage-quotas.ts";
 import { createBatchStore } from "./batches/store.ts";
 import { measureBatchUsage } from "./batches/waste-accounting.ts";
-import { createDissemination, type DisseminationOptions } from "./dissemination.ts";
+import { createDissemination } from "./dissemination.ts";
 import { isForged } from "./message-signatures.ts";
 import { createMessageIndex, type MessageIndex } from "./pending-message-index.ts";
 import { createSubmitHandler } from "./submission/handler.ts";
@@ -31,7 +31,7 @@ import { createSubmissionQueue } from "./submission/queue.ts";
 import { describeZoneOutage } from "./zone-availability.ts";
 import { createZoneCertifier, type ZoneCertifierOptions } from "./zone-certifier.ts";
 
-export interface MempoolOptions extends DriverContext, Pick<Signing, "guard">, Pick<BatchFetcherOptions, "catchUp"> {
+export interface MempoolOptions extends Pick<Signing, "guard">, Pick<BatchFetcherOptions, "catchUp"> {
   readonly answers: () => {
     readonly status: Pick<Status, "cannotAccept">;
     readonly queries: Pick<Queries, "executedMessage" | "executedAt" | "paidAt">;
@@ -40,35 +40,18 @@ export interface MempoolOptions extends DriverContext, Pick<Signing, "guard">, P
 
 export type Mempool = ReturnType<typeof createMempool>;
 
-export function createMempool(options: MempoolOptions) {
-  const { store, limits, observe, feed, view, answers } = options;
+export function createMempool(context: DriverContext, { guard, catchUp, answers }: MempoolOptions) {
+  const { clock, store, limits, observe, membership, feed, view } = context;
   const index = createMessageIndex();
-  const submissions = createSubmissionQueue(limits, options.clock, (payments, bytes) =>
+  const submissions = createSubmissionQueue(limits, clock, (payments, bytes) =>
     observe({ kind: "queue", payments, bytes }),
   );
-  const batches = createIndexedBatchStore(options, index);
-  const quotas = createQuotas(options);
-  const common = { ...options, batches, quotas, chain: () => view };
-  const batchReceiver = createBatchReceiver(common);
-  const batchFetcher = createBatchFetcher({ ...common, batchReceiver });
-  const { dissemination, zoneCertifier, zoneOutage } = createDistribution({ ...common, batchFetcher }, quotas, index);
-  const payload = createSubmitHandler({
-    ...common,
-    submissions,
-    index,
-    dissemination,
-    zoneOutage,
-    executed: async (institution, messageKey, hash) => {
-      const found = await answers().queries.executedMessage(institution, messageKey, hash);
-      const { height, outcome } = found ?? {};
-      return (
-        outcome && height && { height, hash: toHex(outcome.messageHash), usedId: outcome.codes.some(consumesMessageId) }
-      );
-    },
-    executedAt: (institution, messageKey) => answers().queries.executedAt(institution, messageKey),
-    paidAt: (institution, payments) => answers().queries.paidAt(institution, payments),
-    notReady: () => answers().status.cannotAccept(),
-  });
+  const batches = createIndexedBatchStore(context, guard, index);
+  const quotas = createQuotas({ clock, membership, limits });
+  const storage = { guard, batches, index, quotas };
+  const { batchReceiver, batchFetcher } = createPeerIntake(context, storage, catchUp);
+  const { dissemination, zoneCertifier, zoneOutage } = createDistribution(context, storage, batchFetcher);
+  const payload = createClientIntake(context, { batches, index, submissions, dissemination, zoneOutage }, answers);
 
   return {
     index,
@@ -94,7 +77,7 @@ export function createMempool(options: MempoolOptions) {
         const payer = quotas.payerOf(digest);
         // An institution's key may have changed since the batch's author checked it. A bundle names the key itself.
         if (payer && messages.some(({ header }, i) => header.kind === creditBundle && isForged(stored, i)))
-          options.penalizePeer(payer, "a bundle that its delegate did not sign");
+          context.penalizePeer(payer, "a bundle that its delegate did not sign");
       }
     },
     stop() {
@@ -112,10 +95,92 @@ export function createMempool(options: MempoolOptions) {
   };
 }
 
-function createIndexedBatchStore(options: MempoolOptions, index: MessageIndex) {
-  const { view, membership, state, ledger } = options;
+/** Where batches are kept, and whom they are charged to. */
+interface BatchStorage extends Pick<Signing, "guard"> {
+  readonly batches: ReturnType<typeof createBatchStore>;
+  readonly index: MessageIndex;
+  readonly quotas: Quotas;
+}
+
+/** Takes in other members' batches, pushed or fetched. */
+function createPeerIntake(
+  context: DriverContext,
+  { guard, batches, quotas }: BatchStorage,
+  catchUp: MempoolOptions["catchUp"],
+) {
+  const { clock, network, limits, observe, runCooperatively, membership, state, feed, onFatal, penalizePeer } = context;
+  const chain = () => context.view;
+  const batchReceiver = createBatchReceiver({
+    clock,
+    observe,
+    runCooperatively,
+    chain,
+    membership,
+    state,
+    feed,
+    batches,
+    quotas,
+  });
+  const batchFetcher = createBatchFetcher({
+    clock,
+    network,
+    limits,
+    onFatal,
+    penalizePeer,
+    chain,
+    membership,
+    state,
+    feed,
+    guard,
+    batches,
+    quotas,
+    catchUp,
+    batchReceiver,
+  });
+  return { batchReceiver, batchFetcher };
+}
+
+type SubmitOptions = Parameters<typeof createSubmitHandler>[0];
+type SubmitParts = Pick<SubmitOptions, "batches" | "index" | "submissions" | "dissemination" | "zoneOutage">;
+
+/** Takes in clients' messages. */
+function createClientIntake(context: DriverContext, parts: SubmitParts, answers: MempoolOptions["answers"]) {
+  const { clock, store, limits, observe, auditLogger, runCooperatively, membership, state } = context;
+  const { batches, index, submissions, dissemination, zoneOutage } = parts;
+  return createSubmitHandler({
+    clock,
+    store,
+    limits,
+    observe,
+    auditLogger,
+    runCooperatively,
+    chain: () => context.view,
+    membership,
+    state,
+    batches,
+    index,
+    submissions,
+    dissemination,
+    zoneOutage,
+    executed: async (institution, messageKey, hash) => {
+      const found = await answers().queries.executedMessage(institution, messageKey, hash);
+      const { height, outcome } = found ?? {};
+      return (
+        outcome && height && { height, hash: toHex(outcome.messageHash), usedId: outcome.codes.some(consumesMessageId) }
+      );
+    },
+    executedAt: (institution, messageKey) => answers().queries.executedAt(institution, messageKey),
+    paidAt: (institution, payments) => answers().queries.paidAt(institution, payments),
+    notReady: () => answers().status.cannotAccept(),
+  });
+}
+
+function createIndexedBatchStore(context: DriverContext, guard: Signing["guard"], index: MessageIndex) {
+  const { store, limits, view, membership, state, ledger } = context;
   return createBatchStore({
-    ...options,
+    store,
+    guard,
+    limits,
     ownZone(zone) {
       const name = view.zoneName(zone);
       return name !== undefined && membership().storesZone(name) ? name : undefined;
@@ -131,27 +196,48 @@ function createIndexedBatchStore(options: MempoolOptions, index: MessageIndex) {
 
 /** Connects the two steps before a batch can be ordered: it reaches the members, and its zone certifies it. */
 function createDistribution(
-  options: Omit<DisseminationOptions & ZoneCertifierOptions, "zoneCertifier" | "certified" | "abandon">,
-  quotas: Quotas,
-  index: MessageIndex,
+  context: DriverContext,
+  { guard, batches, index, quotas }: BatchStorage,
+  batchFetcher: ZoneCertifierOptions["batchFetcher"],
 ) {
+  const { clock, network, limits, observe, signingGuard, onFatal, penalize, membership, state, feed } = context;
   const zoneCertifier = createZoneCertifier({
-    ...options,
+    clock,
+    network,
+    signingGuard,
+    onFatal,
+    penalize,
+    membership,
+    state,
+    feed,
+    guard,
+    batches,
+    batchFetcher,
     certified: (digest): void => dissemination.certified(digest),
     async abandon(digest) {
-      options.feed({ kind: "batch-abandoned", digest });
+      feed({ kind: "batch-abandoned", digest });
       quotas.release([digest]);
-      const stored = await options.batches.load(digest);
+      const stored = await batches.load(digest);
       if (stored) index.remove(stored.batch);
     },
   });
-  const dissemination = createDissemination({ ...options, zoneCertifier });
+  const dissemination = createDissemination({
+    clock,
+    network,
+    limits,
+    observe,
+    onFatal,
+    membership,
+    feed,
+    batches,
+    zoneCertifier,
+  });
   /** Returns why the zone's payments cannot be ordered now; "" if they can, and for no zone. */
   function zoneOutage(zone: string): string {
     if (zone === "") return "";
     // Peers ignore the last batches of a member that has lost its seat, which says nothing about the zone.
-    const overdue = options.membership().self === undefined ? undefined : dissemination.overdueIn(zone);
-    return describeZoneOutage(options.state(), zone, overdue && ((seat) => zoneCertifier.hasAttested(seat, overdue)));
+    const overdue = membership().self === undefined ? undefined : dissemination.overdueIn(zone);
+    return describeZoneOutage(state(), zone, overdue && ((seat) => zoneCertifier.hasAttested(seat, overdue)));
   }
   return { dissemination, zoneCertifier, zoneOutage };
 }

@@ -23,11 +23,13 @@ import { createPendingLookup } from "./pending-payment-lookup.ts";
 import { createBlockProver, createProofs } from "./settlement-proofs.ts";
 import { createStatus } from "./validator-status.ts";
 
-export interface QueryLayerOptions
-  extends DriverContext,
-    Pick<Signing, "guard" | "voting" | "shadow" | "staleStateCheck" | "governance">,
-    Pick<Mempool, "batches" | "index" | "submissions" | "batchReceiver" | "dissemination" | "payload" | "zoneOutage">,
-    Pick<Execution, "settlement" | "governanceOutcomes" | "rehearsal"> {
+export interface QueryLayerOptions {
+  readonly signing: Pick<Signing, "guard" | "voting" | "shadow" | "staleStateCheck" | "governance">;
+  readonly mempool: Pick<
+    Mempool,
+    "batches" | "index" | "submissions" | "batchReceiver" | "dissemination" | "payload" | "zoneOutage"
+  >;
+  readonly execution: Pick<Execution, "settlement" | "governanceOutcomes" | "rehearsal">;
   /** Newest final height according to other members. */
   readonly target: () => Height;
   readonly sealer: Sealer | undefined;
@@ -35,33 +37,27 @@ export interface QueryLayerOptions
 
 export type QueryLayer = ReturnType<typeof createQueryLayer>;
 
-export function createQueryLayer(options: QueryLayerOptions) {
-  const { store, view, ledger, voting, staleStateCheck, governance, dissemination, payload, settlement } = options;
-  const proofs = createProofs(options);
-  const status = createStatus({
-    ...options,
-    executed: () => ledger().executed,
-    waitingSince: () => dissemination.waitingSince,
-    fault: () => voting.fault,
-    diverged: () => voting.diverged,
-    zones() {
-      const names = new Set(options.membership().config.members.flatMap(({ zones }) => zones));
-      return [...names].map((name) => ({ name, outage: options.zoneOutage(name) }));
-    },
-    awaitsSeal: () => options.sealer?.awaitsSeal() ?? false,
-    isStaleCheckPending: () => staleStateCheck.isOverdue,
-  });
-  const queries = createQueries({ ...options, chain: view });
+export function createQueryLayer(context: DriverContext, options: QueryLayerOptions) {
+  const { clock, store, limits, auditLogger, runCooperatively, onFatal, penalizePeer } = context;
+  const { chain, keys, membership, ledger, view, state } = context;
+  const { guard, shadow, staleStateCheck, governance } = options.signing;
+  const { batches, index, batchReceiver, payload } = options.mempool;
+  const { settlement, governanceOutcomes, rehearsal } = options.execution;
+  const { sealer } = options;
+  const proofSources = { clock, store, auditLogger, onFatal, chain, keys, ledger, guard, batches, settlement };
+  const proofs = createProofs(proofSources);
+  const status = watchComponents(context, options);
+  const queries = createQueries({ clock, store, ledger, state, batches, index, settlement, chain: view });
   const services: ValidatorServices = {
     ...queries,
-    ...createRangeQueries(options, proofs),
+    ...createRangeQueries(proofSources, proofs),
     reportArchive: store.reportArchive,
-    pending: createPendingLookup({ ...options, chain: view }),
-    received: createReceivedPaymentLookup({ ...options, chain: view }, queries),
+    pending: createPendingLookup({ clock, store, ledger, state, batches, index, settlement, chain: view }),
+    received: createReceivedPaymentLookup({ clock, store, ledger, batches, chain: view }, queries),
     proof: (institution, uetr, from = 0) => proofs.proof(institution, uetr, from),
-    seals: options.sealer?.services,
+    seals: sealer?.services,
     refreshProof: proofs.refresh,
-    refreshBlockProof: createBlockProver(options, proofs),
+    refreshBlockProof: createBlockProver({ store, ledger }, proofs),
     submit: payload.submit,
     shed: payload.shed,
     settlements: settlement.stream,
@@ -80,17 +76,52 @@ export function createQueryLayer(options: QueryLayerOptions) {
     status: status.current,
     watchStatus: status.watch,
     submitGovernance: (transaction) =>
-      Promise.resolve(withKnownOutcome(governance.submit(transaction), transaction, options.governanceOutcomes)),
-    backup: createBackups({ ...options, proofs, status }),
+      Promise.resolve(withKnownOutcome(governance.submit(transaction), transaction, governanceOutcomes)),
+    backup: createBackups({ clock, store, chain, guard, sealer, proofs, status }),
     finality: createFinalityProver(store, proofs),
-    chainReport: createChainReports({ ...options, proofs }),
+    chainReport: createChainReports({ store, membership, ledger, shadow, governanceOutcomes, rehearsal, proofs }),
   };
   const serve = createPeerRequestHandler({
-    ...options,
+    store,
+    limits,
+    runCooperatively,
+    penalizePeer,
+    membership,
+    state,
+    sealer,
+    batchReceiver,
+    staleStateCheck,
     chain: () => view,
     proofs,
     queries,
     settled: () => settlement.height,
   });
   return { proofs, status, queries, services, serve };
+}
+
+/** Creates the validator's status from what each component knows. */
+function watchComponents(context: DriverContext, { signing, mempool, execution, target, sealer }: QueryLayerOptions) {
+  const { clock, network, membership, ledger, state } = context;
+  const { voting, staleStateCheck } = signing;
+  const { submissions, dissemination, zoneOutage } = mempool;
+  return createStatus({
+    clock,
+    network,
+    membership,
+    ledger,
+    state,
+    submissions,
+    target,
+    settlement: execution.settlement,
+    executed: () => ledger().executed,
+    waitingSince: () => dissemination.waitingSince,
+    fault: () => voting.fault,
+    diverged: () => voting.diverged,
+    zones() {
+      const names = new Set(membership().config.members.flatMap(({ zones }) => zones));
+      return [...names].map((name) => ({ name, outage: zoneOutage(name) }));
+    },
+    awaitsSeal: () => sealer?.awaitsSeal() ?? false,
+    isStaleCheckPending: () => staleStateCheck.isOverdue,
+  });
 }

@@ -55,13 +55,13 @@ const maxReadyLagBlocks = 64;
 const smoothing = 1 / 8;
 
 export function createStatus(options: StatusOptions): Status {
-  const { membership, state, settlement, submissions } = options;
+  const { clock, membership, state, settlement, submissions, waitingSince } = options;
   const connected = new Set<PeerName>();
   const roundTrips = new Map<PeerName, number>();
   const watchers = new Set<() => void>();
   const liveness = createLivenessTracker();
   const idleInterval = () => membership().config.parameters.idleInterval;
-  const stallDetector = createStallDetector({ ...options, idleInterval, onChange: changed });
+  const stallDetector = createStallDetector({ clock, waitingSince, idleInterval, onChange: changed });
   let timeouts = 0;
   let newest: Block | undefined;
   /** True after voting resumed, until the next block shows whether it helps. */

@@ -18,29 +18,42 @@ import { createStaleStateCheck } from "./stale-signing-record-check.ts";
 import { createOutbox } from "./vote-signing-queue.ts";
 import { createVotingEligibility, type VotingOptions } from "./voting-eligibility.ts";
 
-export type SigningOptions = DriverContext &
-  Pick<GossipRouterOptions, "announced" | "attested" | "ahead"> &
+export type SigningOptions = Pick<GossipRouterOptions, "announced" | "attested" | "ahead"> &
   Pick<VotingOptions, "onEnd" | "onVoting">;
 
 export type Signing = ReturnType<typeof createSigning>;
 
-export function createSigning(options: SigningOptions) {
-  const { clock, network, limits, feed, penalizePeer: penalize } = options;
-  const voting = createVotingEligibility(options);
+export function createSigning(context: DriverContext, { announced, attested, ahead, onEnd, onVoting }: SigningOptions) {
+  const { clock, network, store, limits, observe, auditLogger, runCooperatively, penalizePeer: penalize } = context;
+  const { keys, membership, ledger, state, feed } = context;
+  const voting = createVotingEligibility({ clock, store, observe, onEnd, onVoting });
   const { guard, shadow } = voting;
-  const evidence = createEvidenceStore(options.store, guard);
-  const governance = createGovernancePool({ ...options, evidence, penalize });
-  const evidenceReporter = createEvidenceReporter({ ...options, governance });
-  const outbox = createOutbox({ ...options, guard });
+  const evidence = createEvidenceStore(store, guard);
+  const governance = createGovernancePool({ network, auditLogger, feed, state, ledger, evidence, penalize });
+  const evidenceReporter = createEvidenceReporter({ membership, observe, governance });
+  const { isAccused, charge } = evidenceReporter;
+  const { outbox, staleStateCheck } = createOwnVotes(context, voting);
   const equivocationDetector = createEquivocationDetector({
-    ...options,
-    ...evidenceReporter,
+    clock,
+    keys,
+    state,
+    isAccused,
+    charge,
     penalize,
     send: outbox.send,
   });
-  const staleStateCheck = createStaleStateCheck({ ...options, guard, voting });
   const router = createGossipRouter({
-    ...options,
+    clock,
+    observe,
+    auditLogger,
+    runCooperatively,
+    keys,
+    membership,
+    ledger,
+    state,
+    announced,
+    attested,
+    ahead,
     feed: (input, onAccepted) => feed(staleStateCheck.recordVotes(input), onAccepted),
     penalize,
     governance: governance.receive,
@@ -64,7 +77,7 @@ export function createSigning(options: SigningOptions) {
     staleStateCheck,
     inbound,
     outbox,
-    verify: createVerifier(options),
+    verify: createVerifier({ clock, observe, feed, keys, penalize: context.penalize }),
     listen() {
       network.onBroadcast(inbound.push);
       staleStateCheck.start();
@@ -72,5 +85,44 @@ export function createSigning(options: SigningOptions) {
     stop() {
       for (const part of [guard, inbound, staleStateCheck]) part.stop();
     },
+  };
+}
+
+/** Creates the users of the signing guard: one sends what it signs, the other checks that its record is current. */
+function createOwnVotes(context: DriverContext, voting: ReturnType<typeof createVotingEligibility>) {
+  const { clock, network, store, limits, observe, auditLogger, signingGuard, onFatal, onRetired } = context;
+  const { chain, keys, membership, ledger, state, feed } = context;
+  const { guard } = voting;
+  return {
+    outbox: createOutbox({
+      clock,
+      network,
+      store,
+      observe,
+      auditLogger,
+      signingGuard,
+      onFatal,
+      chain,
+      keys,
+      membership,
+      ledger,
+      state,
+      feed,
+      guard,
+    }),
+    staleStateCheck: createStaleStateCheck({
+      clock,
+      network,
+      store,
+      limits,
+      signingGuard,
+      onFatal,
+      onRetired,
+      keys,
+      membership,
+      state,
+      guard,
+      voting,
+    }),
   };
 }

@@ -9,6 +9,7 @@ import { testConfig } from "../../../../protocol/consensus/testing/cluster.ts";
 import { digest, height, seatIndex } from "../../../../protocol/consensus/types.ts";
 import { createSimClock, createSimWorld } from "../../../simulator/ports/sim-clock.ts";
 import type { Entry } from "../../../storage/types.ts";
+import type { DriverContext } from "../../options.ts";
 import { createMempool, type MempoolOptions } from "../mempool.ts";
 import { withHeldBatches } from "./store.ts";
 
@@ -40,7 +41,7 @@ function createMember(isInside = () => true) {
     view: { zoneName: () => "" },
     membership: () => ({ storesZone: isInside }),
   };
-  return createMempool(options as MempoolOptions);
+  return createMempool(options as DriverContext, options as MempoolOptions);
 }
 
 test("a batch without the private payloads that belong here is kept, and not held until they have come", async () => {

@@ -11,7 +11,7 @@ import {
   startForgedHistory,
   startRealHistory,
 } from "../validator/driver/testing/retired-keys.ts";
-import { chainReportMessage } from "../validator/rpc/to-proto.ts";
+import { chainReportMessage } from "../validator/rpc/services/to-proto.ts";
 import { openLightClient } from "./light-client.ts";
 
 let real: History;

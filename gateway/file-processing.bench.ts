@@ -9,8 +9,8 @@ import { seedSigner } from "../lib/keys/signer.ts";
 import { deriveSalts } from "./chain/institution-keys.ts";
 import { readDirectory } from "./chain/participant-directory.ts";
 import { buildMessages, signMessage } from "./chain/signed-message-builder.ts";
-import { createCreditTransferParser } from "./iso20022/pacs008-parser.ts";
-import { validateTransfer } from "./iso20022/pacs008-validation.ts";
+import { createCreditTransferParser } from "./iso20022/pacs008/parser.ts";
+import { validateTransfer } from "./iso20022/pacs008/validation.ts";
 
 export const BANKS = ["QSWADEFFXXX", "QSWBUS33XXX", "QSWCSGSGXXX", "QSWDSESSXXX"] as const;
 

@@ -6,7 +6,7 @@ import { recordJsonSchema } from "../exporter/kafka/record.ts";
 import { generateApiFiles } from "../operator/api/generate.ts";
 import { operatorMetricsDocument } from "../operator/kube/metric-definitions.ts";
 import { defaultParameters, type ParameterRow, parameterTable } from "../protocol/consensus/parameters.ts";
-import { logEventsDocument } from "../validator/rpc/log-events.ts";
+import { logEventsDocument } from "../validator/rpc/monitoring/log-events.ts";
 import { renderDockerfile } from "./image/config.ts";
 import { generateOperatorFiles } from "./manifests/operator-manifests.ts";
 import { generateMonitoringFiles } from "./monitoring/generated-files.ts";

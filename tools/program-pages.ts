@@ -13,7 +13,7 @@ import { metricTable as agentMetrics } from "../netting/metrics-table.ts";
 import { archiverProgram } from "../validator/archive/config.ts";
 import { checkpointProgram } from "../validator/checkpoint/config.ts";
 import { validatorProgram } from "../validator/config.ts";
-import { metricsDocument } from "../validator/rpc/metrics-table.ts";
+import { metricsDocument } from "../validator/rpc/monitoring/metrics-table.ts";
 
 const programs: Readonly<Record<string, Program<unknown>>> = {
   Validator: validatorProgram,

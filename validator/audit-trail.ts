@@ -4,10 +4,10 @@ import { type AuditAction, createActionRecord } from "../protocol/audit/record.t
 import { privateAccessAct } from "../protocol/audit/zone-holders.ts";
 import type { Observer } from "./driver/service-interfaces.ts";
 import type { Chain } from "./genesis-file.ts";
-import type { RecordAction } from "./rpc/call-audit.ts";
+import type { RecordAction } from "./rpc/access/call-audit.ts";
 import type { ReadTrail } from "./rpc/host-process-interface.ts";
-import type { Log } from "./rpc/logging.ts";
-import type { Metrics } from "./rpc/metrics.ts";
+import type { Log } from "./rpc/monitoring/logging.ts";
+import type { Metrics } from "./rpc/monitoring/metrics.ts";
 import type { StoreOptions } from "./storage/store.ts";
 import type { Store } from "./storage/types.ts";
 

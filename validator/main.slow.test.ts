@@ -25,7 +25,7 @@ import { dateAt } from "../protocol/ledger/executed-keys/duplicate-window.ts";
 import { canonicalJson } from "../protocol/ledger/genesis.ts";
 import { SubmitResponse_Outcome as Outcome } from "../protocol/proto/validator/v1/validator_pb.js";
 import { bundleInto } from "../tools/image/bundle.ts";
-import { allInstitutions } from "./rpc/settlement-service.ts";
+import { allInstitutions } from "./rpc/services/settlement.ts";
 import { createClients } from "./rpc/testing/servers.ts";
 import { volumeFormats } from "./storage/volume-format.ts";
 

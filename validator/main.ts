@@ -41,20 +41,20 @@ import {
 import { peerName } from "./network/libp2p-peer-id.ts";
 import { defaultNetworkLimits } from "./network/limits.ts";
 import { createNetwork } from "./network/peer-network.ts";
-import { observeArchive } from "./rpc/archive-service.ts";
+import type { GenesisResult, Host } from "./rpc/host-process-interface.ts";
+import type { RpcServer, TlsPems } from "./rpc/http2-server.ts";
 import {
   createObservation,
   type Observation,
   observeBroadcasts,
   observeCapacity,
   observeStore,
-} from "./rpc/driver-event-observer.ts";
-import { validatorProbes } from "./rpc/health.ts";
-import type { GenesisResult, Host } from "./rpc/host-process-interface.ts";
-import type { RpcServer, TlsPems } from "./rpc/http2-server.ts";
-import { createLog, type Log } from "./rpc/logging.ts";
-import { createMetrics, type Metrics } from "./rpc/metrics.ts";
-import { noTelemetry, startTelemetry, type Telemetry } from "./rpc/payment-tracing.ts";
+} from "./rpc/monitoring/driver-event-observer.ts";
+import { validatorProbes } from "./rpc/monitoring/health.ts";
+import { createLog, type Log } from "./rpc/monitoring/logging.ts";
+import { createMetrics, type Metrics } from "./rpc/monitoring/metrics.ts";
+import { noTelemetry, startTelemetry, type Telemetry } from "./rpc/monitoring/payment-tracing.ts";
+import { observeArchive } from "./rpc/services/archive.ts";
 import { startRpc } from "./rpc/start-services.ts";
 import { lockVolume } from "./rpc/volume-lock.ts";
 import { suspectMarker } from "./storage/executed-keys/file-tracker.ts";

@@ -12,8 +12,8 @@ import {
 import type { CommandBuilder } from "../parsing/command-builder.ts";
 import type { ResidencyOptions } from "./data-residency-report.ts";
 import type { IncidentOptions } from "./incident-report.ts";
-import type { SignDayOptions, VerifyDayOptions } from "./sign-and-verify-day.ts";
-import type { AuditShowOptions, AuditVerifyOptions } from "./verify-and-show.ts";
+import type { SignDayOptions, VerifyDayOptions } from "./signed-days.ts";
+import type { AuditShowOptions, AuditVerifyOptions } from "./trails.ts";
 
 const genesis = [
   "--genesis <file>",
@@ -41,7 +41,7 @@ export function addAuditCommands(program: Command, { command, run }: CommandBuil
     .option(...anchor)
     .option(...trustingPeriodOption)
     .action((folders: readonly string[], options: AuditVerifyOptions & OutputOptions) =>
-      run(options, async (output) => (await import("./verify-and-show.ts")).verifyTrails(folders, options, output)),
+      run(options, async (output) => (await import("./trails.ts")).verifyTrails(folders, options, output)),
     );
   trailCommand("show", "Show records of audit trails in order of time.")
     .option("--payment <uetr>", "show this payment, from its batch to the block that settled it")
@@ -51,7 +51,7 @@ export function addAuditCommands(program: Command, { command, run }: CommandBuil
     .option("--since <time>", "records from this time on (ISO 8601)", parseTime)
     .option("--until <time>", "records up to this time (ISO 8601)", parseTime)
     .action((folders: readonly string[], options: AuditShowOptions & OutputOptions) =>
-      run(options, async (output) => (await import("./verify-and-show.ts")).showRecords(folders, options, output)),
+      run(options, async (output) => (await import("./trails.ts")).showRecords(folders, options, output)),
     );
   trailCommand(
     "residency",
@@ -94,7 +94,7 @@ function addAuditorCommands(audit: Command, { command, run }: Pick<CommandBuilde
     .option("--day <date>", "day to sign, UTC (YYYY-MM-DD); default: all unsigned ones that have ended", parseDay)
     .option("--trails <folder>", "folder with the audit trails, if they are not beside the checkpoints")
     .action((location: string, options: SignDayOptions & OutputOptions) =>
-      run(options, async (output) => (await import("./sign-and-verify-day.ts")).signDay(location, options, output)),
+      run(options, async (output) => (await import("./signed-days.ts")).signDay(location, options, output)),
     );
   command("verify-day", "Verify a day's totals that an auditor signed, offline.", audit)
     .argument("<file>", "file with the signed totals")
@@ -102,7 +102,7 @@ function addAuditorCommands(audit: Command, { command, run }: Pick<CommandBuilde
     .requiredOption("--genesis <file>", "trusted genesis document")
     .option("--html <file>", "also write the totals to this file as an HTML document, for people")
     .action((file: string, options: VerifyDayOptions & OutputOptions) =>
-      run(options, async (output) => (await import("./sign-and-verify-day.ts")).verifyDay(file, options, output)),
+      run(options, async (output) => (await import("./signed-days.ts")).verifyDay(file, options, output)),
     );
 }
 

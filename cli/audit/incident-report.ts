@@ -14,7 +14,7 @@ import { type Output, writeJson } from "../output/output.ts";
 import { readBlockFilesSince } from "./block-files.ts";
 import type { IncidentOutput } from "./json-output-schemas.ts";
 import { readChains } from "./read-proven-blocks.ts";
-import { describeUnread } from "./verify-and-show.ts";
+import { describeUnread } from "./trails.ts";
 
 export interface IncidentOptions {
   /** ms since the Unix epoch. */

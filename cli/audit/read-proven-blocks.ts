@@ -8,13 +8,7 @@ import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import type { Output } from "../output/output.ts";
 import { createAuditChains } from "./chains-from-trails.ts";
 import { openTrailFolder } from "./trail-folders.ts";
-import {
-  type AuditShowOptions,
-  findTrails,
-  readTrails,
-  readWithBackpressure,
-  reportUnread,
-} from "./verify-and-show.ts";
+import { type AuditShowOptions, findTrails, readTrails, readWithBackpressure, reportUnread } from "./trails.ts";
 
 export interface ProvenChains {
   /** The chains, at least one. */

@@ -5,7 +5,7 @@ import { z } from "zod";
 import { agentName } from "../../gateway/iso20022/field-validation.ts";
 import type { OrderType } from "../../gateway/iso20022/message-type.ts";
 import { keysAt } from "../../gateway/iso20022/message-type.ts";
-import { parseCreditTransfer } from "../../gateway/iso20022/pacs008-parser.ts";
+import { parseCreditTransfer } from "../../gateway/iso20022/pacs008/parser.ts";
 import { UNROUTABLE } from "../../gateway/iso20022/private-fields.ts";
 import { utcDayOf } from "../../lib/utc-day.ts";
 import { type GatewayAddress, type GatewayResponse, requestGateway } from "./gateway-http.ts";

@@ -4,12 +4,12 @@
  */
 import type { ApiClient } from "../../operator/kube/api-client.ts";
 import type { Clock } from "../../operator/kube/clock.ts";
-import { decideDelete, decidePatch } from "./create-update-delete-logic.ts";
 import { type Credentials, createCredentials, kubeconfigText, writeKubeconfig } from "./credentials.ts";
 import { createCollector } from "./garbage-collector.ts";
 import { type HttpServer, startHttpServer } from "./http-server.ts";
 import { createInProcessClient } from "./in-process-client.ts";
-import type { KubeletHooks } from "./log-and-eviction-subresources.ts";
+import { decideDelete, decidePatch } from "./mutations.ts";
+import type { KubeletHooks } from "./pod-subresources.ts";
 import { createHandler } from "./request-handler.ts";
 import { type Resource, resourceOf } from "./resources.ts";
 import { servedKinds } from "./served-kinds.ts";

@@ -3,9 +3,9 @@
  * for first (`Foreground`, `Orphan`) before it removes the finalizer.
  */
 
-import { collectorFinalizers } from "./create-update-delete-logic.ts";
 import { isObject, type JsonObject, listAt, objectAt, stringAt } from "./json.ts";
 import { finalizersOf } from "./metadata.ts";
+import { collectorFinalizers } from "./mutations.ts";
 import type { Entry, Store } from "./store.ts";
 
 export interface CollectorActions {

@@ -1,12 +1,12 @@
 /** Handles in-process and HTTPS requests: routes them, executes them, and responds once the result is durable. */
 
 import { createAliasStore } from "./alias-store.ts";
-import type { Target, WriteDecision } from "./create-update-delete-logic.ts";
 import { namespaceNotFound, namespaceReply, namespacesFixed, serveDiscovery } from "./discovery.ts";
 import { tableOf, wantsTable } from "./kubectl-table-response.ts";
 import { listReply } from "./list-pagination.ts";
-import type { KubeletHooks } from "./log-and-eviction-subresources.ts";
-import { evict, openLog } from "./log-and-eviction-subresources.ts";
+import type { Target, WriteDecision } from "./mutations.ts";
+import type { KubeletHooks } from "./pod-subresources.ts";
+import { evict, openLog } from "./pod-subresources.ts";
 import { type PathTarget, parseRequestPath } from "./request-path.ts";
 import type { HandlerResult, ServerRequest } from "./request-types.ts";
 import { objectRefOf, type Resource } from "./resources.ts";

@@ -1,5 +1,6 @@
 /** Handles write requests: parses query, headers and body, decides, and stores the result unless it is a dry run. */
 import type { Clock } from "../../operator/kube/clock.ts";
+import { exceedsDepth, isObject, type JsonObject, mergePatch, objectAt, stringAt, without } from "./json.ts";
 import {
   type DeleteOptions,
   decideApply,
@@ -11,8 +12,7 @@ import {
   type Target,
   type WriteContext,
   type WriteDecision,
-} from "./create-update-delete-logic.ts";
-import { exceedsDepth, isObject, type JsonObject, mergePatch, objectAt, stringAt, without } from "./json.ts";
+} from "./mutations.ts";
 import type { ServerRequest } from "./request-types.ts";
 import { objectRefOf } from "./resources.ts";
 import {

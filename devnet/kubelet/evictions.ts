@@ -6,7 +6,7 @@
 import { createMutex } from "../../lib/async/mutex.ts";
 import { pods as podKind } from "../../operator/kube/kinds.ts";
 import type { StoredObject } from "../../operator/kube/object-types-and-accessors.ts";
-import type { EvictionResult } from "../api-server/log-and-eviction-subresources.ts";
+import type { EvictionResult } from "../api-server/pod-subresources.ts";
 import type { KubeletWriter } from "./api-writer.ts";
 import { evaluateEviction } from "./disruption-budgets.ts";
 

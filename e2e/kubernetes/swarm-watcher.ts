@@ -18,7 +18,7 @@ import { portAddress } from "../../operator/objects/pod.ts";
 import { SettlementService } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { isSteady } from "../../testkit/swarm/status.ts";
 import { subscribeTo, waitForCondition } from "../../testkit/wait.ts";
-import { allInstitutions } from "../../validator/rpc/settlement-service.ts";
+import { allInstitutions } from "../../validator/rpc/services/settlement.ts";
 import { bodyOf, type Suite } from "./api/api-clients-fixture.ts";
 import { namespace, swarm } from "./production-manifest-fixture.ts";
 

@@ -10,7 +10,7 @@ import { orderTypeOf } from "../iso20022/message-table.ts";
 import type { OrderType } from "../iso20022/message-type.ts";
 import type { StatusRequest } from "../iso20022/messages/pacs028.ts";
 import type { OriginalPayment } from "../iso20022/original-payment.ts";
-import { emptyTransaction } from "../iso20022/pacs008-types.ts";
+import { emptyTransaction } from "../iso20022/pacs008/types.ts";
 import { keysOf, typedKey } from "../iso20022/payment-keys.ts";
 import { normalizeUuid } from "../iso20022/uetr.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";

@@ -2,7 +2,7 @@
  * Decides between which settlement accounts a payment moves: from the instructing to the instructed agent. The debtor's
  * and the creditor's agent may be anywhere (docs/decisions/gateway.md#routing).
  */
-import type { Transaction } from "./pacs008-types.ts";
+import type { Transaction } from "./pacs008/types.ts";
 import type { Finding } from "./reason-codes.ts";
 
 /** The participants and their settlement accounts, from the chain's directory. */

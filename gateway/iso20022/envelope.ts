@@ -2,7 +2,7 @@
 import type { Recipient } from "./bank-profiles.ts";
 import { escapeXml, xmlText } from "./escape.ts";
 import { formatTime } from "./field-validation.ts";
-import { namespaceOf, type Version } from "./pacs008-types.ts";
+import { namespaceOf, type Version } from "./pacs008/types.ts";
 
 export interface OutgoingMessage {
   readonly version: Version;

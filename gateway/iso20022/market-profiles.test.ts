@@ -6,8 +6,8 @@ import { readDirectory } from "../chain/participant-directory.ts";
 import { testDirectory } from "../testing/directory-fixture.ts";
 import { type TestFile, writeFile } from "../testing/pacs008-fixtures.ts";
 import { PROFILES } from "./market-profiles.ts";
-import { parseCreditTransfer } from "./pacs008-parser.ts";
-import { validateTransfer } from "./pacs008-validation.ts";
+import { parseCreditTransfer } from "./pacs008/parser.ts";
+import { validateTransfer } from "./pacs008/validation.ts";
 
 /** Writes an instant payment of SEPA, with texts replaced. */
 function instant(changes: Readonly<Record<string, string>>, file: TestFile = {}): string {

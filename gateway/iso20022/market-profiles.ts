@@ -3,7 +3,7 @@
  * rules of the scheme that it names; a payment that names none is checked by ISO 20022's rules alone.
  */
 import { unescapeXml } from "./escape.ts";
-import type { GroupHeader, Transaction } from "./pacs008-types.ts";
+import type { GroupHeader, Transaction } from "./pacs008/types.ts";
 import type { Finding } from "./reason-codes.ts";
 
 /** One market's additions to ISO 20022. */

@@ -10,7 +10,7 @@ import { isIban } from "./iban.ts";
 import { isoNamespaceOf } from "./market-profiles.ts";
 import { type MessageType, messageTypeOf } from "./message-table.ts";
 import { isFinerThan } from "./money.ts";
-import { emptyGroup, emptyTransaction, type Header, type Transaction, type Version } from "./pacs008-types.ts";
+import { emptyGroup, emptyTransaction, type Header, type Transaction, type Version } from "./pacs008/types.ts";
 import { concludeReading, type ParseResult } from "./parse-result.ts";
 import { subjectOf, withoutPlaceholder } from "./payment-keys.ts";
 import type { Finding, ReasonCode } from "./reason-codes.ts";

@@ -11,8 +11,8 @@ import { writeHeader } from "../testing/pacs008-fixtures.ts";
 import { SAMPLE_UETR, sample } from "../testing/sample-documents.ts";
 import type { ProfileName } from "./bank-profiles.ts";
 import { writeDelivery } from "./output.ts";
-import { parseCreditTransfer } from "./pacs008-parser.ts";
-import { validateTransfer } from "./pacs008-validation.ts";
+import { parseCreditTransfer } from "./pacs008/parser.ts";
+import { validateTransfer } from "./pacs008/validation.ts";
 import { type PrivateFields, writePrivateFields } from "./private-fields.ts";
 import { uuidToBytes } from "./uetr.ts";
 

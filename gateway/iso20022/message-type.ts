@@ -4,7 +4,7 @@ import type { Participants, Route } from "./agent-routing.ts";
 import type { BankProfile } from "./bank-profiles.ts";
 import type { Mappings } from "./field-mapping.ts";
 import type { Profile } from "./market-profiles.ts";
-import type { GroupHeader, Header, ReadDocument, Transaction } from "./pacs008-types.ts";
+import type { GroupHeader, Header, ReadDocument, Transaction } from "./pacs008/types.ts";
 import type { KeyProfile, PaymentKeys, RecordedReferences } from "./payment-keys.ts";
 import type { Finding } from "./reason-codes.ts";
 import type { Delivery } from "./writers/delivery.ts";

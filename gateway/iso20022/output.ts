@@ -4,7 +4,7 @@ import type { Recipient } from "./bank-profiles.ts";
 import { messageIdFor, type OutgoingMessage, writeMessages } from "./envelope.ts";
 import { orderTypeOf } from "./message-table.ts";
 import { pacs008 } from "./messages/pacs008.ts";
-import { type Version, versionOf } from "./pacs008-types.ts";
+import { type Version, versionOf } from "./pacs008/types.ts";
 import { rejectMessage } from "./writers/admi002-reject.ts";
 import type { Delivery, SettledPayment } from "./writers/delivery.ts";
 import { groupReportXml, type StatusReport, transactionReportXml, uetrOf } from "./writers/pacs002-status.ts";

@@ -1,6 +1,6 @@
 /** The two keys by which the ledger recognises a payment: its UETR and its scheme's second reference. */
 import type { ProfileName } from "./bank-profiles.ts";
-import type { Transaction } from "./pacs008-types.ts";
+import type { Transaction } from "./pacs008/types.ts";
 import { deriveUetr } from "./uetr.ts";
 
 /**

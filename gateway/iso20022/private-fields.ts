@@ -5,7 +5,7 @@
  */
 import { hash } from "node:crypto";
 import { z } from "zod";
-import type { ReadDocument, Transaction } from "./pacs008-types.ts";
+import type { ReadDocument, Transaction } from "./pacs008/types.ts";
 import { withoutPlaceholder } from "./payment-keys.ts";
 
 const schema = z.object({

@@ -5,7 +5,7 @@
 import { SaxesParser } from "saxes";
 import type { RecordType } from "../../protocol/codec/record-types.ts";
 import { ORDER_TYPES, orderTypeOf } from "./message-table.ts";
-import { namespaceOf, type Version, versionOf } from "./pacs008-types.ts";
+import { namespaceOf, type Version, versionOf } from "./pacs008/types.ts";
 import type { PrivateFields } from "./private-fields.ts";
 import { type Element, treeOf } from "./schema-element-tree.ts";
 

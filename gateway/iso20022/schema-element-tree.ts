@@ -4,7 +4,7 @@
  */
 import { agent, type ElementUsage, type FieldMapping } from "./field-mapping.ts";
 import { messageTypeOf } from "./message-table.ts";
-import { PRESENT } from "./pacs008-types.ts";
+import { PRESENT } from "./pacs008/types.ts";
 import type { ReasonCode } from "./reason-codes.ts";
 import type { ValueType } from "./schema/simple-type-validation.ts";
 import { type Particle, rootOf, typeAt } from "./schema/xsd-type-lookup.ts";

@@ -3,7 +3,7 @@ import { type RecordTerms, recordTimeRange } from "../../protocol/codec/record-t
 import { dayAt, daysOf, endOfDate, formatDate, parseDateTime } from "./field-validation.ts";
 import type { TimeLimit } from "./market-profiles.ts";
 import type { CreditTransfer } from "./message-type.ts";
-import type { GroupHeader, Transaction } from "./pacs008-types.ts";
+import type { GroupHeader, Transaction } from "./pacs008/types.ts";
 import type { Finding } from "./reason-codes.ts";
 
 /** How far a bank's clock may be ahead of this one, ms. An instant payment can gain that much time. */

@@ -2,7 +2,7 @@ import { hash } from "node:crypto";
 import { currencyByNumber } from "../../protocol/ledger/accounts/currencies.ts";
 import type { Directory } from "../chain/participant-directory.ts";
 import { formatMinorUnits } from "../iso20022/money.ts";
-import type { Payment } from "../iso20022/pacs008-validation.ts";
+import type { Payment } from "../iso20022/pacs008/validation.ts";
 import type { PrivateFields } from "../iso20022/private-fields.ts";
 import type { Subject } from "./schema.ts";
 

@@ -5,7 +5,7 @@ import { sha256 } from "../../protocol/crypto/hash.ts";
 import { businessDayAt } from "../../protocol/ledger/payments/business-days.ts";
 import { encodeContent } from "../../protocol/netting/content.ts";
 import { isMessageKnown } from "../chain/message-lookup.ts";
-import type { Payment } from "../iso20022/pacs008-validation.ts";
+import type { Payment } from "../iso20022/pacs008/validation.ts";
 import { writePrivateFields } from "../iso20022/private-fields.ts";
 import type { Finding } from "../iso20022/reason-codes.ts";
 import { DUPLICATE_REASONS } from "../netting/admission.ts";

@@ -3,7 +3,7 @@ import {
   type CreditTransferParser,
   createCreditTransferParser,
   parseCreditTransfer,
-} from "../iso20022/pacs008-parser.ts";
+} from "../iso20022/pacs008/parser.ts";
 import type { Declined, ParseResult } from "../iso20022/parse-result.ts";
 import type { Finding } from "../iso20022/reason-codes.ts";
 import { MAX_SIGNED_BYTES } from "../iso20022/signature/forms.ts";

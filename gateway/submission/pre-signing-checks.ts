@@ -21,7 +21,7 @@ import {
   type RefusedPayment,
   type ValidationResult,
   validateIncrementally,
-} from "../iso20022/pacs008-validation.ts";
+} from "../iso20022/pacs008/validation.ts";
 import type { KeyProfile } from "../iso20022/payment-keys.ts";
 import { REASONS } from "../iso20022/reason-codes.ts";
 import type { VerifySignature } from "../iso20022/signature/forms.ts";

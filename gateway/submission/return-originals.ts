@@ -17,7 +17,7 @@ import type { CreditTransfer } from "../iso20022/message-type.ts";
 import { keysOfOriginal } from "../iso20022/messages/camt056.ts";
 import { keyOfOriginal } from "../iso20022/messages/pacs004.ts";
 import { originalOf } from "../iso20022/original-payment.ts";
-import { type Payment, pathOf, type ValidationResult } from "../iso20022/pacs008-validation.ts";
+import { type Payment, pathOf, type ValidationResult } from "../iso20022/pacs008/validation.ts";
 import { uuidToBytes } from "../iso20022/uetr.ts";
 import type { FileRecord } from "../store/file-record.ts";
 import { forEachConcurrently } from "./reconciliation.ts";

@@ -6,7 +6,7 @@ import { runToCompletion } from "../../lib/async/cooperative-scheduler.ts";
 import { messageKey } from "../../protocol/codec/payment-message.ts";
 import { sha256 } from "../../protocol/crypto/hash.ts";
 import { isMessageKnown } from "../chain/message-lookup.ts";
-import type { Payment } from "../iso20022/pacs008-validation.ts";
+import type { Payment } from "../iso20022/pacs008/validation.ts";
 import { REASONS } from "../iso20022/reason-codes.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import { paymentSubject } from "../screening/payment-subject.ts";

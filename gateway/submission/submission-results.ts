@@ -1,7 +1,7 @@
 /** Results of submitting a file, and the rejections that are issued before anything is signed. */
 
 import type { CreditTransfer } from "../iso20022/message-type.ts";
-import type { RefusedPayment } from "../iso20022/pacs008-validation.ts";
+import type { RefusedPayment } from "../iso20022/pacs008/validation.ts";
 import type { Finding, ReasonCode } from "../iso20022/reason-codes.ts";
 import type { MessageReject } from "../iso20022/writers/admi002-reject.ts";
 import type { StatusReport, TransactionStatus } from "../iso20022/writers/pacs002-status.ts";

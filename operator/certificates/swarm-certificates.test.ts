@@ -112,7 +112,7 @@ test("the certificate authenticates a swarm's pods to the operator, and has no o
   expect(await tryHandshake(pod, own, "quickstart-gateway.other.svc")).toContain("does not match");
   // A pod's certificate must be neither an operator's nor an authority's.
   const certificate = new X509Certificate(pod["tls.crt"] ?? "");
-  // `validator/rpc/authorization.ts` reads subjects in this order, and recognises gateways by this one.
+  // `validator/rpc/access/authorization.ts` reads subjects in this order, and recognises gateways by this one.
   expect(certificate.subject.split("\n").reverse().join(",")).toBe(swarmSubject(swarm.metadata.name, namespace));
   expect(certificate.ca).toBe(false);
 });
@@ -121,7 +121,7 @@ test("every swarm has a certificate for reading checkpoints, whose name validato
   const certificates = operator();
   expect(await certificates.ensure(swarm, spec, writer())).toEqual({ kind: "ensured" });
   const { "tls.crt": text = "" } = await secret(checkpointTlsSecret(swarm.metadata.name));
-  // `validator/rpc/authorization.ts` reads subjects in this order, the most specific part first.
+  // `validator/rpc/access/authorization.ts` reads subjects in this order, the most specific part first.
   const subject = new X509Certificate(text).subject.split("\n").reverse().join(",");
   expect(subject).toBe(checkpointSubject(swarm.metadata.name, namespace));
   // It has no DNS names, which must not make the next check reissue it.

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { parse } from "yaml";
 import { archiverSchema } from "../../validator/archive/config.ts";
-import { archiverZoneOf } from "../../validator/rpc/authorization.ts";
+import { archiverZoneOf } from "../../validator/rpc/access/authorization.ts";
 import { spec as specSchema } from "../api/spec/spec.ts";
 import { storedSwarm } from "../api/testing/quickstart.ts";
 import { readSample } from "../api/testing/samples.ts";

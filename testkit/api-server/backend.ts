@@ -1,14 +1,14 @@
 /** The devnet's API server in memory, without its garbage collector, and with a test's direct access to its objects. */
 import assert from "node:assert/strict";
 import { setImmediate } from "node:timers/promises";
+import { type JsonObject, sameJson } from "../../devnet/api-server/json.ts";
 import {
   decideCreate,
   decideDelete,
   decidePatch,
   type Target,
   type WriteDecision,
-} from "../../devnet/api-server/create-update-delete-logic.ts";
-import { type JsonObject, sameJson } from "../../devnet/api-server/json.ts";
+} from "../../devnet/api-server/mutations.ts";
 import { createHandler } from "../../devnet/api-server/request-handler.ts";
 import type { ServerRequest } from "../../devnet/api-server/request-types.ts";
 import { type Resource, resourceOf } from "../../devnet/api-server/resources.ts";

@@ -25,11 +25,11 @@ import {
   SubmitResponse_Outcome,
 } from "../../protocol/proto/validator/v1/validator_pb.js";
 import type { ValidatorServices } from "../../validator/driver/service-interfaces.ts";
-import { callerKey } from "../../validator/rpc/authorization.ts";
-import { createMetrics } from "../../validator/rpc/metrics.ts";
-import { noTelemetry } from "../../validator/rpc/payment-tracing.ts";
-import { routeSettlement } from "../../validator/rpc/settlement-service.ts";
-import { createWatchers } from "../../validator/rpc/stream-limits.ts";
+import { callerKey } from "../../validator/rpc/access/authorization.ts";
+import { createWatchers } from "../../validator/rpc/limits/streams.ts";
+import { createMetrics } from "../../validator/rpc/monitoring/metrics.ts";
+import { noTelemetry } from "../../validator/rpc/monitoring/payment-tracing.ts";
+import { routeSettlement } from "../../validator/rpc/services/settlement.ts";
 import { listen, type Served } from "./validators.ts";
 
 type Methods = typeof SettlementService.method;

@@ -18,9 +18,9 @@ import {
 import { runArchiver, settingsFor } from "../../validator/archive/testing/archive-fixture.ts";
 import { archiveCheckpoint } from "../../validator/checkpoint/testing/recorded-checkpoint.ts";
 import { createSwarm, type Swarm } from "../../validator/driver/testing/swarm.ts";
-import type { RecordAction } from "../../validator/rpc/call-audit.ts";
+import type { RecordAction } from "../../validator/rpc/access/call-audit.ts";
+import { chainReportMessage, statusMessage } from "../../validator/rpc/services/to-proto.ts";
 import { scriptedHost, startTestServer } from "../../validator/rpc/testing/servers.ts";
-import { chainReportMessage, statusMessage } from "../../validator/rpc/to-proto.ts";
 
 export interface SimulatedChain {
   readonly swarm: Swarm;

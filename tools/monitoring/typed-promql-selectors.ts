@@ -6,7 +6,7 @@ import type { metricTable as exporterTable } from "../../exporter/metrics-table.
 import type { METRICS } from "../../gateway/runtime/metrics.ts";
 import type { metricTable as nettingTable } from "../../netting/metrics-table.ts";
 import type { metricTable as operatorTable } from "../../operator/kube/metric-definitions.ts";
-import type { metricTable as validatorTable } from "../../validator/rpc/metrics-table.ts";
+import type { metricTable as validatorTable } from "../../validator/rpc/monitoring/metrics-table.ts";
 
 interface Row {
   readonly type: "counter" | "gauge" | "histogram";

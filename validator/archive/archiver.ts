@@ -12,7 +12,7 @@ import { openDirectoryStore } from "../checkpoint/directory-store.ts";
 import { mapConcurrently, type ObjectStore } from "../checkpoint/object-store.ts";
 import { archiveTrails } from "../checkpoint/trail-archive.ts";
 import { retryLater } from "../rpc/errors.ts";
-import type { Log } from "../rpc/logging.ts";
+import type { Log } from "../rpc/monitoring/logging.ts";
 import { ArchiveDamageError, type BlobReader, createBlobReader } from "./blobs.ts";
 import { type ArchiverConfig, type ArchiverSettings, archiverSchema } from "./config.ts";
 import { erasePersonalData, removeExpired } from "./expiry.ts";

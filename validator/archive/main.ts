@@ -5,7 +5,7 @@ import { createTableMetrics } from "../../lib/service/metrics.ts";
 import { serveProbes } from "../../lib/service/probes.ts";
 import { runService, type Service } from "../../lib/service/run.ts";
 import { followedChainOf } from "../../protocol/crypto/followed-chain.ts";
-import { createLog } from "../rpc/logging.ts";
+import { createLog } from "../rpc/monitoring/logging.ts";
 import { openArchiveStores, startArchiver } from "./archiver.ts";
 import { type ArchiverConfig, archiverProgram } from "./config.ts";
 import { resetIndex } from "./writer.ts";

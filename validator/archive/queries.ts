@@ -49,8 +49,8 @@ import {
   type RangeResult,
   type ReceivedQuery,
 } from "../driver/service-interfaces.ts";
+import { withheld } from "../rpc/access/payload-redaction.ts";
 import { retryLater } from "../rpc/errors.ts";
-import { withheld } from "../rpc/payload-redaction.ts";
 import { ArchiveDamageError } from "./blobs.ts";
 import { blockOutcomes, indexHash, type PaymentReceipt, paymentReceipts } from "./block-contents.ts";
 import { type HeightSpan, mayInvolve, walkCatalog } from "./catalog.ts";

@@ -22,7 +22,7 @@ import type { RangeBlock } from "../../protocol/ledger/proofs/block-range-codec.
 import type { ProvenDirectory } from "../../protocol/ledger/proofs/proven-directory.ts";
 import type { SettlementService } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { mapConcurrently } from "../checkpoint/object-store.ts";
-import { withheld } from "../rpc/payload-redaction.ts";
+import { withheld } from "../rpc/access/payload-redaction.ts";
 import type { DecidedPayment } from "./block-contents.ts";
 import { dataOwner, type PrivateWriter } from "./personal-data.ts";
 

@@ -3,7 +3,7 @@ import { signatureChecks } from "../../protocol/crypto/set-signature-checks.ts";
 import { buildProposalTransaction } from "../../protocol/ledger/governance/transaction.ts";
 import { genesisAnchor } from "../../protocol/ledger/membership/validator-set-handover.ts";
 import { followReport } from "../../protocol/ledger/proofs/chain-report-verification.ts";
-import { chainReportMessage } from "../rpc/to-proto.ts";
+import { chainReportMessage } from "../rpc/services/to-proto.ts";
 import { keyNamed, separateSites } from "./testing/named-keys.ts";
 import { signerNamed } from "./testing/payment-messages.ts";
 import { startSwarm } from "./testing/swarm.ts";

@@ -3,7 +3,7 @@ import { Code } from "@connectrpc/connect";
 import type { StatePart } from "../driver/catch-up/restored-state-receiver.ts";
 import type { ValidatorServices } from "../driver/service-interfaces.ts";
 import type { AuditTrail } from "../storage/audit-trail/store.ts";
-import type { RecordAction } from "./call-audit.ts";
+import type { RecordAction } from "./access/call-audit.ts";
 import { retryLater } from "./errors.ts";
 
 /** Public keys of the seat's identity. */

@@ -27,13 +27,13 @@ import { enforceKeepalive } from "../../lib/net/http2-keepalive.ts";
 import { explainKeyExchangeFailure } from "../../lib/net/key-exchange.ts";
 import { listenHost } from "../../lib/net/listen-host.ts";
 import { isLoopback, type ValidatorConfig } from "../config.ts";
-import { type Caller, callerKey, partyOf } from "./authorization.ts";
-import { streamKey } from "./concurrency-limit.ts";
+import { type Caller, callerKey, partyOf } from "./access/authorization.ts";
+import { createSessionCallers, type SessionCallersOptions } from "./access/session-callers.ts";
 import { callerGone, invalid, retryLater } from "./errors.ts";
-import type { Log } from "./logging.ts";
-import { createBudget, type Lease } from "./memory-budget.ts";
-import type { Metrics } from "./metrics.ts";
-import { createSessionCallers, type SessionCallersOptions } from "./session-callers.ts";
+import { streamKey } from "./limits/concurrency.ts";
+import { createBudget, type Lease } from "./limits/memory-budget.ts";
+import type { Log } from "./monitoring/logging.ts";
+import type { Metrics } from "./monitoring/metrics.ts";
 import { collectUnaryCalls, discardRest, handleUnary, isFastPathRequest, type UnaryCall } from "./unary-fast-path.ts";
 
 /** Contents of the PEM files. */

@@ -3,12 +3,12 @@
  * caller gets INTERNAL, the log gets the stack.
  */
 import { Code, ConnectError, type HandlerContext } from "@connectrpc/connect";
-import { type Caller, callerKey, siteOf } from "./authorization.ts";
-import { auditCall, type RecordAction } from "./call-audit.ts";
-import { createConcurrencyLimiter } from "./concurrency-limit.ts";
+import { type Caller, callerKey, siteOf } from "./access/authorization.ts";
+import { auditCall, type RecordAction } from "./access/call-audit.ts";
 import { forbidden } from "./errors.ts";
-import type { Log } from "./logging.ts";
-import type { Metrics } from "./metrics.ts";
+import { createConcurrencyLimiter } from "./limits/concurrency.ts";
+import type { Log } from "./monitoring/logging.ts";
+import type { Metrics } from "./monitoring/metrics.ts";
 
 type Unary<Request extends object, Response> = (
   request: Request,

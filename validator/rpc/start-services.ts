@@ -3,22 +3,22 @@
 import { maxGovernanceBytes } from "../../protocol/codec/block.ts";
 import { maxMessagePayments } from "../../protocol/codec/payment-message.ts";
 import type { ValidatorConfig } from "../config.ts";
-import { type AdminOptions, routeAdmin } from "./admin-service.ts";
-import { routeArchive } from "./archive-service.ts";
-import { archiverZoneOf, type Caller, isKnownCaller, mayOperate } from "./authorization.ts";
-import { routeBackup } from "./backup-service.ts";
+import { archiverZoneOf, type Caller, isKnownCaller, mayOperate } from "./access/authorization.ts";
+import { createPrivateAccessAudit } from "./access/private-access-audit.ts";
 import type { Host } from "./host-process-interface.ts";
 import { requireServices } from "./host-process-interface.ts";
 import { type RpcServer, startRpcServer, type TlsPems } from "./http2-server.ts";
-import { shedSubmission } from "./load-shedding.ts";
-import type { Log } from "./logging.ts";
-import type { Metrics } from "./metrics.ts";
+import { shedSubmission } from "./limits/load-shedding.ts";
+import { createWatchers } from "./limits/streams.ts";
 import { createMiddleware } from "./middleware.ts";
-import { routeNetting } from "./netting-service.ts";
-import type { Telemetry } from "./payment-tracing.ts";
-import { createPrivateAccessAudit } from "./private-access-audit.ts";
-import { maxPaymentMessageBytes, routeSettlement } from "./settlement-service.ts";
-import { createWatchers } from "./stream-limits.ts";
+import type { Log } from "./monitoring/logging.ts";
+import type { Metrics } from "./monitoring/metrics.ts";
+import type { Telemetry } from "./monitoring/payment-tracing.ts";
+import { type AdminOptions, routeAdmin } from "./services/admin.ts";
+import { routeArchive } from "./services/archive.ts";
+import { routeBackup } from "./services/backup.ts";
+import { routeNetting } from "./services/netting.ts";
+import { maxPaymentMessageBytes, routeSettlement } from "./services/settlement.ts";
 
 export interface RpcOptions {
   readonly config: ValidatorConfig["rpc"];

@@ -3,7 +3,7 @@ import { ASSIGNMENT, noticeTransaction, noticeType } from "../case-messages.ts";
 import { AGENTS, group, text, UNSUPPORTED, within } from "../field-mapping.ts";
 import type { CreditTransfer, OrderType } from "../message-type.ts";
 import { type OriginalPayment, originalOf } from "../original-payment.ts";
-import { emptyTransaction } from "../pacs008-types.ts";
+import { emptyTransaction } from "../pacs008/types.ts";
 import { type KeyProfile, keysOf, type PaymentKeys } from "../payment-keys.ts";
 import { pacs004 } from "./pacs004.ts";
 import { institutionTransferKeys } from "./pacs009.ts";

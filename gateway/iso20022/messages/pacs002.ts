@@ -2,7 +2,7 @@
 import { AGENTS, GROUP_HEADER, group, ORIGINAL_PAYMENT, originalMessage, text, within } from "../field-mapping.ts";
 import type { RequestType } from "../message-type.ts";
 import { type OriginalPayment, originalOf } from "../original-payment.ts";
-import type { GroupHeader, Transaction } from "../pacs008-types.ts";
+import type { GroupHeader, Transaction } from "../pacs008/types.ts";
 import type { Finding } from "../reason-codes.ts";
 
 export interface Decision {

@@ -18,7 +18,7 @@ import { agentName } from "../field-validation.ts";
 import type { OrderType } from "../message-type.ts";
 import { parseDecimal } from "../money.ts";
 import { checkOriginalIsNamed } from "../original-payment.ts";
-import type { Transaction } from "../pacs008-types.ts";
+import type { Transaction } from "../pacs008/types.ts";
 import { type KeyProfile, keyByIdentifier, typedKey, withoutPlaceholder } from "../payment-keys.ts";
 import { type SettledPayment, writePayments } from "../writers/delivery.ts";
 

@@ -4,7 +4,7 @@ import { agentXml, messageIdXml } from "../envelope.ts";
 import { optionalXml } from "../escape.ts";
 import { formatDate, formatTime } from "../field-validation.ts";
 import { formatMinorUnits } from "../money.ts";
-import type { Version } from "../pacs008-types.ts";
+import type { Version } from "../pacs008/types.ts";
 import type { PrivateFields } from "../private-fields.ts";
 import { isUetr } from "../uetr.ts";
 

@@ -4,7 +4,7 @@ import type { Recipient } from "../bank-profiles.ts";
 import { agentXml, messageIdXml } from "../envelope.ts";
 import { escapeXml, optionalXml, xmlText } from "../escape.ts";
 import { dayAt, formatTime } from "../field-validation.ts";
-import type { Version } from "../pacs008-types.ts";
+import type { Version } from "../pacs008/types.ts";
 import { isUetr } from "../uetr.ts";
 
 /**

@@ -7,7 +7,7 @@ import { dayMs } from "../../../protocol/ledger/executed-keys/duplicate-window.t
 import { canonicalJson } from "../../../protocol/ledger/genesis.ts";
 import { GetChainReportResponseSchema } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import { startSwarm } from "../../../validator/driver/testing/swarm.ts";
-import { chainReportMessage } from "../../../validator/rpc/to-proto.ts";
+import { chainReportMessage } from "../../../validator/rpc/services/to-proto.ts";
 import { systemClock } from "../../kube/clock.ts";
 import { createOtherSites, type RemoteSeat } from "./other-sites.ts";
 

@@ -2,7 +2,7 @@
 import { createServer, type RequestListener, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { afterEach, describe, expect, test } from "vitest";
-import { createMetrics } from "../../../validator/rpc/metrics.ts";
+import { createMetrics } from "../../../validator/rpc/monitoring/metrics.ts";
 import { systemClock } from "../../kube/clock.ts";
 import type { SampleTarget } from "./metrics-source-interface.ts";
 import { buildQuery, prometheusSource } from "./prometheus.ts";

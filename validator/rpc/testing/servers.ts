@@ -32,9 +32,9 @@ import type {
 import { BlockPrunedError } from "../../driver/service-interfaces.ts";
 import type { Host } from "../host-process-interface.ts";
 import type { RpcServer } from "../http2-server.ts";
-import { createLog } from "../logging.ts";
-import { createMetrics, type Metrics } from "../metrics.ts";
-import { noTelemetry, type Telemetry } from "../payment-tracing.ts";
+import { createLog } from "../monitoring/logging.ts";
+import { createMetrics, type Metrics } from "../monitoring/metrics.ts";
+import { noTelemetry, type Telemetry } from "../monitoring/payment-tracing.ts";
 import { startRpc } from "../start-services.ts";
 
 export const sha256 = (bytes: Uint8Array): Uint8Array => createHash("sha256").update(bytes).digest();

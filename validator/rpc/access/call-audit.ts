@@ -1,0 +1,43 @@
+/** Records administrative calls in the audit trail: caller, method and result. */
+import type { HandlerContext } from "@connectrpc/connect";
+import type { AuditAction } from "../../../protocol/audit/record.ts";
+import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
+import { sha256 } from "../../../protocol/crypto/hash.ts";
+import { callerKey, partyOf } from "./authorization.ts";
+
+type AuditFields = (request: object) => Omit<AuditAction, "act"> | undefined;
+
+const digestOf = (request: object, field: string): string => {
+  const value = (request as Readonly<Record<string, unknown>>)[field];
+  return value instanceof Uint8Array ? toHex(sha256(value)) : "";
+};
+
+const maxTextLength = 1_024;
+const textOf = (request: object, field: string): string =>
+  String((request as Readonly<Record<string, unknown>>)[field] ?? "").slice(0, maxTextLength);
+
+/**
+ * Fields to record, by method. Other methods are not recorded, nor is a call for which the function returns undefined.
+ */
+const auditedMethods: Readonly<Record<string, AuditFields>> = {
+  ProvideGenesis: (request) => ({ genesis: digestOf(request, "genesis") }),
+  SubmitGovernance: (request) => ({ transaction: digestOf(request, "transaction") }),
+  RecordCommand: (request) => ({
+    order: textOf(request, "order"),
+    by: textOf(request, "by"),
+    source: textOf(request, "source"),
+  }),
+  ReadCheckpoint: () => ({}),
+  ReadTrail: () => ({}),
+  // A state comes in many parts, and only the first is recorded.
+  ProvideState: (request) => ("index" in request && request.index === 0 ? {} : undefined),
+};
+
+export type RecordAction = (party: string, act: AuditAction) => void;
+
+/** `code`: `ok`, or gRPC's name of the failure. */
+export function auditCall(record: RecordAction, context: HandlerContext, request: object, code: string): void {
+  const facts = auditedMethods[context.method.name]?.(request);
+  if (!facts) return;
+  record(partyOf(context.values.get(callerKey)), { act: context.method.name, ...facts, code });
+}

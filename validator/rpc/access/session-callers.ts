@@ -1,0 +1,81 @@
+/** Authenticates the connections of the RPC port, and keeps their rights current as sites and revocations change. */
+import type { X509Certificate } from "node:crypto";
+import type { ServerHttp2Session } from "node:http2";
+import type { TLSSocket } from "node:tls";
+import { createRevocationCheck, parseTrustStore } from "../../../lib/net/certificate-revocation.ts";
+import {
+  leadsTo,
+  parsePemCertificates,
+  presentedChain,
+  subjectOf,
+  validClientPath,
+} from "../../../lib/net/site-tls.ts";
+import type { Site } from "../../../protocol/ledger/sites/site.ts";
+import type { Caller } from "./authorization.ts";
+import { siteRightsOf } from "./site-rights.ts";
+
+interface Authenticated {
+  readonly caller: Caller;
+  readonly leaf?: X509Certificate;
+  /** The certificates by which a site may vouch for the caller. */
+  readonly path: readonly X509Certificate[];
+}
+
+export interface SessionCallersOptions {
+  /** Returns the chain's sites: the same array until they change. Absent: only the own authority counts. */
+  readonly sites?: () => readonly Site[] | undefined;
+  /** Subjects with a role in the configuration. From the own authority they have that role and no site's rights. */
+  readonly hasRole?: (caller: Caller) => boolean;
+}
+
+/** `clientCa`: the own authorities and their revocation lists, PEM. */
+export function createSessionCallers({ sites, hasRole }: SessionCallersOptions, clientCa = "") {
+  const open = new Map<ServerHttp2Session, Authenticated>();
+  let ownAuthorities = parsePemCertificates(clientCa);
+  let known = sites?.();
+
+  /** Applies a change of sites to open connections, and ends those that have no rights left. */
+  function refresh(): void {
+    if (known === sites?.()) return;
+    known = sites?.();
+    for (const [session, { caller, path }] of open) {
+      if (caller.kind === "local") continue;
+      const hadRights = caller.site !== undefined;
+      caller.site = siteRightsOf(path, known ?? []);
+      if (hadRights && !caller.site) session.destroy();
+    }
+  }
+
+  /** Returns the caller, or the reason to end the connection. */
+  function authenticate(session: ServerHttp2Session): Authenticated | string {
+    const socket = session.socket as TLSSocket;
+    if (socket.encrypted !== true) return { caller: { kind: "local" }, path: [] };
+    refresh();
+    const chain = presentedChain(socket);
+    const [leaf] = chain;
+    // Node calls a resumed session authorized even if it never had a certificate.
+    if (!leaf) return "the client has no certificate";
+    const subject = socket.authorized ? subjectOf(leaf) : "";
+    const own = { kind: "certificate", subject, address: socket.remoteAddress } as const;
+    const valid = validClientPath(chain, Date.now());
+    // The own authority is on the chain too, which must not bring a revoked certificate back.
+    const isDecided = socket.authorized ? hasRole?.(own) : leadsTo(valid, ownAuthorities);
+    const path = isDecided ? [] : valid;
+    const site = siteRightsOf(path, known ?? []);
+    if (socket.authorized || site) return { caller: { ...own, site }, leaf, path };
+    return `neither the own authority (${socket.authorizationError}) nor a site vouches for the client's certificate`;
+  }
+
+  return {
+    open,
+    authenticate,
+    refresh,
+    /** Open connections were accepted under the previous revocation list. */
+    renew(pem: string): void {
+      ownAuthorities = parsePemCertificates(pem);
+      const isRevoked = createRevocationCheck(parseTrustStore(pem));
+      for (const [session, { caller, leaf }] of open)
+        if (caller.kind === "certificate" && caller.subject !== "" && isRevoked(leaf)) session.destroy();
+    },
+  };
+}

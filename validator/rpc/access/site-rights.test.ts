@@ -1,0 +1,226 @@
+import { X509Certificate } from "node:crypto";
+import { once } from "node:events";
+import { connect } from "node:http2";
+import { setFlagsFromString } from "node:v8";
+import { runInNewContext } from "node:vm";
+import { Code, ConnectError } from "@connectrpc/connect";
+import { expect, onTestFinished, test, vi } from "vitest";
+import {
+  type Authority,
+  createCrl,
+  type Issued,
+  issueCertificate,
+  makeAuthority,
+} from "../../../lib/testing/certificates.ts";
+import { readerEntry, type Site } from "../../../protocol/ledger/sites/site.ts";
+import { AdminService, SettlementService } from "../../../protocol/proto/validator/v1/validator_pb.js";
+import { allInstitutions } from "../services/settlement.ts";
+import {
+  configFrom,
+  createClients,
+  paymentBundle,
+  paymentMessage,
+  scriptedHost,
+  scriptedServices,
+  startTestServer,
+} from "../testing/servers.ts";
+
+// All have the same subject, as operators' authorities do.
+const [own, payer, third] = await Promise.all([makeAuthority(), makeAuthority(), makeAuthority()]);
+const subjects = ["CN=operator", "CN=gateway,O=Bank A,C=DE", readerEntry("CN=agent")];
+const der = ({ cert }: Issued) => new X509Certificate(cert).raw.toString("base64");
+const siteOf = (name: string, institutions: string[], ...authorities: string[]): Site => ({
+  name,
+  regions: [],
+  institutions,
+  profile: { endpoints: [], authorities, subjects, protocolVersion: 1 },
+});
+const founders = [
+  siteOf("own", ["BANK1"], der(own)),
+  siteOf("payer", ["BANK0"], der(payer)),
+  siteOf("third", ["BANK2"], der(third)),
+];
+
+/** The scripted payment goes from BANK0 to BANK1. `CN=operator` of the own authority has every role. */
+async function serve(clientCa = own.cert) {
+  const { services } = scriptedServices();
+  const sites = vi.spyOn(services, "sites").mockReturnValue(founders);
+  const roles = ["operators", "gateways", "backups", "archivers", "readers"].map((role) => [role, ["CN=operator"]]);
+  const tls = { cert: "c", key: "k", clientCa: "a", ...Object.fromEntries(roles) };
+  const server = await startTestServer(scriptedHost(services), {
+    config: configFrom({ rpc: { host: "127.0.0.1", port: 0, tls, limits: { connections: 16, watchers: 8 } } }).rpc,
+    tls: { ...(await issueCertificate(own, "CN=validator")), clientCa },
+  });
+  onTestFinished(server.rpc.close);
+  function presenting(issued: Partial<Issued>) {
+    const { settlement, admin } = createClients(server.url, { ca: own.cert, ...issued });
+    return { ...settlement, ...admin };
+  }
+  const as = async (authority: Authority, subject = "CN=operator") =>
+    presenting(await issueCertificate(authority, subject));
+  return { ...server, sites, presenting, as };
+}
+
+const first = <T>(stream: AsyncIterable<T>) => stream[Symbol.asyncIterator]().next();
+const outcomeOf = (call: Promise<unknown> | AsyncIterable<unknown>) =>
+  (call instanceof Promise ? call : first(call)).then(
+    () => "ok",
+    (error) => Code[ConnectError.from(error).code],
+  );
+
+const uetr = new Uint8Array(16).fill(1);
+/** Requests for BANK0's data. */
+const limited: Readonly<Record<string, object>> = {
+  submit: { message: paymentMessage(0) },
+  watchSettlements: {},
+  getMessage: { messageKey: new Uint8Array(32) },
+  getPayment: { uetr },
+  getReceivedPayment: { uetr },
+  findPayments: {},
+  listPending: {},
+  getProof: { uetr },
+  getPrivate: { messages: [new Uint8Array(32).fill(2)] },
+  getAccounts: {},
+};
+const open = [
+  "refreshProof",
+  "getSeal",
+  "findPending",
+  "getDirectory",
+  "getStatus",
+  "watchStatus",
+  "getIdentity",
+  "getChainReport",
+  "submitGovernance",
+  "getNetting",
+  "submitNetting",
+];
+
+test.each(["CN=operator", "C=DE, O=Bank A, CN=gateway"])(
+  "every method is denied to another site, limited to its institutions, or public: %s",
+  async (subject) => {
+    const { as } = await serve();
+    const clients = [await as(payer, subject), await as(third, subject)];
+    for (const { localName } of [...SettlementService.methods, ...AdminService.methods]) {
+      const request = limited[localName] ?? { transaction: Uint8Array.of(1, 2) };
+      const outcomes = await Promise.all(clients.map((client) => outcomeOf(Object(client)[localName](request))));
+      const allowed = ["refreshProof", "submitNetting"].includes(localName) ? "InvalidArgument" : "ok";
+      const denied = localName === "getPrivate" ? "NotFound" : "PermissionDenied";
+      const expected = open.includes(localName)
+        ? [allowed, allowed]
+        : [localName in limited ? allowed : denied, denied];
+      expect(outcomes, localName).toEqual(expected);
+    }
+    expect(await outcomeOf(clients[1]!.submit({ message: paymentBundle([2, 0]) }))).toBe("PermissionDenied");
+  },
+);
+
+test("another site's netting agent reads groups and the directory, submits cycles, and nothing else", async () => {
+  const agent = await (await serve()).as(payer, "CN=agent");
+  const allowed: string[] = [];
+  for (const { localName } of [...SettlementService.methods, ...AdminService.methods]) {
+    const outcome = await outcomeOf(Object(agent)[localName](limited[localName] ?? {}));
+    if (outcome !== "PermissionDenied") allowed.push(localName);
+  }
+  expect(allowed.sort()).toEqual(["getDirectory", "getNetting", "submitNetting"]);
+});
+
+test("all settlements are a site's own, and its own validators report the same for named institutions", async () => {
+  const { as } = await serve();
+  const count = async (authority: Authority, ...bics: string[]) =>
+    (await first((await as(authority)).watchSettlements({ institution: allInstitutions, bics }))).value.messages.length;
+  expect([await count(payer), await count(third), await count(own), await count(own, "BANK2")]).toEqual([1, 0, 1, 0]);
+  expect(await count(payer, "BANK0", "NOT-ADMITTED")).toBe(1);
+  await expect(count(third, "BANK2", "BANK0")).rejects.toMatchObject({ code: Code.PermissionDenied });
+});
+
+test("malformed, copied and lookalike authorities gain nothing and disturb no other site", async () => {
+  const { as, sites } = await serve();
+  const [victim, lookalike] = [await as(payer), await makeAuthority()];
+  const stream = victim.watchStatus({ intervalMs: 20 })[Symbol.asyncIterator]();
+  await stream.next();
+  const published = ["", "AAAA", der(payer).slice(0, 200), der(lookalike), der(payer), der(own)];
+  sites.mockReturnValue([siteOf("hostile", [], ...published), ...founders]);
+  expect(await outcomeOf((await as(lookalike)).getAccounts({}))).toBe("PermissionDenied");
+  expect(await outcomeOf((await as(payer)).getAccounts({}))).toBe("ok");
+  expect(await outcomeOf((await as(own)).recordCommand({}))).toBe("ok");
+  for (let i = 0; i < 8; i++) expect((await stream.next()).done).toBe(false);
+});
+
+test("only a current certificate with a listed subject and a path of authorities connects", async () => {
+  const revoked = await issueCertificate(own, "CN=operator");
+  const { presenting, lines } = await serve(`${own.cert}\n${await createCrl(own, revoked)}`);
+  async function under(issuer: Authority, above = issuer) {
+    const { cert, key } = await issueCertificate(issuer, "CN=operator");
+    return { key, cert: `${cert}\n${above.cert}` };
+  }
+  const intermediate = await makeAuthority("CN=intermediate", payer);
+  const good = await under(intermediate);
+  expect(await outcomeOf(presenting(good).getAccounts({}))).toBe("ok");
+  const bad = [
+    {},
+    revoked,
+    await issueCertificate(payer, "CN=another swarm"),
+    await under(await makeAuthority(), payer),
+    await under(await makeAuthority("CN=intermediate"), intermediate),
+    await under(await makeAuthority("CN=leaf", payer, false)),
+  ];
+  for (const each of bad) await expect(presenting(each).getStatus({})).rejects.toThrow();
+  const clock = vi.spyOn(Date, "now").mockReturnValue(Date.now() + 400 * 86_400_000);
+  onTestFinished(() => clock.mockRestore());
+  await expect(presenting(good).getStatus({})).rejects.toThrow();
+  expect(lines.filter(({ reason }) => /vouches|no certificate/.test(`${reason}`)).length).toBeGreaterThan(bad.length);
+});
+
+test.each([
+  ["an expulsion", []],
+  ["a new authority", [siteOf("payer", ["BANK0"], der(third))]],
+])("an open stream ends with %s", async (_, after) => {
+  const { as, sites } = await serve();
+  const client = await as(payer);
+  const stream = client.watchSettlements({})[Symbol.asyncIterator]();
+  await stream.next();
+  sites.mockReturnValue(after);
+  await expect(stream.next()).rejects.toThrow();
+  await expect(client.getStatus({})).rejects.toThrow();
+});
+
+test("an open connection loses an institution with its site", async () => {
+  const { as, sites } = await serve();
+  const client = await as(payer);
+  await client.getAccounts({});
+  sites.mockReturnValue([siteOf("payer", [], der(payer))]);
+  expect(await outcomeOf(client.getAccounts({}))).toBe("PermissionDenied");
+});
+
+test("a site's clients share one quota, apart from other sites' with the same subjects", async () => {
+  const { as } = await serve();
+  const outcomes = [];
+  for (let i = 0; i < 5; i++)
+    outcomes.push(
+      await outcomeOf((await as(third, i % 2 ? "CN=operator" : "C=DE, O=Bank A, CN=gateway")).watchStatus({})),
+    );
+  expect(outcomes).toEqual(["ok", "ok", "ResourceExhausted", "ResourceExhausted", "Unavailable"]);
+  for (const other of [payer, own]) expect(await outcomeOf((await as(other)).watchStatus({}))).toBe("ok");
+});
+
+test.each(["application/proto", "application/json"])("tiny frames keep no packets in memory: %s", async (type) => {
+  setFlagsFromString("--expose-gc");
+  const collect = runInNewContext("gc");
+  function held(): number {
+    for (let i = 0; i < 2; i++) collect();
+    return process.memoryUsage().arrayBuffers;
+  }
+  const { url } = await serve();
+  const session = connect(url, { ca: own.cert, ...(await issueCertificate(third, "CN=operator")) });
+  onTestFinished(() => session.destroy());
+  const post = (path: string) => session.request({ ":method": "POST", ":path": path, "content-type": type });
+  const slow = post("/validator.v1.SettlementService/Submit");
+  const [filler, before] = [Buffer.alloc(15_000), held()];
+  for (let i = 0; i < 300; i++) {
+    slow.write(" ");
+    await once(post("/discarded").end(filler).resume(), "close");
+  }
+  expect(slow.closed).toBe(false);
+  expect(held() - before).toBeLessThan(1e6);
+});

@@ -1,0 +1,558 @@
+/** The settlement service for gateways and institutions (protocol/proto/validator/v1/validator.proto). */
+
+import { create, type MessageInitShape } from "@bufbuild/protobuf";
+import { Code, ConnectError, type ConnectRouter, type HandlerContext } from "@connectrpc/connect";
+import { isZero } from "../../../protocol/codec/binary-reader-writer.ts";
+import { institutionsOf } from "../../../protocol/codec/payment-bundle.ts";
+import {
+  creditBundle,
+  maxMessagePayments,
+  messageHeaderLength,
+  multipleInstitutions,
+  type PaymentMessage,
+  parseMessage,
+  recordLength,
+} from "../../../protocol/codec/payment-message.ts";
+import { secondPartLength } from "../../../protocol/codec/signature.ts";
+import { height as toHeight } from "../../../protocol/consensus/types.ts";
+import { readEntryOutcome } from "../../../protocol/ledger/payments/bundle-execution.ts";
+import type { PaymentKeys } from "../../../protocol/ledger/payments/keys.ts";
+import {
+  HorizonSchema,
+  SubmitResponse_Outcome as Outcome,
+  PendingStatus_State,
+  SettlementService,
+  GetMessageResponse_State as State,
+  type SubmitResponseSchema,
+} from "../../../protocol/proto/validator/v1/validator_pb.js";
+import { encodeSealedRoot } from "../../../protocol/seals/sealed-proof.ts";
+import type { SealServices } from "../../driver/service-interfaces.ts";
+import {
+  BlockPrunedError,
+  type Directory,
+  type KeyUse,
+  type MessageState,
+  type PendingState,
+  type PrivateResult,
+  type SettledBlock,
+  type SubmitResult,
+  type ValidatorServices,
+  type ValidatorStatus,
+} from "../../driver/service-interfaces.ts";
+import { archiverZoneOf, callerKey, mayActFor, mayOperate, type Subjects, siteOf } from "../access/authorization.ts";
+import { redactPayload } from "../access/payload-redaction.ts";
+import type { AuditPrivateAccess } from "../access/private-access-audit.ts";
+import { callerGone, forbidden, invalid, queueFull, retryLater } from "../errors.ts";
+import type { Watchers } from "../limits/streams.ts";
+import type { Middleware } from "../middleware.ts";
+import type { Metrics } from "../monitoring/metrics.ts";
+import type { Telemetry } from "../monitoring/payment-tracing.ts";
+import { refreshBlock, refreshPayment } from "./refresh-proof.ts";
+import { settledBlockMessage } from "./settled-block-encoding.ts";
+import {
+  accountsMessage,
+  directoryMessage,
+  messageStateMessage,
+  paymentStateMessage,
+  pendingMessage,
+} from "./to-proto.ts";
+
+/** The queries that validators and archivers both answer. */
+export interface ReadServices
+  extends Pick<
+    ValidatorServices,
+    | "message"
+    | "payment"
+    | "received"
+    | "pending"
+    | "horizon"
+    | "proof"
+    | "refreshProof"
+    | "refreshBlockProof"
+    | "privatePayload"
+    | "blockRange"
+  > {
+  readonly seals?: (Pick<SealServices, "cover"> & Partial<SealServices>) | undefined;
+  /** May leave out blocks that have nothing for `institution`. */
+  settlements(fromHeight: number, signal: AbortSignal, institution?: number): AsyncIterable<SettledBlock>;
+  paidAt(institution: number, payments: readonly PaymentKeys[], signal?: AbortSignal): Promise<readonly KeyUse[]>;
+  findPending(ids: readonly Uint8Array[], signal?: AbortSignal): Promise<readonly PendingState[]>;
+  /** With the institution of each account, in either form. */
+  directory(): Subjects & (Pick<Directory, "accounts"> | { readonly owners: ArrayLike<number> });
+  status(): Pick<ValidatorStatus, "settledHeight">;
+}
+
+export interface SettlementOptions extends ReadOptions {
+  readonly services: () => ValidatorServices;
+  readonly metrics: Metrics;
+  readonly telemetry: Telemetry;
+}
+
+export interface ReadOptions {
+  /** Throws UNAVAILABLE while there is nothing to serve. */
+  readonly services: () => ReadServices;
+  readonly calls: Middleware;
+  /** Absent where there is no audit trail. */
+  readonly auditAccess?: AuditPrivateAccess;
+  /** Client subjects that may read block ranges. */
+  readonly readers: readonly string[];
+  readonly archivers?: readonly string[];
+  readonly watchers: Watchers;
+  /** Client subjects that may read everything. */
+  readonly operators: readonly string[];
+  /** Client subjects that may act for every institution. */
+  readonly gateways: readonly string[];
+}
+
+/** Largest payment message in bytes (`docs/reference/formats.md`). */
+export const maxPaymentMessageBytes = messageHeaderLength + maxMessagePayments * recordLength + secondPartLength;
+/** Largest answer with private payloads in bytes, unless a single one is larger. */
+const maxPrivateResponseBytes = 4 << 20;
+/** Stands for every institution in `WatchSettlements`. */
+export const allInstitutions = 0xffff_ffff;
+
+function createAccessChecks({ services, gateways, operators }: ReadOptions) {
+  const actsForAll = (context: HandlerContext): boolean => mayOperate(context.values.get(callerKey), gateways);
+  const actsFor = (context: HandlerContext, institutions: readonly number[]): boolean =>
+    actsForAll(context) || mayActFor(context.values.get(callerKey), institutions, services().directory());
+  /** Returns whether the caller may submit the message. For a bundle it must act for the institution of every entry. */
+  const maySubmit = (context: HandlerContext, { header, records }: PaymentMessage): boolean => {
+    if (header.kind !== creditBundle) return actsFor(context, [header.institution]);
+    return actsForAll(context) || [...institutionsOf(records).values()].every((each) => actsFor(context, [each]));
+  };
+  const isOperator = (context: HandlerContext): boolean => mayOperate(context.values.get(callerKey), operators);
+  /** Returns whether the institution exists. Requests may contain any u32. */
+  const exists = (institution: number): boolean => institution < services().directory().institutions.length;
+  /** Returns whether the caller may read a message's outcome: its sender, credited institutions, operators. */
+  const mayRead = async (context: HandlerContext, institution: number, messageKey: Uint8Array): Promise<boolean> => {
+    if (isOperator(context) || actsFor(context, [institution])) return true;
+    const state = await services().message(institution, messageKey);
+    const { creditors = [], asked = [] } = (state.kind === "settled" && state.outcome) || {};
+    return actsFor(context, [...creditors, ...asked]);
+  };
+  /** Returns a bundle's state to callers that may submit it. For others it does not exist. */
+  const readBundle = async (context: HandlerContext, hash: Uint8Array): Promise<MessageState> => {
+    const state = await services().message(multipleInstitutions, hash);
+    if (actsForAll(context)) return state;
+    const { entries, codes } = (state.kind === "settled" && state.outcome) || {};
+    const isOwn =
+      entries && codes?.every((_, i) => actsFor(context, [readEntryOutcome(entries, codes, i).institution]));
+    return isOwn ? state : { kind: "unknown" };
+  };
+  /** Returns a payment's state. Throws PERMISSION_DENIED if the caller may not read its message. */
+  const readPayment = async (context: HandlerContext, institution: number, keys: PaymentKeys) => {
+    const state = await services().payment(institution, keys);
+    if ("pending" in state && state.pending && actsFor(context, [state.pending.receiver])) return state;
+    if (!(await mayRead(context, institution, state.kind === "unknown" ? new Uint8Array(32) : state.messageKey)))
+      throw forbidden("read this payment");
+    return state;
+  };
+  return { actsForAll, actsFor, maySubmit, isOperator, exists, mayRead, readBundle, readPayment };
+}
+
+export function routeSettlement(router: ConnectRouter, options: SettlementOptions): void {
+  const { services, calls, metrics, telemetry } = options;
+  const { unary } = calls;
+  const { actsFor, maySubmit, isOperator, exists } = createAccessChecks(options);
+
+  router.rpc(
+    SettlementService.method.submit,
+    unary(async (request, context) => {
+      if (request.message.length > maxPaymentMessageBytes)
+        throw invalid("message", `at most ${maxPaymentMessageBytes} bytes`);
+      const caller = context.values.get(callerKey);
+      const message = parseMessage(request.message);
+      // Callers on this machine may submit for anyone, because the message's own signature decides what it moves.
+      if (caller.kind === "certificate") {
+        if (message.kind === "refused") throw invalid("message", message.error.reason);
+        if (!maySubmit(context, message.value)) {
+          metrics.count("ingress_messages_total", { outcome: "forbidden" });
+          throw forbidden("submit for this institution");
+        }
+      }
+      const zone = message.kind === "ok" ? message.value.header.zone : 0;
+      if (zone > 0) options.auditAccess?.(caller, services().directory().zones[zone - 1] ?? "", "submit");
+      const started = performance.now();
+      const span = telemetry.submission(request.traceparent);
+      const content = request.private.length > 0 ? request.private : undefined;
+      const result = await services().submit(request.message, content, span.traceparent);
+      span.end(result.kind);
+      metrics.count("ingress_messages_total", { outcome: result.kind });
+      if (result.kind === "accepted")
+        metrics.record("ingress_accept_seconds", {}, (performance.now() - started) / 1000);
+      return toSubmitResponse(result);
+    }),
+  );
+
+  routeReads(router, options);
+  routeListPending(router, options);
+
+  router.rpc(
+    SettlementService.method.getDirectory,
+    unary(() => directoryMessage(services().directory())),
+  );
+
+  router.rpc(
+    SettlementService.method.getAccounts,
+    unary(({ institution }, context) => {
+      if (!isOperator(context) && !(exists(institution) && actsFor(context, [institution])))
+        throw forbidden("read these accounts");
+      return accountsMessage(services().accounts(institution));
+    }),
+  );
+}
+
+/** Routes the calls that validators and archivers both serve. */
+export function routeReads(router: ConnectRouter, options: ReadOptions): void {
+  const { services } = options;
+  const { stream } = options.calls;
+  const { actsForAll, actsFor, isOperator } = createAccessChecks(options);
+
+  router.rpc(
+    SettlementService.method.watchSettlements,
+    stream(async function* ({ institution, bics, fromHeight }, context) {
+      const caller = context.values.get(callerKey);
+      const isPrivileged = isOperator(context) || actsForAll(context);
+      const only = institution === allInstitutions ? undefined : institution;
+      const named = bics.length > 0 ? new Set(bics) : undefined;
+      // Looked up for each block, because the chain may admit an institution or give it to another site.
+      const wanted = () =>
+        only === undefined ? indexesOf(named ?? siteOf(caller)?.institutions, services().directory()) : new Set([only]);
+      const isAllowed = () =>
+        isPrivileged ||
+        (wanted()
+          ?.values()
+          .every((each) => actsFor(context, [each])) ??
+          false);
+      if (!isAllowed()) throw forbidden("watch these settlements");
+      requireProtobuf(context);
+      const release = options.watchers.acquire(caller);
+      try {
+        const blocks = services().settlements(safeNumber("from_height", fromHeight), context.signal, only);
+        // Up to 50 gateways of the swarm share one certificate, and all read the newest block at once.
+        for await (const block of isPrivileged ? blocks : options.watchers.read(caller, blocks)) {
+          if (!isAllowed()) throw forbidden("watch these settlements");
+          yield settledBlockMessage(block, wanted());
+        }
+      } catch (error) {
+        throw error instanceof BlockPrunedError ? outOfRange(error) : error;
+      } finally {
+        release();
+      }
+    }),
+  );
+
+  routeLookups(router, options);
+  routeFindPending(router, options);
+  routeProofs(router, options);
+  routePrivatePayloads(router, options);
+  routeRanges(router, options);
+}
+
+function routePrivatePayloads(router: ConnectRouter, options: ReadOptions): void {
+  const { services, calls } = options;
+  const { actsFor } = createAccessChecks(options);
+  const ownerOf = (account: number, known = services().directory()) =>
+    "owners" in known ? known.owners[account] : known.accounts[account]?.institution;
+  router.rpc(
+    SettlementService.method.getPrivate,
+    calls.unary(async ({ messages, height, creditor, maxBytes }, context) => {
+      if (messages.length === 0) throw invalid("messages", "must name one");
+      for (const message of messages) requireLength("messages", message, 32);
+      const of = height === 0n ? undefined : toHeight(safeNumber("height", height));
+      // A caller takes NOT_FOUND for a denial, and this validator will have the block's payloads.
+      if (of !== undefined && of > services().status().settledHeight)
+        throw retryLater(Code.Unavailable, `block ${of} has not settled here yet`, 1_000, {
+          "settled-height": String(services().status().settledHeight),
+        });
+      return collectPrivatePayloads(messages, maxBytes || Number.POSITIVE_INFINITY, context.signal, async (message) => {
+        const found = await services().privatePayload(message, of);
+        // Absent payloads and those of others get the same answer, so that a caller learns nothing by asking.
+        const isTheirs = found.kind === "none" || actsFor(context, [found.institution, ...found.creditors]);
+        if (!isTheirs) return { kind: "none", reason: "no private payload of this message for this caller" };
+        if (found.kind !== "found") return found;
+        options.auditAccess?.(context.values.get(callerKey), found.zone ?? "", "read");
+        if (creditor === undefined && actsFor(context, [found.institution])) return found;
+        const own = new Set(found.creditors.filter((each) => each === (creditor ?? each) && actsFor(context, [each])));
+        return { ...found, content: redactPayload(found, (account) => own.has(ownerOf(account) ?? -1)) };
+      });
+    }),
+  );
+}
+
+function routeRanges(router: ConnectRouter, options: ReadOptions): void {
+  const { services, calls } = options;
+  router.rpc(
+    SettlementService.method.getBlockRange,
+    calls.unary(async ({ fromHeight, fromEpoch, knownDirectory, withEarlierGeneses, balances }, context) => {
+      requireRangeReader(options, context);
+      requireProtobuf(context);
+      if (fromHeight === 0n) throw invalid("from_height", "must be at least 1");
+      const query = { first: safeNumber("from_height", fromHeight), fromEpoch: safeNumber("from_epoch", fromEpoch) };
+      try {
+        return (await services().blockRange({ ...query, knownDirectory, withEarlierGeneses, balances })) ?? {};
+      } catch (error) {
+        throw error instanceof BlockPrunedError ? outOfRange(error) : error;
+      }
+    }),
+  );
+}
+
+/** Routes the queries for messages and payments. Each answer says which blocks it covers. */
+function routeLookups(router: ConnectRouter, options: ReadOptions): void {
+  const { services, calls } = options;
+  const { actsFor, isOperator, exists, mayRead, readBundle, readPayment } = createAccessChecks(options);
+
+  router.rpc(
+    SettlementService.method.getMessage,
+    calls.unary(({ institution, messageKey }, context) =>
+      withHorizon(services, async () => {
+        requireLength("message_key", messageKey, 32);
+        if (institution === multipleInstitutions) return messageStateMessage(await readBundle(context, messageKey));
+        if (!exists(institution)) return messageStateMessage({ kind: "unknown" });
+        if (!(await mayRead(context, institution, messageKey))) throw forbidden("read this message");
+        return messageStateMessage(await services().message(institution, messageKey));
+      }),
+    ),
+  );
+
+  router.rpc(
+    SettlementService.method.getPayment,
+    calls.unary((request, context) =>
+      withHorizon(services, async () => {
+        const keys = parseKeys(request);
+        if (!exists(request.institution)) return paymentStateMessage({ kind: "unknown" });
+        return paymentStateMessage(await readPayment(context, request.institution, keys));
+      }),
+    ),
+  );
+
+  router.rpc(
+    SettlementService.method.getReceivedPayment,
+    calls.unary(({ institution, sender, ...keys }, context) =>
+      withHorizon(services, async () => {
+        const query = { ...parseKeys(keys), sender };
+        if (!isOperator(context) && !actsFor(context, [institution])) throw forbidden("read this payment");
+        const found = await services().received(institution, query, context.signal);
+        // A search that was cut short does not show that there is no such payment.
+        if (context.signal.aborted) throw callerGone();
+        return found ? { ...paymentStateMessage(found.state), sender: found.sender } : { state: State.UNKNOWN };
+      }),
+    ),
+  );
+
+  router.rpc(
+    SettlementService.method.findPayments,
+    calls.unary(({ institution, keys, withPending }, context) =>
+      withHorizon(services, async () => {
+        if (!isOperator(context) && !actsFor(context, [institution])) throw forbidden("read these payments");
+        const payments = parseKeyPairs(keys);
+        // In this order, a payment that is executed meanwhile is found by one of the two searches.
+        const pending = withPending ? [...(await services().pending(institution, payments, context.signal))] : [];
+        if (context.signal.aborted) throw callerGone();
+        const uses = await services().paidAt(institution, payments, context.signal);
+        return {
+          heights: uses.map(({ height }) => BigInt(height)),
+          pending: pending.map((waits, i) => waits || uses[i]?.pendingId !== undefined),
+          pendingIds: uses.some((use) => use.pendingId) ? uses.map((use) => use.pendingId ?? new Uint8Array(0)) : [],
+          settledHeight: BigInt(services().status().settledHeight),
+        };
+      }),
+    ),
+  );
+}
+
+/** An id cannot be guessed, so a caller that has one may read its result. Only the parties get the payment. */
+function routeFindPending(router: ConnectRouter, options: ReadOptions): void {
+  const { services, calls } = options;
+  const { actsFor, isOperator } = createAccessChecks(options);
+  const toStatus = (context: HandlerContext, found: PendingState) => {
+    if (found.kind === "unknown") return { state: PendingStatus_State.UNKNOWN };
+    if (found.kind === "resolved")
+      return {
+        state: PendingStatus_State.RESOLVED,
+        height: BigInt(found.height),
+        code: found.code,
+        reasonCode: found.reasonCode,
+      };
+    const { payment } = found;
+    const isParty = payment && (isOperator(context) || actsFor(context, [payment.sender, payment.receiver]));
+    return { state: PendingStatus_State.PENDING, ...(isParty && { payment: pendingMessage(payment) }) };
+  };
+  router.rpc(
+    SettlementService.method.findPending,
+    calls.unary(({ ids }, context) =>
+      withHorizon(services, async () => {
+        if (ids.length > maxMessagePayments) throw invalid("ids", `must be at most ${maxMessagePayments}`);
+        for (const id of ids) requireLength("ids", id, 16);
+        const settledHeight = BigInt(services().status().settledHeight);
+        const found = await services().findPending(ids, context.signal);
+        return { statuses: found.map((each) => toStatus(context, each)), settledHeight };
+      }),
+    ),
+  );
+}
+
+const maxPageSize = 1_000;
+
+function routeListPending(router: ConnectRouter, options: SettlementOptions): void {
+  const { services, calls } = options;
+  const { actsFor, isOperator } = createAccessChecks(options);
+  router.rpc(
+    SettlementService.method.listPending,
+    calls.unary(({ institution, pageToken, pageSize, toDecide, underReview }, context) => {
+      if (!isOperator(context) && !actsFor(context, [institution])) throw forbidden("read these payments");
+      if (!/^(\d{1,16}\.\d{1,6})?$/.test(pageToken)) throw invalid("page_token", "is not that of an earlier page");
+      const [height = 0, position = 0] = pageToken.split(".").map(Number);
+      const size = Math.min(pageSize || maxPageSize, maxPageSize);
+      const filter = underReview ? "under-review" : toDecide ? "to-decide" : "all";
+      const found = services().listPending(institution, { from: { height, position }, count: size + 1, filter });
+      const next = found[size];
+      return {
+        payments: found.slice(0, size).map(pendingMessage),
+        nextPageToken: next ? `${next.origin.height}.${next.position}` : "",
+        settledHeight: BigInt(services().status().settledHeight),
+      };
+    }),
+  );
+}
+
+/** Adds the blocks that were known throughout the search, during which others may be executed or forgotten. */
+async function withHorizon<T extends object>(services: ReadOptions["services"], search: () => Promise<T>) {
+  const { height, time } = services().horizon();
+  const answer = await search();
+  const forgottenUntil = BigInt(services().horizon().forgottenUntil);
+  return { ...answer, horizon: create(HorizonSchema, { forgottenUntil, height: BigInt(height), time: BigInt(time) }) };
+}
+
+const unlessZero = (key: Uint8Array) => (isZero(key) ? undefined : key);
+
+function parseKeys({ uetr, reference }: { readonly uetr: Uint8Array; readonly reference: Uint8Array }): PaymentKeys {
+  if (uetr.length > 0 || reference.length === 0) requireLength("uetr", uetr, 16);
+  if (reference.length > 0) requireLength("reference", reference, 16);
+  return { uetr: uetr.length > 0 ? uetr : undefined, reference: unlessZero(reference) };
+}
+
+function parseKeyPairs(keys: Uint8Array): readonly PaymentKeys[] {
+  if (keys.length % 32 !== 0 || keys.length > 32 * maxMessagePayments)
+    throw invalid("keys", `must be 32 bytes for each of at most ${maxMessagePayments} payments, got ${keys.length}`);
+  const keyAt = (at: number) => unlessZero(keys.subarray(at, at + 16));
+  return Array.from({ length: keys.length / 32 }, (_, i) => ({ uetr: keyAt(32 * i), reference: keyAt(32 * i + 16) }));
+}
+
+function requireRangeReader(
+  { readers, operators, gateways, archivers = [] }: ReadOptions,
+  context: HandlerContext,
+): void {
+  const caller = context.values.get(callerKey);
+  if (!mayOperate(caller, [...readers, ...operators, ...gateways]) && archiverZoneOf(caller, archivers) === undefined)
+    throw forbidden("read block ranges");
+}
+
+function routeProofs(router: ConnectRouter, options: ReadOptions): void {
+  const { services } = options;
+  const { unary } = options.calls;
+  const { exists, readPayment } = createAccessChecks(options);
+
+  router.rpc(
+    SettlementService.method.getProof,
+    unary(async ({ institution, uetr, fromEpoch }, context) => {
+      requireLength("uetr", uetr, 16);
+      const from = safeNumber("from_epoch", fromEpoch);
+      if (!exists(institution)) throw new ConnectError("the chain has no such institution", Code.NotFound);
+      await readPayment(context, institution, { uetr });
+      const proof = await services().proof(institution, uetr, from);
+      if (proof.kind === "none") throw new ConnectError(proof.reason, Code.NotFound);
+      return { proof: proof.bytes };
+    }),
+  );
+
+  router.rpc(
+    SettlementService.method.refreshProof,
+    unary(async (request) => {
+      const query = { ...request, from: safeNumber("from_epoch", request.fromEpoch) };
+      const height = safeNumber("height", request.height);
+      return height === 0 ? refreshPayment(services(), query) : refreshBlock(services(), query, height);
+    }),
+  );
+
+  router.rpc(
+    SettlementService.method.getSeal,
+    unary(({ fromEpoch, knownDirectory }, context) => {
+      requireProtobuf(context);
+      if (knownDirectory.length > 0) requireRangeReader(options, context);
+      const root = services().seals?.newest?.(safeNumber("from_epoch", fromEpoch));
+      if (!root) return {};
+      const isKnown = knownDirectory.length === 0 || Buffer.compare(knownDirectory, root.directory.leaf) === 0;
+      return { sealedRoot: encodeSealedRoot(root), ...(!isKnown && { directory: root.directory.bytes }) };
+    }),
+  );
+}
+
+/** Throws `ConnectError` with a time to wait when the message may be accepted later. */
+function toSubmitResponse(result: SubmitResult): MessageInitShape<typeof SubmitResponseSchema> {
+  switch (result.kind) {
+    case "accepted":
+      return { outcome: Outcome.ACCEPTED, message: result.messageHash, height: BigInt(result.height ?? 0) };
+    case "refused":
+      return { outcome: Outcome.REFUSED, reasonCode: result.code, reason: result.reason };
+    case "overloaded":
+      throw queueFull(result.retryAfterMs);
+    case "not-ready":
+      throw retryLater(Code.Unavailable, result.reason, 1_000);
+  }
+}
+
+/** Returns the payloads that exist, as many as fit into an answer. Throws if none does. */
+async function collectPrivatePayloads(
+  messages: readonly Uint8Array[],
+  maxBytes: number,
+  signal: AbortSignal,
+  find: (message: Uint8Array) => Promise<PrivateResult>,
+): Promise<{ readonly contents: Uint8Array[]; readonly signed: Uint8Array[] }> {
+  const contents: Uint8Array[] = [];
+  const signed: Uint8Array[] = [];
+  let bytes = 0;
+  let reason = "";
+  let erased = 0;
+  for (const message of messages) {
+    if (signal.aborted) throw callerGone();
+    const found = await find(message);
+    if (found.kind !== "found") {
+      if (found.kind === "erased") erased += 1;
+      else reason = found.reason;
+      continue;
+    }
+    bytes += found.content.length + found.signed.length;
+    if (bytes > maxBytes) throw new ConnectError(`the payloads exceed ${maxBytes} bytes`, Code.OutOfRange);
+    if (signed.length > 0 && bytes > maxPrivateResponseBytes) break;
+    contents.push(found.content);
+    signed.push(found.signed);
+  }
+  if (signed.length === 0 && erased > 0)
+    throw new ConnectError("the personal data is erased, or has expired", Code.FailedPrecondition);
+  if (signed.length === 0) throw new ConnectError(reason, Code.NotFound);
+  return { contents, signed };
+}
+
+/** Returns the indexes of those of the institutions that exist; undefined, which stands for all, without any names. */
+const indexesOf = (bics: ReadonlySet<string> | undefined, { institutions }: Subjects) =>
+  bics && new Set(institutions.keys().filter((index) => bics.has(institutions[index]!.bic)));
+
+function outOfRange({ message, keptFrom }: BlockPrunedError): ConnectError {
+  return new ConnectError(message, Code.OutOfRange, { "kept-from": String(keptFrom) });
+}
+
+/** To write a large block as JSON takes half a second, in which the validator does nothing else. */
+function requireProtobuf({ requestHeader }: HandlerContext): void {
+  if (/json/i.test(requestHeader.get("content-type") ?? "")) throw invalid("content-type", "must be protobuf");
+}
+
+function requireLength(field: string, bytes: Uint8Array, length: number): void {
+  if (bytes.length !== length) throw invalid(field, `must be ${length} bytes, got ${bytes.length}`);
+}
+
+function safeNumber(field: string, value: bigint): number {
+  if (value > BigInt(Number.MAX_SAFE_INTEGER)) throw invalid(field, "above 2^53 - 1");
+  return Number(value);
+}

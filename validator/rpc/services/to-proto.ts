@@ -1,0 +1,215 @@
+/** Converts the driver's values to protobuf messages. */
+
+import type { MessageInitShape } from "@bufbuild/protobuf";
+import { encodeHeader } from "../../../protocol/codec/block.ts";
+import { encodeCertificate } from "../../../protocol/codec/certificate.ts";
+import { idOf, type PendingPayment } from "../../../protocol/codec/pending-payment.ts";
+import type { Digest } from "../../../protocol/consensus/types.ts";
+import { countRejected } from "../../../protocol/ledger/proofs/receipt-tree.ts";
+import type { MessageOutcome } from "../../../protocol/ledger/types.ts";
+import {
+  type GetAccountsResponseSchema,
+  type GetChainReportResponseSchema,
+  type GetDirectoryResponseSchema,
+  type GetMessageResponseSchema,
+  type GetPaymentResponseSchema,
+  type GetStatusResponseSchema,
+  type MessageOutcomeSchema,
+  type PendingPaymentSchema,
+  GetMessageResponse_State as State,
+} from "../../../protocol/proto/validator/v1/validator_pb.js";
+import { recordBytes } from "../../driver/queries/pending-queries.ts";
+import type {
+  AccountStates,
+  ChainReport,
+  Directory,
+  MessageState,
+  PaymentState,
+  ValidatorStatus,
+} from "../../driver/service-interfaces.ts";
+
+export function bytesOf(digest: Digest): Uint8Array {
+  return Buffer.from(digest, "hex");
+}
+
+export function outcomeMessage(outcome: MessageOutcome): MessageInitShape<typeof MessageOutcomeSchema> {
+  const isAllSettled = outcome.settled === outcome.payments;
+  return {
+    institution: outcome.institution,
+    messageKey: outcome.messageKey,
+    message: outcome.messageHash,
+    settled: outcome.settled,
+    rejected: isAllSettled ? 0 : countRejected(outcome.codes),
+    // If all settled, the count says as much as a thousand zero bytes.
+    reasons: isAllSettled ? new Uint8Array() : outcome.codes,
+    creditors: [...outcome.creditors],
+    asked: [...(outcome.asked ?? [])],
+  };
+}
+
+export function pendingMessage(payment: PendingPayment): MessageInitShape<typeof PendingPaymentSchema> {
+  const { sender, receiver, messageKey, origin, reason } = payment;
+  const numbers = { height: BigInt(origin.height), deadline: BigInt(payment.deadline), time: BigInt(payment.time) };
+  return {
+    id: idOf(payment),
+    record: recordBytes(payment),
+    sender,
+    receiver,
+    messageKey,
+    reason,
+    ...origin,
+    ...numbers,
+  };
+}
+
+export function messageStateMessage(state: MessageState): MessageInitShape<typeof GetMessageResponseSchema> {
+  switch (state.kind) {
+    case "unknown":
+      return { state: State.UNKNOWN };
+    case "pending":
+      return { state: State.PENDING };
+    case "ordered":
+      return { state: State.ORDERED, height: BigInt(state.height) };
+    case "settled":
+      return {
+        state: State.SETTLED,
+        height: BigInt(state.height),
+        rejected: state.rejected,
+        ...(state.outcome && { outcome: outcomeMessage(state.outcome) }),
+      };
+  }
+}
+
+export function paymentStateMessage(state: PaymentState): MessageInitShape<typeof GetPaymentResponseSchema> {
+  if (state.kind === "unknown") return { state: State.UNKNOWN };
+  const { messageKey, record } = state;
+  const pending = state.kind !== "ordered" && state.pending && { pending: pendingMessage(state.pending) };
+  if (state.kind === "pending")
+    return { state: State.PENDING, reason: state.pending?.reason ?? 0, messageKey, record, ...pending };
+  const height = BigInt(state.height);
+  if (state.kind === "ordered") return { state: State.ORDERED, height, messageKey, record };
+  return {
+    state: State.SETTLED,
+    height,
+    reason: state.code,
+    reasonCode: state.reasonCode ?? "",
+    messageKey,
+    record,
+    ...pending,
+  };
+}
+
+export function directoryMessage(directory: Directory): MessageInitShape<typeof GetDirectoryResponseSchema> {
+  const { restored } = directory;
+  return {
+    chainId: bytesOf(directory.chainId),
+    institutions: directory.institutions.map(({ delegate, ...institution }) => ({
+      ...institution,
+      reachableParties: [...institution.reachableParties],
+      ...(delegate && { delegate: { ...delegate, limits: [...delegate.limits] } }),
+    })),
+    accounts: directory.accounts.map(({ balance: _, debitCap: __, ...account }) => account),
+    calendars: Object.entries(directory.calendars ?? {})
+      .sort(([a], [b]) => (a < b ? -1 : 1))
+      .map(([currency, days]) => ({
+        currency,
+        days: days.map(({ date, closesAt, height = 0 }) => ({
+          date,
+          closesAt: BigInt(closesAt),
+          height: BigInt(height),
+        })),
+      })),
+    zones: [...directory.zones],
+    nettingMembers: [...new Set(directory.nettingMembers)],
+    expiryWindow: BigInt(directory.expiryWindow),
+    duplicateWindow: BigInt(directory.duplicateWindow),
+    members: directory.members.map((member) => ({ ...member, power: BigInt(member.power), zones: [...member.zones] })),
+    faultPower: BigInt(directory.faultPower),
+    ...(restored && { restored: { chainId: bytesOf(restored.chainId), height: BigInt(restored.height) } }),
+  };
+}
+
+export function accountsMessage(states: AccountStates): MessageInitShape<typeof GetAccountsResponseSchema> {
+  const { height, time, accounts } = states;
+  return {
+    height: BigInt(height),
+    time: BigInt(time),
+    accounts: accounts.map(({ paymentLimit, dayLimit, ...account }) => ({
+      ...account,
+      available: account.balance + account.debitCap - account.held,
+      ...(paymentLimit !== undefined && { paymentLimit }),
+      ...(dayLimit !== undefined && { dayLimit }),
+    })),
+  };
+}
+
+export function chainReportMessage(report: ChainReport): MessageInitShape<typeof GetChainReportResponseSchema> {
+  const { final, components, handovers, outcomes, shadow, rehearsed } = report;
+  const { compared, blocks, payments, mismatch } = shadow;
+  return {
+    ...(final && { header: encodeHeader(final.header), finalization: encodeCertificate(final.finalization) }),
+    ...components,
+    handovers: [...handovers],
+    outcomes: outcomes.map(({ hash, granted, reason, receipt }) => ({ transaction: hash, granted, reason, receipt })),
+    shadow: {
+      ...(compared && { height: BigInt(compared.height), root: bytesOf(compared.root) }),
+      blocks: BigInt(blocks),
+      payments: BigInt(payments),
+      ...(mismatch && {
+        mismatch: {
+          height: BigInt(mismatch.height),
+          expected: bytesOf(mismatch.expected),
+          computed: bytesOf(mismatch.computed),
+        },
+      }),
+      rehearsed: rehearsed.map(({ version, height, root, failure }) => ({
+        version,
+        height: BigInt(height),
+        root: root ? bytesOf(root) : new Uint8Array(0),
+        failure,
+      })),
+    },
+  };
+}
+
+/** `latency`: percentiles of the messages settled here, ms. */
+export function statusMessage(
+  status: ValidatorStatus,
+  latency: { readonly p50: number; readonly p99: number },
+): MessageInitShape<typeof GetStatusResponseSchema> {
+  return {
+    seat: status.seat,
+    region: status.region,
+    epoch: BigInt(status.epoch),
+    view: BigInt(status.view),
+    finalizedHeight: BigInt(status.finalizedHeight),
+    settledHeight: BigInt(status.settledHeight),
+    executedHeight: BigInt(status.executedHeight),
+    stateRoot: bytesOf(status.stateRoot),
+    role: status.role,
+    voting: status.voting,
+    notReady: status.notReady,
+    awaitsSeal: status.awaitsSeal,
+    queuedPayments: status.queuedPayments,
+    settledPayments: BigInt(status.settledPayments),
+    standings: status.standings.map(({ id, ...standing }) => ({ seat: id, ...standing })),
+    degradedRegions: [...status.degradedRegions],
+    zones: [...status.zones],
+    peers: status.peers.map((peer) => ({ ...peer, dialErrors: [...(peer.dialErrors ?? [])] })),
+    leader: status.leader,
+    timeouts: BigInt(status.timeouts),
+    settlementP50: latency.p50,
+    settlementP99: latency.p99,
+    blockTime: BigInt(status.blockTime),
+    block: bytesOf(status.block),
+    blockPayments: status.blockPayments,
+    blockView: BigInt(status.blockView),
+    liveMembers: [...status.liveMembers],
+    historyFrom: BigInt(status.historyFrom),
+    ...(status.archive && {
+      archive: { ...status.archive, height: BigInt(status.archive.height), time: BigInt(status.archive.time) },
+    }),
+    duplicateWindow: BigInt(status.duplicateWindow),
+    governanceHeight: BigInt(status.governanceHeight),
+  };
+}

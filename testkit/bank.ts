@@ -1,6 +1,6 @@
 /** A bank for tests. Every call rejects if a response violates the gateway's OpenAPI document. */
 import assert from "node:assert/strict";
-import type { AgentOptions } from "node:https";
+import type { SecureContextOptions } from "node:tls";
 import { scaledNow, sleepScaled } from "../lib/testing/cpu-speed-clock.ts";
 import {
   type BankRequest,
@@ -14,7 +14,7 @@ import { Payments, type PayOptions } from "./bank/payments.ts";
 
 export interface BankOptions {
   readonly bic: string;
-  readonly tls: AgentOptions;
+  readonly tls: SecureContextOptions & { readonly servername?: string };
   /** Returns the gateways' URLs. The bank stays with one until it fails. */
   readonly gateways: () => readonly string[];
   /** Finds the creditors that `pay` names by BIC. */
@@ -37,7 +37,7 @@ export const openBank = (options: BankOptions): Bank => new Bank(options, connec
 /** Feeds are named as in their paths: `feed` has the deliveries, `reports` the answers to the bank's own documents. */
 export class Bank {
   readonly bic: string;
-  readonly tls: AgentOptions;
+  readonly tls: BankOptions["tls"];
   readonly #options: BankOptions;
   readonly #connection: Connection;
   readonly #feeds = new Map<string, ReadFeed>();

@@ -1,4 +1,4 @@
-/** `npm run e2e:verifier`: the Go verifier and the swarm's own must agree on proofs from the real ledger. */
+/** The Go verifier and the swarm's own must agree on proofs from the real ledger. */
 
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";

@@ -67,7 +67,7 @@ export class Pod {
     return files.flatMap((each) => readFileSync(each, "utf8").split("\n")).filter(Boolean);
   }
 
-  /** Returns Prometheus' text format. */
+  /** Returns Prometheus' text format. The values may be a second old. */
   metrics(): Promise<string> {
     return this.#probe("/metrics");
   }

@@ -1,28 +1,28 @@
 /**
- * `npm run e2e:idempotency`: two banks resend files 1,000 times within the default duplicate window and 200 times after
- * it, to a swarm of real processes whose clocks move on. No payment may be made twice, and no answer may be untrue.
- * SEED selects other files and resends.
+ * Two banks resend files within the default duplicate window, and with `--long` after it too, to a swarm whose clocks
+ * move on. No payment may be made twice, and no answer may be untrue. SEED selects other files and resends.
  */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, expect } from "vitest";
 import { sleepScaled, withScaledTimeout } from "../../../lib/testing/cpu-speed-clock.ts";
 import { eraBlocks } from "../../../protocol/ledger/proofs/receipt-history-tree.ts";
-import { expectNoFaults, scenario, useCleanup, useLogDirectory } from "../../../testkit/scenario.ts";
-import { banks, openingBalance, type Swarm, startSwarm } from "../../faults/attacks/mtls-swarm-fixture.ts";
+import { expectNoFaults, lazy, step, useLogDirectory, useSwarm } from "../../../testkit/scenario.ts";
+import { isLong, sized } from "../../../testkit/size.ts";
+import { frankfurt, newYork, stockholm } from "../../../testkit/swarm/manifests.ts";
+import type { Swarm } from "../../../testkit/swarm.ts";
 import { createSeededRandom } from "../schemas/random.ts";
+import { banks, mixedSigning, openingBalance, threeBanks } from "../three-banks.ts";
 import { findFaults, hourMs, windowMs } from "./oracle.ts";
 import { createFile, type Kind, type PaymentFile, RESENDS } from "./payment-files.ts";
 import { RecordingBanks } from "./recording-banks.ts";
 
-const portBase = 24_700;
 const concurrency = 8;
-const senders = [banks.payer, banks.attacker];
+const senders = [frankfurt, newYork];
 const random = createSeededRandom(Number(process.env["SEED"] ?? 1));
 const pick = <Item>(items: readonly Item[]): Item => items[random(items.length)]!;
 
 const directory = useLogDirectory("idempotency-");
-const defer = useCleanup();
 const shiftFile = join(directory, "clock-shift");
 /** Tomorrow at 06:00 UTC: 27 hours later, that date is still today in the westernmost time zone. */
 const start = new Date().setUTCHours(30, 0, 0, 0);
@@ -35,27 +35,23 @@ let clients: RecordingBanks;
 const originals: { readonly file: PaymentFile; readonly isSettled: boolean }[] = [];
 const reportedFaults = new Set<string>();
 
+const env = {
+  CLOCK_SHIFT_FILE: shiftFile,
+  NODE_OPTIONS: `--import ${new URL("shifted-clock-preload.ts", import.meta.url)}`,
+};
+const consensus = { idleInterval: sized({ usual: 200, long: 50 }) };
+const shared = useSwarm("quickstart", { ...threeBanks(), consensus }, { ...mixedSigning, env });
 beforeAll(async () => {
   writeFileSync(shiftFile, "0");
-  // One gateway sends single payments in bundles, the other signs them with the banks' own keys.
-  swarm = await startSwarm(directory, portBase, ["delegate", "banks"], {
-    env: {
-      CLOCK_SHIFT_FILE: shiftFile,
-      NODE_OPTIONS: `--import ${new URL("shifted-clock-preload.ts", import.meta.url)}`,
-    },
-    parameters: { idleInterval: 50 },
-  });
-  defer(() => swarm.close());
+  swarm = await shared();
   clients = new RecordingBanks(swarm, now);
-  defer(() => clients.close());
 });
 
 async function moveClocksTo(hours: number): Promise<void> {
   const time = start + hours * hourMs;
   shiftMs = time - Date.now();
   writeFileSync(shiftFile, String(shiftMs));
-  for (const gateway of [0, 1])
-    while ((await clients.account(gateway, banks.payee)).time < time) await sleepScaled(100);
+  for (const gateway of [0, 1]) while ((await clients.account(gateway, stockholm)).time < time) await sleepScaled(100);
 }
 
 /** Runs `work` that many times, several at once. `work` draws its random numbers before it awaits anything. */
@@ -70,16 +66,16 @@ async function repeat(times: number, work: (at: number) => Promise<void>): Promi
 function generateFile(): PaymentFile {
   const kind = pick<Kind>(["plain", "plain", "plain", "plain", "instant", "instant", "unfunded", "late"]);
   const cents = kind === "unfunded" ? 2 * openingBalance : 1 + random(99_999);
-  const order = { kind, from: pick(senders), to: pick(Object.values(banks)), cents, created: now() };
+  const order = { kind, from: pick(senders), to: pick(banks), cents, created: now() };
   // A payment within one account needs no funds.
-  if (kind === "unfunded") order.to = banks.payee;
+  if (kind === "unfunded") order.to = stockholm;
   return createFile(order, kind === "plain" ? pick([1, 1, 3]) : 1, random(3) > 0);
 }
 
 /** Each takes 60 % of what its bank's earlier ones leave: all can be paid once, and none twice. */
 function generateLargeFile(at: number): PaymentFile {
   const cents = Math.round(0.6 * 0.4 ** Math.floor(at / 2) * openingBalance);
-  return createFile({ kind: "large", from: senders[at % 2]!, to: banks.payee, cents, created: now() });
+  return createFile({ kind: "large", from: senders[at % 2]!, to: stockholm, cents, created: now() });
 }
 
 /** Sends new files, each at the same moment as a resend of it, to one gateway or to two. */
@@ -121,15 +117,18 @@ async function resendOriginals(count: number): Promise<void> {
 function remembersFirstDay(): Promise<boolean[]> {
   const { file } = originals.find(({ file, isSettled }) => isSettled && file.entries[0]?.uetr)!;
   const keys = Buffer.from(file.entries[0]!.uetr!.replaceAll("-", "").padEnd(64, "0"), "hex");
-  const institution = Object.values<string>(banks).indexOf(file.from);
+  const institution = banks.indexOf(file.from);
   return Promise.all(
-    swarm.validators.map(async (validator) => (await validator.findPayments({ institution, keys })).heights[0] !== 0n),
+    swarm
+      .validators()
+      .map(async ({ settlement }) => (await settlement.findPayments({ institution, keys })).heights[0] !== 0n),
   );
 }
 
 /** Defines a scenario that ends with the oracle's judgement, and must have provoked each of the `expected` verdicts. */
-function phase(name: string, expected: readonly string[], run: () => Promise<void>): void {
-  scenario(name, async () => {
+function phase(name: string, expected: readonly string[], run: () => Promise<void>, earlier?: () => Promise<unknown>) {
+  return step(name, async () => {
+    await earlier?.();
     const first = clients.answers.length;
     const describe = () => `no final answer: ${[...clients.waiting.values()].join("\n")}`;
     const observations = await withScaledTimeout(
@@ -150,7 +149,7 @@ function phase(name: string, expected: readonly string[], run: () => Promise<voi
   });
 }
 
-phase("250 resends at once", ["ACSC", "DU01", "DU03", "AM04", "TM01"], async () => {
+const resentAtOnce = phase("250 resends at once", ["ACSC", "DU01", "DU03", "AM04", "TM01"], async () => {
   await moveClocksTo(0);
   await sendRacingPairs(12, generateLargeFile);
   await sendRacingPairs(138, generateFile);
@@ -158,31 +157,40 @@ phase("250 resends at once", ["ACSC", "DU01", "DU03", "AM04", "TM01"], async () 
   await resendOriginals(100);
 });
 
-// Validators forget whole eras only, so a shorter chain would pass with any window.
-scenario("the chain completes an era on the first day", async () => {
+// Validators forget whole eras only, so a shorter chain would pass with any window. An era takes four minutes.
+const firstDay = lazy(async () => {
+  await resentAtOnce();
+  if (!isLong) return;
   const grow = async () => {
-    while ((await clients.account(0, banks.payee)).height <= eraBlocks) await sleepScaled(1_000);
+    while ((await clients.account(0, stockholm)).height <= eraBlocks) await sleepScaled(1_000);
   };
   await withScaledTimeout(600_000, () => "the chain is too slow", grow());
 });
 
 for (const [at, hours] of [27, 72, 110].entries())
   phase(
-    `250 resends after ${hours} hours, with an empty volume`,
+    `resends after ${hours} hours, with an empty volume`,
     ["ACSC", "DU03", hours === 27 ? "AM04" : "DT05"],
     async () => {
       await moveClocksTo(hours);
-      await swarm.gateways[at % 2]!.replaceVolume();
-      await resendOriginals(230);
+      await swarm.gateway(at % 2).replaceVolume();
+      await resendOriginals(sized({ usual: 120, long: 230 }));
       await sendRacingPairs(20, generateFile);
       expect(await remembersFirstDay()).toEqual([true, true, true, true]);
     },
+    firstDay,
   );
 
-phase("200 resends after the first day is forgotten", ["ACSC", "DU03", "no longer known"], async () => {
-  await moveClocksTo(140);
-  await expect.poll(remembersFirstDay, { timeout: 30_000 }).toEqual([false, false, false, false]);
-  await swarm.gateways[1]!.replaceVolume();
-  await resendOriginals(180);
-  await sendRacingPairs(20, generateFile);
-});
+if (isLong)
+  phase(
+    "200 resends after the first day is forgotten",
+    ["ACSC", "DU03", "no longer known"],
+    async () => {
+      await moveClocksTo(140);
+      await expect.poll(remembersFirstDay, { timeout: 30_000 }).toEqual([false, false, false, false]);
+      await swarm.gateway(1).replaceVolume();
+      await resendOriginals(180);
+      await sendRacingPairs(20, generateFile);
+    },
+    firstDay,
+  );

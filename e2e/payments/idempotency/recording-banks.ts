@@ -1,7 +1,8 @@
 /** The banks of the suite: they send files, ask for statuses, read their feeds, and record all that they are told. */
 import { sleepScaled } from "../../../lib/testing/cpu-speed-clock.ts";
-import { banks, openingBalance, type Swarm } from "../../faults/attacks/mtls-swarm-fixture.ts";
-import { type Bank, type GatewayResponse, openBank } from "../gateways/bank-client.ts";
+import type { BankResponse, FeedEntry } from "../../../testkit/bank/connection.ts";
+import type { Swarm } from "../../../testkit/swarm.ts";
+import { banks, openingBalance } from "../three-banks.ts";
 import type { Answer, Delivery, Observations } from "./oracle.ts";
 import { createFile, type Payment, type PaymentFile, statusRequestXml, toXml } from "./payment-files.ts";
 
@@ -13,29 +14,22 @@ export class RecordingBanks {
   /** Requests that have no final answer yet, with their last response. */
   readonly waiting = new Map<object, string>();
   private readonly deliveries: Delivery[] = [];
-  private readonly cursors = new Map<string, string>();
+  private readonly lastEntries = new Map<string, FeedEntry>();
   private readonly firstContents = new Map<string, string>();
   private readonly reusedIds = new Set<string>();
-  private readonly clients = new Map<string, Bank>();
   private readonly swarm: Swarm;
   private readonly now: () => number;
 
   constructor(swarm: Swarm, now: () => number) {
     this.swarm = swarm;
     this.now = now;
-    const { ca, certificates } = swarm.target;
-    for (const [role, bic] of Object.entries(banks))
-      this.clients.set(bic, openBank(ca, certificates[role as keyof typeof banks], "application/json, */*"));
-  }
-
-  close(): void {
-    for (const client of this.clients.values()) client.close();
   }
 
   /** Sends a file and awaits its outcome. Returns true if it is reported as settled. */
   async submit(gateway: number, file: PaymentFile, how: string): Promise<boolean> {
     const { from, messageId, entries } = file;
-    const [id, xml] = [`${from}/${messageId}`, toXml(file)];
+    const id = `${from}/${messageId}`;
+    const xml = toXml(file);
     if (!this.firstContents.has(id)) this.firstContents.set(id, xml);
     if (this.firstContents.get(id) !== xml) this.reusedIds.add(id);
     const first = await this.request(gateway, from, "/iso20022", xml);
@@ -73,7 +67,7 @@ export class RecordingBanks {
   /** Returns everything so far. Feeds are in chain order, so each is complete once it has a last payment to itself. */
   async observe(gateway: number): Promise<Observations> {
     const gains = new Map<string, number>();
-    for (const bank of this.clients.keys()) {
+    for (const bank of banks) {
       const marker = createFile({ kind: "plain", from: bank, to: bank, cents: 1, created: this.now() });
       if (!(await this.submit(gateway, marker, "end of the feed"))) throw new Error(this.answers.at(-1)?.request);
       while (!this.deliveries.some(({ id }) => id === marker.entries[0]?.payment.id))
@@ -84,35 +78,32 @@ export class RecordingBanks {
   }
 
   private async readFeed(gateway: number, bank: string): Promise<void> {
-    const path = `/institutions/${bank}/feed?wait=30&from=${this.cursors.get(bank) ?? 0}`;
-    const { status, body } = await this.request(gateway, bank, path);
-    if (status !== 200) throw new Error(`${path}: ${body}`);
-    for (const line of body.split("\n").filter(Boolean)) {
-      const { cursor, xml } = JSON.parse(line);
-      this.cursors.set(bank, cursor);
-      for (const [, id, amount] of xml.matchAll(/<EndToEndId>([^<]*).*?<IntrBkSttlmAmt Ccy="EUR">([^<]*)/g))
+    for (const entry of await this.swarm.bank(bank).at(gateway).feed("feed", this.lastEntries.get(bank))) {
+      this.lastEntries.set(bank, entry);
+      for (const [, id = "", amount = ""] of entry.xml.matchAll(
+        /<EndToEndId>([^<]*).*?<IntrBkSttlmAmt Ccy="EUR">([^<]*)/g,
+      ))
         this.deliveries.push({ id, to: bank, cents: toCents(amount) });
     }
   }
 
-  /** Repeats a request as a bank does: after 429 and 503, and while a status is not final. */
-  private async request(gateway: number, bank: string, path: string, xml?: string): Promise<GatewayResponse> {
-    const key = {};
+  /** Repeats a request while its status is not final. */
+  private async request(gateway: number, bank: string, path: string, xml?: string): Promise<BankResponse> {
+    const request = { headers: { accept: "application/json, */*" }, ...(xml && { body: xml }) };
     for (let last = "no response"; ; await sleepScaled(retryMs)) {
-      this.waiting.set(key, `${bank} ${path} at gateway ${gateway}: ${last}`);
-      const response = await this.clients.get(bank)!.send(this.swarm.gateways[gateway]!.clients, path, xml);
-      const { status, body } = response;
-      last = body;
-      if (status === 429 || status === 503 || (status === 200 && /"status":"AC(TC|SP)"/.test(body))) continue;
-      this.waiting.delete(key);
-      return { status, body: body.trim() };
+      this.waiting.set(request, `${bank} ${path} at gateway ${gateway}: ${last}`);
+      const response = await this.swarm.bank(bank).at(gateway).send(path, request);
+      last = response.body;
+      if (response.status === 200 && /"status":"AC(TC|SP)"/.test(last)) continue;
+      this.waiting.delete(request);
+      return response;
     }
   }
 }
 
 const toCents = (amount: string): number => Number(amount.replace(".", ""));
 
-function verdictOf({ status, body }: GatewayResponse, { id }: Payment): string {
+function verdictOf({ status, body }: BankResponse, { id }: Payment): string {
   if (status === 404) return "not found";
   if (status === 410) return "no longer known";
   const report = JSON.parse(body);

@@ -1,5 +1,5 @@
 /**
- * `npm run e2e:schemas`: compares the gateway's validation against the official schemas with a third-party checker's,
+ * Compares the gateway's validation against the official schemas with a third-party checker's,
  * and validates what the gateway writes. DOCUMENTS sets how many documents of each version of pacs.008 are compared;
  * other messages get a fifth.
  */
@@ -9,6 +9,7 @@ import { expect, test } from "vitest";
 import { orderTypeOf } from "../../../gateway/iso20022/message-table.ts";
 import { parseCreditTransfer } from "../../../gateway/iso20022/pacs008/parser.ts";
 import { expectNoFaults, scenario } from "../../../testkit/scenario.ts";
+import { sized } from "../../../testkit/size.ts";
 import { generateDocument } from "./document-generator.ts";
 import { collectGatewayOutputs } from "./gateway-outputs.ts";
 import { deliverGenerated } from "./generated-deliveries.ts";
@@ -19,7 +20,7 @@ import { mutateDocument } from "./xml-document-mutator.ts";
 import { validateDocuments, validateGatewayOutput, validateWithXmllint } from "./xmllint.ts";
 
 const root = join(import.meta.dirname, "../../..");
-const documentCount = Number(process.env["DOCUMENTS"] ?? 2_000);
+const documentCount = Number(process.env["DOCUMENTS"] ?? sized({ usual: 1_000, long: 2_000 }));
 
 test("the tables are those of the schemas", () => {
   if (readFileSync(join(root, tablesFile), "utf8") !== renderTables())

@@ -1,10 +1,6 @@
-/** A swarm with two gateways, and banks that exchange XML with them. */
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
 import { expect } from "vitest";
-import { parse } from "yaml";
 import { sample } from "../../../gateway/testing/sample-documents.ts";
-import { startQuickstart } from "../../faults/rollouts/harness.ts";
+import { startSwarm } from "../../../testkit/swarm.ts";
 
 export const patience = { timeout: 30_000, interval: 50 };
 
@@ -29,10 +25,8 @@ interface Bank {
 }
 
 /** Each bank has 100 million in its main accounts in euros and dollars, and an empty account `reserve` in euros. */
-export async function startBanks(directory: string, portBase: number, banks: readonly Bank[]) {
-  const { spec } = parse(readFileSync(join(import.meta.dirname, "../../../manifests/quickstart.yaml"), "utf8"));
+export async function startBanks(directory: string, banks: readonly Bank[]) {
   const genesis = {
-    ...spec.genesis,
     institutions: banks.map(({ bic, reachableParties = [] }) => ({ bic, name: bic, reachableParties })),
     accounts: banks.flatMap(({ bic: institution }) => [
       { institution, currency: "EUR", name: "reserve", balance: "0.00" },
@@ -40,33 +34,24 @@ export async function startBanks(directory: string, portBase: number, banks: rea
     ]),
   };
   const gateway = { replicas: 2, institutions: banks.map(({ reachableParties: _, ...settings }) => settings) };
-  const devnet = await startQuickstart({ portBase, directory, direct: true }, { genesis, gateway });
-  const { ports } = JSON.parse(readFileSync(join(directory, "ports.json"), "utf8"));
-  const urls = [String(devnet.view.endpoints.gateway), `http://127.0.0.1:${ports["quickstart-gateway-1 clients"]}`];
+  const swarm = await startSwarm("quickstart", { genesis, gateway }, { directory });
   /** Every XML document that a bank got. */
   const written: { readonly bic: string; readonly xml: string }[] = [];
 
-  /** Repeats the request while the gateway asks for that. */
   async function call(bic: string, path: string, at = 0, body?: string): Promise<string> {
-    const headers = { "x-institution": bic, "content-type": "application/xml", accept: "application/xml" };
-    let xml = "";
-    const attempt = async () => {
-      const response = await fetch(new URL(path, urls[at]), { headers, ...(body && { method: "POST", body }) });
-      xml = await response.text();
-      return response.status === 503 && xml;
-    };
-    await expect.poll(attempt, patience).toBe(false);
+    const request = { headers: { accept: "application/xml" }, ...(body && { body }) };
+    const { body: xml } = await swarm.bank(bic).at(at).send(path, request);
     if (xml.startsWith("<")) written.push({ bic, xml });
     return xml;
   }
   const post = (bic: string, xml: string, at = 0) => call(bic, "/iso20022", at, xml);
 
   return {
-    urls,
+    cli: swarm.cli,
     written,
     call,
     post,
-    close: devnet.close,
+    close: swarm.close,
     /** Sends a document, and returns its final outcome. */
     async send(bic: string, xml: string, at = 0): Promise<string> {
       const open = /^(ACTC|ACSP|PDNG)$/;
@@ -77,8 +62,7 @@ export async function startBanks(directory: string, portBase: number, banks: rea
       return outcome;
     },
     async feed(bic: string, name = "feed", at = 0): Promise<readonly { kind: string; xml: string }[]> {
-      const lines = (await call(bic, `/institutions/${bic}/${name}`, at)).split("\n").filter(Boolean);
-      const entries = lines.map((line) => JSON.parse(line));
+      const entries = await swarm.bank(bic).at(at).feed(name);
       written.push(...entries.map(({ xml }) => ({ bic, xml })));
       return entries;
     },

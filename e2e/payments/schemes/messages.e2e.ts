@@ -1,10 +1,12 @@
 /** Every message type and profile through real gateways and validators, with all output judged by libxml2. */
 import { randomUUID } from "node:crypto";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { beforeAll, expect, test } from "vitest";
 import { writeFile, writeHeader } from "../../../gateway/testing/pacs008-fixtures.ts";
 import { SAMPLE_UETR, sample } from "../../../gateway/testing/sample-documents.ts";
-import { runProcess } from "../../../lib/testing/run-process.ts";
-import { expectNoFaults, scenario, useCleanup, useLogDirectory } from "../../../testkit/scenario.ts";
+import { expectNoFaults, scenario, step, useCleanup, useLogDirectory } from "../../../testkit/scenario.ts";
+import { frankfurt, newYork, stockholm } from "../../../testkit/swarm/manifests.ts";
 import { root } from "../../../tools/image/bundle.ts";
 import { fedwireSchemas, findFedwireViolations, validateWithFedwireSchema } from "../schemas/fedwire.ts";
 import { validateGatewayOutput } from "../schemas/xmllint.ts";
@@ -13,20 +15,17 @@ import { fedwireSample, imad, ROUTING_NUMBERS } from "./fedwire-documents.ts";
 
 const directory = useLogDirectory("messages-");
 const defer = useCleanup();
-const [frankfurt, newYork, stockholm] = ["QSWADEFFXXX", "QSWBUS33XXX", "QSWDSESSXXX"];
-const [payer, payee, sepa, fedNow, target] = [
-  "WIRAUS33XXX",
-  "WIRBUS33XXX",
-  "SEPADEFFXXX",
-  "NOWAUS33XXX",
-  "TGTADEFFXXX",
-];
+const payer = "WIRAUS33XXX";
+const payee = "WIRBUS33XXX";
+const sepa = "SEPADEFFXXX";
+const fedNow = "NOWAUS33XXX";
+const target = "TGTADEFFXXX";
 const COVER_UETR = "c3a1e6f0-52d7-4b19-8e44-0f9b7a2d6c15";
 const day = (offset: number) => new Date(Date.now() + offset * 86_400_000).toISOString().slice(0, 10);
 let banks: Banks;
 
 beforeAll(async () => {
-  banks = await startBanks(directory, 16_000, [
+  banks = await startBanks(directory, [
     ...[frankfurt, newYork, stockholm].map((bic) => ({ bic })),
     { bic: payer, profile: "Fedwire", reachableParties: [`USABA/${ROUTING_NUMBERS.payer}`] },
     { bic: payee, profile: "Fedwire", reachableParties: [`USABA/${ROUTING_NUMBERS.payee}`] },
@@ -51,7 +50,7 @@ const ORDERS = [
   ["camt.050", frankfurt],
 ] as const;
 
-scenario(
+const eachType = step(
   "each type is executed and delivered once: sent twice, at two gateways, and under a new message id",
   async () => {
     for (const [name, bic] of ORDERS) {
@@ -73,20 +72,21 @@ scenario(
 );
 
 scenario("swarm check and swarm submit take each sample", async () => {
-  const swarm = (...args: string[]) => runProcess(process.execPath, ["cli/main.ts", ...args, "--today"], { cwd: root });
+  await eachType();
+  const swarm = (...args: string[]) => banks.cli(...args, "--today");
   const files = [...ORDERS.map(([name]) => name), "pacs.028", "pacs.002"].map(
-    (name) => `manifests/samples/${name}.xml`,
+    (name) => `${root}/manifests/samples/${name}.xml`,
   );
-  for (const where of [["--offline"], ["--gateway", banks.urls[0]!]])
-    expect(await swarm("check", ...files, ...where)).toMatchObject({ code: 0 });
+  for (const where of [["--offline"], []]) expect(await swarm("check", ...files, ...where)).toMatchObject({ code: 0 });
   for (const file of files.slice(1, -1))
-    expect(await swarm("submit", file, "--gateway", banks.urls[0]!), file).toMatchObject({
+    expect(await swarm("submit", file), file).toMatchObject({
       code: 0,
       stdout: expect.stringContaining("ACSC"),
     });
 });
 
 scenario("a cover settles beside the customer transfer with its UETR, and each has its own status", async () => {
+  await eachType();
   expect(await banks.call(frankfurt, `/payments/${COVER_UETR}`, 1)).toMatch(/pacs\.009.*ACSC/);
   expect(await banks.send(frankfurt, sample("pacs.009", { [COVER_UETR]: SAMPLE_UETR, FIRST: "SECOND" }))).toBe("ACSC");
   expect(await banks.call(frankfurt, `/payments/${SAMPLE_UETR}`)).toMatch(/pacs\.008.*ACSC/);
@@ -95,7 +95,8 @@ scenario("a cover settles beside the customer transfer with its UETR, and each h
 const returning = (id: string, amount: string, more = {}) =>
   sample("pacs.004", { "FIRST-RETURN": id, "RETURN-1": id, "250000.00": amount, ...more });
 
-scenario("a return is refused above its original, and says when none is known", async () => {
+const returned = step("a return is refused above its original, and says when none is known", async () => {
+  await eachType();
   expect(await banks.send(stockholm, returning("ABOVE", "1000000.01"))).toBe("AM09");
   expect(await banks.send(stockholm, returning("DOLLARS", "1.00", { EUR: "USD" }))).toBe("AM09");
   const ofCover = { [stockholm]: newYork, [SAMPLE_UETR]: COVER_UETR, "pacs.008": "pacs.009", EUR: "USD" };
@@ -113,6 +114,7 @@ scenario("a return is refused above its original, and says when none is known", 
 });
 
 scenario("pacs.028 reports on returns and recalls, which never answer for their original", async () => {
+  await returned();
   const ask = (bic: string, id: string, name: string, references: string, at: number) =>
     banks.post(
       bic,
@@ -166,19 +168,16 @@ scenario("a payment waits for its FrTm", async () => {
 
 scenario("swarm submit reports a scheduled payment, and cancels it with a recall", async () => {
   const own = { FIRST: "NEXT-WEEK", [SAMPLE_UETR]: randomUUID() };
-  const submit = (xml: string) =>
-    runProcess(
-      process.execPath,
-      ["cli/main.ts", "submit", "-", "--timeout", "10", "--gateway", banks.urls[0]!],
-      { cwd: root },
-      xml,
-    );
+  function submit(xml: string) {
+    writeFileSync(join(directory, "submitted.xml"), xml);
+    return banks.cli("submit", "submitted.xml", "--timeout", "10");
+  }
   const scheduled = await submit(sample("first-payment", { ...own, "Dt>2026-11-23": `Dt>${day(7)}` }));
   expect(scheduled).toMatchObject({ code: 5, stdout: expect.stringContaining("PDNG") });
   expect(await submit(sample("camt.056", own))).toMatchObject({ code: 0, stdout: expect.stringContaining("CNCL") });
 });
 
-scenario("banks with the profiles SCT Inst, FedNow and T2 get their scheme's forms", async () => {
+const profiles = step("banks with the profiles SCT Inst, FedNow and T2 get their scheme's forms", async () => {
   for (const [bic, settled, second, shape] of [
     [sepa, "ACCP", "DU03", /^<\?xml.*\n<Document/],
     [fedNow, "ACSC", "ACSC", /head\.001\.001\.02.*<To>.*071000013.*<MsgId>\d{8}021150706.*<Cd>FDN</],
@@ -217,7 +216,7 @@ scenario("a decision that is sent twice settles once, and its payment is a known
   }
 });
 
-scenario("two banks with the Fedwire profile exchange each of its messages", async () => {
+const fedwire = step("two banks with the Fedwire profile exchange each of its messages", async () => {
   for (const [at, [name, sender]] of ORDERS.slice(0, -1).entries())
     expect(await banks.send(sender === frankfurt ? payer : payee, fedwireSample(name, at)), name).toBe(
       name.startsWith("camt") ? "TS01" : "ACSC",
@@ -257,27 +256,33 @@ function writtenTo(isWanted: (bic: string) => boolean) {
   return [...Map.groupBy(new Set(parts), (xml) => /xsd:([^"]+)/.exec(xml)![1]!)];
 }
 
-scenario("both gateways write the same feeds, and all output is valid by the official schemas", async () => {
-  for (const bic of new Set(banks.written.map((one) => one.bic)))
-    for (const name of ["feed", "reports"]) {
-      const compare = async () => expect(await banks.feed(bic, name, 1)).toEqual(await banks.feed(bic, name, 0));
-      await expect.poll(() => compare().then(() => true), patience).toBe(true);
-    }
-  return writtenTo(() => true)
-    .map(([name, all]) => expectNoFaults(`${all.length} ${name}`, validateGatewayOutput(name, all)))
-    .join(", ");
-});
+const allOutput = step(
+  "both gateways write the same feeds, and all output is valid by the official schemas",
+  async () => {
+    for (const earlier of [eachType, profiles, fedwire]) await earlier();
+    for (const bic of new Set(banks.written.map((one) => one.bic)))
+      for (const name of ["feed", "reports"]) {
+        const compare = async () => expect(await banks.feed(bic, name, 1)).toEqual(await banks.feed(bic, name, 0));
+        await expect.poll(() => compare().then(() => true), patience).toBe(true);
+      }
+    return writtenTo(() => true)
+      .map(([name, all]) => expectNoFaults(`${all.length} ${name}`, validateGatewayOutput(name, all)))
+      .join(", ");
+  },
+);
 
 const isFedwire = (bic: string) => bic === payer || bic === payee;
 
-scenario("all output under the Fedwire profile follows Fedwire's rules", () => {
+scenario("all output under the Fedwire profile follows Fedwire's rules", async () => {
+  await allOutput();
   expect(banks.written.filter(({ bic, xml }) => isFedwire(bic) && !xml.includes("<AppHdr"))).toEqual([]);
   expect(writtenTo(isFedwire)).toHaveLength(9);
   expect(writtenTo(isFedwire).flatMap(([name, all]) => findFedwireViolations(name, all))).toEqual([]);
 });
 
-test("all output under the Fedwire profile is valid by Fedwire's own schemas", ({ skip }) => {
+test("all output under the Fedwire profile is valid by Fedwire's own schemas", async ({ skip }) => {
   const folder = fedwireSchemas ?? skip("FEDWIRE_SCHEMAS names no folder");
+  await allOutput();
   expect(writtenTo(isFedwire)).toHaveLength(9);
   expect(writtenTo(isFedwire).flatMap(([name, all]) => validateWithFedwireSchema(folder, name, all))).toEqual([]);
 });

@@ -16,63 +16,54 @@ import { utcDayOf } from "../../../lib/utc-day.ts";
 import { creditBundle, readRecord } from "../../../protocol/codec/payment-message.ts";
 import { decodeRange } from "../../../protocol/ledger/proofs/block-range-codec.ts";
 import { EntryKind, Feed, Outcome } from "../../../protocol/proto/gateway/v1/gateway_pb.js";
-import { useCleanup, useLogDirectory } from "../../../testkit/scenario.ts";
-import { banks, type Swarm, startSwarm } from "../../faults/attacks/mtls-swarm-fixture.ts";
-import { type BankAtGateway, bankAtGateway, eventually } from "./bank-at-gateway.ts";
+import type { Bank } from "../../../testkit/bank.ts";
+import { useSwarm } from "../../../testkit/scenario.ts";
+import { frankfurt, newYork, stockholm } from "../../../testkit/swarm/manifests.ts";
+import type { Swarm } from "../../../testkit/swarm.ts";
+import { eventually } from "../../../testkit/wait.ts";
+import { mixedSigning, threeBanks } from "../three-banks.ts";
 
 vi.setConfig({ testTimeout: 120_000 });
-const directory = useLogDirectory("pending-");
-const defer = useCleanup();
+const accounts = { [stockholm]: { confirmInstant: true }, [frankfurt]: { queue: true, balance: "5000.00" } };
+const shared = useSwarm("quickstart", threeBanks(accounts), mixedSigning);
 let swarm: Swarm;
-let payer: BankAtGateway;
-let payee: BankAtGateway;
-let payerElsewhere: BankAtGateway;
-let payeeElsewhere: BankAtGateway;
-let third: BankAtGateway;
+let payer: Bank;
+let payee: Bank;
+let payerElsewhere: Bank;
+let payeeElsewhere: Bank;
+let third: Bank;
 
 beforeAll(async () => {
-  const accounts = { [banks.payee]: { confirmInstant: true }, [banks.payer]: { queue: true, openingBalance: 500_000 } };
-  swarm = await startSwarm(directory, 14_060, ["delegate", "banks"], { accounts });
-  defer(swarm.close);
-  const open = (role: keyof typeof banks, gateway: number) => {
-    const bank = bankAtGateway(
-      banks[role],
-      swarm.gateways[gateway]!.clients,
-      swarm.target.ca,
-      swarm.target.certificates[role],
-    );
-    defer(bank.close);
-    return bank;
-  };
-  [payer, payerElsewhere, payee, payeeElsewhere, third] = [
-    open("payer", 0),
-    open("payer", 1),
-    open("payee", 1),
-    open("payee", 0),
-    open("attacker", 1),
-  ];
+  swarm = await shared();
+  payer = swarm.bank(frankfurt).at(0);
+  payerElsewhere = swarm.bank(frankfurt).at(1);
+  payee = swarm.bank(stockholm).at(1);
+  payeeElsewhere = swarm.bank(stockholm).at(0);
+  third = swarm.bank(newYork).at(1);
 });
 
 /** Instant payments without it may share a file, and have ten seconds. */
 const SEPA = "<SvcLvl><Cd>SEPA</Cd></SvcLvl>";
 const newId = () => randomUUID().slice(4);
-const answerTo = async (bank: BankAtGateway, document: string, query = "") =>
+const answerTo = async (bank: Bank, document: string, query = "") =>
   outcomesIn((await bank.post(document, query)).body);
-const reportOn = async (bank: BankAtGateway, uetr: string, skip = 0) =>
+const reportOn = async (bank: Bank, uetr: string, skip = 0) =>
   outcomesIn((await bank.entry("reports", uetr, skip)).xml);
-const eventsAt = async (bank: BankAtGateway, uetr: string) =>
+const eventsAt = async (bank: Bank, uetr: string) =>
   (await bank.get(`/payments/${uetr}`)).timeline.map(({ event }: { event: string }) => event).join(" ");
 
 /** Sends an instant payment, and waits for its request. */
 async function hold({ uetr = randomUUID() as string, attempt = 0, ageMs = 0 } = {}) {
-  const [messageId, transactionId] = [newId(), uetr.slice(4)];
+  const messageId = newId();
+  const transactionId = uetr.slice(4);
   const document = writeInstant({ messageId, payments: [{ uetr, transactionId }] }, Date.now() - ageMs);
   expect(await answerTo(payer, document)).toBe("ACTC");
   return { uetr, messageId, transactionId, document, request: await payee.entry("requests", uetr, attempt) };
 }
 
 async function order(payment: TestPayment, expected = "PDNG") {
-  const [uetr, messageId] = [payment.uetr ?? randomUUID(), newId()];
+  const uetr = payment.uetr ?? randomUUID();
+  const messageId = newId();
   const document = writeFile({ messageId, payments: [{ ...payment, uetr }] });
   expect(await answerTo(payer, document, "?wait=30")).toBe(expected);
   return { uetr, messageId, document };
@@ -94,7 +85,7 @@ test("a held payment is pending everywhere, and settles on the bank's yes at any
   expect((await payer.get("/accounts")).accounts).toMatchObject([
     { balance: "5000.00", held: "100.00", available: "4900.00" },
   ]);
-  expect((await payee.send(`/institutions/${banks.payee}/feed`)).body).toBe("");
+  expect((await payee.send(`/institutions/${stockholm}/feed`)).body).toBe("");
 
   expect(await answerTo(payeeElsewhere, writeDecision(request))).toBe("ACSC");
   expect([await reportOn(payer, uetr), await reportOn(payee, uetr)]).toEqual(["ACSC", "ACSC"]);
@@ -107,7 +98,7 @@ test("a held payment is pending everywhere, and settles on the bank's yes at any
     "held settled",
   ]);
   const { header, records } = await eventually(async () => {
-    const { range } = await swarm.validators[0]!.getBlockRange({ fromHeight: BigInt(height) });
+    const { range } = await swarm.validator(0).settlement.getBlockRange({ fromHeight: BigInt(height) });
     return Object(decodeRange(range)).value.blocks[0].messages[0].signed;
   });
   expect([header.kind, readRecord(records, 0).type]).toEqual([creditBundle, "accept"]);
@@ -139,14 +130,14 @@ test("only the creditor's bank decides, silence is AB05 for both banks, and a la
   expect(await answerTo(payee, writeDecision(request), "?dry-run")).toBe("PDNG");
   expect([await reportOn(payer, uetr), await reportOn(payee, uetr)]).toEqual(["AB05", "AB05"]);
   expect(await answerTo(payee, writeDecision(request))).toBe("AB05");
-  expect((await payee.send(`/institutions/${banks.payee}/requests`)).body).toBe("");
+  expect((await payee.send(`/institutions/${stockholm}/requests`)).body).toBe("");
 });
 
 test("a file's holds are decided one by one over gRPC, while its sender waits", async () => {
-  const { ca, certificates, gateway } = swarm.target;
-  const session = connect(`https://127.0.0.1:${gateway.grpc}`, { ca, ...certificates.payee });
+  const session = connect(`https://localhost:${swarm.gateway(0).port("grpc")}`, payee.tls);
   onTestFinished(() => session.destroy());
-  const [feed, stream] = [openFeed(session, Feed.REQUESTS), openSubmission(session)];
+  const feed = openFeed(session, Feed.REQUESTS);
+  const stream = openSubmission(session);
   expect(await feed.next()).toMatchObject({ caughtUp: true });
   const payments = [1, 2, 3].map(() => ({ uetr: randomUUID() }));
   const waiting = answerTo(
@@ -184,8 +175,8 @@ test("a copy of a queued payment is neither paid nor rejected, and funds settle 
   expect(await answerTo(payer, file({}), "?dry-run")).toBe("PDNG");
   expect(await answerTo(payer, file({ uetr: randomUUID(), amount: "6000.00" }), "?dry-run")).toBe("ACTC");
 
-  const funds = { uetr: randomUUID(), amount: "6000.00", debtorAgent: banks.attacker, creditorAgent: banks.payer };
-  await third.post(writeFile({ instructingAgent: banks.attacker, payments: [funds] }));
+  const funds = { uetr: randomUUID(), amount: "6000.00", debtorAgent: newYork, creditorAgent: frankfurt };
+  await third.post(writeFile({ instructingAgent: newYork, payments: [funds] }));
   expect([await reportOn(payer, uetr, 1), await reportOn(payer, uetr, 2)]).toEqual(["PDNG", "ACSC"]);
   expect((await payee.entry("feed", uetr)).xml).toContain(">6000.00<");
   for (const bank of [payer, payerElsewhere]) {
@@ -230,10 +221,10 @@ test("a queued pacs.009 is cancelled by its UETR alone", async () => {
 
 test("another bank's waiting payment with the same UETR does not hide one that was received", async () => {
   const { uetr } = await order({ amount: "9000.00" });
-  const payments = [{ uetr, debtorAgent: banks.attacker }];
-  const paid = writeFile({ messageId: newId(), instructingAgent: banks.attacker, payments });
+  const payments = [{ uetr, debtorAgent: newYork }];
+  const paid = writeFile({ messageId: newId(), instructingAgent: newYork, payments });
   expect(await answerTo(third, paid, "?wait=30")).toBe("ACSC");
-  expect(await payee.get(`/payments/${uetr}`)).toMatchObject({ status: "ACSC", from: banks.attacker });
+  expect(await payee.get(`/payments/${uetr}`)).toMatchObject({ status: "ACSC", from: newYork });
   await payer.post(writeCancellationRequest({ uetr }));
 });
 
@@ -254,8 +245,8 @@ test("a report names the business date, and a recall of a settled payment is del
   expect(businessDate).not.toBe(date);
   expect((await payer.entry("reports", settled.uetr)).xml).toContain(`<FctvIntrBkSttlmDt><Dt>${businessDate}<`);
   expect((await payer.post(writeCancellationRequest(settled))).status).toBe(202);
-  await eventually(() =>
-    expect(payee.entries("feed").filter(({ xml }) => xml.includes("FIToFIPmtCxlReq"))).toMatchObject([
+  await eventually(async () =>
+    expect((await payee.feed("feed")).filter(({ xml }) => xml.includes("FIToFIPmtCxlReq"))).toMatchObject([
       { xml: expect.stringContaining(settled.uetr) },
     ]),
   );
@@ -267,12 +258,12 @@ test("a gateway with an empty volume has the open requests, the outcomes and the
   const uetr = randomUUID();
   await payerElsewhere.post(writeInstant({ messageId: newId(), payments: [{ uetr }] }).replace(SEPA, ""));
   const request = await payee.entry("requests", uetr);
-  await swarm.gateways[0]!.replaceVolume();
+  await swarm.gateway(0).replaceVolume();
   expect(await payeeElsewhere.entry("requests", uetr)).toEqual({ ...request, cursor: expect.any(String) });
-  expect(payeeElsewhere.entries("requests")).toHaveLength(1);
+  expect(await payeeElsewhere.feed("requests")).toHaveLength(1);
   expect(await answerTo(payeeElsewhere, writeDecision(request, refused.request))).toBe("ACSC AC04");
   expect(await answerTo(payer, writeStatusRequest({ messageId: refused.messageId }))).toBe("AC04");
   for (const name of ["feed", "reports"])
-    await eventually(() => expect(payeeElsewhere.entries(name)).toEqual(payee.entries(name)));
-  await eventually(() => expect(payerElsewhere.entries("reports")).toEqual(payer.entries("reports")));
+    await eventually(async () => expect(await payeeElsewhere.feed(name)).toEqual(await payee.feed(name)));
+  await eventually(async () => expect(await payerElsewhere.feed("reports")).toEqual(await payer.feed("reports")));
 });

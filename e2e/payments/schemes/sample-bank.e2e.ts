@@ -5,7 +5,7 @@ import { once } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
+import { beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { creditor, debtor } from "../../../devnet/view/send-instant-payments.ts";
 import { bookDeliveries, decideRequests, openBooks, readCredits } from "../../../examples/bank/bank.ts";
 import { connect } from "../../../examples/bank/gateway.ts";
@@ -13,10 +13,12 @@ import { instantPayment } from "../../../examples/bank/messages.ts";
 import { runProcess } from "../../../lib/testing/run-process.ts";
 import { runDocCommands } from "../../../testkit/docs/command-runner.ts";
 import { startDevnetProcess } from "../../../testkit/docs/devnet-process.ts";
-import { useLogDirectory } from "../../../testkit/scenario.ts";
+import { lazy, useLogDirectory } from "../../../testkit/scenario.ts";
+import { reservePorts } from "../../../testkit/swarm/ports.ts";
+import { eventually } from "../../../testkit/wait.ts";
 import { apiTypesHeader } from "../../../tools/gateway-api-types.ts";
 
-const portBase = 18_000;
+const { base: portBase } = await reservePorts();
 const url = `http://127.0.0.1:${portBase}`;
 const root = join(import.meta.dirname, "../../..");
 const directory = useLogDirectory("sample-bank-");
@@ -24,7 +26,6 @@ const env = { ...process.env, SWARM_DIR: directory, PORT_BASE: String(portBase),
 const terminal = { directory: root, env, names: "integration/connect-a-bank.md#set-up" };
 const start = ["devnet/start.ts", "--port-base", String(portBase)];
 const read = (file: string) => readFileSync(join(directory, file), "utf8");
-const eventually = (check: () => void) => vi.waitFor(check, { timeout: 120_000 });
 
 function connectAs(bic: string) {
   const finished = new AbortController();
@@ -32,12 +33,15 @@ function connectAs(bic: string) {
   return connect({ url, bic, log: () => {}, signal: finished.signal });
 }
 
+/** Returns the function that stops it. */
+const firstStart = lazy(async () => {
+  const devnet = await startDevnetProcess(directory, portBase);
+  await devnet.waitForLine(/the sample banks have stopped/);
+  return devnet.stop;
+});
+
 describe("the quickstart", () => {
-  beforeAll(async () => {
-    const devnet = await startDevnetProcess(directory, portBase);
-    await devnet.waitForLine(/the sample banks have stopped/);
-    return devnet.stop;
-  });
+  beforeAll(() => firstStart());
 
   test("serves the document from which the sample's types were generated", async () => {
     await runDocCommands("integration/connect-a-bank.md#set-up", terminal);
@@ -101,7 +105,8 @@ async function killWhileBooking(): Promise<void> {
     }
   });
   for (; kills < 5; kills++) {
-    const [bank, before] = [serve(), settled.length];
+    const bank = serve();
+    const before = settled.length;
     const ended = once(bank, "exit");
     for await (const line of createInterface(bank.stderr))
       if (line.startsWith("booked") && settled.length > before) bank.kill("SIGKILL");
@@ -116,6 +121,8 @@ async function killWhileBooking(): Promise<void> {
 }
 
 test("a second start on the same chain shows the four outcomes again", async () => {
+  const stop = await firstStart();
+  await stop();
   const { code, stdout, stderr } = await runProcess(process.execPath, [...start, "--once"], { cwd: root, env });
   expect([code, stderr]).toEqual([0, ""]);
   expect(stdout).toMatch(/An earlier start.*accepted +ACSC.*refused +RJCT AC04.*timed out +RJCT AB05.*returned +ACSC/s);

@@ -70,7 +70,7 @@ beforeAll(async () => {
     webhook: { requestsUrl: `http://127.0.0.1:${(webhook.address() as AddressInfo).port}/` },
     signedHeaders: { form, certificates: form.endsWith("RSA") ? [retired, rsa] : [ec] },
   }));
-  banks = await startBanks(join(directory, "swarm"), 16_400, [...registered, { bic: "QSWDSESSXXX" }]);
+  banks = await startBanks(join(directory, "swarm"), [...registered, { bic: "QSWDSESSXXX" }]);
   defer(banks.close);
 });
 

@@ -1,54 +1,40 @@
-/** Held payments between banks that each run a site, with TLS between them. New York is outside Frankfurt's zone. */
-import { spawn } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { join } from "node:path";
 import { beforeAll, expect, test, vi } from "vitest";
-import { bundlePrograms } from "../../../devnet/devnet.ts";
-import { foundChain, payInAllDirections } from "../../../devnet/sites/consortium.ts";
-import { bankManifest, banks, termsFor } from "../../../devnet/sites/manifests.ts";
-import { startSite } from "../../../devnet/sites/site.ts";
+import { foundChain } from "../../../devnet/sites/consortium.ts";
+import { bankManifest, banks } from "../../../devnet/sites/manifests.ts";
 import { outcomesIn, writeDecision, writeInstant } from "../../../gateway/testing/instant-fixtures.ts";
+import { findFreePort } from "../../../lib/testing/free-port.ts";
+import type { Bank } from "../../../testkit/bank.ts";
 import { useCleanup, useLogDirectory } from "../../../testkit/scenario.ts";
-import { stopProcess } from "../../faults/attacks/mtls-swarm-fixture.ts";
-import { type BankAtGateway, bankAtGateway } from "./bank-at-gateway.ts";
+import { launchSwarm, type Swarm } from "../../../testkit/swarm.ts";
+import { startDecidingBank } from "./start-deciding-bank.ts";
 
-const [portBase, bankPort] = [14_200, 14_190];
 vi.setConfig({ testTimeout: 120_000 });
 const directory = useLogDirectory("two-sites-");
 const defer = useCleanup();
-const [inEurope, inAmerica] = [banks[0]!.bic, banks[2]!.bic];
-let frankfurt: BankAtGateway;
-let newYork: BankAtGateway;
+const inEurope = banks[0]!.bic;
+const inAmerica = banks[2]!.bic;
+let frankfurt: Bank;
+let newYork: Bank;
 
 beforeAll(async () => {
-  const webhook = spawn(process.execPath, [join(import.meta.dirname, "deciding-bank.ts"), String(bankPort)]);
-  defer(() => stopProcess(webhook));
-  const programs = await bundlePrograms(join(directory, "programs"));
-  const manifests = [0, 1, 2, 3].map(bankManifest);
-  Object.assign(manifests[2]!.spec.gateway, {
-    institutions: [{ bic: inAmerica, webhook: { requestsUrl: `http://127.0.0.1:${bankPort}/` } }],
-  });
-  const sites = [];
+  const port = await findFreePort();
+  defer(await startDecidingBank(port));
+  const institutions = [{ bic: inAmerica, webhook: { requestsUrl: `http://127.0.0.1:${port}/` } }];
+  const sites: Swarm[] = [];
   // With four sites, each gateway needs another site's validator for every quorum.
-  for (const [at, manifest] of manifests.entries()) {
-    if (at % 2 === 1) manifest.spec.gateway.replicas = 0;
-    const place = { directory: join(directory, manifest.metadata.name), portBase: portBase + 200 * at };
-    const site = await startSite({ manifest, ...place, programs, onProblem: console.error });
+  for (const [at, gateway] of [{}, { replicas: 0 }, { institutions }, { replicas: 0 }].entries()) {
+    const site = await launchSwarm(bankManifest(at), { gateway }, { directory: join(directory, String(at)) });
     defer(site.close);
     sites.push(site);
   }
-  const { accounts } = termsFor(banks.slice(0, 4).map(({ bic }) => bic));
-  await foundChain(sites, { accounts: accounts.map((account) => ({ ...account, confirmInstant: true })) });
-  const paying = [sites[0]!, sites[2]!];
-  await Promise.all(paying.map((site) => site.ready()));
-  await payInAllDirections(paying);
-  [frankfurt, newYork] = paying.map((site) => {
-    const { bic, url, tls } = site.gateway();
-    const credentials = { ...tls, servername: "localhost" };
-    const bank = bankAtGateway(bic, Number(new URL(url).port), tls.ca, credentials);
-    defer(bank.close);
-    return bank;
-  }) as [BankAtGateway, BankAtGateway];
+  await foundChain(sites.map(({ site }) => site));
+  await Promise.all(sites.map((site) => site.ready()));
+  frankfurt = sites[0]!.bank(inEurope);
+  newYork = sites[2]!.bank(inAmerica);
+  await frankfurt.pay(newYork).expectSettledOnce();
+  await newYork.pay(frankfurt).expectSettledOnce();
 });
 
 test.each([

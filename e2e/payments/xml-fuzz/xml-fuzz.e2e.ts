@@ -1,5 +1,5 @@
 /**
- * `npm run e2e:documents`: sends documents of every shape that the schemas admit through a swarm of real processes,
+ * Sends documents of every shape that the schemas admit through a swarm of real processes,
  * half of them with one change. A document that libxml2 finds valid has to settle, or be refused for a reason that no
  * schema covers. Any other has to be refused with an answer that names the fault. Every answer, report and delivery has
  * to be valid itself. DOCUMENTS sets their number.
@@ -7,12 +7,12 @@
 
 import { globSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { beforeAll } from "vitest";
-import type { Devnet } from "../../../devnet/devnet.ts";
-import { fetchChecked, loadContract } from "../../../gateway/testing/openapi-client.ts";
-import { scaledNow, withScaledTimeout } from "../../../lib/testing/cpu-speed-clock.ts";
-import { expectNoFaults, scenario, useCleanup, useLogDirectory } from "../../../testkit/scenario.ts";
-import { startQuickstart } from "../../faults/rollouts/harness.ts";
+import { beforeAll, expect } from "vitest";
+import { scaledNow } from "../../../lib/testing/cpu-speed-clock.ts";
+import type { Bank } from "../../../testkit/bank.ts";
+import { expectNoFaults, scenario, useSwarm } from "../../../testkit/scenario.ts";
+import { sized } from "../../../testkit/size.ts";
+import { eventually } from "../../../testkit/wait.ts";
 import { supportedMessages } from "../schemas/official-schemas.ts";
 import { createSeededRandom } from "../schemas/random.ts";
 import { mutateDocument } from "../schemas/xml-document-mutator.ts";
@@ -20,12 +20,10 @@ import { validateGatewayOutput, validateWithXmllint } from "../schemas/xmllint.t
 import { generatePaymentDocument, payee, payer } from "./payment-generator.ts";
 import { findChangedElements } from "./xml-diff.ts";
 
-const portBase = 25_200;
 /** Documents that are sent at the same time. */
 const senders = 8;
 /** Response time limit, in scaled time. */
 const maxResponseMs = 1_000;
-const settleTimeoutMs = 60_000;
 /** Longest allowed turn of the gateway's event loop, ms of CPU time. */
 const maxLoopBlockMs = 50;
 /** Messages for violations of a schema: no valid document may be refused with one. */
@@ -42,34 +40,30 @@ interface TestDocument {
   ms: number;
 }
 
-const directory = useLogDirectory("documents-");
-const defer = useCleanup();
+const programs = { gateway: join(import.meta.dirname, "gateway-event-loop-monitor.ts") };
+const shared = useSwarm("quickstart", {}, { programs });
 let documents: readonly TestDocument[];
 let reports: readonly string[];
 let deliveries: readonly string[];
-let base: Devnet["view"]["endpoints"]["gateway"];
 /** The gateway's longest event loop turn in each second, ms. */
 let turnsMs: readonly number[];
 
 beforeAll(async () => {
-  documents = generateDocuments(Number(process.env["DOCUMENTS"] ?? 10_000));
-  const programs = { gateway: join(import.meta.dirname, "gateway-event-loop-monitor.ts") };
-  const devnet = await startQuickstart({ portBase, directory, programs });
-  defer(() => devnet.close());
-  base = devnet.view.endpoints.gateway;
-  // Loaded now, so that it counts towards neither response times nor event loop turns.
-  await loadContract(base);
-  const [turns = ""] = globSync(join(directory, "pods/*/quickstart-gateway-*/root/turns"));
+  documents = generateDocuments(Number(process.env["DOCUMENTS"] ?? sized({ usual: 2_500, long: 10_000 })));
+  const swarm = await shared();
+  const bank = swarm.bank(payer);
+  // Connections and the OpenAPI document count towards neither response times nor event loop turns.
+  await Promise.all(Array.from({ length: senders }, () => bank.balance()));
+  const [turns = ""] = globSync(join(swarm.directory, "pods/*/quickstart-gateway-*/root/turns"));
   writeFileSync(turns, "");
   const left = documents.values();
-  await Promise.all(Array.from({ length: senders }, () => sendDocuments(left)));
+  await Promise.all(Array.from({ length: senders }, () => sendDocuments(bank, left)));
   const accepted = documents.filter(({ response }) => /<GrpSts>(ACTC|PART)</.test(response)).length;
-  reports = await withScaledTimeout(
-    settleTimeoutMs,
-    () => "not everything has settled",
-    readFeed(payer, "reports", accepted),
-  );
-  deliveries = await readFeed(payee, "feed", 0);
+  await eventually(async () => {
+    reports = (await bank.feed("reports")).map(({ xml }) => xml);
+    expect(reports.length).toBeGreaterThanOrEqual(accepted);
+  });
+  deliveries = (await swarm.bank(payee).feed()).map(({ xml }) => xml);
   // The first second includes the start.
   turnsMs = readFileSync(turns, "utf8").split("\n").slice(1).map(Number);
 });
@@ -115,6 +109,7 @@ scenario("every response arrives in time", () => {
 });
 
 scenario("no document blocks the gateway's event loop", () => {
+  expect(turnsMs.filter(Boolean).length).toBeGreaterThan(1);
   // Because other load can inflate CPU times, one second above the limit is tolerated.
   const [longest = 0, next = 0] = turnsMs.toSorted((one, other) => other - one);
   return expectNoFaults(
@@ -142,31 +137,12 @@ function generateDocuments(count: number): readonly TestDocument[] {
   });
 }
 
-async function sendDocuments(remaining: Iterator<TestDocument>): Promise<void> {
-  const headers = { "x-institution": payer, "content-type": "application/xml" };
-  for (let next = remaining.next(); !next.done; next = remaining.next()) {
+async function sendDocuments(bank: Bank, remaining: Iterable<TestDocument>): Promise<void> {
+  for (const document of remaining) {
     const start = scaledNow();
-    const answer = await fetchChecked(`${base}/iso20022`, { method: "POST", headers, body: next.value.xml });
-    next.value.response = await answer.text();
-    next.value.ms = scaledNow() - start;
+    document.response = (await bank.request("/iso20022", { body: document.xml })).body;
+    document.ms = scaledNow() - start;
   }
-}
-
-/** The documents of a feed, once there are that many. */
-async function readFeed(bic: string, feed: "feed" | "reports", count: number): Promise<readonly string[]> {
-  const entries: string[] = [];
-  for (let from = "0", isComplete = false; !isComplete; ) {
-    const url = `${base}/institutions/${bic}/${feed}?limit=1000&from=${from}&wait=${entries.length < count ? 5 : 0}`;
-    const answer = await fetchChecked(url, { headers: { "x-institution": bic } });
-    const lines = (await answer.text())
-      .split("\n")
-      .filter(Boolean)
-      .map((line) => JSON.parse(line));
-    entries.push(...lines.map(({ xml }) => xml));
-    from = lines.at(-1)?.cursor ?? from;
-    isComplete = lines.length === 0 && entries.length >= count;
-  }
-  return entries;
 }
 
 /** The id of the message that a report is about. */

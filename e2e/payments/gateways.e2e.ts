@@ -1,0 +1,61 @@
+/** A bank sends the same payments to two gateways. Each is made once, and both gateways report the same. */
+import { expect } from "vitest";
+import type { Bank } from "../../testkit/bank.ts";
+import { scenario, useSwarm } from "../../testkit/scenario.ts";
+import { sized } from "../../testkit/size.ts";
+import { frankfurt, stockholm } from "../../testkit/swarm/manifests.ts";
+import { eventually } from "../../testkit/wait.ts";
+import { mixedSigning, threeBanks } from "./three-banks.ts";
+
+const count = sized({ usual: 100, long: 500 });
+const shared = useSwarm("quickstart", threeBanks(), mixedSigning);
+
+/** Waits until both gateways report this status of the file, with the same reasons. */
+async function expectSameStatus(bank: Bank, messageId: string, status: string): Promise<void> {
+  const answers = [0, 1].map((gateway) =>
+    eventually(async () => {
+      const { time: _, ...answer } = await bank.at(gateway).get(`/messages/${messageId}`);
+      expect(answer.status).toBe(status);
+      return answer;
+    }),
+  );
+  const [first, second] = await Promise.all(answers);
+  expect(first).toEqual(second);
+}
+
+scenario("payments sent to both gateways are made once, although one is killed and gets a resend", async () => {
+  const swarm = await shared();
+  const payer = swarm.bank(frankfurt);
+  const payee = swarm.bank(stockholm);
+  const victim = payer.at(0);
+  const opening = await payee.balance();
+  const racing = payer.at(1).pay(payee, { count, copyTo: victim });
+  await racing.accepted(count / 2);
+  await swarm.gateway(0).hold();
+  const missed = payer.at(1).pay(payee, { count });
+  await missed.accepted();
+  expect(victim.failovers, "requests that the kill hit").toBeGreaterThan(0);
+  await swarm.gateway(0).release();
+  await missed.resend(victim);
+
+  for (const payments of [racing, missed]) {
+    await payments.expectSettledOnce({ balances: false });
+    for (const { messageId } of payments.files) await expectSameStatus(payer, messageId, "ACSC");
+  }
+  expect(await victim.feed("reports")).toEqual(await payer.at(1).feed("reports"));
+  expect(await payee.at(0).feed()).toEqual(await payee.at(1).feed());
+  for (const gateway of [0, 1]) expect(await payee.at(gateway).balance()).toBe(opening + 2 * count * 100);
+  expect(await swarm.gateway(1).metric("gateway_signed_messages_total", 'signer="delegate"')).toBe(0);
+});
+
+scenario("a resend without its UETR, under another message id, is rejected at both gateways", async () => {
+  const payer = (await shared()).bank(frankfurt);
+  const payments = payer.pay(stockholm, { count: count / 5 });
+  await payments.expectSettledOnce();
+  for (const [at, { xml, messageId }] of payments.files.entries()) {
+    const copy = xml.replace(messageId, `AGAIN-${at}`).replace(/<UETR>.*<\/UETR>/, "");
+    expect(await payer.at(at % 2).post(copy)).toMatchObject({ status: 202 });
+  }
+  for (const at of payments.files.keys()) await expectSameStatus(payer, `AGAIN-${at}`, "RJCT");
+  await payments.expectSettledOnce();
+});

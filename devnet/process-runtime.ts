@@ -108,10 +108,12 @@ export function createProcessRuntime(
   const start = (entry: Entry, restarts: number) => {
     const { spec } = entry;
     const log = openSync(spec.logFile, "a", 0o600);
+    // A pod's own options must not displace a module that a test preloads into every process.
+    const NODE_OPTIONS = [environment, spec.env].flatMap((env) => env?.["NODE_OPTIONS"] ?? []).join(" ") || undefined;
     const child = spawn(process.execPath, ["--import", lifeline, resolve(spec.program), ...spec.args], {
       detached: true,
       stdio: ["ignore", log, log, "pipe"],
-      env: { ...environment, ...spec.env, SWARM_LIFELINE: "3" },
+      env: { ...environment, ...spec.env, NODE_OPTIONS, SWARM_LIFELINE: "3" },
       ...(spec.directory === undefined ? {} : { cwd: spec.directory }),
     });
     closeSync(log);

@@ -1,10 +1,11 @@
 /** The swarm of an experiment: its API, its validators, and keys to pay with. */
-import type { Devnet } from "../../devnet/devnet.ts";
+
 import type { SwarmObserver } from "../../devnet/live-swarm-state.ts";
+import type { LoadTarget } from "../../devnet/load/load-generator.ts";
 import type { ApiClient } from "../../operator/kube/api-client.ts";
 import type { FaultInjector } from "./injector-interface.ts";
 
-export interface TargetSwarm extends Pick<Devnet, "view" | "seeds"> {
+export interface TargetSwarm extends LoadTarget {
   readonly api: ApiClient;
   readonly namespace: string;
   readonly swarm: string;

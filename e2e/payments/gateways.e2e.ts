@@ -4,8 +4,8 @@ import type { Bank } from "../../testkit/bank.ts";
 import { scenario, useSwarm } from "../../testkit/scenario.ts";
 import { sized } from "../../testkit/size.ts";
 import { frankfurt, stockholm } from "../../testkit/swarm/manifests.ts";
+import { mixedSigning, threeBanks } from "../../testkit/swarm/three-banks.ts";
 import { eventually } from "../../testkit/wait.ts";
-import { mixedSigning, threeBanks } from "./three-banks.ts";
 
 const count = sized({ usual: 100, long: 500 });
 const shared = useSwarm("quickstart", threeBanks(), mixedSigning);

@@ -1,6 +1,6 @@
 /** Handles for the pods of a test's swarm. Each stays valid when its process, or its pod, is replaced. */
 import assert from "node:assert/strict";
-import { existsSync, readdirSync, readFileSync, renameSync, rmSync } from "node:fs";
+import { cpSync, existsSync, readdirSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { kubeletLayout } from "../../devnet/kubelet/directory-layout.ts";
 import { referencesOf } from "../../devnet/kubelet/pod/spec.ts";
@@ -136,11 +136,12 @@ export class Gateway extends Pod {
     return `https://localhost:${this.port("clients")}`;
   }
 
-  /** Kills it unless it is held, and resolves when it is ready again without its records. */
-  async replaceVolume(): Promise<void> {
+  /** Kills it unless it is held, and resolves when it is ready again: without its records, or with a `copy` of them. */
+  async replaceVolume(copy?: string): Promise<void> {
     if (!this.host.held.has(this.name)) await this.hold();
     const volume = this.volume();
     for (const file of readdirSync(volume)) if (file !== markerFile) rmSync(join(volume, file), { recursive: true });
+    if (copy) cpSync(copy, volume, { recursive: true });
     await this.release();
   }
 }

@@ -10,9 +10,9 @@ import { eraBlocks } from "../../../protocol/ledger/proofs/receipt-history-tree.
 import { expectNoFaults, lazy, step, useLogDirectory, useSwarm } from "../../../testkit/scenario.ts";
 import { isLong, sized } from "../../../testkit/size.ts";
 import { frankfurt, newYork, stockholm } from "../../../testkit/swarm/manifests.ts";
+import { banks, mixedSigning, openingBalance, threeBanks } from "../../../testkit/swarm/three-banks.ts";
 import type { Swarm } from "../../../testkit/swarm.ts";
 import { createSeededRandom } from "../schemas/random.ts";
-import { banks, mixedSigning, openingBalance, threeBanks } from "../three-banks.ts";
 import { findFaults, hourMs, windowMs } from "./oracle.ts";
 import { createFile, type Kind, type PaymentFile, RESENDS } from "./payment-files.ts";
 import { RecordingBanks } from "./recording-banks.ts";

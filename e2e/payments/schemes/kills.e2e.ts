@@ -8,9 +8,9 @@ import { decodeRange, type RangeBlock } from "../../../protocol/ledger/proofs/bl
 import type { Bank } from "../../../testkit/bank.ts";
 import { scenario, useSwarm } from "../../../testkit/scenario.ts";
 import { frankfurt, stockholm } from "../../../testkit/swarm/manifests.ts";
+import { openingBalance, threeBanks } from "../../../testkit/swarm/three-banks.ts";
 import type { Swarm } from "../../../testkit/swarm.ts";
 import { eventually } from "../../../testkit/wait.ts";
-import { openingBalance, threeBanks } from "../three-banks.ts";
 import { startDecidingBank } from "./start-deciding-bank.ts";
 
 const intervalMs = 40;

@@ -19,9 +19,9 @@ import { EntryKind, Feed, Outcome } from "../../../protocol/proto/gateway/v1/gat
 import type { Bank } from "../../../testkit/bank.ts";
 import { useSwarm } from "../../../testkit/scenario.ts";
 import { frankfurt, newYork, stockholm } from "../../../testkit/swarm/manifests.ts";
+import { mixedSigning, threeBanks } from "../../../testkit/swarm/three-banks.ts";
 import type { Swarm } from "../../../testkit/swarm.ts";
 import { eventually } from "../../../testkit/wait.ts";
-import { mixedSigning, threeBanks } from "../three-banks.ts";
 
 vi.setConfig({ testTimeout: 120_000 });
 const accounts = { [stockholm]: { confirmInstant: true }, [frankfurt]: { queue: true, balance: "5000.00" } };

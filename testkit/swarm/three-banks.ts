@@ -1,6 +1,7 @@
-/** The swarm of the scenarios that use two gateways against each other. */
-import { frankfurt, newYork, stockholm } from "../../testkit/swarm/manifests.ts";
-import type { SwarmOptions } from "../../testkit/swarm.ts";
+/** A swarm of three banks, for scenarios that use two gateways against each other or count every cent. */
+
+import type { SwarmOptions } from "../swarm.ts";
+import { frankfurt, newYork, stockholm } from "./manifests.ts";
 
 export const banks = [frankfurt, newYork, stockholm];
 /** Cents. */

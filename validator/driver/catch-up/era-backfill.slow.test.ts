@@ -1,17 +1,10 @@
-import blst from "@chainsafe/blst";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { expect, test } from "vitest";
 import { unwrap } from "../../../protocol/codec/testing/unwrap.ts";
 import { height } from "../../../protocol/consensus/types.ts";
 import { eraBlocks } from "../../../protocol/ledger/proofs/receipt-history-tree.ts";
 import { decodeProof, type Proof, verifyProof } from "../../../protocol/ledger/proofs/settlement-proof.ts";
-import model from "../../simulator/signatures/model.ts";
 import { dayMs, startHistory } from "../testing/retired-keys.ts";
 import { awaitResult, tamperWithReplies } from "../testing/swarm-helpers.ts";
-
-// An era has thousands of blocks, and their signatures are not what is tested here.
-const library = { ...blst };
-beforeAll(() => void Object.assign(blst, model));
-afterAll(() => void Object.assign(blst, library));
 
 test("a saved proof is refreshed on day 400 by a validator that never had its block", async () => {
   let lies = true;

@@ -10,6 +10,7 @@ const pages = [
   "../CONTRIBUTING.md",
   "../CHANGELOG.md",
   "../SECURITY.md",
+  "../e2e/README.md",
   ...readdirSync(docsDirectory, { recursive: true, encoding: "utf8" }).filter((name) => name.endsWith(".md")),
 ];
 const sections = pages.flatMap(readSections);

@@ -35,6 +35,7 @@ test("a result counts only for a whole suite, at the same size, on the same sour
   await verify(["unit"]);
   writeFileSync(join(cwd, "new.ts"), "after");
   await verify(["unit", "-t", "one"]);
+  await verify(["unit", "-f", "one"]);
   await verify(["unit", "--long"]);
   expect((await verify([], "integration")).resumed).toEqual([]);
 });

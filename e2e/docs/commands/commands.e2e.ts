@@ -1,18 +1,17 @@
 /**
- * `npm run e2e:commands`: runs the commands of the documentation in a clean copy of the repository: README.md's block
- * as it is, and a short run of every program that no other suite runs.
+ * Runs the commands of the documentation in a clean copy of the repository: README.md's block as it is,
+ * and a short run of every program that no other suite runs.
  */
 import { delimiter, join } from "node:path";
-import { beforeAll, test } from "vitest";
+import { beforeAll, onTestFinished, test } from "vitest";
 import { scaleInterval } from "../../../lib/testing/cpu-speed-clock.ts";
 import { runProcess } from "../../../lib/testing/run-process.ts";
 import { copySources } from "../../../testkit/docs/clean-checkout.ts";
 import { runDocCommands } from "../../../testkit/docs/command-runner.ts";
 import { startDevnetProcess } from "../../../testkit/docs/devnet-process.ts";
+import { reservePorts } from "../../../testkit/swarm/ports.ts";
 import { quickstartCommands, smokeCommands } from "./smoke-commands.ts";
 
-/** The port that docs/tutorial/devnet.md uses. */
-const portBase = 17_400;
 /** Time after which a run counts as hanging. */
 const timeoutSeconds = scaleInterval(120_000) / 1_000;
 
@@ -26,7 +25,9 @@ test("quickstart", quickstart);
 for (const [name, commands] of Object.entries(smokeCommands)) test(name, () => runShell(commands));
 
 async function quickstart(): Promise<void> {
-  const devnet = await startDevnetProcess(join(directory, ".swarm"), portBase, directory);
+  const ports = await reservePorts();
+  onTestFinished(ports.release);
+  const devnet = await startDevnetProcess(join(directory, ".swarm"), ports.base, directory);
   let code: number | null = null;
   try {
     await devnet.waitForLine(/the sample banks have stopped/);

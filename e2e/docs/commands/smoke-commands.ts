@@ -1,13 +1,13 @@
 /**
  * Smoke runs of programs that normally take minutes or need other options. Each does real work and fails when the
- * program is broken. doc-command-runner.test.ts compares the documented options with these.
+ * program is broken. documented-commands.test.ts compares the documented options with these.
  */
 export const smokeCommands: Readonly<Record<string, string>> = {
   image: "npm run image",
   generate: "npm run generate",
   format: "npm run format",
   coverage: `
-npm run coverage -- lib/async --coverage.include='lib/async/*.ts'
+npx vitest run --coverage lib/async --coverage.include='lib/async/*.ts'
 grep -q '^LH:[1-9]' .cache/coverage/lcov.info`,
   simulate: `
 npm run simulate -- --seeds 1 --from 5000 --workers 1 --strategy twins --strategy equivocating-leader --members 7
@@ -60,10 +60,15 @@ export const coveredElsewhere: Readonly<Record<string, string>> = {
   "npm run bench --peer": "a comparison benchmark that needs Go; run manually",
   "npm run chaos": "e2e/faults/chaos.e2e.ts",
   "npm run chaos --kubeconfig -n --swarm": "e2e/kubernetes/chaos.ts",
-  "npm run check": "the suite `unit` runs it",
   "npm run verify": "it runs this suite",
+  "npm run verify --gate": ".ci/run",
+  "npm run verify --long": "tools/verify/main.slow.test.ts",
+  "npm run verify -f -t": "tools/verify/main.slow.test.ts",
+  "npm run verify -t": "tools/verify/main.slow.test.ts",
+  "npm start": "testkit/docs/devnet-process.ts",
   "npm start --banks": "e2e/sites/banks/banks.e2e.ts",
   "npm start --file": "testkit/docs/devnet-process.ts",
+  "npm start --once": "e2e/sites/banks/banks.e2e.ts",
   "npm start --port-base": "testkit/docs/devnet-process.ts",
   "npx node validator/checkpoint/main.ts --config": "validator/checkpoint/main.slow.test.ts",
   "npx node e2e/kubernetes/cluster/main.ts": "e2e/kubernetes/kubernetes.e2e.ts starts the same cluster",

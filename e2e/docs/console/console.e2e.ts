@@ -1,4 +1,4 @@
-/** `npm run e2e:console`: the console page of a real swarm in a real browser. */
+/** The console page of a real swarm in a real browser. */
 import { randomUUID } from "node:crypto";
 import { mkdirSync, statSync } from "node:fs";
 import { join } from "node:path";
@@ -12,9 +12,9 @@ import { instantPayment } from "../../../examples/bank/messages.ts";
 import { browserTimeoutMs, openBrowser } from "../../../testkit/browser.ts";
 import { type DevnetProcess, startDevnetProcess } from "../../../testkit/docs/devnet-process.ts";
 import { useCleanup, useLogDirectory } from "../../../testkit/scenario.ts";
+import { reservePorts } from "../../../testkit/swarm/ports.ts";
 import { type RolloutPage, regions, rolloutStatus, startRolloutPage } from "./rollout-fixture.ts";
 
-const portBase = 17_600;
 const output = join(import.meta.dirname, "../../output");
 
 const texts = (page: Page, selector: string) => page.locator(selector).allTextContents();
@@ -33,6 +33,8 @@ async function assertAccessible(page: Page): Promise<void> {
 mkdirSync(output, { recursive: true });
 const directory = useLogDirectory("swarm-console-");
 const defer = useCleanup();
+const ports = await reservePorts();
+defer(ports.release);
 let browser: Browser;
 let devnet: DevnetProcess;
 let rollout: RolloutPage;
@@ -42,7 +44,7 @@ let errors: readonly string[];
 beforeAll(async () => {
   browser = await openBrowser();
   defer(() => browser.close());
-  devnet = await startDevnetProcess(directory, portBase);
+  devnet = await startDevnetProcess(directory, ports.base);
   defer(() => devnet.stop());
   await devnet.waitForLine(/the sample banks have stopped/);
 });
@@ -111,7 +113,7 @@ async function openPage(browser: Browser, url: string): Promise<OpenPage> {
   return { page, errors };
 }
 
-/** Shows a rollout from a prepared status; `e2e:rollouts` has real rollouts. */
+/** Shows a rollout from a prepared status; the suite `faults` has real rollouts. */
 function inspectRollout(): void {
   const section = () => page.locator("#rollout");
   test("shows a rollout while there is one, seat by seat, with the numbers behind it", async () => {
@@ -184,7 +186,7 @@ function inspectTrails(): void {
 }
 
 function inspectPendingPayments(): void {
-  const url = `http://127.0.0.1:${portBase}`;
+  const url = `http://127.0.0.1:${ports.base}`;
   const stepsOf = (text: string) => page.locator("#payments tr", { hasText: text }).locator(".status");
   const euros = (bic: string) => page.locator("#accounts tr", { hasText: `${bic}EUR` }).locator("td");
   const withoutScheme = (xml: string) => xml.replace(/<PmtTpInf>.*<\/PmtTpInf>/, "");

@@ -1,7 +1,6 @@
 /** Watches the swarm's status, and measures commit gaps. */
 
-import { createClient } from "@connectrpc/connect";
-import { createConnectTransport } from "@connectrpc/connect-node";
+import { connectValidator } from "../../client/connect.ts";
 import type { ValidatorSwarmStatus } from "../../operator/api/validator-swarm.ts";
 import { systemClock } from "../../operator/kube/clock.ts";
 import { pods, secrets, validatorSwarms } from "../../operator/kube/kinds.ts";
@@ -15,7 +14,6 @@ import {
 } from "../../operator/kube/object-types-and-accessors.ts";
 import { seatLabel, tlsSecret } from "../../operator/objects/names.ts";
 import { portAddress } from "../../operator/objects/pod.ts";
-import { SettlementService } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { isSteady } from "../../testkit/swarm/status.ts";
 import { subscribeTo, waitForCondition } from "../../testkit/wait.ts";
 import { allInstitutions } from "../../validator/rpc/services/settlement.ts";
@@ -79,11 +77,11 @@ export function watchBlocks(suite: Suite): BlockTimes {
   let last = { height: 0, time: 0 };
   return {
     async longestGap() {
-      const settlement = await connectToOldestValidator(suite);
+      using validator = await connectToOldestValidator(suite);
       const from = { fromHeight: BigInt(last.height + 1), institution: allInstitutions };
       const now = Date.now();
       let longest = 0;
-      for await (const { height, time } of settlement.watchSettlements(from, { timeoutMs: 60_000 })) {
+      for await (const { height, time } of validator.settlement.watchSettlements(from, { timeoutMs: 60_000 })) {
         const at = Number(time);
         if (last.time > 0) longest = Math.max(longest, at - last.time);
         last = { height: Number(height), time: at };
@@ -103,13 +101,14 @@ async function connectToOldestValidator(suite: Suite) {
   );
   const address = oldest && portAddress(oldest, "rpc");
   if (address === undefined) throw new Error("no validator runs");
-  const nodeOptions = {
-    ...{ ca: text("ca.crt"), cert: text("tls.crt"), key: text("tls.key") },
+  const tls = {
+    ca: text("ca.crt"),
+    cert: text("tls.crt"),
+    key: text("tls.key"),
     // The certificate contains names, while the connection uses an address.
     checkServerIdentity: () => undefined,
   };
-  const baseUrl = `https://${address}`;
-  return createClient(SettlementService, createConnectTransport({ httpVersion: "2", baseUrl, nodeOptions }));
+  return connectValidator(`https://${address}`, { tls: () => tls });
 }
 
 /** The validators' pods, oldest first. */

@@ -4,17 +4,12 @@ import { once } from "node:events";
 import { closeSync, mkdirSync, openSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
-import { createClient } from "@connectrpc/connect";
-import { createConnectTransport, Http2SessionManager } from "@connectrpc/connect-node";
+import { connectValidator } from "../../client/connect.ts";
 import { ed25519Signer } from "../../lib/keys/ed25519.ts";
 import { mlDsaSigner } from "../../lib/keys/ml-dsa.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { blsSigner } from "../../protocol/crypto/bls.ts";
-import {
-  AdminService,
-  type GetStatusResponse,
-  SettlementService,
-} from "../../protocol/proto/validator/v1/validator_pb.js";
+import type { GetStatusResponse } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { possessionOf } from "../../protocol/seals/seal.ts";
 import { exitCodes } from "../../validator/config.ts";
 import { createNodeDisk } from "../../validator/storage/file-system-disk.ts";
@@ -74,9 +69,7 @@ export function createValidator(
   };
   writeFileSync(`${dataDir}.json`, JSON.stringify(config));
   const url = `http://${host}:${config.rpc.port}`;
-  const sessionManager = new Http2SessionManager(url);
-  const transport = createConnectTransport({ baseUrl: url, httpVersion: "2", sessionManager });
-  const [admin, settlement] = [createClient(AdminService, transport), createClient(SettlementService, transport)];
+  const { admin, settlement, close } = connectValidator(url);
   let child: ChildProcess | undefined;
   const isRunning = () => child?.exitCode === null && child.signalCode === null;
 
@@ -99,7 +92,7 @@ export function createValidator(
   }
 
   async function kill(): Promise<void> {
-    sessionManager.abort();
+    close();
     if (child && isRunning() && child.kill("SIGKILL")) await once(child, "exit");
   }
   return { url, dataDir, admin, settlement, start, until, kill, pid: () => child?.pid ?? 0 };

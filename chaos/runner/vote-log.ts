@@ -35,10 +35,6 @@ export function lastVotes(logs: Logs, peerKey: string): readonly LoggedVote[] {
   return [...byLog.values()].map((votes) => votes.reduce((last, vote) => (vote.time > last.time ? vote : last)));
 }
 
-export function votesAfter(logs: Logs, peerKey: string, time: number): readonly LoggedVote[] {
-  return votesOf(logs, peerKey).filter((vote) => vote.time > time);
-}
-
 /**
  * Finds conflicting votes by one member across all logs: two of one kind for different blocks of a view, or a nullify
  * and a finalize. A repeated vote is not a conflict.

@@ -1,4 +1,4 @@
-/** What the plain manifests' policy refuses; `npm run e2e:install` compares it with the chart's on a real API server. */
+/** What the plain manifests' policy refuses; the suite `kubernetes` compares it with the chart's on a real API server. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";

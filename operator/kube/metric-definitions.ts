@@ -194,8 +194,6 @@ export const metricTable = {
   },
 } as const satisfies Readonly<Record<string, MetricRow>>;
 
-export type MetricName = keyof typeof metricTable;
-
 const openLabels: Readonly<Record<string, string>> = {
   kind: "a watched kind",
   lease: "`namespace/name`, one for each operator",

@@ -208,6 +208,6 @@ In the operator's own namespace:
 
 ${table(ownNamespacePermissions)}
 
-Nothing else: no \`exec\`, no eviction, no roles, no webhooks. \`npm run e2e:api\` runs the operator with exactly these rights and compares them with the server's audit log: nothing is refused, nothing is granted in vain.
+Nothing else: no \`exec\`, no eviction, no roles, no webhooks. The suite \`kubernetes\` runs the operator with exactly these rights and compares them with the server's audit log: nothing is refused, nothing is granted in vain.
 `;
 }

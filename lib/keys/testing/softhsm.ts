@@ -1,4 +1,4 @@
-/** SoftHSM2, a PKCS #11 device in files, for tests without hardware. `npm run e2e:keys` installs it. */
+/** SoftHSM2, a PKCS #11 device in files, for tests without hardware. The suite `extensions` installs it. */
 import { execFileSync } from "node:child_process";
 import { createPrivateKey } from "node:crypto";
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";

@@ -539,8 +539,6 @@ export const metricTable = {
   rpc_connections: { type: "gauge", labels: {}, unit: "", owner: "rpc", help: "Client connections." },
 } as const satisfies Record<string, MetricRow>;
 
-export type MetricName = keyof typeof metricTable;
-
 /** Returns the page `docs/reference/metrics.md`. */
 export function metricsDocument(): string {
   const rows = Object.entries<MetricRow>(metricTable).map(

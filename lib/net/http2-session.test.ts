@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import { createServer, type ServerHttp2Session } from "node:http2";
-import { type AddressInfo, connect } from "node:net";
+import { type AddressInfo, connect, createServer as createTcpServer } from "node:net";
 import { expect, test } from "vitest";
 import { createSession } from "./http2-session.ts";
 
@@ -78,6 +78,34 @@ test("a session that ends just as it connects does not crash the process", async
   await closed;
   // An exception in the session's own listener would come in this turn, outside the test.
   await new Promise((resolve) => setImmediate(resolve));
+  server.close();
+  await once(server, "close");
+});
+
+test("a stall of this process does not make a server silent", async () => {
+  const server = createServer((_, response) => response.end());
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const session = createSession(`http://127.0.0.1:${(server.address() as AddressInfo).port}`, () => ({}));
+  await once((await session.request("GET", "/", {}, {})).end().resume(), "end");
+  const stall = () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 500);
+  // Each check sends a ping, whose answer cannot be read during the next stall.
+  for (let stalls = 0; stalls < 2; stalls++) {
+    stall();
+    expect(session.isSilent()).toBe(false);
+  }
+  session.end();
+  server.close();
+  await once(server, "close");
+});
+
+test("a server that answers no ping is silent long before its connection is dropped", async () => {
+  const server = createTcpServer((socket) => socket.resume());
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const session = createSession(`http://127.0.0.1:${(server.address() as AddressInfo).port}`, () => ({}));
+  const request = await session.request("GET", "/", {}, {});
+  await expect.poll(session.isSilent).toBe(true);
+  expect(request.closed).toBe(false);
+  session.end();
   server.close();
   await once(server, "close");
 });

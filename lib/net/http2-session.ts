@@ -41,8 +41,12 @@ export interface SessionOptions {
 const defaultPingMs = 2_500;
 /** Shortest interval between pings that `isSilent` sends, ms. */
 const probeEveryMs = 100;
-/** A ping is overdue after this time, which is longer than a round trip between any two data centres, ms. */
-const silentAfterMs = 450;
+/**
+ * A ping is overdue after this many ticks, which is longer than a round trip between any two data centres. Sockets are
+ * read between ticks, so a process that stalls does not take its peers for silent and multiply its own work.
+ */
+const silentAfterTicks = 5;
+const tickMs = 90;
 
 /**
  * HTTP/2 flow-control windows, per stream and per connection. If one response could fill the connection's, servers
@@ -80,7 +84,12 @@ function open(url: string, tls: SecureClientSessionOptions, options: SessionOpti
   const settings = { initialWindowSize: streamWindowBytes, enablePush: false, maxHeaderListSize: 16_384 };
   const session = connect(url, { lookup, ...tls, ...hybridOnly, settings, maxSessionMemory: 16 });
   /** The newest ping, at first the handshake. Intervals are counted, so a stall of this process drops no connection. */
-  let probe = { sentAt: performance.now(), isAnswered: false, intervals: 0 };
+  let probe = { sentAt: performance.now(), isAnswered: false, intervals: 0, ticks: 0 };
+  const ticker = setTimeout(() => {
+    if (probe.isAnswered) return;
+    probe.ticks++;
+    if (probe.ticks < silentAfterTicks) ticker.refresh();
+  }, tickMs).unref();
   const markAnswered = () => {
     probe.isAnswered = true;
   };
@@ -90,7 +99,8 @@ function open(url: string, tls: SecureClientSessionOptions, options: SessionOpti
     markAnswered();
   };
   const ping = (intervals: number) => {
-    probe = { sentAt: performance.now(), isAnswered: false, intervals };
+    probe = { sentAt: performance.now(), isAnswered: false, intervals, ticks: 0 };
+    ticker.refresh();
     if (!session.destroyed) session.ping(onPong);
   };
   const timer = setInterval(() => {
@@ -107,9 +117,8 @@ function open(url: string, tls: SecureClientSessionOptions, options: SessionOpti
   session.on("error", () => {});
   function isSilent(): boolean {
     if (isEnded(session)) return false;
-    const ageMs = performance.now() - probe.sentAt;
-    if (!probe.isAnswered) return ageMs > silentAfterMs;
-    if (ageMs > probeEveryMs) ping(0);
+    if (!probe.isAnswered) return probe.ticks >= silentAfterTicks;
+    if (performance.now() - probe.sentAt > probeEveryMs) ping(0);
     return false;
   }
   let openStreams = 0;

@@ -47,7 +47,7 @@ async function writeRecorded(): Promise<{ readonly result: WrittenCheckpoint; re
   return { result, directory };
 }
 
-async function verify(directory: string, key: string, expected: object = {}) {
+async function verify(directory: string, key: string, expected: Parameters<typeof openManifest>[2] = {}) {
   const store = openDirectoryStore(directory);
   const opened = await openManifest(store, key, { chainId: recorded.chainId, ...expected });
   if (opened.kind === "failed") return opened;
@@ -159,7 +159,7 @@ describe("reading", () => {
   test("a stored checkpoint that is too old, or of another chain, is refused", async () => {
     const { result, directory } = await writeRecorded();
     const { key, manifest } = result;
-    expect(await verify(directory, key, { notBelow: manifest.height + 1 })).toMatchObject({ reason: "Stale" });
+    expect(await verify(directory, key, { height: manifest.height + 1 })).toMatchObject({ reason: "Stale" });
     expect(await verify(directory, key, { chainId: "ab".repeat(32) })).toMatchObject({ reason: "AnotherChain" });
   });
 

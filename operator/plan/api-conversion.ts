@@ -1,22 +1,17 @@
 /** Translates between the API's types and the planner's: the spec, and the status in both directions. */
 import { defaultParameters, parameterTable } from "../../protocol/consensus/parameters.ts";
+import type { Finding } from "../analysis/promote-or-abort-verdict.ts";
 import { seatPrefix } from "../api/rules/seat-name-format.ts";
 import type { ValidatorSwarmSpec } from "../api/spec/spec.ts";
 import type { ValidatorSwarmStatus } from "../api/status.ts";
-import {
-  deserializeFailedRollout,
-  deserializeRolloutState,
-  serializeFailedRollout,
-  serializeRolloutState,
-  serializeRolloutStatus,
-} from "./blue-green/api-conversion.ts";
 import type { GreenRollout } from "./blue-green/rollout-state.ts";
+import type { RolloutStatus } from "./blue-green/status.ts";
 import type { Desired } from "./desired-state.ts";
-import type { CanaryTrial, DisruptionLock, PlannerState, Snapshot } from "./observed-state-types.ts";
+import type { DisruptionLock, PlannerState, Snapshot } from "./observed-state-types.ts";
 import type { CanaryStatus } from "./rollout/canary.ts";
 import { canaryOf, placingsOf, resourcesOf, revisionOf } from "./rollout/revision.ts";
-import { serializeFindings } from "./serialize-analysis-findings.ts";
 import type { SwarmStatus } from "./status.ts";
+import { type ApiStatus, fromApi, toApi } from "./status-form.ts";
 import { formatTime, parseTime } from "./time.ts";
 
 /** State outside the spec that the planner's input depends on. */
@@ -86,21 +81,15 @@ export function memoryOf(
   status: ValidatorSwarmStatus | undefined,
   nameOf = (revision: string) => revision,
 ): PlannerState | undefined {
-  const memory = status?.operatorState;
-  if (!memory) return undefined;
-  const { seats, lost, epoch, refused, canary, revision, rollout, failedRollout } = memory;
+  if (!status?.operatorState) return undefined;
+  const memory = fromApi(status.operatorState);
+  const { revision, rollout, failedRollout } = memory;
   return {
-    seats,
-    lost: lost.map((each) => ({ ...each, since: parseTime(each.since) })),
-    epoch,
-    refused: refused && { ...refused, at: parseTime(refused.at) },
+    ...memory,
     ...(status.turn && { turnAt: parseTime(status.turn.nextAt) }),
-    ...(canary ? { canary: deserializeTrial(canary) } : {}),
     ...(revision === undefined ? {} : { revision: nameOf(revision) }),
-    ...(rollout ? { rollout: renamed(deserializeRolloutState(rollout), nameOf) } : {}),
-    ...(failedRollout
-      ? { failedRollout: { ...deserializeFailedRollout(failedRollout), revision: nameOf(failedRollout.revision) } }
-      : {}),
+    ...(rollout && { rollout: renamed(rollout, nameOf) }),
+    ...(failedRollout && { failedRollout: { ...failedRollout, revision: nameOf(failedRollout.revision) } }),
   };
 }
 
@@ -110,50 +99,29 @@ const renamed = (rollout: GreenRollout, nameOf: (revision: string) => string): G
   to: nameOf(rollout.to),
 });
 
-type WrittenTrial = NonNullable<NonNullable<ValidatorSwarmStatus["operatorState"]>["canary"]>;
+/** Rounds to six significant digits; 0 when the number is not finite. */
+const rounded = (value: number) => (Number.isFinite(value) ? Number(value.toPrecision(6)) : 0);
 
-const deserializeTrial = ({ chosenAt, since, idleSince, outcome, ...rest }: WrittenTrial): CanaryTrial => ({
-  ...rest,
-  chosenAt: parseTime(chosenAt),
-  since: since === undefined ? undefined : parseTime(since),
-  ...(idleSince === undefined ? {} : { idleSince: parseTime(idleSince) }),
-  outcome: outcome && { ...outcome, at: parseTime(outcome.at) },
-});
+const roundFindings = (findings: readonly Finding[]): readonly Finding[] =>
+  findings.map(({ changedValue, othersValue, excess, t, p, ...finding }) => ({
+    ...finding,
+    changedValue: rounded(changedValue),
+    othersValue: rounded(othersValue),
+    excess: rounded(excess),
+    t: rounded(t),
+    p: rounded(p),
+  }));
 
-const serializeTrial = ({
-  chosenAt,
-  since,
-  idleSince,
-  outcome,
-  seats,
-  tallies,
-  ...rest
-}: CanaryTrial): WrittenTrial => ({
-  ...rest,
-  seats: [...seats],
-  tallies: [...tallies],
-  chosenAt: formatTime(chosenAt),
-  ...(since === undefined ? {} : { since: formatTime(since) }),
-  ...(idleSince === undefined ? {} : { idleSince: formatTime(idleSince) }),
-  ...(outcome ? { outcome: { ...outcome, at: formatTime(outcome.at), message: outcome.message.slice(0, 1_024) } } : {}),
-});
+const writeCanary = ({ verdict, ...canary }: CanaryStatus) =>
+  toApi<ApiStatus["canary"]>({ ...canary, analysis: roundFindings(verdict.findings) });
 
-function serializeCanary({ seats, since, until, verdict, message, waitingFor, ...rest }: CanaryStatus) {
-  return {
-    ...rest,
-    seats: [...seats],
-    ...(since === undefined ? {} : { since: formatTime(since) }),
-    ...(until === undefined ? {} : { until: formatTime(until) }),
-    analysis: serializeFindings(verdict.findings),
-    message: message.slice(0, 1_024),
-    waitingFor: waitingFor.slice(0, 1_024),
-  };
-}
+const writeRollout = (rollout: RolloutStatus) =>
+  toApi<ApiStatus["rollout"]>({ ...rollout, analysis: roundFindings(rollout.analysis) });
 
 /** Converts the status to the API's form. Other concerns add the fields they own (`chainId`, checkpoints). */
 export function toStatus(status: SwarmStatus, snapshot: Snapshot, selector: string): ValidatorSwarmStatus {
-  const { memory, power, seats, conditions } = status;
-  const { refused } = memory;
+  const { power, seats, conditions } = status;
+  const { turnAt: _, ...memory } = status.memory;
   const { total, available, fault } = power;
   const { lock } = snapshot;
   const change = lock?.transaction;
@@ -165,12 +133,7 @@ export function toStatus(status: SwarmStatus, snapshot: Snapshot, selector: stri
     chainId: "",
     epoch: status.epoch,
     ...(snapshot.genesis ? { power: { total, available, fault, faultBudgetLeft: power.budgetLeft } } : {}),
-    seats: seats.map(({ seat, replacedAt, runBy, ...rest }) => ({
-      name: seat,
-      ...rest,
-      ...(replacedAt === undefined ? {} : { replacedAt }),
-      ...(runBy === undefined ? {} : { runBy }),
-    })),
+    seats: toApi<ApiStatus["seats"]>(seats.map(({ seat, ...rest }) => ({ name: seat, ...rest }))),
     ...(snapshot.genesis && { sites: [...status.sites], requiredRegions: [...status.requiredRegions] }),
     ...(status.turn && { turn: { sites: [...status.turn.sites], nextAt: formatTime(status.turn.nextAt) } }),
     ...(lock ? { disruptionLock: serializeLock(lock) } : {}),
@@ -186,18 +149,9 @@ export function toStatus(status: SwarmStatus, snapshot: Snapshot, selector: stri
           },
         }
       : {}),
-    ...(status.canary ? { canary: serializeCanary(status.canary) } : {}),
-    ...(status.rollout ? { rollout: serializeRolloutStatus(status.rollout) } : {}),
-    operatorState: {
-      ...(memory.canary ? { canary: serializeTrial(memory.canary) } : {}),
-      ...(memory.revision === undefined ? {} : { revision: memory.revision }),
-      ...(memory.rollout ? { rollout: serializeRolloutState(memory.rollout) } : {}),
-      ...(memory.failedRollout ? { failedRollout: serializeFailedRollout(memory.failedRollout) } : {}),
-      seats: [...memory.seats],
-      lost: memory.lost.map((each) => ({ ...each, since: formatTime(each.since) })),
-      epoch: memory.epoch,
-      ...(refused ? { refused: { ...refused, identities: [...refused.identities], at: formatTime(refused.at) } } : {}),
-    },
+    ...(status.canary && { canary: writeCanary(status.canary) }),
+    ...(status.rollout && { rollout: writeRollout(status.rollout) }),
+    operatorState: toApi<ApiStatus["operatorState"]>(memory),
   };
 }
 

@@ -8,9 +8,8 @@ import type { DialFailure } from "../../lib/net/dial-failures.ts";
 import type { FaultModel } from "../../protocol/consensus/types.ts";
 import type { Site, SiteProfile } from "../../protocol/ledger/sites/site.ts";
 import type { Window } from "../analysis/measurement-window-types.ts";
-import type { Tally, Verdict } from "../analysis/promote-or-abort-verdict.ts";
-import type { FailedRollout, GreenRollout } from "./blue-green/rollout-state.ts";
 import type { PublicKeys, Transaction } from "./governance-transaction-types.ts";
+import type { ApiStatus, OperatorState, Planned } from "./status-form.ts";
 
 /** A validator's statement, and whether its proof was found valid. */
 export type Claim<T> =
@@ -293,72 +292,24 @@ export interface GenesisRecord {
   readonly zones?: readonly string[] | undefined;
 }
 
-/** The part of the status that the planner reads back: its only persistent state. */
-export interface PlannerState {
-  readonly seats: readonly SeatMemory[];
-  /** Lost identities and those that are waited for, by name. */
-  readonly lost: readonly LostIdentity[];
-  /** The newest epoch ever seen certified; a view of the chain with an older one is outdated. */
-  readonly epoch: number;
-  /** The last transaction that the chain refused. */
-  readonly refused: RefusedTransaction | undefined;
-  /** The trial under way, or the last that ended; absent when there was none. */
-  readonly canary?: CanaryTrial | undefined;
-  /** Revision of all pods that are in no rollout. Absent: the spec's. */
-  readonly revision?: string | undefined;
-  /** The blue-green rollout under way; absent when there is none. */
-  readonly rollout?: GreenRollout | undefined;
-  /** The last rollout that was rolled back, kept while the spec still asks for its revision. */
-  readonly failedRollout?: FailedRollout | undefined;
+/**
+ * The part of the status that the planner reads back: its only persistent state. A view of the chain that is older than
+ * `epoch` is outdated. `revision` is that of all pods that are in no rollout; absent: the spec's.
+ */
+export interface PlannerState extends OperatorState {
   /** `Turn.nextAt` of the last plan. */
   readonly turnAt?: number | undefined;
 }
 
-/** Progress of a canary trial. */
-export interface CanaryTrial {
-  /** `DesiredCanary.trial`. */
-  readonly trial: string;
-  /** `DesiredCanary.terms` that the tallies were made under. */
-  readonly terms: string;
-  /** Seats that have the overrides; written before any of them is restarted. */
-  readonly seats: readonly string[];
-  /** When they were chosen, or could start again, ms since the Unix epoch; 0 during an interruption. */
-  readonly chosenAt: number;
-  /** When all of them were first seen voting with the overrides, ms since the Unix epoch. */
-  readonly since: number | undefined;
-  /** Since when the trial is interrupted, ms since the Unix epoch; absent while it is not. */
-  readonly idleSince?: number | undefined;
-  /** End of the newest window counted, ms since the Unix epoch; 0 when there is none. */
-  readonly countedUntil: number;
-  readonly tallies: readonly Tally[];
-  /** Undefined while the trial goes on. */
-  readonly outcome: CanaryOutcome | undefined;
-}
+/** Progress of a trial. `seats` are written before any of them is restarted; `chosenAt` is 0 during an interruption. */
+export type CanaryTrial = NonNullable<OperatorState["canary"]>;
 
-export interface CanaryOutcome {
-  readonly kind: Verdict["kind"];
-  /** A sentence, with the numbers. */
-  readonly message: string;
-  /** ms since the Unix epoch. */
-  readonly at: number;
-}
+export type CanaryOutcome = NonNullable<CanaryTrial["outcome"]>;
 
-export interface SeatMemory {
-  readonly seat: string;
-  /** The highest generation handed out. Written before anything is created under it. */
-  readonly generation: number;
-  /** Whether its volume was seen; a volume of this name is never created again. */
-  readonly volumeSeen: boolean;
-  /** The highest generation that was seen in the validator set. */
-  readonly seatedGeneration?: number | undefined;
-}
+/** `generation` is written before anything is created under it. */
+export type SeatMemory = OperatorState["seats"][number];
 
-export interface LostIdentity {
-  readonly identity: string;
-  /** ms since the Unix epoch. */
-  readonly since: number;
-  readonly reason: LossReason;
-}
+export type LostIdentity = OperatorState["lost"][number];
 
 export type LossReason =
   | "volume-gone"
@@ -372,45 +323,16 @@ export type LossReason =
   /** A green of a rollout that went back: its release may have corrupted its state. */
   | "rolled-back";
 
-export interface RefusedTransaction {
-  readonly id: string;
-  /** Epoch of the transaction. Until it ends, the transaction could still be granted if it is submitted again. */
-  readonly epoch: number;
-  /** Identities that are kept until then. */
-  readonly identities: readonly string[];
-  readonly reason: string;
-  /** ms since the Unix epoch. */
-  readonly at: number;
-  /** Generation of the spec when the transaction was refused; a new generation repeats the request. */
-  readonly generation: number;
-}
+/**
+ * Until its epoch ends, the transaction could still be granted if it is submitted again, so its identities are kept. A
+ * new generation of the spec repeats the request.
+ */
+export type RefusedTransaction = NonNullable<OperatorState["refused"]>;
 
-export type ConditionType =
-  | "Ready"
-  | "Progressing"
-  | "GenesisMatches"
-  | "Degraded"
-  | "PlacementSatisfied"
-  | "QuorumAvailable"
-  | "RolloutHealthy"
-  | "EvictionAllowed"
-  | "ZonesAvailable"
-  | "GatewaysAvailable"
-  | "CapacitySufficient"
-  | "CheckpointFresh";
+export type ConditionType = Condition["type"];
 
 /** A condition as in the Kubernetes API. */
-export interface Condition {
-  readonly type: ConditionType;
-  readonly status: "True" | "False" | "Unknown";
-  /** One word in CamelCase. */
-  readonly reason: string;
-  /** A sentence that a person can act on. */
-  readonly message: string;
-  readonly observedGeneration: number;
-  /** RFC 3339, seconds. */
-  readonly lastTransitionTime: string;
-}
+export type Condition = Planned<ApiStatus["conditions"][number]>;
 
 export interface Snapshot {
   /** The ValidatorSwarm object. */

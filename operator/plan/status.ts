@@ -15,28 +15,17 @@ import { refusalOf } from "./disruption/lock.ts";
 import { type Turn, turnOf } from "./disruption/turns.ts";
 import { describeConviction, seatConvicted } from "./membership/equivocator-key-replacement.ts";
 import { waitForOtherSites } from "./membership/repair.ts";
-import type { Condition, ConditionType, PlannerState, SeatMemory, SetMember } from "./observed-state-types.ts";
+import type { Condition, ConditionType, PlannerState, SeatMemory } from "./observed-state-types.ts";
 import { byZone, faultPower, powerOf, regionPowers } from "./placement.ts";
 import { type CanaryStatus, describeCanary, nextTrial, outcomeReason, trialOf } from "./rollout/canary.ts";
 import { describeSites, describeStanding, type SiteStatus } from "./sites.ts";
+import type { ApiStatus, Planned } from "./status-form.ts";
 import type { Decision, Topic } from "./sub-planner-decision-types.ts";
 import { formatTime } from "./time.ts";
 
-export interface SeatStatus extends Pick<SetMember, "reputation"> {
+/** `identity` holds the seat, or is to take it. */
+export interface SeatStatus extends Omit<Planned<ApiStatus["seats"][number]>, "name"> {
   readonly seat: string;
-  readonly region: string;
-  /** For a seat that runs elsewhere: its site, or "" if it has none. */
-  readonly runBy?: string;
-  /** Power in the current set; 0 when the seat is not in it. */
-  readonly power: number;
-  /** The identity that holds the seat, or is to take it; "" when there is none. */
-  readonly identity: string;
-  /** Generation of that identity; 0 when there is none. */
-  readonly generation: number;
-  readonly role: "validator" | "learner" | "none";
-  readonly voting: "yes" | "no" | "unknown";
-  /** When the identity is given up unless it comes back, RFC 3339; undefined when no countdown runs. */
-  readonly replacedAt: string | undefined;
 }
 
 export interface SwarmStatus {

@@ -1,6 +1,5 @@
-/** The planner's state of a blue-green rollout, written to the status before any action for it. */
-import type { Tally } from "../../analysis/promote-or-abort-verdict.ts";
 import { identityName } from "../desired-state.ts";
+import type { OperatorState } from "../status-form.ts";
 
 export type RolloutStage =
   /** Greens are created, admitted as learners, and catch up. */
@@ -18,93 +17,29 @@ export type RolloutStage =
   /** Greens with more than F power are down with the new revision: they run the former one, on their own volumes. */
   | "Recovering";
 
-/** A seat's two identities, by generation. */
-export interface BlueGreenPair {
-  readonly seat: string;
-  /** Generation of the last holder that was not a green. */
-  readonly blue: number;
-  readonly green: number;
-  /**
-   * Set once a successor has taken the seat from the green. The chain lets a seat return only to the keys that it had
-   * last, so a rollback needs a new identity.
-   */
-  readonly blueIneligible?: boolean | undefined;
-}
+/**
+ * A seat's two identities, by generation. `blue` is the last holder that was not a green. Once a successor has taken
+ * the seat from the green, it is `blueIneligible`: the chain lets a seat return only to the keys that it had last, so a
+ * rollback needs a new identity.
+ */
+export type BlueGreenPair = GreenRollout["seats"][number];
 
-export interface Failure {
-  /** One word in CamelCase. */
-  readonly reason: string;
-  readonly message: string;
-  /** ms since the Unix epoch. */
-  readonly at: number;
-  /** Whether the release is tried again, because it is not at fault. */
-  readonly retryable: boolean;
-  /** Number of seats that greens held at that time. */
-  readonly moved: number;
-}
+export type Failure = NonNullable<GreenRollout["failure"]>;
 
-/** A green that is silent, behind or unreported, and since when, ms since the Unix epoch. */
-export interface UnhealthyGreen {
-  readonly identity: string;
-  readonly reason: "behind" | "silent" | "unreported";
-  readonly since: number;
-  /** Height at which a green that is behind has stood since then. */
-  readonly height?: number | undefined;
-}
+/** A green that is silent, behind or unreported. One that has caught up once is expected to keep up. */
+export type UnhealthyGreen = GreenRollout["unhealthy"][number];
 
 /** The minimum that every green had proven when the promotion began. */
-export interface ShadowEvidence {
-  readonly blocks: number;
-  readonly payments: number;
-}
+export type ShadowEvidence = NonNullable<GreenRollout["evidence"]>;
 
-export interface GreenRollout {
-  /** Revision of the blues, and of every other pod during the rollout. */
-  readonly from: string;
-  /** Revision of the greens. */
-  readonly to: string;
-  readonly stage: RolloutStage;
-  /** When the stage began, ms since the Unix epoch. */
-  readonly since: number;
-  /** When the rollout began, ms since the Unix epoch. */
-  readonly startedAt: number;
-  /** Since when the swarm hibernates or is paused, ms since the Unix epoch; absent while it does not. */
-  readonly idleSince?: number | undefined;
-  /** Since when a person has paused the rollout, ms since the Unix epoch; absent while it goes on. */
-  readonly heldSince?: number | undefined;
-  /** Since when the promotion has waited for gateways, ms since the Unix epoch; absent while it does not. */
-  readonly gatewaysSince?: number | undefined;
-  readonly seats: readonly BlueGreenPair[];
-  /** Greens that have caught up once; from then on they are expected to keep up. */
-  readonly caughtUp: readonly string[];
-  readonly unhealthy: readonly UnhealthyGreen[];
-  /** Whether the promotion is approved, by a person or because the spec asks for no approval. */
-  readonly approved: boolean;
-  /** The command present when the rollout began, with its time: it was meant for an earlier rollout. */
-  readonly before: string;
-  readonly evidence: ShadowEvidence | undefined;
-  /** Measurements since the last step, for the analysis of the promotion. */
-  readonly step: StepTrial | undefined;
-  /** Why the rollout is being rolled back; undefined while it proceeds. */
-  readonly failure: Failure | undefined;
-}
+/** Every pod but the greens runs `from`. The command in `before` was meant for an earlier rollout. */
+export type GreenRollout = NonNullable<OperatorState["rollout"]>;
 
 /** Comparison of the seats that greens hold with the others, since the last step. */
-export interface StepTrial {
-  readonly moved: readonly string[];
-  /** ms since the Unix epoch. */
-  readonly since: number;
-  /** End of the newest window counted, ms since the Unix epoch. */
-  readonly countedUntil: number;
-  readonly tallies: readonly Tally[];
-}
+export type StepTrial = NonNullable<GreenRollout["step"]>;
 
 /** A revision that failed, and is not tried again while the spec asks for it. */
-export interface FailedRollout extends Failure {
-  readonly revision: string;
-  /** When blues held all seats again, ms since the Unix epoch. */
-  readonly endedAt: number;
-}
+export type FailedRollout = NonNullable<OperatorState["failedRollout"]>;
 
 /** The part of the planner's state that holds the current rollout. */
 interface RolloutMemory {

@@ -10,6 +10,7 @@ import type { DesiredCanary } from "../desired-state.ts";
 import { describeWindowWait } from "../disruption/maintenance-windows.ts";
 import type { CanaryOutcome, CanaryTrial } from "../observed-state-types.ts";
 import { regionPower } from "../placement.ts";
+import type { ApiStatus, Planned } from "../status-form.ts";
 import { type Decision, wait } from "../sub-planner-decision-types.ts";
 import { formatTime } from "../time.ts";
 
@@ -279,18 +280,8 @@ function addNewWindows({ snapshot }: Facts, canary: DesiredCanary, trial: Canary
 }
 
 /** User-facing status of a canary. */
-export interface CanaryStatus {
-  readonly stage: "Waiting" | "Starting" | "Watching" | "Promoted" | "Aborted" | "Inconclusive";
-  readonly seats: readonly string[];
-  readonly revision: string;
-  /** ms since the Unix epoch; undefined until all canary seats vote. */
-  readonly since: number | undefined;
-  readonly until: number | undefined;
+export interface CanaryStatus extends Omit<Planned<ApiStatus["canary"]>, "analysis"> {
   readonly verdict: Verdict;
-  /** The verdict in a sentence. */
-  readonly message: string;
-  /** A sentence; "" when nothing is waited for. */
-  readonly waitingFor: string;
 }
 
 /** Describes the canary; undefined when the spec asks for none. `trial` is the result of `nextTrial`. */

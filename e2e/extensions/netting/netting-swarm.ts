@@ -1,84 +1,46 @@
-/** Four validators, a writer for each of three banks, a second gateway of the first, and a group with its agent. */
-import { randomUUID } from "node:crypto";
-import { readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
-import { setTimeout as delay } from "node:timers/promises";
+/** Three banks in the netting group "retail": its commands, its payments and its agent. */
+import assert from "node:assert/strict";
+import { hash, randomUUID } from "node:crypto";
 import { expect } from "vitest";
-import { uuidToBytes } from "../../../gateway/iso20022/uetr.ts";
 import { type TestPayment, writeFile } from "../../../gateway/testing/pacs008-fixtures.ts";
-import { ed25519Signer } from "../../../lib/keys/ed25519.ts";
 import { hpkePublicKey } from "../../../lib/keys/hpke.ts";
-import { withScaledTimeout } from "../../../lib/testing/cpu-speed-clock.ts";
 import type { AgentSettings } from "../../../netting/config.ts";
-import type { ProverPaths } from "../../../netting/prover-process.ts";
-import { startAgentProcess } from "../../../netting/testing/agent-process.ts";
-import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
-import {
-  buildMessage,
-  creditTransfer,
-  messageKey,
-  recordLength,
-  writeRecord,
-} from "../../../protocol/codec/payment-message.ts";
-import type { Digest } from "../../../protocol/consensus/types.ts";
-import {
-  buildInstitutionTransaction,
-  buildProposalTransaction,
-} from "../../../protocol/ledger/governance/transaction.ts";
-import { receiptOf } from "../../../protocol/ledger/payments/receipt-codes.ts";
+import { base64, keyNamed } from "../../../protocol/ledger/testing/netting.ts";
 import { decodeGroups } from "../../../protocol/netting/group.ts";
-import { GetMessageResponse_State } from "../../../protocol/proto/validator/v1/validator_pb.js";
-import { banks, type Swarm, seedOf, startSwarm } from "../../faults/attacks/mtls-swarm-fixture.ts";
-import { type Entry, openBank } from "../../payments/gateways/bank-client.ts";
+import type { Bank } from "../../../testkit/bank.ts";
+import { lazy, useSwarm } from "../../../testkit/scenario.ts";
+import { commandLine } from "../../../testkit/swarm/command-line.ts";
+import { govern, oneGovernor } from "../../../testkit/swarm/governance.ts";
+import type { Pod } from "../../../testkit/swarm/pods.ts";
+import { reservePorts } from "../../../testkit/swarm/ports.ts";
+import { banks, threeBanks } from "../../../testkit/swarm/three-banks.ts";
+import type { Swarm, SwarmOptions } from "../../../testkit/swarm.ts";
+import { eventually } from "../../../testkit/wait.ts";
 
-export const bics = Object.values(banks);
+export const agentPort = (await reservePorts()).base;
+export const writerPort = (bank: number) => agentPort + 1 + bank;
 /** Each bank's, in cents. */
 export const prefunding = 50_000_000_000;
-const group = "retail";
-type Defer = (cleanup: () => unknown) => void;
+export const genesis = { ...threeBanks().genesis, governance: oneGovernor };
 
-/** Repeats the check until it passes. */
-export async function eventually<Result>(check: () => Promise<Result>, timeoutMs = 60_000): Promise<Result> {
-  let failure: unknown;
-  const over = new AbortController();
-  const repeat = async () => {
-    for (; ; await delay(250, undefined, over))
-      try {
-        return await check();
-      } catch (error) {
-        failure = error;
-      }
-  };
-  return withScaledTimeout(timeoutMs, () => String(failure), repeat()).finally(() => over.abort());
-}
-
-export const payment = (to: number, amount: string) => ({ uetr: randomUUID(), creditorAgent: bics[to]!, amount });
+export const payment = (to: number, amount: string) => ({ uetr: randomUUID(), creditorAgent: banks[to]!, amount });
+export type Payment = ReturnType<typeof payment>;
 
 export function fileOf(from: number, payments: readonly TestPayment[], route: "netted" | "ordinary" = "netted") {
   const file = writeFile({
     messageId: randomUUID().slice(0, 18),
     creationTime: new Date().toISOString(),
-    instructingAgent: bics[from]!,
-    payments: payments.map((each) => ({ debtorAgent: bics[from]!, ...each })),
+    instructingAgent: banks[from]!,
+    payments: payments.map((each) => ({ debtorAgent: banks[from]!, ...each })),
   });
-  return route === "netted" ? file.replace("</SttlmMtd>", `$&<ClrSys><Prtry>NG/${group}</Prtry></ClrSys>`) : file;
+  return route === "netted" ? file.replace("</SttlmMtd>", "$&<ClrSys><Prtry>NG/retail</Prtry></ClrSys>") : file;
 }
 
-/** `gateway`: its index. The last one is the first bank's second. */
-function clientOf({ target, gateways }: Swarm, gateway: number, defer: Defer) {
-  const bank = openBank(target.ca, Object.values(target.certificates)[gateway % 3]!, "application/json");
-  defer(bank.close);
-  const send = (path: string, file?: string) => bank.send(gateways[gateway]!.clients, path, file);
-  /** Retries as a bank does. */
-  const ask = (path: string, file?: string) =>
-    eventually(async () => {
-      const response = await send(path, file);
-      expect([429, 503], response.body.slice(0, 300)).not.toContain(response.status);
-      return response;
-    });
+export function clientOf(bank: Bank) {
   /** Returns each payment's reason or status; without a report, the HTTP status. */
   async function outcomes(path: string, file?: string): Promise<string> {
-    const { status, payments } = JSON.parse((await ask(path, file)).body);
+    const { body } = await bank.send(path, { headers: { accept: "application/json" }, ...(file && { body: file }) });
+    const { status, payments } = JSON.parse(body);
     const listed = payments?.map(
       (one: { status: string; reason?: { code: string } }) => one.reason?.code ?? one.status,
     );
@@ -86,147 +48,108 @@ function clientOf({ target, gateways }: Swarm, gateway: number, defer: Defer) {
   }
   const status = ({ uetr }: TestPayment) => outcomes(`/payments/${uetr}`);
   return {
-    send,
-    ask,
+    bank,
     status,
     pay: (file: string) => outcomes("/iso20022", file),
-    reaches: (one: TestPayment, wanted: string, timeoutMs?: number) =>
-      eventually(async () => expect(await status(one)).toBe(wanted), timeoutMs),
-    /** Yields the entries of the netting feed up to now. */
-    async *feed(): AsyncGenerator<Entry & { kind: string; messageId: string }> {
-      for (let from = "0"; ; ) {
-        const { body } = await ask(`/institutions/${bics[gateway % 3]}/netting?limit=8&from=${from}`);
-        const entries = body.split("\n").flatMap((line) => (line ? JSON.parse(line) : []));
-        if (entries.length === 0) return;
-        yield* entries;
-        from = entries.at(-1).cursor;
-      }
-    },
+    reaches: (one: TestPayment, wanted: string, ms?: number) =>
+      eventually(async () => expect(await status(one)).toBe(wanted), ms),
+    feed: async (kind: string) => (await bank.feed("netting")).filter((entry) => entry.kind === kind),
   };
 }
 
-/** Submits an ordinary payment of the first bank, as a validator that withheld it could. Returns its receipt's name. */
-async function submitWithheld(
-  { validators: [validator] }: Swarm,
-  one: ReturnType<typeof payment>,
-  fencingToken: number,
-) {
-  const { chainId, expiryWindow } = await validator!.getDirectory({});
-  const [uetr, record] = [uuidToBytes(one.uetr), new Uint8Array(recordLength)];
-  const valueDate = Number(new Date().toISOString().slice(0, 10).replaceAll("-", ""));
-  const transfer = {
-    debtor: 0,
-    creditor: bics.indexOf(one.creditorAgent),
-    amount: Number(one.amount.replace(".", "")),
-  };
-  writeRecord(record, 0, { ...transfer, uetr, currency: 978, valueDate, commitment: new Uint8Array(24) });
-  const fields = {
-    ...{ kind: creditTransfer, institution: 0, zone: 0, atomic: false, fencingToken, privateRoot: new Uint8Array(32) },
-    messageKey: messageKey(randomUUID()),
-    chainId: toHex(chainId) as Digest,
-    // The longest that any gateway can be configured for.
-    expiry: Date.now() + Math.floor(0.9 * Number(expiryWindow)),
-  };
-  await validator!.submit({ message: buildMessage(fields, record, ed25519Signer(seedOf(bics[0]!)).sign) });
-  return eventually(async () => {
-    const { state, reason } = await validator!.getPayment({ institution: 0, uetr });
-    expect(state).toBe(GetMessageResponse_State.SETTLED);
-    return receiptOf(reason)?.name;
-  });
-}
-
-async function openGroup({ validators, admins }: Swarm, address: string, prover: ProverPaths | undefined) {
-  const validator = validators[0]!;
-  const chainId = toHex((await validator.getDirectory({})).chainId) as Digest;
-  const signerOf = (name: string) => {
-    const { publicKey, sign } = ed25519Signer(seedOf(name));
-    return { key: toHex(publicKey), sign };
-  };
-  const terms = {
-    members: bics.map((bic) => ({ bic, paymentLimit: 2 * prefunding, cycleLimit: 2 * prefunding })),
-    noticeSeconds: 4,
-    ...(prover && { verifyingKey: readFileSync(join(prover.keys, "verifying.key"), "base64") }),
-  };
-  const auditorKey = Buffer.from(await hpkePublicKey(seedOf("auditor"))).toString("base64");
-  const agent = { key: signerOf("agent").key, address };
-  const action = { kind: "open-netting-group", group, currency: "EUR", agent, auditorKey, terms } as const;
-  const expiresAt = Date.now() + 3_600_000;
-  const opening = buildProposalTransaction(chainId, "governance", { action, expiresAt, nonce: 0 }, [
-    signerOf("governance"),
-  ]);
-  await admins[0]!.submitGovernance({ transaction: opening.bytes });
-  const state = async () => decodeGroups((await validator.getNetting({})).groups)![0]!;
-  async function order(
-    member: number,
-    what: { kind: "prefund-netting"; amount: number } | { kind: "give-netting-notice"; withdraw: number },
-  ) {
-    const { bic, sequence } = (await state()).members[member]!;
-    const { bytes } = buildInstitutionTransaction(
-      chainId,
-      { ...what, group, bic, sequence, expiresAt },
-      signerOf(bic).sign,
-    );
-    await validator.submitNetting({ transaction: bytes });
-    await eventually(async () => expect((await state()).members[member]!.sequence).toBeGreaterThan(sequence));
-  }
-  await eventually(async () => expect((await state()).members.filter(({ writer }) => writer)).toHaveLength(3));
-  await Promise.all(bics.map((_, member) => order(member, { kind: "prefund-netting", amount: prefunding })));
-  return { state, order };
-}
-
-/** Uses 30 ports. */
-export async function startNettingSwarm(
-  directory: string,
-  portBase: number,
-  defer: Defer,
-  prover?: ProverPaths,
-  webhook: (bic: string) => object | undefined = () => undefined,
-) {
-  const [writerPort, agentPort] = [portBase + 25, portBase + 29];
-  const swarm = await startSwarm(directory, portBase, ["banks", "banks", "banks", "delegate"], {
-    webhook,
-    gateway: (config, index) => ({
-      ...config,
-      institutions: [config.institutions[index % 3]],
-      netting: index < 3 ? { port: writerPort + index } : { writerUrl: `https://127.0.0.1:${writerPort}` },
-    }),
-  });
-  defer(swarm.close);
-  const key = join(directory, "agent.key");
-  writeFileSync(key, toHex(seedOf("agent")));
-  const settings = {
-    group,
-    key,
-    dataDir: join(directory, "agent"),
-    listen: { host: "127.0.0.1", port: agentPort },
-    metricsPort: agentPort - 1,
-    validators: swarm.urls.map((url) => ({ seat: url, url })),
-    tls: swarm.tls,
-    prover,
-  };
-  const client = (gateway: number) => clientOf(swarm, gateway, defer);
+/** Saves the key files that commands need. `tls`: the certificate with which they call the validators. */
+export async function groupOf(swarm: Swarm, tls = swarm.tlsFiles) {
+  const { save, run } = commandLine(swarm.cluster);
+  const { settlement } = swarm.validator(0);
+  const seeds = await swarm.seeds();
+  for (const bic of banks) save(`${bic}.key`, seeds.get(bic)!);
+  save("trail.key", hash("sha256", "auditor"));
+  save("trail.pub", base64(await hpkePublicKey(hash("sha256", "auditor", "buffer"))));
+  const urls = swarm.validators().map(({ url }) => url);
+  const access = `--validator ${urls.join(" ")} --cert ${tls.cert} --key ${tls.key} --ca ${tls.ca}`;
+  const call = (line: string) => run(`swarm netting ${line} ${access}`);
+  const decide = async (line: string) => govern(swarm, await run(`swarm netting ${line}`));
   return {
-    ...swarm,
-    ...(await openGroup(swarm, `https://127.0.0.1:${agentPort}`, prover)),
-    writerPort,
-    submitWithheld: submitWithheld.bind(undefined, swarm),
-    clients: [client(0), client(1), client(2)] as const,
-    replica: client(3),
-    account: async (institution: number) => (await swarm.validators[0]!.getAccounts({ institution })).accounts[0]!,
+    save,
+    run,
+    access,
+    call,
+    decide,
+    /** `limits`: of a member's payments and cycles, as `PAYMENT:CYCLE`. */
+    open(agentKey: string, limits: string, options: string) {
+      const parties = `--agent https://127.0.0.1:${agentPort} --agent-key ${agentKey} --auditor-key trail.pub`;
+      const members = banks.map((bic) => `${bic}:${limits}`).join(" ");
+      return decide(`open retail --currency EUR ${parties} --member ${members} ${options}`);
+    },
+    order: (bank: number, line: string) => call(`${line} --as ${banks[bank]} --sign ${banks[bank]}.key`),
+    state: async () => decodeGroups((await settlement.getNetting({})).groups)![0]!,
+    account: async (institution: number) => (await settlement.getAccounts({ institution })).accounts[0]!,
+  };
+}
+
+function agentOf(pod: Pod, settings: Partial<AgentSettings>) {
+  /** Lines of earlier processes. */
+  let skipped = 0;
+  /** Returns the running process's first such event, past or future. */
+  const until = (name: string, cycle?: number) =>
+    eventually(() => {
+      const lines = pod.logs().slice(skipped);
+      const events = lines.filter((line) => line.startsWith("{")).map((line) => JSON.parse(line));
+      const found = events.find((each) => each.event === name && each.cycle === cycle);
+      assert(found, `the agent does not log ${name}`);
+      return found;
+    }, 180_000);
+  return {
+    pod,
+    until,
+    cutOff: () => pod.signal("SIGUSR2"),
     /** Resolves once the agent has accepted that many entries that have not settled. */
-    agentHolds: (count: number, timeoutMs?: number) =>
-      eventually(async () => {
-        const text = await (await fetch(`http://127.0.0.1:${settings.metricsPort}/metrics`)).text();
-        const values = text.matchAll(/^swarm_netting_unsettled_payments\S* (\d+)/gm);
-        expect(values.reduce((sum, [, value]) => sum + Number(value), 0)).toBe(count);
-      }, timeoutMs),
-    async startAgent(more: Partial<AgentSettings>) {
-      const agent = startAgentProcess({ folder: directory, settings: { ...settings, ...more } });
-      defer(() => agent.stop("SIGKILL"));
-      await agent.until("following");
-      const until: typeof agent.until = (event, matches) =>
-        withScaledTimeout(180_000, () => `the agent does not log ${event}`, agent.until(event, matches));
-      return { ...agent, until };
+    holds: (count: number, ms?: number) =>
+      eventually(async () => expect(await pod.metric("swarm_netting_unsettled_payments")).toBe(count), ms),
+    /** Releases the pod. By default, a cycle starts only on `cutOff`. */
+    async start(cycleSeconds = 86_400) {
+      settings.cycleSeconds = cycleSeconds;
+      skipped = pod.logs().length;
+      await pod.release();
+      await until("following");
     },
   };
+}
+
+/** Gives each bank a writer of its own, as at its site. The fourth gateway is the first bank's, and the delegate. */
+const separateWriters: NonNullable<SwarmOptions["configure"]> = ({ name }, config) => {
+  const ordinal = Number(name.at(-1));
+  const own = { ...config, institutions: [config.institutions[ordinal % 3]], webhookLease: undefined };
+  if (ordinal === 3) return { ...own, netting: { writerUrl: `https://127.0.0.1:${writerPort(0)}` } };
+  return { ...own, netting: { port: writerPort(ordinal) }, delegateKeyFile: undefined };
+};
+
+/** Shares a swarm with a prefunded group. `institutions`: of `spec.gateway`. */
+export function useNettingSwarm(prover?: AgentSettings["prover"], institutions: readonly object[] = []) {
+  const settings = { prover, cycleSeconds: 86_400, coSignSeconds: 5 };
+  const spec = { genesis, gateway: { replicas: 4, institutions }, archive: null, consensus: null };
+  const shared = useSwarm("quickstart", spec, {
+    configure(pod, config) {
+      if (pod.program === "netting") return { ...config, ...settings };
+      return pod.program === "gateway" ? separateWriters(pod, config) : config;
+    },
+  });
+  return lazy(async () => {
+    const swarm = await shared();
+    await swarm.objects.createSecret("retail-agent", { "agent.key": hash("sha256", "agent") });
+    await swarm.patchSpec({ nettingAgents: [{ group: "retail", keySecret: "retail-agent", port: agentPort }] });
+    const group = await groupOf(swarm);
+    const proofs = prover ? ` --verifying-key ${prover.keys}/verifying.key` : "";
+    await group.open(keyNamed("agent").key, "1000000000.00:1000000000.00", `--notice 4${proofs}`);
+    await eventually(async () => expect((await group.state()).members.filter(({ writer }) => writer)).toHaveLength(3));
+    await Promise.all(banks.map((_, bank) => group.order(bank, `prefund retail ${prefunding / 100}.00`)));
+    const agent = await eventually(() => {
+      const [pod] = swarm.pods("netting-agent");
+      assert(pod, "the agent has no pod");
+      return agentOf(pod, settings);
+    });
+    await agent.until("following");
+    const client = (ordinal: number) => clientOf(swarm.bank(banks[ordinal % 3]!).at(ordinal));
+    return { swarm, group, agent, clients: [client(0), client(1), client(2)] as const, replica: client(3) };
+  });
 }

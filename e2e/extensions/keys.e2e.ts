@@ -1,15 +1,11 @@
-/**
- * `npm run e2e:keys`: keys on a PKCS #11 token of SoftHSM2. Runs the commands of docs/operations/hardware-keys.md and every test
- * that needs a token, and measures signatures per second. Installs missing packages as root on Debian or Ubuntu.
- */
-import { spawnSync } from "node:child_process";
-import { mkdtempSync, rmSync, symlinkSync } from "node:fs";
-import { tmpdir } from "node:os";
+/** Keys on a PKCS #11 token of SoftHSM2: docs/operations/hardware-keys.md, and every test that needs a token. */
+import { symlinkSync } from "node:fs";
 import { delimiter, join } from "node:path";
-import { beforeAll } from "vitest";
+import { beforeAll, expect, onTestFinished } from "vitest";
 import { createKeyring } from "../../lib/keys/keyring.ts";
-import { createSoftHsm, softHsmModule, userPin } from "../../lib/keys/testing/softhsm.ts";
+import { createSoftHsm, softHsmModule } from "../../lib/keys/testing/softhsm.ts";
 import { runProcess } from "../../lib/testing/run-process.ts";
+import { temporaryFolder } from "../../lib/testing/temporary-folder.ts";
 import { runDocCommands } from "../../testkit/docs/command-runner.ts";
 import { install } from "../../testkit/programs.ts";
 import { scenario } from "../../testkit/scenario.ts";
@@ -18,66 +14,40 @@ const root = join(import.meta.dirname, "../..");
 
 beforeAll(() => void install("softhsm"));
 
-scenario("the documented commands work", testDocumentedCommands);
-scenario("the tests that need a token pass", runSoftHsmTests);
-scenario("signing speed", measureSigningRate);
-
-async function testDocumentedCommands(): Promise<string> {
+scenario("the documented commands work", async () => {
   const device = createSoftHsm();
-  const directory = mkdtempSync(join(tmpdir(), "hardware-keys-"));
+  onTestFinished(device.close);
+  const directory = temporaryFolder();
   symlinkSync(join(root, "cli/main.ts"), join(directory, "swarm"));
-  const PATH = [directory, process.env["PATH"]].join(delimiter);
-  try {
-    await runDocCommands("operations/hardware-keys.md#a-key-on-a-token", {
-      directory,
-      env: { ...process.env, ...device.env, PATH },
-    });
-    return "a token, a key, and its name in a key file";
-  } finally {
-    rmSync(directory, { recursive: true });
-    device.close();
-  }
-}
+  const env = { ...process.env, ...device.env, PATH: [directory, process.env["PATH"]].join(delimiter) };
+  await runDocCommands("operations/hardware-keys.md#a-key-on-a-token", { directory, env });
+});
 
-async function runSoftHsmTests(): Promise<string> {
-  const { code, stdout, stderr } = await runProcess(join(root, "node_modules/.bin/vitest"), ["run", "softhsm"], {
-    cwd: root,
-    env: { ...process.env, NO_COLOR: "1" },
-  });
-  if (code !== 0 || stdout.includes("skipped")) throw new Error(`${stdout}\n${stderr}`);
-  return /Tests .*/.exec(stdout)?.[0] ?? "";
-}
+scenario("the tests that need a token pass", async () => {
+  const options = { cwd: root, env: { ...process.env, NO_COLOR: "1" } };
+  const { code, stdout, stderr } = await runProcess(
+    join(root, "node_modules/.bin/vitest"),
+    ["run", "softhsm"],
+    options,
+  );
+  expect(code, stdout + stderr).toBe(0);
+  expect(stdout).not.toContain("skipped");
+  return /Tests .*/.exec(stdout)?.[0];
+});
 
-/** Measures signatures one after the other, ten at a time, and each with a new process. */
-async function measureSigningRate(): Promise<string> {
+scenario("signing speed", async () => {
+  const signatures = 2_000;
   const device = createSoftHsm();
+  onTestFinished(device.close);
   const keyring = createKeyring();
-  try {
-    device.addToken("bank");
-    device.addKey("bank", "pay", Buffer.alloc(32, 1));
-    const opened = await keyring.openArgument(
-      device.uri("bank", "pay").replace(/module-path=[^&]*/, `module-path=${softHsmModule}`),
-    );
-    if (opened.kind === "failed") throw new Error(opened.reason);
-    const bytes = new Uint8Array(32);
-    const rate = async (count: number, work: () => Promise<unknown>) => {
-      const began = performance.now();
-      for (let at = 0; at < count; at++) await work();
-      return (count / (performance.now() - began)) * 1_000;
-    };
-    const { sign } = opened.signer;
-    const single = await rate(2_000, () => sign(bytes));
-    const together = 10 * (await rate(200, () => Promise.all(Array.from({ length: 10 }, () => sign(bytes)))));
-    const login = ["--token-label", "bank", "--login", "--pin", userPin];
-    const processes = await rate(20, async () =>
-      spawnSync("pkcs11-tool", ["--module", softHsmModule, ...login, "--sign", "-m", "EDDSA", "--label", "pay"], {
-        input: bytes,
-      }),
-    );
-    const figures = [single, together, processes].map((each) => each.toFixed(0));
-    return `${figures[0]} signatures/s, ${figures[1]} with ten under way; ${figures[2]} with a process for each`;
-  } finally {
-    keyring.close();
-    device.close();
-  }
-}
+  onTestFinished(keyring.close);
+  device.addToken("bank");
+  device.addKey("bank", "pay", Buffer.alloc(32, 1));
+  // The device's own URI names a module that logs every call.
+  const uri = device.uri("bank", "pay").replace(/module-path=[^&]*/, `module-path=${softHsmModule}`);
+  const opened = await keyring.openArgument(uri);
+  if (opened.kind === "failed") throw new Error(opened.reason);
+  const began = performance.now();
+  for (let i = 0; i < signatures; i++) await opened.signer.sign(new Uint8Array(32));
+  return `${Math.round((1_000 * signatures) / (performance.now() - began))} signatures a second`;
+});

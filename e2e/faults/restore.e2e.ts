@@ -4,19 +4,14 @@ import { readFileSync } from "node:fs";
 import { DeleteObjectCommand, S3Client } from "@aws-sdk/client-s3";
 import { expect, onTestFinished } from "vitest";
 import { trustGenesis, verifyOffline } from "../../client/trusted-chain.ts";
-import type { EmbeddedCluster } from "../../devnet/embedded-cluster.ts";
 import { startLoad } from "../../devnet/load/load-generator.ts";
 import { scaledNow } from "../../lib/testing/cpu-speed-clock.ts";
-import { institutionKeys, operatorKeySecret } from "../../operator/objects/names.ts";
 import { chunkKey, decodeManifest, maxManifestBytes } from "../../protocol/checkpoint/manifest.ts";
 import { waitForBlocks } from "../../testkit/faults/load.ts";
 import { scenario, useLogDirectory } from "../../testkit/scenario.ts";
 import { type ObjectStoreServer, startObjectStore } from "../../testkit/servers/s3.ts";
 import { waitUntilReconciled } from "../../testkit/swarm/changes.ts";
-import { takeCheckpoint } from "../../testkit/swarm/checkpoints.ts";
-import { commandLine } from "../../testkit/swarm/command-line.ts";
-import { deriveManifest } from "../../testkit/swarm/manifests.ts";
-import { objectsOf } from "../../testkit/swarm/objects.ts";
+import { bucketOf, restoreSwarm, storeCredentials, takeCheckpoint } from "../../testkit/swarm/checkpoints.ts";
 import type { Validator } from "../../testkit/swarm/pods.ts";
 import { reservePorts } from "../../testkit/swarm/ports.ts";
 import { type Swarm, startSwarm } from "../../testkit/swarm.ts";
@@ -27,10 +22,7 @@ import { minPaymentsPerSecond, validatorsOnly } from "./bounds.ts";
 const spec = { ...validatorsOnly, consensus: { checkpointInterval: 20 } };
 const paymentsPerMessage = 400;
 const bucket = "ledger";
-const credentialsSecret = "store-keys";
 const storeDirectory = useLogDirectory("restore-store-");
-
-const bucketOf = ({ endpoint, region }: ObjectStoreServer) => ({ bucket, endpoint, region, credentialsSecret });
 
 /** Returns the cents in the account that a load debits. */
 async function payerBalance({ settlement }: Validator): Promise<number> {
@@ -40,16 +32,16 @@ async function payerBalance({ settlement }: Validator): Promise<number> {
 
 /** Returns what survives the loss of the swarm. */
 async function backUpUnderLoad(server: ObjectStoreServer) {
-  await using swarm = await startSwarm("quickstart", spec);
-  await swarm.objects.createSecret(credentialsSecret, server.credentials);
+  await using swarm = await startSwarm("quickstart", spec, { prepare: storeCredentials(server) });
   const opening = await payerBalance(swarm.validator(0));
   const load = await startLoad(swarm, 300, paymentsPerMessage);
   onTestFinished(load.stop);
   const began = scaledNow();
   const sendUntil = (messages: number) => eventually(() => expect(load.acknowledged.size).toBeGreaterThan(messages));
   await sendUntil(30);
-  const s3 = { ...bucketOf(server), objectLock: { mode: "Compliance", days: 1 } };
-  const checkpoint = await takeCheckpoint(swarm, "before-disaster", { s3 });
+  const s3 = bucketOf(server, bucket);
+  const objectLock = { mode: "Compliance", days: 1 };
+  const checkpoint = await takeCheckpoint(swarm, "before-disaster", { s3: { ...s3, objectLock } });
   const { proof } = await swarm.validator(0).settlement.getProof({ institution: 0, uetr: load.series.uetr(0, 0) });
   // Payments after the checkpoint are lost with the volumes, acknowledged or not.
   await sendUntil(load.acknowledged.size + 15);
@@ -58,7 +50,7 @@ async function backUpUnderLoad(server: ObjectStoreServer) {
   await load.stop();
   const { settledHeight } = await swarm.validator(0).admin.getStatus({});
   const genesis = readFileSync(swarm.view.layout.genesis, "utf8");
-  return { checkpoint, load, opening, proof, genesis, settledHeight, seeds: await swarm.seeds() };
+  return { checkpoint, s3, load, opening, proof, genesis, settledHeight, seeds: await swarm.seeds() };
 }
 type Backup = Awaited<ReturnType<typeof backUpUnderLoad>>;
 
@@ -73,27 +65,6 @@ async function spoilChunks({ endpoint, region, credentials }: ObjectStoreServer,
   const client = new S3Client({ endpoint, region, credentials: { ...credentials }, forcePathStyle: true });
   await client.send(new DeleteObjectCommand({ Bucket: bucket, Key: chunks.at(-1) }));
   client.destroy();
-}
-
-/** Uses the three documented commands. The chain has no governance keys, so its operator's key signs. */
-function restore(server: ObjectStoreServer, { checkpoint, seeds, settledHeight }: Backup): Promise<Swarm> {
-  const restoreFrom = { s3: { ...bucketOf(server), manifest: checkpoint.manifest } };
-  const manifest = deriveManifest("quickstart", { ...spec, restoreFrom });
-  async function prepare(cluster: EmbeddedCluster): Promise<void> {
-    const { createSecret } = objectsOf(cluster);
-    const bankKeys = [...seeds].filter(([bic]) => bic !== "").map(([bic, seed]) => [`${bic}.hex`, seed]);
-    await createSecret(credentialsSecret, server.credentials);
-    await createSecret(operatorKeySecret("quickstart"), { key: seeds.get("") });
-    await createSecret(institutionKeys("quickstart"), Object.fromEntries(bankKeys));
-    const { save, run } = commandLine(cluster);
-    save("next.yaml", manifest);
-    save("checkpoint.json", checkpoint);
-    save("operator.hex", seeds.get("")!);
-    await run(`swarm found next.yaml --from checkpoint.json --settled-height ${settledHeight} > genesis.json`);
-    await run("swarm sign-recovery genesis.json --sign operator.hex > recovery.json");
-    await run("swarm join quickstart genesis.json --recovery recovery.json --yes");
-  }
-  return startSwarm(manifest, {}, { prepare });
 }
 
 /** Sends every message again, signed for the new chain. Returns how many were refused as duplicates. */
@@ -117,7 +88,7 @@ scenario("a swarm is restored from a locked checkpoint, and resent payments sett
   const backup = await backUpUnderLoad(server);
   await spoilChunks(server, backup.checkpoint.manifest!);
 
-  const swarm = await restore(server, backup);
+  const swarm = await restoreSwarm(spec, backup, { prepare: storeCredentials(server) });
   const restored = swarm
     .validators()
     .flatMap((each) => each.logs())

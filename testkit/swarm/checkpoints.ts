@@ -1,8 +1,34 @@
 import assert from "node:assert/strict";
-import { readCheckpointStatus } from "../../operator/api/swarm-checkpoint.ts";
+import type { EmbeddedCluster } from "../../devnet/embedded-cluster.ts";
+import { readCheckpointStatus, type SwarmCheckpointStatus } from "../../operator/api/swarm-checkpoint.ts";
 import { swarmCheckpoints } from "../../operator/kube/kinds.ts";
-import type { Swarm } from "../swarm.ts";
+import { institutionKeys, operatorKeySecret } from "../../operator/objects/names.ts";
+import type { ObjectStoreServer } from "../servers/s3.ts";
+import { type Swarm, type SwarmOptions, startSwarm } from "../swarm.ts";
 import { eventually } from "../wait.ts";
+import { commandLine } from "./command-line.ts";
+import { governorSeed } from "./governance.ts";
+import { deriveManifest } from "./manifests.ts";
+import { objectsOf } from "./objects.ts";
+
+/** What survives the loss of a swarm. `s3`: the checkpoint's bucket. */
+interface Backup {
+  readonly checkpoint: SwarmCheckpointStatus;
+  readonly s3: object;
+  readonly seeds: ReadonlyMap<string, string>;
+  readonly settledHeight: bigint;
+}
+
+const credentialsSecret = "store-keys";
+
+/** Returns a manifest's fields for a bucket. `storeCredentials` creates the Secret that they name. */
+export function bucketOf({ endpoint, region }: ObjectStoreServer, bucket: string) {
+  return { bucket, endpoint, region, credentialsSecret };
+}
+
+/** For `SwarmOptions.prepare`. */
+export const storeCredentials = (server: ObjectStoreServer) => (cluster: EmbeddedCluster) =>
+  objectsOf(cluster).createSecret(credentialsSecret, server.credentials);
 
 /** Creates a SwarmCheckpoint, and returns its status once it is verified. */
 export async function takeCheckpoint(swarm: Swarm, name: string, destination: object = { pvc: {} }) {
@@ -13,4 +39,26 @@ export async function takeCheckpoint(swarm: Swarm, name: string, destination: ob
     assert(status && verified?.status === "True", `${name} is not verified: ${JSON.stringify(status)}`);
     return status;
   }, 120_000);
+}
+
+/** Restores a patched quickstart with the three documented commands. `oneGovernor` signs, or else the operator. */
+export function restoreSwarm(spec: object, backup: Backup, options: SwarmOptions): Promise<Swarm> {
+  const { checkpoint, s3, seeds, settledHeight } = backup;
+  const restoreFrom = { s3: { ...s3, manifest: checkpoint.manifest } };
+  const manifest = deriveManifest("quickstart", { ...spec, restoreFrom });
+  async function prepare(cluster: EmbeddedCluster): Promise<void> {
+    await options.prepare?.(cluster);
+    const { createSecret } = objectsOf(cluster);
+    const bankKeys = [...seeds].filter(([bic]) => bic !== "").map(([bic, seed]) => [`${bic}.hex`, seed]);
+    await createSecret(operatorKeySecret("quickstart"), { key: seeds.get("") });
+    await createSecret(institutionKeys("quickstart"), Object.fromEntries(bankKeys));
+    const { save, run } = commandLine(cluster);
+    save("next.yaml", manifest);
+    save("checkpoint.json", checkpoint);
+    save("signer.hex", manifest.spec.genesis.governance.keys ? governorSeed : seeds.get("")!);
+    await run(`swarm found next.yaml --from checkpoint.json --settled-height ${settledHeight} > genesis.json`);
+    await run("swarm sign-recovery genesis.json --sign signer.hex > recovery.json");
+    await run("swarm join quickstart genesis.json --recovery recovery.json --yes");
+  }
+  return startSwarm(manifest, {}, { ...options, prepare });
 }

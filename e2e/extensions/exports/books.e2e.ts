@@ -1,4 +1,6 @@
-/** One swarm's life in all three sinks. The scenarios build on each other. `PAYMENTS` and `BLOCKS` shorten a trial. */
+/** One swarm's life in all three sinks. The test runs the exporters: it needs seven, and a manifest has four. */
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import { Code } from "@connectrpc/connect";
 import { beforeAll, expect } from "vitest";
 import { exportedChainOf } from "../../../exporter/chain.ts";
@@ -8,40 +10,83 @@ import { type ExporterProcess, startExporterProcess } from "../../../exporter/te
 import { forgeries } from "../../../exporter/testing/forgeries.ts";
 import { allocatorEnv } from "../../../operator/objects/pod.ts";
 import { peakResidentBytes } from "../../../testkit/process-stats.ts";
-import { scenario, useCleanup, useLogDirectory } from "../../../testkit/scenario.ts";
+import { scenario, step, useCleanup, useLogDirectory } from "../../../testkit/scenario.ts";
 import { type PostgresServer, startPostgres } from "../../../testkit/servers/postgres.ts";
+import { type ObjectStoreServer, startObjectStore } from "../../../testkit/servers/s3.ts";
+import { isLong, sized } from "../../../testkit/size.ts";
+import { bucketOf, restoreSwarm, storeCredentials, takeCheckpoint } from "../../../testkit/swarm/checkpoints.ts";
+import { govern, oneGovernor } from "../../../testkit/swarm/governance.ts";
+import { frankfurt, newYork } from "../../../testkit/swarm/manifests.ts";
+import { reservePorts } from "../../../testkit/swarm/ports.ts";
+import { banks, threeBanks } from "../../../testkit/swarm/three-banks.ts";
+import { type Swarm, type SwarmOptions, startSwarm } from "../../../testkit/swarm.ts";
+import { eventually } from "../../../testkit/wait.ts";
 import { bundleInto } from "../../../tools/image/bundle.ts";
-import { banks } from "../../faults/attacks/mtls-swarm-fixture.ts";
-import { type ArchivedSwarm, startArchivedSwarm } from "./archived-swarm.ts";
-import { startFabric } from "./fabric-harness.ts";
-import { startKafka } from "./kafka-harness.ts";
-import { eventually, govern, holdAndDecide, payments, settle, submit } from "./traffic.ts";
+import { type Fabric, startFabric } from "./fabric-harness.ts";
+import { type Kafka, startKafka } from "./kafka-harness.ts";
+import { holdAndDecide, payments, settle, submit } from "./traffic.ts";
 
-const total = Number(process.env["PAYMENTS"] ?? 1_000_000);
-const blocks = Number(process.env["BLOCKS"] ?? 4_200);
-const kills = 20;
-const ports = { swarm: 12_000, restored: 12_020, postgres: 12_040, kafka: 12_050, fabric: 12_060, exporters: 12_070 };
+/** The long run goes beyond the first era of 4,096 blocks. */
+const { total, blocks, kills } = sized({
+  usual: { total: 12_000, blocks: 0, kills: 6 },
+  long: { total: 1_000_000, blocks: 4_200, kills: 20 },
+});
+const { base } = await reservePorts();
+const ports = { store: base, postgres: base + 1, kafka: base + 10, fabric: base + 20, exporters: base + 30 };
 const podEnv = Object.fromEntries(allocatorEnv.map(({ name, value }) => [name, value]));
-const account = { institution: banks.payer, currency: "EUR" };
 
 const directory = useLogDirectory("books-");
 const defer = useCleanup();
-let swarm: ArchivedSwarm;
+let swarm: Swarm;
+let store: ObjectStoreServer;
 let postgres: PostgresServer;
-let kafka: Awaited<ReturnType<typeof startKafka>>;
-let fabric: Awaited<ReturnType<typeof startFabric>>;
+let kafka: Kafka;
+let fabric: Fabric;
 let sinks: { readonly settings: Partial<ExporterSettings>; readonly exporters: ExporterProcess[]; conflicts: number }[];
 /** Openings, fundings and withdrawals. The ledger counts the payments. */
-let otherBookings = Object.keys(banks).length;
+let otherBookings = banks.length;
+
+const spec = () => ({
+  genesis: { ...threeBanks({ [newYork]: { confirmInstant: true } }).genesis, governance: oneGovernor },
+  gateway: { replicas: 0 },
+  archive: {
+    destination: { pvc: null, s3: bucketOf(store, "archive") },
+    keys: bucketOf(store, "keys"),
+    intervalSeconds: 1,
+  },
+});
+
+/** Validators keep as little history as they can. */
+const optionsOf = (name: string): SwarmOptions => ({
+  directory: join(directory, name),
+  prepare: storeCredentials(store),
+  configure: ({ program }, config) => (program === "validator" ? { ...config, historyBytes: 64 << 20 } : config),
+});
+
+const genesis = () => readFileSync(swarm.view.layout.genesis, "utf8");
+const validatorSources = () => swarm.validators().map(({ name, url }) => ({ name, url }));
+function archiveSource() {
+  return { name: "archive", url: `https://localhost:${swarm.pods("archiver")[0]!.port("rpc")}`, archive: true };
+}
+
+const settingsOf = (sink: Partial<ExporterSettings>): ExporterSettings => ({
+  name: "books",
+  genesis: genesis(),
+  sources: [...validatorSources(), archiveSource()],
+  tls: swarm.tlsFiles,
+  restoredChainId: swarm.view.swarm.spec.restoreFrom && swarm.status()?.chainId,
+  ...sink,
+});
 
 function startExporter(sink: Partial<ExporterSettings>): ExporterProcess {
-  const exporter = startExporterProcess(directory, ports.exporters++, { ...swarm.settings, ...sink }, podEnv);
+  const exporter = startExporterProcess(directory, ports.exporters++, settingsOf(sink), podEnv);
   defer(() => exporter.stop("SIGKILL"));
   return exporter;
 }
 
 const inSchema = (schema: string) => ({ postgres: { secretFolder: postgres.secretFolder, schema } });
-const settledHeight = async () => Number((await swarm.status()).settledHeight);
+const status = () => swarm.validator(0).admin.getStatus({});
+const settledHeight = async () => Number((await status()).settledHeight);
 
 async function caughtUp(exporters = sinks.flatMap((sink) => sink.exporters)): Promise<void> {
   const top = await settledHeight();
@@ -55,12 +100,16 @@ async function postgresBooks(schema: string) {
   const sums = await postgres.query(`select bic, (100 * sum(net))::bigint as cents, sum(net) = balance as agrees
     from ${schema}.daily_totals join ${schema}.balances using (bic) group by bic, balance`);
   expect(sums.filter(({ agrees }) => !agrees)).toEqual([]);
-  return { ...counts, balances: Object.values(banks).map((bic) => BigInt(sums.find((row) => row.bic === bic).cents)) };
+  return { ...counts, balances: banks.map((bic) => BigInt(sums.find((row) => row.bic === bic).cents)) };
 }
 
 async function ledgerBooks(reversals = 0) {
-  const bookings = Number((await swarm.status()).settledPayments) + otherBookings + reversals;
-  return { bookings, reversals, balances: await swarm.balances(), duplicates: 0 };
+  const bookings = Number((await status()).settledPayments) + otherBookings + reversals;
+  const balances = await Array.fromAsync(banks.keys(), async (institution) => {
+    const { accounts } = await swarm.validator(0).settlement.getAccounts({ institution });
+    return accounts[0]!.balance;
+  });
+  return { bookings, reversals, balances, duplicates: 0 };
 }
 
 async function expectLedgerInAllSinks(reversals = 0): Promise<void> {
@@ -72,7 +121,7 @@ async function expectLedgerInAllSinks(reversals = 0): Promise<void> {
 
 /** Sends files, with a funding or withdrawal, holds, returns and rejected payments beside them. */
 async function trade(count: number, kind: "fund" | "withdraw"): Promise<void> {
-  await govern(swarm, { kind, ...account, amount: 1_000_000 });
+  await govern(swarm, { kind, institution: frankfurt, currency: "EUR", amount: "10000.00" });
   otherBookings += 1;
   async function sendFiles(): Promise<void> {
     for (let left = count / 2; left > 0; left -= 5_000) await settle(swarm, payments(Math.min(left, 5_000)));
@@ -85,28 +134,38 @@ async function trade(count: number, kind: "fund" | "withdraw"): Promise<void> {
 /** Sends single payments, which fill one block each, until the condition holds. */
 async function tickUntil(isDone: () => Promise<boolean>): Promise<void> {
   while (!(await isDone())) for (let i = 0; i < 100; i++) await submit(swarm, payments(1));
-  for (const admin of swarm.admins)
+  for (const { admin } of swarm.validators())
     await eventually(async () => expect((await admin.getStatus({})).queuedPayments).toBe(0));
   await settle(swarm, payments(1));
 }
 
+async function changeEpoch(checkpointInterval: number): Promise<void> {
+  const { epoch } = await status();
+  await swarm.patchSpec({ consensus: { checkpointInterval } });
+  await eventually(async () => expect((await status()).epoch).toBeGreaterThan(epoch));
+}
+
 beforeAll(async () => {
   await bundleInto(directory, ["exporter"]);
+  store = await startObjectStore(join(directory, "store"), ports.store);
+  defer(store.close);
+  for (const bucket of ["archive", "keys", "checkpoints"]) await store.createBucket(bucket, false);
   postgres = await startPostgres(ports.postgres);
   defer(postgres.close);
   kafka = await startKafka(directory, ports.kafka);
   defer(kafka.close);
-  swarm = await startArchivedSwarm(directory, ports.swarm);
+  swarm = await startSwarm("quickstart", spec(), optionsOf("first"));
   defer(swarm.close);
-  fabric = await startFabric(directory, ports.fabric, swarm.genesis);
+  fabric = await startFabric(directory, ports.fabric, genesis());
   defer(fabric.close);
 });
 
-scenario("each of 1,000 changed or omitted records of a validator's range is refused", async () => {
+const traded = step("each of 1,000 changed or omitted records of a validator's range is refused", async () => {
   await trade(200, "fund");
-  const [chain, top] = [exportedChainOf(swarm), await settledHeight()];
+  const chain = exportedChainOf({ genesis: genesis() });
+  const top = await settledHeight();
   const response = await eventually(async () => {
-    const answer = await swarm.validators[0]!.getBlockRange({ fromHeight: 1n });
+    const answer = await swarm.validator(0).settlement.getBlockRange({ fromHeight: 1n });
     const next = advance(undefined, answer, chain);
     expect(next.kind === "advanced" && next.after.height >= top).toBe(true);
     return answer;
@@ -117,99 +176,110 @@ scenario("each of 1,000 changed or omitted records of a validator's range is ref
     });
 });
 
-scenario("two exporters for each sink go on through 20 kills, an epoch change and a database crash", async () => {
-  sinks = [inSchema("swarm"), { kafka: kafka.settings("books") }, { fabric: fabric.settings }].map((settings) => {
-    return { settings, exporters: [startExporter(settings), startExporter(settings)], conflicts: 0 };
-  });
-  const { epoch } = await swarm.status();
-  for (let round = 0; round < kills; round++) {
-    const sink = sinks[round % sinks.length]!;
-    const read = (name: Parameters<ExporterProcess["metric"]>[0]) =>
-      Promise.all(sink.exporters.map(async ({ metric }) => (await metric(name)) ?? 0));
-    const before = await read("swarm_exporter_bookings_total");
-    const trading = trade(total / kills, round % 2 === 0 ? "fund" : "withdraw");
-    const writer = await eventually(async () => {
-      const at = (await read("swarm_exporter_bookings_total")).findIndex((count, i) => count > before[i]!);
-      expect(at, `a writer in round ${round}`).toBeGreaterThanOrEqual(0);
-      return at;
+const killed = step(
+  "two exporters for each sink go on through kills, an epoch change and a database crash",
+  async () => {
+    await traded();
+    sinks = [inSchema("swarm"), { kafka: kafka.settings("books") }, { fabric: fabric.settings }].map((settings) => {
+      return { settings, exporters: [startExporter(settings), startExporter(settings)], conflicts: 0 };
     });
-    sink.conflicts = Math.max(sink.conflicts, ...(await read("swarm_exporter_conflicts_total")));
-    expect(await sink.exporters[writer]!.stop("SIGKILL")).toBe("SIGKILL");
-    sink.exporters[writer] = startExporter(sink.settings);
-    if (round === 5) await govern(swarm, { kind: "set-parameters", parameters: { checkpointInterval: 200 } });
-    if (round === 10) await postgres.crash().then(postgres.start);
-    await trading;
-  }
-  expect((await swarm.status()).epoch).toBeGreaterThan(epoch);
-  expect(sinks.map(({ conflicts }) => conflicts)).not.toContain(0);
-  const peaks = sinks.map(({ exporters }) => Math.max(...exporters.map(({ pid }) => peakResidentBytes(pid))));
-  for (const { exporters } of sinks) await exporters.pop()!.stop();
-  return `peak memory for PostgreSQL, Kafka and Fabric: ${peaks.map((bytes) => Math.round(bytes / 1e6)).join(", ")} MB`;
-});
+    for (let round = 0; round < kills; round++) {
+      const sink = sinks[round % sinks.length]!;
+      const read = (name: Parameters<ExporterProcess["metric"]>[0]) =>
+        Promise.all(sink.exporters.map(async ({ metric }) => (await metric(name)) ?? 0));
+      const before = await read("swarm_exporter_bookings_total");
+      const trading = trade(total / kills, round % 2 === 0 ? "fund" : "withdraw");
+      const writer = await eventually(async () => {
+        const at = (await read("swarm_exporter_bookings_total")).findIndex((count, i) => count > before[i]!);
+        expect(at, `a writer in round ${round}`).toBeGreaterThanOrEqual(0);
+        return at;
+      });
+      sink.conflicts = Math.max(sink.conflicts, ...(await read("swarm_exporter_conflicts_total")));
+      expect(await sink.exporters[writer]!.stop("SIGKILL")).toBe("SIGKILL");
+      sink.exporters[writer] = startExporter(sink.settings);
+      if (round === Math.floor(kills / 4)) await changeEpoch(500);
+      if (round === kills / 2) await postgres.crash().then(postgres.start);
+      await trading;
+    }
+    expect(sinks.map(({ conflicts }) => conflicts)).not.toContain(0);
+    const peaks = sinks.map(({ exporters }) => Math.max(...exporters.map(({ pid }) => peakResidentBytes(pid))));
+    for (const { exporters } of sinks) await exporters.pop()!.stop();
+    return `peak memory for PostgreSQL, Kafka and Fabric: ${peaks.map((bytes) => Math.round(bytes / 1e6)).join(", ")} MB`;
+  },
+);
 
-scenario("beyond the first era, every sink has each booking once and the ledger's balances", async () => {
-  // Rejected payments fill the validators' smallest history, so that the next scenario finds it pruned.
-  for (let sent = total; sent < 1_050_000; sent += 8_000) await settle(swarm, payments(8_000, { amount: 0 }));
+const exported = step("every sink has each booking once, and the ledger's balances", async () => {
+  await killed();
   await tickUntil(async () => (await settledHeight()) > blocks);
   await expectLedgerInAllSinks();
   const kinds = await postgres.query("select kind, count(*)::int from swarm.bookings group by 1");
   const counts = Object.fromEntries(kinds.map(({ kind, count }) => [kind, count]));
-  expect(counts).toMatchObject({ opening: 3, fund: 11, withdraw: 10, return: 210 });
+  expect(counts).toMatchObject({ opening: 3, fund: kills / 2 + 1, withdraw: kills / 2, return: 10 * (kills + 1) });
   expect(counts["customer-transfer"]).toBeGreaterThan(total);
   return `${(await ledgerBooks()).bookings} bookings in ${await settledHeight()} blocks`;
 });
 
-scenario(
-  "after validators have pruned, an empty database stops without the archive and catches up with it",
-  async () => {
-    const giveUpAt = (await settledHeight()) + 3_000;
-    await tickUntil(async () => {
-      expect(await settledHeight(), "the height by which validators prune").toBeLessThan(giveUpAt);
-      const answers = await Promise.allSettled(swarm.validators.map((each) => each.getBlockRange({ fromHeight: 1n })));
-      return answers.every((answer) => answer.status === "rejected" && answer.reason.code === Code.OutOfRange);
-    });
-    const late = startExporter({ ...inSchema("late"), sources: swarm.settings.sources.slice(0, -1) });
-    expect(await late.until(({ phase }) => phase !== "Starting")).toMatchObject({ reason: "RangeMissing", height: 0 });
-    late.configure({ ...swarm.settings, ...inSchema("late") });
-    await caughtUp([late]);
-    const megabytes = Math.round(peakResidentBytes(late.pid) / 1e6);
-    expect(await late.stop()).toBe(0);
-    expect(await postgresBooks("late")).toEqual(await ledgerBooks());
-    expect(megabytes).toBeLessThanOrEqual(250);
-    return `peak memory ${megabytes} MB`;
-  },
-);
+/** It takes a million payments to fill the smallest history. */
+async function startStoppedByPruning(): Promise<ExporterProcess> {
+  for (let sent = total; sent < 1_050_000; sent += 8_000) await settle(swarm, payments(8_000, { amount: 0 }));
+  const giveUpAt = (await settledHeight()) + 3_000;
+  await tickUntil(async () => {
+    expect(await settledHeight(), "the height by which validators prune").toBeLessThan(giveUpAt);
+    const asked = swarm.validators().map(({ settlement }) => settlement.getBlockRange({ fromHeight: 1n }));
+    const answers = await Promise.allSettled(asked);
+    return answers.every((answer) => answer.status === "rejected" && answer.reason.code === Code.OutOfRange);
+  });
+  const late = startExporter({ ...inSchema("late"), sources: validatorSources() });
+  expect(await late.until(({ phase }) => phase !== "Starting")).toMatchObject({ reason: "RangeMissing", height: 0 });
+  late.configure(settingsOf(inSchema("late")));
+  return late;
+}
 
-scenario(
-  "after a restore, lost bookings are reversed in every sink, and a database that was behind goes on",
-  async () => {
-    await settle(swarm, payments(10));
-    const kept = await settledHeight();
-    // The end of an epoch makes a checkpoint.
-    await govern(swarm, { kind: "set-parameters", parameters: { checkpointInterval: 1_000 } });
-    const checkpoint = await swarm.takeCheckpoint(kept);
-    const atCheckpoint = await ledgerBooks();
-    await trade(10_000, "fund");
-    await caughtUp();
-    const lost = (await ledgerBooks()).bookings - atCheckpoint.bookings;
-    expect(lost).toBe(10_000 + 12);
-    await eventually(async () => expect((await swarm.status()).archive?.height).toBeGreaterThan(checkpoint.height));
-    await swarm.close();
-    const { until, metric } = sinks[0]!.exporters[0]!;
-    expect(await until(({ reason }) => reason === "SourcesUnavailable")).not.toHaveProperty("lagSeconds");
-    expect(await metric("swarm_exporter_lag_seconds")).toBeUndefined();
+const archived = step("an empty database catches up with the archive", async () => {
+  await exported();
+  const late = isLong
+    ? await startStoppedByPruning()
+    : startExporter({ ...inSchema("late"), sources: [archiveSource()] });
+  await caughtUp([late]);
+  const megabytes = Math.round(peakResidentBytes(late.pid) / 1e6);
+  expect(await late.stop()).toBe(0);
+  expect(await postgresBooks("late")).toEqual(await ledgerBooks());
+  expect(megabytes).toBeLessThanOrEqual(250);
+  return `peak memory ${megabytes} MB`;
+});
 
-    const earlier = swarm.genesis;
-    swarm = await startArchivedSwarm(directory, ports.restored, checkpoint);
-    defer(swarm.close);
-    otherBookings -= 1;
-    await fabric.approve([earlier, swarm.genesis]);
-    for (const { settings, exporters } of sinks) exporters[0]!.configure({ ...swarm.settings, ...settings });
-    const late = startExporter(inSchema("late"));
-    await trade(100, "withdraw");
-    await expectLedgerInAllSinks(lost);
-    await caughtUp([late]);
-    expect(await postgresBooks("late")).toEqual(await ledgerBooks());
-    return `${lost} reversals`;
-  },
-);
+scenario("after a restore, every sink reverses the lost bookings, and a database that was behind goes on", async () => {
+  await archived();
+  await settle(swarm, payments(10));
+  const kept = await settledHeight();
+  // The end of an epoch makes a checkpoint, and later blocks prove it.
+  await changeEpoch(1_000);
+  for (let i = 0; i < 3; i++) await settle(swarm, payments(1, { amount: 0 }));
+  const s3 = bucketOf(store, "checkpoints");
+  const checkpoint = await takeCheckpoint(swarm, "before-disaster", { s3 });
+  expect(checkpoint.height).toBeGreaterThanOrEqual(kept);
+  const atCheckpoint = await ledgerBooks();
+  await trade(10_000, "fund");
+  await caughtUp();
+  const lost = (await ledgerBooks()).bookings - atCheckpoint.bookings;
+  expect(lost).toBe(10_000 + 12);
+  await eventually(async () => expect((await status()).archive?.height).toBeGreaterThan(checkpoint.height!));
+  const backup = { checkpoint, s3, seeds: await swarm.seeds(), settledHeight: (await status()).settledHeight };
+  const earlier = genesis();
+  await swarm.close();
+  const { until, metric } = sinks[0]!.exporters[0]!;
+  expect(await until(({ reason }) => reason === "SourcesUnavailable")).not.toHaveProperty("lagSeconds");
+  expect(await metric("swarm_exporter_lag_seconds")).toBeUndefined();
+
+  swarm = await restoreSwarm(spec(), backup, optionsOf("restored"));
+  defer(swarm.close);
+  otherBookings -= 1;
+  await fabric.approve([earlier, genesis()]);
+  for (const { settings, exporters } of sinks) exporters[0]!.configure(settingsOf(settings));
+  const late = startExporter(inSchema("late"));
+  await trade(100, "withdraw");
+  await expectLedgerInAllSinks(lost);
+  await caughtUp([late]);
+  expect(await postgresBooks("late")).toEqual(await ledgerBooks());
+  return `${lost} reversals`;
+});

@@ -1,4 +1,4 @@
-/** The Fabric sink and the chaincode server. The tests build on each other, because a real channel cannot be emptied. */
+/** The Fabric sink and the chaincode server. The tests share one channel, because a real one cannot be emptied. */
 import { beforeAll, expect, onTestFinished, test } from "vitest";
 import { partBytes } from "../../../exporter/fabric/chaincode/api.ts";
 import type { FabricConfig } from "../../../exporter/fabric/config.ts";
@@ -13,7 +13,8 @@ import { encodeAnchor } from "../../../protocol/ledger/proofs/trust-anchor.ts";
 import { testGenesis } from "../../../protocol/ledger/testing/chain.ts";
 import { settleFirstCycle } from "../../../protocol/ledger/testing/netting.ts";
 import { createSignedChain, restorePoint, type SignedChain } from "../../../protocol/ledger/testing/signed-chain.ts";
-import { useCleanup, useLogDirectory } from "../../../testkit/scenario.ts";
+import { step, useCleanup, useLogDirectory } from "../../../testkit/scenario.ts";
+import { reservePorts } from "../../../testkit/swarm/ports.ts";
 import { type Fabric, networkFromEnvironment, startFabric } from "./fabric-harness.ts";
 import { balancesOf, catchUp, nextCommit, pay, reopen } from "./sink-driver.ts";
 
@@ -25,7 +26,7 @@ const textsOf = (...chains: SignedChain[]) => chains.map(({ genesis }) => canoni
 let fabric: Fabric;
 
 beforeAll(async () => {
-  fabric = await startFabric(directory, 14_010, canonicalJson(chain.genesis), real);
+  fabric = await startFabric(directory, (await reservePorts()).base, canonicalJson(chain.genesis), real);
   defer(fabric.close);
 });
 
@@ -46,7 +47,7 @@ async function expectBooks(of: SignedChain, reversals = 0): Promise<void> {
   expect(sums).toEqual(balances);
 }
 
-test("the first writer cannot choose the chain", async () => {
+const opened = step("the first writer cannot choose the chain", async () => {
   const other = createSignedChain(testGenesis({ members: chain.genesis.members, chainName: "other" }));
   pay(other, 1);
   await expect(catchUp(sinkOf(), other)).rejects.toThrow(SinkRefusedError);
@@ -56,6 +57,7 @@ test("the first writer cannot choose the chain", async () => {
 });
 
 test("the chaincode refuses 1,000 changed or omitted records, a gap and a repetition", async () => {
+  await opened();
   const sink = sinkOf();
   for (let i = 0; i < 3; i++) pay(chain, 50);
   const commit = nextCommit(await sink.open(), chain);
@@ -99,6 +101,7 @@ test.skipIf(real)("only the writers' organization writes, and only to a peer wit
 });
 
 test("a block larger than a transaction is staged in parts", async () => {
+  await opened();
   const sink = sinkOf();
   pay(chain, 140_000);
   const commit = nextCommit(await sink.open(), chain);
@@ -114,6 +117,7 @@ test("a block larger than a transaction is staged in parts", async () => {
 });
 
 test("with the members' newer anchor, retired keys prove nothing", async () => {
+  await opened();
   const { set } = createSignedChain(...restorePoint(chain.ledger())).anchor;
   const anchor = encodeAnchor("test", { ...chain.anchor, set: { ...set, epoch: epoch(9) }, height: 1_000 });
   await fabric.approve(textsOf(chain), { anchor });
@@ -123,6 +127,7 @@ test("with the members' newer anchor, retired keys prove nothing", async () => {
 });
 
 test("a restore needs the members' approval, and reverses each lost block once", async () => {
+  await opened();
   const sink = sinkOf();
   const deeper = createSignedChain(...restorePoint(chain.ledger(), "deeper", 60_000));
   pay(chain, 30);

@@ -4,7 +4,7 @@ import { cpSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { producerSendsChannel } from "@platformatic/kafka";
 import { Ajv } from "ajv";
-import { beforeAll, expect, onTestFinished, test, vi } from "vitest";
+import { beforeAll, expect, onTestFinished, test } from "vitest";
 import schema from "../../../docs/reference/kafka-booking.schema.json" with { type: "json" };
 import type { KafkaConfig } from "../../../exporter/kafka/config.ts";
 import { createKafkaSink } from "../../../exporter/kafka/sink.ts";
@@ -13,17 +13,18 @@ import { makeAuthority } from "../../../lib/testing/certificates.ts";
 import { settleFirstCycle } from "../../../protocol/ledger/testing/netting.ts";
 import { createSignedChain, restorePoint, type SignedChain } from "../../../protocol/ledger/testing/signed-chain.ts";
 import { useCleanup, useLogDirectory } from "../../../testkit/scenario.ts";
+import { reservePorts } from "../../../testkit/swarm/ports.ts";
+import { eventually } from "../../../testkit/wait.ts";
 import { type Kafka, startKafka } from "./kafka-harness.ts";
 import { writeFolder } from "./server-process.ts";
 import { balancesOf, catchUp, nextCommit, pay, reopen } from "./sink-driver.ts";
 
 const directory = useLogDirectory("exports-kafka-");
 const defer = useCleanup();
-const patience = { timeout: 120_000, interval: 500 };
 let kafka: Kafka;
 
 beforeAll(async () => {
-  kafka = await startKafka(directory, 14_000);
+  kafka = await startKafka(directory, (await reservePorts()).base);
   defer(kafka.close);
 });
 
@@ -152,7 +153,7 @@ test("the cursor survives compaction and the expiry of all bookings", async () =
   await kafka.admin.createTopics({ topics: ["aged.cursor"], configs });
   const { chain, sink, cursor } = await begin(kafka.settings("aged"));
   for (let i = 0; i < 12; i++) await reopen(sink);
-  await vi.waitFor(async () => expect(await countOf("aged.cursor")).toBeLessThan(4), patience);
+  await eventually(async () => expect(await countOf("aged.cursor")).toBeLessThan(4));
   await deleteRecords("aged", 6);
   expect(await reopen(sink)).toEqual(cursor);
   pay(chain, 5);
@@ -165,7 +166,7 @@ test("refuses a cursor topic that would expire, or that was lost", async () => {
   await expect(sinkOf(kafka.settings("expiring")).open()).rejects.toThrow("needs compact");
   const { sink } = await begin(kafka.settings("lost"));
   await kafka.admin.deleteTopics({ topics: ["lost.cursor"] });
-  await vi.waitFor(() => expect(reopen(sink)).rejects.toThrow("has no cursor"), patience);
+  await eventually(() => expect(reopen(sink)).rejects.toThrow("has no cursor"));
 });
 
 test("reverses each lost booking once, across an interruption and a second, deeper restore", async () => {
@@ -203,7 +204,7 @@ test("a broker killed within a transaction loses and repeats nothing", async () 
   afterSends(3, kafka.kill);
   await expect(sink.commit(nextCommit(cursor, chain))).rejects.toThrow(/Kafka/);
   await kafka.start();
-  await vi.waitFor(() => catchUp(sink, chain), patience);
+  await eventually(() => catchUp(sink, chain));
   await expectBooks("killed", chain, 5_010);
   expect(await countOf("killed", "read_uncommitted")).toBeGreaterThan(6_500);
 });

@@ -1,87 +1,106 @@
-/** The PostgreSQL sink's connection and transactions, and `swarm sql`, on a small swarm. */
-import { execFile } from "node:child_process";
-import { cpSync, rmSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
-import { promisify } from "node:util";
+/** The life of an entry of `spec.exports`, with Secrets as CloudNativePG writes them, and `swarm sql`. */
 import { beforeAll, expect } from "vitest";
-import { startExporterProcess } from "../../../exporter/testing/exporter-process.ts";
-import { scenario, useCleanup, useLogDirectory } from "../../../testkit/scenario.ts";
+import { createHome } from "../../../cli/testing/run-cli-process.ts";
+import { secrets } from "../../../operator/kube/kinds.ts";
+import { scenario, step, useCleanup, useSwarm } from "../../../testkit/scenario.ts";
 import { type PostgresServer, startPostgres } from "../../../testkit/servers/postgres.ts";
-import { type ArchivedSwarm, startArchivedSwarm } from "./archived-swarm.ts";
-import { eventually, payments, settle } from "./traffic.ts";
+import { frankfurt, stockholm } from "../../../testkit/swarm/manifests.ts";
+import type { Swarm } from "../../../testkit/swarm.ts";
+import { eventually } from "../../../testkit/wait.ts";
 
-const port = 12_200;
-const directory = useLogDirectory("postgres-");
+const shared = useSwarm("quickstart", { archive: { intervalSeconds: 1 } });
 const defer = useCleanup();
-let swarm: ArchivedSwarm;
+let swarm: Swarm;
 let postgres: PostgresServer;
 
-function startExporter(secretFolder: string, schema: string) {
-  const exporter = startExporterProcess(directory, port + 21, {
-    ...swarm.settings,
-    postgres: { secretFolder, schema },
-  });
-  defer(() => exporter.stop("SIGKILL"));
-  return exporter;
-}
-
 beforeAll(async () => {
-  postgres = await startPostgres(port + 20);
+  swarm = await shared();
+  postgres = await startPostgres(swarm.cluster.ports.port("postgres"));
   defer(postgres.close);
-  swarm = await startArchivedSwarm(directory, port);
-  defer(swarm.close);
 });
 
-scenario("an unverified server and a wrong password stop the export until the Secret is corrected", async () => {
-  await postgres.query("create role clerk login password 'right'; create schema own authorization clerk");
-  const folder = join(directory, "secret");
-  const write = (key: string, text: string) => writeFileSync(join(folder, key), text);
-  cpSync(postgres.secretFolder, folder, { recursive: true });
-  rmSync(join(folder, "ca.crt"));
-  write("uri", `postgresql://clerk:outdated@127.0.0.1:${port + 20}/postgres?sslmode=no-verify`);
-  const { until, stop } = startExporter(folder, "own");
-  expect((await until(({ reason }) => reason === "SinkUnavailable")).message).toContain("certificate");
-  write("ca.crt", postgres.secret["ca.crt"]);
-  expect((await until(({ message }) => message.includes("password"))).message).not.toContain("outdated");
-  write("password", "right\n");
-  await until(({ lagBlocks, lagSeconds = 99 }) => lagBlocks === 0 && lagSeconds < 10);
-  expect(await stop()).toBe(0);
+const exporter = () => swarm.pods("exporter")[0]!;
+const expectExport = (expected: object) => eventually(() => expect(swarm.status()?.exports).toMatchObject([expected]));
+const expectStopped = (text: string) => expectExport({ state: "Stopped", message: expect.stringContaining(text) });
+const setSecret = (name: string, key: string, text: string) =>
+  swarm.objects.patch(secrets, name, { data: { [key]: btoa(text) } });
+
+const exporting = step("a new export names what its Secrets lack, and catches up once they are corrected", async () => {
+  const pids = () => swarm.validators().map((validator) => validator.pid());
+  const before = pids();
+  await postgres.query("create role clerk login password 'right-word'; create schema swarm authorization clerk");
+  await swarm.objects.createSecret("books-ca", { "ca.crt": swarm.tls.ca });
+  const entry = { name: "books", postgres: {}, credentialsSecret: "books-app", caSecret: "books-ca" };
+  await swarm.patchSpec({ exports: [entry] });
+  await expectStopped("uri");
+
+  const uri = `postgresql://clerk:outdated@${new URL(postgres.secret.uri).host}/postgres?sslmode=no-verify`;
+  await swarm.objects.createSecret("books-app", { uri });
+  await expectStopped("certificate");
+  await setSecret("books-ca", "ca.crt", postgres.secret["ca.crt"]);
+  await expectStopped("password");
+  expect(JSON.stringify(swarm.status())).not.toContain("outdated");
+  await setSecret("books-app", "password", "right-word\n");
+  await expectExport({ name: "books", state: "Current" });
+
+  const { accounts } = swarm.view.swarm.spec.genesis;
+  expect(await postgres.query("select from swarm.balances")).toHaveLength(accounts.length);
+  expect(await exporter().metrics()).toMatch(/^swarm_exporter_lag_seconds\{export="books"\} \d/m);
+  expect(pids()).toEqual(before);
 });
 
 scenario("a kill between the bookings and the cursor leaves neither", async () => {
-  const first = startExporter(postgres.secretFolder, "swarm");
-  await first.until(({ height }) => height > 0);
+  await exporting();
+  const booked = () => postgres.query("select count(uetr)::int, max(number)::int from swarm.journal");
+  const [{ max }] = await booked();
   const blocker = await postgres.connect();
   await blocker.query("begin; lock swarm.accounts in exclusive mode");
-  await settle(swarm, payments(100));
+  await swarm.bank(frankfurt).pay(stockholm, { count: 100, perFile: 100 }).expectSettledOnce();
   await eventually(async () => expect(await postgres.query("select from pg_locks where not granted")).toHaveLength(1));
-  await first.stop("SIGKILL");
+  await exporter().hold();
   await blocker.end();
-  const booked = () => postgres.query("select count(uetr)::int, max(number)::int from swarm.journal");
-  expect(await booked()).toEqual([{ count: 0, max: 3 }]);
-  const second = startExporter(postgres.secretFolder, "swarm");
-  await eventually(async () => expect(await booked()).toEqual([{ count: 100, max: 103 }]));
-  await second.stop();
+  expect(await booked()).toEqual([{ count: 0, max }]);
+  await exporter().release();
+  await eventually(async () => expect(await booked()).toEqual([{ count: 100, max: max + 100 }]));
+});
+
+scenario("the status follows a crash of the database, and has no password", async () => {
+  await exporting();
+  await postgres.crash();
+  await expectExport({ state: "Stopped", reason: "SinkUnavailable" });
+  expect(JSON.stringify(swarm.status())).not.toContain("right-word");
+  await postgres.start();
+  await expectExport({ state: "Current" });
+});
+
+scenario("removing the export removes its pod and status, and leaves the books", async () => {
+  await exporting();
+  await swarm.patchSpec({ exports: [] });
+  await swarm.waitForStatus("no export", ({ exports }) => !exports && swarm.pods("exporter").length === 0);
+  expect(await postgres.query("select from swarm.balances")).not.toEqual([]);
 });
 
 scenario("`swarm sql` sees a payment that just settled, keeps its copy, and only reads", async () => {
-  const genesis = join(directory, "genesis.json");
-  writeFileSync(genesis, swarm.genesis);
-  const files = Object.entries({ ...swarm.tls, genesis }).flatMap(([option, file]) => [`--${option}`, file]);
-  const command = [join(import.meta.dirname, "../../../cli/main.ts"), "sql", "--validator", ...swarm.urls, ...files];
-  const sql = (...args: string[]) =>
-    promisify(execFile)(process.execPath, [...command, ...args], { env: { XDG_CACHE_HOME: directory } });
-  const query = "select amount, 'a,\"b' as text, null as nothing from journal where kind = 'return'";
-  expect(await sql(query)).toEqual({ stdout: "amount  text  nothing\n", stderr: expect.stringMatching(/^Creating/) });
-  await settle(swarm, payments(1, { type: "return", amount: 1_050 }));
+  using home = createHome();
+  const files = { ...swarm.tlsFiles, genesis: swarm.view.layout.genesis };
+  const options = Object.entries(files).flatMap(([option, file]) => [`--${option}`, file]);
+  const urls = swarm.validators().map(({ url }) => url);
+  const sql = (...args: string[]) => home.run(["sql", "--validator", ...urls, ...options, ...args]);
+  const query = "select amount, 'a,\"b' as text, null as nothing from journal where amount = 10.50";
+  expect(await sql(query)).toEqual({
+    code: 0,
+    out: "amount  text  nothing\n",
+    err: expect.stringMatching(/^Creating/),
+  });
+  await swarm.bank(frankfurt).pay(stockholm, { cents: 1_050 }).expectSettledOnce();
   const [json, csv] = await Promise.all([sql(query, "--json"), sql(query, "--csv")]);
-  expect(JSON.parse(json.stdout)).toEqual({ amount: "10.50", text: 'a,"b', nothing: null });
-  expect(csv.stdout).toBe('amount,text,nothing\n10.50,"a,""b",\n');
-  expect(json.stderr + csv.stderr).not.toContain("Creating");
-  await expect(sql("select 1; commit; drop view journal")).rejects.toMatchObject({ code: 2 });
+  expect(JSON.parse(json.out)).toEqual({ amount: "10.50", text: 'a,"b', nothing: null });
+  expect(csv.out).toBe('amount,text,nothing\n10.50,"a,""b",\n');
+  expect(json.err + csv.err).not.toContain("Creating");
+  expect(await sql("select 1; commit; drop view journal")).toMatchObject({ code: 2 });
   const balances = await sql("select * from balances");
   const late = await sql("select * from balances", "--rebuild", "--start-from-balances");
-  expect(late).toEqual({ stdout: balances.stdout, stderr: expect.stringContaining("balances of block") });
+  expect(late).toEqual({ code: 0, out: balances.out, err: expect.stringContaining("balances of block") });
   await swarm.close();
-  await expect(sql(query)).rejects.toMatchObject({ code: 6, stdout: "" });
+  expect(await sql(query)).toMatchObject({ code: 6, out: "" });
 });

@@ -1,45 +1,38 @@
 /** The screening guide on the devnet: the hook from a ValidatorSwarm, `swarm holds`, and the console in a browser. */
-import { execFile } from "node:child_process";
 import { randomUUID } from "node:crypto";
-import { readFileSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { promisify } from "node:util";
 import { AxeBuilder } from "@axe-core/playwright";
 import { expect, test } from "vitest";
-import { parse, stringify } from "yaml";
+import { createHome } from "../../../cli/testing/run-cli-process.ts";
 import { writeFile } from "../../../gateway/testing/pacs008-fixtures.ts";
 import { browserTimeoutMs, openBrowser } from "../../../testkit/browser.ts";
 import { startDevnetProcess } from "../../../testkit/docs/devnet-process.ts";
 import { useCleanup, useLogDirectory } from "../../../testkit/scenario.ts";
+import { deriveManifest, frankfurt } from "../../../testkit/swarm/manifests.ts";
+import { reservePorts } from "../../../testkit/swarm/ports.ts";
 import { startScreeningService } from "./screening-service.ts";
 
-const [portBase, servicePort] = [16_200, 16_031];
 const root = join(import.meta.dirname, "../../..");
 const directory = useLogDirectory("screening-desk-");
 const defer = useCleanup();
-const [state, manifestFile, paymentFile] = [
-  join(directory, "swarm"),
-  join(directory, "swarm.yaml"),
-  join(directory, "payments.xml"),
-];
-const swarm = (...args: string[]) =>
-  promisify(execFile)(process.execPath, [join(root, "cli/main.ts"), ...args], {
-    env: { ...process.env, SWARM_DIR: state },
-  });
+const at = (name: string) => join(directory, name);
 
 test("the console releases one held payment and rejects another", async () => {
-  defer(await startScreeningService(servicePort));
-  const manifest = parse(readFileSync(join(root, "manifests/quickstart.yaml"), "utf8"));
-  manifest.spec.gateway.institutions = [{ bic: "QSWADEFFXXX", screening: { url: `http://127.0.0.1:${servicePort}/` } }];
-  writeFileSync(manifestFile, stringify(manifest));
-  const devnet = await startDevnetProcess(state, portBase, root, ["--file", manifestFile]);
+  const { base } = await reservePorts();
+  defer(await startScreeningService(directory, base));
+  const institutions = [{ bic: frankfurt, screening: { url: `http://127.0.0.1:${base}/` } }];
+  writeFileSync(at("swarm.yaml"), JSON.stringify(deriveManifest("quickstart", { gateway: { institutions } })));
+  const devnet = await startDevnetProcess(at("swarm"), base + 1, root, ["--file", at("swarm.yaml")]);
   defer(devnet.stop);
+  using home = createHome();
+  const swarm = (...args: string[]) => home.run(args, { env: { SWARM_DIR: at("swarm") } });
   const payments = [0, 1].map(() => ({ uetr: randomUUID(), debtorName: "Zorvat Quilonek" }));
-  writeFileSync(paymentFile, writeFile({ payments }));
-  await expect(swarm("submit", paymentFile)).rejects.toMatchObject({
-    stdout: expect.stringContaining("waits for review"),
-  });
-  expect((await swarm("holds", "list")).stdout).toMatch(/(hold +CASE-.*){2}all clear/s);
+  writeFileSync(at("payments.xml"), writeFile({ payments }));
+  const submitted = await swarm("submit", at("payments.xml"));
+  expect(submitted.out).toContain("waits for review");
+  expect(submitted.code).not.toBe(0);
+  expect((await swarm("holds", "list")).out).toMatch(/(hold +CASE-.*){2}all clear/s);
 
   const browser = await openBrowser();
   defer(() => browser.close());

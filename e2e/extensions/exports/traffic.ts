@@ -1,22 +1,18 @@
-/** Signed payments and decisions, sent straight to the validators. Bank 0 pays bank 1, which confirms instant ones. */
+/** Signed payments and decisions, sent straight to the validators. Bank 0 pays, and bank 1 confirms instant ones. */
 import { randomInt, randomUUID } from "node:crypto";
-import { expect, vi } from "vitest";
-import { ed25519Signer } from "../../../lib/keys/ed25519.ts";
-import { utcDayOf } from "../../../lib/utc-day.ts";
-import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
+import { readFileSync } from "node:fs";
+import { expect } from "vitest";
+import { keyFileSigner } from "../../../lib/keys/hybrid.ts";
 import { messageSignedBytes, withSignature } from "../../../protocol/codec/payment-message.ts";
-import type { ActionDocument } from "../../../protocol/ledger/governance/transaction.ts";
-import { decisionOf, message, type PaymentFields } from "../../../protocol/ledger/testing/chain.ts";
+import { followedChainOf } from "../../../protocol/crypto/followed-chain.ts";
+import { dateAt } from "../../../protocol/ledger/executed-keys/duplicate-window.ts";
+import { message, type PaymentFields } from "../../../protocol/ledger/testing/chain.ts";
 import { decisionOn } from "../../../protocol/ledger/testing/pending-samples.ts";
 import { GetMessageResponse_State as State } from "../../../protocol/proto/validator/v1/validator_pb.js";
-import { banks, seedOf } from "../../faults/attacks/mtls-swarm-fixture.ts";
-import type { ArchivedSwarm } from "./archived-swarm.ts";
+import { banks } from "../../../testkit/swarm/three-banks.ts";
+import type { Swarm } from "../../../testkit/swarm.ts";
+import { eventually } from "../../../testkit/wait.ts";
 
-export const eventually = <Result>(check: () => Promise<Result>) =>
-  vi.waitFor(check, { timeout: 180_000, interval: 100 });
-
-const signers = Object.values(banks).map((bic) => ed25519Signer(seedOf(bic)));
-const governor = ed25519Signer(seedOf("governance"));
 let serial = 0;
 
 /** Returns payments of random amounts. */
@@ -24,35 +20,28 @@ export const payments = (length: number, fields: Partial<PaymentFields> = {}): P
   Array.from({ length }, () => ({ id: ++serial, creditor: randomInt(1, 3), amount: randomInt(1, 10_000), ...fields }));
 
 /** Returns the message once a validator has accepted it. */
-export async function submit(swarm: ArchivedSwarm, records: readonly PaymentFields[], institution = 0) {
-  const valueDate = Number(utcDayOf(Date.now()).replaceAll("-", ""));
-  const dated = records.map((record) => ({ valueDate, ...record }));
-  const chain = { chainId: swarm.chainId, genesis: JSON.parse(swarm.genesis) };
+export async function submit(swarm: Swarm, records: readonly PaymentFields[], institution = 0) {
+  const chain = followedChainOf({ genesis: readFileSync(swarm.view.layout.genesis, "utf8") });
+  const dated = records.map((record) => ({ valueDate: dateAt(Date.now()), ...record }));
   const signed = message(chain, randomUUID(), dated, { institution, expiry: Date.now() + 240_000 });
-  withSignature(signed.bytes, signers[institution]!.sign(messageSignedBytes(signed.bytes)));
-  const { reason } = await eventually(() => swarm.validators[randomInt(4)]!.submit({ message: signed.bytes }));
+  const { sign } = keyFileSigner((await swarm.seeds()).get(banks[institution]!)!);
+  withSignature(signed.bytes, sign(messageSignedBytes(signed.bytes)));
+  const { reason } = await eventually(() => swarm.validator(randomInt(4)).settlement.submit({ message: signed.bytes }));
   expect(reason).toBe("");
   return signed;
 }
 
 /** Returns the message once its block has settled. */
-export async function settle(...args: Parameters<typeof submit>) {
-  const signed = await submit(...args);
-  await eventually(async () =>
-    expect((await args[0].validators[0]!.getMessage(signed.header)).state).toBe(State.SETTLED),
-  );
+export async function settle(swarm: Swarm, records: readonly PaymentFields[], institution = 0) {
+  const signed = await submit(swarm, records, institution);
+  const { settlement } = swarm.validator(0);
+  await eventually(async () => expect((await settlement.getMessage(signed.header)).state).toBe(State.SETTLED));
   return signed;
 }
 
-export async function govern({ chainId, admins }: ArchivedSwarm, action: ActionDocument): Promise<void> {
-  const signer = { key: toHex(governor.publicKey), sign: governor.sign };
-  const { bytes } = decisionOf(chainId, Date.now(), action, ++serial, [signer]);
-  await eventually(() => admins[0]!.submitGovernance({ transaction: bytes }));
-}
-
 /** Holds three payments. The first is accepted, the second rejected, and the third is left to expire. */
-export async function holdAndDecide(swarm: ArchivedSwarm): Promise<void> {
+export async function holdAndDecide(swarm: Swarm): Promise<void> {
   const held = await settle(swarm, payments(3, { creditor: 1, instant: true }));
-  expect((await swarm.validators[0]!.getMessage(held.header)).rejected).toBe(3);
+  expect((await swarm.validator(0).settlement.getMessage(held.header)).rejected).toBe(3);
   await settle(swarm, [decisionOn(held, 0, "accept"), decisionOn(held, 1, "reject", "AC04")], 1);
 }

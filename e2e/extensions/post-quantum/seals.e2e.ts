@@ -2,13 +2,16 @@
  * Two swarms of real processes run from one genesis, and each changes its set three times. The forger's has every BLS
  * and Ed25519 secret of the real one, including those of the banks and the governor, and seal keys of its own.
  */
+import assert from "node:assert/strict";
 import { cpSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import { afterAll, expect } from "vitest";
 import { createHome } from "../../../cli/testing/run-cli-process.ts";
+import { bundledPrograms } from "../../../devnet/bundled-programs.ts";
 import { utcDayOf } from "../../../lib/utc-day.ts";
 import { concat, createWriter, toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import { unwrap } from "../../../protocol/codec/testing/unwrap.ts";
+import { encodeGenesis, parseGenesis } from "../../../protocol/ledger/genesis.ts";
 import { decodeRangeProof, encodeRangeProof } from "../../../protocol/ledger/proofs/block-range-codec.ts";
 import { historyLeaf } from "../../../protocol/ledger/proofs/receipt-history-tree.ts";
 import { checkStateProof, decodeProof } from "../../../protocol/ledger/proofs/settlement-proof.ts";
@@ -16,30 +19,51 @@ import { writeSized } from "../../../protocol/ledger/proofs/settlement-proof-cod
 import { decisionOf } from "../../../protocol/ledger/testing/chain.ts";
 import { decodeSeals } from "../../../protocol/seals/seal.ts";
 import { decodeSealedRoot, isUnderSeal, withoutSeal } from "../../../protocol/seals/sealed-proof.ts";
-import { governor, sealingChain, seatNames, startSealingSwarm } from "../../../testkit/bare/sealing-swarm.ts";
-import { createIdentity, type Validator } from "../../../testkit/bare/validator.ts";
+import { createIdentity, createValidator, type Validator } from "../../../testkit/bare/validator.ts";
+import { scenario, step } from "../../../testkit/scenario.ts";
+import { reservePorts } from "../../../testkit/swarm/ports.ts";
+import { eventually } from "../../../testkit/wait.ts";
 import { startArchiver } from "../../../validator/archive/archiver.ts";
 import { connectSource } from "../../../validator/archive/sources.ts";
 import { openDirectoryStore } from "../../../validator/checkpoint/directory-store.ts";
 import { withOpenVolume } from "../../../validator/checkpoint/restore-rehearsal.ts";
 import { createValidatorSource } from "../../../validator/checkpoint/validator-checkpoint-reader.ts";
 import { writeCheckpoint } from "../../../validator/checkpoint/write.ts";
+import { createMessages, signerNamed } from "../../../validator/driver/testing/payment-messages.ts";
 
 const home = createHome();
 const path = (...parts: string[]) => join(home.path, ...parts);
 const swarm = (line: string) => home.run(line.split(" "));
-const names = [...seatNames, "a-next", "b-next", "c-next"];
+const seats = ["a", "b", "c", "d"];
+const names = [...seats, "a-next", "b-next", "c-next"];
 const identitiesOf = (side: string) => Promise.all(names.map((id) => createIdentity(path(side, id), id)));
-const eventually = <Value>(attempt: () => Promise<Value>) => vi.waitFor(attempt, { timeout: 120_000, interval: 200 });
+const { base: portBase } = await reservePorts();
 const genesis = "--genesis real/genesis.json";
-let chain: ReturnType<typeof sealingChain>;
+const { validator: program } = await bundledPrograms();
+const governor = signerNamed("governor");
+const banks = ["QSWADEFFXXX", "QSWBDEFFXXX"];
+
+const real = await identitiesOf("real");
+const chain = parseGenesis({
+  chainName: "seals",
+  time: Date.now(),
+  parameters: { checkpointInterval: 10 },
+  members: real.slice(0, seats.length),
+  learners: real.slice(seats.length).map(({ id, peerKey }) => ({ id, peerKey })),
+  governance: { threshold: 1, keys: [toHex(governor.publicKey)] },
+  institutions: banks.map((bic) => ({ bic, key: toHex(signerNamed(bic).publicKey) })),
+  accounts: banks.map((institution) => ({ institution, currency: "EUR", openingBalance: 1e9 })),
+});
+assert(chain.kind !== "refused");
+const { chainId } = chain;
+const { time: founded } = chain.genesis;
+const messages = createMessages({ chainId, institutions: banks.map(signerNamed), delegate: governor, wall: Date.now });
+writeFileSync(path("real/genesis.json"), encodeGenesis(chain.genesis));
+cpSync(path("real"), path("forged"), { recursive: true, filter: (file) => !file.endsWith("seal.key") });
+
 let validators: Validator[] = [];
 const killAll = () => Promise.all(validators.map(({ kill }) => kill()));
 
-beforeAll(async () => {
-  chain = sealingChain(await identitiesOf("real"), 10);
-  cpSync(path("real"), path("forged"), { recursive: true, filter: (file) => !file.endsWith("seal.key") });
-});
 afterAll(async () => {
   await killAll();
   home[Symbol.dispose]();
@@ -48,21 +72,19 @@ afterAll(async () => {
 /** Pays, saves the proof, and rotates three seats. Returns the last successor once it has a seal of the last set. */
 async function runHistory(side: string, amount: number, afterChange?: () => Promise<unknown>): Promise<Validator> {
   const identities = await identitiesOf(side);
-  validators = startSealingSwarm(chain, {
-    directory: path(side),
-    portBase: 14_000,
-    signal: AbortSignal.timeout(300_000),
-  });
+  const options = { directory: path(side), portBase, program, signal: AbortSignal.timeout(300_000) };
+  validators = names.map((name) => createValidator(options, name, undefined, names));
+  for (const { start } of validators) start();
   await Promise.all(validators.map(({ until }) => until(({ settledHeight }) => settledHeight > 0n)));
   const [stays, last] = [validators[3]!, validators[6]!];
-  const message = chain.message({ id: "payment", amount });
+  const message = messages.message({ id: "payment", amount });
   await eventually(() => stays.settlement.submit({ message }));
-  const { proof } = await eventually(() => stays.settlement.getProof({ uetr: chain.uetr("payment", 0) }));
+  const { proof } = await eventually(() => stays.settlement.getProof({ uetr: messages.uetr("payment", 0) }));
   writeFileSync(path(`${side}.proof`), proof);
   for (const [i, { blsKey, peerKey, proofOfPossession }] of identities.slice(4).entries()) {
     const { id: seat, blsKey: currentKey } = identities[i]!;
     const action = { kind: "rotate-seat", seat, currentKey, blsKey, peerKey, proofOfPossession } as const;
-    const { bytes } = decisionOf(chain.chainId, chain.genesis.time, action, i, [
+    const { bytes } = decisionOf(chainId, founded, action, i, [
       { key: toHex(governor.publicKey), sign: governor.sign },
     ]);
     await stays.admin.submitGovernance({ transaction: bytes });
@@ -93,7 +115,7 @@ async function succeeds(line: string): Promise<string> {
   return out;
 }
 
-test("a genuine proof passes --sealed across three changes of the set, from genesis and from a sealed anchor", async () => {
+const sealed = step("a genuine proof passes --sealed across three new sets, from genesis and an anchor", async () => {
   const { url } = await runHistory("real", 1, () => withArchiver(({ sync }) => sync()));
   await succeeds(`refresh-proof real.proof --sealed -o real.sealed ${genesis} --validator ${url}`);
   expect(await succeeds(`verify-proof real.sealed --sealed ${genesis}`)).toMatch(/of epoch 3: \d ML-DSA-65 signatures/);
@@ -103,10 +125,11 @@ test("a genuine proof passes --sealed across three changes of the set, from gene
   await succeeds("verify-proof again.sealed --sealed --anchor anchor.json");
 });
 
-test("a checkpoint and a signed day carry a seal", async () => {
+scenario("a checkpoint and a signed day carry a seal", async () => {
+  await sealed();
   const store = openDirectoryStore(path("checkpoints"));
   const source = createValidatorSource("d", validators[3]!.url, undefined);
-  const options = { store, source, chainId: chain.chainId, height: 0, notBelow: 0, replay: 1, onProgress() {} };
+  const options = { store, source, chainId, height: 0, notBelow: 0, replay: 1, onProgress() {} };
   await eventually(async () => {
     const written = await withOpenVolume(mkdtempSync(path("volume-")), (volume) =>
       writeCheckpoint({ ...options, volume, signal: AbortSignal.timeout(60_000) }),
@@ -115,12 +138,13 @@ test("a checkpoint and a signed day carry a seal", async () => {
   });
   await withArchiver(({ sync }) => sync());
   await succeeds("audit keys auditor");
-  await succeeds(`audit sign archive --keys auditor ${genesis} --day ${utcDayOf(chain.genesis.time)} -o day.json`);
+  await succeeds(`audit sign archive --keys auditor ${genesis} --day ${utcDayOf(founded)} -o day.json`);
   const { report } = JSON.parse(readFileSync(path("day.json"), "utf8"));
   expect(decodeSeals(Buffer.from(report.seal, "base64"))).toMatchObject([{ header: { epoch: 3 } }]);
 });
 
-test("the archive seals a proof when no validator is left", async () => {
+scenario("the archive seals a proof when no validator is left", async () => {
+  await sealed();
   await withArchiver(async ({ sync, port }) => {
     await sync();
     await killAll();
@@ -141,7 +165,8 @@ test("the archive seals a proof when no validator is left", async () => {
   expect(await succeeds(`verify-proof archived.sealed --sealed ${genesis}`)).toMatch(/of epoch 3: \d ML-DSA-65/);
 });
 
-test("a proof forged with all BLS and Ed25519 keys passes without --sealed, and fails with it", async () => {
+scenario("a proof forged with all BLS and Ed25519 keys passes without --sealed, and fails with it", async () => {
+  await sealed();
   await killAll();
   const { url, settlement } = await runHistory("forged", 900_000_000);
   const { proof } = await settlement.refreshProof({ proof: readFileSync(path("forged.proof")), sealed: true });

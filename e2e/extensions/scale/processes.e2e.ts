@@ -1,100 +1,75 @@
-/** The quickstart with twenty seats: real processes, sockets and signatures, run by the operator. */
-import { randomUUID } from "node:crypto";
+/** The quickstart with enough seats for aggregators: real processes, sockets and signatures. */
 import { readFileSync } from "node:fs";
-import { beforeAll, expect } from "vitest";
-import type { Devnet } from "../../../devnet/devnet.ts";
-import { writeFile } from "../../../gateway/testing/pacs008-fixtures.ts";
-import { aggregatorsOf } from "../../../protocol/consensus/aggregation/aggregators.ts";
+import { expect } from "vitest";
+import { aggregatorsOf, maxAllToAllMembers } from "../../../protocol/consensus/aggregation/aggregators.ts";
 import { view } from "../../../protocol/consensus/types.ts";
 import { followedChainOf } from "../../../protocol/crypto/followed-chain.ts";
-import { scenario, useCleanup, useLogDirectory } from "../../../testkit/scenario.ts";
-import { scrapeMetrics, sumOf } from "../../../testkit/scrape-validator-metrics.ts";
-import { startQuickstart } from "../../faults/rollouts/harness.ts";
+import { scenario, useSwarm } from "../../../testkit/scenario.ts";
+import { sized } from "../../../testkit/size.ts";
+import { frankfurt, stockholm } from "../../../testkit/swarm/manifests.ts";
+import type { Validator } from "../../../testkit/swarm/pods.ts";
+import type { Swarm } from "../../../testkit/swarm.ts";
+import { eventually } from "../../../testkit/wait.ts";
 
-type Seat = Devnet["view"]["endpoints"]["seats"][number];
-
-const directory = useLogDirectory("scale-");
-const defer = useCleanup();
-const members = 20;
-const patience = { timeout: 180_000, interval: 250 };
-let devnet: Devnet;
-let seats: readonly Seat[];
+const { members, payments } = sized({
+  usual: { members: maxAllToAllMembers + 1, payments: 6 },
+  long: { members: 20, payments: 15 },
+});
+const shared = useSwarm("quickstart", { replicas: members });
 let paid = 0;
 
-beforeAll(async () => {
-  const { signal } = new AbortController();
-  devnet = await startQuickstart({ portBase: 27_000, directory, direct: true, signal }, { replicas: members });
-  defer(devnet.close);
-  ({ seats } = devnet.view.endpoints);
-});
-
-const read = (of: readonly Seat[], metric: string, label?: string) =>
-  Promise.all(of.map(async ({ metrics }) => sumOf(await scrapeMetrics(metrics), metric, label)));
-const expectSettledAt = (of: readonly Seat[]) =>
-  expect.poll(() => read(of, "ledger_payments_total", '"settled"'), patience).toEqual(of.map(() => paid));
+const read = (of: readonly Validator[], metric: string, label?: string) =>
+  Promise.all(of.map((validator) => validator.metric(metric, label)));
 
 /** Pays one after another, so that each payment takes its own blocks. */
-async function pay(count: number, running: readonly Seat[]): Promise<void> {
-  const headers = { "x-institution": "QSWADEFFXXX", "content-type": "application/xml" };
-  for (let n = 0; n < count; n++) {
-    const body = writeFile({ messageId: randomUUID().slice(1), payments: [{ uetr: randomUUID() }] });
-    const post = () => fetch(new URL("/iso20022", devnet.view.endpoints.gateway), { method: "POST", headers, body });
-    await expect.poll(async () => (await post()).ok, patience).toBe(true);
-    paid += 1;
-    await expectSettledAt(running.slice(0, 1));
-  }
-  await expectSettledAt(running);
+async function pay(swarm: Swarm, count: number, running: readonly Validator[]): Promise<void> {
+  for (let n = 0; n < count; n++) await swarm.bank(frankfurt).pay(stockholm).expectSettledOnce();
+  paid += count;
+  const settled = () => read(running, "ledger_payments_total", '"settled"');
+  await eventually(async () => expect(await settled()).toEqual(running.map(() => paid)));
 }
 
 /** All-to-all, a member would count two votes of every member for each block. */
-async function settleThroughAggregators(running: readonly Seat[]): Promise<string> {
-  const counters = [
-    ["consensus_blocks_total"],
-    ["consensus_votes_total", '"prepare"'],
-    ["consensus_votes_total", '"commit"'],
-    ["consensus_vote_fallbacks_total"],
-    ["network_messages_total", '"received"'],
-  ] as const;
-  async function totals(): Promise<number[]> {
-    const scraped = (await Promise.all(running.map(({ metrics }) => scrapeMetrics(metrics)))).join("\n");
-    return counters.map(([metric, label]) => sumOf(scraped, metric, label));
+async function settleThroughAggregators(swarm: Swarm, running: readonly Validator[]): Promise<string> {
+  async function total(metric: string, label?: string): Promise<number> {
+    return (await read(running, metric, label)).reduce((sum, value) => sum + value);
   }
+  const totals = async () => ({
+    blocks: await total("consensus_blocks_total"),
+    votes: (await total("consensus_votes_total", '"prepare"')) + (await total("consensus_votes_total", '"commit"')),
+    fallbacks: await total("consensus_vote_fallbacks_total"),
+  });
   const before = await totals();
-  await pay(15, running);
-  const [blocks = 0, ...others] = (await totals()).map((total, at) => total - before[at]!);
-  const [notarize = 0, finalize = 0, fallbacks = 0, broadcasts = 0] = others.map((count) => count / blocks);
-  const summary = `per member and block: ${(notarize + finalize).toFixed(1)} votes, ${fallbacks.toFixed(2)} fallbacks, ${broadcasts.toFixed(1)} consensus messages`;
-  expect(notarize + finalize, summary).toBeLessThan(members);
+  await pay(swarm, payments, running);
+  const after = await totals();
+  const perBlock = (name: keyof typeof after) => (after[name] - before[name]) / (after.blocks - before.blocks);
+  const summary = `per member and block: ${perBlock("votes").toFixed(1)} votes, ${perBlock("fallbacks").toFixed(2)} fallbacks`;
+  expect(perBlock("votes"), summary).toBeLessThan(members);
   return summary;
 }
 
-scenario("twenty validators settle through aggregators", async () => {
-  expect(new Set(seats.map(({ identity }) => devnet.pidOf(identity))).size).toBe(members);
-  await pay(5, seats);
-  return settleThroughAggregators(seats);
+scenario("a large swarm settles through aggregators", async () => {
+  const swarm = await shared();
+  expect(new Set(swarm.validators().map((validator) => validator.pid())).size).toBe(members);
+  await pay(swarm, payments / 3, swarm.validators());
+  return settleThroughAggregators(swarm, swarm.validators());
 });
 
-scenario("they go on while an aggregator is killed, which then catches up", async () => {
-  const { config } = followedChainOf({ genesis: readFileSync(devnet.view.layout.genesis, "utf8") }).anchor;
-  const currentView = async (of: readonly Seat[]) => Math.max(...(await read(of, "consensus_view")));
-  const turn = (await currentView(seats)) + 8;
-  const { id } = config.members[aggregatorsOf(config, view(turn))[0]!]!;
-  const victim = seats.find(({ seat }) => seat === id)!;
-  const others = seats.filter((seat) => seat !== victim);
-  const pid = devnet.pidOf(victim.identity)!;
-  const release = devnet.killAndHold([victim.identity]);
-  try {
-    await expect.poll(() => devnet.pidOf(victim.identity), patience).not.toBe(pid);
-    expect(await currentView(others)).toBeLessThan(turn);
-    expect(await read(others.slice(0, 1), "consensus_epoch")).toEqual([config.epoch]);
-    const summary = await settleThroughAggregators(others);
-    const [height = 0] = await read(others.slice(0, 1), "consensus_height", '"settled"');
-    release();
-    await expect
-      .poll(async () => (await read([victim], "consensus_height", '"settled"'))[0], patience)
-      .toBeGreaterThanOrEqual(height);
-    return summary;
-  } finally {
-    release();
-  }
+scenario("it goes on while an aggregator is killed, which then catches up", async () => {
+  const swarm = await shared();
+  const { config } = followedChainOf({ genesis: readFileSync(swarm.view.layout.genesis, "utf8") }).anchor;
+  const currentView = async (of: readonly Validator[]) => Math.max(...(await read(of, "consensus_view")));
+  const turn = (await currentView(swarm.validators())) + 8;
+  const victim = swarm.validator(config.members[aggregatorsOf(config, view(turn))[0]!]!.id);
+  const others = swarm.validators().filter(({ seat }) => seat !== victim.seat);
+  await victim.hold();
+  expect(await currentView(others)).toBeLessThan(turn);
+  expect(await others[0]!.metric("consensus_epoch")).toBe(config.epoch);
+  const summary = await settleThroughAggregators(swarm, others);
+  expect(await currentView(others)).toBeGreaterThan(turn);
+  const heightOf = (validator: Validator) => validator.metric("consensus_height", '"settled"');
+  const height = await heightOf(others[0]!);
+  await victim.release();
+  await eventually(async () => expect(await heightOf(victim)).toBeGreaterThanOrEqual(height));
+  return summary;
 });

@@ -1,8 +1,8 @@
 /** Measures leader reputation in virtual time (docs/internals/leader-reputation.md). */
-import { execFile } from "node:child_process";
 import { join } from "node:path";
-import { promisify } from "node:util";
-import { beforeAll, expect, test } from "vitest";
+import { expect, test } from "vitest";
+import { runProcess } from "../../../lib/testing/run-process.ts";
+import { lazy } from "../../../testkit/scenario.ts";
 import type { Experiment, Outcome } from "./leader-experiment.ts";
 import { modelReputation } from "./reputation-model.ts";
 
@@ -10,38 +10,37 @@ async function run(experiment: Experiment): Promise<Outcome> {
   const signatures = join(import.meta.dirname, "../../../validator/simulator/signatures/install.ts");
   const program = join(import.meta.dirname, "leader-experiment.ts");
   const argument = JSON.stringify(experiment);
-  const { stdout } = await promisify(execFile)(process.execPath, ["--import", signatures, program, argument]);
+  const { code, stdout, stderr } = await runProcess(process.execPath, ["--import", signatures, program, argument]);
+  expect(code, stderr).toBe(0);
   console.log(argument, stdout.trim());
   return JSON.parse(stdout);
 }
 
 const blocks = [128, 400] as const;
-let healthy: Outcome;
-beforeAll(async () => {
-  healthy = await run({ blocks });
-});
+const healthy = lazy(() => run({ blocks }));
 
-test("a healthy swarm demotes no member, despite idling, bursts, restarts and clock errors", async () => {
-  for (const { epochs, lowestScore } of [healthy, await run({ blocks: [0, 50], afterwards: "turbulence" })]) {
+// Virtual time does not depend on the load of the host.
+test.concurrent("a healthy swarm demotes no member, despite idling, bursts, restarts and clock errors", async () => {
+  for (const { epochs, lowestScore } of [await healthy(), await run({ blocks: [0, 50], afterwards: "turbulence" })]) {
     expect(epochs).toEqual([]);
     expect(lowestScore).toBeGreaterThanOrEqual(60);
   }
 });
 
-test.each(["slow", "mute"] as const)(
+test.concurrent.each(["slow", "mute"] as const)(
   "p90 recovers from a %s leader within 128 blocks, and it returns once repaired",
   async (fault) => {
     const off = await run({ fault, blocks: [16, 100], parameters: { reputationMargin: 0 } });
     expect(off.epochs).toEqual([]);
-    expect(off.p90).toBeGreaterThan(1.3 * healthy.p90);
+    expect(off.p90).toBeGreaterThan(1.3 * (await healthy()).p90);
     const { p90, epochs } = await run({ fault, blocks, afterwards: "repair" });
     expect(epochs.map(({ demoted }) => demoted)).toEqual([[expect.stringContaining("seat-3")], []]);
     expect(epochs[0]?.height).toBeLessThanOrEqual(128);
-    expect(p90).toBeLessThanOrEqual(1.15 * healthy.p90);
+    expect(p90).toBeLessThanOrEqual(1.15 * (await healthy()).p90);
   },
 );
 
-test("a distant leader is demoted", async () => {
+test.concurrent("a distant leader is demoted", async () => {
   const { epochs } = await run({ fault: "far", blocks: [128, 20] });
   expect(epochs.map(({ demoted }) => demoted)).toEqual([[expect.stringContaining("seat-3")]]);
 });

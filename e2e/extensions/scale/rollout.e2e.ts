@@ -1,5 +1,5 @@
 /**
- * The operator takes 150 seats through a blue-green rollout; `SEATS` selects another number. The reconciler, the ledger
+ * The operator takes a large swarm through a blue-green rollout. The reconciler, the ledger
  * and the devnet's API server, which enforces the CRD, are real. Pods and consensus are simulated.
  */
 import { randomBytes, randomUUID } from "node:crypto";
@@ -9,25 +9,20 @@ import type { ValidatorSwarmStatus } from "../../../operator/api/status.ts";
 import { readQuickstart } from "../../../operator/api/testing/quickstart.ts";
 import { clusterPlatform } from "../../../operator/cluster/platform.ts";
 import { startOperator } from "../../../operator/controller.ts";
-import type { ApiClient } from "../../../operator/kube/api-client.ts";
 import { systemClock as clock } from "../../../operator/kube/clock.ts";
 import { configMaps, pods, validatorSwarms } from "../../../operator/kube/kinds.ts";
 import { startListWatch } from "../../../operator/kube/list-watch.ts";
 import { createMetrics } from "../../../operator/kube/metrics.ts";
-import {
-  arrayAt,
-  type Kind,
-  pathOf,
-  type StoredObject,
-  textAt,
-} from "../../../operator/kube/object-types-and-accessors.ts";
+import { arrayAt, type StoredObject, textAt } from "../../../operator/kube/object-types-and-accessors.ts";
 import { identityOf, swarmLabels } from "../../../operator/objects/names.ts";
 import { startModelKubelet } from "../../../operator/testing/model-kubelet.ts";
 import { modelKey } from "../../../operator/testing/model-validators.ts";
-import { scenario, useCleanup } from "../../../testkit/scenario.ts";
+import { scenario, step, useCleanup } from "../../../testkit/scenario.ts";
+import { sized } from "../../../testkit/size.ts";
+import { objectsOf } from "../../../testkit/swarm/objects.ts";
 import { createLedgerValidators } from "./ledger-validators.ts";
 
-const seats = Number(process.env["SEATS"] ?? 150);
+const seats = sized({ usual: 40, long: 150 });
 /** The longest name that the quickstart's regions allow, which makes objects and transactions as large as they get. */
 const name = "worldwide-settlement".padEnd(40, "x");
 const namespace = "default";
@@ -36,7 +31,11 @@ const nextImage = "validator-swarm:next";
 const defer = useCleanup();
 const stop = new AbortController();
 const { signal } = stop;
-let api: ApiClient;
+const opened = await createApiServer({ clock });
+if (opened.kind === "failed") throw new Error(opened.message);
+const { server } = opened;
+defer(server.close);
+const objects = objectsOf({ api: server.client, namespace });
 let operator: ReturnType<typeof startOperator>;
 const { validators, granted } = createLedgerValidators(name, (key) => operator.enqueue(key));
 const chainSet = () => validators.set(`${namespace}/${name}`);
@@ -76,43 +75,25 @@ async function until(isReached: () => boolean | undefined): Promise<void> {
 
 const isReady = () => status?.conditions.some((each) => each.type === "Ready" && each.status === "True");
 
-async function change(spec: object): Promise<void> {
-  const body = { type: "application/merge-patch+json", value: { spec } } as const;
-  const path = pathOf(validatorSwarms, namespace, name);
-  expect(await api.request({ method: "PATCH", path, body, signal, deadlineMs: 60_000 })).toMatchObject({ kind: "ok" });
-}
+const change = (spec: object) => objects.patch(validatorSwarms, name, { spec });
 
-async function create(kind: Kind, value: object): Promise<void> {
-  const [path, body] = [pathOf(kind, namespace), { type: "application/json", value } as const];
-  expect(await api.request({ method: "POST", path, body, signal, deadlineMs: 60_000 })).toMatchObject({ kind: "ok" });
-}
-
-function manifest() {
-  const { spec, ...swarm } = readQuickstart();
+function largeSpec() {
+  const { spec } = readQuickstart();
   const withKey = <T>(each: T) => ({ ...each, key: randomBytes(32).toString("hex") });
   const { institutions, delegate } = spec.genesis;
   return {
-    ...swarm,
-    metadata: { name, namespace },
-    spec: {
-      ...spec,
-      replicas: seats,
-      regions: spec.regions.map((region) => ({ ...region, weight: 1_000_000 })),
-      genesis: { ...spec.genesis, institutions: institutions.map(withKey), delegate: delegate && withKey(delegate) },
-      authority: { keySecretName: "operator-key" },
-      rollout: { strategy: "BlueGreen" },
-      // The simulated kubelet runs no checkpoint program.
-      checkpoints: undefined,
-    },
+    ...spec,
+    replicas: seats,
+    regions: spec.regions.map((region) => ({ ...region, weight: 1_000_000 })),
+    genesis: { ...spec.genesis, institutions: institutions.map(withKey), delegate: delegate && withKey(delegate) },
+    authority: { keySecretName: "operator-key" },
+    rollout: { strategy: "BlueGreen" },
+    // The simulated kubelet runs no checkpoint program.
+    checkpoints: undefined,
   };
 }
 
-beforeAll(async () => {
-  const opened = await createApiServer({ clock });
-  if (opened.kind === "failed") throw new Error(opened.message);
-  const { server } = opened;
-  defer(server.close);
-  api = server.client("test");
+beforeAll(() => {
   const common = { clock, random: Math.random, signal };
   operator = startOperator({
     ...common,
@@ -135,7 +116,7 @@ beforeAll(async () => {
   const watches = [validatorSwarms, pods, configMaps].map((kind) =>
     startListWatch({
       ...common,
-      api,
+      api: server.client("test"),
       selection: { kind, namespace },
       onChange: (each) => record(each.object, each.kind === "deleted"),
     }),
@@ -147,19 +128,18 @@ beforeAll(async () => {
   });
 });
 
-scenario(`the operator founds a chain of ${seats} seats`, async () => {
-  await create(validatorSwarms, manifest());
+const founded = step(`the operator founds a chain of ${seats} seats`, async () => {
+  await objects.create(validatorSwarms, name, { spec: largeSpec() });
   await until(() => isReady() && status?.seats.filter(({ voting }) => voting === "yes").length === seats);
   expect(chainSet()?.members).toHaveLength(seats);
 });
 
-scenario("a blue-green rollout moves every seat to new keys, and then removes the blue fleet", async () => {
+const moved = step("a blue-green rollout moves every seat to new keys, and then removes the blue fleet", async () => {
+  await founded();
   const blue = new Set(chainSet()?.members.map(({ peerKey }) => peerKey));
   await change({ image: nextImage });
   // No controller creates the pods of Deployments here.
-  await create(pods, {
-    apiVersion: "v1",
-    kind: "Pod",
+  await objects.create(pods, "green-gateway", {
     metadata: { name: "green-gateway", labels: swarmLabels(name, "green-gateway") },
     spec: { containers: [{ name: "gateway", image: nextImage }] },
   });
@@ -175,6 +155,7 @@ scenario("a blue-green rollout moves every seat to new keys, and then removes th
 });
 
 scenario("a seat leaves and returns, by transactions that name only its region's seats", async () => {
+  await founded();
   for (const replicas of [seats - 1, seats]) {
     await change({ replicas });
     await until(() => status?.replicas === replicas && images.size === replicas);
@@ -183,7 +164,8 @@ scenario("a seat leaves and returns, by transactions that name only its region's
   expect(changes.map(({ bytes }) => bytes < 30 * seats + 1_024)).toEqual([true, true]);
 });
 
-scenario("all objects stayed within the size limits of Kubernetes", () => {
+scenario("all objects stayed within the size limits of Kubernetes", async () => {
+  await moved();
   expect(largest.get("ConfigMap")).toBeLessThan(1 << 20);
   // Of etcd's 1.5 MiB, a third is for managed fields, which this server does not show, and a third for open proposals.
   expect(largest.get("ValidatorSwarm")).toBeLessThan(512 << 10);

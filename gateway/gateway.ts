@@ -28,7 +28,7 @@ import { type GatewayConfig, isNettingWriter, outsideZoneError } from "./runtime
 import { runAsInstitution } from "./runtime/fair-cpu-scheduler.ts";
 import { loadVerifier, signingDeadline } from "./runtime/header-certificates.ts";
 import { createLeaseClient } from "./runtime/lease-client.ts";
-import { createMetrics, METRICS, type Metrics } from "./runtime/metrics.ts";
+import { createMetrics, type Metrics, metricTable } from "./runtime/metrics.ts";
 import { ScreeningService } from "./screening/service.ts";
 import { watchScreening } from "./screening/watch.ts";
 import { Store } from "./store/idempotency-store.ts";
@@ -99,7 +99,8 @@ export async function openGateway(config: GatewayConfig, log: Logger, now = Date
   if (config.delegateKeyFile) delegate = await watchOptionalKeyFile(config.delegateKeyFile, keyring, log);
   const gateway = assembleGateway(config, log, { institutions, delegate, close }, metrics, now);
   const overdue = signingDeadline(config);
-  if (Number.isFinite(overdue)) gateway.metrics.overdue.set({ file: "signed-headers" }, overdue);
+  if (Number.isFinite(overdue))
+    gateway.metrics.gateway_tls_overdue_timestamp_seconds.set({ file: "signed-headers" }, overdue);
   return { kind: "ok", gateway };
 }
 
@@ -248,18 +249,19 @@ async function openStore(
 }
 
 async function measure({ config, institutions, metrics, store, log }: Running): Promise<void> {
-  for (const { bic, keys } of institutions.values()) metrics.keyUsable.set({ bic }, keys.usable() ? 1 : 0);
-  const [before] = (await metrics.storeWritable.get()).values;
+  for (const { bic, keys } of institutions.values()) metrics.gateway_key_usable.set({ bic }, keys.usable() ? 1 : 0);
+  const [before] = (await metrics.gateway_store_writable.get()).values;
   if (store.failure && before?.value === 1) log.error({ reason: store.failure }, "files cannot be recorded");
-  metrics.storeWritable.set(store.failure ? 0 : 1);
+  metrics.gateway_store_writable.set(store.failure ? 0 : 1);
   const found = await statfs(config.dataDir).catch(() => undefined);
-  if (found) metrics.volumeFree.set(found.bavail / found.blocks);
+  if (found) metrics.gateway_volume_free_ratio.set(found.bavail / found.blocks);
 }
 
 async function followChain(gateway: Running): Promise<void> {
   const { validators, institutions, files, store, recent, metrics, log, signal } = gateway;
   for (const bic of institutions.keys())
-    for (const result of METRICS.holds.labels.result) metrics.holds.inc({ bic, result }, 0);
+    for (const result of metricTable.gateway_holds_total.labels.result)
+      metrics.gateway_holds_total.inc({ bic, result }, 0);
   await files.resume(institutions);
   const directory = () => gateway.scopeOf(0).directory;
   const [only = ""] = institutions.size === 1 ? institutions.keys() : [];
@@ -275,7 +277,7 @@ async function followChain(gateway: Running): Promise<void> {
     async onBlock(block) {
       gateway.includedUpTo = await applyBlock(options, block, missedUpTo);
     },
-    onStream: (seat, open) => metrics.streams.set({ seat }, open ? 1 : 0),
+    onStream: (seat, open) => metrics.gateway_validator_streams.set({ seat }, open ? 1 : 0),
     onWarning: (seat, reason) => log.warn({ seat, reason }, "settlements cannot be followed"),
     gapDeadlineMs: () => (store.hasOpen() && store.height > 0 && gateway.archives.length === 0 ? GAP_DEADLINE_MS : 0),
     onGap(first, last) {

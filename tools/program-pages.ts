@@ -3,11 +3,11 @@
 import { exporterProgram } from "../exporter/config.ts";
 import { metricTable as exporterMetrics } from "../exporter/metrics-table.ts";
 import { gatewayProgram } from "../gateway/runtime/config.ts";
-import { METRICS } from "../gateway/runtime/metrics.ts";
+import { metricTable as gatewayMetrics } from "../gateway/runtime/metrics.ts";
 import type { Program } from "../lib/service/config.ts";
 import { exitCodes } from "../lib/service/exit.ts";
 import { commonEnvironment, configFields, usageLine } from "../lib/service/help.ts";
-import type { MetricDefinition } from "../lib/service/metrics.ts";
+import { describeLabels, type MetricDefinition } from "../lib/service/metrics.ts";
 import { agentProgram } from "../netting/config.ts";
 import { metricTable as agentMetrics } from "../netting/metrics-table.ts";
 import { archiverProgram } from "../validator/archive/config.ts";
@@ -81,20 +81,14 @@ ${Object.entries(programs).map(programSection).join("\n")}`;
 }
 
 function metricsSection(title: string, metrics: Readonly<Record<string, MetricDefinition>>): string {
-  const rows = Object.entries(metrics).map(([name, { type, labels, help }]) => {
-    const shown = Object.entries(labels).map(([label, values]) =>
-      values === "open" ? `\`${label}\`` : `\`${label}\`: ${values.join(", ")}`,
-    );
-    return [`\`${name}\``, type, shown.join("; "), help];
-  });
+  const rows = Object.entries(metrics).map(([name, row]) => [`\`${name}\``, row.type, describeLabels(row), row.help]);
   return `\n## ${title}\n${table(["name", "type", "labels", "meaning"], rows)}`;
 }
 
 export function metricsPage(): string {
-  const gateway = Object.values(METRICS).map(({ name, kind, labels, help }) => [name, { type: kind, labels, help }]);
   return [
     metricsDocument(),
-    metricsSection("Gateway", Object.fromEntries(gateway)),
+    metricsSection("Gateway", gatewayMetrics),
     metricsSection("Exporter", exporterMetrics),
     metricsSection("Netting agent", agentMetrics),
   ].join("");

@@ -27,7 +27,8 @@ export function createClientTlsServer<Secure extends Server>(
   const fixed = { requestCert: true, rejectUnauthorized: needed, minVersion: "TLSv1.3" } as const;
   const server = create({ ...fixed, ...tlsOptionsOf(readTls(tls)) });
   const updateOverdueMetrics = (texts: TlsMaterial) => {
-    for (const [file, time] of Object.entries(renewalDeadlines(texts))) gateway.metrics.overdue.set({ file }, time);
+    for (const [file, time] of Object.entries(renewalDeadlines(texts)))
+      gateway.metrics.gateway_tls_overdue_timestamp_seconds.set({ file }, time);
   };
   updateOverdueMetrics(readTls(tls));
   const connections = new Set<TLSSocket>();

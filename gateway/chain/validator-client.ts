@@ -52,7 +52,7 @@ function forChain(transport: Transport, chain: () => Directory | undefined): Tra
 export function connectValidators(
   config: ValidatorList & Pick<GatewayConfig, "archives" | "validatorTls">,
   log: Logger,
-  { overdue }: Pick<Metrics, "overdue">,
+  { gateway_tls_overdue_timestamp_seconds: overdue }: Pick<Metrics, "gateway_tls_overdue_timestamp_seconds">,
   chain: () => Directory | undefined = () => undefined,
 ): Connections {
   const files = config.validatorTls;

@@ -142,7 +142,7 @@ export function createFeedReader(sources: FeedSources): ReadFeed {
       )) {
         cursor = cursorOf(entries.at(-1)!);
         for (const [kind, { length }] of Map.groupBy(entries, (entry) => entry.kind))
-          sources.metrics.deliveries.inc({ kind }, length);
+          sources.metrics.gateway_deliveries_total.inc({ kind }, length);
         yield { kind: "entries", entries };
       }
       from = page.last + 1;
@@ -178,7 +178,7 @@ async function* readRequests(caller: Reader, behind: Behind | undefined, heldOf:
   const feed = new RequestFeed({ recent, signal, delayMs, readPage, build }, caller.after, behind);
   try {
     for await (const event of feed.read()) {
-      if (event.kind === "entries") metrics.deliveries.inc({ kind: "request" }, event.entries.length);
+      if (event.kind === "entries") metrics.gateway_deliveries_total.inc({ kind: "request" }, event.entries.length);
       yield event;
     }
   } finally {

@@ -76,12 +76,12 @@ async function ask(options: RequestPushOptions, institution: number, entry: Feed
       const body = await postWebhook(webhook, message, signal, MAX_ANSWER_BYTES);
       const fault = body.length === 0 ? undefined : await onAnswer(institution, id, body);
       if (fault) warn(fault);
-      return metrics.decisionRequests.inc({
+      return metrics.gateway_decision_webhooks_total.inc({
         bic,
         result: fault ? "invalid" : body.length > 0 ? "decided" : "acknowledged",
       });
     } catch (error) {
-      metrics.decisionRequests.inc({ bic, result: "failed" });
+      metrics.gateway_decision_webhooks_total.inc({ bic, result: "failed" });
       warn(error);
       await sleep(delay, signal);
     }

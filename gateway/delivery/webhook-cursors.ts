@@ -45,7 +45,7 @@ export async function sendWithLocalCursors(file: string, send: Send, signal: Abo
 
 interface ElectionOptions {
   readonly client: LeaseClient;
-  readonly metrics: Pick<Metrics, "webhookSender">;
+  readonly metrics: Pick<Metrics, "gateway_webhook_sender">;
   readonly log: Logger;
   readonly signal: AbortSignal;
   readonly times?: typeof LEASE_TIMES;
@@ -58,7 +58,7 @@ export async function sendWhileLeader(options: ElectionOptions, send: Send): Pro
   let seen = { version: "", at: 0 };
   let lastError = "";
   for (; !signal.aborted; await sleep(times.interval, signal)) {
-    metrics.webhookSender.set({ lease: client.name }, 0);
+    metrics.gateway_webhook_sender.set({ lease: client.name }, 0);
     try {
       const lease = await client.read();
       const version = lease.metadata.resourceVersion ?? "";
@@ -100,7 +100,7 @@ async function lead(options: ElectionOptions, identity: string, found: Lease, se
   await write(identity);
   if (lost.signal.aborted) return;
   log.info("this gateway sends the webhooks");
-  metrics.webhookSender.set({ lease: client.name }, 1);
+  metrics.gateway_webhook_sender.set({ lease: client.name }, 1);
   await Promise.all([send(cursors, signal), renew()]).finally(() => lost.abort());
   await write("");
 }

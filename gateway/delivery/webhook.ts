@@ -74,10 +74,13 @@ export async function pushFeed(options: PushOptions): Promise<void> {
     repeat(pushInOrder),
     repeat((institution) => pushDelayed(options, institution)),
     repeat(() =>
-      metrics.webhookLag.set(labels, Math.max(0, recent.height + 1 - Math.max(currentAt, heightAfter(cursor())))),
+      metrics.gateway_webhook_lag_blocks.set(
+        labels,
+        Math.max(0, recent.height + 1 - Math.max(currentAt, heightAfter(cursor()))),
+      ),
     ),
   ]);
-  metrics.webhookLag.remove(labels);
+  metrics.gateway_webhook_lag_blocks.remove(labels);
 }
 
 /** Pushes the entries that the feed has passed while their residency zone was down. */
@@ -109,7 +112,7 @@ async function* oneByOne(events: AsyncIterable<FeedEvent> | Iterable<FeedEvent>)
 }
 
 function reportSkipped({ bic, name, metrics, log }: PushOptions, reason: string): void {
-  metrics.webhooks.inc({ result: "skipped" });
+  metrics.gateway_webhooks_total.inc({ result: "skipped" });
   log.error({ institution: bic, feed: name, reason }, "entries were gone before the webhook acknowledged them");
 }
 
@@ -139,11 +142,11 @@ async function deliver(options: PushOptions, entry: FeedEntry): Promise<boolean>
         { id, headers, body },
         AbortSignal.any([signal, deadline(Math.max(timeoutMs, delay))]),
       );
-      metrics.webhooks.inc({ result: "delivered" });
+      metrics.gateway_webhooks_total.inc({ result: "delivered" });
       return true;
     } catch (err) {
       if (signal.aborted) break;
-      metrics.webhooks.inc({ result: "failed" });
+      metrics.gateway_webhooks_total.inc({ result: "failed" });
       log.warn({ institution: bic, feed: name, err }, "webhook delivery failed: later entries wait");
       await sleep(delay, signal);
     }

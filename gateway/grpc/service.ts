@@ -54,7 +54,7 @@ const MAX_REFUSALS = 100;
 /** `stopWaiting` ends feeds once they are up to date. */
 export function createService({ gateway, quotas, log }: ApiContext, stopWaiting: AbortSignal) {
   const handlers = createHandlers(stopWaiting);
-  const { grpcCalls, grpcStreams } = gateway.metrics;
+  const { gateway_grpc_calls_total: grpcCalls, gateway_grpc_streams: grpcStreams } = gateway.metrics;
   for (const { name } of DocumentService.methods) grpcStreams.set({ method: name }, 0);
   const pacers = new Map<string, Pacer>();
   /** Open `SubmitDocuments` calls, and their ends. */

@@ -76,7 +76,10 @@ export class DocumentStream {
       bytes += result.xml.length + result.id.length + result.detail.length;
     }
     for (const [outcome, { length }] of Map.groupBy(results, (result) => result.outcome))
-      this.call.exchange.gateway.metrics.grpcDocuments.inc({ outcome: Outcome[outcome]!.toLowerCase() }, length);
+      this.call.exchange.gateway.metrics.gateway_grpc_documents_total.inc(
+        { outcome: Outcome[outcome]!.toLowerCase() },
+        length,
+      );
     return results;
   }
 

@@ -162,7 +162,7 @@ test("metrics report when a certificate's renewal is overdue, two days before ex
   vi.spyOn(Date, "now").mockReturnValueOnce(Date.now() - 9 * 86_400_000);
   const lists = [await createCrl(root, gone), await createCrl(root, gone)];
   const hoursLeft = async () => {
-    const { values } = await gateway.metrics.overdue.get();
+    const { values } = await gateway.metrics.gateway_tls_overdue_timestamp_seconds.get();
     return values.map(({ labels, value }) => [labels.file, Math.round((value - Date.now() / 1_000) / 3_600)]);
   };
   const before = await hoursLeft();

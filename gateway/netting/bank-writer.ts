@@ -145,11 +145,14 @@ export class BankWriter implements WriterApi, MemberBank {
 
   private async measure(): Promise<void> {
     const { metrics, tables, bic, now } = this.options;
-    metrics.nettingStore.set({ bic }, await tables.usage());
+    metrics.gateway_netting_store_used_ratio.set({ bic }, await tables.usage());
     for (const { journal } of this.memberships.values()) {
       const since = { cycle: journal.open.since, delivery: (await journal.undelivered())?.time };
       for (const [awaited, time] of Object.entries(since))
-        metrics.nettingWait.set({ bic, group: journal.group.name, awaited }, time ? (now() - time) / 1_000 : 0);
+        metrics.gateway_netting_wait_seconds.set(
+          { bic, group: journal.group.name, awaited },
+          time ? (now() - time) / 1_000 : 0,
+        );
     }
   }
 

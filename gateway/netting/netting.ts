@@ -121,7 +121,7 @@ export class Netting {
         const reason = failure ?? (this.banks.has(bic) ? this.banks.get(bic)!.fault : failures.get(bic));
         if (reason && reason !== failures.get(bic)) log.warn({ bic, reason }, "the netting writer is not ready");
         failures.set(bic, reason);
-        metrics.nettingReady.set({ bic }, reason ? 0 : 1);
+        metrics.gateway_netting_writer_ready.set({ bic }, reason ? 0 : 1);
       }
     }
     await Promise.all(this.banks.values().map((bank) => bank.close()));
@@ -133,7 +133,10 @@ export class Netting {
     for (; !signal.aborted; await sleep(PROBE_MS, signal))
       for (const bic of scopeOf(0).directory.nettingMembers.filter((each) => institutions.has(each)))
         if (!signal.aborted)
-          metrics.nettingReady.set({ bic }, (await orUnknown(this.of(bic).checkKeys({ keys: [] }))) ? 1 : 0);
+          metrics.gateway_netting_writer_ready.set(
+            { bic },
+            (await orUnknown(this.of(bic).checkKeys({ keys: [] }))) ? 1 : 0,
+          );
   }
 
   private async update(bic: string, memberCount: number): Promise<undefined> {

@@ -52,6 +52,6 @@ test("metrics report when renewal of the client certificate for validators is ov
   const validatorTls = { cert: put("cert", cert), key: put("key", key), ca: put("ca", root.cert) };
   const metrics = createMetrics();
   connectValidators({ validators: [], archives: [], validatorTls }, pino({ level: "silent" }), metrics).close();
-  const { values } = await metrics.overdue.get();
+  const { values } = await metrics.gateway_tls_overdue_timestamp_seconds.get();
   expect(values).toEqual([{ labels: { file: "validators" }, value: certificateRenewalDeadline(cert) }]);
 });

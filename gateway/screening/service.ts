@@ -3,7 +3,7 @@ import type { Logger } from "pino";
 import { createBatcher } from "../runtime/batcher.ts";
 import type { ScreeningConfig } from "../runtime/config.ts";
 import { createLinger } from "../runtime/linger.ts";
-import { METRICS, type Metrics } from "../runtime/metrics.ts";
+import { type Metrics, metricTable } from "../runtime/metrics.ts";
 import type { ScreeningResult } from "../store/file-record.ts";
 import { connectService, TIMED_OUT } from "./connection.ts";
 import { MAX_SUBJECTS, readAnswer, type ScreeningRequest, type Subject } from "./schema.ts";
@@ -52,8 +52,9 @@ export class ScreeningService {
   constructor(bic: string, config: ScreeningConfig, metrics: Metrics, log: Logger) {
     [this.bic, this.config, this.metrics, this.log] = [bic, config, metrics, log];
     this.connection = connectService(config);
-    for (const result of METRICS.screened.labels.result) metrics.screened.inc({ bic, result }, 0);
-    metrics.directoryScreened.set({ bic }, 0);
+    for (const result of metricTable.gateway_screened_payments_total.labels.result)
+      metrics.gateway_screened_payments_total.inc({ bic, result }, 0);
+    metrics.gateway_screening_directory_timestamp_seconds.set({ bic }, 0);
   }
 
   /** Screens the payments of one document. Concurrent small documents share a request. */
@@ -99,7 +100,7 @@ export class ScreeningService {
     const reply = await this.connection.post(
       JSON.stringify({ institution: bic, purpose, subjects } satisfies ScreeningRequest),
     );
-    this.metrics.screening.observe({ bic }, (performance.now() - started) / 1_000);
+    this.metrics.gateway_screening_seconds.observe({ bic }, (performance.now() - started) / 1_000);
     const results = "body" in reply ? readAnswer(reply.body, subjects) : undefined;
     const reason = "failure" in reply ? reply.failure : "the answer does not fit the schema or the request";
     if (!results && reason !== this.failure) this.log.warn({ bic, reason }, "the screening service gives no verdicts");
@@ -113,7 +114,7 @@ export class ScreeningService {
 
   private count(results: readonly ScreeningResult[]): readonly ScreeningResult[] {
     for (const [result, { length }] of Map.groupBy(results, ({ verdict }) => verdict))
-      this.metrics.screened.inc({ bic: this.bic, result }, length);
+      this.metrics.gateway_screened_payments_total.inc({ bic: this.bic, result }, length);
     return results;
   }
 }

@@ -52,13 +52,14 @@ async function screenParticipants(
   if (results.some(({ verdict }) => verdict === "outage")) return false;
   const hits = results.flatMap((result, at) => (result.verdict === "clear" ? [] : { ...participants[at]!, ...result }));
   service.directoryRun = { time: now(), hits };
-  metrics.directoryHits.set({ bic: service.bic }, hits.length);
-  metrics.directoryScreened.set({ bic: service.bic }, now() / 1_000);
+  metrics.gateway_screening_directory_hits.set({ bic: service.bic }, hits.length);
+  metrics.gateway_screening_directory_timestamp_seconds.set({ bic: service.bic }, now() / 1_000);
   return true;
 }
 
 async function measureReviews(options: WatchOptions, bic: string, institution: number | undefined): Promise<void> {
-  const { reviews, reviewDeadline } = options.metrics;
+  const { gateway_payments_under_review: reviews, gateway_review_deadline_timestamp_seconds: reviewDeadline } =
+    options.metrics;
   const page = institution !== undefined && (await readPendingPage(options, { institution, underReview: true }));
   if (typeof page !== "object") return reviews.remove({ bic });
   reviews.set({ bic }, page.payments.length);

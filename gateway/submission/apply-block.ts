@@ -37,7 +37,7 @@ export async function applyBlock(options: ApplyOptions, block: SettledBlock, mis
     if (part === undefined) continue;
     if (part.hash !== toHex(message)) conflicting.push([part, POSITIONS.conflicting + at]);
     else if (store.apply(part, { kind: "settled", height, time, reasons })) {
-      metrics.settlement.observe(Math.max(0, (Date.now() - part.file.received) / 1000));
+      metrics.gateway_settlement_seconds.observe(Math.max(0, (Date.now() - part.file.received) / 1000));
       includedUpTo = Math.max(includedUpTo, part.file.received);
     }
   }
@@ -60,7 +60,7 @@ export async function applyBlock(options: ApplyOptions, block: SettledBlock, mis
   noteEndedHolds(options, block);
   store.completeBlock(time);
   recent.publish(block);
-  metrics.height.set(height);
+  metrics.gateway_settled_height.set(height);
   return includedUpTo || time;
 }
 
@@ -74,6 +74,6 @@ function noteEndedHolds(
     if (part) store.indexReferences(part.file);
     const bic = directory()?.institutions.get(payment.receiver)?.bic ?? "";
     const result = code === 0 ? "settled" : code === receiptCode("timed-out") ? "timed-out" : "rejected";
-    if (institutions.has(bic)) metrics.holds.inc({ bic, result });
+    if (institutions.has(bic)) metrics.gateway_holds_total.inc({ bic, result });
   }
 }

@@ -107,7 +107,7 @@ export class Decider {
     const { recent, metrics, signal } = this.options;
     const queued = { ...bank, record: Buffer.alloc(recordLength) };
     writeRecord(queued.record, 0, decisionRecord(decision));
-    const observe = metrics.decision.startTimer();
+    const observe = metrics.gateway_decision_seconds.startTimer();
     for (const [attempt, waitMs] of ATTEMPTS_MS.entries()) {
       if (signal.aborted) return undefined;
       if (attempt > 0) this.spreadUntil = performance.now() + SPREAD_AFTER_RETRY_MS;
@@ -178,7 +178,7 @@ export class Decider {
     const directory = performance.now() < this.spreadUntil ? undefined : scopeOf(0).directory;
     const options = { traceparent: "", timeoutMs, first: this.roundRobin++, directory, signal };
     const { kind } = await submitWithFailover(validators, message, new Uint8Array(0), options);
-    metrics.submissions.inc({ outcome: kind });
+    metrics.gateway_submissions_total.inc({ outcome: kind });
     return kind === "accepted";
   }
 }

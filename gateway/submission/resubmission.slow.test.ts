@@ -106,8 +106,8 @@ function createFixture(state?: State) {
     directory: () => (state === undefined ? undefined : directory),
     includedUpTo: () => seen.includedUpTo,
     metrics: {
-      signed: { inc() {} },
-      missing: { inc: ({ seat }: { seat: string }) => blamed.push(seat) },
+      gateway_signed_messages_total: { inc() {} },
+      gateway_missing_messages_total: { inc: ({ seat }: { seat: string }) => blamed.push(seat) },
     } as unknown as Metrics,
     submitTimeoutMs: 1_000,
     now: () => 0,

@@ -82,7 +82,7 @@ export interface ResubmitterOptions {
   readonly directory: () => Directory | undefined;
   /** Returns the acceptance time up to which messages are included in blocks, ms since the Unix epoch. */
   readonly includedUpTo: () => number;
-  readonly metrics: Pick<Metrics, "missing" | "signed">;
+  readonly metrics: Pick<Metrics, "gateway_missing_messages_total" | "gateway_signed_messages_total">;
   readonly submitTimeoutMs: number;
   readonly now: () => number;
   readonly signal: AbortSignal;
@@ -159,9 +159,13 @@ export function createResubmitter(options: ResubmitterOptions, backoffMs = CHECK
   };
 }
 
-function countSigned({ signed }: Pick<Metrics, "signed">, contents: readonly TrackedMessage[]): void {
+function countSigned(
+  metrics: Pick<Metrics, "gateway_signed_messages_total">,
+  contents: readonly TrackedMessage[],
+): void {
   const signer = contents[0]?.resubmitUnbundled ? "delegate" : "institution";
-  for (const [bic, { length }] of Map.groupBy(contents, (each) => each.bic)) signed.inc({ bic, signer }, length);
+  for (const [bic, { length }] of Map.groupBy(contents, (each) => each.bic))
+    metrics.gateway_signed_messages_total.inc({ bic, signer }, length);
 }
 
 /** Larger bundles are late because of load, which a lookup of each entry would add to. */
@@ -216,7 +220,7 @@ async function resubmitMessage(
   const answer = await submitWithFailover(candidates, message, privatePayload, submitOptions);
   if (answer.kind !== "accepted") return answer;
   const last = acceptedBy.at(-1);
-  if (last !== undefined && !isHeld && answer.height === 0) metrics.missing.inc({ seat: last });
+  if (last !== undefined && !isHeld && answer.height === 0) metrics.gateway_missing_messages_total.inc({ seat: last });
   const negligent = validators.filter(({ seat }) => seat === last && answer.height === 0);
   avoidMaker(negligent, isHeld ? "declined" : "lost");
   acceptedBy.push(answer.seat);

@@ -92,17 +92,17 @@ export function rejectFile(
 
 /** Counts a file once, when its result is final: a file that must be retried is counted on the retry. */
 export function* recordFileMetrics(metrics: Metrics, answer: FileResult): Generator<void, void> {
-  if (answer.kind === "declined") metrics.files.inc({ result: "declined" });
+  if (answer.kind === "declined") metrics.gateway_files_total.inc({ result: "declined" });
   if (answer.kind !== "accepted" && answer.kind !== "rejected") return;
   const { report, repeated } = answer;
-  if (repeated) return metrics.files.inc({ result: "repeated" });
-  metrics.files.inc({
+  if (repeated) return metrics.gateway_files_total.inc({ result: "repeated" });
+  metrics.gateway_files_total.inc({
     result: report.status === "RJCT" ? "rejected" : report.status === "PART" ? "partial" : "accepted",
   });
-  for (const { code } of report.reasons) metrics.reasons.inc({ code });
+  for (const { code } of report.reasons) metrics.gateway_refusals_total.inc({ code });
   for (const { status, reason } of report.transactions) {
-    metrics.payments.inc({ result: status === "RJCT" ? "rejected" : "accepted" });
-    if (reason !== undefined) metrics.reasons.inc({ code: reason.code });
+    metrics.gateway_payments_total.inc({ result: status === "RJCT" ? "rejected" : "accepted" });
+    if (reason !== undefined) metrics.gateway_refusals_total.inc({ code: reason.code });
     yield;
   }
 }

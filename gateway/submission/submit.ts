@@ -175,7 +175,8 @@ async function acceptFile(
       roundRobin,
       largeMessageMutex,
     );
-    if (answer.kind === "accepted") options.metrics.acceptance.observe((performance.now() - started) / 1000);
+    if (answer.kind === "accepted")
+      options.metrics.gateway_acceptance_seconds.observe((performance.now() - started) / 1000);
     return answer;
   });
 }
@@ -293,7 +294,7 @@ async function submitAll(
       const send = () => submitMessage(attempt, one, submitOptions);
       const isLarge = one.message.length + one.privatePayload.length > LARGE_MESSAGE_BYTES;
       const outcome = isKnown ? DUPLICATE_ID : await (isLarge ? largeMessageMutex(institution, send) : send());
-      options.metrics.submissions.inc({ outcome: outcome.kind });
+      options.metrics.gateway_submissions_total.inc({ outcome: outcome.kind });
       outcomes[at] = outcome;
       // Submitting the rest would only add to the overload.
       if (outcome.kind === "busy" || outcome.kind === "unavailable") next = messages.length;

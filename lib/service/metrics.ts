@@ -16,6 +16,12 @@ type Names<Table extends MetricTable, Type> = {
   [Name in keyof Table & string]: Table[Name]["type"] extends Type ? Name : never;
 }[keyof Table & string];
 
+/** prom-client's object for each metric of the table. */
+export type Instruments<Table extends MetricTable> = {
+  readonly [Name in keyof Table]: Instrument<keyof Table[Name]["labels"] & string>[Table[Name]["type"]];
+};
+type Instrument<Label extends string> = { counter: Counter<Label>; gauge: Gauge<Label>; histogram: Histogram<Label> };
+
 /** Returns the exposition text and its content type. */
 export type Scrape = () => Promise<{ readonly contentType: string; readonly text: string }>;
 
@@ -42,6 +48,7 @@ export function createTableMetrics<Table extends MetricTable>(table: Table, comm
   const registry = Registry.merge([processMetrics()]);
   registry.setDefaultLabels(commonLabels);
   const { counters, gauges, histograms } = registerMetrics(registry, table);
+  for (const [name, gauge] of gauges) for (const labels of labelSets(table[name]!)) gauge.set(labels, 0);
   const refreshers: (() => void)[] = [];
 
   /** Counts and newest values since the last scrape, by metric and labels: the library takes far longer for each. */
@@ -104,8 +111,8 @@ function processMetrics(): Registry {
   return ofProcess;
 }
 
-/** Returns the metrics by name. Counters and gauges without open labels start at 0, so rates have a first point. */
-function registerMetrics(registry: Registry, table: MetricTable) {
+/** Returns the metrics by name. Counters without open labels start at 0, so rates have a first point. */
+export function registerMetrics(registry: Registry, table: MetricTable) {
   const counters = new Map<string, Counter>();
   const gauges = new Map<string, Gauge>();
   const histograms = new Map<string, Histogram>();
@@ -118,12 +125,9 @@ function registerMetrics(registry: Registry, table: MetricTable) {
         counters.set(name, counter);
         break;
       }
-      case "gauge": {
-        const gauge = new Gauge(options);
-        for (const labels of labelSets(row)) gauge.set(labels, 0);
-        gauges.set(name, gauge);
+      case "gauge":
+        gauges.set(name, new Gauge(options));
         break;
-      }
       case "histogram":
         histograms.set(name, new Histogram({ ...options, ...(row.buckets ? { buckets: [...row.buckets] } : {}) }));
         break;
@@ -140,4 +144,13 @@ function labelSets(row: MetricDefinition): readonly Record<string, string>[] {
     sets = sets.flatMap((set) => values.map((value) => ({ ...set, [label]: value })));
   }
   return sets;
+}
+
+/** Describes a metric's labels for a reference page. `open`: what bounds each open label. */
+export function describeLabels({ labels }: MetricDefinition, open: Readonly<Record<string, string>> = {}): string {
+  const described = Object.entries(labels).map(([label, values]) => {
+    const meaning = values === "open" ? open[label] : values.join(", ");
+    return meaning === undefined ? `\`${label}\`` : `\`${label}\`: ${meaning}`;
+  });
+  return described.join("; ");
 }

@@ -1,7 +1,7 @@
 /**
  * Table of all metrics of the operator. Both the prom-client objects and `docs/reference/operator-metrics.md` are made from it.
  */
-import type { MetricDefinition } from "../../lib/service/metrics.ts";
+import { describeLabels, type MetricDefinition } from "../../lib/service/metrics.ts";
 
 export interface MetricRow extends MetricDefinition {
   readonly unit: "seconds" | "events" | "objects" | "keys" | "power" | "";
@@ -207,12 +207,8 @@ const openLabels: Readonly<Record<string, string>> = {
 
 /** Returns the text of `docs/reference/operator-metrics.md`. */
 export function operatorMetricsDocument(): string {
-  const labelText = ({ labels }: MetricRow) =>
-    Object.entries(labels)
-      .map(([label, values]) => `\`${label}\`: ${values === "open" ? openLabels[label] : values.join(", ")}`)
-      .join("; ");
   const rows = Object.entries<MetricRow>(metricTable).map(
-    ([name, row]) => `| \`${name}\` | ${row.type} | ${labelText(row)} | ${row.unit} | ${row.help} |`,
+    ([name, row]) => `| \`${name}\` | ${row.type} | ${describeLabels(row, openLabels)} | ${row.unit} | ${row.help} |`,
   );
   return [
     "<!-- Made by `npm run generate` from operator/kube/metric-definitions.ts. -->",

@@ -3,20 +3,12 @@
  * fails to compile, so that no panel or alert breaks unnoticed.
  */
 import type { metricTable as exporterTable } from "../../exporter/metrics-table.ts";
-import type { METRICS } from "../../gateway/runtime/metrics.ts";
+import type { metricTable as gatewayTable } from "../../gateway/runtime/metrics.ts";
+import type { MetricDefinition } from "../../lib/service/metrics.ts";
 import type { metricTable as nettingTable } from "../../netting/metrics-table.ts";
 import type { metricTable as operatorTable } from "../../operator/kube/metric-definitions.ts";
 import type { metricTable as validatorTable } from "../../validator/rpc/monitoring/metrics-table.ts";
 
-interface Row {
-  readonly type: "counter" | "gauge" | "histogram";
-  readonly labels: Readonly<Record<string, readonly string[] | "open">>;
-}
-
-type GatewayRow = (typeof METRICS)[keyof typeof METRICS];
-type GatewayTable = {
-  readonly [Each in GatewayRow as Each["name"]]: { readonly type: Each["kind"]; readonly labels: Each["labels"] };
-};
 /** Metrics of prom-client that are used here. */
 interface ProcessTable {
   readonly process_resident_memory_bytes: { readonly type: "gauge"; readonly labels: object };
@@ -27,10 +19,10 @@ type Table = typeof validatorTable &
   typeof operatorTable &
   typeof nettingTable &
   typeof exporterTable &
-  GatewayTable &
+  typeof gatewayTable &
   ProcessTable;
 
-type NamesOf<Type extends Row["type"]> = {
+type NamesOf<Type extends MetricDefinition["type"]> = {
   [Name in keyof Table]: Table[Name]["type"] extends Type ? Name : never;
 }[keyof Table];
 type ValueOf<Values> = Values extends readonly (infer Value)[] ? Value : string;

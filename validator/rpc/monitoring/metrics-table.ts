@@ -2,7 +2,7 @@
  * Every metric of a validator, in one table from which the prom-client objects (`metrics.ts`) and `docs/reference/metrics.md` are
  * made. Default process metrics (`process_*`, `nodejs_*`) come from prom-client.
  */
-import type { MetricDefinition } from "../../../lib/service/metrics.ts";
+import { describeLabels, type MetricDefinition } from "../../../lib/service/metrics.ts";
 
 /** The folder whose work a metric shows. */
 type MetricOwner = "consensus" | "driver" | "ledger" | "storage" | "network" | "rpc";
@@ -542,7 +542,8 @@ export const metricTable = {
 /** Returns the page `docs/reference/metrics.md`. */
 export function metricsDocument(): string {
   const rows = Object.entries<MetricRow>(metricTable).map(
-    ([name, row]) => `| \`${name}\` | ${row.type} | ${labelText(row)} | ${row.unit} | ${row.owner} | ${row.help} |`,
+    ([name, row]) =>
+      `| \`${name}\` | ${row.type} | ${describeLabels(row, openLabels)} | ${row.unit} | ${row.owner} | ${row.help} |`,
   );
   return [
     "<!-- Made by `npm run generate` from validator/rpc/monitoring/metrics-table.ts. -->",
@@ -557,12 +558,6 @@ export function metricsDocument(): string {
     ...rows,
     "",
   ].join("\n");
-}
-
-function labelText(row: MetricRow): string {
-  return Object.entries(row.labels)
-    .map(([label, values]) => `\`${label}\`: ${typeof values === "string" ? openLabels[label] : values.join(", ")}`)
-    .join("; ");
 }
 
 /** Labels without a fixed list of values, with what bounds them. */

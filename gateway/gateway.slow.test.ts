@@ -7,6 +7,7 @@ import { expect, test } from "vitest";
 import { verifyEd25519 } from "../lib/keys/ed25519.ts";
 import { seedSigner } from "../lib/keys/signer.ts";
 import { checkMessage, messageSignedBytes } from "../protocol/codec/payment-message.ts";
+import { unwrap } from "../protocol/codec/testing/unwrap.ts";
 import { RetryInfoSchema } from "../protocol/proto/google/rpc/error_details_pb.js";
 import { SubmitResponse_Outcome as Outcome } from "../protocol/proto/validator/v1/validator_pb.js";
 import { failLookups, failWith } from "../testkit/virtual-time/lying-proxy.ts";
@@ -169,9 +170,8 @@ test("an unacknowledged file keeps its original signing key; other files get the
   const [first, again, other] = [0, -2, -1].map((at) => it.swarm.submissions.at(at)!.message);
   expect(again).toEqual(first);
   const signedBy = (message: Uint8Array) => {
-    const checked = checkMessage(message);
-    if (checked.kind === "refused") throw new Error(checked.error.reason);
-    const [text, { signature }] = [messageSignedBytes(checked.value.bytes), checked.value.header];
+    const checked = unwrap(checkMessage(message));
+    const [text, { signature }] = [messageSignedBytes(checked.bytes), checked.header];
     return [old!, next].findIndex(({ signer }) => verifyEd25519(signer.publicKey, text, signature));
   };
   expect([again!, other!].map(signedBy)).toEqual([0, 1]);

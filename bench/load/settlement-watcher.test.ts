@@ -2,6 +2,7 @@ import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { expect, test } from "vitest";
 import { readEntry } from "../../protocol/codec/payment-bundle.ts";
 import { parseMessage } from "../../protocol/codec/payment-message.ts";
+import { unwrap } from "../../protocol/codec/testing/unwrap.ts";
 import { SettledBlockSchema, SubmitRequestSchema } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { readBlock } from "./settlement-watcher.ts";
 import { createMessageMaker } from "./signed-message-builder.ts";
@@ -16,11 +17,10 @@ test("a block reports this process's entries and messages by number, with their 
     accounts: [0, 1].map((index) => ({ index, institution: index, code: 978 })),
   });
   const [single, file] = [make(1), make(300)];
-  const read = parseMessage(fromBinary(SubmitRequestSchema, file.body).message);
-  if (read.kind === "refused") throw new Error(read.error.reason);
+  const read = unwrap(parseMessage(fromBinary(SubmitRequestSchema, file.body).message));
   const messages = [
     { institution: 1, messageKey: readEntry(single.body, 0).messageKey, settled: 1, creditors: [0] },
-    { messageKey: read.value.header.messageKey, rejected: 300, reasons: new Uint8Array(300).fill(4) },
+    { messageKey: read.header.messageKey, rejected: 300, reasons: new Uint8Array(300).fill(4) },
     { messageKey: new Uint8Array(32), settled: 1 },
   ];
   const block = create(SettledBlockSchema, { height: 700n, time: 2n ** 41n, block: new Uint8Array(32), messages });

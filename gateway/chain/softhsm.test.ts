@@ -6,6 +6,7 @@ import { verifyEd25519 } from "../../lib/keys/ed25519.ts";
 import { seedSigner } from "../../lib/keys/signer.ts";
 import { createSoftHsm, hasSoftHsm, needsSoftHsm, type SoftHsm } from "../../lib/keys/testing/softhsm.ts";
 import { messageSignedBytes, parseMessage } from "../../protocol/codec/payment-message.ts";
+import { unwrap } from "../../protocol/codec/testing/unwrap.ts";
 import { bankSeed } from "../testing/directory-fixture.ts";
 import { harness } from "../testing/harness.ts";
 import { writeFile } from "../testing/pacs008-fixtures.ts";
@@ -37,9 +38,8 @@ describe.skipIf(!hasSoftHsm)(`a PKCS #11 token (${needsSoftHsm})`, () => {
     await expect.poll(async () => (await it.post(file())).status).toBe(202);
     expect(await (await it.get("/readyz")).text()).toBe("ready\n");
     const { message } = it.swarm.submissions.at(-1)!;
-    const parsed = parseMessage(message);
-    if (parsed.kind === "refused") throw new Error(parsed.error.reason);
-    const { signature } = parsed.value.header;
+    const parsed = unwrap(parseMessage(message));
+    const { signature } = parsed.header;
     expect(verifyEd25519(seedSigner(seed).publicKey, messageSignedBytes(message), signature)).toBe(true);
   });
 

@@ -12,6 +12,7 @@ import {
   creditTransfer,
   messageSignedBytes,
 } from "../../protocol/codec/payment-message.ts";
+import { unwrap } from "../../protocol/codec/testing/unwrap.ts";
 import {
   SubmitResponse_Outcome as Outcome,
   GetMessageResponse_State as State,
@@ -34,9 +35,7 @@ const notDelegated = { outcome: Outcome.REFUSED, reasonCode: "DS0H", reason: "no
 const usedBefore = { outcome: Outcome.REFUSED, reasonCode: "DU01", reason: "another message has this message id" };
 const submitted = () =>
   it.swarm.submissions.map(({ message }) => {
-    const checked = checkMessage(message);
-    if (checked.kind === "refused") throw new Error(checked.error.reason);
-    return checked.value;
+    return unwrap(checkMessage(message));
   });
 
 /** Each file has another payment, of another bank. */

@@ -1,13 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import {
-  buildMessage,
-  checkMessage,
-  creditTransfer,
-  messageSignedBytes,
-  recordLength,
-} from "../../protocol/codec/payment-message.ts";
-import { zeroDigest } from "../../protocol/consensus/types.ts";
+import { checkMessage, messageSignedBytes, recordLength } from "../../protocol/codec/payment-message.ts";
+import { messageWith } from "../../protocol/codec/testing/builders.ts";
 import { ed25519Signer, verifyEd25519 } from "./ed25519.ts";
 
 const bytes = (hex: string) => new Uint8Array(Buffer.from(hex, "hex"));
@@ -39,17 +33,7 @@ describe("vectors of RFC 8032 §7.1", () => {
 const signer = ed25519Signer(new Uint8Array(32).fill(1));
 
 test("a signed payment message: no byte of it can change", () => {
-  const fields = {
-    kind: creditTransfer,
-    institution: 1,
-    zone: 0,
-    atomic: false,
-    messageKey: new Uint8Array(32),
-    chainId: zeroDigest,
-    expiry: 1,
-    privateRoot: new Uint8Array(32),
-  };
-  const message = buildMessage(fields, new Uint8Array(2 * recordLength), (bytes) => signer.sign(bytes));
+  const message = messageWith({ institution: 1 }, new Uint8Array(2 * recordLength), signer.sign);
   const genuine = (given: Uint8Array) => {
     const checked = checkMessage(given);
     return (

@@ -4,8 +4,9 @@ import { describe, expect, test } from "vitest";
 import type { LightClient, TrackedTransaction } from "../../client/light-client.ts";
 import { ed25519Signer, verifyEd25519 } from "../../lib/keys/ed25519.ts";
 import { hybridSigner } from "../../lib/keys/hybrid.ts";
-import type { SeatIndex } from "../../protocol/consensus/types.ts";
-import { epoch, zeroDigest } from "../../protocol/consensus/types.ts";
+import { blockWith } from "../../protocol/codec/testing/builders.ts";
+import { unwrap } from "../../protocol/codec/testing/unwrap.ts";
+import { epoch } from "../../protocol/consensus/types.ts";
 import type { Genesis, GenesisDocument } from "../../protocol/ledger/genesis.ts";
 import { parseGenesis } from "../../protocol/ledger/genesis.ts";
 import { executedReason, supersededReason } from "../../protocol/ledger/governance/admission.ts";
@@ -70,10 +71,7 @@ function chain(options: ChainOptions = {}): LightClient & { readonly genesis: Ge
   const never = { verifyCertificate: () => false, provesPossession: () => false };
   const newest = genesisAnchor(genesis, chainId, never);
   const { hash, height, time, root } = newest.config.anchor;
-  const header = {
-    ...{ chainId, epoch: newest.config.epoch, height, time, root, rootHeight: height, parent: hash },
-    ...{ view: 1, parentView: 0, proposer: 0 as SeatIndex, closing: false, bodyHash: zeroDigest, reveal: undefined },
-  } as NonNullable<ReturnType<LightClient["governance"]>>["header"];
+  const { header } = blockWith({ chainId, height, time, root, rootHeight: height, parent: hash });
   return {
     genesis,
     chainId,
@@ -108,11 +106,10 @@ function sign(known: LightClient, transaction: Transaction, who = operator) {
 /** The transaction as the chain parses it, with the chain's verdict on its signatures. */
 function read(known: LightClient & { readonly genesis: Genesis }, signed: SignedTransaction | SigningFailure) {
   if (signed.kind !== "signed") throw new Error(`${signed.kind}: ${signed.message}`);
-  const parsed = parseTransaction(signed.bytes);
-  if (parsed.kind === "refused") throw new Error(parsed.error.reason);
-  const { authority, action } = parsed.value;
+  const parsed = unwrap(parseTransaction(signed.bytes));
+  const { authority, action } = parsed;
   const signers = { governance: known.genesis.governance, set: known.newest.set };
-  const refusal = checkAuthorization(signers, known.chainId, parsed.value, verifyEd25519);
+  const refusal = checkAuthorization(signers, known.chainId, parsed, verifyEd25519);
   return { authority, action, refusal };
 }
 

@@ -21,9 +21,7 @@ import { type Decoded, decoded } from "./decode-result.ts";
 import { decodeGossip, encodeGossip, maxGossipLength } from "./gossip.ts";
 import { buildBundle } from "./payment-bundle.ts";
 import {
-  buildMessage,
   checkMessage,
-  creditTransfer,
   entryLength,
   maxBundleEntries,
   maxMessagePayments,
@@ -37,6 +35,7 @@ import {
   matchesMessage,
   maxPrivateContentBytes,
 } from "./private-payload.ts";
+import { messageWith } from "./testing/builders.ts";
 import {
   sampleBatch,
   sampleBlock,
@@ -216,19 +215,7 @@ describe("batches", () => {
   });
 });
 
-function large(payments: number): Uint8Array {
-  const fields = {
-    kind: creditTransfer,
-    institution: 1,
-    zone: 0,
-    atomic: false,
-    messageKey: sequentialBytes(0, 32),
-    chainId: zeroDigest,
-    expiry: 1,
-    privateRoot: new Uint8Array(32),
-  };
-  return buildMessage(fields, new Uint8Array(payments * recordLength), () => new Uint8Array(64));
-}
+const large = (payments: number) => messageWith({}, new Uint8Array(payments * recordLength));
 
 describe("private payloads", () => {
   const matches = (...given: Parameters<typeof matchesMessage>) => runToCompletion(matchesMessage(...given));

@@ -13,7 +13,7 @@ import {
   verifyCertificate,
   verifyVote,
 } from "./quorum-certificate-verification.ts";
-import { testMembers } from "./testing/members.ts";
+import { certify, testMembers } from "./testing/members.ts";
 
 const blst = createRequire(import.meta.url)("@chainsafe/blst") as typeof import("@chainsafe/blst");
 const four = testMembers([1, 1, 1, 1]);
@@ -21,12 +21,7 @@ const { config, members, vote } = four;
 const ballot: Ballot = { kind: "finalize", epoch: config.epoch, view: view(7), block: hashOf("a block") };
 const seats = (...indexes: number[]) => indexes.map(seatIndex);
 
-function assembled(...signers: number[]): Certificate {
-  const votes = signers.map((seat) => vote(seat, ballot));
-  const made = assembleCertificate(members, ballot, votes);
-  if (made.kind === "bad") throw new Error("the votes are bad");
-  return made.certificate;
-}
+const assembled = (...signers: number[]): Certificate => certify(config, ballot, signers, four.bls);
 
 /** Returns the genuine aggregate of these members, whatever their power. */
 function aggregated(...signers: number[]): Certificate {

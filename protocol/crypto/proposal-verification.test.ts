@@ -1,33 +1,19 @@
 import { describe, expect, test } from "vitest";
 import { runToCompletion } from "../../lib/async/cooperative-scheduler.ts";
-import { sealBlock } from "../codec/block.ts";
+import { blockWith } from "../codec/testing/builders.ts";
 import { regionBitmap } from "../consensus/regions/bitmap.ts";
 import type { Body, CoverageChange, Header, Proposal, RegionBallot, RegionCertificate } from "../consensus/types.ts";
-import { epoch, height, seatIndex, view } from "../consensus/types.ts";
+import { epoch, seatIndex, view } from "../consensus/types.ts";
 import { type BlockRules, signProposal, verifyProposal } from "./proposal-verification.ts";
-import { assembleCertificate } from "./quorum-certificate-verification.ts";
-import { testMembers } from "./testing/members.ts";
+import { certify, testMembers } from "./testing/members.ts";
 
 const set = testMembers([1, 1, 1, 1], { revealInterval: 4 });
 const { config, members } = set;
-const emptyBody: Body = { batches: [], governance: [], coverage: [] };
 const leader = seatIndex(2);
 
-function header(change: Partial<Header> = {}): Omit<Header, "bodyHash" | "reveal"> {
-  return {
-    chainId: config.chainId,
-    epoch: config.epoch,
-    view: view(5),
-    height: height(1),
-    parentView: view(0),
-    parent: config.anchor.hash,
-    time: 2_000,
-    proposer: leader,
-    closing: false,
-    rootHeight: config.anchor.rootHeight,
-    root: config.anchor.root,
-    ...change,
-  };
+function header(change: Partial<Header> = {}) {
+  const { chainId, epoch, anchor } = config;
+  return { chainId, epoch, view: view(5), parent: anchor.hash, proposer: leader, root: anchor.root, ...change };
 }
 
 interface Draft {
@@ -38,7 +24,7 @@ interface Draft {
 }
 
 function proposal({ header: change, body, reveal, signer = leader }: Draft = {}): Proposal {
-  const block = sealBlock(header(change), { ...emptyBody, ...body }, reveal);
+  const block = blockWith(header(change), body, reveal);
   return signProposal(set.peer(signer), config, { block, finalization: undefined });
 }
 
@@ -51,13 +37,7 @@ function check(given: Proposal, change: Partial<BlockRules> = {}): string {
 
 function certified(kind: "suspect" | "sight", region: string): RegionCertificate {
   const ballot: RegionBallot = { kind, epoch: config.epoch, modeSeq: 0, regions: regionBitmap(config, [region]) };
-  const made = assembleCertificate(
-    members,
-    ballot,
-    [0, 1, 3].map((seat) => ({ signer: seatIndex(seat), signature: set.bls(seat).signBallot(config, ballot) })),
-  );
-  if (made.kind === "bad") throw new Error("the votes are bad");
-  return made.certificate;
+  return certify(config, ballot, [0, 1, 3], set.bls);
 }
 
 const change = (fields: Partial<CoverageChange> = {}): CoverageChange => ({

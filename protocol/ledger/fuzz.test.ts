@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { createRandom } from "../../lib/random.ts";
 import { sized } from "../../testkit/size.ts";
-import { sealBlock } from "../codec/block.ts";
+import { blockWith } from "../codec/testing/builders.ts";
 import { type Certificate, epoch, height, seatIndex, view } from "../consensus/types.ts";
 import { restoreLedger } from "./block-execution.ts";
 import { parseTransaction } from "./governance/transaction.ts";
@@ -31,23 +31,15 @@ const { messages } = chain.execute([batchOf(paid)]);
 /** `handovers`: number of times that the chain's own set is handed over. */
 function proof(handovers: number): Uint8Array {
   const { root } = chain.ledger.executed;
-  const { header, hash } = sealBlock(
-    {
-      chainId: chain.chainId,
-      epoch: epoch(0),
-      view: view(9),
-      height: height(2),
-      parentView: view(8),
-      parent: chain.chainId,
-      time: chain.genesis.time + 1,
-      proposer: seatIndex(0),
-      closing: false,
-      rootHeight: height(1),
-      root,
-    },
-    { batches: [], governance: [], coverage: [] },
-    undefined,
-  );
+  const { header, hash } = blockWith({
+    chainId: chain.chainId,
+    view: view(9),
+    height: height(2),
+    parentView: view(8),
+    time: chain.genesis.time + 1,
+    rootHeight: height(1),
+    root,
+  });
   const finalization: Certificate = {
     kind: "finalize",
     epoch: epoch(0),

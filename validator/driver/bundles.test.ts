@@ -10,6 +10,7 @@ import {
 } from "../../protocol/codec/payment-message.ts";
 import { encodeBatchPush } from "../../protocol/codec/peer-requests.ts";
 import { decodePrivatePayload } from "../../protocol/codec/private-payload.ts";
+import { unwrap } from "../../protocol/codec/testing/unwrap.ts";
 import { receiptCode } from "../../protocol/ledger/payments/receipt-codes.ts";
 import { bundle } from "../../protocol/ledger/testing/chain.ts";
 import type { SubmitResult } from "./service-interfaces.ts";
@@ -61,12 +62,11 @@ test("a bundle settles payments of many institutions, each of which can be queri
   expect(await submit(swarm, 0, made)).toEqual({ kind: "accepted", messageHash: messageHash(made.message) });
   await swarm.until(allSettled(swarm, 2), 20_000);
   const { services } = swarm.driver(2);
-  const signed = checkMessage(made.message);
-  if (signed.kind === "refused") throw new Error(signed.error.reason);
+  const signed = unwrap(checkMessage(made.message));
 
   for (const [i, { id, institution = 0 }] of entries.entries()) {
     const settled = i === 1 ? 0 : 1;
-    const entry = signed.value.records.slice(128 * i, 128 * i + 128);
+    const entry = signed.records.slice(128 * i, 128 * i + 128);
     const name = hashEntry(entry);
     const creditors = settled === 1 ? [institution + 1] : [];
     const state = await awaitResult(swarm, services.message(institution, messageKey(id)));

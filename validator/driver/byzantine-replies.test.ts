@@ -5,8 +5,7 @@ import { decodeGossip } from "../../protocol/codec/gossip.ts";
 import { decodeBlocks, encodeBlocks, type FetchBlocksReply } from "../../protocol/codec/peer-requests.ts";
 import { electLeader } from "../../protocol/consensus/leader-election.ts";
 import { type Block, height, seatIndex, view } from "../../protocol/consensus/types.ts";
-import { memberKeys } from "../../protocol/crypto/bls.ts";
-import { assembleCertificate } from "../../protocol/crypto/quorum-certificate-verification.ts";
+import { certify } from "../../protocol/crypto/testing/members.ts";
 import type { SimNetworkPort } from "../simulator/ports/sim-network.ts";
 import { rewriteBlockReplies } from "../simulator/strategies/false-heights.ts";
 import type { Store } from "../storage/types.ts";
@@ -185,11 +184,7 @@ test("merely notarized blocks are not accepted on top of a checkpoint", async ()
   const notarized = (truth: FetchBlocksReply): FetchBlocksReply => {
     if (!truth.finalization) return truth;
     const ballot = { ...truth.finalization, kind: "notarize" } as const;
-    const votes = allMembers.map((i) => {
-      return { ...ballot, signer: seatIndex(i), signature: swarmSigners(i).signBallot(config, ballot) };
-    });
-    const made = assembleCertificate(memberKeys(config), ballot, votes);
-    return { ...truth, finalization: made.kind === "assembled" ? made.certificate : undefined };
+    return { ...truth, finalization: certify(config, ballot, allMembers, swarmSigners) };
   };
   const { genesisConfig: config, signersOf: swarmSigners } = createSwarm({ seed: 65, parameters });
   const { swarm, keyCounts } = await rejoinAfterPruning(2, notarized);

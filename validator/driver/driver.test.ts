@@ -8,6 +8,7 @@ import {
   encodeBlocks,
   encodeCheckpointPart,
 } from "../../protocol/codec/peer-requests.ts";
+import { unwrap } from "../../protocol/codec/testing/unwrap.ts";
 import { height } from "../../protocol/consensus/types.ts";
 import { exportedKeyBytes } from "../../protocol/ledger/executed-keys/verification.ts";
 import { parseHandoverSet } from "../../protocol/ledger/membership/validator-set-handover.ts";
@@ -191,9 +192,8 @@ describe("crashes", () => {
     const swarm = await startSwarm({ seed: 8 });
     const bytes = swarm.message({ id: "m" });
     new DataView(bytes.buffer).setUint32(8, 0x0100_0000, true);
-    const message = checkMessage(bytes);
-    if (message.kind === "refused") throw new Error(message.error.reason);
-    const push = encodeBatchPush({ batch: buildBatch(0, [message.value]).bytes, privates: [] });
+    const message = unwrap(checkMessage(bytes));
+    const push = encodeBatchPush({ batch: buildBatch(0, [message]).bytes, privates: [] });
     const [to, byzantine] = swarm.nodes;
     const reply = await awaitResult(swarm, byzantine!.port.request(to!.name, "batch", push, 1_000), 2_000);
     expect(reply).toMatchObject({ kind: "ok" });

@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import { buildBatch } from "../../protocol/codec/batch.ts";
 import { checkMessage, messageHash, messageKey } from "../../protocol/codec/payment-message.ts";
 import { encodeBatchPush } from "../../protocol/codec/peer-requests.ts";
+import { unwrap } from "../../protocol/codec/testing/unwrap.ts";
 import { outcomesOf } from "../../protocol/ledger/payments/bundle-execution.ts";
 import type { MessageState } from "./service-interfaces.ts";
 import { type Swarm, startSwarm } from "./testing/swarm.ts";
@@ -10,10 +11,9 @@ import { type Swarm, startSwarm } from "./testing/swarm.ts";
 function forge(swarm: Swarm, original: Uint8Array, content: Uint8Array): void {
   const forged = original.slice();
   forged[170]! ^= 1;
-  const copy = checkMessage(forged);
-  if (copy.kind === "refused") throw new Error(copy.error.reason);
+  const copy = unwrap(checkMessage(forged));
   const push = encodeBatchPush({
-    batch: buildBatch(0, [copy.value], undefined, content.length).bytes,
+    batch: buildBatch(0, [copy], undefined, content.length).bytes,
     privates: [{ message: messageHash(forged), content }],
   });
   const [faulty, ...others] = swarm.nodes.toReversed();

@@ -5,13 +5,12 @@
  */
 import { assert, expect, test } from "vitest";
 import { decodeGossip, encodeGossip, type Gossip } from "../../protocol/codec/gossip.ts";
-import { decodeBlocks, encodeBlocks } from "../../protocol/codec/peer-requests.ts";
 import type { Ballot, Proposal, Vote } from "../../protocol/consensus/types.ts";
-import { height, seatIndex, zeroDigest } from "../../protocol/consensus/types.ts";
+import { seatIndex, zeroDigest } from "../../protocol/consensus/types.ts";
 import { memberKeys } from "../../protocol/crypto/bls.ts";
 import { assembleCertificate } from "../../protocol/crypto/quorum-certificate-verification.ts";
 import { createSwarm, type Swarm } from "./testing/swarm.ts";
-import { expectSameRoots, tamperWithReplies } from "./testing/swarm-helpers.ts";
+import { expectSameRoots, tamperWithReplies, withoutBlocksBelow } from "./testing/swarm-helpers.ts";
 
 const [a, b, behind, byzantine] = [0, 1, 2, 3] as const;
 const correct = [a, b, behind];
@@ -67,19 +66,6 @@ function controlGossip(swarm: Swarm) {
   };
 }
 
-/** Returns the reply of a member that has pruned the blocks before the first checkpoint. */
-function withoutOldBlocks(bytes: Uint8Array): Uint8Array {
-  const reply = decodeBlocks(bytes);
-  assert(reply.kind === "ok");
-  if ((reply.value.blocks[0]?.header.height ?? 0) >= checkpointInterval) return bytes;
-  return encodeBlocks({
-    ...reply.value,
-    blocks: [],
-    finalization: undefined,
-    lowestHeight: height(checkpointInterval),
-  });
-}
-
 test("a member that installs a checkpoint does not finalize a view that it nullified: there is one block at each height", async () => {
   let servesBlocks = false;
   const swarm = createSwarm({
@@ -88,7 +74,7 @@ test("a member that installs a checkpoint does not finalize a view that it nulli
     port: tamperWithReplies((_, protocol, bytes) => {
       if (protocol !== "fetch-blocks") return bytes;
       if (!servesBlocks) throw new Error("lost");
-      return withoutOldBlocks(bytes);
+      return withoutBlocksBelow(checkpointInterval, bytes);
     }),
   });
   const { proposal, voteOf, send, certify } = controlGossip(swarm);

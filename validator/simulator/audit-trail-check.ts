@@ -24,7 +24,9 @@ export async function checkTrails(swarm: Swarm, nodes: readonly number[]): Promi
   const chainReader = createChainReader(anchorOf(swarm), (blocks) => heads.push(...collectAnchoredHeads(blocks)));
   const found: NodeTrail[] = [];
   await publishAll(swarm, nodes);
-  for (const node of nodes) found.push(...(await readTrails(swarm, node)));
+  for (const node of nodes)
+    for (const [trail, files] of await readTrails(swarm, node))
+      found.push({ node, trail, files: { read: (path) => files.get(path) } });
   for (const each of found) {
     const { files } = each;
     const firstKey = files.read("first.key");
@@ -52,9 +54,9 @@ async function publishAll(swarm: Swarm, nodes: readonly number[]): Promise<void>
   await Promise.all([publishing, swarm.until(() => done, 60_000)]);
 }
 
-async function readTrails({ nodes }: Swarm, node: number): Promise<readonly NodeTrail[]> {
-  const disk = nodes[node]?.disk;
-  if (!disk) return [];
+/** Returns the files of each trail on a node's volume, by the trail's number. */
+export async function readTrails({ nodes }: Swarm, node: number) {
+  const { disk } = nodes[node]!;
   const trails = new Map<number, Map<string, Uint8Array>>();
   for (const path of disk.files().keys()) {
     const [, trail, name] = /^\/volume\/audit\/(\d{6})\/(.+)$/.exec(path) ?? [];
@@ -64,5 +66,5 @@ async function readTrails({ nodes }: Swarm, node: number): Promise<readonly Node
     const file = await disk.open(path, { create: false });
     files.set(name, await file.read(0, await file.size()));
   }
-  return [...trails].map(([trail, files]) => ({ node, trail, files: { read: (path) => files.get(path) } }));
+  return trails;
 }

@@ -1,6 +1,6 @@
 /** Well-formed blocks, certificates and batches for the tests of storage. Signatures are not checked here. */
 import { createHash } from "node:crypto";
-import { sealBlock } from "../../protocol/codec/block.ts";
+import { blockWith } from "../../protocol/codec/testing/builders.ts";
 import type { Block, Certificate, Digest, VoteKind } from "../../protocol/consensus/types.ts";
 import { digest, epoch, height, seatIndex, view, zeroDigest } from "../../protocol/consensus/types.ts";
 import { encodeOutcome } from "../../protocol/ledger/block-outcome.ts";
@@ -16,22 +16,9 @@ export function digestOf(bytes: Uint8Array | string): Digest {
 }
 
 export function testBlock(at: number, batches: readonly Digest[] = [], salt = 0): Block {
-  return sealBlock(
-    {
-      chainId: digestOf("chain"),
-      epoch: epoch(0),
-      view: view(at),
-      height: height(at),
-      parentView: view(at - 1),
-      parent: zeroDigest,
-      time: 1_000 + at + salt,
-      proposer: seatIndex(0),
-      closing: false,
-      rootHeight: height(0),
-      root: zeroDigest,
-    },
-    { batches: batches.map((d) => ({ digest: d, payments: 1, bytes: 10, zone: "" })), governance: [], coverage: [] },
-    undefined,
+  return blockWith(
+    { view: view(at), height: height(at), parentView: view(at - 1), time: 1_000 + at + salt },
+    { batches: batches.map((d) => ({ digest: d, payments: 1, bytes: 10, zone: "" })) },
   );
 }
 

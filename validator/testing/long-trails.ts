@@ -17,8 +17,7 @@ import {
   type TrailHead,
   view,
 } from "../../protocol/consensus/types.ts";
-import { memberKeys } from "../../protocol/crypto/bls.ts";
-import { assembleCertificate } from "../../protocol/crypto/quorum-certificate-verification.ts";
+import { certify } from "../../protocol/crypto/testing/members.ts";
 import { canonicalJson } from "../../protocol/ledger/genesis.ts";
 import { createSwarm } from "../../validator/driver/testing/swarm.ts";
 
@@ -46,7 +45,6 @@ const recordsOfView = 17;
 export function writeLongTrails(records: number, write: (member: number, file: TrailFile) => void): LongTrails {
   const swarm = createSwarm({ seed: 1 });
   const config = swarm.genesisConfig;
-  const keys = memberKeys(config);
   const { chainId, epoch, anchor, members } = config;
   const begin = (i: number) => {
     const [origin, signer] = [`validator-swarm/${chainId}/${members[i]?.id}`, swarm.signersOf(i).peer];
@@ -59,12 +57,7 @@ export function writeLongTrails(records: number, write: (member: number, file: T
 
   const finalize = ({ hash, header }: Block): Certificate => {
     const ballot: Ballot = { kind: "finalize", epoch, view: header.view, block: hash };
-    const votes = members.map((_, i) => {
-      return { ...ballot, signer: seatIndex(i), signature: swarm.signersOf(i).signBallot(config, ballot) };
-    });
-    const made = assembleCertificate(keys, ballot, votes);
-    if (made.kind === "bad") throw new Error("a member's signature is none");
-    return made.certificate;
+    return certify(config, ballot, [...members.keys()], swarm.signersOf);
   };
 
   const views = Math.ceil(records / recordsOfView);

@@ -6,6 +6,7 @@ import { privateAccessAct } from "../../protocol/audit/zone-holders.ts";
 import { canonicalJson } from "../../protocol/ledger/genesis.ts";
 import { createSwarm, type Swarm } from "../../validator/driver/testing/swarm.ts";
 import { expectSameRoots, submitUntilAccepted } from "../driver/testing/swarm-helpers.ts";
+import { readTrails } from "../simulator/audit-trail-check.ts";
 
 export interface RecordedTrails {
   readonly swarm: Swarm;
@@ -18,16 +19,8 @@ export interface RecordedTrails {
 }
 
 /** Returns the files of the first trail on a node's volume. */
-export async function readTrailFiles({ nodes }: Swarm, node: number): Promise<Files> {
-  const { disk } = nodes[node]!;
-  const files: Files = new Map();
-  for (const path of disk.files().keys()) {
-    const [, name] = /^\/volume\/audit\/000001\/(.+)$/.exec(path) ?? [];
-    if (name === undefined) continue;
-    const file = await disk.open(path, { create: false });
-    files.set(name, await file.read(0, await file.size()));
-  }
-  return files;
+export async function readTrailFiles(swarm: Swarm, node: number): Promise<Files> {
+  return (await readTrails(swarm, node)).get(1) ?? new Map();
 }
 
 /** Two payments whose private parts only members of the zone hold. */

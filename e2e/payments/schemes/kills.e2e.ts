@@ -3,6 +3,7 @@ import { beforeAll, expect, vi } from "vitest";
 import { uuidFromBytes } from "../../../gateway/iso20022/uetr.ts";
 import { outcomesIn, writeInstant } from "../../../gateway/testing/instant-fixtures.ts";
 import { findFreePort } from "../../../lib/testing/free-port.ts";
+import { unwrap } from "../../../protocol/codec/testing/unwrap.ts";
 import { receiptOf } from "../../../protocol/ledger/payments/receipt-codes.ts";
 import { decodeRange, type RangeBlock } from "../../../protocol/ledger/proofs/block-range-codec.ts";
 import type { Bank } from "../../../testkit/bank.ts";
@@ -123,11 +124,9 @@ async function readBlocks(last: number): Promise<readonly RangeBlock[]> {
   const blocks: RangeBlock[] = [];
   for (let next = 1; next <= last; ) {
     const range = await eventually(async () => {
-      const decoded = decodeRange(
-        (await swarm.validator(3).settlement.getBlockRange({ fromHeight: BigInt(next) })).range,
+      return unwrap(
+        decodeRange((await swarm.validator(3).settlement.getBlockRange({ fromHeight: BigInt(next) })).range),
       );
-      if (decoded.kind === "refused") throw new Error(decoded.error.reason);
-      return decoded.value;
     });
     blocks.push(...range.blocks);
     next = range.last + 1;

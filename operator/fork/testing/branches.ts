@@ -3,36 +3,21 @@
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { trustGenesis } from "../../../client/trusted-chain.ts";
-import { sealBlock } from "../../../protocol/codec/block.ts";
+import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
+import { blockWith } from "../../../protocol/codec/testing/builders.ts";
 import type { Block } from "../../../protocol/consensus/types.ts";
-import { digest, height, seatIndex, view } from "../../../protocol/consensus/types.ts";
-import { type BlsSigner, blsSigner, memberKeys } from "../../../protocol/crypto/bls.ts";
+import { digest, height, view } from "../../../protocol/consensus/types.ts";
 import { sha256 } from "../../../protocol/crypto/hash.ts";
-import { assembleCertificate } from "../../../protocol/crypto/quorum-certificate-verification.ts";
 import { canonicalJson } from "../../../protocol/ledger/genesis.ts";
 import { type FinalityDocument, finalityDocument } from "../../../protocol/ledger/proofs/finality-proof.ts";
 import type { TrustAnchor } from "../../../protocol/ledger/proofs/settlement-proof.ts";
 import { testGenesis } from "../../../protocol/ledger/testing/chain.ts";
+import { finalizationOf, memberNamed } from "../../../protocol/ledger/testing/signed-chain.ts";
 
 const hashOf = (text: string) => sha256(new TextEncoder().encode(text));
-const hex = (bytes: Uint8Array) => Buffer.from(bytes).toString("hex");
 
-const signers: readonly BlsSigner[] = [0, 1, 2, 3].map((i) => blsSigner(hashOf(`member ${i}`)));
-const regions = ["eu-west", "us-east", "ap-south", "eu-north"] as const;
-const { genesis } = testGenesis({
-  members: signers.map((signer, i) => {
-    const peerKey = hashOf(`peer ${i}`);
-    return {
-      id: `seat-${i}`,
-      power: 1,
-      region: regions[i] ?? "eu-west",
-      zones: ["EU"],
-      blsKey: hex(signer.publicKey),
-      peerKey: hex(peerKey),
-      proofOfPossession: hex(signer.provePossession(peerKey)),
-    };
-  }),
-});
+const regions = ["eu-west", "us-east", "ap-south", "eu-north"];
+const { genesis } = testGenesis({ members: regions.map((region, i) => ({ ...memberNamed(`seat-${i}`, i), region })) });
 export const genesisDocument: string = canonicalJson(genesis);
 const trusted = trustGenesis(genesisDocument);
 if (trusted.kind === "invalid") throw new Error(trusted.reason);
@@ -68,18 +53,16 @@ export function branch(
     const at = blocks.length + 1;
     const header = {
       chainId: anchor.config.chainId,
-      epoch: anchor.config.epoch,
       view: view(at + later),
       height: height(at),
       parentView: parent?.header.view ?? view(0),
       parent: parent?.hash ?? anchor.config.chainId,
       time: genesis.time + at * 1_000,
-      proposer: seatIndex(0),
       closing: closing && at === length,
       rootHeight: height(at - 1),
-      root: digest(hex(hashOf(`${name} ${at}`))),
+      root: digest(toHex(hashOf(`${name} ${at}`))),
     };
-    blocks.push(sealBlock(header, { batches: [], governance: [], coverage: [] }, undefined));
+    blocks.push(blockWith(header));
   }
   return {
     blocks,
@@ -92,16 +75,9 @@ export function branch(
 
 /** Proves consecutive blocks, the last one signed by these seats. */
 export function proofOf(blocks: readonly Block[], by: readonly number[]): FinalityDocument {
-  const { header, hash } = blocks.at(-1) as Block;
-  const ballot = { kind: "finalize", epoch: header.epoch, view: header.view, block: hash } as const;
-  const votes = by.map((seat) => {
-    const signature = (signers[seat] as BlsSigner).signBallot(anchor.config, ballot);
-    return { ...ballot, signer: seatIndex(seat), signature };
-  });
-  const made = assembleCertificate(memberKeys(anchor.config), ballot, votes);
-  if (made.kind === "bad") throw new Error("the votes do not verify");
+  const finalization = finalizationOf(anchor.config, blocks.at(-1)!, by);
   const headers = blocks.map((block) => block.header);
-  return finalityDocument({ headers, finalization: made.certificate, handovers: [] });
+  return finalityDocument({ headers, finalization, handovers: [] });
 }
 
 /** Replaces the signature with that of another block, so that no quorum has signed this one. */

@@ -27,11 +27,10 @@ import {
   creditTransfer,
   type PaymentMessage,
   type PaymentRecord,
-  recordLength,
-  writeRecord,
 } from "../payment-message.ts";
 import type { PrivateItem } from "../private-payload.ts";
 import { accountMask, recordTypes } from "../record-types.ts";
+import { packRecords } from "./builders.ts";
 import { unwrap } from "./unwrap.ts";
 
 export const bytesOf = (length: number): fc.Arbitrary<Uint8Array> =>
@@ -135,13 +134,6 @@ const records: fc.Arbitrary<PaymentRecord> = fc.record({
   commitment: bytesOf(24),
   reference: bytesOf(15).map((rest) => Uint8Array.of(...rest, 1)),
 });
-
-/** Returns the concatenated bytes of the records. */
-function packRecords(payments: readonly PaymentRecord[]): Uint8Array {
-  const bytes = new Uint8Array(payments.length * recordLength);
-  for (const [i, record] of payments.entries()) writeRecord(bytes, i, record);
-  return bytes;
-}
 
 function messagesOf(zone: fc.Arbitrary<number>): fc.Arbitrary<PaymentMessage> {
   const fields = fc.record({

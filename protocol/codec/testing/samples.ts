@@ -23,10 +23,9 @@ import {
   messageKey,
   type PaymentMessage,
   type PaymentRecord,
-  recordLength,
-  writeRecord,
 } from "../payment-message.ts";
 import { commitment, type PrivateItem, privateRoot } from "../private-payload.ts";
+import { packRecords } from "./builders.ts";
 import { unwrap } from "./unwrap.ts";
 
 /** Returns `count` bytes that count up from `start`. */
@@ -127,8 +126,6 @@ export const sampleRecords: readonly PaymentRecord[] = samplePrivate.map((item, 
 }));
 
 function sampleMessage(id: string, records: readonly PaymentRecord[], root: Uint8Array): PaymentMessage {
-  const packed = new Uint8Array(records.length * recordLength);
-  for (const [i, record] of records.entries()) writeRecord(packed, i, record);
   const fields = {
     kind: creditTransfer,
     institution: 5,
@@ -139,7 +136,7 @@ function sampleMessage(id: string, records: readonly PaymentRecord[], root: Uint
     expiry: 1_767_312_000_000,
     privateRoot: root,
   };
-  return unwrap(checkMessage(buildMessage(fields, packed, () => sequentialBytes(0x80, 64))));
+  return unwrap(checkMessage(buildMessage(fields, packRecords(records), () => sequentialBytes(0x80, 64))));
 }
 
 export const samplePayments: PaymentMessage = sampleMessage("MSG-1", sampleRecords, privateRoot(samplePrivate));

@@ -1,4 +1,5 @@
 import { describe, expect, test } from "vitest";
+import { blockWith } from "../../codec/testing/builders.ts";
 import { hashOf, testConfig } from "../testing/cluster.ts";
 import { type Block, type CoverageState, height, seatIndex, view } from "../types.ts";
 import {
@@ -22,23 +23,8 @@ const healthy: CoverageState = { modeSeq: 0, degraded: [] };
 
 function block(at: number, zone: string | undefined): Block {
   const batches = zone === undefined ? [] : [{ digest: hashOf(at), payments: 1, bytes: 1, zone }];
-  const { anchor, chainId, epoch } = config;
-  const header = {
-    chainId,
-    epoch,
-    view: view(at),
-    height: height(at),
-    parentView: view(at - 1),
-    parent: anchor.hash,
-    time: anchor.time + at * 1_000,
-    proposer: seatIndex(0),
-    closing: false,
-    rootHeight: height(0),
-    root: anchor.root,
-    bodyHash: anchor.hash,
-    reveal: undefined,
-  };
-  return { hash: hashOf(["block", at]), header, body: { batches, governance: [], coverage: [] } };
+  const position = { view: view(at), height: height(at), parentView: view(at - 1) };
+  return blockWith({ ...position, time: config.anchor.time + at * 1_000 }, { batches });
 }
 
 /**

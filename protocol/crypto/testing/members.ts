@@ -2,10 +2,11 @@
 
 import { type Ed25519Signer, ed25519Signer } from "../../../lib/keys/ed25519.ts";
 import { testConfig } from "../../consensus/testing/cluster.ts";
-import type { Ballot, EpochConfig, Parameters, Vote } from "../../consensus/types.ts";
+import type { Ballot, EpochConfig, Parameters, RegionBallot, Vote } from "../../consensus/types.ts";
 import { seatIndex } from "../../consensus/types.ts";
 import { type BlsSigner, blsSigner, type MemberKeys, memberKeys } from "../bls.ts";
 import { sha256 } from "../hash.ts";
+import { assembleCertificate } from "../quorum-certificate-verification.ts";
 
 export interface TestMembers {
   readonly config: EpochConfig;
@@ -45,4 +46,20 @@ export function testMembers(powers: readonly number[], parameters: Partial<Param
       signature: of(seat).bls.signBallot(config, ballot),
     }),
   };
+}
+
+/** Returns the certificate of these seats' votes. Throws if a signature is not that of its seat. */
+export function certify<Signed extends Ballot | RegionBallot>(
+  config: EpochConfig,
+  ballot: Signed,
+  seats: readonly number[],
+  signerAt: (seat: number) => Pick<BlsSigner, "signBallot">,
+) {
+  const votes = seats.map((seat) => ({
+    signer: seatIndex(seat),
+    signature: signerAt(seat).signBallot(config, ballot),
+  }));
+  const made = assembleCertificate(memberKeys(config), ballot, votes);
+  if (made.kind === "bad") throw new Error("the votes do not verify");
+  return made.certificate;
 }

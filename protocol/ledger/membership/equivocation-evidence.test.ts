@@ -2,11 +2,12 @@ import { bytesToHex } from "@noble/hashes/utils.js";
 import { describe, expect, test } from "vitest";
 import { ed25519Signer, verifyEd25519 } from "../../../lib/keys/ed25519.ts";
 import { verifySignature } from "../../../lib/keys/hybrid.ts";
-import { blockHash, sealBlock } from "../../codec/block.ts";
+import { blockHash } from "../../codec/block.ts";
 import { signedBytes } from "../../codec/certificate.ts";
+import { blockWith } from "../../codec/testing/builders.ts";
 import { unwrap } from "../../codec/testing/unwrap.ts";
 import type { Ballot, Digest, Evidence, Member, Proposal, Vote } from "../../consensus/types.ts";
-import { digest, epoch, height, power, seatIndex, view, zeroDigest } from "../../consensus/types.ts";
+import { digest, epoch, power, seatIndex, view, zeroDigest } from "../../consensus/types.ts";
 import { blsSigner, verifyBls, verifyPossession } from "../../crypto/bls.ts";
 import { sha256 } from "../../crypto/hash.ts";
 import { restoreLedger } from "../block-execution.ts";
@@ -56,20 +57,8 @@ const doubleVote = ({ chainId }: TestChain, by = 3) =>
   votes(vote(chainId, "notarize", a, 7, by), vote(chainId, "notarize", b, 7, by));
 
 function proposal(chain: TestChain, time: number): Proposal {
-  const header = {
-    chainId: chain.chainId,
-    epoch: epoch(0),
-    view: view(7),
-    height: height(1),
-    parentView: view(0),
-    parent: chain.chainId,
-    time,
-    proposer: seatIndex(3),
-    closing: false,
-    rootHeight: height(0),
-    root: chain.chainId,
-  };
-  const block = sealBlock(header, { batches: [], governance: [], coverage: [] }, undefined);
+  const block = blockWith({ chainId: chain.chainId, view: view(7), time, proposer: seatIndex(3) });
+  const { header } = block;
   expect(block.hash).toBe(blockHash(block.header));
   const signature = seats[3]!.peer.sign(signedBytes("proposal", chain.chainId, { ...header, block: block.hash }));
   return { block, signature, finalization: undefined };

@@ -1,13 +1,11 @@
-import { utf8ToBytes } from "@noble/hashes/utils.js";
 import { describe, expect, test } from "vitest";
-import { sealBlock } from "../../codec/block.ts";
 import { readRecord } from "../../codec/payment-message.ts";
+import { blockWith } from "../../codec/testing/builders.ts";
 import { unwrap } from "../../codec/testing/unwrap.ts";
-import type { Block, Certificate, EpochConfig, Header } from "../../consensus/types.ts";
+import type { Certificate } from "../../consensus/types.ts";
 import { epoch, height, seatIndex, view } from "../../consensus/types.ts";
-import { type BlsSigner, blsSigner, memberKeys, verifyPossession } from "../../crypto/bls.ts";
-import { sha256 } from "../../crypto/hash.ts";
-import { assembleCertificate, verifyCertificate } from "../../crypto/quorum-certificate-verification.ts";
+import { memberKeys, verifyPossession } from "../../crypto/bls.ts";
+import { verifyCertificate } from "../../crypto/quorum-certificate-verification.ts";
 import { signatureChecks } from "../../crypto/set-signature-checks.ts";
 import { openLedger } from "../block-execution.ts";
 import type { GenesisDocument } from "../genesis.ts";
@@ -24,6 +22,7 @@ import {
   type TestChain,
   testChain,
 } from "../testing/chain.ts";
+import { finalizationOf, memberNamed } from "../testing/signed-chain.ts";
 import type { ExecutedBlock } from "../types.ts";
 import { type ReceiptSource, receiptSource } from "./receipt-tree.ts";
 import {
@@ -43,24 +42,10 @@ import { decodeHandover, encodeHandover, maxHandovers } from "./settlement-proof
 const now = 1_767_312_000_000;
 const verifyProof = (bytes: Uint8Array, anchor: TrustAnchor) => verifyAt(bytes, anchor, { now });
 
-const signers = new Map<string, BlsSigner>();
 const regions = ["eu-west", "us-east", "ap-south", "eu-north"] as const;
 
-/** Creates a member with real keys. `finalize` finds it by its BLS key. */
 function member(name: string, region: string): GenesisDocument["members"][number] {
-  const signer = blsSigner(sha256(utf8ToBytes(name)));
-  const peerKey = sha256(utf8ToBytes(`peer ${name}`));
-  const blsKey = Buffer.from(signer.publicKey).toString("hex");
-  signers.set(blsKey, signer);
-  return {
-    id: name,
-    power: 1,
-    region,
-    zones: region.startsWith("eu") ? ["EU"] : [],
-    blsKey,
-    peerKey: Buffer.from(peerKey).toString("hex"),
-    proofOfPossession: Buffer.from(signer.provePossession(peerKey)).toString("hex"),
-  };
+  return { ...memberNamed(name, 0), region, zones: region.startsWith("eu") ? ["EU"] : [] };
 }
 
 const genesisMembers = regions.map((region, i) => member(`seat-${i}`, region));
@@ -72,40 +57,21 @@ const realCrypto = {
 };
 const chainOf = () => testChain({ members: genesisMembers, ...delegating() }, { crypto: realCrypto });
 
-/** Returns a finalization of the header, signed by these members of the set. */
-function finalize(config: EpochConfig, header: Header, block: Block, seats: readonly number[]): Certificate {
-  const ballot = { kind: "finalize", epoch: header.epoch, view: header.view, block: block.hash } as const;
-  const votes = seats.map((seat) => {
-    const signer = signers.get(config.members[seat]?.blsKey ?? "");
-    if (!signer) throw new Error(`no key of seat ${seat}`);
-    return { ...ballot, signer: seatIndex(seat), signature: signer.signBallot(config, ballot) };
-  });
-  const made = assembleCertificate(memberKeys(config), ballot, votes);
-  if (made.kind === "bad") throw new Error("the votes do not verify");
-  return made.certificate;
-}
-
 /** Returns a finalized block above the executed height that names its root. */
 function finalizeRoot({ ledger, chainId }: TestChain, seats: readonly number[] = [0, 1, 2, 3]) {
   const config = ledger.epochConfig;
-  const block = sealBlock(
-    {
-      chainId,
-      epoch: config.epoch,
-      view: view(900),
-      height: height(ledger.executed.height + 1),
-      parentView: view(899),
-      parent: chainId,
-      time: now,
-      proposer: seatIndex(1),
-      closing: false,
-      rootHeight: ledger.executed.height,
-      root: ledger.executed.root,
-    },
-    { batches: [], governance: [], coverage: [] },
-    undefined,
-  );
-  return { header: block.header, finalization: finalize(config, block.header, block, seats) };
+  const block = blockWith({
+    chainId,
+    epoch: config.epoch,
+    view: view(900),
+    height: height(ledger.executed.height + 1),
+    parentView: view(899),
+    time: now,
+    proposer: seatIndex(1),
+    rootHeight: ledger.executed.height,
+    root: ledger.executed.root,
+  });
+  return { header: block.header, finalization: finalizationOf(config, block, seats) };
 }
 
 const anchorOf = ({ genesis, chainId }: TestChain) => genesisAnchor(genesis, chainId, signatureChecks);

@@ -4,20 +4,18 @@ import { hexToBytes } from "@noble/hashes/utils.js";
 import { runToCompletion } from "../../../lib/async/cooperative-scheduler.ts";
 import { type Batch, buildBatch } from "../../codec/batch.ts";
 import { concat, viewOf, writeU64 } from "../../codec/binary-reader-writer.ts";
-import { sealBlock } from "../../codec/block.ts";
 import { buildBundle, writeEntry } from "../../codec/payment-bundle.ts";
 import {
-  buildMessage,
   checkMessage,
-  creditTransfer,
   messageKey,
   type PaymentRecord,
   readRecord,
   recordLength,
   writeRecord,
 } from "../../codec/payment-message.ts";
+import { blockWith, messageWith } from "../../codec/testing/builders.ts";
 import { unwrap } from "../../codec/testing/unwrap.ts";
-import { type Block, type Body, type Digest, epoch, height, seatIndex, view } from "../../consensus/types.ts";
+import { type Block, type Body, type Digest, epoch, height, view } from "../../consensus/types.ts";
 import { transferAll } from "../accounts/transfers.ts";
 import {
   createLedger,
@@ -203,13 +201,10 @@ export function testChain(
         parentView: view(blocks.length),
         parent: previous?.hash ?? chainId,
         time,
-        proposer: seatIndex(0),
         closing,
-        rootHeight: height(0),
-        root: chainId,
         ...fields,
       };
-      const block = sealBlock(header, { batches: references, governance: [], coverage: [], ...body }, reveal);
+      const block = blockWith(header, { batches: references, ...body }, reveal);
       blocks.push(block);
       ledger.begin(block);
       for (const batch of batches)
@@ -257,18 +252,8 @@ export function message(
     readonly zone?: number;
   } = {},
 ) {
-  const fields = {
-    kind: creditTransfer,
-    institution: 0,
-    zone: 0,
-    atomic: false,
-    messageKey: messageKey(id),
-    chainId: chain.chainId,
-    expiry: chain.genesis.time + 3_600_000,
-    privateRoot: new Uint8Array(32),
-    ...changes,
-  };
-  return unwrap(checkMessage(buildMessage(fields, records(payments), () => new Uint8Array(64))));
+  const fields = { messageKey: messageKey(id), chainId: chain.chainId, expiry: chain.genesis.time + 3_600_000 };
+  return unwrap(checkMessage(messageWith({ ...fields, ...changes }, records(payments))));
 }
 
 /** Signs for every institution of a chain made with `delegating`. */

@@ -4,14 +4,14 @@ import { sha256 } from "@noble/hashes/sha2.js";
 import { utf8ToBytes } from "@noble/hashes/utils.js";
 import { runToCompletion } from "../../../lib/async/cooperative-scheduler.ts";
 import { toHex } from "../../codec/binary-reader-writer.ts";
-import { sealBlock } from "../../codec/block.ts";
 import { messageHash, type PaymentMessage } from "../../codec/payment-message.ts";
+import { blockWith } from "../../codec/testing/builders.ts";
 import { unwrap } from "../../codec/testing/unwrap.ts";
-import type { Body, GovernanceTransaction } from "../../consensus/types.ts";
-import { height, seatIndex, view } from "../../consensus/types.ts";
-import { type BlsSigner, blsSigner, memberKeys } from "../../crypto/bls.ts";
-import { assembleCertificate } from "../../crypto/quorum-certificate-verification.ts";
+import type { Block, Body, EpochConfig, GovernanceTransaction } from "../../consensus/types.ts";
+import { height, view } from "../../consensus/types.ts";
+import { type BlsSigner, blsSigner } from "../../crypto/bls.ts";
 import { signatureChecks } from "../../crypto/set-signature-checks.ts";
+import { certify } from "../../crypto/testing/members.ts";
 import { createLedger, openLedger, type SettlementLedger } from "../block-execution.ts";
 import { createOutcomeMatcher } from "../block-outcome.ts";
 import { noChainReceipts } from "../chain-receipts.ts";
@@ -50,30 +50,30 @@ function nextBlock(
 ) {
   const { chainId, epoch } = epochConfig;
   const at = executed.height + 1;
-  const position = {
-    view: view(at),
-    height: height(at),
-    parentView: view(at - 1),
-    parent: chainId,
-    proposer: seatIndex(0),
-  };
+  const position = { view: view(at), height: height(at), parentView: view(at - 1) };
   const header = { chainId, epoch, ...position, time, closing, rootHeight: executed.height, root: executed.root };
-  return sealBlock(header, { batches: [], governance: [], coverage: [], ...body }, undefined);
+  return blockWith(header, body);
+}
+
+/** Returns a finalization of the block by these seats, whose members come from `memberNamed`. */
+export function finalizationOf(
+  config: EpochConfig,
+  { header, hash }: Block,
+  seats: readonly number[] = [...config.members.keys()],
+) {
+  const ballot = { kind: "finalize", epoch: header.epoch, view: header.view, block: hash } as const;
+  return certify(config, ballot, seats, (seat) => signerOf(config.members[seat]!.blsKey));
 }
 
 /** Returns the proof of a height under a final header that names the newest root. */
 function proveHeight(ledger: SettlementLedger, at: number, time: number): RangeProof {
-  const config = ledger.epochConfig;
-  const { header, hash } = nextBlock(ledger, time + 1);
-  const ballot = { kind: "finalize", epoch: header.epoch, view: header.view, block: hash } as const;
-  const votes = config.members.map(({ blsKey }, seat) => ({
-    ...ballot,
-    signer: seatIndex(seat),
-    signature: signerOf(blsKey).signBallot(config, ballot),
-  }));
-  const made = assembleCertificate(memberKeys(config), ballot, votes);
-  if (made.kind === "bad") throw new Error("the votes do not verify");
-  return { ...ledger.stateProof(at, header.rootHeight)!, header, finalization: made.certificate };
+  const block = nextBlock(ledger, time + 1);
+  const { header } = block;
+  return {
+    ...ledger.stateProof(at, header.rootHeight)!,
+    header,
+    finalization: finalizationOf(ledger.epochConfig, block),
+  };
 }
 
 /** Returns the arguments of `createSignedChain` for a chain that continues from the ledger's present state. */

@@ -3,6 +3,7 @@ import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import { encodeBlock } from "../../../protocol/codec/block.ts";
 import { messageHash, messageKey } from "../../../protocol/codec/payment-message.ts";
 import { decodeBatches, decodeBlocks, encodeBatches, encodeBlocks } from "../../../protocol/codec/peer-requests.ts";
+import { unwrap } from "../../../protocol/codec/testing/unwrap.ts";
 import { lateViews } from "../../../protocol/consensus/parameters.ts";
 import { height as toHeight } from "../../../protocol/consensus/types.ts";
 import { decodeOutcome, encodeOutcome } from "../../../protocol/ledger/block-outcome.ts";
@@ -49,10 +50,9 @@ const falseOutcomes = tamperWithReplies((index, protocol, truth) => {
   const reply = protocol === "fetch-blocks" && index === 0 ? decodeBlocks(truth) : undefined;
   if (reply?.kind !== "ok") return truth;
   const outcomes = reply.value.outcomes.map((bytes) => {
-    const outcome = decodeOutcome(bytes);
-    if (outcome.kind === "refused") throw new Error(outcome.error.reason);
-    const messages = outcome.value.messages.map((message) => ({ ...message, codes: message.codes.map(() => 3) }));
-    return encodeOutcome({ ...outcome.value, messages });
+    const outcome = unwrap(decodeOutcome(bytes));
+    const messages = outcome.messages.map((message) => ({ ...message, codes: message.codes.map(() => 3) }));
+    return encodeOutcome({ ...outcome, messages });
   });
   return encodeBlocks({ ...reply.value, blocks: reply.value.blocks.map(encodeBlock), outcomes });
 });

@@ -1,32 +1,26 @@
 import { expect, test } from "vitest";
-import { encodeBlock } from "../../../protocol/codec/block.ts";
 import {
-  decodeBlocks,
   decodeCheckpointPart,
   decodeFetchCheckpoint,
-  encodeBlocks,
   encodeCheckpointPart,
 } from "../../../protocol/codec/peer-requests.ts";
-import { height } from "../../../protocol/consensus/types.ts";
 import { exportedKeyBytes, keysPerPart } from "../../../protocol/ledger/executed-keys/verification.ts";
 import type { SimNetworkPort } from "../../simulator/ports/sim-network.ts";
 import type { StagedKeys, StagedRange } from "../../storage/executed-keys/staging.ts";
 import type { Network } from "../io-interfaces.ts";
 import { keysPart, statePart } from "../queries/peer-requests.ts";
 import { createSwarm, type Swarm } from "../testing/swarm.ts";
-import { allMembers, expectSameRoots, submitUntilAccepted, tamperWithReplies } from "../testing/swarm-helpers.ts";
+import {
+  allMembers,
+  expectSameRoots,
+  submitUntilAccepted,
+  tamperWithReplies,
+  withoutBlocksBelow,
+} from "../testing/swarm-helpers.ts";
 
 /** No peer serves blocks below this height any more. */
 const lowest = 20;
 const swarmOptions = { learners: 1, parameters: { checkpointInterval: 5, idleInterval: 10_000 } };
-
-function withoutPrunedBlocks(bytes: Uint8Array): Uint8Array {
-  const truth = decodeBlocks(bytes);
-  if (truth.kind === "refused") throw new Error(truth.error.reason);
-  const { blocks, ...reply } = truth.value;
-  if ((blocks[0]?.header.height ?? 0) >= lowest) return encodeBlocks({ ...reply, blocks: blocks.map(encodeBlock) });
-  return encodeBlocks({ ...reply, blocks: [], outcomes: [], finalization: undefined, lowestHeight: height(lowest) });
-}
 
 const refused = ({ nodes }: Swarm) => nodes[4]!.events.filter(({ kind }) => kind === "checkpoint-refused");
 
@@ -39,7 +33,7 @@ test("an endless checkpoint delays a syncing validator for seconds only", async 
     onRequest: (handler) =>
       port.onRequest(async (from, protocol, bytes) => {
         if (protocol === "fetch-blocks" && swarm.nodes[4]!.store)
-          return withoutPrunedBlocks(await handler(from, protocol, bytes));
+          return withoutBlocksBelow(lowest, await handler(from, protocol, bytes));
         const request = protocol === "fetch-checkpoint" ? decodeFetchCheckpoint(bytes) : undefined;
         if (request?.kind !== "ok") return handler(from, protocol, bytes);
         asked.push(index);
@@ -70,7 +64,7 @@ async function syncFromByzantinePeer(partAfter: (truth: Uint8Array) => Uint8Arra
     ...swarmOptions,
     seed: 54,
     port: tamperWithReplies((index, protocol, truth) => {
-      if (protocol === "fetch-blocks" && swarm.nodes[4]!.store) return withoutPrunedBlocks(truth);
+      if (protocol === "fetch-blocks" && swarm.nodes[4]!.store) return withoutBlocksBelow(lowest, truth);
       const part = protocol === "fetch-checkpoint" ? decodeCheckpointPart(truth) : undefined;
       if (part?.kind !== "ok") return truth;
       byzantine ??= index;

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { ed25519Signer } from "../../../lib/keys/ed25519.ts";
+import { blockWith } from "../../../protocol/codec/testing/builders.ts";
 import { startEpoch, step } from "../../../protocol/consensus/state-machine-step.ts";
 import { asVerified, hashOf, testConfig } from "../../../protocol/consensus/testing/cluster.ts";
 import type { Ballot, Block, Certificate, Input } from "../../../protocol/consensus/types.ts";
@@ -48,22 +49,9 @@ const certificate = (kind: Certificate["kind"], at: number, block = zeroDigest) 
 function chainOf(length: number): readonly Block[] {
   const blocks: Block[] = [];
   for (let i = 1; i <= length; i++) {
-    const header = {
-      chainId: config.chainId,
-      epoch: config.epoch,
-      view: view(i),
-      height: height(i),
-      parentView: view(i - 1),
-      parent: blocks.at(-1)?.hash ?? config.anchor.hash,
-      time: 1_000 + i,
-      proposer: seatIndex(0),
-      closing: false,
-      rootHeight: height(0),
-      root: config.anchor.root,
-      bodyHash: hashOf(i),
-      reveal: undefined,
-    };
-    blocks.push({ hash: hashOf(header), header, body: { batches: [], governance: [], coverage: [] } });
+    const parent = blocks.at(-1)?.hash ?? config.anchor.hash;
+    const position = { view: view(i), height: height(i), parentView: view(i - 1), parent };
+    blocks.push(blockWith({ chainId: config.chainId, ...position, time: 1_000 + i, root: config.anchor.root }));
   }
   return blocks;
 }

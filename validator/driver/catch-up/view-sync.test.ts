@@ -6,7 +6,7 @@ import { testConfig } from "../../../protocol/consensus/testing/cluster.ts";
 import type { Certificate, Epoch } from "../../../protocol/consensus/types.ts";
 import { height, seatIndex, view, zeroDigest } from "../../../protocol/consensus/types.ts";
 import { blsSigner, memberKeys } from "../../../protocol/crypto/bls.ts";
-import { assembleCertificate } from "../../../protocol/crypto/quorum-certificate-verification.ts";
+import { certify } from "../../../protocol/crypto/testing/members.ts";
 import { createMembership } from "../peers/seat-mapping.ts";
 import { createViewSync, type ViewSyncOptions } from "./view-sync.ts";
 
@@ -32,12 +32,7 @@ function epochOf(epoch: number) {
 const nullifications = Array.from({ length: 130 }, (_, i): Certificate => {
   const { keys } = epochOf(0);
   const ballot = { kind: "nullify", epoch: keys.config.epoch, view: view(i + 1), block: zeroDigest } as const;
-  const votes = signers.map((signer, seat) => {
-    return { ...ballot, signer: seatIndex(seat), signature: signer.signBallot(keys.config, ballot) };
-  });
-  const made = assembleCertificate(keys, ballot, votes);
-  if (made.kind === "bad") throw new Error("a vote is bad");
-  return made.certificate;
+  return certify(keys.config, ballot, [...signers.keys()], (seat) => signers[seat]!);
 });
 
 /** Requests views of an epoch that ends at the given moment. Returns the penalized peers. */

@@ -5,6 +5,7 @@ import { ed25519Signer, verifyEd25519 } from "../../../lib/keys/ed25519.ts";
 import { generateKeyFile, keyFileSigner, verifySignature } from "../../../lib/keys/hybrid.ts";
 import { buildBatch } from "../../../protocol/codec/batch.ts";
 import { buildMessage, checkMessage, messageKey, recordLength } from "../../../protocol/codec/payment-message.ts";
+import { messageWith } from "../../../protocol/codec/testing/builders.ts";
 import { sampleBundle } from "../../../protocol/codec/testing/samples.ts";
 import { unwrap } from "../../../protocol/codec/testing/unwrap.ts";
 import { signAction, testChain } from "../../../protocol/ledger/testing/chain.ts";
@@ -28,19 +29,11 @@ test("a signature by an institution's previous key is valid until that key expir
   );
   const signed = [1, 2].map((fill) => {
     const fields = {
-      kind: 1,
-      institution: 0,
-      zone: 0,
-      atomic: false,
       messageKey: messageKey(`m${fill}`),
       chainId: chain.chainId,
       expiry: chain.genesis.time + 3_600_000,
-      privateRoot: new Uint8Array(32),
     };
-    const bytes = buildMessage(fields, new Uint8Array(recordLength), (message) => signerOf(fill).sign(message));
-    const checked = checkMessage(bytes);
-    if (checked.kind === "refused") throw new Error(checked.error.reason);
-    return checked.value;
+    return unwrap(checkMessage(messageWith(fields, new Uint8Array(recordLength), signerOf(fill).sign)));
   });
   const batch = buildBatch(0, signed);
   /** The messages of the batch, without any earlier finding about their signatures. */

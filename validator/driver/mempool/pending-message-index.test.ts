@@ -3,6 +3,7 @@ import { buildBatch } from "../../../protocol/codec/batch.ts";
 import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import { buildBundle, entryOffset, hashEntry } from "../../../protocol/codec/payment-bundle.ts";
 import { checkMessage, entryLength, maxBundleEntries } from "../../../protocol/codec/payment-message.ts";
+import { unwrap } from "../../../protocol/codec/testing/unwrap.ts";
 import { digest } from "../../../protocol/consensus/types.ts";
 import { createMessageIndex } from "./pending-message-index.ts";
 
@@ -16,9 +17,8 @@ function bundleFrom(first: number) {
   }
   const fields = { chainId: digest("11".repeat(32)), zone: 0, delegate: new Uint8Array(32), signedAt: 1 };
   const privateRoot = new Uint8Array(32);
-  const read = checkMessage(buildBundle({ ...fields, privateRoot }, entries, () => new Uint8Array(64)));
-  if (read.kind === "refused") throw new Error(read.error.reason);
-  return { entries, batch: buildBatch(0, [read.value]) };
+  const read = unwrap(checkMessage(buildBundle({ ...fields, privateRoot }, entries, () => new Uint8Array(64))));
+  return { entries, batch: buildBatch(0, [read]) };
 }
 
 const keyOf = (id: number) => new Uint8Array(new Uint32Array([id, 0, 0, 0, 0, 0, 0, 0]).buffer);

@@ -7,6 +7,7 @@ import {
   encodeFetchBlocks,
 } from "../../../protocol/codec/peer-requests.ts";
 import { sampleBatch, samplePayments } from "../../../protocol/codec/testing/samples.ts";
+import { unwrap } from "../../../protocol/codec/testing/unwrap.ts";
 import { height, seatIndex } from "../../../protocol/consensus/types.ts";
 import { createPeerRequestHandler, type PeerRequestOptions } from "./peer-requests.ts";
 
@@ -44,10 +45,9 @@ test.each([
     limits: { replyBatches: 16, replyBytes: 1_000_000, batchPrivateBytes: 1_000_000 },
   };
   const request = encodeFetchBatches({ digests: [batch.digest], private: true, height: height(at) });
-  const reply = decodeBatches(
-    await createPeerRequestHandler(options as PeerRequestOptions)("a peer", "fetch-batches", request),
+  const reply = unwrap(
+    decodeBatches(await createPeerRequestHandler(options as PeerRequestOptions)("a peer", "fetch-batches", request)),
   );
-  if (reply.kind === "refused") throw new Error(reply.error.reason);
-  expect(reply.value.map(({ privates }) => privates.length)).toEqual([given]);
+  expect(reply.map(({ privates }) => privates.length)).toEqual([given]);
   expect(steps).toBe(batch.messages.length);
 });

@@ -3,6 +3,7 @@ import { type Batch, buildBatch } from "../../../protocol/codec/batch.ts";
 import { encodeGossip } from "../../../protocol/codec/gossip.ts";
 import { parseMessage, withSignature } from "../../../protocol/codec/payment-message.ts";
 import { decodeFetchBatches, encodeBatches } from "../../../protocol/codec/peer-requests.ts";
+import { unwrap } from "../../../protocol/codec/testing/unwrap.ts";
 import { type Digest, seatIndex } from "../../../protocol/consensus/types.ts";
 import { referenceOf } from "../mempool/batches/store.ts";
 import type { MessageOptions } from "./payment-messages.ts";
@@ -24,10 +25,7 @@ export function createBatchInjector(sender: number) {
       }),
   });
   function pack(messages: readonly Uint8Array[]): Batch {
-    const parsed = messages.map(parseMessage).map((message) => {
-      if (message.kind === "refused") throw new Error(message.error.reason);
-      return message.value;
-    });
+    const parsed = messages.map(parseMessage).map(unwrap);
     const batch = buildBatch(0, parsed);
     injected.set(batch.digest, batch);
     return batch;

@@ -4,15 +4,15 @@ import { type Ed25519Signer, ed25519Signer } from "../../../lib/keys/ed25519.ts"
 import { concat } from "../../../protocol/codec/binary-reader-writer.ts";
 import { buildBundle, messageToEntry } from "../../../protocol/codec/payment-bundle.ts";
 import {
-  buildMessage,
   checkMessage,
-  creditTransfer,
   messageKey,
   type PaymentRecord,
   recordLength,
   writeRecord,
 } from "../../../protocol/codec/payment-message.ts";
 import { commitment, encodePrivatePayload, privateRoot } from "../../../protocol/codec/private-payload.ts";
+import { messageWith } from "../../../protocol/codec/testing/builders.ts";
+import { unwrap } from "../../../protocol/codec/testing/unwrap.ts";
 import type { Digest } from "../../../protocol/consensus/types.ts";
 import { sha256 } from "../../../protocol/crypto/hash.ts";
 import { dateAt } from "../../../protocol/ledger/executed-keys/duplicate-window.ts";
@@ -91,17 +91,15 @@ export function createMessages({ chainId, institutions, delegate, wall }: Messag
       });
     }
     const fields = {
-      kind: creditTransfer,
       institution,
       zone,
-      atomic: false,
       messageKey: messageKey(id),
       chainId,
       expiry: wall() + life,
       privateRoot: items.length > 0 ? privateRoot(items) : new Uint8Array(32),
     };
     const signer = institutions[institution] as Ed25519Signer;
-    return buildMessage(fields, records, (bytes) => signer.sign(bytes));
+    return messageWith(fields, records, (bytes) => signer.sign(bytes));
   }
 
   return {
@@ -114,11 +112,7 @@ export function createMessages({ chainId, institutions, delegate, wall }: Messag
     },
     bundle(each: readonly MessageOptions[], messages: readonly Uint8Array[] = each.map(message)) {
       const items = each.flatMap(privateItems);
-      const entries = messages.map((bytes) => {
-        const message = checkMessage(bytes);
-        if (message.kind === "refused") throw new Error(message.error.reason);
-        return messageToEntry(message.value);
-      });
+      const entries = messages.map((bytes) => messageToEntry(unwrap(checkMessage(bytes))));
       const fields = {
         chainId,
         zone: each[0]?.zone ?? 0,

@@ -1,5 +1,8 @@
 /** Helpers for tests of whole swarms. */
 import { expect } from "vitest";
+import { decodeBlocks, encodeBlocks } from "../../../protocol/codec/peer-requests.ts";
+import { unwrap } from "../../../protocol/codec/testing/unwrap.ts";
+import { height } from "../../../protocol/consensus/types.ts";
 import type { SimNetworkPort } from "../../simulator/ports/sim-network.ts";
 import type { Network, StreamProtocol } from "../io-interfaces.ts";
 import type { SubmitResult } from "../service-interfaces.ts";
@@ -26,6 +29,13 @@ export const tamperWithReplies =
     onRequest: (handler) =>
       port.onRequest(async (from, protocol, bytes) => answer(index, protocol, await handler(from, protocol, bytes))),
   });
+
+/** Returns the reply to a request for blocks that a member gives which has pruned those below `lowest`. */
+export function withoutBlocksBelow(lowest: number, truth: Uint8Array): Uint8Array {
+  const reply = unwrap(decodeBlocks(truth));
+  if ((reply.blocks[0]?.header.height ?? 0) >= lowest) return truth;
+  return encodeBlocks({ ...reply, blocks: [], outcomes: [], finalization: undefined, lowestHeight: height(lowest) });
+}
 
 /** Creates nodes that refuse some requests. */
 export const refuseRequests =

@@ -7,8 +7,6 @@ import { createLogger } from "../../../lib/service/log.ts";
 import { concat } from "../../../protocol/codec/binary-reader-writer.ts";
 import { buildBundle, writeEntry } from "../../../protocol/codec/payment-bundle.ts";
 import {
-  buildMessage,
-  creditTransfer,
   messageHeaderLength,
   multipleInstitutions,
   parseMessage,
@@ -16,6 +14,8 @@ import {
   recordLength,
   writeRecord,
 } from "../../../protocol/codec/payment-message.ts";
+import { messageWith } from "../../../protocol/codec/testing/builders.ts";
+import { unwrap } from "../../../protocol/codec/testing/unwrap.ts";
 import { digest, height, zeroDigest } from "../../../protocol/consensus/types.ts";
 import { encodeEntryOutcomes } from "../../../protocol/ledger/payments/bundle-execution.ts";
 import type { MessageOutcome } from "../../../protocol/ledger/types.ts";
@@ -116,20 +116,7 @@ export function paymentMessage(institution: number, payments = 1): Uint8Array {
       valueDate: 20_260_101,
       commitment: new Uint8Array(24),
     });
-  return buildMessage(
-    {
-      kind: creditTransfer,
-      institution,
-      zone: 0,
-      atomic: false,
-      messageKey: new Uint8Array(32).fill(1),
-      chainId: zeroDigest,
-      expiry: 1_800_000_000_000,
-      privateRoot: new Uint8Array(32),
-    },
-    records,
-    () => new Uint8Array(64),
-  );
+  return messageWith({ institution, messageKey: new Uint8Array(32).fill(1), expiry: 1_800_000_000_000 }, records);
 }
 
 /** Returns a bundle with one payment of each institution. Its signature is invalid. */
@@ -171,8 +158,7 @@ export function settledBlock(at: number): SettledBlock {
 }
 
 function outcomeOfBundle(institutions: readonly number[]): MessageOutcome {
-  const parsed = parseMessage(paymentBundle(institutions));
-  if (parsed.kind === "refused") throw new Error(parsed.error.reason);
+  const parsed = unwrap(parseMessage(paymentBundle(institutions)));
   const codes = new Uint8Array(institutions.length);
   return {
     institution: multipleInstitutions,
@@ -182,7 +168,7 @@ function outcomeOfBundle(institutions: readonly number[]): MessageOutcome {
     settled: codes.length,
     codes,
     creditors: [1],
-    entries: encodeEntryOutcomes(parsed.value, new Uint8Array(32 * codes.length), codes, () => 1),
+    entries: encodeEntryOutcomes(parsed, new Uint8Array(32 * codes.length), codes, () => 1),
   };
 }
 

@@ -1,6 +1,7 @@
 /** The audit detects bad histories and names the violation. */
 import { describe, expect, test } from "vitest";
 import type { Gossip } from "../../../protocol/codec/gossip.ts";
+import { blockWith } from "../../../protocol/codec/testing/builders.ts";
 import { hashOf, testConfig } from "../../../protocol/consensus/testing/cluster.ts";
 import type { Block, Digest, VoteKind } from "../../../protocol/consensus/types.ts";
 import { epoch, height, seatIndex, view, zeroDigest } from "../../../protocol/consensus/types.ts";
@@ -9,23 +10,9 @@ import { createSafetyMonitor } from "./safety-monitor.ts";
 const config = testConfig({ powers: [1, 1, 1, 1] });
 const anchor = config.anchor.hash;
 
+/** Different names give different blocks. */
 function block(at: number, parent: Digest, name = ""): Block {
-  const header = {
-    chainId: config.chainId,
-    epoch: config.epoch,
-    view: view(at),
-    height: height(at),
-    parentView: view(at - 1),
-    parent,
-    time: at,
-    proposer: seatIndex(0),
-    closing: false,
-    rootHeight: height(0),
-    root: config.anchor.root,
-    bodyHash: zeroDigest,
-    reveal: undefined,
-  };
-  return { hash: hashOf([at, parent, name]), header, body: { batches: [], governance: [], coverage: [] } };
+  return blockWith({ view: view(at), height: height(at), parentView: view(at - 1), parent, root: hashOf(name) });
 }
 
 const proposal = (of: Block): Gossip => ({

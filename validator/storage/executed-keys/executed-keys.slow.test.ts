@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { runToCompletion } from "../../../lib/async/cooperative-scheduler.ts";
 import { createRandom } from "../../../lib/random.ts";
+import { unwrap } from "../../../protocol/codec/testing/unwrap.ts";
 import { openLedger } from "../../../protocol/ledger/block-execution.ts";
 import { dateAt } from "../../../protocol/ledger/executed-keys/duplicate-window.ts";
 import { decodeSnapshot } from "../../../protocol/ledger/snapshot-codec.ts";
@@ -116,15 +117,14 @@ test("a member that has restarted executes messages from before the window like 
 
   const copy = await openExecutedKeys(disk, "/k", options);
   await copy.restore(manifest);
-  const content = decodeSnapshot(chain.ledger.snapshot());
-  if (content.kind === "refused") throw new Error(content.error.reason);
+  const content = unwrap(decodeSnapshot(chain.ledger.snapshot()));
   const crypto = {
     verifyEd25519: () => true,
     verifySignature: () => true,
     verifyBls: () => true,
     provesPossession: () => true,
   };
-  const restarted = openLedger({ genesis: chain.genesis, chainId: chain.chainId, keys: copy, crypto }, content.value);
+  const restarted = openLedger({ genesis: chain.genesis, chainId: chain.chainId, keys: copy, crypto }, content);
   // A Byzantine leader orders the old message again, then its bank reuses the message id.
   for (const [batch, settled] of [
     [old, 0],

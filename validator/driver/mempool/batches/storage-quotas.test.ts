@@ -3,6 +3,7 @@ import { expect, test } from "vitest";
 import { buildBatch } from "../../../../protocol/codec/batch.ts";
 import { parseMessage } from "../../../../protocol/codec/payment-message.ts";
 import { encodeBatchPush } from "../../../../protocol/codec/peer-requests.ts";
+import { unwrap } from "../../../../protocol/codec/testing/unwrap.ts";
 import { digest, type Member } from "../../../../protocol/consensus/types.ts";
 import { createSimClock, createSimWorld, type SimWorld } from "../../../simulator/ports/sim-clock.ts";
 import { createBatchInjector, storedBytes } from "../../testing/batch-injector.ts";
@@ -48,9 +49,8 @@ test("a zone's private payloads count towards their author's quota outside the z
   // Nothing is ordered meanwhile.
   swarm.network.tap(() => undefined);
   for (let i = 0; i < 60; i++) {
-    const message = parseMessage(swarm.message({ id: `${i}`, zone: 1, private: "Erika Mustermann" }));
-    if (message.kind === "refused") throw new Error(message.error.reason);
-    const { bytes } = buildBatch(1, [message.value], undefined, 1_000);
+    const message = unwrap(parseMessage(swarm.message({ id: `${i}`, zone: 1, private: "Erika Mustermann" })));
+    const { bytes } = buildBatch(1, [message], undefined, 1_000);
     void maker!.port.request(outside!.name, "batch", encodeBatchPush({ batch: bytes, privates: [] }), 1_000);
   }
   await swarm.world.runFor(100);

@@ -1,7 +1,6 @@
-/** Histories for the checkers' tests: a good one of two blocks, which tests spoil one fact at a time. */
-import { sealBlock } from "../../../../protocol/codec/block.ts";
+import { blockWith } from "../../../../protocol/codec/testing/builders.ts";
 import type { Block, Digest, SeatIndex, VoteKind } from "../../../../protocol/consensus/types.ts";
-import { digest, epoch, height, seatIndex, view, zeroDigest } from "../../../../protocol/consensus/types.ts";
+import { digest, epoch, height, view, zeroDigest } from "../../../../protocol/consensus/types.ts";
 import { electorateOf } from "../../epoch-voting-power.ts";
 import type { Fact, History } from "../../run-history-types.ts";
 
@@ -19,20 +18,13 @@ export interface BlockFields {
 export const anchor = named("anchor");
 
 export function block(fields: BlockFields): Block {
-  const header = {
-    chainId: named("chain"),
-    epoch: epoch(0),
+  return blockWith({
     view: view(fields.view),
     height: height(fields.height),
     parentView: view(fields.parentView),
     parent: fields.parent,
     time: fields.time ?? 1_000 + fields.height,
-    proposer: seatIndex(0),
-    closing: false,
-    rootHeight: height(0),
-    root: named("root"),
-  };
-  return sealBlock(header, { batches: [], governance: [], coverage: [] }, undefined);
+  });
 }
 
 /** A fact's time is its position in the list. */

@@ -1,8 +1,7 @@
-import { once } from "node:events";
 import { constants, createServer, type Http2ServerResponse } from "node:http2";
-import type { AddressInfo } from "node:net";
 import { Code } from "@connectrpc/connect";
 import { afterAll, expect, test } from "vitest";
+import { listenLocally } from "../lib/testing/free-port.ts";
 import { startWorkerServer } from "../lib/testing/worker-server.ts";
 import { connectValidator } from "./connect.ts";
 
@@ -19,9 +18,9 @@ function clientOf(url: string) {
 /** Calls a server with this answer and returns the outcome. */
 async function callServer(answer: (response: Http2ServerResponse) => void) {
   const server = createServer((_, response) => answer(response));
-  await once(server.listen(0, "127.0.0.1"), "listening");
+  const port = await listenLocally(server);
   closers.push(() => server.close());
-  return clientOf(`http://127.0.0.1:${(server.address() as AddressInfo).port}`).getStatus({});
+  return clientOf(`http://127.0.0.1:${port}`).getStatus({});
 }
 
 const json = { "content-type": "application/json" };

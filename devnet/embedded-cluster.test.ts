@@ -1,11 +1,11 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { expect, test } from "vitest";
 import { findFreePort } from "../lib/testing/free-port.ts";
+import { temporaryFolder } from "../lib/testing/temporary-folder.ts";
 import { pods } from "../operator/kube/kinds.ts";
 import { pathOf } from "../operator/kube/object-types-and-accessors.ts";
 import { openEmbeddedCluster } from "./embedded-cluster.ts";
@@ -16,7 +16,7 @@ const program = `require("node:net").createServer().listen(0, "127.0.0.1", funct
 })`;
 
 test("an orphan of an earlier start is killed, not reported as a port conflict", async () => {
-  const directory = mkdtempSync(join(tmpdir(), "cluster-"));
+  const directory = temporaryFolder();
   const orphan = spawn(process.execPath, ["-e", program], { stdio: ["ignore", "pipe", "inherit"] });
   const [line] = await once(createInterface(orphan.stdout!), "line");
   mkdirSync(join(directory, "run"));
@@ -32,11 +32,10 @@ test("an orphan of an earlier start is killed, not reported as a port conflict",
   orphan.kill("SIGKILL");
   expect([opened.kind, problems]).toEqual(["open", ["killed orphans of an earlier start: orphan"]]);
   if (opened.kind === "open") await opened.cluster.close();
-  rmSync(directory, { recursive: true });
 });
 
 test("validator pods with ports of another base are recreated", async () => {
-  const directory = mkdtempSync(join(tmpdir(), "cluster-"));
+  const directory = temporaryFolder();
   const openCluster = async (portBase: number) => {
     const fixedPorts = { "api server": await findFreePort() };
     const opened = await openEmbeddedCluster({ directory, portBase, fixedPorts, operated: false, onProblem: () => {} });
@@ -60,5 +59,4 @@ test("validator pods with ports of another base are recreated", async () => {
   await first.close();
   expect(await hasPod(30_600)).toBe(true);
   expect(await hasPod(30_700)).toBe(false);
-  rmSync(directory, { recursive: true });
 });

@@ -4,6 +4,7 @@ import { createServer } from "node:net";
 import { join } from "node:path";
 import fc from "fast-check";
 import { beforeEach, describe, expect, test } from "vitest";
+import { listenLocally } from "../lib/testing/free-port.ts";
 import { temporaryFolder } from "../lib/testing/temporary-folder.ts";
 import { describePortConflicts, openPortAllocator } from "./port-allocator.ts";
 
@@ -70,10 +71,8 @@ describe("port allocator", () => {
   });
 
   test("lists the ports in use by other programs in one message", async () => {
-    const otherProgram = createServer().listen(0, "127.0.0.1");
-    await once(otherProgram, "listening");
-    const address = otherProgram.address();
-    const port = typeof address === "object" && address ? address.port : 0;
+    const otherProgram = createServer();
+    const port = await listenLocally(otherProgram);
     const allocator = openPortAllocator({ file, base: 7400, fixed: { "the gateway": port } });
     const taken = await allocator.findConflicts(["the gateway", "unknown"]);
     expect(describePortConflicts(taken, 7400)).toBe(

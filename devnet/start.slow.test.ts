@@ -1,12 +1,12 @@
 /** Early exits of `npm start`. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdirSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { expect, test } from "vitest";
 import { runProcess } from "../lib/testing/run-process.ts";
+import { temporaryFolder } from "../lib/testing/temporary-folder.ts";
 
 const program = join(import.meta.dirname, "start.ts");
 const environment = (directory: string) => ({ PATH: process.env["PATH"] ?? "", SWARM_DIR: directory });
@@ -23,16 +23,15 @@ test("the demo refuses a swarm that cannot lose a region", async () => {
 });
 
 test("a directory of another format is refused and left untouched", async () => {
-  const directory = mkdtempSync(join(tmpdir(), "start-"));
+  const directory = temporaryFolder();
   mkdirSync(join(directory, "api"));
   const { code, stderr } = await runProcess(process.execPath, [program], { env: environment(directory) });
   expect([code, stderr]).toEqual([1, expect.stringContaining(`${directory} has data of an unnumbered format`)]);
   expect(readdirSync(directory, { recursive: true })).toEqual(["api"]);
-  rmSync(directory, { recursive: true });
 });
 
 test("Ctrl-C during startup is not reported as a manifest error", async () => {
-  const directory = mkdtempSync(join(tmpdir(), "start-"));
+  const directory = temporaryFolder();
   const child = spawn(process.execPath, [program, "--port-base", "30800"], {
     env: environment(directory),
     stdio: ["ignore", "pipe", "pipe"],
@@ -43,5 +42,4 @@ test("Ctrl-C during startup is not reported as a manifest error", async () => {
   child.kill("SIGINT");
   const [code] = await once(child, "exit");
   expect([code, await stderr]).toEqual([0, ""]);
-  rmSync(directory, { recursive: true });
 });

@@ -1,8 +1,8 @@
 import { once } from "node:events";
 import { createServer } from "node:http2";
-import type { AddressInfo } from "node:net";
 import { PGlite } from "@electric-sql/pglite";
 import { afterAll, expect, onTestFinished, test, vi } from "vitest";
+import { listenLocally } from "../lib/testing/free-port.ts";
 import { temporaryFolder } from "../lib/testing/temporary-folder.ts";
 import type { BlockRange } from "../protocol/ledger/proofs/block-range-codec.ts";
 import { settleFirstCycle } from "../protocol/ledger/testing/netting.ts";
@@ -154,11 +154,11 @@ test("an idle chain rarely moves an appended cursor, and the next commit proves 
 
 test("a source that never answers does not hold up an export that has caught up", async () => {
   const served = await serveChain();
-  const silent = createServer().listen(0, "127.0.0.1");
+  const silent = createServer();
   onTestFinished(() => void silent.close());
-  await once(silent, "listening");
+  const port = await listenLocally(silent);
   const asked = once(silent, "stream");
-  await exportOf(sinkOf("silent"), [served], `http://127.0.0.1:${(silent.address() as AddressInfo).port}`).catchUp();
+  await exportOf(sinkOf("silent"), [served], `http://127.0.0.1:${port}`).catchUp();
   await asked;
 });
 

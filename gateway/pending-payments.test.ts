@@ -1,10 +1,8 @@
-/** Pending payments under faults of validators and webhooks. `e2e/payments/schemes` has the usual cases. */
-import { once } from "node:events";
 import { createServer, type ServerResponse } from "node:http";
-import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { pino } from "pino";
 import { expect, onTestFinished, test } from "vitest";
+import { listenLocally } from "../lib/testing/free-port.ts";
 import { utcDayOf } from "../lib/utc-day.ts";
 import { parseMessage, readRecord } from "../protocol/codec/payment-message.ts";
 import { idOf } from "../protocol/codec/pending-payment.ts";
@@ -50,11 +48,11 @@ async function listen() {
   const server = createServer((request, response) =>
     calls.push({ id: String(request.resume().headers["webhook-id"]), response }),
   );
-  await once(server.listen(0, "127.0.0.1"), "listening");
+  const port = await listenLocally(server);
   onTestFinished(() => server.close().closeAllConnections());
   return {
     calls,
-    url: `http://127.0.0.1:${(server.address() as AddressInfo).port}/`,
+    url: `http://127.0.0.1:${port}/`,
     secretFile: join(it.folder, "secret"),
   };
 }

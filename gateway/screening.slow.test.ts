@@ -1,10 +1,9 @@
-import { once } from "node:events";
 import { createServer, type ServerResponse } from "node:http";
-import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { json } from "node:stream/consumers";
 import fc from "fast-check";
 import { afterAll, expect, onTestFinished, test, vi } from "vitest";
+import { listenLocally } from "../lib/testing/free-port.ts";
 import { parseMessage, readRecord } from "../protocol/codec/payment-message.ts";
 import { unwrap } from "../protocol/codec/testing/unwrap.ts";
 import { MAX_ANSWER_BYTES, TIMED_OUT } from "./screening/connection.ts";
@@ -39,13 +38,13 @@ const service = createServer(async (request, response) => {
   if (body.purpose === "submission") requests.push(body);
   behave(response, { listVersion: "v1", results: body.subjects.map(({ id }) => ({ id, verdict: "clear" })) });
 });
-await once(service.listen(0, "127.0.0.1"), "listening");
+const port = await listenLocally(service);
 afterAll(() => service.close().closeAllConnections());
 
 async function start(behaviour: Behaviour, hook = {}, volume = "data") {
   [behave, requests] = [behaviour, []];
   const screening = {
-    url: `http://127.0.0.1:${(service.address() as AddressInfo).port}/`,
+    url: `http://127.0.0.1:${port}/`,
     deadlineMs: 30_000,
     ...hook,
   };

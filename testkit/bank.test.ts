@@ -1,8 +1,7 @@
-import { once } from "node:events";
 import { createServer } from "node:https";
-import type { AddressInfo } from "node:net";
 import { expect, test } from "vitest";
 import { issueCertificate, makeAuthority } from "../lib/testing/certificates.ts";
+import { listenLocally } from "../lib/testing/free-port.ts";
 import { judgeFeeds } from "./bank/exactly-once.ts";
 import { openBank } from "./bank.ts";
 
@@ -35,8 +34,8 @@ test("a response that violates the OpenAPI document fails the call, and is not r
     const [status, body] = answers.shift()!;
     response.writeHead(status, { "content-type": "application/json" }).end(JSON.stringify(body));
   });
-  await once(server.listen(0, "127.0.0.1"), "listening");
-  const url = `https://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const port = await listenLocally(server);
+  const url = `https://127.0.0.1:${port}`;
   using bank = openBank({ bic: "QSWADEFFXXX", tls: { ca: authority.cert }, gateways: () => [url] });
   expect(await bank.get("/accounts")).toEqual([]);
   await expect(bank.get("/accounts")).rejects.toThrow("violates its schema");

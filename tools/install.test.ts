@@ -1,19 +1,18 @@
-import { cpSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { cpSync, existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { beforeEach, expect, test } from "vitest";
 import { runProcess } from "../lib/testing/run-process.ts";
+import { temporaryFolder } from "../lib/testing/temporary-folder.ts";
 
 let folder: string;
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), "install-"));
+  folder = temporaryFolder();
   for (const made of ["tools", "tools/image"]) mkdirSync(join(folder, made));
   writeFileSync(join(folder, "package.json"), `{ "type": "module" }`);
   writeFileSync(join(folder, "package-lock.json"), `{ "packages": {} }`);
   for (const file of ["tools/install.js", "tools/image/node.json"])
     cpSync(join(import.meta.dirname, "..", file), join(folder, file));
 });
-afterEach(() => rmSync(folder, { recursive: true }));
 
 /** Installs with an npm that delivers this program as Node. */
 function install(node: string) {

@@ -2,21 +2,20 @@
 import { spawn } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { once } from "node:events";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { createServer } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { afterAll, describe, expect, onTestFinished, test } from "vitest";
+import { describe, expect, onTestFinished, test } from "vitest";
 import { listen } from "../lib/net/listen-host.ts";
 import { findFreePort } from "../lib/testing/free-port.ts";
 import { runProcess } from "../lib/testing/run-process.ts";
+import { sharedFolder } from "../lib/testing/temporary-folder.ts";
 import { encodeGenesis } from "../protocol/ledger/genesis.ts";
 import { testGenesis } from "../protocol/ledger/testing/chain.ts";
 import { memberNamed } from "../protocol/ledger/testing/signed-chain.ts";
 
-const directory = mkdtempSync(join(tmpdir(), "programs-"));
-afterAll(() => rmSync(directory, { recursive: true }));
+const directory = sharedFolder();
 const env = { NODE_COMPILE_CACHE: join(directory, "cache"), ...process.env };
 const newPath = () => join(directory, randomUUID());
 

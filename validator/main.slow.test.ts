@@ -1,114 +1,40 @@
-/** Runs real validator processes on real ports, from empty volumes to settled payments, through kill -9 and back. */
-import { type ChildProcess, spawn } from "node:child_process";
-import { hash, randomInt } from "node:crypto";
-import { once } from "node:events";
+import { hash } from "node:crypto";
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { join } from "node:path";
-import { createInterface } from "node:readline";
 import { Code, ConnectError } from "@connectrpc/connect";
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
-import { ed25519Signer } from "../lib/keys/ed25519.ts";
+import { findFreePort, listenLocally } from "../lib/testing/free-port.ts";
+import { type ProgramProcess, startProgram } from "../lib/testing/program-process.ts";
 import { sharedFolder } from "../lib/testing/temporary-folder.ts";
-import {
-  buildMessage,
-  creditTransfer,
-  messageKey,
-  recordLength,
-  writeRecord,
-} from "../protocol/codec/payment-message.ts";
+import { messageKey } from "../protocol/codec/payment-message.ts";
 import { digest } from "../protocol/consensus/types.ts";
-import { sha256 } from "../protocol/crypto/hash.ts";
 import { verifyChallenge } from "../protocol/crypto/peer-key-challenge.ts";
-import { dateAt } from "../protocol/ledger/executed-keys/duplicate-window.ts";
 import { canonicalJson } from "../protocol/ledger/genesis.ts";
 import { SubmitResponse_Outcome as Outcome } from "../protocol/proto/validator/v1/validator_pb.js";
+import { reservePorts } from "../testkit/swarm/ports.ts";
 import { bundleInto } from "../tools/image/bundle.ts";
+import { createMessages, signerNamed } from "./driver/testing/payment-messages.ts";
 import { allInstitutions } from "./rpc/services/settlement.ts";
 import { createClients } from "./rpc/testing/servers.ts";
 import { volumeFormats } from "./storage/volume-format.ts";
 
 const directory = sharedFolder();
-const running = new Set<Seat>();
+const running = new Set<ProgramProcess>();
 /** The processes run from a bundle, as in images, because dozens of them then start in half the time. */
 beforeAll(() => bundleInto(directory, ["validator"]));
 
-interface Seat {
-  readonly name: string;
-  readonly process: ChildProcess;
-  readonly lines: Record<string, unknown>[];
-  readonly stderr: () => string;
-  /** Resolves to the first log line of an event, past or future. `peer`: only lines about this peer. */
-  readonly logged: (event: string, peer?: string) => Promise<Record<string, unknown>>;
-  readonly ended: Promise<number | string>;
-}
-
-function launch(name: string, config: object): Seat {
+function launch(name: string, config: object): ProgramProcess {
   const file = join(directory, `${name}.json`);
   writeFileSync(file, JSON.stringify(config));
-  return launchWith(name, ["--config", file]);
-}
-
-function launchWith(name: string, args: readonly string[]): Seat {
-  const child = spawn(process.execPath, [join(directory, "validator.mjs"), ...args], {
-    stdio: ["ignore", "pipe", "pipe"],
-  });
-  const lines: Record<string, unknown>[] = [];
-  const waiting = new Set<(line: Record<string, unknown>) => void>();
-  let errors = "";
-  child.stderr?.on("data", (chunk: Buffer) => {
-    errors += chunk.toString();
-  });
-  if (child.stdout)
-    createInterface(child.stdout).on("line", (text) => {
-      if (!text.startsWith("{")) return;
-      const line: Record<string, unknown> = JSON.parse(text);
-      lines.push(line);
-      for (const listener of waiting) listener(line);
-    });
-  const ended = once(child, "close").then(([code, signal]) => {
-    running.delete(seat);
-    return code ?? signal;
-  });
-  const seat: Seat = {
-    name,
-    process: child,
-    lines,
-    stderr: () => errors,
-    ended,
-    logged: (event, peer) => {
-      const matches = (line: Record<string, unknown>) => line["event"] === event && (!peer || line["peer"] === peer);
-      const past = lines.find(matches);
-      if (past) return Promise.resolve(past);
-      const future = new Promise<Record<string, unknown>>((resolve) => {
-        waiting.add((line) => (matches(line) ? resolve(line) : undefined));
-      });
-      const gone = ended.then((how): never => {
-        throw new Error(`${name} ended (${how}) before ${event}: ${errors}${JSON.stringify(lines.slice(-3))}`);
-      });
-      return Promise.race([future, gone]);
-    },
-  };
+  const seat = startProgram([join(directory, "validator.mjs"), "--config", file]);
   running.add(seat);
   return seat;
 }
 
 async function killRunningSeats(): Promise<void> {
-  for (const seat of running) seat.process.kill("SIGKILL");
-  await Promise.all([...running].map((seat) => seat.ended));
-}
-
-/** Returns ports below the range that the system assigns by itself, so that a restarted seat finds its port free. */
-async function freePorts(count: number): Promise<number[]> {
-  for (;;) {
-    const first = randomInt(30_100, 32_600);
-    const ports = Array.from({ length: count }, (_, i) => first + i);
-    const servers = ports.map((port) => createServer().listen(port, "127.0.0.1"));
-    const listening = await Promise.allSettled(servers.map((server) => once(server, "listening")));
-    await Promise.all(servers.map((server) => new Promise((resolve) => server.close(resolve))));
-    if (listening.every(({ status }) => status === "fulfilled")) return ports;
-  }
+  await Promise.all([...running].map((seat) => seat.kill("SIGKILL")));
 }
 
 function standaloneConfig(dataDir: string, ports: readonly number[] = [0, 0, 0]): object {
@@ -121,11 +47,8 @@ function standaloneConfig(dataDir: string, ports: readonly number[] = [0, 0, 0])
   };
 }
 
-const institutions = ["BANKDEFFXXX", "BANKFRPPXXX"].map((bic) => ({
-  bic,
-  signer: ed25519Signer(sha256(Buffer.from(bic))),
-}));
-const governor = ed25519Signer(sha256(Buffer.from("governance")));
+const institutions = ["BANKDEFFXXX", "BANKFRPPXXX"].map((bic) => ({ bic, signer: signerNamed(bic) }));
+const governor = signerNamed("governance");
 
 interface SeatClient extends Pick<ReturnType<typeof createClients>, "admin"> {
   readonly name: string;
@@ -158,41 +81,25 @@ async function genesisOf(seats: readonly SeatClient[]): Promise<Uint8Array> {
 }
 
 function signedMessage(chainId: string, id: string, payments: number): Uint8Array {
-  const records = new Uint8Array(payments * recordLength);
-  for (let i = 0; i < payments; i++)
-    writeRecord(records, i, {
-      uetr: sha256(Buffer.from(`${id} ${i}`)).subarray(0, 16),
-      debtor: 0,
-      creditor: 1,
-      amount: 1,
-      currency: 978,
-      valueDate: dateAt(Date.now()),
-      commitment: new Uint8Array(24),
-    });
-  const fields = {
-    kind: creditTransfer,
-    institution: 0,
-    zone: 0,
-    atomic: false,
-    messageKey: messageKey(id),
+  const signers = institutions.map(({ signer }) => signer);
+  const messages = createMessages({
     chainId: digest(chainId),
-    expiry: Date.now() + 3_600_000,
-    privateRoot: new Uint8Array(32),
-  };
-  return buildMessage(fields, records, (bytes) => institutions[0]?.signer.sign(bytes) ?? new Uint8Array(64));
+    institutions: signers,
+    delegate: governor,
+    wall: Date.now,
+  });
+  return messages.message({ id, payments });
 }
 
 describe("exit codes", () => {
   afterEach(killRunningSeats);
 
   test("4 when a port is taken", async () => {
-    const holder = createServer().listen(0, "127.0.0.1");
-    await once(holder, "listening");
-    const { port } = holder.address() as { port: number };
+    await using holder = createServer();
+    const port = await listenLocally(holder);
     const seat = launch("taken", standaloneConfig("taken", [0, port, 0]));
     expect(await seat.ended).toBe(4);
     expect(await seat.logged("address-in-use")).toMatchObject({ level: "fatal" });
-    holder.close();
   });
 
   test("5 when the genesis document is wrong", async () => {
@@ -210,8 +117,7 @@ describe("exit codes", () => {
     expect(await second.ended).toBe(6);
     expect(await second.logged("volume-busy")).toMatchObject({ level: "fatal" });
     // The kernel releases the volume of a killed process.
-    first.process.kill("SIGKILL");
-    await first.ended;
+    await first.kill("SIGKILL");
     await launch("third", standaloneConfig("shared")).logged("waiting-for-genesis");
   });
 
@@ -231,7 +137,7 @@ describe("exit codes", () => {
 });
 
 test("a genesis document that failed to be written is accepted on the next call", async () => {
-  const [port = 0] = await freePorts(1);
+  const port = await findFreePort();
   const seat = launch("unlucky", standaloneConfig("unlucky", [0, port, 0]));
   await seat.logged("waiting-for-genesis");
   const { admin } = createClients(`http://127.0.0.1:${port}`);
@@ -245,13 +151,13 @@ test("a genesis document that failed to be written is accepted on the next call"
   // It must not ask for the document again while it opens its volume.
   expect((await admin.getStatus({})).role).toMatch(/^(starting|validator)$/);
   expect(hash("sha256", readFileSync(join(directory, "unlucky", "genesis.json")))).toBe(bytesToHex(chainId));
-  seat.process.kill("SIGKILL");
-  await seat.ended;
+  await seat.kill("SIGKILL");
 });
 
-describe("four seats", () => {
+describe("four seats", async () => {
+  const reserved = await reservePorts();
   const names = ["eu-west-0", "us-east-0", "ap-south-0", "eu-north-0"] as const;
-  const seats: Seat[] = [];
+  const seats: ProgramProcess[] = [];
   let ports: number[] = [];
   let genesis: Uint8Array;
   let chainId: string;
@@ -264,7 +170,7 @@ describe("four seats", () => {
       .filter((_, i) => i !== index),
     unreachableAfterMs: 2_000,
   });
-  const start = (index: number): Seat => {
+  const start = (index: number): ProgramProcess => {
     const seat = launch(names[index] ?? "", config(index));
     seats[index] = seat;
     return seat;
@@ -285,14 +191,15 @@ describe("four seats", () => {
   }
 
   beforeAll(async () => {
-    ports = await freePorts(12);
+    // Below the range that the system assigns by itself, so that a restarted seat finds its ports free.
+    ports = Array.from({ length: 12 }, (_, i) => reserved.base + i);
     await Promise.all(names.map((_, index) => start(index).logged("waiting-for-genesis")));
     genesis = await genesisOf(names.map((name, index) => ({ name, admin: at(index).admin })));
     const taken = await Promise.all(names.map((_, index) => at(index).admin.provideGenesis({ genesis })));
     chainId = bytesToHex(taken[0]?.chainId ?? new Uint8Array());
   });
 
-  afterAll(killRunningSeats);
+  afterAll(() => killRunningSeats().finally(reserved.release));
 
   test("become ready once they reach each other", async () => {
     await Promise.all(names.map((_, index) => ready(index)));
@@ -340,9 +247,7 @@ describe("four seats", () => {
   });
 
   test("kill -9 of one: the others continue and report one partition; it recovers to the same state", async () => {
-    const killed = seats[3];
-    killed?.process.kill("SIGKILL");
-    expect(await killed?.ended).toBe("SIGKILL");
+    expect(await seats[3]?.kill("SIGKILL")).toBe("SIGKILL");
     expect(await settle(0, 1, "while one is dead")).toBe(3);
     // On a busy machine the member may also have been silent earlier, and was heard again in between.
     const transitions = () =>
@@ -370,8 +275,7 @@ describe("four seats", () => {
   });
 
   test("SIGTERM ends all in order with 0, and nothing secret or private was logged", async () => {
-    for (const seat of seats) seat.process.kill("SIGTERM");
-    expect(await Promise.all(seats.map((seat) => seat.ended))).toEqual([0, 0, 0, 0]);
+    expect(await Promise.all(seats.map((seat) => seat.kill()))).toEqual([0, 0, 0, 0]);
     const errors = seats.flatMap((seat) => seat.lines.filter(({ level }) => level === "error" || level === "fatal"));
     // The only error is the refusal of the other document above, which is intended.
     expect(errors.map(({ event }) => event)).toEqual(["genesis-refused"]);
@@ -392,8 +296,7 @@ describe("four seats", () => {
     const seat = start(3);
     await seat.logged("chain-started");
     await expect.poll(() => text(3, "/metrics")).toMatch(/^consensus_height\{.*state="settled".*\} [1-9]/m);
-    seat.process.kill();
-    expect(await seat.ended).toBe(0);
+    expect(await seat.kill()).toBe(0);
   });
 
   test("a validator without its signing record is retired: it signs nothing and reports its identity", async () => {
@@ -406,8 +309,7 @@ describe("four seats", () => {
     const identity = await at(0).admin.getIdentity({ challenge });
     expect(verifyChallenge(identity, challenge, identity.signature)).toBe(true);
     expect(verifyChallenge(identity, challenge.with(0, 6), identity.signature)).toBe(false);
-    seat.process.kill();
-    expect(await seat.ended).toBe(0);
+    expect(await seat.kill()).toBe(0);
   });
 
   test("a validator with a stale signing record is retired too, and exposes that for an alert", async () => {
@@ -416,8 +318,7 @@ describe("four seats", () => {
     expect(await seat.logged("volume-fault")).toMatchObject({ level: "fatal", fault: "outdated" });
     expect(await at(2).admin.getStatus({})).toMatchObject({ role: "retired", voting: false });
     await expect.poll(() => text(2, "/metrics")).toMatch(/^signing_record_outdated\{.*\} 1$/m);
-    seat.process.kill();
-    expect(await seat.ended).toBe(0);
+    expect(await seat.kill()).toBe(0);
   }, 30_000);
 
   test("3 when the keys are missing too: there is no identity to report", async () => {

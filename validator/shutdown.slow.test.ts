@@ -1,43 +1,28 @@
-/** How a validator process exits: on a signal, and when it cannot serve. */
-import { type ChildProcess, spawn } from "node:child_process";
-import { once } from "node:events";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { createInterface } from "node:readline";
 import { expect, test } from "vitest";
 import { connectValidator } from "../client/connect.ts";
+import { type LogLine, type ProgramProcess, startProgram } from "../lib/testing/program-process.ts";
 import { sharedFolder } from "../lib/testing/temporary-folder.ts";
 import { toHex } from "../protocol/codec/binary-reader-writer.ts";
 
 const directory = sharedFolder();
 
-type Line = Readonly<Record<string, unknown>>;
-
-/**
- * Runs the shipped program from this code, which may change Node's servers first. Resolves to its log and its exit code
- * once it has ended.
- */
-async function run(name: string, code: string, onLine: (line: Line, child: ChildProcess) => unknown = () => {}) {
+/** Runs the shipped program from this code, which may change Node's servers first. */
+function run(name: string, code: string) {
   const [program, config] = [join(directory, `${name}.mjs`), join(directory, `${name}.json`)];
   const imports = `import { Server } from "node:net"; import { main } from "${join(import.meta.dirname, "main.ts")}";`;
   writeFileSync(program, `${imports}\n${code}`);
   const local = { host: "127.0.0.1", port: 0 };
   const settings = { seat: "one", dataDir: join(directory, name), p2p: { listen: ["/ip4/127.0.0.1/tcp/0"] } };
   writeFileSync(config, JSON.stringify({ ...settings, rpc: local, metrics: local }));
-  const child = spawn(process.execPath, [program, "--config", config], { stdio: ["ignore", "pipe", "ignore"] });
-  const lines: Line[] = [];
-  createInterface(child.stdout).on("line", (text) => {
-    const line: Line = JSON.parse(text);
-    lines.push(line);
-    onLine(line, child);
-  });
-  const [exit] = await once(child, "close");
-  return { lines, exit };
+  return startProgram([program, "--config", config]);
 }
 
-/** Makes the validator at this port the only member of a chain. */
-async function startSingleMemberChain(port: unknown): Promise<void> {
-  const url = `http://127.0.0.1:${port}`;
+/** Makes the validator the only member of a chain. */
+async function startSingleMemberChain({ logged }: ProgramProcess): Promise<void> {
+  const { rpcPort } = await logged("started");
+  const url = `http://127.0.0.1:${rpcPort}`;
   const { admin, close } = connectValidator(url);
   const { blsKey, peerKey, proofOfPossession } = await admin.getIdentity({});
   const keys = { blsKey: toHex(blsKey), peerKey: toHex(peerKey), proofOfPossession: toHex(proofOfPossession) };
@@ -57,7 +42,7 @@ Server.prototype.close = function (...given) {
 };`;
 
 /** Returns the ports that were closed, in their order, and those that calls and probes came to. */
-function portsOf(lines: readonly Line[]) {
+function portsOf(lines: readonly LogLine[]) {
   const started = lines.find(({ event }) => event === "started");
   return {
     closed: lines.filter(({ event }) => event === "port-closed").map(({ port }) => port),
@@ -66,23 +51,23 @@ function portsOf(lines: readonly Line[]) {
 }
 
 test("graceful shutdown stops accepting calls before it closes the components that serve them", async () => {
-  const { lines, exit } = await run("orderly", `${sayClosed} main();`, ({ event, rpcPort }, child) => {
-    if (event === "started") return startSingleMemberChain(rpcPort);
-    return event === "chain-started" && child.kill();
-  });
-  const { closed, served } = portsOf(lines);
+  const validator = run("orderly", `${sayClosed} main();`);
+  await startSingleMemberChain(validator);
+  await validator.logged("chain-started");
+  const exit = await validator.kill();
+  const { closed, served } = portsOf(validator.lines);
   expect(closed.slice(0, 2)).toEqual(served);
   expect(closed.length).toBeGreaterThan(2);
-  expect([exit, lines.at(-1)?.["event"]]).toEqual([0, "stopped"]);
+  expect([exit, validator.lines.at(-1)?.["event"]]).toEqual([0, "stopped"]);
 });
 
 test("shutdown is also graceful while the chain is starting", async () => {
-  const { lines, exit } = await run("hasty", `${sayClosed} main();`, ({ event, rpcPort }, child) =>
-    event === "started" ? startSingleMemberChain(rpcPort).then(() => child.kill()) : undefined,
-  );
-  const { closed, served } = portsOf(lines);
+  const validator = run("hasty", `${sayClosed} main();`);
+  await startSingleMemberChain(validator);
+  const exit = await validator.kill();
+  const { closed, served } = portsOf(validator.lines);
   expect(closed.slice(0, 2)).toEqual(served);
-  expect([exit, lines.at(-1)?.["event"]]).toEqual([0, "stopped"]);
+  expect([exit, validator.lines.at(-1)?.["event"]]).toEqual([0, "stopped"]);
 });
 
 test("a validator that may not listen at its port ends with 4, as when the port is taken", async () => {
@@ -91,6 +76,6 @@ Server.prototype.listen = function () {
   process.nextTick(() => this.emit("error", new Error("listen EACCES: permission denied 127.0.0.1:80")));
   return this;
 };`;
-  const { lines, exit } = await run("forbidden", `${forbid} main();`);
-  expect([exit, lines.at(-1)?.["event"]]).toEqual([4, "address-in-use"]);
+  const { lines, ended } = run("forbidden", `${forbid} main();`);
+  expect([await ended, lines.at(-1)?.["event"]]).toEqual([4, "address-in-use"]);
 });

@@ -1,13 +1,13 @@
-import { mkdtempSync, readdirSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { watchSyncs } from "../../lib/testing/fsync-spy.ts";
 import { runProcess } from "../../lib/testing/run-process.ts";
+import { temporaryFolder } from "../../lib/testing/temporary-folder.ts";
 import { makeAuditorKeys } from "./auditor-key-folder.ts";
 
 test("an auditor's keys are created once a full disk has space again", async () => {
-  const folder = mkdtempSync(join(tmpdir(), "auditor-"));
+  const folder = temporaryFolder();
   const swarm = join(import.meta.dirname, "../main.ts");
   // Files can be created, but not written.
   const full = ["-c", 'ulimit -f 0; exec "$0" "$@"', process.execPath, swarm, "audit", "keys", folder];
@@ -16,13 +16,11 @@ test("an auditor's keys are created once a full disk has space again", async () 
   expect(readdirSync(folder)).toContain("ed25519.key.new");
   await makeAuditorKeys(folder);
   expect(readdirSync(folder)).toContain("auditor.pub");
-  rmSync(folder, { recursive: true });
 });
 
 test("an auditor's private keys survive a power cut, because trails sealed to a lost key are lost too", async () => {
-  const root = mkdtempSync(join(tmpdir(), "auditor-"));
+  const root = temporaryFolder();
   const unsynced = await watchSyncs(root);
   await makeAuditorKeys(join(root, "keys"));
   expect(unsynced().filter((path) => !path.endsWith(".pub"))).toEqual([]);
-  rmSync(root, { recursive: true });
 });

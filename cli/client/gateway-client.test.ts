@@ -1,8 +1,8 @@
-import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { expect, test, vi } from "vitest";
 import { sampleFiles } from "../../devnet/view/send-sample-payments.ts";
+import { listenLocally } from "../../lib/testing/free-port.ts";
 import { isFinal, readCreditTransfer, submitFile, withAllPayments, withTodaysDate } from "./gateway-client.ts";
 import { groupThousands, paymentTable } from "./terminal-formatting.ts";
 
@@ -70,9 +70,7 @@ test.each<[number, Record<string, string>, string, object]>([
   const server = createServer((request, response) => {
     request.resume().once("end", () => response.writeHead(status, headers).end(body));
   });
-  await once(server.listen(0, "127.0.0.1"), "listening");
-  const address = server.address();
-  const port = address !== null && typeof address === "object" ? address.port : 0;
+  const port = await listenLocally(server);
   expect(await submitFile(`http://127.0.0.1:${port}`, "QSWADEFFXXX", Buffer.from("<x/>"))).toMatchObject(expected);
   server.closeAllConnections();
   server.close();

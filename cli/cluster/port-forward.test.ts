@@ -2,9 +2,10 @@
 import { createHash } from "node:crypto";
 import { once } from "node:events";
 import { createServer, type Server } from "node:http";
-import { type AddressInfo, connect, type Socket } from "node:net";
+import { connect, type Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { afterEach, beforeEach, expect, test } from "vitest";
+import { listenLocally } from "../../lib/testing/free-port.ts";
 import { KubeConfig } from "../../operator/kube/kube-config.ts";
 import { forwardPort } from "./port-forward.ts";
 
@@ -26,8 +27,7 @@ beforeEach(async () => {
     channel.write("HTTP/1.1 101 Switching Protocols\r\nupgrade: websocket\r\nconnection: upgrade\r\n");
     channel.write(`sec-websocket-accept: ${accept}\r\nsec-websocket-protocol: v4.channel.k8s.io\r\n\r\n`);
   });
-  await once(server.listen(0, "127.0.0.1"), "listening");
-  const { port } = server.address() as AddressInfo;
+  const port = await listenLocally(server);
   const config = new KubeConfig();
   const cluster = { name: "test", server: `http://127.0.0.1:${port}`, skipTLSVerify: true };
   config.loadFromClusterAndUser(cluster, { name: "tester" });

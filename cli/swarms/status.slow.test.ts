@@ -1,6 +1,6 @@
-import { once } from "node:events";
 import { createServer } from "node:http";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { listenLocally } from "../../lib/testing/free-port.ts";
 import { outputSchemas } from "../output/schemas.ts";
 import {
   type Cluster,
@@ -209,9 +209,7 @@ test("devnet validators are scraped directly", async () => {
   const validator = createServer((request, response) => {
     response.writeHead(request.url === "/metrics" ? 200 : 404).end('consensus_height{state="final"} 77\n');
   });
-  await once(validator.listen(0, "127.0.0.1"), "listening");
-  const address = validator.address();
-  const port = address !== null && typeof address === "object" ? address.port : 0;
+  const port = await listenLocally(validator);
   markAsDevnet(cluster);
   setPodPorts(cluster, "quickstart-eu-west-0-g1", { metrics: port });
   // An object may claim any address: the program only asks this machine.

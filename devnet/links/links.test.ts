@@ -1,7 +1,7 @@
 import { once } from "node:events";
-import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net";
+import { connect, createServer, type Server, type Socket } from "node:net";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { findFreePort } from "../../lib/testing/free-port.ts";
+import { findFreePort, listenLocally } from "../../lib/testing/free-port.ts";
 import { createLinks, type Links } from "./links.ts";
 import { resetSocket } from "./proxy.ts";
 
@@ -56,8 +56,8 @@ async function startMember(answer: (socket: Socket) => void = (socket) => void s
     });
     answer(socket);
   });
-  await once(server.listen(0, "127.0.0.1"), "listening");
-  const made = { server, port: (server.address() as AddressInfo).port, received: () => received, sockets };
+  const serverPort = await listenLocally(server);
+  const made = { server, port: serverPort, received: () => received, sockets };
   members.push(made);
   return made;
 }

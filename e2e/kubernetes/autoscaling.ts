@@ -1,12 +1,11 @@
 /** Autoscalers that follow a real Prometheus' metrics of the swarm, through the API's external metrics. */
 import assert from "node:assert/strict";
-import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { type ClientRequest, createServer } from "node:http";
 import { Agent, request } from "node:https";
-import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { parseAllDocuments } from "yaml";
+import { listenLocally } from "../../lib/testing/free-port.ts";
 import { findFreePorts } from "../../testkit/control-plane/control-plane.ts";
 import { pollUntil } from "./api/api-clients-fixture.ts";
 import { createHostService } from "./host-service.ts";
@@ -30,9 +29,9 @@ export async function testAutoscaling(context: LocalScenarioContext): Promise<st
     response.setHeader("content-type", "text/plain; version=0.0.4");
     response.end(`settlement_institutions_online ${institutions}\n`);
   });
-  await once(bankExporter.listen(0, "127.0.0.1"), "listening");
+  const bankExporterPort = await listenLocally(bankExporter);
   const [port, adapterPort] = await findFreePorts();
-  const prometheus = await startScraper(context, port, (bankExporter.address() as AddressInfo).port);
+  const prometheus = await startScraper(context, port, bankExporterPort);
   let held: readonly ClientRequest[] = [];
   try {
     const scraped = await waitForAllTargets(prometheus);

@@ -1,13 +1,12 @@
 import { X509Certificate } from "node:crypto";
-import { once } from "node:events";
 import { createSecureServer } from "node:http2";
-import type { AddressInfo } from "node:net";
 import { connectNodeAdapter } from "@connectrpc/connect-node";
 import { pino } from "pino";
 import { expect, onTestFinished, test } from "vitest";
 import { failOver } from "../../client/failover.ts";
 import type { ValidatorList } from "../../client/validator-pool.ts";
 import { issueCertificate, makeAuthority } from "../../lib/testing/certificates.ts";
+import { listenLocally } from "../../lib/testing/free-port.ts";
 import { SettlementService } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { createMetrics } from "../runtime/metrics.ts";
 import { connectValidators, fetchDirectory } from "./validator-client.ts";
@@ -19,8 +18,8 @@ test("a server counts as a seat only under its site's authority and subject, and
     routes: (router) => router.rpc(SettlementService.method.getDirectory, () => directory),
   });
   const server = createSecureServer(await issueCertificate(right, "CN=b", "internal.svc"), handler);
-  await once(server.listen(0, "127.0.0.1"), "listening");
-  const validators = [{ seat: "b-0", site: "b", url: `https://127.0.0.1:${(server.address() as AddressInfo).port}` }];
+  const port = await listenLocally(server);
+  const validators = [{ seat: "b-0", site: "b", url: `https://127.0.0.1:${port}` }];
   const connections = connectValidators({ validators, archives: [] }, pino({ level: "silent" }), createMetrics());
   onTestFinished(() => {
     connections.close();

@@ -2,13 +2,13 @@ import { createHmac } from "node:crypto";
 import { once } from "node:events";
 import { writeFile as writeToDisk } from "node:fs/promises";
 import { createServer, type RequestListener } from "node:http";
-import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { Code } from "@connectrpc/connect";
 import { pino } from "pino";
 import { expect, onTestFinished, test } from "vitest";
 import { runToCompletion } from "../../lib/async/cooperative-scheduler.ts";
+import { listenLocally } from "../../lib/testing/free-port.ts";
 import { failWith } from "../../testkit/virtual-time/lying-proxy.ts";
 import type { Lease } from "../runtime/lease-client.ts";
 import { harness, until, WEBHOOK_SECRET } from "../testing/harness.ts";
@@ -20,9 +20,9 @@ const it = harness();
 
 async function listen(handle: RequestListener): Promise<string> {
   const server = createServer(handle);
-  await once(server.listen(0, "127.0.0.1"), "listening");
+  const port = await listenLocally(server);
   onTestFinished(() => server.close().closeAllConnections());
-  return `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
+  return `http://127.0.0.1:${port}/`;
 }
 
 test("the signature is that of the Standard Webhooks test vector, once for each secret", () => {

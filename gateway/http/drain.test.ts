@@ -1,14 +1,13 @@
 import { once } from "node:events";
 import { Agent, createServer, type IncomingMessage, request } from "node:http";
-import type { AddressInfo } from "node:net";
 import { expect, test } from "vitest";
+import { listenLocally } from "../../lib/testing/free-port.ts";
 import { createDrain } from "./drain.ts";
 
 async function serve(path: (url: string, answer: (text: string) => void) => void) {
   const server = createServer((received, response) => path(received.url ?? "", (text) => void response.end(text)));
   const drain = createDrain(server);
-  await once(server.listen(0, "127.0.0.1"), "listening");
-  const { port } = server.address() as AddressInfo;
+  const port = await listenLocally(server);
   const agent = new Agent({ keepAlive: true });
   const fetchPath = async (url: string): Promise<IncomingMessage> => {
     const [response] = await once(request({ host: "127.0.0.1", port, path: url, agent }).end(), "response");

@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { createServer, request } from "node:http";
-import type { AddressInfo } from "node:net";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { listenLocally } from "../../lib/testing/free-port.ts";
 import { asSender, harness } from "../testing/harness.ts";
 import { fetchChecked, loadContract, readCheckedStatus } from "../testing/openapi-client.ts";
 import { writeFile } from "../testing/pacs008-fixtures.ts";
@@ -35,8 +35,8 @@ test.each([
     response.writeHead(status, { "content-type": type }).end(`${JSON.stringify(body)}\n`),
   );
   onTestFinished(() => void faulty.close());
-  await once(faulty.listen(0, "127.0.0.1"), "listening");
-  const answer = fetchChecked(`http://127.0.0.1:${(faulty.address() as AddressInfo).port}${path}`);
+  const port = await listenLocally(faulty);
+  const answer = fetchChecked(`http://127.0.0.1:${port}${path}`);
   await expect(answer.then((response) => response.text())).rejects.toThrow(error);
 });
 

@@ -1,14 +1,11 @@
 /** Files that are large in any respect do not block the gateway's event loop or delay other clients. */
 
-import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";
-import { mkdtemp, rm, writeFile as writeToDisk } from "node:fs/promises";
-import { createServer, type Server } from "node:http";
-import type { AddressInfo } from "node:net";
-import { tmpdir } from "node:os";
+import { writeFile as writeToDisk } from "node:fs/promises";
 import { join } from "node:path";
-import { createInterface } from "node:readline";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import { type ProgramProcess, startProgram } from "../../lib/testing/program-process.ts";
+import { sharedFolder } from "../../lib/testing/temporary-folder.ts";
 import { isLong, sized } from "../../testkit/size.ts";
 import { acceptAndDrop } from "../../testkit/virtual-time/lying-proxy.ts";
 import { SteppedSwarm } from "../../testkit/virtual-time/stepped-swarm.ts";
@@ -17,6 +14,7 @@ import { writeKeyFiles } from "../testing/harness.ts";
 import { LARGE_FILES } from "../testing/large-files.ts";
 import { fetchChecked } from "../testing/openapi-client.ts";
 import { uetrAt } from "../testing/pacs008-fixtures.ts";
+import { startWebhookServer } from "../testing/webhook-server.ts";
 import { runAsInstitution, runCooperatively, stringifyChunks } from "./fair-cpu-scheduler.ts";
 
 /** Longest allowed turn, ms of CPU time. */
@@ -25,25 +23,22 @@ const ATTEMPTS = 8;
 /** Size of the file of payments, bytes. Gateways accept up to 64 MiB. */
 const largest = sized({ usual: 8 * 1024 * 1024, long: 66_000_000 });
 
-let folder: string;
+const folder = sharedFolder();
 let swarm: SteppedSwarm;
-let gateway: ChildProcess;
+let gateway: ProgramProcess;
 let base: string;
-/** Webhook that receives Stockholm's deliveries. */
-let hook: Server;
 let pushed = 0;
+/** Webhook that receives Stockholm's deliveries. */
+const hook = await startWebhookServer(() => {
+  pushed += 1;
+  return 200;
+});
 
 async function startGateway(): Promise<void> {
-  folder = await mkdtemp(join(tmpdir(), "turns-"));
   swarm = await SteppedSwarm.start();
   const keyOf = (bic: string) => join(folder, bic);
   await writeKeyFiles(folder);
-  hook = createServer((request, response) => {
-    request.resume().once("end", () => response.end());
-    pushed += 1;
-  });
-  await once(hook.listen(0, "127.0.0.1"), "listening");
-  const webhook = { url: `http://127.0.0.1:${(hook.address() as AddressInfo).port}/`, secretFile: keyOf("secret") };
+  const webhook = { url: hook.url, secretFile: keyOf("secret") };
   await writeToDisk(webhook.secretFile, `whsec_${"A".repeat(32)}`);
   const config = {
     listen: { port: 0 },
@@ -53,25 +48,18 @@ async function startGateway(): Promise<void> {
     allowInsecureInstitutionHeader: true,
   };
   await writeToDisk(join(folder, "config.json"), JSON.stringify(config));
-  gateway = fork(join(import.meta.dirname, "../main.ts"), ["--config", join(folder, "config.json")], {
-    execArgv: ["--import", join(import.meta.dirname, "../testing/event-loop-meter.ts")],
-    silent: true,
-  });
-  const logged = new Map<string, { readonly port?: number }>();
-  for await (const line of createInterface(gateway.stdout!)) {
-    const entry = JSON.parse(line);
-    logged.set(entry.event, entry);
-    if (logged.has("started") && logged.has("directory agreed")) break;
-  }
-  gateway.stdout!.resume();
-  base = `http://127.0.0.1:${logged.get("started")?.port}`;
+  const meter = ["--import", join(import.meta.dirname, "../testing/event-loop-meter.ts")];
+  const args = [...meter, join(import.meta.dirname, "../main.ts"), "--config", join(folder, "config.json")];
+  gateway = startProgram(args, { stdio: ["ignore", "pipe", "pipe", "ipc"] });
+  const { port } = await gateway.logged("started");
+  await gateway.logged("directory agreed");
+  base = `http://127.0.0.1:${port}`;
 }
 
 async function stopGateway(): Promise<void> {
-  if (gateway.kill("SIGKILL")) await once(gateway, "exit");
+  await gateway.kill("SIGKILL");
   await swarm.close();
   hook.close();
-  await rm(folder, { recursive: true, force: true });
 }
 
 beforeAll(startGateway);
@@ -82,8 +70,8 @@ const get = (path: string, bic = "QSWADEFFXXX") =>
 
 /** Returns the longest turn since the last call. */
 async function longestTurn(): Promise<number> {
-  const answered = once(gateway, "message");
-  gateway.send("longest turn?");
+  const answered = once(gateway.child, "message");
+  gateway.child.send("longest turn?");
   const [longest] = await answered;
   return longest;
 }

@@ -1,14 +1,14 @@
 /** A gateway with its HTTP server in front of a small swarm, new for each test. */
 
-import { once } from "node:events";
 import { writeFile as writeToDisk } from "node:fs/promises";
-import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { pino } from "pino";
 import { afterEach, beforeEach } from "vitest";
 import { parseConfig } from "../../lib/service/config.ts";
+import { listenLocally } from "../../lib/testing/free-port.ts";
 import { temporaryFolder } from "../../lib/testing/temporary-folder.ts";
+import type { FeedEntry } from "../../testkit/bank/connection.ts";
 import { type SteppedOptions, SteppedSwarm } from "../../testkit/virtual-time/stepped-swarm.ts";
 import { type Gateway, openGateway } from "../gateway.ts";
 import { gatewayProgram } from "../runtime/config.ts";
@@ -19,12 +19,7 @@ import { fetchChecked } from "./openapi-client.ts";
 export const asSender = { "x-institution": "QSWADEFFXXX" };
 export const WEBHOOK_SECRET = `whsec_${btoa("the secret of a test's webhook")}`;
 
-interface ReadEntry {
-  readonly kind: string;
-  readonly height: number;
-  readonly cursor: string;
-  readonly uetrs: readonly string[];
-  readonly xml: string;
+interface ReadEntry extends FeedEntry {
   readonly name: string;
 }
 
@@ -88,9 +83,8 @@ export async function serveGateway(settings: object, now?: () => number, renewMs
   if (opened.kind === "invalid") throw new Error(opened.message);
   const { gateway } = opened;
   const { server, grpc, quotas, drain } = await createGatewayServers(gateway, log, renewMs);
-  await once(server.listen(0, "127.0.0.1"), "listening");
-  if (grpc) await once(grpc.server.listen(0, "127.0.0.1"), "listening");
-  const grpcPort = (grpc?.server.address() as AddressInfo | undefined)?.port;
+  const port = await listenLocally(server);
+  const grpcPort = grpc && (await listenLocally(grpc.server));
   async function close(): Promise<void> {
     grpc?.server.close();
     grpc?.closeAllConnections();
@@ -98,7 +92,7 @@ export async function serveGateway(settings: object, now?: () => number, renewMs
     server.closeAllConnections();
     await gateway.close();
   }
-  return { gateway, server, port: (server.address() as AddressInfo).port, grpcPort, quotas, drain, close };
+  return { gateway, server, port, grpcPort, quotas, drain, close };
 }
 
 /** Writes each bank's key under its BIC, and `delegate`. Returns the gateway's `institutions`. */

@@ -1,7 +1,5 @@
-/** A bank's webhook. */
-import { once } from "node:events";
 import { createServer, type IncomingMessage } from "node:http";
-import type { AddressInfo } from "node:net";
+import { listenLocally } from "../../lib/testing/free-port.ts";
 
 /** `answer`: returns the status code for a delivery. */
 export async function startWebhookServer(answer: (request: IncomingMessage) => number) {
@@ -10,9 +8,9 @@ export async function startWebhookServer(answer: (request: IncomingMessage) => n
     response.statusCode = answer(request);
     response.end();
   });
-  await once(server.listen(0, "127.0.0.1"), "listening");
+  const port = await listenLocally(server);
   return {
-    url: `http://127.0.0.1:${(server.address() as AddressInfo).port}/`,
+    url: `http://127.0.0.1:${port}/`,
     close() {
       server.close();
       server.closeAllConnections();

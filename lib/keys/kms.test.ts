@@ -1,10 +1,9 @@
 /** The real AWS client against a server that answers like KMS, because emulators have no ed25519. */
 import { createPrivateKey, createPublicKey, generateKeyPairSync, type KeyObject, sign } from "node:crypto";
-import { once } from "node:events";
 import { createServer, type Server } from "node:http";
-import type { AddressInfo } from "node:net";
 import { json } from "node:stream/consumers";
 import { afterAll, afterEach, beforeEach, expect, test } from "vitest";
+import { listenLocally } from "../testing/free-port.ts";
 import { verifyEd25519 } from "./ed25519.ts";
 import { createKeyring } from "./keyring.ts";
 
@@ -37,9 +36,8 @@ beforeEach(async () => {
     response.writeHead(denied ? 400 : 200, { "content-type": "application/x-amz-json-1.1" });
     response.end(JSON.stringify(answer));
   });
-  server.listen(0, "127.0.0.1");
-  await once(server, "listening");
-  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const port = await listenLocally(server);
+  const url = `http://127.0.0.1:${port}`;
   Object.assign(process.env, { AWS_ENDPOINT_URL_KMS: url, AWS_ACCESS_KEY_ID: "id", AWS_SECRET_ACCESS_KEY: "secret" });
 });
 afterEach(() => {

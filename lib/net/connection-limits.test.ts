@@ -2,10 +2,11 @@ import { once } from "node:events";
 import { createServer, type RequestListener, request as requestHttp, type Server } from "node:http";
 import { connect as connectHttp2, createServer as createHttp2Server, type Http2Server } from "node:http2";
 import { createServer as createTlsServer, request as requestHttps, Agent as TlsAgent } from "node:https";
-import { type AddressInfo, connect, type Socket } from "node:net";
+import { connect, type Socket } from "node:net";
 import { promisify } from "node:util";
 import { afterEach, expect, test, vi } from "vitest";
 import { issueCertificate, makeAuthority } from "../testing/certificates.ts";
+import { listenLocally } from "../testing/free-port.ts";
 import { type ConnectionLimits, dropStalledClients, limitConnections } from "./connection-limits.ts";
 
 const maxOpen = 4;
@@ -20,8 +21,8 @@ afterEach(() => {
 async function listen(server: Server | Http2Server, bounds: Partial<ConnectionLimits> = {}): Promise<number> {
   limitConnections(server, { maxOpen, firstRequestMs: 600_000, ...bounds });
   closers.push(() => server.close());
-  await once(server.listen(0, "127.0.0.1"), "listening");
-  return (server.address() as AddressInfo).port;
+  const serverPort = await listenLocally(server);
+  return serverPort;
 }
 
 /** Connects and sends nothing. */

@@ -1,7 +1,7 @@
-import { once } from "node:events";
 import { createServer, type ServerResponse } from "node:http";
-import { type AddressInfo, connect, type Socket } from "node:net";
+import { connect, type Socket } from "node:net";
 import { afterEach, expect, test } from "vitest";
+import { listenLocally } from "../testing/free-port.ts";
 import { limitPipelining } from "./http-pipelining-limit.ts";
 
 const closers: (() => void)[] = [];
@@ -19,8 +19,8 @@ async function send(count: number): Promise<{ client: Socket; urls: (string | un
       open.push(response);
     }),
   );
-  await once(server.listen(0, "127.0.0.1"), "listening");
-  const client = connect((server.address() as AddressInfo).port, "127.0.0.1").on("error", () => {});
+  const serverPort = await listenLocally(server);
+  const client = connect(serverPort, "127.0.0.1").on("error", () => {});
   closers.push(
     () => client.destroy(),
     () => server.close(),

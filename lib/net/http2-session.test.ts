@@ -1,15 +1,16 @@
 import { once } from "node:events";
 import { createServer, type ServerHttp2Session } from "node:http2";
-import { type AddressInfo, connect, createServer as createTcpServer } from "node:net";
+import { connect, createServer as createTcpServer } from "node:net";
 import { expect, test } from "vitest";
+import { listenLocally } from "../testing/free-port.ts";
 import { createSession } from "./http2-session.ts";
 
 test("reconnects after a server closes gracefully or abruptly", async () => {
   const connections: ServerHttp2Session[] = [];
   const server = createServer((_, response) => response.end());
   server.on("session", (session) => connections.push(session));
-  await once(server.listen(0, "127.0.0.1"), "listening");
-  const session = createSession(`http://127.0.0.1:${(server.address() as AddressInfo).port}`, () => ({}));
+  const port = await listenLocally(server);
+  const session = createSession(`http://127.0.0.1:${port}`, () => ({}));
   const sendRequest = async () => {
     const stream = await session.request("POST", "/", {}, {});
     const [headers] = await once(stream.resume().end(), "response");
@@ -35,8 +36,8 @@ test("reconnects after a server closes gracefully or abruptly", async () => {
 test("a small answer does not wait for the rest of a large one", async () => {
   const size = 8 << 20;
   const server = createServer((request, response) => response.end(Buffer.alloc(request.url === "/large" ? size : 1)));
-  await once(server.listen(0, "127.0.0.1"), "listening");
-  const session = createSession(`http://127.0.0.1:${(server.address() as AddressInfo).port}`, () => ({}));
+  const port = await listenLocally(server);
+  const session = createSession(`http://127.0.0.1:${port}`, () => ({}));
   const large = (await session.request("GET", "/large", {}, {})).end();
   let read = 0;
   large.on("data", ({ length }: Buffer) => {
@@ -53,8 +54,8 @@ test("a small answer does not wait for the rest of a large one", async () => {
 
 test("the report of 10,000 single payments is sent without waiting for a round trip", async () => {
   const server = createServer();
-  await once(server.listen(0, "127.0.0.1"), "listening");
-  const session = createSession(`http://127.0.0.1:${(server.address() as AddressInfo).port}`, () => ({}));
+  const port = await listenLocally(server);
+  const session = createSession(`http://127.0.0.1:${port}`, () => ({}));
   const request = once(server, "stream");
   const unread = (await session.request("GET", "/", {}, {})).end();
   const [stream] = await request;
@@ -68,8 +69,7 @@ test("the report of 10,000 single payments is sent without waiting for a round t
 
 test("a session that ends just as it connects does not crash the process", async () => {
   const server = createServer();
-  await once(server.listen(0, "127.0.0.1"), "listening");
-  const { port } = server.address() as AddressInfo;
+  const port = await listenLocally(server);
   const socket = connect(port, "127.0.0.1");
   const session = createSession(`http://127.0.0.1:${port}`, () => ({ createConnection: () => socket }));
   const request = await session.request("GET", "/", {}, {});
@@ -84,8 +84,8 @@ test("a session that ends just as it connects does not crash the process", async
 
 test("a stall of this process does not make a server silent", async () => {
   const server = createServer((_, response) => response.end());
-  await once(server.listen(0, "127.0.0.1"), "listening");
-  const session = createSession(`http://127.0.0.1:${(server.address() as AddressInfo).port}`, () => ({}));
+  const port = await listenLocally(server);
+  const session = createSession(`http://127.0.0.1:${port}`, () => ({}));
   await once((await session.request("GET", "/", {}, {})).end().resume(), "end");
   const stall = () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 500);
   // Each check sends a ping, whose answer cannot be read during the next stall.
@@ -100,8 +100,8 @@ test("a stall of this process does not make a server silent", async () => {
 
 test("a server that answers no ping is silent long before its connection is dropped", async () => {
   const server = createTcpServer((socket) => socket.resume());
-  await once(server.listen(0, "127.0.0.1"), "listening");
-  const session = createSession(`http://127.0.0.1:${(server.address() as AddressInfo).port}`, () => ({}));
+  const port = await listenLocally(server);
+  const session = createSession(`http://127.0.0.1:${port}`, () => ({}));
   const request = await session.request("GET", "/", {}, {});
   await expect.poll(session.isSilent).toBe(true);
   expect(request.closed).toBe(false);

@@ -1,10 +1,9 @@
 /** Certificates over a real API server and real TLS, all in one process. */
 import { X509Certificate } from "node:crypto";
-import { once } from "node:events";
-import type { AddressInfo } from "node:net";
 import { connect, createServer } from "node:tls";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { type ApiServer, createApiServer } from "../../devnet/api-server/api-server.ts";
+import { listenLocally } from "../../lib/testing/free-port.ts";
 import { temporaryFolder } from "../../lib/testing/temporary-folder.ts";
 import { readQuickstart } from "../api/testing/quickstart.ts";
 import type { ApiResponse } from "../kube/api-client.ts";
@@ -85,9 +84,7 @@ async function tryHandshake(
     socket.end(`hello ${subject}`);
   });
   listening.on("tlsClientError", () => {});
-  listening.listen(0, "127.0.0.1");
-  await once(listening, "listening");
-  const { port } = listening.address() as AddressInfo;
+  const port = await listenLocally(listening);
   try {
     return await new Promise<string>((resolve) => {
       const socket = connect({ port, host: "127.0.0.1", servername, ...client });

@@ -1,6 +1,5 @@
-import { once } from "node:events";
-import { type AddressInfo, createServer } from "node:net";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { findFreePort } from "../../lib/testing/free-port.ts";
 import { startWorkerServer } from "../../lib/testing/worker-server.ts";
 import { type ApiRequest, createApiClient, encodeBody } from "./api-client.ts";
 import { sleep, systemClock } from "./clock.ts";
@@ -42,10 +41,7 @@ test("a response that arrived while the event loop was stalled is not a timeout"
 });
 
 test("reports a host that refuses connections on every address", async () => {
-  const listener = createServer().listen(0, "127.0.0.1");
-  await once(listener, "listening");
-  const { port } = listener.address() as AddressInfo;
-  await new Promise((resolve) => listener.close(resolve));
+  const port = await findFreePort();
   const answer = await clientOf(`http://localhost:${port}`).api.request(get(fixture.stop.signal));
   expect(answer).toMatchObject({ kind: "failed", failure: { kind: "unreachable" } });
   expect(answer.kind === "failed" && answer.failure.message).toContain("ECONNREFUSED");

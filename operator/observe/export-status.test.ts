@@ -1,8 +1,7 @@
-import { once } from "node:events";
 import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
 import { expect, onTestFinished, test } from "vitest";
 import type { ExportStatus } from "../../exporter/status.ts";
+import { listenLocally } from "../../lib/testing/free-port.ts";
 import { fullSpec } from "../api/testing/full-swarm.ts";
 import { exportLabel } from "../objects/names.ts";
 import { createExportMonitor } from "./export-status.ts";
@@ -17,10 +16,10 @@ test.each([
   ["a stop", stopped, { state: "Stopped", reason: "RangeMissing", height: 7, message: "x".repeat(1_024) }],
   ["a malformed answer", "ok", { state: "Unknown", message: "The exporter's answer cannot be read." }],
 ])("an export is unknown until its exporter answers, with %s", async (_, answer, expected) => {
-  const server = createServer((_request, response) => response.end(JSON.stringify(answer))).listen(0, "127.0.0.1");
+  const server = createServer((_request, response) => response.end(JSON.stringify(answer)));
   onTestFinished(() => void server.close());
-  await once(server, "listening");
-  const ports = [{ name: "metrics", containerPort: (server.address() as AddressInfo).port }];
+  const port = await listenLocally(server);
+  const ports = [{ name: "metrics", containerPort: port }];
   const pod = {
     apiVersion: "v1",
     kind: "Pod",

@@ -1,10 +1,8 @@
-/** The devnet's API server behind an HTTP proxy that records requests and injects the faults that a test chooses. */
-import { once } from "node:events";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
-import type { AddressInfo } from "node:net";
 import { isObject, type JsonObject, objectAt, parseJson, stringAt } from "../../devnet/api-server/json.ts";
 import type { ServerRequest } from "../../devnet/api-server/request-types.ts";
 import type { Reply } from "../../devnet/api-server/responses.ts";
+import { listenLocally } from "../../lib/testing/free-port.ts";
 import { KubeConfig } from "../../operator/kube/kube-config.ts";
 import { readBounded } from "../../operator/kube/response-reader.ts";
 import { type Backend, type ObjectPath, openBackend } from "./backend.ts";
@@ -49,8 +47,7 @@ export class FaultyServer {
 
   static async start(): Promise<FaultyServer> {
     const server = new FaultyServer(await openBackend());
-    await once(server.#http.listen(0, "127.0.0.1"), "listening");
-    const { port } = server.#http.address() as AddressInfo;
+    const port = await listenLocally(server.#http);
     const cluster = { name: "test", server: `http://127.0.0.1:${port}`, skipTLSVerify: true };
     server.config.loadFromClusterAndUser(cluster, { name: "tester" });
     return server;

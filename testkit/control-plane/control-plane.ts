@@ -8,6 +8,7 @@ import { createServer } from "node:net";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { scaledNow } from "../../lib/testing/cpu-speed-clock.ts";
+import { listenLocally } from "../../lib/testing/free-port.ts";
 import { type ProcessResult, runProcess } from "../../lib/testing/run-process.ts";
 import type { Authority, IssuedCertificate } from "../../operator/certificates/authority.ts";
 import { isRecord, numberAt, textAt } from "../../operator/kube/object-types-and-accessors.ts";
@@ -363,13 +364,7 @@ export function createKubectl(directory: string): ApiServerAccess["kubectl"] {
 /** Three free ports. All are held until all are known, so they differ. */
 export async function findFreePorts(): Promise<readonly [number, number, number]> {
   const servers = Array.from({ length: 3 }, () => createServer());
-  const ports = await Promise.all(
-    servers.map(async (server) => {
-      await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
-      const address = server.address();
-      return typeof address === "object" && address ? address.port : 0;
-    }),
-  );
+  const ports = await Promise.all(servers.map(listenLocally));
   await Promise.all(servers.map((server) => new Promise((resolve) => server.close(resolve))));
   const [first = 0, second = 0, third = 0] = ports;
   return [first, second, third];

@@ -1,18 +1,17 @@
-import { mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeEach, expect, test, vi } from "vitest";
+import { temporaryFolder } from "../../lib/testing/temporary-folder.ts";
 import { install } from "../programs.ts";
 import { cacheDirectory, cached } from "./source.ts";
 
 beforeEach(() => {
-  const home = mkdtempSync(join(tmpdir(), "programs-"));
+  const home = temporaryFolder();
   vi.stubEnv("XDG_CACHE_HOME", home);
   const progress = vi.spyOn(console, "error").mockReturnValue();
   return () => {
     progress.mockRestore();
     vi.unstubAllEnvs();
-    rmSync(home, { recursive: true });
   };
 });
 

@@ -1,16 +1,15 @@
 import { execFile } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { afterAll, expect, test } from "vitest";
+import { expect, test } from "vitest";
 import { kubeletLayout } from "../../devnet/kubelet/directory-layout.ts";
 import { createImageStore } from "../../devnet/kubelet/images.ts";
 import { patch } from "../../lib/testing/source-text-patch.ts";
+import { sharedFolder } from "../../lib/testing/temporary-folder.ts";
 import { brokenReleases, buildReleaseImage, laterRelease, nextRelease, type Release, release } from "./builds.ts";
 
-const world = mkdtempSync(join(tmpdir(), "bundles-"));
-afterAll(() => rmSync(world, { recursive: true }));
+const world = sharedFolder();
 const run = (program: string) => promisify(execFile)(process.execPath, [program, "--help"]);
 
 const { diesWith, ...faults } = brokenReleases;

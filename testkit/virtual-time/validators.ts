@@ -1,11 +1,12 @@
 /** A chain of simulated validators, with their services on real sockets. */
 import { createServer } from "node:http2";
-import type { AddressInfo, Server, Socket } from "node:net";
+import type { Server, Socket } from "node:net";
 import { setTimeout as delay } from "node:timers/promises";
 import { create } from "@bufbuild/protobuf";
 import type { ServiceImpl } from "@connectrpc/connect";
 import { connectNodeAdapter } from "@connectrpc/connect-node";
 import { onTestFinished } from "vitest";
+import { listenLocally } from "../../lib/testing/free-port.ts";
 import { temporaryFolder } from "../../lib/testing/temporary-folder.ts";
 import { utcDayOf } from "../../lib/utc-day.ts";
 import { signChallenge } from "../../protocol/crypto/peer-key-challenge.ts";
@@ -99,13 +100,13 @@ export async function listen(server: Server): Promise<Served> {
     sockets.add(socket);
     socket.once("close", () => sockets.delete(socket));
   });
-  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
+  const port = await listenLocally(server);
   function disconnect(): void {
     for (const socket of sockets) socket.destroy();
   }
   return {
     disconnect,
-    url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
+    url: `http://127.0.0.1:${port}`,
     close: () =>
       new Promise((resolve) => {
         server.close(() => resolve());

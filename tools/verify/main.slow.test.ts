@@ -1,20 +1,19 @@
 import { execFileSync } from "node:child_process";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeEach, expect, test } from "vitest";
 import { runProcess } from "../../lib/testing/run-process.ts";
+import { temporaryFolder } from "../../lib/testing/temporary-folder.ts";
 
 /** A repository in which every suite has one test. The suite that `STOP_AT` names interrupts the run. */
 let cwd: string;
 beforeEach(() => {
-  cwd = mkdtempSync(join(tmpdir(), "verify-"));
+  cwd = temporaryFolder();
   const runner = `#!/bin/sh\ncase "$*" in *"=$STOP_AT") kill -INT $PPID; sleep 1000;; esac\necho 1 passed, 0 failed`;
   for (const name of ["npm", "vitest"]) writeFileSync(join(cwd, name), runner, { mode: 0o755 });
   writeFileSync(join(cwd, ".gitignore"), ".cache");
   const commit = "git init -q && git add . && git -c user.name=a -c user.email=a@example.org commit -qm first";
   execFileSync("sh", ["-c", commit], { cwd });
-  return () => rmSync(cwd, { recursive: true });
 });
 
 async function verify(args: readonly string[], stopAt = "none") {

@@ -1,13 +1,13 @@
 import { once } from "node:events";
 import { createServer, type ServerHttp2Stream } from "node:http2";
-import type { AddressInfo } from "node:net";
 import { expect, test } from "vitest";
+import { listenLocally } from "../../lib/testing/free-port.ts";
 import { createValidatorSource } from "./validator-checkpoint-reader.ts";
 
 test("a validator may send megabytes of a checkpoint in each round trip", async () => {
   const server = createServer();
-  await once(server.listen(0, "127.0.0.1"), "listening");
-  const source = createValidatorSource("far", `http://127.0.0.1:${(server.address() as AddressInfo).port}`, undefined);
+  const port = await listenLocally(server);
+  const source = createValidatorSource("far", `http://127.0.0.1:${port}`, undefined);
   const parts = Array.fromAsync(source.read({ height: 0, replay: 0 }, new AbortController().signal));
   const [stream] = (await once(server, "stream")) as [ServerHttp2Stream];
   await once(stream.resume(), "end");

@@ -1,7 +1,7 @@
 import dns from "node:dns";
-import { once } from "node:events";
-import { type AddressInfo, createServer } from "node:net";
+import { createServer } from "node:net";
 import { afterEach, describe, expect, test, vi } from "vitest";
+import { listenLocally } from "../../lib/testing/free-port.ts";
 import { sha256 } from "../../protocol/crypto/hash.ts";
 import type { Reply } from "../driver/io-interfaces.ts";
 import { createFrameReader } from "./frames.ts";
@@ -233,9 +233,8 @@ test("a member that started before the date was put back by a day still gets con
 
 /** Listens like a load balancer that has no backend: takes connections and answers nothing. */
 async function listenSilently() {
-  const server = createServer((socket) => socket.resume().on("error", () => {})).listen(0, "127.0.0.1");
-  await once(server, "listening");
-  const { port } = server.address() as AddressInfo;
+  const server = createServer((socket) => socket.resume().on("error", () => {}));
+  const port = await listenLocally(server);
   return { address: `/ip4/127.0.0.1/tcp/${port}`, close: () => server.close() };
 }
 

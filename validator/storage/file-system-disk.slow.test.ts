@@ -1,8 +1,8 @@
 import { spawn } from "node:child_process";
-import { mkdtempSync, renameSync, rmSync, statSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { renameSync, statSync } from "node:fs";
 import path from "node:path";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { beforeEach, expect, test } from "vitest";
+import { temporaryFolder } from "../../lib/testing/temporary-folder.ts";
 import { epoch, view, zeroDigest } from "../../protocol/consensus/types.ts";
 import { createNodeDisk } from "./file-system-disk.ts";
 import { openIdentity } from "./identity-key-store.ts";
@@ -12,10 +12,7 @@ import { watchVolume } from "./volume-loss-detector.ts";
 
 let folder = "";
 beforeEach(() => {
-  folder = mkdtempSync(path.join(tmpdir(), "store-"));
-});
-afterEach(() => {
-  rmSync(folder, { recursive: true, force: true });
+  folder = temporaryFolder();
 });
 
 const ballot = (n: number) =>

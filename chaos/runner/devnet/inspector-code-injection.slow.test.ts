@@ -1,11 +1,10 @@
 /** Faults inside a running process that has no code for them. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { expect, test } from "vitest";
+import { temporaryFolder } from "../../../lib/testing/temporary-folder.ts";
 import { shiftDate } from "./clock-faults.ts";
 import { breakVolume } from "./disk-faults.ts";
 import { runInProcess } from "./inspector-code-injection.ts";
@@ -19,7 +18,7 @@ const program = `
 `;
 
 test("injects and removes clock and disk faults in a running process", async () => {
-  const directory = mkdtempSync(join(tmpdir(), "debugger-"));
+  const directory = temporaryFolder();
   const child = spawn(process.execPath, ["--input-type=module", "-e", program, join(directory, "file")]);
   const pid = child.pid ?? 0;
   let stderr = "";
@@ -52,7 +51,6 @@ test("injects and removes clock and disk faults in a running process", async () 
   } finally {
     child.kill("SIGKILL");
     await once(child, "exit");
-    rmSync(directory, { recursive: true });
   }
 });
 

@@ -1,8 +1,8 @@
 /** Experiments that are refused, by name, before anything starts. */
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import { temporaryFolder } from "../../../lib/testing/temporary-folder.ts";
 import { type Experiment, readExperiments } from "../experiment-parser.ts";
 import { validateForDevnet } from "./injector.ts";
 
@@ -16,15 +16,11 @@ function read(file: string): Experiment {
 
 /** Validation errors of a manifest after replacing `search` with `replacement`. */
 function refusalsWith(name: string, search: string, replacement: string): readonly string[] {
-  const scratch = mkdtempSync(join(tmpdir(), "refusals-"));
+  const scratch = temporaryFolder();
   const text = readFileSync(join(directory, `${name}.yaml`), "utf8");
   expect(text).toContain(search);
   writeFileSync(join(scratch, "changed.yaml"), text.replaceAll(search, replacement));
-  try {
-    return validateForDevnet(read(join(scratch, "changed.yaml")));
-  } finally {
-    rmSync(scratch, { recursive: true });
-  }
+  return validateForDevnet(read(join(scratch, "changed.yaml")));
 }
 
 test("the devnet rejects the stress manifests and no others", () => {

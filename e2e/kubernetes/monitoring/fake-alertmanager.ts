@@ -1,9 +1,7 @@
-/** Receives alerts from Prometheus in place of an Alertmanager, and lets the suite wait for them. */
-import { once } from "node:events";
 import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
 import { json } from "node:stream/consumers";
 import { z } from "zod";
+import { listenLocally } from "../../../lib/testing/free-port.ts";
 import { subscribeTo, waitForCondition } from "../../../testkit/wait.ts";
 
 export interface FakeAlertmanager {
@@ -39,10 +37,10 @@ export async function startFakeAlertmanager(): Promise<FakeAlertmanager> {
     response.end();
     for (const listener of [...listeners]) listener();
   });
-  await once(server.listen(0, "127.0.0.1"), "listening");
+  const port = await listenLocally(server);
   const firing = () => [...new Set([...active.values()].map(({ alertname }) => alertname ?? ""))].toSorted();
   return {
-    address: `127.0.0.1:${(server.address() as AddressInfo).port}`,
+    address: `127.0.0.1:${port}`,
     firing,
     drainFired() {
       const before = fired;

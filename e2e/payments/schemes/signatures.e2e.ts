@@ -1,16 +1,15 @@
 /** Headers that Apache Santuario signs, through real gateways: one bank for each form. Needs Maven and a JDK. */
 import { execFileSync } from "node:child_process";
 import { randomUUID } from "node:crypto";
-import { once } from "node:events";
 import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { beforeAll, expect, vi } from "vitest";
 import { SIGNATURE_FORM_NAMES } from "../../../gateway/iso20022/signature/forms.ts";
 import { writeHeader } from "../../../gateway/testing/pacs008-fixtures.ts";
 import { SAMPLE_UETR, sample } from "../../../gateway/testing/sample-documents.ts";
+import { listenLocally } from "../../../lib/testing/free-port.ts";
 import { install } from "../../../testkit/programs.ts";
 import { scenario, useCleanup, useLogDirectory } from "../../../testkit/scenario.ts";
 import { type Banks, instantSample, outcomeIn, patience, startBanks } from "./document-client.ts";
@@ -63,11 +62,11 @@ beforeAll(async () => {
     }
   run(`javac -cp '${install("santuario")}' Sign.java`);
   sign("*-?.xml");
-  await once(webhook.listen(0, "127.0.0.1"), "listening");
+  const port = await listenLocally(webhook);
   defer(() => webhook.close());
   const registered = signers.map(({ form, bic }) => ({
     bic,
-    webhook: { requestsUrl: `http://127.0.0.1:${(webhook.address() as AddressInfo).port}/` },
+    webhook: { requestsUrl: `http://127.0.0.1:${port}/` },
     signedHeaders: { form, certificates: form.endsWith("RSA") ? [retired, rsa] : [ec] },
   }));
   banks = await startBanks(join(directory, "swarm"), [...registered, { bic: "QSWDSESSXXX" }]);

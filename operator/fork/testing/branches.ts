@@ -1,8 +1,8 @@
 /** Chains of one genesis whose members sign anything: real headers, keys and certificates. */
 
 import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
 import { trustGenesis } from "../../../client/trusted-chain.ts";
+import { listenLocally } from "../../../lib/testing/free-port.ts";
 import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import { blockWith } from "../../../protocol/codec/testing/builders.ts";
 import type { Block } from "../../../protocol/consensus/types.ts";
@@ -93,8 +93,7 @@ export async function serveBlocks(show: Branch["show"]) {
     const proof = url.pathname === "/final-block" ? show(Number(url.searchParams.get("height"))) : undefined;
     response.writeHead(proof ? 200 : 404, { "content-type": "application/json" }).end(JSON.stringify(proof));
   });
-  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
-  const { port } = server.address() as AddressInfo;
+  const port = await listenLocally(server);
   return {
     port,
     url: `http://127.0.0.1:${port}`,

@@ -1,7 +1,7 @@
 /** Both sources over real sockets, and the loop that reads them. */
 import { createServer, type RequestListener, type Server } from "node:http";
-import type { AddressInfo } from "node:net";
 import { afterEach, describe, expect, test } from "vitest";
+import { listenLocally } from "../../../lib/testing/free-port.ts";
 import { createMetrics } from "../../../validator/rpc/monitoring/metrics.ts";
 import { systemClock } from "../../kube/clock.ts";
 import type { SampleTarget } from "./metrics-source-interface.ts";
@@ -23,8 +23,7 @@ afterEach(async () => {
 async function serve(answer: RequestListener): Promise<string> {
   const server = createServer(answer);
   servers.push(server);
-  await new Promise<void>((done) => server.listen(0, "127.0.0.1", done));
-  const { port } = server.address() as AddressInfo;
+  const port = await listenLocally(server);
   return `127.0.0.1:${port}`;
 }
 

@@ -1,9 +1,7 @@
-/** An S3 bucket in memory, with versions and Object Lock, for tests that need answers which real stores seldom give. */
-import { once } from "node:events";
 import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
 import { buffer } from "node:stream/consumers";
 import { onTestFinished } from "vitest";
+import { listenLocally } from "../../../lib/testing/free-port.ts";
 import type { S3Options } from "../s3/bucket.ts";
 import { openS3Store } from "../s3/store.ts";
 
@@ -78,11 +76,11 @@ export async function startBucket({ versioned = true, intercept }: BucketOptions
     const { status = 200, error, body = "", ...rest } = (await intercept?.(request)) ?? handleRequest(request);
     const content = error === undefined ? body : `<Error><Code>${error}</Code></Error>`;
     response.writeHead(status, { "content-length": Buffer.byteLength(content), ...rest.headers }).end(content);
-  }).listen(0, "127.0.0.1");
-  await once(server, "listening");
+  });
+  const port = await listenLocally(server);
   onTestFinished(() => void server.close());
 
-  const endpoint = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const endpoint = `http://127.0.0.1:${port}`;
   const credentials = { accessKeyId: "key", secretAccessKey: "secret" };
   return {
     versions,

@@ -1,11 +1,12 @@
 import { EventEmitter, once } from "node:events";
 import { type ClientHttp2Session, connect, constants } from "node:http2";
-import { type AddressInfo, connect as connectTcp, createServer } from "node:net";
+import { connect as connectTcp, createServer } from "node:net";
 import { buffer } from "node:stream/consumers";
 import { create, toBinary } from "@bufbuild/protobuf";
 import { Code } from "@connectrpc/connect";
 import { afterEach, expect, test, vi } from "vitest";
 import { serveProbes } from "../../../lib/service/probes.ts";
+import { listenLocally } from "../../../lib/testing/free-port.ts";
 import { GetPrivateRequestSchema } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import type { BackupPart } from "../../driver/service-interfaces.ts";
 import { validatorProbes } from "../monitoring/health.ts";
@@ -90,9 +91,8 @@ test("a client that reads nothing at all loses its connection, and with it its r
     from.pipe(to);
   });
   closers.push(() => relay.close());
-  await once(relay.listen(0, "127.0.0.1"), "listening");
+  const port = await listenLocally(relay);
   const largest = 2 ** 31 - 1;
-  const { port } = relay.address() as AddressInfo;
   const session = connect(`http://127.0.0.1:${port}`, { settings: { initialWindowSize: largest } });
   closers.push(() => session.destroy());
   session.on("error", () => {});

@@ -1,9 +1,9 @@
 import { createServer, type RequestListener } from "node:http";
-import type { AddressInfo } from "node:net";
 import { ROOT_CONTEXT, trace } from "@opentelemetry/api";
 import { InMemorySpanExporter, NodeTracerProvider, SimpleSpanProcessor } from "@opentelemetry/sdk-trace-node";
 import fc from "fast-check";
 import { expect, test } from "vitest";
+import { listenLocally } from "../../../lib/testing/free-port.ts";
 import { digest } from "../../../protocol/consensus/types.ts";
 import { createClients, paymentMessage, scriptedHost, scriptedServices, startTestServer } from "../testing/servers.ts";
 import {
@@ -98,9 +98,9 @@ test("traceparents read back as written, and nothing else is one", () => {
 /** Traces one submission and shuts down, with a collector that answers like this. */
 async function exportSpanTo(respond: RequestListener): Promise<void> {
   const collector = createServer(respond);
-  await new Promise<void>((listening) => collector.listen(0, "127.0.0.1", listening));
+  const port = await listenLocally(collector);
   // The exporter reads this variable itself.
-  process.env["OTEL_EXPORTER_OTLP_ENDPOINT"] = `http://127.0.0.1:${(collector.address() as AddressInfo).port}`;
+  process.env["OTEL_EXPORTER_OTLP_ENDPOINT"] = `http://127.0.0.1:${port}`;
   const telemetry = await startTelemetry(process.env, "one", "1");
   telemetry.submission(gateway).end("accepted");
   await telemetry.close();

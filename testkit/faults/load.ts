@@ -13,7 +13,6 @@ export interface LoadFigures {
   readonly payments: number;
   readonly paymentsPerSecond: number;
   readonly commitGapMs: number;
-  readonly settlementGapMs: number;
   readonly summary: string;
 }
 
@@ -51,7 +50,7 @@ export async function underLoad(
   await assertAllSettled(swarm, load);
   await assertSeatsAgree(swarm);
   const summary = `${payments} payments settled at ${paymentsPerSecond}/s; commit gap ${commitGapMs} ms, settlement gap ${settlementGapMs} ms`;
-  return { payments, paymentsPerSecond, commitGapMs, settlementGapMs, summary };
+  return { payments, paymentsPerSecond, commitGapMs, summary };
 }
 
 /** Compares heights and roots, because an identity that joined late cannot look up the earlier messages. */

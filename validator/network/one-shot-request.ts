@@ -31,7 +31,6 @@ export function createOneShotRequester(privateKey: PrivateKey, limits: NetworkLi
       const urgent = await connection.newStream(urgentProtocol, dialOptions);
       const session = createSession(urgent, await connection.newStream(bulkProtocol, dialOptions), {
         limits,
-        counters: { bytesIn: 0, bytesOut: 0, answered: 0, failed: 0, timedOut: 0, overloaded: 0 },
         handleRequest: () => Promise.reject(new Error("not a member")),
         onKey() {},
         onKeyRequest() {},

@@ -7,8 +7,6 @@ import { subscribeTo, waitForCondition } from "../../../testkit/wait.ts";
 export interface FakeAlertmanager {
   /** `host:port`, for `alertmanagers`. */
   readonly address: string;
-  /** Names of the alerts that fire now, in order. */
-  readonly firing: () => readonly string[];
   /** Every alert that has fired since the last call, with its labels. */
   readonly drainFired: () => readonly Readonly<Record<string, string>>[];
   /** Resolves as soon as exactly these alerts fire; rejects after `ms` of scaled time. */
@@ -41,7 +39,6 @@ export async function startFakeAlertmanager(): Promise<FakeAlertmanager> {
   const firing = () => [...new Set([...active.values()].map(({ alertname }) => alertname ?? ""))].toSorted();
   return {
     address: `127.0.0.1:${port}`,
-    firing,
     drainFired() {
       const before = fired;
       fired = [];

@@ -14,11 +14,10 @@ import { skipUnobservedEvents } from "../muxer.ts";
 import type { PeerStats } from "../stats.ts";
 import type { Connectivity } from "./connectivity-graph.ts";
 import { selectPings } from "./ping-schedule.ts";
-import { bulkProtocol, createSession, type Session, type StreamCounters, urgentProtocol } from "./session.ts";
+import { bulkProtocol, createSession, type Session, urgentProtocol } from "./session.ts";
 
 interface Link {
   readonly name: PeerName;
-  readonly counters: StreamCounters;
   connection: Connection | undefined;
   connectedAt: number;
   urgent: Stream | undefined;
@@ -26,7 +25,6 @@ interface Link {
   session: Session | undefined;
   /** True once requests and gossip work both ways and the peer was reported as connected. */
   ready: boolean;
-  roundTrip: number | undefined;
   pingedAt: number;
   unanswered: number;
   keyAskedAt: number;
@@ -79,9 +77,7 @@ export function createLinks(options: LinksOptions) {
     if (known) return known;
     const link: Link = {
       name,
-      counters: { bytesIn: 0, bytesOut: 0, answered: 0, failed: 0, timedOut: 0, overloaded: 0 },
       connectedAt: 0,
-      roundTrip: undefined,
       keyAskedAt: Number.NEGATIVE_INFINITY,
       readyTimer: undefined,
       ...disconnectedState,
@@ -113,7 +109,6 @@ export function createLinks(options: LinksOptions) {
     if (!link.urgent || !link.bulk) return;
     link.session = createSession(link.urgent, link.bulk, {
       limits,
-      counters: link.counters,
       handleRequest: async (requestProtocol, bytes) => handlers.request(link.name, requestProtocol, bytes),
       onKey: (key) => handleSenderKey(link, key),
       onKeyRequest: () => link.session?.sendKey(sealing.ownKey),
@@ -123,10 +118,7 @@ export function createLinks(options: LinksOptions) {
         reportReachability();
         return understood;
       },
-      roundTrip(milliseconds) {
-        link.roundTrip = milliseconds;
-        handlers.roundTrip(link.name, milliseconds);
-      },
+      roundTrip: (milliseconds) => handlers.roundTrip(link.name, milliseconds),
       onViolation: (reason) => penalize(link.name, reason),
       closed: () => disconnect(link.name, "the streams ended"),
     });
@@ -248,16 +240,8 @@ export function createLinks(options: LinksOptions) {
       pingInTurns(links.values(), admission, now);
     },
     stats(name: PeerName): PeerStats {
-      const { counters, ready, session, roundTrip } = linkTo(name);
-      return {
-        ...counters,
-        connected: ready,
-        requestsInFlight: session?.inFlight ?? 0,
-        queuedBytes: session?.queuedBytes ?? 0,
-        penalties: penalties.of(name),
-        score: -10 * penalties.of(name),
-        roundTrip,
-      };
+      const { ready, session } = linkTo(name);
+      return { connected: ready, queuedBytes: session?.queuedBytes ?? 0 };
     },
   };
 }

@@ -20,7 +20,6 @@ test("while large data waits for a peer it gets no other large answers, but stil
   const urgent = streamTo((bytes) => void reader.push(bytes));
   const options: Partial<SessionOptions> = {
     limits,
-    counters: { bytesIn: 0, bytesOut: 0, answered: 0, failed: 0, timedOut: 0, overloaded: 0 },
     handleRequest: async () => new Uint8Array(1),
     closed() {},
   };
@@ -40,7 +39,6 @@ test("while large data waits for a peer it gets no other large answers, but stil
 
 const quiet: Partial<SessionOptions> = {
   limits,
-  counters: { bytesIn: 0, bytesOut: 0, answered: 0, failed: 0, timedOut: 0, overloaded: 0 },
   closed() {},
 };
 

@@ -20,21 +20,8 @@ const maxErrorBytes = 256;
 const maxPings = 60;
 const empty = new Uint8Array(0);
 
-/** Counters of one peer's streams. */
-export interface StreamCounters {
-  bytesIn: number;
-  bytesOut: number;
-  /** Own requests, by result. */
-  answered: number;
-  failed: number;
-  timedOut: number;
-  /** Own requests and the peer's that found a full queue. */
-  overloaded: number;
-}
-
 export interface SessionOptions {
   readonly limits: NetworkLimits;
-  readonly counters: StreamCounters;
   readonly handleRequest: (protocol: StreamProtocol, bytes: Uint8Array) => Promise<Uint8Array>;
   /** Called with the peer's sender key. */
   readonly onKey: (key: Uint8Array) => void;
@@ -61,7 +48,6 @@ export interface Session {
   ping(): void;
   /** Time when the peer's last byte arrived, by `performance.now()`. */
   readonly lastReceivedAt: number;
-  readonly inFlight: number;
   readonly queuedBytes: number;
   /** Ends the streams. Own requests end as unreachable. */
   close(): void;
@@ -73,7 +59,7 @@ interface Pending {
 }
 
 export function createSession(urgentStream: Stream, bulkStream: Stream, options: SessionOptions): Session {
-  const { limits, counters } = options;
+  const { limits } = options;
   const pending = new Map<number, Pending>();
   let nextCorrelation = 1;
   let lastReceivedAt = performance.now();
@@ -93,9 +79,8 @@ export function createSession(urgentStream: Stream, bulkStream: Stream, options:
       frameBytes,
       queuedBytes: limits.queuedBytes,
       onFrame: handleFrame,
-      onBytes(bytes) {
+      onBytes() {
         lastReceivedAt = performance.now();
-        counters.bytesIn += bytes;
       },
       onMalformed: () => violate("a malformed frame"),
       onClosed: close,
@@ -120,9 +105,7 @@ export function createSession(urgentStream: Stream, bulkStream: Stream, options:
 
   function send(kind: FrameKind, correlation: number, payload: Uint8Array, protocol?: StreamProtocol): boolean {
     const target = payload.length <= urgentBytes ? urgent : bulk;
-    const sent = target.send({ kind, correlation, protocol: protocol ?? "none", payload });
-    if (sent) counters.bytesOut += payload.length;
-    return sent;
+    return target.send({ kind, correlation, protocol: protocol ?? "none", payload });
   }
 
   function handleFrame(frame: Frame): void {
@@ -131,11 +114,9 @@ export function createSession(urgentStream: Stream, bulkStream: Stream, options:
       case "request":
         return serve(frame);
       case "response":
-        counters.answered += 1;
         // A late answer finds no waiting request, which is no fault of the peer.
         return settle(frame.correlation, { kind: "ok", bytes: frame.payload });
       case "error":
-        counters.failed += 1;
         return settle(frame.correlation, decodeFailure(frame.payload));
       case "key":
         return options.onKey(frame.payload);
@@ -173,7 +154,6 @@ export function createSession(urgentStream: Stream, bulkStream: Stream, options:
     if (protocol === "none") return violate("a request for nothing");
     if (protocol === "unknown") return void send("error", correlation, encodeFailure("refused", "an unknown request"));
     if (serving >= limits.requestsInFlight || servingBytes + payload.length > limits.queuedBytes) {
-      counters.overloaded += 1;
       return void send("error", correlation, encodeFailure("overloaded", "too many requests at once"));
     }
     serving += 1;
@@ -190,7 +170,6 @@ export function createSession(urgentStream: Stream, bulkStream: Stream, options:
           if (bytes && bytes.length > limits.frameBytes)
             return send("error", correlation, encodeFailure("refused", "too large"));
           if (bytes && send("response", correlation, bytes)) return true;
-          counters.overloaded += 1;
           return send("error", correlation, encodeFailure("overloaded", "the queue to you is full"));
         },
         (reason: unknown) =>
@@ -212,7 +191,6 @@ export function createSession(urgentStream: Stream, bulkStream: Stream, options:
       nextCorrelation = (nextCorrelation + 1) >>> 0;
       return new Promise((resolve) => {
         const cancel = setTimeoutAfterIo(timeoutMs, () => {
-          counters.timedOut += 1;
           settle(correlation, failed("timeout", `no answer within ${timeoutMs} ms`));
         });
         pending.set(correlation, { settle: resolve, cancel });
@@ -233,9 +211,6 @@ export function createSession(urgentStream: Stream, bulkStream: Stream, options:
     get lastReceivedAt() {
       return lastReceivedAt;
     },
-    get inFlight() {
-      return pending.size;
-    },
     get queuedBytes() {
       return urgent.queuedBytes + bulk.queuedBytes;
     },
@@ -243,7 +218,6 @@ export function createSession(urgentStream: Stream, bulkStream: Stream, options:
   };
 
   function overloaded(): Reply {
-    counters.overloaded += 1;
     return failed("overloaded", "too much is on its way to this peer");
   }
 }

@@ -1,47 +1,10 @@
 /** A validator's report about itself, as plain numbers and hexadecimal text. */
 import type { GetStatusResponse } from "../protocol/proto/validator/v1/validator_pb.js";
 
-interface PeerLink {
-  readonly seat: string;
-  readonly region: string;
-  readonly connected: boolean;
-  /** Smoothed round-trip time, ms; 0 while unknown. */
-  readonly rttMs: number;
-}
+/** The fields are described at `GetStatusResponse` in protocol/proto/validator/v1/validator.proto. */
+export type SeatStatus = Readonly<ReturnType<typeof toSeatStatus>>;
 
-export interface SeatStatus {
-  readonly seat: string;
-  readonly region: string;
-  readonly epoch: number;
-  readonly view: number;
-  readonly finalizedHeight: number;
-  readonly settledHeight: number;
-  readonly executedHeight: number;
-  /** Root after `executedHeight`, hexadecimal. */
-  readonly stateRoot: string;
-  /** `validator`, `learner` or `quarantined`. */
-  readonly role: string;
-  readonly voting: boolean;
-  /** Why the validator is not ready, as a sentence; "" when it is. */
-  readonly notReady: string;
-  readonly queuedPayments: number;
-  readonly settledPayments: number;
-  readonly degradedRegions: readonly string[];
-  readonly peers: readonly PeerLink[];
-  /** Seat of the view's leader. */
-  readonly leader: string;
-  readonly timeouts: number;
-  /** Time from acceptance to settlement of the last messages accepted by the validator, ms; 0 without any. */
-  readonly settlementP50: number;
-  readonly settlementP99: number;
-  /** Time (ms since the Unix epoch), hash, payments and view of the newest final block. */
-  readonly blockTime: number;
-  readonly block: string;
-  readonly blockPayments: number;
-  readonly blockView: number;
-}
-
-export function toSeatStatus(response: GetStatusResponse): SeatStatus {
+export function toSeatStatus(response: GetStatusResponse) {
   return {
     seat: response.seat,
     region: response.region,

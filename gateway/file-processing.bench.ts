@@ -11,6 +11,7 @@ import { readDirectory } from "./chain/participant-directory.ts";
 import { buildMessages, signMessage } from "./chain/signed-message-builder.ts";
 import { createCreditTransferParser } from "./iso20022/pacs008/parser.ts";
 import { validateTransfer } from "./iso20022/pacs008/validation.ts";
+import { testDirectory } from "./testing/directory-fixture.ts";
 
 export const BANKS = ["QSWADEFFXXX", "QSWBUS33XXX", "QSWCSGSGXXX", "QSWDSESSXXX"] as const;
 
@@ -58,43 +59,10 @@ ${body.join("\n")}
 `);
 }
 
-/** Returns a directory of the four banks with euro and dollar accounts. */
-export function benchmarkDirectory(): ReturnType<typeof readDirectory> {
-  return readDirectory({
-    $typeName: "validator.v1.GetDirectoryResponse",
-    chainId: new Uint8Array(32),
-    institutions: BANKS.map((bic, index) => ({
-      $typeName: "validator.v1.Institution" as const,
-      index,
-      bic,
-      key: new Uint8Array(32),
-      certificateSubject: bic,
-      suspended: false,
-      reachableParties: [],
-    })),
-    accounts: BANKS.flatMap((_, institution) =>
-      ["EUR", "USD"].map((currency, at) => ({
-        $typeName: "validator.v1.Account" as const,
-        ...{ name: "", iban: "", confirmInstant: false, queue: false },
-        index: institution * 2 + at,
-        institution,
-        currency,
-      })),
-    ),
-    zones: [],
-    nettingMembers: [],
-    calendars: [],
-    expiryWindow: 86_400_000n,
-    duplicateWindow: 432_000_000n,
-    members: [],
-    faultPower: 0n,
-  });
-}
-
 /** Returns the CPU time per payment of each stage, in µs, for one run over the file. */
 export async function benchmarkRun(
   file: Uint8Array,
-  directory = benchmarkDirectory(),
+  directory = readDirectory(testDirectory()),
 ): Promise<{ parse: number; validate: number; build: number; payments: number }> {
   const options = {
     institution: 0,

@@ -1,5 +1,6 @@
 /** A cycle's entries, encrypted for the group's auditor. */
 import { z } from "zod";
+import { tryParseJson } from "../lib/json.ts";
 import { hpkeOpen, hpkeSeal } from "../lib/keys/hpke.ts";
 import {
   cycleSchema,
@@ -41,11 +42,7 @@ export function sealAuditRecord(auditorKey: string, { cycle, from, entries }: Au
 }
 
 function parseRecord(bytes: Uint8Array): AuditRecord | undefined {
-  try {
-    return recordSchema.parse(JSON.parse(Buffer.from(bytes).toString()));
-  } catch {
-    return undefined;
-  }
+  return recordSchema.safeParse(tryParseJson(Buffer.from(bytes).toString())).data;
 }
 
 /**

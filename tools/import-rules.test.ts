@@ -170,6 +170,7 @@ describe("pure cores", () => {
         "operator/api",
         "operator/analysis",
         "lib/net/dial-failures.ts",
+        "protocol/checkpoint/pod-termination-message.ts",
         "protocol/ledger",
         ...consensusTypes,
         "@noble/hashes",

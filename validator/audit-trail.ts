@@ -2,8 +2,8 @@
 
 import { type AuditAction, createActionRecord } from "../protocol/audit/record.ts";
 import { privateAccessAct } from "../protocol/audit/zone-holders.ts";
+import type { Chain } from "./driver/execution/open-ledger.ts";
 import type { Observer } from "./driver/service-interfaces.ts";
-import type { Chain } from "./genesis-file.ts";
 import type { RecordAction } from "./rpc/access/call-audit.ts";
 import type { ReadTrail } from "./rpc/host-process-interface.ts";
 import type { Log } from "./rpc/monitoring/logging.ts";

@@ -3,20 +3,12 @@
 import { tryParseJson } from "../lib/json.ts";
 import { readNamedFile } from "../lib/service/config.ts";
 import { bytesEqual, toHex } from "../protocol/codec/binary-reader-writer.ts";
-import type { Digest } from "../protocol/consensus/types.ts";
-import { encodeGenesis, type Genesis, parseGenesis } from "../protocol/ledger/genesis.ts";
-import type { TrustedSet } from "../protocol/ledger/membership/validator-set-handover.ts";
+import { encodeGenesis, parseGenesis } from "../protocol/ledger/genesis.ts";
 import { parseAnchor } from "../protocol/ledger/proofs/trust-anchor.ts";
 import type { ValidatorConfig } from "./config.ts";
+import type { Chain } from "./driver/execution/open-ledger.ts";
 import type { Disk } from "./storage/disk-interface.ts";
 import { readFile, replaceFile } from "./storage/file-helpers.ts";
-
-export interface Chain {
-  readonly genesis: Genesis;
-  readonly chainId: Digest;
-  /** A recent validator set, from the operator or the configuration. */
-  readonly anchor?: TrustedSet | undefined;
-}
 
 export type GenesisCheck =
   | { readonly kind: "ok"; readonly chain: Chain }

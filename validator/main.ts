@@ -26,18 +26,11 @@ import { createProcessTrail, type ProcessTrail } from "./audit-trail.ts";
 import { exitCodes, type ValidatorConfig, validatorProgram } from "./config.ts";
 import { createStateReceiver, type StateReceiver } from "./driver/catch-up/restored-state-receiver.ts";
 import { startDriver } from "./driver/driver.ts";
+import type { Chain } from "./driver/execution/open-ledger.ts";
 import type { Network } from "./driver/io-interfaces.ts";
 import type { Observer, ValidatorServices } from "./driver/service-interfaces.ts";
 import { createSystemClock } from "./driver/system-clock.ts";
-import {
-  type Chain,
-  checkGenesis,
-  isSameGenesis,
-  type OwnSeat,
-  readAnchor,
-  readGenesis,
-  saveGenesis,
-} from "./genesis-file.ts";
+import { checkGenesis, isSameGenesis, type OwnSeat, readAnchor, readGenesis, saveGenesis } from "./genesis-file.ts";
 import { peerName } from "./network/libp2p-peer-id.ts";
 import { defaultNetworkLimits } from "./network/limits.ts";
 import { createNetwork } from "./network/peer-network.ts";

@@ -3,7 +3,7 @@ import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { decodeHead } from "../../protocol/audit/trail/builder.ts";
 import { parseVerifier } from "../../protocol/audit/trail/signed-checkpoint.ts";
-import { bundlePath, tilePath, tileWidth } from "../../protocol/audit/trail/tiled-merkle-tree.ts";
+import { bundlePath, openPaths } from "../../protocol/audit/trail/tiled-merkle-tree.ts";
 import type { TrailFiles } from "../../protocol/audit/trail/verification.ts";
 import { tryReadFile } from "../client/read-file.ts";
 
@@ -48,22 +48,16 @@ export function openTrailFolder(folder: string): TrailFiles {
     const checkpoint = read("checkpoint");
     const head = read("head");
     const now = new Map(Object.entries({ checkpoint, head }));
-    for (const path of [...openPaths(checkpoint), ...headPath(head)]) now.set(path, read(path));
+    for (const path of [...replaceablePaths(checkpoint), ...headPath(head)]) now.set(path, read(path));
     const same = String(read("checkpoint")) === String(checkpoint) && String(read("head")) === String(head);
     if (same || tries === maxAttempts) return { read: (path) => (now.has(path) ? now.get(path) : read(path)) };
   }
 }
 
 /** Files that the next publication may replace. */
-function openPaths(checkpoint: Buffer | undefined): readonly string[] {
+function replaceablePaths(checkpoint: Buffer | undefined): readonly string[] {
   const size = Number(checkpoint?.toString("latin1").split("\n")[1] ?? 0);
-  const paths: string[] = [];
-  for (let level = 0, width = size; width > 0; level++, width = Math.floor(width / tileWidth)) {
-    const index = Math.floor(width / tileWidth);
-    const open = width % tileWidth;
-    if (open > 0) paths.push(tilePath(level, index, open), ...(level === 0 ? [bundlePath(index, open)] : []));
-  }
-  return paths;
+  return openPaths(size);
 }
 
 function headPath(bytes: Buffer | undefined): readonly string[] {

@@ -2,6 +2,7 @@
 import { randomInt } from "node:crypto";
 import { hexToBytes } from "@noble/hashes/utils.js";
 import { z } from "zod";
+import { tryParseJson } from "../../lib/json.ts";
 import { governance as governanceSchema } from "../../operator/api/governance-status.ts";
 import { digest } from "../../protocol/consensus/types.ts";
 import {
@@ -86,7 +87,7 @@ export async function approve(
 
 /** Needs no cluster, and prints the transaction for `swarm relay`. */
 export async function approveOffline(file: string, options: ApproveOptions, output: Output): Promise<ExitCode> {
-  const exported = exportSchema.safeParse(parseJson(readInput(file)?.toString("utf8"))).data;
+  const exported = exportSchema.safeParse(tryParseJson(readInput(file)?.toString("utf8") ?? "")).data;
   if (!exported) return output.fail(exitCodes.usage, `${file} cannot be read, or was not written by --export.`);
   output.error("The present power and keys come from the file, unverified. Only the proposal's own fields are signed.");
   return signAndSend(exported, options, output, async (bytes) => {
@@ -133,7 +134,7 @@ function findProposal(chain: Chain, id: string): (Chain & { readonly proposal: P
   if (!listed) return refuse("is not open: it was executed, has expired, or has not reached this swarm yet");
   if (other) return refuse("is ambiguous. Use the whole ID");
   if (listed.document === undefined) return refuse("does not fit into the status beside the other open proposals");
-  const proposal = proposalSchema.safeParse(parseJson(listed.document)).data;
+  const proposal = proposalSchema.safeParse(tryParseJson(listed.document ?? "")).data;
   if (!proposal) return refuse("cannot be read by this release of swarm");
   if (proposalId(chain.chainId, proposal) !== listed.id) return refuse("was altered in the swarm's status");
   return { ...chain, proposal };
@@ -164,12 +165,4 @@ async function signAndSend(
   if (signed.kind === "failed") return output.fail(signed.code, signed.reason);
   const authority = signed.signers.length >= threshold ? "governance" : "approval";
   return send(buildProposalTransaction(chainId, authority, proposal, signed.signers).bytes);
-}
-
-function parseJson(text = ""): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }

@@ -1,4 +1,5 @@
 /** JSON values as the API server stores them: never changed in place, so that they can be shared without copies. */
+import { tryParseJson } from "../../lib/json.ts";
 
 export type Json = null | boolean | number | string | readonly Json[] | JsonObject;
 export interface JsonObject {
@@ -79,10 +80,4 @@ export function toJson(value: unknown): Json | undefined {
 }
 
 /** Parses JSON; undefined when the text is invalid. */
-export function parseJson(text: string): Json | undefined {
-  try {
-    return JSON.parse(text) as Json;
-  } catch {
-    return undefined;
-  }
-}
+export const parseJson = (text: string) => tryParseJson(text) as Json | undefined;

@@ -1,4 +1,7 @@
 /** The page's data as plain values, sent as JSON. A program that runs a swarm provides a `ConsoleSource`. */
+import type { Finding } from "../../operator/analysis/promote-or-abort-verdict.ts";
+import type { RolloutStage } from "../../operator/plan/blue-green/rollout-state.ts";
+import type { SiteStatus } from "../../operator/plan/sites.ts";
 
 /** Facts that stay the same while the swarm runs. */
 export interface ConsoleSwarm {
@@ -146,30 +149,11 @@ export interface ConsoleIdentity {
 }
 
 /** Compares the seats on the new revision with the other seats. */
-export interface ConsoleFinding {
-  readonly metric: "FinalityLatency" | "ViewTimeouts" | "MissedVotes" | "ExecutionLag" | "Rejections";
-  readonly verdict: "NotWorse" | "Worse" | "Unclear";
-  readonly windows: number;
-  readonly changedSamples: number;
-  readonly othersSamples: number;
-  /** Seconds for a latency, blocks for a lag, otherwise a ratio. */
-  readonly changedValue: number;
-  readonly othersValue: number;
-  /** Upper bound of the probability of this evidence if the opposite were true. */
-  readonly p: number;
-}
+export type ConsoleFinding = Omit<Finding, "excess" | "t" | "message">;
 
 /** A rollout with its green fleet, or the last one that was rolled back. */
 export interface ConsoleRollout {
-  readonly stage:
-    | "Starting"
-    | "Shadowing"
-    | "AwaitingPromotion"
-    | "Promoting"
-    | "Promoted"
-    | "RollingBack"
-    | "Recovering"
-    | "Failed";
+  readonly stage: RolloutStage | "Failed";
   /** Revision of the green fleet; after a failure, the revision in force again. */
   readonly revision: string;
   /** Revision of the blue fleet; "" after a failure. */
@@ -216,16 +200,7 @@ export type ConsoleProof =
 export type ConsoleLookup = ConsoleProof & { readonly attempts?: readonly ConsolePayment[] };
 
 export interface ConsoleSites {
-  readonly sites: readonly {
-    readonly name: string;
-    /** Granted, and in the current set. */
-    readonly weight: number;
-    readonly power: number;
-    readonly seats: number;
-    readonly voting: "yes" | "partly" | "no" | "unknown";
-    readonly protocolVersion: number;
-    readonly hasTurn: boolean;
-  }[];
+  readonly sites: readonly (Omit<SiteStatus, "own"> & { readonly hasTurn: boolean })[];
   /** `expiresAt`: RFC 3339. */
   readonly proposals: readonly Readonly<Record<"id" | "summary" | "approvals" | "expiresAt", string>>[];
 }

@@ -3,7 +3,7 @@
  * the receiving bank, whereas `market-profiles.ts` applies by the codes in a payment.
  */
 import { hash } from "node:crypto";
-import { dayAt } from "./field-validation.ts";
+import { dateAt } from "../../protocol/ledger/executed-keys/duplicate-window.ts";
 
 export const PROFILE_NAMES = ["SCTInst", "FedNow", "Fedwire", "T2"] as const;
 export type ProfileName = (typeof PROFILE_NAMES)[number];
@@ -39,11 +39,11 @@ export interface BankProfile {
 function accountabilityId(id: string, time: number): string {
   const bits = hash("sha256", id, "buffer");
   const source = (bits.readUIntBE(0, 6) % 36 ** 7).toString(36).toUpperCase().padStart(7, "0");
-  return `${dayAt(time)}Z${source}${String(bits.readUInt32BE(6) % 1e6).padStart(6, "0")}`;
+  return `${dateAt(time)}Z${source}${String(bits.readUInt32BE(6) % 1e6).padStart(6, "0")}`;
 }
 
 const FEDNOW = "021150706";
-const fedNowId = (id: string, time: number) => `${dayAt(time)}${FEDNOW}${hash("sha256", id).slice(0, 18)}`;
+const fedNowId = (id: string, time: number) => `${dateAt(time)}${FEDNOW}${hash("sha256", id).slice(0, 18)}`;
 
 /** True for an identifier that a profile made. */
 export const isProfileId = (id: string): boolean => /^\d{8}Z[0-9A-Z]{7}\d{6}$/.test(id) || id.startsWith(FEDNOW, 8);

@@ -1,6 +1,7 @@
 /** Checks of single values: dates, texts, bank identifiers. */
 
 import { countrySpecs } from "ibantools";
+import { dateAt } from "../../protocol/ledger/executed-keys/duplicate-window.ts";
 
 const BIC = /^[A-Z0-9]{4}[A-Z]{2}[A-Z0-9]{2}(?:[A-Z0-9]{3})?$/;
 const MAX_CACHED_BICS = 4096;
@@ -43,15 +44,9 @@ export function parseDateTime(text: string): number | undefined {
 
 const HOUR_MS = 3_600_000;
 
-/** Returns the UTC date, yyyymmdd, of ms since the Unix epoch. */
-export function dayAt(time: number): number {
-  const date = new Date(time);
-  return date.getUTCFullYear() * 10_000 + (date.getUTCMonth() + 1) * 100 + date.getUTCDate();
-}
-
 /** Returns the first and the last day, yyyymmdd, that is today somewhere on Earth: a bank's day is its local one. */
 export function daysOf(now: number): readonly [first: number, last: number] {
-  return [dayAt(now - 12 * HOUR_MS), dayAt(now + 14 * HOUR_MS)];
+  return [dateAt(now - 12 * HOUR_MS), dateAt(now + 14 * HOUR_MS)];
 }
 
 /** How long a date is today somewhere on Earth: from midnight at UTC+14 to the next at UTC−12. */

@@ -1,6 +1,7 @@
 /** When a transaction may settle: its date, its earliest and latest times, and the time limit of an instant payment. */
 import { type RecordTerms, recordTimeRange } from "../../protocol/codec/record-types.ts";
-import { dayAt, daysOf, endOfDate, formatDate, parseDateTime } from "./field-validation.ts";
+import { dateAt } from "../../protocol/ledger/executed-keys/duplicate-window.ts";
+import { daysOf, endOfDate, formatDate, parseDateTime } from "./field-validation.ts";
 import type { TimeLimit } from "./market-profiles.ts";
 import type { CreditTransfer } from "./message-type.ts";
 import type { GroupHeader, Transaction } from "./pacs008/types.ts";
@@ -27,7 +28,12 @@ export interface TimeContext {
 export function timeContextAt(now: number | undefined): TimeContext {
   const never = Number.POSITIVE_INFINITY;
   if (now === undefined) return { now: 0, latest: never, days: [0, never], horizon: never };
-  return { now, latest: now + MAX_CLOCK_SKEW_MS, days: daysOf(now), horizon: dayAt(now + MAX_DAYS_AHEAD * 86_400_000) };
+  return {
+    now,
+    latest: now + MAX_CLOCK_SKEW_MS,
+    days: daysOf(now),
+    horizon: dateAt(now + MAX_DAYS_AHEAD * 86_400_000),
+  };
 }
 
 export interface SettlementTimes extends Pick<RecordTerms, "notBefore" | "rejectAt"> {

@@ -11,7 +11,12 @@ import type { ObjectKey } from "../kube/object-types-and-accessors.ts";
 import { directoryOf } from "../sites/directory.ts";
 import { createGovernanceClient, type GovernanceClient } from "./governance-client.ts";
 import type { Credentials, ReportTarget } from "./reports/connection.ts";
-import { createReportCollector, type ReportCollector, untried } from "./reports/report-collector.ts";
+import {
+  createReportCollector,
+  type ReportCollector,
+  type ReportCollectorOptions,
+  untried,
+} from "./reports/report-collector.ts";
 import { prometheusSource } from "./samples/prometheus.ts";
 import { createSampler, type Sampler, type SamplerConfig } from "./samples/sampler.ts";
 import { readEndpoints } from "./samples/scrape-validator-endpoints.ts";
@@ -23,17 +28,11 @@ import type {
   ValidatorTarget,
 } from "./validator-client-interface.ts";
 
-export interface ValidatorClientsOptions {
+export interface ValidatorClientsOptions extends Omit<ReportCollectorOptions, "site" | "onChange" | "credentials"> {
   /** Called when a swarm's reports have changed in a way that the planner acts on. */
   readonly onChange: (swarm: ObjectKey) => void;
   /** Credentials for connections to other machines. */
   readonly credentials?: ((swarm: ObjectKey) => ReturnType<Credentials>) | undefined;
-  readonly clock?: Clock;
-  readonly random?: () => number;
-  /** As in `ReportCollectorOptions`. */
-  readonly statusEveryMs?: number;
-  readonly roundEveryMs?: number;
-  readonly retryMs?: number;
 }
 
 export interface ValidatorClients extends Validators {

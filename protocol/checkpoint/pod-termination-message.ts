@@ -4,6 +4,7 @@
  * later release.
  */
 import { z } from "zod";
+import { tryParseJson } from "../../lib/json.ts";
 
 const digest = z.string().regex(/^[0-9a-f]{64}$/);
 const count = z.int().min(0);
@@ -46,9 +47,5 @@ export function encodeOutcome(outcome: RunOutcome): string {
 
 /** Returns undefined when the text is not a valid outcome. */
 export function decodeOutcome(text: string): RunOutcome | undefined {
-  try {
-    return outcomeSchema.safeParse(JSON.parse(text)).data;
-  } catch {
-    return undefined;
-  }
+  return outcomeSchema.safeParse(tryParseJson(text)).data;
 }

@@ -1,5 +1,6 @@
 /** Lists the checkpoints at a destination and removes old ones. */
 import { z } from "zod";
+import { tryParseJson } from "../../lib/json.ts";
 import { type Failure, failed } from "../../protocol/checkpoint/errors.ts";
 import {
   type Chunk,
@@ -46,12 +47,8 @@ async function readVerification(
 ): Promise<Verification | undefined> {
   const bytes = await store.get(verificationKey(chainId, digest), 4_096);
   if (!bytes) return undefined;
-  try {
-    return verificationSchema.safeParse(JSON.parse(new TextDecoder().decode(bytes))).data;
-  } catch {
-    // A damaged record counts as none.
-    return undefined;
-  }
+  // A damaged record counts as none.
+  return verificationSchema.safeParse(tryParseJson(new TextDecoder().decode(bytes))).data;
 }
 
 export type ListedCheckpoint =

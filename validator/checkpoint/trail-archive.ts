@@ -5,6 +5,7 @@
  */
 import { Code, ConnectError } from "@connectrpc/connect";
 import { z } from "zod";
+import { tryParseJson } from "../../lib/json.ts";
 import { parseCheckpointSize } from "../../protocol/audit/trail/signed-checkpoint.ts";
 import { type Failure, failed, StoreError } from "../../protocol/checkpoint/errors.ts";
 import { sha256Hex } from "../../protocol/checkpoint/manifest.ts";
@@ -125,10 +126,6 @@ async function archiveFile(store: ObjectStore, key: string, { path, content }: S
 
 async function readCursor(store: ObjectStore, key: string): Promise<z.infer<typeof cursorSchema>> {
   const bytes = await store.get(key, 256);
-  try {
-    return cursorSchema.safeParse(JSON.parse(Buffer.from(bytes ?? []).toString())).data ?? initialCursor;
-  } catch {
-    // The record is damaged or missing. Starting over is safe: files in the store are recognized by their digest.
-    return initialCursor;
-  }
+  // The record is damaged or missing. Starting over is safe: files in the store are recognized by their digest.
+  return cursorSchema.safeParse(tryParseJson(Buffer.from(bytes ?? []).toString())).data ?? initialCursor;
 }

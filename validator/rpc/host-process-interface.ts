@@ -1,6 +1,6 @@
 /** The services' interface to their process, implemented by `main.ts`. */
 import { Code } from "@connectrpc/connect";
-import type { StatePart } from "../driver/catch-up/restored-state-receiver.ts";
+import type { StatePart, StateReceiverResult } from "../driver/catch-up/restored-state-receiver.ts";
 import type { ValidatorServices } from "../driver/service-interfaces.ts";
 import type { AuditTrail } from "../storage/audit-trail/store.ts";
 import type { RecordAction } from "./access/call-audit.ts";
@@ -16,12 +16,8 @@ export interface PublicIdentity {
   readonly proofOfPossession: Uint8Array;
 }
 
-export type StateResult =
-  | { readonly kind: "more" }
-  /** The chain starts. `root`: the state root on the old chain, hexadecimal. */
-  | { readonly kind: "restored"; readonly height: number; readonly root: string }
-  /** The state is wrong or none is expected. `reason`: a sentence. */
-  | { readonly kind: "refused"; readonly reason: string };
+/** After "restored" the chain starts. "refused": the state is wrong, or none is expected. */
+export type StateResult = StateReceiverResult;
 
 export type GenesisResult =
   | { readonly kind: "taken"; readonly chainId: Uint8Array }

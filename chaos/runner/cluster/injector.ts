@@ -1,9 +1,5 @@
-/**
- * Injects faults in a cluster with Chaos Mesh: creates an object for each, watches it until the fault is in force, and
- * deletes it afterwards.
- */
-import type { KubeConfig } from "@kubernetes/client-node";
-import type { ApiClient, ApiRequest } from "../../../operator/kube/api-client.ts";
+import type { ClusterAccess } from "../../../cli/cluster/select-api-server.ts";
+import type { ApiRequest } from "../../../operator/kube/api-client.ts";
 import { systemClock } from "../../../operator/kube/clock.ts";
 import { startListWatch } from "../../../operator/kube/list-watch.ts";
 import {
@@ -25,13 +21,7 @@ import {
 } from "./chaos-resource.ts";
 import { checkKernelFeatures } from "./kernel-features.ts";
 
-export interface ChaosMeshCluster {
-  readonly api: ApiClient;
-  readonly config: KubeConfig;
-  readonly namespace: string;
-  /** Name for messages. */
-  readonly name: string;
-}
+export type ChaosMeshCluster = Omit<ClusterAccess, "isDevnet">;
 
 const plurals: Readonly<Record<FaultKind, string>> = {
   PodChaos: "podchaos",

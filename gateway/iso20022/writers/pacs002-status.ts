@@ -1,9 +1,10 @@
 /** Status reports: pacs.002 for a file and its payments. */
 
+import { dateAt } from "../../../protocol/ledger/executed-keys/duplicate-window.ts";
 import type { Recipient } from "../bank-profiles.ts";
 import { agentXml, messageIdXml } from "../envelope.ts";
 import { escapeXml, optionalXml, xmlText } from "../escape.ts";
-import { dayAt, formatTime } from "../field-validation.ts";
+import { formatTime } from "../field-validation.ts";
 import type { Version } from "../pacs008/types.ts";
 import { isUetr } from "../uetr.ts";
 
@@ -107,7 +108,7 @@ export function transactionReportXml(report: StatusReport, to: Recipient): strin
   const reasons = one?.reason ? [one.reason] : report.reasons;
   const notes = [report.note, one?.note].filter((note) => note !== undefined);
   // Fedwire's schema demands both, also where only the ledger's key of a payment is left.
-  const { messageId = `${dayAt(time)}NOTKNOWN000000`, creationTime = formatTime(time) } = report.original;
+  const { messageId = `${dateAt(time)}NOTKNOWN000000`, creationTime = formatTime(time) } = report.original;
   const original = isFedwire ? { ...report.original, messageId, creationTime } : report.original;
   return [
     `${headerXml(report, to)}<TxInfAndSts><OrgnlGrpInf>${originalXml(original, report.version)}</OrgnlGrpInf>`,

@@ -196,9 +196,17 @@ test("audit trails that the store did not get, and old checkpoints that stay, ar
     return [conditionsOf(snapshot, "mine")?.[2], plan.fresh.status, plan.fresh.reason];
   };
   expect(trails({ failure })).toEqual(["TrailsStored=False TrailRefused", "False", "TrailRefused"]);
-  expect(trails({ archived: { trails: 4 } })).toEqual(["TrailsStored=True Stored", "True", "Fresh"]);
+  expect(trails({ archived: { trails: 4, files: 0, bytes: 0 } })).toEqual([
+    "TrailsStored=True Stored",
+    "True",
+    "Fresh",
+  ]);
   // After the trails only old checkpoints are left to be removed.
-  expect(trails({ archived: { trails: 4 }, failure })).toEqual(["TrailsStored=True Stored", "False", "NotPruned"]);
+  expect(trails({ archived: { trails: 4, files: 0, bytes: 0 }, failure })).toEqual([
+    "TrailsStored=True Stored",
+    "False",
+    "NotPruned",
+  ]);
 });
 
 test("while the store is down, failed checkpoints replace each other but never a written one", () => {

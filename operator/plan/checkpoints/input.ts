@@ -1,4 +1,6 @@
 /** The observed state from which checkpoints are planned. */
+
+import type { RunOutcome } from "../../../protocol/checkpoint/pod-termination-message.ts";
 import type { SwarmCheckpointStatus } from "../../api/swarm-checkpoint.ts";
 import type { Condition } from "../observed-state-types.ts";
 
@@ -31,28 +33,8 @@ export interface ObservedCheckpoint {
   readonly status: SwarmCheckpointStatus | undefined;
 }
 
-/** The result that a run's pod reported at its end (protocol/checkpoint/pod-termination-message.ts). */
-export interface RunResult {
-  readonly written?:
-    | undefined
-    | {
-        readonly chainId: string;
-        readonly height: number;
-        readonly epoch: number;
-        readonly stateRoot: string;
-        readonly manifest: string;
-        readonly manifestDigest: string;
-        readonly chunks: number;
-        readonly bytes: number;
-        readonly completedAt: number;
-      };
-  readonly verification?:
-    | undefined
-    | { readonly verifiedAt: number; readonly replayedTo: number; readonly stateRoot: string };
-  /** Set when the audit trails were stored, which comes after the verification. */
-  readonly archived?: undefined | { readonly trails: number };
-  readonly failure?: undefined | { readonly reason: string; readonly message: string };
-}
+/** The result that a run's pod reported at its end. The audit trails are stored after the verification. */
+export type RunResult = Readonly<RunOutcome>;
 
 /** A pod that works on a checkpoint. */
 export interface ObservedRun {

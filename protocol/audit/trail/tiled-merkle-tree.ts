@@ -57,3 +57,14 @@ function tileName(index: number, width: number): string {
 export const tilePath = (level: number, index: number, width: number = tileWidth) =>
   `tile/${level}/${tileName(index, width)}`;
 export const bundlePath = (index: number, width: number = tileWidth) => `tile/entries/${tileName(index, width)}`;
+
+/** Returns the paths of the partly filled files of a trail with this many entries. */
+export function openPaths(size: number): readonly string[] {
+  const paths: string[] = [];
+  for (let level = 0, width = size; width > 0; level++, width = Math.floor(width / tileWidth)) {
+    const index = Math.floor(width / tileWidth);
+    const open = width % tileWidth;
+    if (open > 0) paths.push(tilePath(level, index, open), ...(level === 0 ? [bundlePath(index, open)] : []));
+  }
+  return paths;
+}

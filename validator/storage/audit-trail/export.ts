@@ -2,7 +2,7 @@
 
 import type { TrailFile } from "../../../protocol/audit/trail/builder.ts";
 import { parseCheckpointSize } from "../../../protocol/audit/trail/signed-checkpoint.ts";
-import { bundlePath, tilePath, tileWidth } from "../../../protocol/audit/trail/tiled-merkle-tree.ts";
+import { openPaths, tilePath, tileWidth } from "../../../protocol/audit/trail/tiled-merkle-tree.ts";
 import type { Disk } from "../disk-interface.ts";
 import { readFile, replaceFile } from "../file-helpers.ts";
 import { fullPaths, listTrails } from "./files.ts";
@@ -71,17 +71,6 @@ export async function* exportEndedTrails(
     const from = trail === known.trail ? known.from : 0;
     yield* exportTrailFiles(disk, folder, { from, kept: 0 }, { bundles, open, checkpoint });
   }
-}
-
-/** Returns the paths of the partly filled files of a trail with this many entries. */
-function openPaths(size: number): readonly string[] {
-  const paths: string[] = [];
-  for (let level = 0, width = size; width > 0; level++, width = Math.floor(width / tileWidth)) {
-    const index = Math.floor(width / tileWidth);
-    const open = width % tileWidth;
-    if (open > 0) paths.push(tilePath(level, index, open), ...(level === 0 ? [bundlePath(index, open)] : []));
-  }
-  return paths;
 }
 
 const archivedFile = (directory: string) => `${directory}/archived`;

@@ -6,13 +6,7 @@ import { uetrAt } from "../../gateway/testing/pacs008-fixtures.ts";
 import { issueCertificate, makeAuthority } from "../../lib/testing/certificates.ts";
 import { SettlementService } from "../../protocol/proto/validator/v1/validator_pb.js";
 import type { ValidatorServices } from "../../validator/driver/service-interfaces.ts";
-import {
-  configFrom,
-  createClients,
-  scriptedHost,
-  scriptedServices,
-  startTestServer,
-} from "../../validator/rpc/testing/servers.ts";
+import { createClients, scriptedServices, startTlsServer } from "../../validator/rpc/testing/servers.ts";
 import { fetchProof } from "./fetch-payment-proof.ts";
 
 const { services } = scriptedServices();
@@ -20,11 +14,8 @@ const { services } = scriptedServices();
 /** Serves a validator's API with mutual TLS, and returns a function that fetches a proof as a certificate's subject. */
 async function serve(changed: Partial<ValidatorServices> = {}) {
   const authority = await makeAuthority("CN=authority");
-  const tls = { cert: "c", key: "k", clientCa: "a", operators: ["CN=operator"] };
-  const server = await startTestServer(scriptedHost({ ...services, ...changed }), {
-    config: configFrom({ rpc: { host: "127.0.0.1", port: 0, tls } }).rpc,
-    tls: { ...(await issueCertificate(authority, "CN=validator")), clientCa: authority.cert },
-  });
+  const own = await issueCertificate(authority, "CN=validator");
+  const server = await startTlsServer({ ...services, ...changed }, own, authority.cert, { operators: ["CN=operator"] });
   onTestFinished(() => server.rpc.close());
   return async (subject: string, from?: string) => {
     const issued = await issueCertificate(authority, subject);

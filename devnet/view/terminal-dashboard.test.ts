@@ -1,8 +1,10 @@
+import { create } from "@bufbuild/protobuf";
 import { expect, test, vi } from "vitest";
 import { status as statusSchema } from "../../operator/api/status.ts";
+import { GetStatusResponseSchema } from "../../protocol/proto/validator/v1/validator_pb.js";
 import type { LiveStats, SwarmStats } from "../live-stats.ts";
 import type { SwarmObserver } from "../live-swarm-state.ts";
-import type { SeatStatus } from "../seat-status.ts";
+import { type SeatStatus, toSeatStatus } from "../seat-status.ts";
 import { createSeatTracker } from "../seat-tracker.ts";
 import type { Seat } from "../seat-type.ts";
 import { formatSummaryLine, printLine, renderDashboard, rolloutLine, showDashboard } from "./terminal-dashboard.ts";
@@ -15,9 +17,7 @@ const seat = (region: string): Seat => ({
   zones: [],
 });
 const status = (part: Partial<SeatStatus>): SeatStatus => ({
-  seat: "",
-  region: "",
-  epoch: 0,
+  ...toSeatStatus(create(GetStatusResponseSchema)),
   view: 12,
   finalizedHeight: 10,
   settledHeight: 9,
@@ -25,19 +25,8 @@ const status = (part: Partial<SeatStatus>): SeatStatus => ({
   stateRoot: "0123456789abcdef",
   role: "validator",
   voting: true,
-  notReady: "",
-  queuedPayments: 0,
   settledPayments: 26,
   degradedRegions: ["us"],
-  peers: [],
-  leader: "",
-  timeouts: 0,
-  settlementP50: 0,
-  settlementP99: 0,
-  blockTime: 0,
-  block: "",
-  blockPayments: 0,
-  blockView: 0,
   ...part,
 });
 const stats: SwarmStats = {

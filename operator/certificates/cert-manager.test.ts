@@ -2,20 +2,16 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { statusError } from "../../devnet/api-server/responses.ts";
 import { issueCertificate, makeAuthority } from "../../lib/testing/certificates.ts";
-import { readQuickstart } from "../api/testing/quickstart.ts";
+import { readQuickstart, storedSwarm } from "../api/testing/quickstart.ts";
 import { systemClock } from "../kube/clock.ts";
-import { keyOf, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
+import { keyOf, textAt } from "../kube/object-types-and-accessors.ts";
 import { createFixture, type Fixture } from "../kube/testing/fixture.ts";
 import { createWriter } from "../kube/writer.ts";
 import { createCertificates } from "./swarm-certificates.ts";
 
 const namespace = "bank";
 const resource = "cert-manager.io/v1/certificates";
-const swarm: StoredObject = {
-  apiVersion: "validatorswarm.io/v1alpha1",
-  kind: "ValidatorSwarm",
-  metadata: { name: "quickstart", namespace, uid: "u", resourceVersion: "1" },
-};
+const swarm = storedSwarm("quickstart", namespace);
 const issuerRef = { name: "bank-ca", kind: "ClusterIssuer", group: "cert-manager.io" } as const;
 const spec = { ...readQuickstart().spec, tls: { issuerRef } };
 

@@ -5,9 +5,9 @@ import { parseAllDocuments } from "yaml";
 import { gatewayProgram } from "../../gateway/runtime/config.ts";
 import { parseConfig } from "../../lib/service/config.ts";
 import { validatorProgram } from "../../validator/config.ts";
-import { readQuickstart } from "../api/testing/quickstart.ts";
+import { readQuickstart, storedSwarm } from "../api/testing/quickstart.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
-import { arrayAt, type KubeObject, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
+import { arrayAt, type KubeObject, textAt } from "../kube/object-types-and-accessors.ts";
 import { type GatewayInput, gatewayObjects } from "../objects/gateway.ts";
 import { readNode } from "../objects/node.ts";
 import { podObject } from "../objects/pod.ts";
@@ -23,11 +23,7 @@ const identities = ["eu-west", "us-east"].map((region) => ({
   generation: 1,
 }));
 const [identity, other] = identities as [(typeof identities)[0], (typeof identities)[0]];
-const swarm: StoredObject = {
-  apiVersion: "validatorswarm.io/v1alpha1",
-  kind: "ValidatorSwarm",
-  metadata: { name: "quickstart", namespace: "bank", uid: "u", resourceVersion: "1" },
-};
+const swarm = storedSwarm("quickstart", "bank");
 
 const quickstart = readQuickstart().spec;
 const spec: ValidatorSwarmSpec = { ...quickstart, exposure: { ...quickstart.exposure, port: p2p } };

@@ -1,12 +1,6 @@
 import { afterEach, expect, test } from "vitest";
 import { type Authority, type Issued, issueCertificate, makeAuthority } from "../../../lib/testing/certificates.ts";
-import {
-  configFrom,
-  scriptedHost,
-  scriptedServices,
-  startTestServer,
-  type TestServer,
-} from "../../../validator/rpc/testing/servers.ts";
+import { scriptedServices, startTlsServer, type TestServer } from "../../../validator/rpc/testing/servers.ts";
 import { createReportCollector } from "./report-collector.ts";
 
 const open: { close: () => Promise<void> }[] = [];
@@ -18,12 +12,8 @@ const dns = "quickstart-eu-west-0-g1.quickstart-peers.default.svc";
 
 /** Starts a validator's services, for the operator; without a name its certificate is for the loopback address. */
 async function servePod(authority: Authority, name?: string): Promise<TestServer> {
-  const { cert, key } = await issueCertificate(authority, "CN=pod", name);
-  const tls = { cert: "c", key: "k", clientCa: "a", operators: ["CN=operator"] };
-  const server = await startTestServer(scriptedHost(scriptedServices().services), {
-    config: configFrom({ rpc: { host: "127.0.0.1", port: 0, tls } }).rpc,
-    tls: { cert, key, clientCa: authority.cert },
-  });
+  const own = await issueCertificate(authority, "CN=pod", name);
+  const server = await startTlsServer(scriptedServices().services, own, authority.cert, { operators: ["CN=operator"] });
   open.push({ close: () => server.rpc.close() });
   return server;
 }

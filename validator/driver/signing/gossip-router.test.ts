@@ -2,8 +2,8 @@
 import { setImmediate } from "node:timers/promises";
 import { expect, test } from "vitest";
 import { createCooperativeScheduler } from "../../../lib/async/cooperative-scheduler.ts";
-import { sealBlock } from "../../../protocol/codec/block.ts";
 import { encodeGossip, type Gossip } from "../../../protocol/codec/gossip.ts";
+import { blockWith } from "../../../protocol/codec/testing/builders.ts";
 import { electLeader } from "../../../protocol/consensus/leader-election.ts";
 import { roundOf } from "../../../protocol/consensus/state.ts";
 import { startEpoch, step } from "../../../protocol/consensus/state-machine-step.ts";
@@ -50,13 +50,9 @@ function createReceiver(runCooperatively = createCooperativeScheduler(clock)) {
 
 /** A proposal that no honest leader makes. `number` distinguishes several of one view. */
 function proposal(proposer: SeatIndex, at: number, number: number): Uint8Array {
-  const { chainId, epoch, anchor } = config;
-  const place = { chainId, epoch, view: view(at), height: height(number), parentView: view(0), parent: anchor.hash };
-  const block = sealBlock(
-    { ...place, time: 1, proposer, closing: false, rootHeight: anchor.rootHeight, root: anchor.root },
-    { batches: [], governance: [{ bytes: Uint8Array.of(1), closesEpoch: false }], coverage: [] },
-    undefined,
-  );
+  const { chainId, anchor } = config;
+  const header = { chainId, view: view(at), height: height(number), parent: anchor.hash, proposer, root: anchor.root };
+  const block = blockWith(header, { governance: [{ bytes: Uint8Array.of(1), closesEpoch: false }] });
   const signed = signProposal(set.peer(proposer), config, { block, finalization: undefined });
   return encodeGossip({ kind: "proposal", proposal: signed });
 }

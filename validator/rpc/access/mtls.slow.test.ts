@@ -23,15 +23,13 @@ import {
 } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import { allInstitutions } from "../services/settlement.ts";
 import {
-  configFrom,
   createClients,
   paymentBundle,
   paymentMessage,
   type Script,
-  scriptedHost,
   scriptedServices,
   settledBlock,
-  startTestServer,
+  startTlsServer,
   type TestServer,
 } from "../testing/servers.ts";
 
@@ -50,18 +48,11 @@ beforeAll(async () => {
   const issued = await Promise.all(subjects.map((name) => issueCertificate(authority, name)));
   [bankA, bankB, operator, gateway] = issued as [Issued, Issued, Issued, Issued];
   script = scriptedServices();
-  const tls = {
-    cert: "c",
-    key: "k",
-    clientCa: "a",
+  server = await startTlsServer(script.services, own, authority.cert, {
     operators: ["CN=operator"],
     gateways: ["CN=swarm,O=bank"],
     backups: ["CN=backup"],
     archivers: ["CN=archive,O=bank"],
-  };
-  server = await startTestServer(scriptedHost(script.services), {
-    config: configFrom({ rpc: { host: "127.0.0.1", port: 0, tls } }).rpc,
-    tls: { cert: own.cert, key: own.key, clientCa: authority.cert },
   });
 });
 afterAll(() => server.rpc.close());

@@ -15,15 +15,7 @@ import {
 import { readerEntry, type Site } from "../../../protocol/ledger/sites/site.ts";
 import { AdminService, SettlementService } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import { allInstitutions } from "../services/settlement.ts";
-import {
-  configFrom,
-  createClients,
-  paymentBundle,
-  paymentMessage,
-  scriptedHost,
-  scriptedServices,
-  startTestServer,
-} from "../testing/servers.ts";
+import { createClients, paymentBundle, paymentMessage, scriptedServices, startTlsServer } from "../testing/servers.ts";
 
 // All have the same subject, as operators' authorities do.
 const [own, payer, third] = await Promise.all([makeAuthority(), makeAuthority(), makeAuthority()]);
@@ -46,11 +38,9 @@ async function serve(clientCa = own.cert) {
   const { services } = scriptedServices();
   const sites = vi.spyOn(services, "sites").mockReturnValue(founders);
   const roles = ["operators", "gateways", "backups", "archivers", "readers"].map((role) => [role, ["CN=operator"]]);
-  const tls = { cert: "c", key: "k", clientCa: "a", ...Object.fromEntries(roles) };
-  const server = await startTestServer(scriptedHost(services), {
-    config: configFrom({ rpc: { host: "127.0.0.1", port: 0, tls, limits: { connections: 16, watchers: 8 } } }).rpc,
-    tls: { ...(await issueCertificate(own, "CN=validator")), clientCa },
-  });
+  const issued = await issueCertificate(own, "CN=validator");
+  const limits = { connections: 16, watchers: 8 };
+  const server = await startTlsServer(services, issued, clientCa, Object.fromEntries(roles), limits);
   onTestFinished(server.rpc.close);
   function presenting(issued: Partial<Issued>) {
     const { settlement, admin } = createClients(server.url, { ca: own.cert, ...issued });

@@ -4,6 +4,7 @@ import { createConnectTransport, createGrpcTransport } from "@connectrpc/connect
 import { clientsOver } from "../../../client/connect.ts";
 import { parseConfig } from "../../../lib/service/config.ts";
 import { createLogger } from "../../../lib/service/log.ts";
+import type { Issued } from "../../../lib/testing/certificates.ts";
 import { concat } from "../../../protocol/codec/binary-reader-writer.ts";
 import { buildBundle, writeEntry } from "../../../protocol/codec/payment-bundle.ts";
 import {
@@ -380,6 +381,13 @@ export async function startTestServer(
     release: "1.2.3",
   });
   return { rpc, metrics, lines, url: `${options.tls ? "https" : "http"}://127.0.0.1:${rpc.port}` };
+}
+
+/** Starts the real server with mutual TLS. `roles`: subjects by role, as in `rpc.tls` of the configuration. */
+export function startTlsServer(services: ValidatorServices, own: Issued, clientCa: string, roles: object, limits = {}) {
+  const tls = { cert: "c", key: "k", clientCa: "a", ...roles };
+  const { rpc } = configFrom({ rpc: { host: "127.0.0.1", port: 0, tls, limits } });
+  return startTestServer(scriptedHost(services), { config: rpc, tls: { ...own, clientCa } });
 }
 
 /** Returns clients of both services over one connection. */

@@ -4,15 +4,8 @@ import { checkPayments } from "./exactly-once-settlement.ts";
 import { checkLiveness } from "./liveness.ts";
 import { checkConservation } from "./money-conservation.ts";
 import { checkAccusations } from "./no-false-accusations.ts";
-import { type Event, first, history, named } from "./testing/histories.ts";
+import { type Event, first, history, named, settled } from "./testing/histories.ts";
 
-const settled = (height: number, hash: string, codes: readonly number[] = [0], node = 0): Event => ({
-  kind: "settled",
-  node,
-  height,
-  receipts: "",
-  messages: [{ hash, codes }],
-});
 const acknowledged: Event = { kind: "acknowledged", node: 1, message: "paid" };
 const balances = (height: number, ...accounts: readonly bigint[]): Event => ({
   kind: "balances",

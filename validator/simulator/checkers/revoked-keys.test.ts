@@ -3,7 +3,7 @@ import type { Block, GovernanceTransaction } from "../../../protocol/consensus/t
 import { decisionOf } from "../../../protocol/ledger/testing/chain.ts";
 import { newOperator } from "../../driver/testing/named-keys.ts";
 import { checkRevokedKeys } from "./revoked-keys.ts";
-import { type Event, first, history, second } from "./testing/histories.ts";
+import { type Event, first, history, second, settled } from "./testing/histories.ts";
 
 const { chainId } = first.header;
 const carrying = (block: Block, transaction: GovernanceTransaction) =>
@@ -13,13 +13,7 @@ const blocks = new Map([
   carrying(second, newOperator(chainId, 0, 0)),
 ]);
 const final = ({ hash, header }: Block): Event => ({ kind: "final", node: 0, height: header.height, block: hash });
-const paid = (height: number): Event => ({
-  kind: "settled",
-  node: 0,
-  height,
-  receipts: "",
-  messages: [{ hash: "paid", codes: [0] }],
-});
+const paid = (height: number) => settled(height, "paid");
 const check = (...events: Event[]) =>
   checkRevokedKeys(history(events, { blocks }))
     .map(({ detail }) => detail)

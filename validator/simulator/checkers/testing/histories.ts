@@ -88,3 +88,12 @@ export function goodMember(node: number): readonly Event[] {
     sends(node, "finalize", 2, second.hash),
   ];
 }
+
+/** A settled block with one message. */
+export const settled = (height: number, hash: string, codes: readonly number[] = [0], node = 0): Event => ({
+  kind: "settled",
+  node,
+  height,
+  receipts: "",
+  messages: [{ hash, codes }],
+});

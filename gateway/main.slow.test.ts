@@ -32,14 +32,6 @@ async function startGateway({ validators }: SteppedSwarm, port: number) {
   return gateway;
 }
 
-test("it becomes ready, and SIGTERM ends it with code 0", async () => {
-  const swarm = await SteppedSwarm.start();
-  const gateway = await startGateway(swarm, 0);
-  expect(await gateway.kill()).toBe(0);
-  expect(JSON.stringify(gateway.lines)).not.toContain(seed.slice(0, 12));
-  await swarm.close();
-});
-
 test("on shutdown it first reports the outcomes of accepted payments, because it may not restart", async () => {
   const swarm = await SteppedSwarm.start();
   const port = await findFreePort();
@@ -69,5 +61,6 @@ test("it starts again by itself, on the same port, when the chain was restored",
   await gateway.logged("directory agreed", 1);
   expect((await fetchChecked(`http://127.0.0.1:${port}/readyz`)).status).toBe(200);
   expect(await gateway.kill()).toBe(0);
+  expect(JSON.stringify(gateway.lines)).not.toContain(seed.slice(0, 12));
   await swarm.close();
 });

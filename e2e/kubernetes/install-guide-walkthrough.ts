@@ -4,12 +4,13 @@
  */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { bodyOf } from "../../operator/contract/api-server-fixture.ts";
 import { configMaps, validatorSwarms } from "../../operator/kube/kinds.ts";
 import { isRecord, pathOf } from "../../operator/kube/object-types-and-accessors.ts";
 import packageJson from "../../package.json" with { type: "json" };
 import { runDocCommands, type Terminal } from "../../testkit/docs/command-runner.ts";
 import { archiveFolder } from "../../tools/release/folder-archive.ts";
-import { bodyOf, pollUntil, type Suite } from "./api/api-clients-fixture.ts";
+import { pollUntil, type Suite } from "./api/api-clients-fixture.ts";
 import { createArgoHealthCheck } from "./argo-cd-health-checks.ts";
 import { terminalOf } from "./on-call-shell-fixture.ts";
 

@@ -5,12 +5,13 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { connect } from "node:tls";
+import { bodyOf } from "../../operator/contract/api-server-fixture.ts";
 import { pods } from "../../operator/kube/kinds.ts";
 import { arrayAt, pathOf, readObject } from "../../operator/kube/object-types-and-accessors.ts";
 import { gatewayName } from "../../operator/objects/names.ts";
 import { portAddress } from "../../operator/objects/pod.ts";
 import { runDocCommands } from "../../testkit/docs/command-runner.ts";
-import { bodyOf, pollUntil } from "./api/api-clients-fixture.ts";
+import { pollUntil } from "./api/api-clients-fixture.ts";
 import { gatewayAddresses } from "./install.ts";
 import { terminalOf } from "./on-call-shell-fixture.ts";
 import { startPayments } from "./payment-load.ts";

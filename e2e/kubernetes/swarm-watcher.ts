@@ -2,6 +2,7 @@
 
 import { connectValidator } from "../../client/connect.ts";
 import type { ValidatorSwarmStatus } from "../../operator/api/validator-swarm.ts";
+import { bodyOf } from "../../operator/contract/api-server-fixture.ts";
 import { systemClock } from "../../operator/kube/clock.ts";
 import { pods, secrets, validatorSwarms } from "../../operator/kube/kinds.ts";
 import { startListWatch } from "../../operator/kube/list-watch.ts";
@@ -17,7 +18,7 @@ import { portAddress } from "../../operator/objects/pod.ts";
 import { isSteady } from "../../testkit/swarm/status.ts";
 import { subscribeTo, waitForCondition } from "../../testkit/wait.ts";
 import { allInstitutions } from "../../validator/rpc/services/settlement.ts";
-import { bodyOf, type Suite } from "./api/api-clients-fixture.ts";
+import type { Suite } from "./api/api-clients-fixture.ts";
 import { namespace, swarm } from "./production-manifest-fixture.ts";
 
 export interface SwarmWatcher {

@@ -107,6 +107,10 @@ function testGarbageCollection(session: () => Session): void {
     const late = uniqueName("owned");
     await create(secrets, late, { metadata: { ownerReferences: [referenceTo(owner)] } });
     await until(secrets, late, isGone);
+    // Another object of the same name is not the owner.
+    await create(configMaps, name, {});
+    await create(secrets, late, { metadata: { ownerReferences: [referenceTo(owner)] } });
+    await until(secrets, late, isGone);
   });
 }
 

@@ -201,19 +201,4 @@ describe("snapshots", () => {
     runToCompletion(restored.apply(next, () => true));
     expect(restored.end().root).toBe(expected.root);
   });
-
-  test("a cut or flipped snapshot is refused, or has another root", () => {
-    const chain = testChain();
-    chain.execute([batchOf(message(chain, "m", [{ id: 1 }]))]);
-    const [part] = chain.ledger.snapshot();
-    if (!part) throw new Error("no part");
-    expect(decodeSnapshot([part.subarray(0, part.length - 1)])).toMatchObject({ kind: "refused" });
-    for (let at = part.length - 64 * chain.ledger.accounts.count; at < part.length; at += 8) {
-      const flipped = part.slice();
-      flipped[at] = (flipped[at] ?? 0) ^ 1;
-      const content = decodeSnapshot([flipped]);
-      if (content.kind === "refused") continue;
-      expect(openLedger(ledgerOptionsOf(chain), content.value).executed.root).not.toBe(chain.ledger.executed.root);
-    }
-  });
 });

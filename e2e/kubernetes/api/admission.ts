@@ -4,10 +4,11 @@ import { globSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
 import { invalidSpecs, withEdits } from "../../../operator/api/testing/invalid-specs.ts";
+import { bodyOf } from "../../../operator/contract/api-server-fixture.ts";
 import { validatorSwarms } from "../../../operator/kube/kinds.ts";
 import { arrayAt, isRecord, numberAt, pathOf, textAt } from "../../../operator/kube/object-types-and-accessors.ts";
 import { scenario } from "../../../testkit/scenario.ts";
-import { bodyOf, namespace, type Suite } from "./api-clients-fixture.ts";
+import { namespace, type Suite } from "./api-clients-fixture.ts";
 
 const root = join(import.meta.dirname, "../../..");
 const definitions = ["validatorswarms", "swarmcheckpoints"];

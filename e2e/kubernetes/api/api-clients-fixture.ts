@@ -77,13 +77,6 @@ export function createSuite<P extends ApiServerAccess>(plane: P): Suite<P> {
   };
 }
 
-/** Returns the body of a successful response; throws otherwise. */
-export function bodyOf(answer: ApiResponse): Readonly<Record<string, unknown>> {
-  if (answer.kind === "failed")
-    throw new Error(`${answer.failure.kind} ${answer.failure.status}: ${answer.failure.message}`);
-  return answer.body;
-}
-
 /**
  * Resolves when the condition holds; throws after `timeoutMs` of scaled time. Polls, because events in another process
  * cannot be awaited.

@@ -7,6 +7,7 @@ import { dirname, join } from "node:path";
 import { beforeAll, expect } from "vitest";
 import { createApiServer } from "../../../devnet/api-server/api-server.ts";
 import { runProcess } from "../../../lib/testing/run-process.ts";
+import { bodyOf } from "../../../operator/contract/api-server-fixture.ts";
 import type { ApiClient } from "../../../operator/kube/api-client.ts";
 import { systemClock } from "../../../operator/kube/clock.ts";
 import { events, pods } from "../../../operator/kube/kinds.ts";
@@ -14,7 +15,7 @@ import { type JsonRecord, type Kind, pathOf } from "../../../operator/kube/objec
 import { runDocCommands } from "../../../testkit/docs/command-runner.ts";
 import { install } from "../../../testkit/programs.ts";
 import { scenario, useCleanup } from "../../../testkit/scenario.ts";
-import { bodyOf, type Suite } from "./api-clients-fixture.ts";
+import type { Suite } from "./api-clients-fixture.ts";
 
 const pod = "quickstart-eu-west-0-g1";
 const running = {

@@ -10,13 +10,14 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { beforeAll } from "vitest";
 import { startStopwatch } from "../../../lib/testing/cpu-speed-clock.ts";
+import { bodyOf } from "../../../operator/contract/api-server-fixture.ts";
 import { systemClock } from "../../../operator/kube/clock.ts";
 import { configMaps } from "../../../operator/kube/kinds.ts";
 import { startListWatch } from "../../../operator/kube/list-watch.ts";
 import { textAt } from "../../../operator/kube/object-types-and-accessors.ts";
 import type { ControlPlane } from "../../../testkit/control-plane/control-plane.ts";
 import { scenario, useCleanup } from "../../../testkit/scenario.ts";
-import { bodyOf, pollUntil, type Suite } from "./api-clients-fixture.ts";
+import { pollUntil, type Suite } from "./api-clients-fixture.ts";
 import { electionConfig } from "./election-config.ts";
 
 const takeoverMs = 30_000;

@@ -1,6 +1,7 @@
 /** List and watch against a server that compacts its history, is killed and comes back with empty caches. */
 import assert from "node:assert/strict";
 import { beforeAll } from "vitest";
+import { bodyOf } from "../../../operator/contract/api-server-fixture.ts";
 import type { ApiClient } from "../../../operator/kube/api-client.ts";
 import { systemClock } from "../../../operator/kube/clock.ts";
 import type { Change } from "../../../operator/kube/informer-cache.ts";
@@ -14,7 +15,7 @@ import {
 import { arrayAt, isRecord, pathOf, textAt } from "../../../operator/kube/object-types-and-accessors.ts";
 import type { ControlPlane } from "../../../testkit/control-plane/control-plane.ts";
 import { scenario } from "../../../testkit/scenario.ts";
-import { bodyOf, namespace, pollUntil, type Suite } from "./api-clients-fixture.ts";
+import { namespace, pollUntil, type Suite } from "./api-clients-fixture.ts";
 
 /** Excludes the namespace's other config maps, such as the cluster's certificate. */
 const label = "validatorswarm.io/e2e";

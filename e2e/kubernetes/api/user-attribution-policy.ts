@@ -5,6 +5,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { bodyOf } from "../../../operator/contract/api-server-fixture.ts";
 import { swarmCheckpoints, validatorSwarms } from "../../../operator/kube/kinds.ts";
 import {
   apiVersionOf,
@@ -20,7 +21,7 @@ import { isPolicyInForce } from "../../../operator/reconcile/record-user-command
 import type { ControlPlane } from "../../../testkit/control-plane/control-plane.ts";
 import { scenario } from "../../../testkit/scenario.ts";
 import { readManifest } from "../../../testkit/swarm/manifests.ts";
-import { bodyOf, pollUntil, type Suite } from "./api-clients-fixture.ts";
+import { pollUntil, type Suite } from "./api-clients-fixture.ts";
 
 const namespace = "orders";
 

@@ -1,11 +1,11 @@
 /**
- * The server's guarantees that the operator's writes depend on: field ownership, preconditions, garbage collection,
- * Events.
+ * The server's guarantees that the operator's writes depend on: field ownership, preconditions, Events.
  */
 
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { expect } from "vitest";
+import { bodyOf } from "../../../operator/contract/api-server-fixture.ts";
 import { systemClock } from "../../../operator/kube/clock.ts";
 import { createEventRecorder } from "../../../operator/kube/event-recorder.ts";
 import { configMaps, events } from "../../../operator/kube/kinds.ts";
@@ -18,16 +18,14 @@ import {
   type StoredObject,
   textAt,
 } from "../../../operator/kube/object-types-and-accessors.ts";
-import { controllerReference } from "../../../operator/kube/owner-reference.ts";
 import { createWriter } from "../../../operator/kube/writer.ts";
 import { scenario } from "../../../testkit/scenario.ts";
-import { bodyOf, namespace, pollUntil, type Suite } from "./api-clients-fixture.ts";
+import { namespace, type Suite } from "./api-clients-fixture.ts";
 
 const signal = new AbortController().signal;
 
 export function defineWriteScenarios(suite: Suite): void {
   scenario("server-side apply: conflicts by field and manager, preconditions", () => testFieldOwnership(suite));
-  scenario("the garbage collector removes the dependents of a deleted owner", () => testGarbageCollection(suite));
   scenario("Events: once, then a series", () => testEventSeries(suite));
 }
 
@@ -77,24 +75,6 @@ async function testFieldOwnership(suite: Suite): Promise<string> {
   return "field conflict names .data.a and its manager; uid, resourceVersion, exists and unknown fields as classified";
 }
 
-async function testGarbageCollection(suite: Suite): Promise<string> {
-  const owner = await createConfigMap(suite, buildConfigMap("owner", {}));
-  const reference = controllerReference(owner);
-  for (let i = 0; i < 5; i++)
-    await createConfigMap(suite, buildConfigMap(`owned-${i}`, {}, { ownerReferences: [reference] }));
-  const wrongUidReference = { ...reference, uid: "00000000-0000-4000-8000-000000000000" };
-  await createConfigMap(suite, buildConfigMap("orphan", {}, { ownerReferences: [wrongUidReference] }));
-  const orphanMs = await pollUntil("the object with a dangling owner reference is deleted", 60_000, () =>
-    isAbsent(suite, "orphan"),
-  );
-  bodyOf(await suite.send("DELETE", pathOf(configMaps, namespace, "owner")));
-  const ms = await pollUntil("everything owned is gone", 60_000, async () => {
-    const left = await Promise.all([0, 1, 2, 3, 4].map((i) => isAbsent(suite, `owned-${i}`)));
-    return left.every(Boolean);
-  });
-  return `5 dependants gone after ${ms} ms, one of a wrong uid after ${orphanMs} ms`;
-}
-
 async function testEventSeries(suite: Suite): Promise<string> {
   const object = await createConfigMap(suite, buildConfigMap("talked-about", {}));
   const recorder = createEventRecorder({
@@ -124,9 +104,4 @@ async function createConfigMap(suite: Suite, object: ReturnType<typeof buildConf
   const stored = readObject(configMaps, bodyOf(await suite.create(configMaps, object)));
   if (!stored) throw new Error(`${textAt(object.metadata, "name")} was not stored`);
   return stored;
-}
-
-async function isAbsent(suite: Suite, name: string): Promise<boolean> {
-  const answer = await suite.send("GET", pathOf(configMaps, namespace, name));
-  return answer.kind === "failed" && answer.failure.status === 404;
 }

@@ -10,6 +10,7 @@ import { join } from "node:path";
 import { beforeAll, expect } from "vitest";
 import { parse, parseAllDocuments, stringify } from "yaml";
 import { runProcess } from "../../../lib/testing/run-process.ts";
+import { bodyOf } from "../../../operator/contract/api-server-fixture.ts";
 import { pods } from "../../../operator/kube/kinds.ts";
 import {
   arrayAt,
@@ -23,7 +24,7 @@ import packageJson from "../../../package.json" with { type: "json" };
 import { install } from "../../../testkit/programs.ts";
 import { scenario } from "../../../testkit/scenario.ts";
 import { eventually } from "../../../testkit/wait.ts";
-import { bodyOf, pollUntil, type Suite } from "../api/api-clients-fixture.ts";
+import { pollUntil, type Suite } from "../api/api-clients-fixture.ts";
 import { startOperatorProcess, writeAccountKubeconfig } from "../api/operator-process.ts";
 import { testEditorPolicy } from "./editor-policy.ts";
 

@@ -9,6 +9,7 @@ import { developmentAuditorDirectory, swarmDirectory } from "../cli/client/devne
 import { stopSignal } from "../cli/client/stop-signal.ts";
 import { bold, cyan, dim, green, paymentTable, red, table, yellow } from "../cli/client/terminal-formatting.ts";
 import { parseValidatorSwarm, type ValidatorSwarm } from "../operator/api/validator-swarm.ts";
+import { waitForAbort } from "../operator/kube/clock.ts";
 import { gatewayName } from "../operator/objects/names.ts";
 import { startConsole } from "./console/server.ts";
 import { claimClusterDirectory, type EmbeddedCluster, openEmbeddedCluster } from "./embedded-cluster.ts";
@@ -190,7 +191,8 @@ async function runSwarm(
       return reportFailure(`The page cannot listen on port ${port}`, `(${page.code}). Choose others with --port-base.`);
     }
     progress(`the console is at ${cyan(page.url)}`);
-    const code = await Promise.race([serve(cluster, opened, live, options, stopping), whenStopped(stopping)]);
+    const stopped = waitForAbort(stopping).then(() => exit.ok);
+    const code = await Promise.race([serve(cluster, opened, live, options, stopping), stopped]);
     source.close();
     await Promise.all([page.close(), live.close()]);
     if (!options.once || code !== exit.ok || crashes.length === 0) return code;
@@ -225,7 +227,7 @@ async function serve(
   if (stopping.aborted) return exit.ok;
   const stop = showDashboard(opened, live);
   if (plan) await runDemo({ plan, cluster, view: opened.view, live, progress, signal: stopping });
-  await whenStopped(stopping);
+  await waitForAbort(stopping);
   stop();
   return exit.ok;
 }
@@ -290,13 +292,6 @@ function printResult({ file, institution, messageId, payments, status, repeated,
     console.log("           An earlier start sent this file: these are its results, and no money moves again.");
   for (const { code, message } of status.reasons) console.log(`           ${red(`${code} ${message}`)}`);
   for (const line of paymentTable(payments, status, finalityMs)) console.log(`  ${line}`);
-}
-
-function whenStopped(signal: AbortSignal): Promise<number> {
-  const { promise, resolve } = Promise.withResolvers<number>();
-  if (signal.aborted) resolve(exit.ok);
-  else signal.addEventListener("abort", () => resolve(exit.ok), { once: true });
-  return promise;
 }
 
 function reportFailure(summary: string, details: string): number {

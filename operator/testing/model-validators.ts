@@ -8,6 +8,7 @@ import { blsSigner } from "../../protocol/crypto/bls.ts";
 import type { ObjectKey } from "../kube/object-types-and-accessors.ts";
 import type { CallResult, OperatorKey, Validators, ValidatorTarget } from "../observe/validator-client-interface.ts";
 import type { PublicKeys, Transaction } from "../plan/governance-transaction-types.ts";
+import { setAfter } from "../plan/model-checker/apply-actions-to-model.ts";
 import type { Report, SetMember, ValidatorSet } from "../plan/observed-state-types.ts";
 
 export interface ModelValidators extends Validators {
@@ -137,7 +138,7 @@ function grantAll(genesis: string): ModelChain {
   return {
     set: () => set,
     execute(transaction) {
-      set = applyTransaction(set, transaction);
+      set = setAfter(set, transaction.body);
       return { kind: "done" };
     },
   };
@@ -162,42 +163,4 @@ function genesisSet({ members, parameters, requiredRegions = {}, protocolVersion
     degradedRegions: [],
     protocol: { version: protocolVersion },
   };
-}
-
-function applyTransaction(set: ValidatorSet, { body }: Transaction): ValidatorSet {
-  const next = { ...set, epoch: set.epoch + 1 };
-  switch (body.kind) {
-    case "set-members":
-      return {
-        ...next,
-        requiredRegions: body.requiredRegions,
-        learners: set.learners.filter(({ peerKey }) => body.members.every(({ keys }) => keys.peerKey !== peerKey)),
-        members: body.members.map(({ id, power, region, zones, keys }) => {
-          return { id, power, region, zones, ...keys, managed: true };
-        }),
-      };
-    case "rotate-seat":
-      return {
-        ...next,
-        learners: [
-          ...set.learners.filter(({ peerKey }) => peerKey !== body.keys.peerKey),
-          ...set.members.flatMap(({ id, peerKey }) =>
-            id === body.seat && body.keepAs !== undefined ? [{ id: body.keepAs, peerKey }] : [],
-          ),
-        ],
-        members: set.members.map((member) =>
-          member.id === body.seat ? { ...member, blsKey: body.keys.blsKey, peerKey: body.keys.peerKey } : member,
-        ),
-      };
-    case "change-learners": {
-      const stay = set.learners.filter(({ id }) => !body.dismiss.includes(id));
-      return { ...next, learners: [...stay, ...body.admit.map(({ learner: id, peerKey }) => ({ id, peerKey }))] };
-    }
-    case "set-site-profile":
-      return next;
-    case "set-parameters":
-      return { ...next, parameters: { ...set.parameters, ...body.parameters } };
-    case "activate-protocol":
-      return { ...next, protocol: { version: body.version } };
-  }
 }

@@ -9,6 +9,7 @@ import { onTestFinished } from "vitest";
 import { listenLocally } from "../../lib/testing/free-port.ts";
 import { temporaryFolder } from "../../lib/testing/temporary-folder.ts";
 import { utcDayOf } from "../../lib/utc-day.ts";
+import { waitForAbort } from "../../operator/kube/clock.ts";
 import { signChallenge } from "../../protocol/crypto/peer-key-challenge.ts";
 import { encodeGenesis } from "../../protocol/ledger/genesis.ts";
 import {
@@ -78,9 +79,6 @@ export function honestBehaviour({ swarm, answer }: SimulatedChain, node: number)
     getChainReport: ({ trustedEpoch, transactions }) => answer(node, Number(trustedEpoch), transactions),
   };
 }
-
-export const waitForAbort = (signal: AbortSignal): Promise<void> =>
-  new Promise((resolve) => (signal.aborted ? resolve() : signal.addEventListener("abort", () => resolve())));
 
 export interface Served {
   readonly url: string;

@@ -9,9 +9,8 @@ import {
   type SimulatedChain,
   serveBehaviour,
   startSimulatedChain,
-  waitForAbort,
 } from "../../../testkit/virtual-time/validators.ts";
-import { systemClock } from "../../kube/clock.ts";
+import { systemClock, waitForAbort } from "../../kube/clock.ts";
 import type { Report } from "../../plan/observed-state-types.ts";
 import { createReportCollector } from "./report-collector.ts";
 

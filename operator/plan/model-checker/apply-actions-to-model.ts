@@ -2,7 +2,7 @@
  * Performs the planner's actions on the model with the API's preconditions, and detects acts that must never happen.
  */
 import type { Action } from "../actions.ts";
-import type { MemberChange } from "../governance-transaction-types.ts";
+import type { MemberChange, TransactionBody } from "../governance-transaction-types.ts";
 import type { SetMember, ValidatorSet } from "../observed-state-types.ts";
 import { budgetVersion } from "./disruption-budgets.ts";
 import { editRegionOf, keysFor, type ModelChain, type ModelSpec, now, type World } from "./world.ts";
@@ -224,9 +224,10 @@ export function keysAfter(chain: ModelChain, next: ValidatorSet): Pick<ModelChai
 /** The set that the oldest transaction makes; undefined when the transaction is not of this epoch. */
 export function execute(chain: ModelChain): ValidatorSet | undefined {
   const [transaction] = chain.mempool;
-  const { current } = chain;
-  if (transaction?.epoch !== current.epoch) return undefined;
-  const { body } = transaction;
+  return transaction?.epoch === chain.current.epoch ? setAfter(chain.current, transaction.body) : undefined;
+}
+
+export function setAfter(current: ValidatorSet, body: TransactionBody): ValidatorSet {
   const next = { ...current, epoch: current.epoch + 1 };
   switch (body.kind) {
     case "set-members": {

@@ -24,6 +24,13 @@ async function settle(store: Store, at: number): Promise<void> {
   await finalize(store, at, [digestAt(at)], [digestOf(`message ${at}`)]);
 }
 
+async function settleAndPrune(store: Store, blocks: number): Promise<void> {
+  for (let at = 1; at <= blocks; at++) {
+    await settle(store, at);
+    if (at % 10 === 0) await prune(store, at);
+  }
+}
+
 /** Checks every stored part of the block. Returns its height, or undefined if any part is missing. */
 async function readBlock(store: Store, at: number) {
   const final = await store.finalBlock(height(at));
@@ -122,10 +129,7 @@ test("a disk that fills costs the oldest blocks, never a commit", async () => {
   const random = bytesFrom(createRandom(8));
   const sizes = { segmentBytes: 4096, minFreeBytes: 20_000, historyBytes: 80_000 };
   const store = unwrapStore(await openStore(disk, "/v", { ...sizes, batchGrace: 2, random }));
-  for (let at = 1; at <= 200; at++) {
-    await settle(store, at);
-    if (at % 10 === 0) await prune(store, at);
-  }
+  await settleAndPrune(store, 200);
   expect(store.history.missingBelow(store.lowestHeight)).toBeGreaterThan(50);
   expect(await readBlock(store, 200)).toBe(200);
 });
@@ -136,10 +140,7 @@ test("without a bound of its own the history takes no more than it leaves, whate
   const store = unwrapStore(await openStore(disk, "/v", { ...small, random: bytesFrom(createRandom(11)) }));
   const other = await disk.open("/other", { create: true });
   await other.append([new Uint8Array(30_000)]);
-  for (let at = 1; at <= 200; at++) {
-    await settle(store, at);
-    if (at % 10 === 0) await prune(store, at);
-  }
+  await settleAndPrune(store, 200);
   expect(store.history.bytes).toBeGreaterThan(10_000);
   expect(store.history.bytes).toBeLessThan(36_000);
   expect(await readBlock(store, 190)).toBe(190);
@@ -196,10 +197,7 @@ test("leaves outlive their blocks up to an eighth of the bound, and yield when t
 async function openArchived(disk: SimDisk, historyBytes: number, blocks = 0): Promise<Store> {
   const options = { ...small, random: bytesFrom(createRandom(blocks)), historyBytes, isArchived: true };
   const store = unwrapStore(await openStore(disk, "/v", options));
-  for (let at = 1; at <= blocks; at++) {
-    await settle(store, at);
-    if (at % 10 === 0) await prune(store, at);
-  }
+  await settleAndPrune(store, blocks);
   return store;
 }
 

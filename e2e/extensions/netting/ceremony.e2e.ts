@@ -4,18 +4,21 @@ import { cpSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { expect, test } from "vitest";
+import { createHome } from "../../../cli/testing/run-cli-process.ts";
 import { openProver } from "../../../netting/prover-process.ts";
 import { sampleCycle } from "../../../netting/testing/sample-cycle.ts";
 import { loadProofVerifier, verifyCycleProof } from "../../../protocol/netting/groth16.ts";
-import { useLogDirectory } from "../../../testkit/scenario.ts";
+import { isLong } from "../../../testkit/size.ts";
 import { collectProver } from "../../../tools/image/prover.ts";
 
-const cwd = useLogDirectory("ceremony-");
-const program = join(cwd, "netting-prover");
-const run = async (command: string) => (await promisify(execFile)(program, command.split(" "), { cwd })).stdout;
 const beacon = "ab".repeat(32);
 
-test("two parties create keys that prove a cycle, and neither can drop the other's contribution", async () => {
+// Even the smallest circuit takes minutes to enter the second phase, and again to verify.
+test.runIf(isLong)("two parties create keys that prove a cycle, and neither can drop the other's part", async () => {
+  using home = createHome();
+  const cwd = home.path;
+  const program = join(cwd, "netting-prover");
+  const run = async (command: string) => (await promisify(execFile)(program, command.split(" "), { cwd })).stdout;
   const { file, modules } = await collectProver();
   expect(modules.map(({ name }) => name)).toContain("github.com/consensys/gnark");
   writeFileSync(program, file.contents, { mode: 0o755 });

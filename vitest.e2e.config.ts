@@ -10,7 +10,7 @@ const suiteOf = (file: string) => file.split("/")[1]!;
 export default defineConfig({
   test: {
     projects: Object.entries(Object.groupBy(files, suiteOf)).map(([name, include = []]) => ({
-      test: { name, include },
+      test: { name, include, globalSetup: globSync(`e2e/${name}/global-setup.ts`, { cwd: import.meta.dirname }) },
     })),
     setupFiles: ["./testkit/setup.ts"],
     // Suites measure latency.

@@ -39,6 +39,7 @@ export interface EmbeddedClusterOptions extends Pick<KubeletOptions, "backoff" |
   /** Called with a message for each problem that no object's status shows. */
   readonly onProblem: (message: string) => void;
   readonly onAction?: DevnetOperatorOptions["onAction"];
+  readonly reportClock?: DevnetOperatorOptions["reportClock"];
   /** False when the operator is a process of its own. */
   readonly operated?: boolean;
   /** Everything uses mutual TLS. */
@@ -143,7 +144,11 @@ export async function openEmbeddedCluster(options: EmbeddedClusterOptions): Prom
   const metrics = createMetrics();
   const operatorOptions = { namespace, addresses, direct, secured, metrics, auditorKey, onAction, kubeconfig };
   const operator = operated
-    ? await startDevnetOperator({ ...operatorOptions, api: server.client(operatorName) })
+    ? await startDevnetOperator({
+        ...operatorOptions,
+        reportClock: options.reportClock,
+        api: server.client(operatorName),
+      })
     : undefined;
   operator?.done.catch(fatal.reject);
 

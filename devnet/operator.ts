@@ -5,7 +5,7 @@ import { userInfo } from "node:os";
 import { createCertificates } from "../operator/certificates/swarm-certificates.ts";
 import { type OperatorOptions, startOperator } from "../operator/controller.ts";
 import type { ApiClient } from "../operator/kube/api-client.ts";
-import { systemClock } from "../operator/kube/clock.ts";
+import { type Clock, systemClock } from "../operator/kube/clock.ts";
 import { leases } from "../operator/kube/kinds.ts";
 import type { Metrics } from "../operator/kube/metrics.ts";
 import { pathOf } from "../operator/kube/object-types-and-accessors.ts";
@@ -32,6 +32,8 @@ export interface DevnetOperatorOptions {
   readonly kubeconfig?: string;
   /** Interval between two rounds of chain reports, ms. Default 1,000. */
   readonly roundEveryMs?: number;
+  /** Schedules the calls to validators. Default: the system's. */
+  readonly reportClock?: Clock | undefined;
 }
 
 export interface DevnetOperator {
@@ -65,7 +67,7 @@ export async function startDevnetOperator(options: DevnetOperatorOptions): Promi
     ...(certificates && { credentials: certificates.credentials }),
     ...reporting,
     roundEveryMs,
-    clock,
+    clock: options.reportClock ?? clock,
     random,
     onChange: (swarm) => operator.enqueue(swarm),
   });

@@ -29,6 +29,11 @@ export function anonymousBytes(pid: number): number {
   return parseProcField(readFileSync(`/proc/${pid}/status`, "utf8"), "RssAnon") * 1024;
 }
 
+/** Bytes of memory that the process has resident, including mapped programs. */
+export function residentBytes(pid: number): number {
+  return parseProcField(readFileSync(`/proc/${pid}/status`, "utf8"), "VmRSS") * 1024;
+}
+
 /** The most memory that the process has had resident, including mapped programs, bytes. */
 export function peakResidentBytes(pid: number): number {
   return parseProcField(readFileSync(`/proc/${pid}/status`, "utf8"), "VmHWM") * 1024;

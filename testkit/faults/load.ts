@@ -16,11 +16,11 @@ export interface LoadFigures {
   readonly summary: string;
 }
 
-/** Resolves when some seat has finalized this many more blocks. */
-export async function waitForBlocks({ view: { state } }: Swarm, count: number): Promise<void> {
+/** Resolves when some seat has finalized this many more blocks. `ms`: scaled time. */
+export async function waitForBlocks({ view: { state } }: Swarm, count: number, ms?: number): Promise<void> {
   const height = () => Math.max(...state.seats().map(({ status }) => status?.finalizedHeight ?? 0));
   const wanted = height() + count;
-  await eventually(() => assert(height() >= wanted, `the chain stands at block ${height()}`));
+  await eventually(() => assert(height() >= wanted, `the chain stands at block ${height()}`), ms);
 }
 
 /**

@@ -37,7 +37,7 @@ const reportedFaults = new Set<string>();
 
 const env = {
   CLOCK_SHIFT_FILE: shiftFile,
-  NODE_OPTIONS: `--import ${new URL("shifted-clock-preload.ts", import.meta.url)}`,
+  NODE_OPTIONS: `--import ${new URL("../../../testkit/faults/shifted-clock-preload.ts", import.meta.url)}`,
 };
 const consensus = { idleInterval: sized({ usual: 200, long: 50 }) };
 const shared = useSwarm("quickstart", { ...threeBanks(), consensus }, { ...mixedSigning, env });

@@ -1,18 +1,19 @@
 /**
- * `npm run e2e:age`: the production sample lives through 400 days, with all seats and gateway volumes replaced, and
- * must still answer for its first payment. Stages age the swarm; the checks after them are independent of each other.
+ * The production sample outlives its certificates, its seats and its gateways' volumes, and must still answer for its
+ * first payment. Steps age the swarm; the checks after them are independent of each other.
  */
-import { execFile } from "node:child_process";
+import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
-import { existsSync, globSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
-import { setTimeout as delay } from "node:timers/promises";
-import { promisify } from "node:util";
+import { copyFileSync, globSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { Code } from "@connectrpc/connect";
-import { beforeAll, beforeEach, expect } from "vitest";
-import { fetchProof } from "../../../cli/client/fetch-payment-proof.ts";
+import { beforeAll, expect, onTestFinished } from "vitest";
+import { fetchProof, fetchProofWithArchives } from "../../../cli/client/fetch-payment-proof.ts";
 import { ALL_INSTITUTIONS } from "../../../client/block-follower.ts";
+import { connectValidator } from "../../../client/connect.ts";
+import { saveCredentials } from "../../../devnet/sites/site.ts";
 import { deriveSalts } from "../../../gateway/chain/institution-keys.ts";
-import { startStopwatch } from "../../../lib/testing/cpu-speed-clock.ts";
+import { sleepScaled, startStopwatch } from "../../../lib/testing/cpu-speed-clock.ts";
 import { utcDayOf } from "../../../lib/utc-day.ts";
 import { configMaps, persistentVolumeClaims, secrets } from "../../../operator/kube/kinds.ts";
 import { replaceAnnotation } from "../../../operator/objects/names.ts";
@@ -22,130 +23,149 @@ import { unwrap } from "../../../protocol/codec/testing/unwrap.ts";
 import { dayMs } from "../../../protocol/ledger/executed-keys/duplicate-window.ts";
 import { eraBlocks } from "../../../protocol/ledger/proofs/receipt-history-tree.ts";
 import { decodeProof } from "../../../protocol/ledger/proofs/settlement-proof.ts";
-import { scenario, useCleanup } from "../../../testkit/scenario.ts";
+import { paymentFile } from "../../../testkit/bank/payments.ts";
+import { waitForBlocks } from "../../../testkit/faults/load.ts";
+import { scenario, step, useCleanup, useLogDirectory } from "../../../testkit/scenario.ts";
+import { isLong, sized } from "../../../testkit/size.ts";
+import { frankfurt, newYork, singapore, stockholm } from "../../../testkit/swarm/manifests.ts";
+import { isSteady } from "../../../testkit/swarm/status.ts";
+import type { Swarm } from "../../../testkit/swarm.ts";
 import { buildVerifier, runVerifier } from "../../../testkit/verifier/run.ts";
-import {
-  frankfurt,
-  ibanOf,
-  messageIdOf,
-  moveAnchor,
-  newPayment,
-  newYork,
-  openBanks,
-  type Payment,
-  singapore,
-  stockholm,
-} from "./banks.ts";
+import { eventually } from "../../../testkit/wait.ts";
+import { copyFiledTrails, hasWrapped } from "../trails.ts";
+import { moveClocksTo, realNow } from "./clocks.ts";
 import { searchDisks } from "./disk-search.ts";
-import { eventually, moveClocksTo, pathTo, realNow } from "./environment.ts";
-import { type ProductionSwarm, startProductionSwarm, swarmCommand } from "./production-swarm.ts";
+import { startProduction } from "./production.ts";
 
-const gateways = [0, 1, 2];
+/** The operator's certificates last 90 days. An era takes minutes, so only `--long` closes one. */
+const { blocks, replacementDay, lastDay } = sized({
+  usual: { blocks: 150, replacementDay: 52, lastDay: 100 },
+  long: { blocks: eraBlocks + 100, replacementDay: 200, lastDay: 400 },
+});
 /** Less than an anchor's 14 days, and not whole, so that payments are made at all times of day. */
 const stepDays = 12.9;
-const trails = "store/objects/bank-settlement-checkpoints/production/audit";
+/** Tomorrow at 19:00 UTC: after the day's last checkpoint, and far from midnight. */
+const start = new Date().setUTCHours(43, 0, 0, 0);
+const gateways = [0, 1, 2];
+const checkpoints = "store/objects/bank-settlement-checkpoints/production";
 const trust = "--genesis genesis.json --anchor anchor.json";
-const volumes = pathTo("cluster/production/volumes");
 
-const initial = {
-  passed: [] as string[],
-  payments: [newPayment(frankfurt), newPayment(stockholm), newPayment(singapore)],
-  founders: [] as string[],
-  /** What a gateway said about the first payment on its day. */
-  answers: {} as Record<string, unknown>,
-};
-const progressFile = pathTo("progress.json");
-const progress: typeof initial = existsSync(progressFile) ? JSON.parse(readFileSync(progressFile, "utf8")) : initial;
-const saveProgress = () => writeFileSync(progressFile, JSON.stringify(progress));
-const [first, ...erased] = progress.payments.slice(0, 3) as [Payment, Payment, Payment];
-
+const directory = useLogDirectory("age-");
 const defer = useCleanup();
-let swarm: ProductionSwarm;
-let banks: ReturnType<typeof openBanks>;
+const pathTo = (...parts: string[]) => join(directory, ...parts);
+let swarm: Swarm;
+let run: (line: string) => Promise<string>;
+let today = 0;
+/** Every payment is of 1.00. */
+const paid: { readonly from: string; readonly day: string }[] = [];
+
+type Payment = ReturnType<typeof newPayment>;
+let first: Payment;
+let erased: readonly Payment[];
+/** What a gateway said about the first payment on its day. */
+const answers: Record<string, unknown> = {};
+
 beforeAll(async () => {
-  swarm = await startProductionSwarm(defer);
-  banks = openBanks(swarm, defer);
-  await moveToDay(0);
-  // After a restart, archivers answer later than gateways.
-  if (progress.passed.length > 0) for (const gateway of gateways) await eventually(() => questions.status(gateway));
-  // A resumed run may have been interrupted during a payment.
-  if (progress.passed.length > 0 && Date.now() < progress.payments.at(-1)!.time + 3_600_000)
-    await banks.settle(progress.payments.at(-1)!, 0);
+  ({ swarm, run } = await startProduction(directory, start, defer));
+  copyFileSync(swarm.view.layout.genesis, pathTo("genesis.json"));
 });
 
-let hasFailedStage = false;
-beforeEach(({ skip }) => skip(hasFailedStage));
-
-function stage(name: string, run: () => Promise<unknown>): void {
-  scenario(name, async () => {
-    if (progress.passed.includes(name)) return "passed before";
-    hasFailedStage = true;
-    try {
-      const figures = await run();
-      progress.passed.push(name);
-      hasFailedStage = false;
-      return figures;
-    } finally {
-      saveProgress();
-    }
-  });
+function newPayment(from: string, to: string, currency: string, iban: string) {
+  const { messageId, uetrs, xml } = paymentFile(from, to, { currency });
+  return { from, to, iban, messageId, uetr: uetrs[0]!, xml: xml.replace(/(?<=<IBAN>)\w+/, iban) };
 }
 
-/** Waits until the chain, the gateways and the operator's anchor have reached the day. */
+const ask = (bic: string, gateway: number, path: string) => swarm.bank(bic).at(gateway).get(path);
+const statusOf = ({ from, uetr }: Payment, gateway: number) => ask(from, gateway, `/payments/${uetr}`);
+const firstDelivery = ({ to }: Payment, gateway: number) =>
+  ask(to, gateway, `/institutions/${to}/feed?from=0&wait=30&limit=1`);
+
+async function submit({ from, xml }: Payment, gateway: number): Promise<void> {
+  expect(await swarm.bank(from).at(gateway).post(xml)).toMatchObject({ status: 202 });
+}
+
+async function settle(payment: Payment, gateway: number): Promise<void> {
+  await submit(payment, gateway);
+  await eventually(async () => expect(await statusOf(payment, gateway)).toMatchObject({ status: "ACSC" }));
+  paid.push({ from: payment.from, day: utcDayOf(Date.now()) });
+}
+
+/** Returns a new certificate for the bank's own calls to validators and the archiver. */
+function certificateOf(bic: string) {
+  return swarm.issue(swarm.view.swarm.spec.genesis.institutions.find((each) => each.bic === bic)!.certificateSubject!);
+}
+const validatorUrls = () => swarm.validators().map(({ url }) => url);
+const archiveUrl = () => `https://localhost:${swarm.pod("production-archive-main-0").port("rpc")}`;
+
+async function runAs(bic: string, line: string): Promise<string> {
+  const { cert, key, ca } = saveCredentials(pathTo("tls", bic), await certificateOf(bic));
+  return run(`${line} --cert ${cert} --key ${key} --ca ${ca} --validator ${validatorUrls().join(" ")}`);
+}
+
+async function connectAs(bic: string, urls: readonly string[]) {
+  const tls = await certificateOf(bic);
+  const connections = urls.map((url) => connectValidator(url, { tls: () => tls }));
+  for (const connection of connections) onTestFinished(() => connection[Symbol.dispose]());
+  return connections.map(({ settlement }) => settlement);
+}
+
+/** Does what `swarm proof` does, without starting a process. */
+async function proofOf({ from, uetr }: Payment) {
+  const validators = await connectAs(from, validatorUrls());
+  const proof = await fetchProofWithArchives(validators, uetr, from, await connectAs(from, [archiveUrl()]));
+  assert(proof.kind === "proof", JSON.stringify(proof));
+  return unwrap(decodeProof(proof.bytes));
+}
+
+/** Waits until the chain, the gateways, and the anchors of the operator and of a bank have reached the day. */
 async function moveToDay(day: number): Promise<void> {
-  const time = first.time + Math.round(day * dayMs);
+  today = day;
+  const time = start + Math.round(day * dayMs);
   await moveClocksTo(time);
   for (const gateway of gateways)
     await eventually(async () =>
-      expect(Date.parse((await banks.get(newYork, gateway, "/accounts")).time)).toBeGreaterThan(time),
+      expect(Date.parse((await ask(newYork, gateway, "/accounts")).time)).toBeGreaterThan(time),
     );
-  await eventually(async () => {
+  const operatorFollows = eventually(async () => {
     // Stands in for the periodic reconciles of the skipped days.
-    swarm.skipMinute();
-    await swarm.patch({ metadata: { annotations: { "bank.example/date": new Date().toUTCString() } } });
-    const anchor = JSON.parse(await swarm.read(configMaps, "production-anchor", "anchor.json"));
+    await swarm.patch({ metadata: { annotations: { "bank.example/date": new Date().toISOString() } } });
+    await sleepScaled(250);
+    const anchor = JSON.parse(await swarm.objects.read(configMaps, "production-anchor", "anchor.json"));
     expect(Date.parse(anchor.time)).toBeGreaterThan(time - 60_000);
-    await swarm.expectReady();
+    assert(isSteady(swarm.status()!), JSON.stringify(swarm.status()?.conditions));
   });
+  await Promise.all([operatorFollows, runAs(frankfurt, "swarm anchor update anchor.json")]);
 }
 
-function record(payment: Payment): Payment {
-  progress.payments.push(payment);
-  return payment;
-}
-
-async function liveUntil(lastDay: number): Promise<void> {
-  const today = () => (Date.now() - first.time) / dayMs;
-  for (let gateway = 0; today() < lastDay; gateway++) {
-    const payment = record(newPayment(frankfurt));
-    saveProgress();
-    await Promise.all([banks.settle(payment, gateway), moveAnchor(swarm)]);
-    await moveToDay(Math.min(lastDay, today() + stepDays));
+async function liveUntil(day: number): Promise<void> {
+  for (let jumps = 0; today < day; jumps++) {
+    await settle(newPayment(frankfurt, stockholm, "EUR", first.iban), jumps % gateways.length);
+    await moveToDay(Math.min(day, today + stepDays));
   }
-  await moveAnchor(swarm);
 }
 
 const questions = {
-  status: async (gateway: number) => ({ ...(await banks.statusOf(first, gateway)), time: 0, timeline: [] }),
+  status: async (gateway: number) => ({ ...(await statusOf(first, gateway)), time: 0, timeline: [] }),
   "file's status": async (gateway: number) => ({
-    ...(await banks.get(frankfurt, gateway, `/messages/${messageIdOf(first)}`)),
+    ...(await ask(frankfurt, gateway, `/messages/${first.messageId}`)),
     time: 0,
   }),
   async "pacs.008"(gateway: number) {
-    const entry = await banks.firstDelivery(first, gateway);
-    expect(entry.xml).toContain(ibanOf(first));
-    return { ...entry, xml: entry.xml.replace(ibanOf(first), "") };
+    const entry = await firstDelivery(first, gateway);
+    expect(entry.xml).toContain(first.iban);
+    return entry;
   },
 };
 
 /** Returns, for each payment, the files from which its debtor's IBAN can be read. */
 async function findIbans(payments: readonly Payment[]): Promise<string[][]> {
+  const seeds = await swarm.seeds();
   const keys = payments.map(async (payment) => {
-    const seed = await swarm.read(secrets, "production-institutions", `${payment.from}.hex`);
-    const { messageHash } = unwrap(decodeProof(await banks.proofOf(payment)));
-    return deriveSalts(Buffer.from(seed.trim(), "hex")).for(ALL_INSTITUTIONS, messageHash, 2);
+    const { messageHash } = await proofOf(payment);
+    return deriveSalts(Buffer.from(seeds.get(payment.from)!, "hex")).for(ALL_INSTITUTIONS, messageHash, 2);
   });
-  return searchDisks(pathTo(), payments.map(ibanOf), await Promise.all(keys));
+  const ibans = payments.map(({ iban }) => iban);
+  return searchDisks(directory, ibans, await Promise.all(keys));
 }
 
 async function expectErased(): Promise<void> {
@@ -155,176 +175,169 @@ async function expectErased(): Promise<void> {
 }
 
 async function expectValidProof({ from, uetr }: Payment): Promise<void> {
-  await swarmCommand(`proof ${uetr} --archive ${swarm.archiveUrl} ${await banks.rpcOptions(from)}`);
-  const verdict = JSON.parse(await swarmCommand(`verify-proof ${uetr}.proof --anchor anchor.json --json`));
+  await runAs(from, `swarm proof ${uetr} --archive ${archiveUrl()}`);
+  const verdict = JSON.parse(await run(`swarm verify-proof ${uetr}.proof --anchor anchor.json --json`));
   expect(verdict).toMatchObject({ valid: true, uetr, from, amount: "1.00" });
 }
 
-stage("day 0: three payments, whose IBANs the search finds only where they belong", async () => {
-  progress.founders = await swarm.identities();
-  await swarmCommand(`anchor create anchor.json --genesis genesis.json ${await banks.rpcOptions(frankfurt)}`);
-  for (const [gateway, payment] of [first, ...erased].entries()) await banks.settle(payment, gateway);
-  for (const [name, ask] of Object.entries(questions)) progress.answers[name] = await ask(0);
-  const holders = (paths: string[]) =>
-    [
-      ...new Set(
-        paths.flatMap((path) =>
-          path.includes("-gateway-") ? [] : (/(?:eu|us|ap)-[a-z]+|archive(?:-eu)?/.exec(path)?.[0] ?? path),
-        ),
-      ),
-    ].sort();
-  const seen = new Set<string>();
-  await eventually(async () => {
-    const found = await findIbans(erased);
-    for (const path of found.flat()) seen.add(path);
-    expect(found.map(holders)).toEqual([
-      ["archive-eu", "eu-north", "eu-west"],
-      ["ap-south", "archive", "eu-north", "eu-west", "us-east"],
-    ]);
-  });
-  // Not asserted: a gateway may have overwritten its copy already.
-  return `also in ${[...seen].filter((path) => path.includes("-gateway-")).length} files of gateways`;
+const firstDay = step("day 0: three payments, whose IBANs the search finds only where they belong", async () => {
+  await runAs(frankfurt, "swarm anchor create anchor.json --genesis genesis.json");
+  first = newPayment(frankfurt, stockholm, "EUR", "DE02120300000000202051");
+  erased = [
+    newPayment(stockholm, frankfurt, "EUR", "SE3550000000054910000003"),
+    newPayment(singapore, newYork, "USD", "NL02ABNA0123456789"),
+  ];
+  for (const [gateway, payment] of [first, ...erased].entries()) await settle(payment, gateway);
+  for (const [name, question] of Object.entries(questions)) answers[name] = await question(0);
+  const holderOf = (path: string) => /(?:eu|us|ap)-[a-z]+|archive(?:-eu)?/.exec(path)?.[0] ?? path;
+  // A gateway may have overwritten its copy already.
+  const holders = (paths: string[]) => new Set(paths.filter((path) => !path.includes("-gateway-")).map(holderOf));
+  await eventually(async () =>
+    expect((await findIbans(erased)).map(holders)).toEqual([
+      new Set(["archive-eu", "eu-north", "eu-west"]),
+      new Set(["ap-south", "archive", "eu-north", "eu-west", "us-east"]),
+    ]),
+  );
 });
 
-stage("day 1: an erasure, then fast blocks until an era has closed and every trail has wrapped", async () => {
+const busyDay = step(`day 1: an erasure, then ${blocks} fast blocks`, async () => {
+  await firstDay();
   await moveToDay(1);
-  const erasures = erased.map(({ from, time }) => ({ bic: from, day: utcDayOf(time) }));
-  await swarm.patch({ spec: { archive: { personalData: { erasures } } } });
-  const height = async (): Promise<number> => (await banks.get(newYork, 0, "/accounts")).height;
-  const hasWrapped = (identity: string) => globSync(`${volumes}/${identity}/audit/*/tile/entries/000`).length === 0;
-  const [start, watch] = [await height(), startStopwatch()];
-  let reached = start;
-  for (let count = 1; reached < eraBlocks + 100; count++) {
-    const payment = record(newPayment(newYork));
-    await Promise.all([eventually(() => banks.submit(payment, 0)), delay(40)]);
-    if (count % 20 === 0) reached = await eventually(height);
-    expect(watch().scaledMs, `only ${reached} blocks`).toBeLessThan(600_000);
-  }
-  const { ms } = watch();
-  await banks.settle(progress.payments.at(-1)!, 0);
-  await eventually(() => expect(progress.founders.filter(hasWrapped)).toEqual(progress.founders), 150_000);
-  return `${(((reached - start) * 1_000) / ms).toFixed(1)} blocks a second, ${progress.payments.length} payments`;
+  const erasures = erased.map(({ from }) => ({ bic: from, day: utcDayOf(start) }));
+  await swarm.patchSpec({ archive: { personalData: { erasures } } });
+  const options = { count: Number.POSITIVE_INFINITY, intervalMs: 40, currency: "USD" };
+  const payments = swarm.bank(newYork).pay(swarm.bank(singapore), options);
+  await waitForBlocks(swarm, blocks, 600_000);
+  if (isLong) await eventually(() => assert(swarm.validators().every(hasWrapped), "a trail has not wrapped"), 150_000);
+  await payments.expectSettledOnce();
+  paid.push(...payments.uetrs.map(() => ({ from: newYork, day: utcDayOf(Date.now()) })));
+  return `${payments.uetrs.length} payments`;
 });
 
-stage("the erased IBANs have left the volumes that had them", () => eventually(expectErased, 60_000));
+const erasure = step("the erased IBANs have left the volumes that had them", async () => {
+  await busyDay();
+  await eventually(expectErased);
+});
 
-stage("to day 200", () => liveUntil(200));
-
-stage("every seat gets new keys and a new volume", async () => {
-  await swarm.patch({ metadata: { annotations: { [replaceAnnotation]: progress.founders.join(",") } } });
-  await eventually(async () => {
-    await swarm.expectReady();
-    expect(
-      [...(await swarm.identities()), ...readdirSync(volumes)].filter((name) => progress.founders.includes(name)),
-    ).toEqual([]);
+const newSeats = step(`day ${replacementDay}: every seat gets new keys and a new volume`, async () => {
+  await erasure();
+  await liveUntil(replacementDay);
+  const founders = swarm.validators().map(({ name }) => name);
+  await swarm.patch({ metadata: { annotations: { [replaceAnnotation]: founders.join(",") } } });
+  await eventually(() => {
+    const names = [...swarm.validators().map(({ name }) => name), ...readdirSync(swarm.view.layout.volumes)];
+    expect(names.filter((name) => founders.includes(name))).toEqual([]);
   }, 240_000);
+  await swarm.waitForStatus("the new seats are steady", isSteady);
 });
 
-stage("to day 400, on certificates that the operator has renewed", async () => {
-  await liveUntil(400);
+const oldAge = step(`to day ${lastDay}, on certificates that the operator has renewed`, async () => {
+  await newSeats();
+  await liveUntil(lastDay);
   for (const secret of ["production-tls", "production-archive-tls"]) {
-    const { validFromDate } = new X509Certificate(await swarm.read(secrets, secret, "tls.crt"));
+    const { validFromDate } = new X509Certificate(await swarm.objects.read(secrets, secret, "tls.crt"));
     expect(validFromDate.getTime()).toBeGreaterThan(Date.now() - 90 * dayMs);
   }
 });
 
-stage("every gateway gets an empty volume", async () => {
-  const claims = () => readdirSync(volumes).filter((name) => name.startsWith("data-production-gateway-"));
+const aged = step("every gateway gets an empty volume", async () => {
+  await oldAge();
+  const claims = () => readdirSync(swarm.view.layout.volumes).filter((name) => name.includes("-gateway-"));
   expect(claims()).toHaveLength(3);
-  await swarm.patch({ spec: { gateway: { replicas: 0 } } });
-  for (const claim of claims()) await swarm.send("DELETE", persistentVolumeClaims, claim);
+  await swarm.patchSpec({ gateway: { replicas: 0 } });
+  for (const claim of claims()) await swarm.objects.delete(persistentVolumeClaims, claim);
   await eventually(() => expect(claims()).toEqual([]));
-  await swarm.patch({ spec: { gateway: { replicas: 3 } } });
-  await moveToDay(400);
+  await swarm.patchSpec({ gateway: { replicas: 3 } });
+  for (const gateway of gateways) await swarm.gateway(gateway).ready();
+  await swarm.waitForStatus("the new gateways are steady", isSteady);
 });
 
-scenario("status, proof and pacs.008 of the first payment come within 2 s", async () => {
+/** Defines a scenario on the aged swarm. */
+const check = (name: string, test: () => Promise<unknown>) => scenario(name, () => aged().then(test));
+
+check("status, proof and pacs.008 of the first payment come within 2 s", async () => {
   const times: { name: string; ms: number; scaledMs: number }[] = [];
-  async function timed(name: string, ask: () => Promise<unknown>): Promise<unknown> {
+  async function timed(name: string, question: () => Promise<unknown>): Promise<unknown> {
     const watch = startStopwatch();
-    return ask().finally(() => times.push({ name, ...watch() }));
+    return question().finally(() => times.push({ name, ...watch() }));
   }
-  for (const [name, ask] of Object.entries(questions))
+  for (const [name, question] of Object.entries(questions))
     for (const gateway of gateways)
-      expect.soft(await timed(name, () => ask(gateway)), name).toEqual(progress.answers[name]);
-  await timed("proof", () => banks.proofOf(first));
+      expect.soft(await timed(name, () => question(gateway)), name).toEqual(answers[name]);
+  await timed("proof", () => proofOf(first));
   expect(times.filter(({ scaledMs }) => scaledMs > 2_000)).toEqual([]);
   return [...Map.groupBy(times, ({ name }) => name)]
     .map(([name, all]) => `${name} ${all.map(({ ms }) => Math.round(ms)).join("/")} ms`)
     .join(", ");
 });
 
-scenario("no validator has the first payment any more", async () => {
-  const { height, kind } = unwrap(decodeProof(await banks.proofOf(first)));
+check("no validator has the first payment any more", async () => {
+  const { height, kind } = await proofOf(first);
   expect(kind, "the sample bundles single payments").toBe(creditBundle);
-  const [validators] = await banks.connect(frankfurt);
+  const validators = await connectAs(frankfurt, validatorUrls());
   expect(validators).toHaveLength(4);
   for (const validator of validators) {
-    expect(await fetchProof([validator], first.uetr, frankfurt)).toMatchObject({ kind: "none", isPruned: true });
-    const blocks = validator.watchSettlements({ fromHeight: BigInt(height), institution: 0 });
-    await expect(blocks[Symbol.asyncIterator]().next()).rejects.toMatchObject({ code: Code.OutOfRange });
+    // Keys are forgotten by eras.
+    if (isLong)
+      expect(await fetchProof([validator], first.uetr, frankfurt)).toMatchObject({ kind: "none", isPruned: true });
+    const stream = validator.watchSettlements({ fromHeight: BigInt(height), institution: 0 });
+    await expect(stream[Symbol.asyncIterator]().next()).rejects.toMatchObject({ code: Code.OutOfRange });
   }
 });
 
-scenario("its proof verifies under the bank's anchor, in Go too, and no longer under genesis", async () => {
+check("its proof verifies under the bank's anchor, in Go too, and no longer under genesis", async () => {
   await expectValidProof(first);
   const file = pathTo(`${first.uetr}.proof`);
-  await swarmCommand(`verify-proof ${file} --genesis genesis.json`, 4);
-  const verifier = await buildVerifier(pathTo("programs"));
+  expect(await swarm.cli("verify-proof", file, "--genesis", "genesis.json")).toMatchObject({ code: 4 });
+  const verifier = await buildVerifier(directory);
   const verdicts = runVerifier(verifier, ["-anchor", pathTo("anchor.json"), "-now", String(Date.now()), file]);
   expect(verdicts).toMatchObject([{ payment: { debtor: frankfurt, creditor: stockholm, amount: "100" } }]);
 });
 
-scenario("resending it gives its first outcome, and pays nothing", async () => {
+check("resending it gives its first outcome, and pays nothing", async () => {
   for (const gateway of gateways) {
-    await banks.submit(first, gateway);
-    for (const [name, ask] of Object.entries(questions)) expect(await ask(gateway)).toEqual(progress.answers[name]);
+    await submit(first, gateway);
+    for (const [name, question] of Object.entries(questions)) expect(await question(gateway)).toEqual(answers[name]);
   }
-  const sent = progress.payments.filter(({ from }) => from === frankfurt).length;
-  const { accounts } = await banks.get(frankfurt, 0, "/accounts");
-  expect(Number(accounts[0].balance)).toBe(500_000_000 - sent + 1);
+  const sent = paid.filter(({ from }) => from === frankfurt).length;
+  expect(await swarm.bank(frankfurt).balance()).toBe(100 * (500_000_000 - sent + 1));
 });
 
-scenario("erased IBANs are on no disk, while their payments stay settled and provable", async () => {
+check("erased IBANs are on no disk, while their payments stay settled and provable", async () => {
   for (const payment of erased) {
     await expectValidProof(payment);
     for (const gateway of gateways) {
-      expect(await banks.statusOf(payment, gateway)).toMatchObject({ status: "ACSC" });
-      expect(await banks.firstDelivery(payment, gateway)).toMatchObject({ kind: "erased", xml: "" });
+      expect(await statusOf(payment, gateway)).toMatchObject({ status: "ACSC" });
+      expect(await firstDelivery(payment, gateway)).toMatchObject({ kind: "erased", xml: "" });
     }
   }
   await expectErased();
 });
 
-scenario("400 signed days add up to all that settled", async () => {
+check(`${lastDay} signed days add up to all that settled`, async () => {
   const stores = "bank-settlement-archive.json --checkpoints bank-settlement-checkpoints.json";
-  if (!existsSync(pathTo("day.json"))) await swarmCommand(`audit sign ${stores} --keys auditor ${trust} -o day.json`);
-  await swarmCommand("audit verify-day day.json --auditor auditor/auditor.pub --genesis genesis.json");
-  const files = globSync(pathTo("store/objects/bank-settlement-checkpoints/production/days/*/*.json")).sort();
+  await run(`swarm audit sign ${stores} --keys auditor ${trust} -o day.json`);
+  await run("swarm audit verify-day day.json --auditor auditor/auditor.pub --genesis genesis.json");
+  const files = globSync(pathTo(checkpoints, "days/*/*.json")).sort();
   const signed = files.map((file) => {
     const { day, totals } = decodeSignedDay(readFileSync(file))!.report;
-    return [day, totals.reduce((sum, { paid }) => sum + Number(paid), 0)];
+    return [day, totals.reduce((sum, each) => sum + Number(each.paid), 0)];
   });
-  const sent = Map.groupBy(progress.payments, ({ time }) => utcDayOf(time));
-  const days = Array.from({ length: 400 }, (_, day) => utcDayOf(first.time + day * dayMs));
+  const sent = Map.groupBy(paid, ({ day }) => day);
+  const days = Array.from({ length: lastDay }, (_, day) => utcDayOf(start + day * dayMs));
   expect(days).toEqual(expect.arrayContaining([...sent.keys()]));
   expect(signed).toEqual(days.map((day) => [day, 100 * (sent.get(day)?.length ?? 0)]));
-  return `${progress.payments.length} payments on ${sent.size} days`;
+  return `${paid.length} payments on ${sent.size} days`;
 });
 
-scenario("the archived trails of former and present validators have no gap", async () => {
-  // During a pass of the archiver the trails are not of one moment, so the auditor copies them just after one.
-  await eventually(async () => {
-    const cursors = (await swarm.identities()).map((identity) => globSync(pathTo(trails, "*", identity, "archived")));
-    for (const [file = ""] of cursors) expect(realNow() - statSync(file).mtimeMs).toBeLessThan(20_000);
-  }, 90_000);
-  await promisify(execFile)("cp", ["-alfT", pathTo(trails), pathTo("trails")]);
-  const report = JSON.parse(await swarmCommand(`audit verify trails --key auditor/trail.key ${trust} --json`));
+check("the archived trails of former and present validators have no gap", async () => {
+  await copyFiledTrails(swarm, pathTo(checkpoints, "audit"), pathTo("trails"), realNow() - 20_000);
+  const report = JSON.parse(await run(`swarm audit verify trails --key auditor/trail.key ${trust} --json`));
   expect(report.trails).toMatchObject(Array(8).fill({ verdict: "intact", from: 0, gaps: [] }));
 });
 
-scenario("the residency report names the zone's validators, the gateways and the archiver", async () => {
-  const lines = await swarmCommand(`audit residency ${trails} --zone EU ${trust} --json`);
+check("the residency report names the zone's validators, the gateways and the archiver", async () => {
+  const lines = await run(`swarm audit residency ${checkpoints}/audit --zone EU ${trust} --json`);
   const { holders, gaps } = JSON.parse(lines.trim().split("\n").at(-1)!);
   expect(gaps).toEqual([]);
   expect([...new Set(holders.map(({ role, name }: Record<string, string>) => `${role} ${name}`))].sort()).toEqual([
@@ -336,25 +349,29 @@ scenario("the residency report names the zone's validators, the gateways and the
   ]);
 });
 
-scenario("both archives verify, and a changed, a missing and a truncated object are named", async () => {
-  const verify = async (bucket: string, code = 0) =>
-    JSON.parse(await swarmCommand(`archive verify ${bucket}.json --anchor anchor.json --json`, code));
+check("both archives verify, and a changed, a missing and a truncated object are named", async () => {
+  async function verify(bucket: string) {
+    const { code, stdout } = await swarm.cli(
+      "archive",
+      "verify",
+      `${bucket}.json`,
+      "--anchor",
+      "anchor.json",
+      "--json",
+    );
+    return { code, ...JSON.parse(stdout) };
+  }
   for (const bucket of ["bank-settlement-archive", "bank-settlement-archive-eu"])
-    expect(await verify(bucket)).toMatchObject({ from: 1, payments: progress.payments.length, faults: [] });
+    expect(await verify(bucket)).toMatchObject({ code: 0, from: 1, payments: paid.length, faults: [] });
   const cwd = pathTo("store/objects/bank-settlement-archive");
   const keys = globSync("archive/v1/*/blocks/**/*-*", { cwd }).sort().slice(0, 3);
-  const [changed, missing, truncated] = keys.map((key) => ({
-    file: `${cwd}/${key}`,
-    bytes: readFileSync(`${cwd}/${key}`),
-  }));
-  try {
-    writeFileSync(changed!.file, changed!.bytes.with(20, changed!.bytes[20]! ^ 1));
-    rmSync(missing!.file);
-    writeFileSync(truncated!.file, truncated!.bytes.subarray(0, -1));
-    expect((await verify("bank-settlement-archive", 1)).faults).toEqual(
-      ["was changed", "is missing", "is truncated"].map((fault, at) => `archive object ${keys[at]} ${fault}`),
-    );
-  } finally {
-    for (const each of [changed, missing, truncated]) writeFileSync(each!.file, each!.bytes);
-  }
+  const objects = keys.map((key) => ({ file: join(cwd, key), bytes: readFileSync(join(cwd, key)) }));
+  for (const { file, bytes } of objects) onTestFinished(() => writeFileSync(file, bytes));
+  const [changed, missing, truncated] = objects;
+  assert(changed && missing && truncated);
+  writeFileSync(changed.file, changed.bytes.with(20, changed.bytes[20]! ^ 1));
+  rmSync(missing.file);
+  writeFileSync(truncated.file, truncated.bytes.subarray(0, -1));
+  const faults = ["was changed", "is missing", "is truncated"].map((what, at) => `archive object ${keys[at]} ${what}`);
+  expect(await verify("bank-settlement-archive")).toMatchObject({ code: 1, faults });
 });

@@ -1,12 +1,6 @@
-/** Loaded into every process of the suite: the shifted date, and a cluster's DNS. */
-import "../../payments/idempotency/shifted-clock-preload.ts";
-import dns from "node:dns";
+/** Loaded into every process of the aging swarm. */
+import "../../../testkit/faults/shifted-clock-preload.ts";
 import { watch } from "node:fs";
-
-dns.lookup = new Proxy(dns.lookup, {
-  apply: (lookup, self, [host, ...rest]) =>
-    Reflect.apply(lookup, self, [/\.svc$/.test(host) ? "127.0.0.1" : host, ...rest]),
-});
 
 // Work that is due once a minute, such as reloading certificates, would have run during the skipped days.
 const everyMinute = new Map<unknown, () => void>();

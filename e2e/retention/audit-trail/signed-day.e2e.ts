@@ -1,17 +1,18 @@
 /** Verifies a signed day with nothing but the released program, the auditor's public key and the genesis document. */
 import { execFileSync } from "node:child_process";
-import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { copyFileSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { runProcess } from "../../../lib/testing/run-process.ts";
+import { temporaryFolder } from "../../../lib/testing/temporary-folder.ts";
+import { scenario } from "../../../testkit/scenario.ts";
 import { storeSwarm } from "../../../testkit/virtual-time/validators.ts";
 import { buildKubectlPlugin, pluginName } from "../../../tools/release/kubectl-plugin.ts";
 
 const source = join(import.meta.dirname, "../../../cli/main.ts");
 
-/** Throws if the program refuses the day, or accepts one with a forged total. */
-export async function testStandaloneVerification(directory: string): Promise<string> {
-  const [auditor, reader] = [join(directory, "auditor"), join(directory, "reader")];
-  for (const folder of [auditor, reader]) mkdirSync(folder);
+scenario("a signed day, with only the program, the auditor's public key and the genesis document", async () => {
+  const auditor = temporaryFolder();
+  const reader = temporaryFolder();
   const stored = await storeSwarm(join(auditor, "store"));
   writeFileSync(join(auditor, "genesis.json"), stored.genesis);
   const simulated = ["--day", stored.day, "--trusting-period", "36500"];
@@ -35,4 +36,4 @@ export async function testStandaloneVerification(directory: string): Promise<str
   const [genuine, forged] = [await verify("day.json"), await verify("forged.json")];
   if (genuine.code !== 0 || forged.code !== 1) throw new Error(JSON.stringify({ genuine, forged }));
   return `${genuine.stdout.split("\n")[0]}; another total: ${forged.stdout.trim()}`;
-}
+});

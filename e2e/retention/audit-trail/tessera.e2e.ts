@@ -1,15 +1,15 @@
-/**
- * Verifies a trail with Tessera's checker, which has to accept it as a transparency log and to detect a changed byte.
- */
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
+import { expect } from "vitest";
 import { runProcess } from "../../../lib/testing/run-process.ts";
+import { temporaryFolder } from "../../../lib/testing/temporary-folder.ts";
 import { buildTrail, sampleRecord } from "../../../protocol/audit/testing/trails.ts";
 import { install } from "../../../testkit/programs.ts";
+import { scenario } from "../../../testkit/scenario.ts";
 
-export async function testTesseraFsck(directory: string): Promise<string> {
-  const folder = join(directory, "trail");
+scenario("Tessera's checker accepts a trail as a transparency log, and detects a changed byte", async () => {
+  const folder = temporaryFolder();
   const { files } = buildTrail(Array.from({ length: 70_000 }, (_, i) => sampleRecord(i)));
   for (const [path, bytes] of files) {
     mkdirSync(dirname(join(folder, path)), { recursive: true });
@@ -21,12 +21,10 @@ export async function testTesseraFsck(directory: string): Promise<string> {
     const { stdout, stderr } = await runProcess(install("tessera-fsck"), options, { timeout: 60_000 });
     return /Successfully fsck'd log with size \d+/.exec(stdout + stderr)?.[0];
   };
-  const intact = await check();
+  expect(await check()).toBeDefined();
   const bundle = join(folder, "tile/entries/100");
   const bytes = readFileSync(bundle);
   bytes.writeUInt8(bytes.readUInt8(1_000) ^ 1, 1_000);
   writeFileSync(bundle, bytes);
-  const changed = await check();
-  if (intact === undefined || changed !== undefined) throw new Error(`whole: ${intact}; changed: ${changed}`);
-  return intact;
-}
+  expect(await check()).toBeUndefined();
+});

@@ -1,13 +1,14 @@
 /**
- * versitygw behind a proxy that translates dates. A Go program's clock cannot be shifted from outside, and both sides
+ * A proxy that translates dates for a store. A Go program's clock cannot be shifted from outside, and both sides
  * refuse a peer whose clock is minutes off. The store's own locks therefore never expire during the suite.
  */
 import { createHmac, hash } from "node:crypto";
 import { once } from "node:events";
 import { createServer, type IncomingMessage, request } from "node:http";
+import type { AddressInfo } from "node:net";
 import { pipeline } from "node:stream";
-import { type ObjectStoreServer, startObjectStore } from "../../../testkit/servers/s3.ts";
-import { pathTo, realNow } from "./environment.ts";
+import type { ObjectStoreServer } from "../../../testkit/servers/s3.ts";
+import { realNow } from "./clocks.ts";
 
 /** Returns the request's headers, signed for the host's time (AWS Signature Version 4). */
 function signAgain({ method, url = "", headers: given }: IncomingMessage, { credentials, region }: ObjectStoreServer) {
@@ -27,9 +28,8 @@ function signAgain({ method, url = "", headers: given }: IncomingMessage, { cred
   return { ...headers, authorization };
 }
 
-/** Uses this port and the next. `endpoint` accepts any credentials. */
-export async function startShiftedStore(port: number) {
-  const store = await startObjectStore(pathTo("store"), port + 1);
+/** `endpoint` accepts any credentials. */
+export async function startDateProxy(store: ObjectStoreServer) {
   const proxy = createServer((incoming, outgoing) => {
     const { method, url: path } = incoming;
     const upstream = request(store.endpoint, { method, path, headers: signAgain(incoming, store) }, (response) => {
@@ -40,23 +40,7 @@ export async function startShiftedStore(port: number) {
     });
     incoming.on("error", () => upstream.destroy()).pipe(upstream.on("error", () => outgoing.destroy()));
   });
-  await once(proxy.listen(port, "127.0.0.1"), "listening");
-  const endpoint = `http://127.0.0.1:${port}`;
-  return {
-    endpoint,
-    /** With versions, which an erasure must delete too, and without a default retention. */
-    async createBucket(name: string): Promise<void> {
-      const headers = {
-        "x-amz-bucket-object-lock-enabled": "true",
-        "x-amz-content-sha256": hash("sha256", ""),
-        authorization: "SignedHeaders=host;x-amz-bucket-object-lock-enabled;x-amz-content-sha256;x-amz-date",
-      };
-      const response = await fetch(`${endpoint}/${name}`, { method: "PUT", headers });
-      if (!response.ok) throw new Error(await response.text());
-    },
-    async close(): Promise<void> {
-      proxy.close().closeAllConnections();
-      await store.close();
-    },
-  };
+  await once(proxy.listen(0, "127.0.0.1"), "listening");
+  const { port } = proxy.address() as AddressInfo;
+  return { endpoint: `http://127.0.0.1:${port}`, close: () => proxy.close().closeAllConnections() };
 }

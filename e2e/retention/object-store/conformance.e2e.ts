@@ -2,35 +2,54 @@
 
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
-import { mkdirSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { createServer, request } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { DeleteObjectCommand, PutObjectCommand, PutObjectLegalHoldCommand } from "@aws-sdk/client-s3";
-import { expect } from "vitest";
+import { describe, expect } from "vitest";
 import { runProcess } from "../../../lib/testing/run-process.ts";
 import { StoreError } from "../../../protocol/checkpoint/errors.ts";
 import { chunkKey, sha256Hex } from "../../../protocol/checkpoint/manifest.ts";
+import { scenario } from "../../../testkit/scenario.ts";
+import { isLong } from "../../../testkit/size.ts";
 import { pruneGraceMs } from "../../../validator/checkpoint/object-store.ts";
 import { pruneCheckpoints } from "../../../validator/checkpoint/retention.ts";
 import { openS3Store } from "../../../validator/checkpoint/s3/store.ts";
-import { testConditionalAndRangedRequests } from "./archive-cases.ts";
-import { locked, type StoreFixture } from "./store-fixture.ts";
+import { locked, type StoreFixture, storeNames, useStore } from "./store-fixture.ts";
 
 const root = join(import.meta.dirname, "../../..");
 const dayMs = 86_400_000;
 
-export const cases: Readonly<Record<string, (fixture: StoreFixture) => Promise<string>>> = {
+const cases: Readonly<Record<string, (fixture: StoreFixture) => Promise<string>>> = {
   "a lock and a legal hold": testLockAndLegalHold,
   "conditional writes and ranged reads": testConditionalAndRangedRequests,
   "a clock that is days off": testClockSkew,
   "foreign bytes over a chunk": testOverwrittenChunk,
   "a later upgrade of the lock mode": testLockModeUpgrade,
   "a store that drops locks": testDroppedLocks,
-  "a store that stops responding": testUnresponsiveStore,
   "pruning beside another swarm": testConcurrentPruning,
   "a missing bucket or permission": testMissingBucketOrPermission,
+  // It waits for minutes.
+  ...(isLong && { "a store that stops responding": testUnresponsiveStore }),
 };
+
+describe.each(storeNames)("%s", (store) => {
+  const fixture = useStore(store);
+  for (const [name, run] of Object.entries(cases)) scenario(name, async () => run(await fixture()));
+});
+
+async function testConditionalAndRangedRequests({ createBucket, optionsFor }: StoreFixture): Promise<string> {
+  const store = openS3Store(optionsFor(await createBucket(), locked()));
+  expect([await store.create("a", Buffer.from("first")), await store.create("a", Buffer.from("other"))]).toEqual([
+    true,
+    false,
+  ]);
+  const parts = await Promise.all([1, 3, 5].map((offset) => store.getPart("a", offset, 3)));
+  expect(parts.map((part) => part && Buffer.from(part).toString())).toEqual(["irs", "st", ""]);
+  expect(await store.getPart("b", 0, 1)).toBeUndefined();
+  return "a second write is refused, and parts end with their object";
+}
 
 async function testLockAndLegalHold({ client, createBucket, optionsFor, versionsOf }: StoreFixture): Promise<string> {
   const Bucket = await createBucket();
@@ -131,14 +150,12 @@ async function testDroppedLocks({ endpoint, createBucket, optionsFor }: StoreFix
 
 /** The shipped program has to exit within its time limit with the reason, and to work again when the store does. */
 async function testUnresponsiveStore(fixture: StoreFixture): Promise<string> {
-  const { endpoint, region, credentials, createBucket, signal, directory } = fixture;
+  const { endpoint, region, createBucket, saveCredentials, signal } = fixture;
   if (!signal) return "skipped: this external store cannot be suspended";
   const bucket = await createBucket();
-  const keys = join(directory, "keys");
-  mkdirSync(keys, { recursive: true });
-  for (const [name, text] of Object.entries(credentials)) writeFileSync(join(keys, name), text);
+  const directory = saveCredentials();
   const config = join(directory, "config.json");
-  const s3 = { bucket, endpoint, region, credentials: keys };
+  const s3 = { bucket, endpoint, region, credentials: directory };
   writeFileSync(config, JSON.stringify({ chainId: "ab".repeat(32), destination: { s3 }, scratch: directory }));
   const list = () =>
     runProcess(process.execPath, [join(root, "validator/checkpoint/main.ts"), "list", "--config", config], {});

@@ -6,12 +6,15 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { openTrailFolder } from "../../../cli/audit/trail-folders.ts";
 import { verifyEd25519 } from "../../../lib/keys/ed25519.ts";
+import { temporaryFolder } from "../../../lib/testing/temporary-folder.ts";
 import { extractSearchFields } from "../../../protocol/audit/search-fields.ts";
 import { readRecords, verifyTrail } from "../../../protocol/audit/trail/verification.ts";
 import { canonicalJson } from "../../../protocol/ledger/genesis.ts";
+import { scenario } from "../../../testkit/scenario.ts";
 import { openDirectoryStore } from "../../../validator/checkpoint/directory-store.ts";
 import { archiveSwarmTrails } from "../../../validator/checkpoint/testing/recorded-checkpoint.ts";
 import { createSwarm, type Swarm } from "../../../validator/driver/testing/swarm.ts";
+import { expectVerdict } from "./verdict.ts";
 
 const outageMinutes = 10;
 const submitMs = 500;
@@ -19,17 +22,11 @@ const publishMs = 5_000;
 const minuteMs = 60_000;
 const paymentsPerMessage = 10;
 
-export interface OutageResult {
-  /** Paths of the archive and the genesis document. */
-  readonly archive: string;
-  readonly genesis: string;
-  readonly summary: string;
-}
-
-/** Throws if payments slowed down, or a record is missing that a vote relied on. */
-export async function testArchiveOutage(directory: string): Promise<OutageResult> {
+scenario("ten minutes without an archive, a validator killed and a disk full meanwhile", async () => {
+  const directory = temporaryFolder();
   const swarm = createSwarm({ seed: 1, trails: true });
-  const [archive, genesis] = [join(directory, "archive"), join(directory, "archive.json")];
+  const archive = join(directory, "archive");
+  const genesis = join(directory, "genesis.json");
   writeFileSync(genesis, canonicalJson(swarm.chain.genesis));
   await swarm.startAll();
   const load = createPaymentLoad(swarm);
@@ -59,9 +56,9 @@ export async function testArchiveOutage(directory: string): Promise<OutageResult
     (sum, node) => sum + verifyProposalsPrecedeVotes(join(archive, folderOf(swarm, node))),
     0,
   );
-  const summary = `${before} payments in the minute before, ${slowest} in the slowest of ${outageMinutes}; "${stopped.reason}"; then ${files} files of ${trails} trails, with what ${relied} votes relied on`;
-  return { archive, genesis, summary };
-}
+  await expectVerdict([archive], genesis, "INTACT");
+  return `${slowest} payments in the slowest minute; ${files} files of ${trails} trails, with what ${relied} votes relied on`;
+});
 
 const folderOf = ({ chain }: Swarm, node: number) => `audit/${chain.chainId}/seat-${node}/000001`;
 

@@ -1,5 +1,5 @@
 /** Draws lines as an SVG image, with a logarithmic vertical axis. */
-import { formatNumber } from "./markdown-result-table.ts";
+import { formatNumber } from "./markdown.ts";
 
 interface Line {
   readonly name: string;

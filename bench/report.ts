@@ -1,110 +1,68 @@
-/** Collects the figures of all runs into rows, for the document's table and the JSON output. */
-
+/** Presents what was measured: as tables, as JSON, and in a page of the documentation. */
 import { readFileSync, writeFileSync } from "node:fs";
 import { spread } from "../testkit/statistics.ts";
-import type { Measurement } from "./figures/figure.ts";
-import type { HostInfo } from "./host-info.ts";
-import { formatResultTable, hasEnoughRuns, type Row } from "./markdown-result-table.ts";
+import { describeWorkingTree } from "./checkout.ts";
+import { describeHost, loadAverage } from "./host-info.ts";
+import { formatMarkdownTable, formatSpread } from "./markdown.ts";
+import type { Context } from "./options.ts";
+import { type Series, type Turn, takeTurns } from "./turns.ts";
 
-/** One run of one figure. */
-export interface RunRecord {
-  /** Name of the measured system. */
-  readonly system: string;
-  readonly figure: string;
-  readonly run: number;
-  /** The machine's one-minute load average before the run. */
-  readonly load: number;
-  readonly measurements: readonly Measurement[];
-  readonly details: unknown;
-  /** The error, when there are no measurements. */
-  readonly failed?: string;
+/** Titles of rows, by the name of their value. */
+type Labels = Readonly<Record<string, string>>;
+
+/** Call it before measuring, since it reads the load average. */
+export function describeBuildAndHost(directory: string): string {
+  const { cores, cpu } = describeHost(directory);
+  const build = `Build ${describeWorkingTree()}, ${new Date().toISOString().slice(0, 10)}`;
+  return `${build}; all processes on ${cores} cores (${cpu}); load average ${loadAverage().toFixed(1)} at the start`;
 }
 
-export interface Report {
-  readonly startedAt: string;
-  readonly systems: readonly { readonly name: string; readonly description: string }[];
-  readonly machine: HostInfo;
-  readonly warmupMs: number;
-  readonly measureMs: number;
-  readonly soakMs: number;
-  readonly rows: readonly Row[];
-  readonly runs: readonly RunRecord[];
+/** Measures the turns, and prints and saves the results. */
+export async function measureAndReport(context: Context, turns: readonly Turn[], labels: Labels = {}) {
+  const caption = `${describeBuildAndHost(context.directory)}; ${context.runs} × ${context.measureMs / 1000} s.`;
+  const series = await takeTurns(context, turns);
+  saveJson(context, { caption, series });
+  console.log(`${formatSeries(series, labels)}\n\n${caption}`);
+  return { caption, series };
 }
 
-interface Values {
-  readonly figure: string;
-  readonly first: Measurement;
-  /** Values by run, for each system. */
-  readonly bySystem: Map<string, Map<number, number>>;
+export function saveJson({ json, directory }: Context, results: object): void {
+  if (json) writeFileSync(json, `${JSON.stringify({ machine: describeHost(directory), ...results }, undefined, 2)}\n`);
 }
 
-/** One row per name, in order of first appearance; peers are in the order in which they were first measured. */
-export function collectRows(runs: readonly RunRecord[], ours: string): readonly Row[] {
-  const all = new Map<string, Values>();
-  for (const { system, figure, run, measurements } of runs)
-    for (const measurement of measurements) {
-      const key = `${figure} ${measurement.name}`;
-      const values = all.get(key) ?? { figure, first: measurement, bySystem: new Map() };
-      const byRun = values.bySystem.get(system) ?? new Map<number, number>();
-      values.bySystem.set(system, byRun.set(run, measurement.value));
-      all.set(key, values);
-    }
-  return [...all.values()].map(({ figure, first: { name, unit, goal }, bySystem }) => {
-    const own = bySystem.get(ours) ?? new Map<number, number>();
-    const peers = [...bySystem].filter(([system]) => system !== ours);
-    return {
-      figure,
-      name,
-      unit,
-      goal,
-      spread: spread([...own.values()]),
-      peers: peers.map(([system, theirs]) => ({
-        system,
-        target: runs
-          .flatMap((run) => (run.system === system ? run.measurements : []))
-          .find((each) => each.name === name)?.target,
-        spread: spread([...theirs.values()]),
-        ratio: spread([...own].flatMap(([run, value]) => (theirs.has(run) ? [value / (theirs.get(run) ?? 0)] : []))),
-      })),
-    };
+export const valuesOf = ({ rounds }: Series, name: string) => rounds.map((values) => values[name] ?? Number.NaN);
+
+/** Returns a table for each scenario. The first system is compared with the others run by run. */
+export function formatSeries(series: readonly Series[], labels: Labels): string {
+  const tables = [...Map.groupBy(series, ({ scenario }) => scenario)].map(([scenario, all]) => {
+    const first = all[0]!;
+    const others = all.slice(1);
+    const head = [
+      `${scenario}: min / median / max`,
+      ...all.map(({ system }) => system),
+      ...others.map(({ system }) => `${first.system} ÷ ${system}`),
+    ];
+    const rows = Object.keys(first.rounds[0]!).map((name) => {
+      const ours = valuesOf(first, name);
+      const theirs = others.map((other) => valuesOf(other, name));
+      const ratios = theirs.map((values) => values.map((value, run) => ours[run]! / value));
+      return [labels[name] ?? name, ...[ours, ...theirs, ...ratios].map(spread).map(formatSpread)];
+    });
+    return formatMarkdownTable([head, ...rows]);
   });
+  return tables.join("\n\n");
 }
 
-/** Formats the description of the measurement and the table. */
-export function renderReport(report: Report): string {
-  const { machine, runs, systems, startedAt, warmupMs, measureMs, rows } = report;
-  const loads = runs.map(({ load }) => load.toFixed(2));
-  const failures = runs.flatMap(({ system, figure, run, failed }) =>
-    failed === undefined ? [] : [`- run ${run} of ${system}, figure ${figure}, failed and is not counted: ${failed}`],
-  );
-  const compared = rows.some(({ peers }) => peers.length > 0);
-  return [
-    ...systems.map(({ name, description }) => `- ${name}: ${description}`),
-    `- ${startedAt}; ${machine.cores} cores (${machine.cpu}), ${Math.round(machine.memoryBytes / 2 ** 30)} GiB, Linux ${machine.kernel}, Node ${machine.node}, data on ${machine.filesystem}`,
-    `- warm-up ${warmupMs / 1000} s, measured ${measureMs / 1000} s (soak: ${report.soakMs / 1000} s), a fresh chain each run; load average before each run: ${loads.join(" ")}`,
-    ...failures,
-    ...(compared && !hasEnoughRuns(rows) ? ["- runs are fewer than 8: a small difference may be noise"] : []),
-    "",
-    formatResultTable(rows),
-  ].join("\n");
-}
-
-/**
- * Inserts the text between the document's comments `<!-- bench -->` (or `<!-- bench peer -->`) and `<!-- /bench -->`.
- */
-export function replaceTable(document: string, text: string, peer: string | undefined): string {
-  const begin = peer === undefined ? "<!-- bench -->" : `<!-- bench ${peer} -->`;
+/** Puts the text between the document's comments `<!-- bench FIGURE -->` and `<!-- /bench -->`. */
+export function replaceTable(document: string, figure: string, text: string): string {
+  const begin = `<!-- bench ${figure} -->`;
   const from = document.indexOf(begin);
   const to = document.indexOf("<!-- /bench -->", from);
   if (from < 0 || to < 0) throw new Error(`the document has no ${begin} … <!-- /bench -->`);
   return `${document.slice(0, from + begin.length)}\n${text}\n${document.slice(to)}`;
 }
 
-/** Puts the text between a file's comments `<!-- section -->` and `<!-- /section -->`. Throws if it has none. */
-export function writeSection(file: string, section: string, text: string): void {
-  const marks = new RegExp(`(?<=<!-- ${section} -->\n).*?(?=<!-- /${section} -->)`, "s");
-  const document = readFileSync(file, "utf8");
-  if (!marks.test(document)) throw new Error(`${file} has no ${section} comments`);
-  const updated = document.replace(marks, () => `${text}\n`);
-  writeFileSync(file, updated);
+/** Updates the page that `--write` names, if any. */
+export function writeTable({ write, figure }: Context, text: string): void {
+  if (write) writeFileSync(write, replaceTable(readFileSync(write, "utf8"), figure, text));
 }

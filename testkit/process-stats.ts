@@ -12,18 +12,6 @@ export function cpuSeconds(pid: number): number {
   return (Number(fields[11]) + Number(fields[12])) / ticksPerSecond;
 }
 
-/**
- * Time in which the first thread was ready to run but had no core, seconds since the process began; NaN where the
- * kernel does not count it.
- */
-export function runQueueWaitSeconds(pid: number): number {
-  try {
-    return Number(readFileSync(`/proc/${pid}/schedstat`, "utf8").split(" ")[1]) / 1e9;
-  } catch {
-    return Number.NaN;
-  }
-}
-
 /** Bytes of memory that only this process uses: heap, buffers, stacks. */
 export function anonymousBytes(pid: number): number {
   return parseProcField(readFileSync(`/proc/${pid}/status`, "utf8"), "RssAnon") * 1024;
@@ -37,11 +25,6 @@ export function residentBytes(pid: number): number {
 /** The most memory that the process has had resident, including mapped programs, bytes. */
 export function peakResidentBytes(pid: number): number {
   return parseProcField(readFileSync(`/proc/${pid}/status`, "utf8"), "VmHWM") * 1024;
-}
-
-/** Bytes that the process has written to disks since it began. */
-export function writtenBytes(pid: number): number {
-  return parseProcField(readFileSync(`/proc/${pid}/io`, "utf8"), "write_bytes");
 }
 
 function parseProcField(text: string, name: string): number {

@@ -1,5 +1,5 @@
 /** Compares the figures of a new and an aged chain with their targets. */
-import { formatNumber } from "../markdown-result-table.ts";
+import { formatNumber } from "../markdown.ts";
 import type { measureFullWindow } from "./full-window.ts";
 
 export interface ChainFigures {

@@ -17,7 +17,7 @@ import { saveEra } from "../../validator/driver/execution/receipt-history-store.
 import { createNodeDisk } from "../../validator/storage/file-system-disk.ts";
 import { openStore } from "../../validator/storage/store.ts";
 import type { Store } from "../../validator/storage/types.ts";
-import { bicOf } from "../benchmark-swarm-spec.ts";
+import { bicOf } from "../ledger/manifest.ts";
 import type { SwarmTarget } from "../load/generator-ipc-messages.ts";
 
 export interface Ballast {

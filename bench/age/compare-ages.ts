@@ -1,24 +1,25 @@
-/** `npm run bench -- --age`: measures a new and an aged chain in turns (docs/internals/benchmarks.md, An old chain). */
-import { mkdtempSync, rmSync, statfsSync, writeFileSync } from "node:fs";
-import { join, resolve } from "node:path";
+/** The figure `age`: measures a new and an aged chain in turns (docs/internals/benchmarks.md, An old chain). */
+import { rmSync, statfsSync } from "node:fs";
+import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
+import { bundledPrograms } from "../../devnet/bundled-programs.ts";
 import { keysInWindow } from "../../protocol/ledger/executed-keys/capacity.ts";
 import { duplicateWindowDays } from "../../protocol/ledger/executed-keys/duplicate-window.ts";
 import { eraBlocks } from "../../protocol/ledger/proofs/receipt-history-tree.ts";
 import type { Validator } from "../../testkit/bare/validator.ts";
 import { anonymousBytes, cpuSeconds } from "../../testkit/process-stats.ts";
-import { bundleInto } from "../../tools/image/bundle.ts";
-import { assertAllSettled, messagesFor } from "../figures/saturation.ts";
-import { loadAverage } from "../host-info.ts";
-import { type LoadGenerator, startGenerator } from "../load/generator-process-control.ts";
-import type { Age, BenchOptions } from "../options.ts";
-import { type ChainFigures, renderAgeReport } from "./age-report.ts";
-import { type AgeContext, type Ballast, keysOf } from "./aged-volume.ts";
+import { reservePorts } from "../../testkit/swarm/ports.ts";
+import { type LoadGenerator, messagesFor, startGenerator } from "../load/generator-process-control.ts";
+import type { Context } from "../options.ts";
+import { describeBuildAndHost, saveJson } from "../report.ts";
+import { inOwnDirectory } from "../turns.ts";
+import { type AgeFigures, type ChainFigures, renderAgeReport } from "./age-report.ts";
+import { type Ballast, keysOf } from "./aged-volume.ts";
 import { measureFullWindow } from "./full-window.ts";
 import { type AgedChain, prepareChain } from "./validator-processes.ts";
 
-type Context = BenchOptions & AgeContext & Age;
-
+/** Payments per second over the life of the chain. */
+const defaultRate = 1_000;
 const blocksPerSecond = 10;
 /** Declared beyond the ballast, for the keys that the measurement adds. */
 const spareKeys = 15e6;
@@ -26,8 +27,8 @@ const days = duplicateWindowDays.default;
 const mean = (values: readonly number[]) => values.reduce((sum, value) => sum + value, 0) / values.length;
 
 /** Returns ballast with at least two keys for each payment, and a capacity that it nearly fills: the worst case. */
-function planBallast({ seconds, rate }: Age): Ballast {
-  const eras = Math.ceil((seconds * blocksPerSecond) / eraBlocks);
+function planBallast({ age, rate = defaultRate }: Context): Ballast {
+  const eras = Math.ceil((age * blocksPerSecond) / eraBlocks);
   const paymentsPerBlock = Math.ceil((2 * rate) / blocksPerSecond / 3);
   let paymentsPerDay = 0;
   while (keysInWindow(paymentsPerDay, days) < keysOf({ eras, paymentsPerBlock }) + spareKeys) paymentsPerDay += 10_000;
@@ -62,13 +63,13 @@ async function measureStarts({ members, learner }: AgedChain) {
   return { joinSeconds, restartSeconds };
 }
 
-async function measureMemory({ members }: AgedChain, load: LoadGenerator, { rate, soakMs }: Context) {
+async function measureMemory({ members }: AgedChain, load: LoadGenerator, { rate = defaultRate, soak }: Context) {
+  const soakMs = 60_000 * soak;
   await load.prepare(messagesFor(rate, soakMs, 1), 1);
   const samples: number[][] = [];
   const running = load.run({ kind: "open", perSecond: rate, warmupMs: 0, measureMs: soakMs });
   do samples.push(members.map(({ pid }) => anonymousBytes(pid())));
   while (!(await Promise.race([running, setTimeout(soakMs / 60)])));
-  assertAllSettled(await running);
   const third = (n: number) => mean(samples.slice((n * samples.length) / 3, ((n + 1) * samples.length) / 3).flat());
   return { memoryBytes: Math.max(...samples.flat()), memoryGrowth: third(2) / third(1) };
 }
@@ -87,7 +88,6 @@ async function saturate(
     { kind: "closed", window, warmupMs, measureMs },
     { measuring: sample, measured: sample },
   );
-  assertAllSettled(result);
   return { payments, rate: result.paymentsPerSecond, cores: (1e3 * (cpu[1]! - cpu[0]!)) / result.elapsedMs };
 }
 
@@ -107,9 +107,8 @@ async function measureChains(
   }
   const loaded = [];
   for (const { name, chain, starts } of subjects) {
-    progress(`${name}: memory at ${context.rate} payments/s`);
-    const load = await startGenerator(chain.target(), { signal });
-    stack.defer(load.close);
+    progress(`${name}: memory`);
+    const load = stack.use(await startGenerator(chain.target(), { signal }));
     const runs: Awaited<ReturnType<typeof saturate>>[] = [];
     loaded.push({ name, chain, load, runs, figures: { ...starts, ...(await measureMemory(chain, load, context)) } });
   }
@@ -133,38 +132,37 @@ async function measureChains(
 
 /** Prints the report. Rejects if the disk is too small or a process fails; a missed target is only reported. */
 export async function compareAges(context: Context): Promise<void> {
-  const { portBase, progress, signal } = context;
+  const caption = describeBuildAndHost(context.directory);
+  const figures = await inOwnDirectory(context, measureAges);
+  saveJson(context, { caption, ...figures });
+  console.log(`${renderAgeReport(figures)}\n\n${caption}.`);
+}
+
+async function measureAges(context: Context): Promise<AgeFigures> {
+  const { directory, rate = defaultRate, progress, signal } = context;
   const ballast = planBallast(context);
   const keys = keysOf(ballast);
-  const { bavail, bsize } = statfsSync(context.directory);
+  const { bavail, bsize } = statfsSync(directory);
   // The members' copy and the learner's, and the logs.
   const gigabytes = Math.ceil((90 * keys) / 1e9 + 6);
-  if (bavail * bsize < gigabytes * 1e9) throw new Error(`${context.directory} needs ${gigabytes} GB of free space`);
-  const load = loadAverage();
-  const root = mkdtempSync(resolve(context.directory, "age-"));
-  const stack = new AsyncDisposableStack();
-  try {
-    await bundleInto(root, ["validator"]);
-    const options = { signal, progress, program: join(root, "validator.mjs") };
-    progress(`writing ${keys.toLocaleString("en-US")} keys`);
-    const old = await prepareChain({ ...options, directory: join(root, "aged"), portBase }, ballast);
-    const empty = { ...ballast, eras: 1, paymentsPerBlock: 0 };
-    const chains = [
-      await prepareChain({ ...options, directory: join(root, "new"), portBase: portBase + 15 }, empty),
-      old,
-    ];
-    for (const { close } of chains) stack.defer(close);
-    const [fresh, aged] = await measureChains(chains, context, stack);
-    await stack.disposeAsync();
-    const capacity = keysInWindow(ballast.paymentsPerDay, days);
-    const windowKeys = Math.max(capacity, keysInWindow(context.rate * 86_400, days));
-    progress(`the full window: a table of ${windowKeys.toLocaleString("en-US")} keys`);
-    const window = await measureFullWindow(join(old.template, "keys"), windowKeys, signal);
-    const figures = { keys, capacity, windowKeys, fresh: fresh!, aged: aged!, window, load };
-    if (context.json !== undefined) writeFileSync(context.json, `${JSON.stringify(figures, undefined, 2)}\n`);
-    console.log(`${renderAgeReport(figures)}\n\nLoad average at the start: ${load.toFixed(2)}.`);
-  } finally {
-    await stack.disposeAsync();
-    rmSync(root, { recursive: true, force: true });
+  if (bavail * bsize < gigabytes * 1e9) throw new Error(`${directory} needs ${gigabytes} GB of free space`);
+
+  await using stack = new AsyncDisposableStack();
+  const { validator: program } = await bundledPrograms();
+  async function prepare(name: string, content: Ballast): Promise<AgedChain> {
+    const { base: portBase } = stack.adopt(await reservePorts(), ({ release }) => release());
+    const options = { directory: join(directory, name), portBase, program, signal, progress };
+    return stack.adopt(await prepareChain(options, content), ({ close }) => close());
   }
+  progress(`writing ${keys.toLocaleString("en-US")} keys`);
+  const old = await prepare("aged", ballast);
+  const young = await prepare("new", { ...ballast, eras: 1, paymentsPerBlock: 0 });
+  const [fresh, aged] = await measureChains([young, old], context, stack);
+  await stack.disposeAsync();
+
+  const capacity = keysInWindow(ballast.paymentsPerDay, days);
+  const windowKeys = Math.max(capacity, keysInWindow(rate * 86_400, days));
+  progress(`the full window: a table of ${windowKeys.toLocaleString("en-US")} keys`);
+  const window = await measureFullWindow(join(old.template, "keys"), windowKeys, signal);
+  return { keys, capacity, windowKeys, fresh: fresh!, aged: aged!, window };
 }

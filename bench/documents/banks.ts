@@ -1,11 +1,14 @@
 /** Banks that send documents of one payment, and check the answer, the final report and the delivery of each. */
 import { randomUUID } from "node:crypto";
 import { BANKS, benchmarkFile } from "../../gateway/file-processing.bench.ts";
-import type { Bank } from "./manifests.ts";
 import type { Endpoint, Feed, Listener, Transport } from "./transport.ts";
 
 /** A bank at its gateway. `cursors` advance, so that the next connection continues where this one ends. */
-export type BankState = Bank & Endpoint & { readonly cursors: Record<Feed, string> };
+export interface BankState extends Endpoint {
+  /** The currency that it pays in. */
+  readonly currency: string;
+  readonly cursors: Record<Feed, string>;
+}
 
 export interface Banks {
   readonly count: number;
@@ -57,7 +60,8 @@ export function connectBanks(banks: readonly BankState[], transport: Transport, 
   const payments = new Map<string, Payment>();
   const failure = new AbortController();
   const failed = (reason: string) => failure.abort(new Error(reason.slice(0, 2_000)));
-  let [sent, throttled] = [0, 0];
+  let sent = 0;
+  let throttled = 0;
 
   function record(bic: string, seen: Feed | "answer", uetr: string): void {
     const payment = payments.get(uetr);

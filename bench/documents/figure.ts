@@ -1,41 +1,67 @@
-/** The figure `documents`: from a bank's pacs.008 to its final pacs.002 and the delivery, with mTLS. */
-import { readFileSync, writeFileSync } from "node:fs";
-import { describeHost, loadAverage } from "../host-info.ts";
-import { checkOut, describeWorkingTree, resolveCommit, workingTree } from "../peers/build/checkout.ts";
-import { replaceTable } from "../report.ts";
-import { type Context, measureScenarios, ownBuild } from "./measure.ts";
-import { drawSweep, sweepLoad } from "./sweep.ts";
-import { formatDetails, formatHeadline } from "./tables.ts";
+/** The figure `documents`: from a bank's pacs.008 to its final pacs.002 and the delivery, with mutual TLS. */
+import { spread } from "../../testkit/statistics.ts";
+import { checkOut, workingTree } from "../checkout.ts";
+import { formatMarkdownTable, formatNumber } from "../markdown.ts";
+import type { Context } from "../options.ts";
+import { measureAndReport, valuesOf, writeTable } from "../report.ts";
+import type { Series, Turn } from "../turns.ts";
+import { measureVariant, scenariosByVariant } from "./load.ts";
+import { measureBuild } from "./other-build.ts";
+import { minRampMs, type Round } from "./round.ts";
+import { type ScenarioName, scenarios } from "./scenarios.ts";
+import { sweepLoad } from "./sweep.ts";
 
-/** Returns the exit code. `cache` is the directory of installed commits. */
-export async function measureDocuments(context: Context, cache: string): Promise<number> {
-  const { peer, sweep, json, write, runs, progress } = context;
-  const own = { name: ownBuild, root: workingTree };
-  const others = peer === undefined ? [] : [{ name: peer, root: checkOut(resolveCommit(peer), cache, progress) }];
-  const machine = describeHost(context.directory);
-  const caption =
-    `Build ${describeWorkingTree()}, ${new Date().toISOString().slice(0, 10)}; all processes on ${machine.cores} cores ` +
-    `(${machine.cpu}); load average ${loadAverage().toFixed(1)} at the start`;
-  const save = (results: object) =>
-    json && writeFileSync(json, JSON.stringify({ caption, machine, ...results }, undefined, 2));
-  if (sweep !== undefined) {
-    const curves = await sweepLoad(context, own);
-    save({ curves });
-    writeFileSync(sweep, drawSweep(curves, caption));
-    return 0;
-  }
-  const { series, failures } = await measureScenarios(context, [own, ...others]);
-  save({ series, failures });
-  const headline = [
-    formatHeadline(series, peer),
-    `${caption}; ${runs} × ${context.measureMs / 1000} s in turns.`,
-    ...failures,
-  ].join("\n\n");
-  console.log(`${headline}\n\n${formatDetails(series)}`);
-  if (context.signal.aborted) return 130;
-  if (write !== undefined) {
-    const page = replaceTable(readFileSync(write, "utf8"), headline, "documents");
-    writeFileSync(write, replaceTable(page, formatDetails(series), "documents-details"));
-  }
-  return failures.length > 0 ? 1 : 0;
+const ownBuild = "this build";
+
+const labels: Readonly<Record<keyof Round, string>> = {
+  rate: "documents/s",
+  p50: "p50, ms",
+  p99: "p99, ms",
+  gateways: "CPU of gateways, µs",
+  validators: "CPU of validators, µs",
+  archivers: "CPU of archivers, µs",
+  exporters: "CPU of exporters, µs",
+  generator: "CPU of banks and operator, µs",
+  throttled: "throttled",
+};
+
+export async function measureDocuments(context: Context): Promise<void> {
+  if (context.sweep) return sweepLoad(context, context.sweep);
+  const turns = context.peer ? turnsOfBuilds(context, context.peer) : turnsOfVariants(context);
+  const { series, caption } = await measureAndReport(context, turns, labels);
+  writeTable(context, `${formatMedians(context, series)}\n\n${caption}`);
+}
+
+const loadOf = ({ rate, window }: Context, scenario: ScenarioName) =>
+  rate ? { rate } : { window: window ?? scenarios[scenario].window };
+
+function turnsOfVariants(context: Context): Turn[] {
+  return [...scenariosByVariant(context).keys()].map((variant) => ({
+    system: ownBuild,
+    run: (turn) =>
+      measureVariant(turn, variant, (run, scenario, warmupMs) =>
+        run({ load: loadOf(turn, scenario), rampMs: Math.max(minRampMs, warmupMs), measureMs: turn.measureMs }),
+      ),
+  }));
+}
+
+/** Both builds start in a new process each time, so that only the build differs. */
+function turnsOfBuilds({ progress }: Context, commit: string): Turn[] {
+  const root = checkOut(commit, progress);
+  return [
+    { system: ownBuild, run: (turn) => measureBuild(workingTree, turn) },
+    { system: commit, run: (turn) => measureBuild(root, turn) },
+  ];
+}
+
+function formatMedians(context: Context, series: readonly Series[]): string {
+  const shown = ["rate", "p50", "p99"] as const;
+  const rows = series
+    .filter(({ system }) => system === ownBuild)
+    .map((each) => {
+      const { window = Number.NaN } = loadOf(context, each.scenario as ScenarioName);
+      const medians = shown.map((name) => spread(valuesOf(each, name)).median);
+      return [each.scenario, ...[window, ...medians].map(formatNumber)];
+    });
+  return formatMarkdownTable([["scenario", "in flight", ...shown.map((name) => labels[name])], ...rows]);
 }

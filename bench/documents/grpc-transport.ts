@@ -9,7 +9,7 @@ const requestsFeed = 3;
 
 export const grpcTransport: Transport = ({ ports, secureContext }, cursors, listener) => {
   const settings = { initialWindowSize: windowBytes };
-  const session = connect(`https://127.0.0.1:${ports["grpc"]}`, { secureContext, settings });
+  const session = connect(`https://127.0.0.1:${ports.grpc}`, { secureContext, servername: "localhost", settings });
   session.on("connect", () => session.setLocalWindowSize(windowBytes));
   session.on("error", ({ message }) => listener.failed(message));
   for (const [at, feed] of (["deliveries", "reports"] as const).entries())

@@ -8,8 +8,8 @@ const maxOpening = 32;
 /** Connections of a bank. Those of four stay within the files that a gateway takes at once. */
 const poolSize = 200;
 
-export const httpTransport: Transport = ({ bic, ports, secureContext, servername }, cursors, listener) => {
-  const target = { host: "127.0.0.1", port: ports["clients"] ?? 0, secureContext, servername };
+export const httpTransport: Transport = ({ bic, ports, secureContext }, cursors, listener) => {
+  const target = { host: "127.0.0.1", port: ports.clients, secureContext, servername: "localhost" };
   const feeds = (["deliveries", "reports"] as const).map((feed) => {
     const after = cursors[feed] && `&from=${encodeURIComponent(cursors[feed])}`;
     const path = `/institutions/${bic}/${feed === "reports" ? feed : "feed"}?follow=true${after}`;

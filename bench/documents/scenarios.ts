@@ -1,22 +1,28 @@
-/** The scenarios of the figure `documents`. */
-import type { Setup } from "./manifests.ts";
+/** The scenarios of the figure `documents`: one load, over a transport, on a variant of the swarm. */
 
-export interface Scenario {
-  readonly setup: Setup;
-  readonly transport: "http" | "grpc";
-  /** Documents in flight, of all banks together. */
+export type VariantName = "quickstart" | "screening" | "second-keys" | "exports" | "sites" | "production";
+
+interface Scenario {
+  readonly variant: VariantName;
+  /** `instant` is gRPC with payments that the creditor's bank decides. */
+  readonly transport: "http" | "grpc" | "instant";
+  /** Documents in flight, of all banks together. More give larger blocks and more latency. */
   readonly window: number;
-  /** The same for the other build; absent if it does not run the scenario. */
-  readonly peerWindow?: number;
 }
 
-export type ScenarioName = "post" | "grpc" | "production" | "production-grpc" | "replica";
+export const scenarios = {
+  post: { variant: "quickstart", transport: "http", window: 1_400 },
+  grpc: { variant: "quickstart", transport: "grpc", window: 3_000 },
+  // A payment that times out fails the run, so this window has to drain well within the scheme's ten seconds.
+  instant: { variant: "quickstart", transport: "instant", window: 400 },
+  screening: { variant: "screening", transport: "http", window: 1_400 },
+  "second-keys": { variant: "second-keys", transport: "http", window: 1_400 },
+  exports: { variant: "exports", transport: "http", window: 1_400 },
+  sites: { variant: "sites", transport: "http", window: 400 },
+  production: { variant: "production", transport: "http", window: 2_400 },
+  "production-grpc": { variant: "production", transport: "grpc", window: 3_000 },
+} as const satisfies Record<string, Scenario>;
 
-/** A larger window gives larger blocks and more latency. That of `post` is bounded by the target for its p50. */
-export const scenarios: Readonly<Record<ScenarioName, Scenario>> = {
-  post: { setup: "quickstart", transport: "http", window: 1_400, peerWindow: 800 },
-  grpc: { setup: "quickstart", transport: "grpc", window: 3_000 },
-  production: { setup: "production", transport: "http", window: 2_400, peerWindow: 800 },
-  "production-grpc": { setup: "production", transport: "grpc", window: 3_000 },
-  replica: { setup: "replicated", transport: "http", window: 800 },
-};
+export type ScenarioName = keyof typeof scenarios;
+
+export const scenarioNames = Object.keys(scenarios) as ScenarioName[];

@@ -1,8 +1,11 @@
-/** Latency against load: an open loop at shares of each transport's saturated rate. */
-
+/** Latency against load: an open loop at shares of each scenario's saturated rate. */
+import { writeFileSync } from "node:fs";
+import type { Context } from "../options.ts";
 import { drawPlot } from "../plot.ts";
-import { type Build, type Context, describeRound, withSwarms } from "./measure.ts";
-import { scenarios } from "./scenarios.ts";
+import { describeBuildAndHost, saveJson } from "../report.ts";
+import { describeValues, inOwnDirectory } from "../turns.ts";
+import { measureVariant, type RunRound, scenariosByVariant } from "./load.ts";
+import { type ScenarioName, scenarios } from "./scenarios.ts";
 
 /** Descending, so that the connections of one step serve the next. */
 const shares = [0.9, 0.7, 0.5, 0.25, 0.05];
@@ -14,7 +17,7 @@ interface Curve {
   readonly points: readonly { readonly offered: number; readonly p50: number; readonly p99: number }[];
 }
 
-export function drawSweep(curves: readonly Curve[], caption: string): string {
+function drawSweep(curves: readonly Curve[], caption: string): string {
   const line = ({ name, points }: Curve, percentile: "p50" | "p99") => ({
     name: `${name}, ${percentile}`,
     points: points.map((point) => [point.offered, point[percentile]] as const),
@@ -27,24 +30,28 @@ export function drawSweep(curves: readonly Curve[], caption: string): string {
   });
 }
 
-export async function sweepLoad(context: Context, build: Build): Promise<readonly Curve[]> {
-  const { warmupMs, measureMs, signal, progress } = context;
+/** Writes the plot to `file`. */
+export async function sweepLoad(context: Context, file: string): Promise<void> {
+  const { measureMs, progress } = context;
+  async function measureCurve(run: RunRound, name: ScenarioName, warmupMs: number): Promise<Curve> {
+    const window = context.window ?? scenarios[name].window;
+    const saturated = await run({ load: { window }, rampMs: warmupMs, measureMs });
+    const points = [];
+    for (const share of shares) {
+      const offered = Math.ceil(share * saturated.rate);
+      const round = await run({ load: { rate: offered }, rampMs, measureMs });
+      progress(`${name}, ${offered} offered: ${describeValues(round)}`);
+      points.push({ ...round, offered });
+    }
+    return { name, points };
+  }
+
+  const caption = describeBuildAndHost(context.directory);
   const curves: Curve[] = [];
-  for (const [setup, names] of Map.groupBy(context.scenarios, (name) => scenarios[name].setup))
-    await withSwarms(context, [build], setup, async ([run]) => {
-      for (const [at, name] of names.entries()) {
-        const { transport, window } = scenarios[name];
-        const closed = { load: { window: context.window ?? window }, rampMs: at === 0 ? warmupMs : rampMs };
-        const saturated = await run!(transport, { ...closed, measureMs, signal });
-        const points = [];
-        for (const share of shares) {
-          const offered = Math.ceil(share * saturated.rate);
-          const round = await run!(transport, { load: { rate: offered }, rampMs, measureMs, signal });
-          progress(`${name}, ${offered}/s offered: ${describeRound(round)}`);
-          points.push({ ...round, offered });
-        }
-        curves.push({ name: `${transport === "http" ? "POST" : "gRPC"}, ${setup}`, points });
-      }
-    });
-  return curves;
+  for (const variant of scenariosByVariant(context).keys()) {
+    const measured = await inOwnDirectory(context, (own) => measureVariant(own, variant, measureCurve));
+    curves.push(...Object.values(measured));
+  }
+  saveJson(context, { caption, curves });
+  writeFileSync(file, drawSweep(curves, caption));
 }

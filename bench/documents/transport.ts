@@ -1,13 +1,11 @@
-/** A bank's connection to a gateway. The clients are minimal, because they share the machine with the swarm. */
+/** A bank's connection to a gateway. Unlike the test kit's bank, these are minimal: they share the swarm's cores. */
 import type { SecureContext } from "node:tls";
 
 export interface Endpoint {
   readonly bic: string;
   readonly secureContext: SecureContext;
-  /** Name in the gateway's certificate, if that is not for the loopback address. */
-  readonly servername?: string;
-  /** The gateway's ports, by the names in its pod. */
-  readonly ports: Readonly<Record<string, number>>;
+  /** The gateway's ports on 127.0.0.1. Its certificate is for `localhost`. */
+  readonly ports: { readonly clients: number; readonly grpc: number };
 }
 
 export type Feed = "deliveries" | "reports";

@@ -1,7 +1,5 @@
-/**
- * Messages between the benchmark and its load generator: plain values over the child's channel. Generators of earlier
- * builds get the same messages (`peers/build/`), so fields of `LoadCommand` and `LoadResult` are never removed.
- */
+/** Messages between the benchmark and its load generator: plain values over the child's channel. */
+import type { CredentialTexts } from "../../operator/cluster/client-certificate-reloader.ts";
 import type { Percentiles } from "../../testkit/statistics.ts";
 
 export type LoadTarget = SwarmTarget | CometTarget | PostgresTarget;
@@ -24,6 +22,8 @@ export interface SwarmTarget extends Workload {
   readonly system: "validator-swarm";
   /** URLs of the validators' services, in the order of the seats. */
   readonly urls: readonly string[];
+  /** Absent for validators without TLS. */
+  readonly tls?: CredentialTexts;
   /** Height of the chain's first block; absent: 1. */
   readonly firstHeight?: number;
   /** Number of validators that have to report a message before it counts as settled: F + 1. */
@@ -62,42 +62,20 @@ export type LoadCommand =
 export interface LoadResult {
   /** Length of the measured interval, ms. */
   readonly elapsedMs: number;
-  readonly messages: number;
-  readonly payments: number;
   /** Payments of messages settled inside the interval, per second. */
   readonly paymentsPerSecond: number;
-  /** Latency of the counted messages, ms, from the intended time to the answer "accepted". */
-  readonly accepted: Percentiles;
-  /** Latency from the answer "accepted" to settlement. */
+  /** Latency of the counted messages, ms, from the answer "accepted" to settlement. */
   readonly settlement: Percentiles;
   /** Latency from the answer "accepted" to the finality of its block; only when `finality` was asked for. */
   readonly finality: Percentiles;
   /** Latency from the intended time of submission (open loop) or the submission (closed) to settlement. */
   readonly total: Percentiles;
-  /** Latency from the intended time to the finality of its block; only when `finality` was asked for. */
-  readonly commit: Percentiles;
-  /**
-   * The times of each message in order of its intended time, ms since the command's first; -1 for events that never
-   * happened. Empty for a closed loop, and after more than half a million messages.
-   */
-  readonly samples: readonly Sample[];
   /** A sample of the entries sent in bundles, spread over the whole load. */
-  readonly rows?: readonly Uint8Array[];
+  readonly entries: readonly Uint8Array[];
   /** Number of submissions in the measured interval that are repeated after "later" or a lost answer. */
   readonly retries: number;
-  /** Number of messages that had not settled when the time limit was over. */
-  readonly unsettled: number;
-  readonly rejectedPayments: number;
   /** Share of one core that the generator itself used during the measurement. */
   readonly generatorCpu: number;
-}
-
-/** Times of one message, ms of the generator's clock since its command began. */
-export interface Sample {
-  readonly intended: number;
-  readonly accepted: number;
-  readonly final: number;
-  readonly settled: number;
 }
 
 export type LoadEvent =

@@ -3,16 +3,17 @@ import { fork } from "node:child_process";
 import { join } from "node:path";
 import type { LoadCommand, LoadEvent, LoadResult, LoadTarget } from "./generator-ipc-messages.ts";
 
-export interface LoadGenerator {
+/** Disposing it ends the process. */
+export interface LoadGenerator extends AsyncDisposable {
   /** Makes messages; resolves when they are ready. */
   readonly prepare: (messages: number, payments: number) => Promise<void>;
-  /** Generates a load. The hooks are called when the measured interval begins and ends. */
+  /** Generates a load. Rejects if a payment is lost, refused or rejected: such a run measured something else. */
   readonly run: (command: LoadRun, hooks?: IntervalHooks) => Promise<LoadResult>;
-  readonly close: () => Promise<void>;
 }
 
 export type LoadRun = Extract<LoadCommand, { readonly kind: "closed" | "open" | "alone" }>;
 
+/** Called when the measured interval begins and ends. */
 export interface IntervalHooks {
   readonly measuring?: () => void;
   readonly measured?: () => void;
@@ -25,15 +26,21 @@ export interface GeneratorOptions {
   readonly finality?: boolean;
   /** Aborting it ends the process. */
   readonly signal?: AbortSignal;
-  /** Directory of the build whose load generator is used; see `Chain`. */
-  readonly root?: string;
+}
+
+export const paymentsPerFile = 1_000;
+
+/** Headroom of prepared messages, so that a faster run has to build few during measurement. */
+const headroomFactor = 1.6;
+
+/** Number of messages to prepare for a rate and a duration. */
+export function messagesFor(paymentsPerSecond: number, ms: number, payments: number): number {
+  return Math.ceil((headroomFactor * paymentsPerSecond * ms) / 1000 / payments);
 }
 
 /** Starts the process and connects it. */
 export async function startGenerator(target: LoadTarget, options: GeneratorOptions = {}): Promise<LoadGenerator> {
-  const { root = join(import.meta.dirname, "../..") } = options;
-  const child = fork(join(root, "bench/load/main.ts"), {
-    execPath: join(root, "node_modules/.bin/node"),
+  const child = fork(join(import.meta.dirname, "main.ts"), {
     serialization: "advanced",
     // Messages live for a second. In a smaller space for young objects each would be copied twice.
     execArgv: ["--max-old-space-size=8192", "--min-semi-space-size=128", "--max-semi-space-size=128"],
@@ -71,7 +78,7 @@ export async function startGenerator(target: LoadTarget, options: GeneratorOptio
       await sendCommand({ kind: "prepare", messages, payments }, "ready");
     },
     run: async (command, hooks) => (await sendCommand(command, "result", hooks)).result,
-    async close() {
+    async [Symbol.asyncDispose]() {
       onFailure = () => {};
       if (child.connected) child.disconnect();
       await exited;

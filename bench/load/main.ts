@@ -90,11 +90,10 @@ async function measureLoad(
   counts: "settled" | "intended",
 ): Promise<void> {
   const running = requireConnected(engine);
-  const begin = performance.now();
-  let [start, end] = [begin, begin];
+  let start = 0;
+  let end = 0;
   let cpu = process.cpuUsage();
   let retries = 0;
-  const rejectedBefore = running.rejected();
   const interval: Interval = {
     start: () => {
       start = performance.now();
@@ -121,34 +120,24 @@ async function measureLoad(
   while (running.inFlight() > 0 && performance.now() < until) await delay(10);
   await running.resolve(flights);
 
+  const unsettled = Math.max(running.inFlight(), flights.filter(({ settled }) => settled < 0).length);
+  if (unsettled > 0) return fail(`${unsettled} messages did not settle`);
+  if (running.rejected() > 0) return fail(`${running.rejected()} payments were rejected`);
+
   const within = (time: number): boolean => time >= start && time < end;
   const counted = flights.filter(({ settled, intended }) => within(counts === "settled" ? settled : intended));
-  const done = counted.filter(({ settled }) => settled >= 0);
   const throughput = flights.filter(({ settled }) => within(settled)).reduce((sum, { payments }) => sum + payments, 0);
-  const relative = (time: number): number => (time < 0 ? -1 : time - begin);
   const result: LoadResult = {
     elapsedMs: end - start,
-    messages: weight * counted.length,
-    payments: weight * done.reduce((sum, { payments }) => sum + payments, 0),
     paymentsPerSecond: (weight * throughput * 1000) / (end - start),
-    accepted: percentiles(done.map(({ accepted, intended }) => accepted - intended)),
     // The settlement may be reported before the answer to the submission; then the time is 0.
-    settlement: percentiles(done.map(({ settled, accepted }) => Math.max(0, settled - accepted))),
+    settlement: percentiles(counted.map(({ settled, accepted }) => Math.max(0, settled - accepted))),
     finality: percentiles(
-      done.filter(({ final }) => final >= 0).map(({ final, accepted }) => Math.max(0, final - accepted)),
+      counted.filter(({ final }) => final >= 0).map(({ final, accepted }) => Math.max(0, final - accepted)),
     ),
-    total: percentiles(done.map(({ settled, intended }) => settled - intended)),
-    commit: percentiles(done.filter(({ final }) => final >= 0).map(({ final, intended }) => final - intended)),
-    samples: (weight > 1 || counts === "settled" ? [] : flights).map(({ intended, accepted, final, settled }) => ({
-      intended: relative(intended),
-      accepted: relative(accepted),
-      final: relative(final),
-      settled: relative(settled),
-    })),
-    rows: entries.items,
+    total: percentiles(counted.map(({ settled, intended }) => settled - intended)),
+    entries: entries.items,
     retries,
-    unsettled: Math.max(running.inFlight(), flights.filter(({ settled }) => settled < 0).length),
-    rejectedPayments: running.rejected() - rejectedBefore,
     generatorCpu: (cpu.user + cpu.system) / 1000 / (end - start),
   };
   emitEvent({ kind: "result", result });

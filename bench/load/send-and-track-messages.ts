@@ -67,7 +67,7 @@ interface InFlightEntry extends InFlightMessage {
 const popCount = (set: number): number => (set === 0 ? 0 : (set & 1) + popCount(set >>> 1));
 
 export function createEngine({ target, watch, finality, onRefused }: EngineOptions): Engine {
-  const submitters = target.urls.map(createSubmitter);
+  const submitters = target.urls.map((url) => createSubmitter(url, target.tls));
   const flights = new PagedMap<InFlightEntry>();
   const finalTimes = new Map<number, number>();
   let finalHeight = 0;
@@ -75,32 +75,26 @@ export function createEngine({ target, watch, finality, onRefused }: EngineOptio
   let retries = 0;
   let rejected = 0;
 
-  const watcher = startWatch(
-    target.urls.slice(0, watch),
-    target.settledBy,
-    finality,
-    {
-      reported(validator, number, height, refusedPayments) {
-        const entry = flights.get(number);
-        if (entry === undefined) return;
-        entry.reports |= 1 << validator;
-        if (popCount(entry.reports) < target.settledBy) return;
-        flights.delete(number);
-        const { flight, done } = entry;
-        flight.settled = performance.now();
-        flight.height = height;
-        flight.final = finalTimes.get(height) ?? -1;
-        rejected += refusedPayments;
-        done?.(flight);
-      },
-      final(height) {
-        const now = performance.now();
-        for (let at = finalHeight + 1; at <= height; at++) finalTimes.set(at, now);
-        finalHeight = height;
-      },
+  const watcher = startWatch({ ...target, urls: target.urls.slice(0, watch) }, finality, {
+    reported(validator, number, height, refusedPayments) {
+      const entry = flights.get(number);
+      if (entry === undefined) return;
+      entry.reports |= 1 << validator;
+      if (popCount(entry.reports) < target.settledBy) return;
+      flights.delete(number);
+      const { flight, done } = entry;
+      flight.settled = performance.now();
+      flight.height = height;
+      flight.final = finalTimes.get(height) ?? -1;
+      rejected += refusedPayments;
+      done?.(flight);
     },
-    target.firstHeight,
-  );
+    final(height) {
+      const now = performance.now();
+      for (let at = finalHeight + 1; at <= height; at++) finalTimes.set(at, now);
+      finalHeight = height;
+    },
+  });
 
   const attempt = (body: Uint8Array, to: number, sent: readonly TrackedMessage[], accepted = () => {}): void => {
     submitters[to % submitters.length]?.submit(body, (answer) => {

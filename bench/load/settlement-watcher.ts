@@ -13,6 +13,7 @@ import {
   SettledBlockSchema,
   SettlementService,
 } from "../../protocol/proto/validator/v1/validator_pb.js";
+import type { SwarmTarget } from "./generator-ipc-messages.ts";
 import { readNumber } from "./signed-message-builder.ts";
 
 export interface WatchHandlers {
@@ -31,17 +32,14 @@ const maxMessageBytes = 2 ** 32 - 1;
 /** Minimum interval of WatchStatus, and so the resolution of commit latencies. */
 export const statusEveryMs = 20;
 
-/** Connects as a gateway does. Connect's default flow-control windows delay a busy swarm's reports by seconds. */
-const sessionWith = (url: string) => createSession(url, () => ({}));
-
 /** The streams start at the chain's first block, so nothing is missed, however late they open. */
 export function startWatch(
-  urls: readonly string[],
-  settledBy: number,
+  { urls, tls, settledBy, firstHeight = 1 }: SwarmTarget,
   finality: boolean,
   handlers: WatchHandlers,
-  firstHeight = 1,
 ): Watch {
+  // Connects as a gateway does. Connect's default flow-control windows delay a busy swarm's reports by seconds.
+  const sessionWith = (url: string) => createSession(url, () => tls ?? {});
   const closing = new AbortController();
   const { signal } = closing;
   const heights = urls.map(() => 0);

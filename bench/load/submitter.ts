@@ -1,5 +1,5 @@
 /** Submits prepared bodies over one HTTP/2 connection per validator: the Connect protocol without its encoding work. */
-import { type ClientHttp2Session, connect, constants } from "node:http2";
+import { type ClientHttp2Session, connect, constants, type SecureClientSessionOptions } from "node:http2";
 import { fromBinary } from "@bufbuild/protobuf";
 import {
   SubmitResponse_Outcome as Outcome,
@@ -24,12 +24,12 @@ const unreachableRetryMs = 20;
 const throttledRetryMs = 1_000;
 const windowBytes = 16 * 1024 * 1024;
 
-export function createSubmitter(url: string): Submitter {
+export function createSubmitter(url: string, tls: SecureClientSessionOptions = {}): Submitter {
   let session: ClientHttp2Session | undefined;
   let closed = false;
 
   const open = (): ClientHttp2Session => {
-    const opened = connect(url);
+    const opened = connect(url, tls);
     opened.once("connect", () => opened.destroyed || opened.setLocalWindowSize(windowBytes));
     opened.on("error", () => {});
     opened.on("close", () => {

@@ -1,14 +1,13 @@
 /** The figure `scale`: what a block costs each member as the swarm grows, with aggregators and all-to-all. */
 import { execFile } from "node:child_process";
-import { readFileSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
 import { spread } from "../../testkit/statistics.ts";
-import type { Context } from "../documents/measure.ts";
-import { describeBuildAndHost } from "../documents/side-by-side.ts";
-import { formatMarkdownTable, formatNumber, formatSpread } from "../markdown-result-table.ts";
+import { formatMarkdownTable, formatNumber, formatSpread } from "../markdown.ts";
+import type { Context } from "../options.ts";
 import { drawPlot } from "../plot.ts";
-import { replaceTable } from "../report.ts";
+import { describeBuildAndHost, saveJson, writeTable } from "../report.ts";
 import type { WorldwideOptions, WorldwideResult } from "./worldwide.ts";
 
 /** Up to 16 members the default is all-to-all. Beyond that its blocks are so costly that a few warm the code up. */
@@ -79,7 +78,8 @@ function plot(all: readonly Series[], title: string, shown: readonly Column[], c
   return drawPlot({ title, xLabel: "simulated members", caption, pairs });
 }
 
-export async function measureScale({ runs, json, write, directory, signal, progress }: Context): Promise<void> {
+export async function measureScale(context: Context): Promise<void> {
+  const { runs, write, directory, signal, progress } = context;
   const caption = `${describeBuildAndHost(directory)}; ${runs === 1 ? "one run" : `medians of ${runs} runs`}.`;
   const all: Series[] = setups.map((setup) => ({ ...setup, results: [] }));
   for (let seed = 1; seed <= runs; seed++)
@@ -89,9 +89,9 @@ export async function measureScale({ runs, json, write, directory, signal, progr
     }
   const text = [formatCosts(all), formatTargets(all), caption].join("\n\n");
   console.log(text);
-  if (json) writeFileSync(json, JSON.stringify({ caption, series: all }, undefined, 2));
+  saveJson(context, { caption, series: all });
+  writeTable(context, text);
   if (!write) return;
-  writeFileSync(write, replaceTable(readFileSync(write, "utf8"), text, "scale"));
   const save = (name: string, title: string, shown: readonly Column[]) =>
     writeFileSync(join(dirname(write), `scale-${name}.svg`), plot(all, title, shown, caption));
   save("cost", "Cost of a block for each member", ["messages", "cpuMs"]);

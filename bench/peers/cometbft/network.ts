@@ -1,13 +1,15 @@
 /** Four CometBFT validators on loopback, with the fastest settings that still sync the log before every vote. */
 import { type ChildProcess, execFileSync, spawn } from "node:child_process";
-import { mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { openSync, readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { z } from "zod";
 import { ed25519Signer } from "../../../lib/keys/ed25519.ts";
 import { install, programs } from "../../../testkit/programs.ts";
+import { reservePorts } from "../../../testkit/swarm/ports.ts";
+import type { Chain, System } from "../../ledger/system.ts";
 import type { Workload } from "../../load/generator-ipc-messages.ts";
-import type { Chain, StartOptions, System } from "../../system-under-test.ts";
+import type { Context } from "../../options.ts";
 import { createWorkload, openingBalance } from "../workload.ts";
 
 const nodes = 4;
@@ -16,7 +18,7 @@ const startMs = 60_000;
 /**
  * Settings by their place in config.toml, as TOML literals. Timers that only slow it down are zero or as short as is
  * sensible, buffers are large, nothing is indexed, transactions are not checked twice. The write-ahead log is synced as
- * shipped. The proposal timeout also stays as shipped (3 s), because `leader-kill` measures the reaction to a dead leader.
+ * shipped.
  */
 const settings: Readonly<Record<string, string>> = {
   log_level: '"error"',
@@ -47,10 +49,8 @@ const env = { GOGC: "400", ...process.env };
 const maxBlockBytes = "104857600";
 
 /** Additional settings of one variant. */
-interface Variant extends Pick<System, "singlesTarget"> {
-  readonly name: string;
+interface Variant extends Pick<System, "name" | "figures"> {
   readonly summary: string;
-  readonly figures: readonly string[];
   readonly settings: Readonly<Record<string, string>>;
 }
 
@@ -58,8 +58,7 @@ const variants: readonly Variant[] = [
   {
     name: "cometbft",
     summary: "timeouts as shipped",
-    figures: ["files", "singles", "latency", "alone", "leader-kill"],
-    singlesTarget: { must: 1.5, goal: 3 },
+    figures: ["files", "singles", "alone"],
     settings: {},
   },
   {
@@ -69,17 +68,6 @@ const variants: readonly Variant[] = [
     // Without empty blocks, a proposer with no transactions would wait while the others have some.
     settings: { "mempool.broadcast": "false", "consensus.create_empty_blocks": "true" },
   },
-  {
-    name: "cometbft, 300 ms timeouts",
-    summary: "timeouts for a network as near as this one: a dead proposer costs less, a slow one its turn",
-    figures: ["leader-kill"],
-    settings: {
-      "consensus.timeout_propose": '"300ms"',
-      "consensus.timeout_propose_delta": '"100ms"',
-      "consensus.timeout_prevote": '"200ms"',
-      "consensus.timeout_precommit": '"200ms"',
-    },
-  },
 ];
 
 const { version } = programs.cometbft.source;
@@ -87,38 +75,34 @@ const { version } = programs.cometbft.source;
 /** Variants of CometBFT, each tuned for one purpose. Builds the program first if necessary. */
 export function prepareCometBft(): readonly System[] {
   const binary = install("cometbft");
-  return variants.map(({ name, summary, figures, singlesTarget, settings: own }) => ({
+  return variants.map(({ name, summary, figures, settings: own }) => ({
     name,
     description: `CometBFT ${version}, four validator processes, ledger application, write-ahead log synced; ${summary}`,
     figures,
-    singlesTarget,
     isCompiled: true,
     singlesWindow: 65_536,
-    start: (options) => startNetwork(binary, { ...settings, ...own }, options),
+    start: (context) => startNetwork(binary, { ...settings, ...own }, context),
   }));
 }
 
 const genesisSchema = z.looseObject({
   consensus_params: z.looseObject({ block: z.looseObject({ max_bytes: z.string() }) }),
 });
-const keySchema = z.object({ address: z.string() });
 const peersSchema = z.object({ result: z.object({ n_peers: z.string() }) });
 const statusSchema = z.object({ result: z.object({ sync_info: z.object({ latest_block_height: z.string() }) }) });
-const roundSchema = z.object({
-  result: z.object({ round_state: z.object({ proposer: z.object({ address: z.string() }) }) }),
-});
 
 async function startNetwork(
   binary: string,
   chosen: Readonly<Record<string, string>>,
-  { directory, portBase, signal }: StartOptions,
+  { directory, signal }: Context,
 ): Promise<Chain> {
-  const own = mkdtempSync(join(resolve(directory), "cometbft-"));
+  await using stack = new AsyncDisposableStack();
+  const { base: portBase } = stack.adopt(await reservePorts(), ({ release }) => release());
   // Without `--home`, a command writes a default configuration into its working directory.
   const run = (...args: string[]) =>
-    execFileSync(resolve(binary), args, { cwd: own, encoding: "utf8", stdio: ["ignore", "pipe", "ignore"] });
-  run("testnet", "--v", String(nodes), "--o", own);
-  const homes = Array.from({ length: nodes }, (_, node) => join(own, `node${node}`));
+    execFileSync(resolve(binary), args, { cwd: directory, encoding: "utf8", stdio: ["ignore", "pipe", "ignore"] });
+  run("testnet", "--v", String(nodes), "--o", directory);
+  const homes = Array.from({ length: nodes }, (_, node) => join(directory, `node${node}`));
   const ids = homes.map((home) => run("show-node-id", "--home", home).trim());
   const ports = homes.map((_, node) => ({ p2p: portBase + 2 * node, rpc: portBase + 2 * node + 1 }));
   const workload = createWorkload();
@@ -132,10 +116,6 @@ async function startNetwork(
     });
     writeGenesis(home, workload);
   }
-  const addresses = homes.map((home) => {
-    const key = readFileSync(join(home, "config", "priv_validator_key.json"), "utf8");
-    return keySchema.parse(JSON.parse(key)).address;
-  });
   const processes = homes.map((home) => {
     const log = openSync(`${home}.log`, "w");
     return spawn(binary, ["start", "--home", home], { env, stdio: ["ignore", log, log] });
@@ -144,31 +124,15 @@ async function startNetwork(
     for (const each of processes) each.kill("SIGKILL");
   };
   process.once("exit", killAll);
-  const close = async () => {
+  stack.defer(async () => {
     await Promise.all(processes.map(stopNode));
     process.removeListener("exit", killAll);
-    rmSync(own, { recursive: true, force: true });
-  };
-  try {
-    await Promise.all(ports.map(({ rpc }) => awaitReady(rpc, AbortSignal.any([signal, AbortSignal.timeout(startMs)]))));
-  } catch (error) {
-    await close();
-    throw error;
-  }
+  });
+  await Promise.all(ports.map(({ rpc }) => awaitReady(rpc, AbortSignal.any([signal, AbortSignal.timeout(startMs)]))));
+  const running = stack.move();
   return {
     target: { system: "cometbft", ...workload, urls: ports.map(({ rpc }) => `ws://127.0.0.1:${rpc}/websocket`) },
-    pids: () => processes.map(({ pid }) => pid),
-    async killLeader() {
-      // Only the first node is asked.
-      for (;;) {
-        const state = roundSchema.parse(await callRpc(ports[0]?.rpc ?? 0, "consensus_state", signal));
-        const leader = addresses.indexOf(state.result.round_state.proposer.address);
-        if (leader <= 0) continue;
-        processes[leader]?.kill("SIGKILL");
-        return `node${leader}`;
-      }
-    },
-    close,
+    [Symbol.asyncDispose]: () => running.disposeAsync(),
   };
 }
 

@@ -2,7 +2,7 @@
 import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { openSync, readFileSync, rmSync } from "node:fs";
-import { join, resolve } from "node:path";
+import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { Client } from "pg";
 import {
@@ -12,7 +12,9 @@ import {
   obtainPostgres,
   prepareServerFolder,
 } from "../../../testkit/programs/postgres.ts";
-import type { Chain, StartOptions, System } from "../../system-under-test.ts";
+import { reservePorts } from "../../../testkit/swarm/ports.ts";
+import type { Chain, System } from "../../ledger/system.ts";
+import type { Context } from "../../options.ts";
 import { createWorkload, openingBalance } from "../workload.ts";
 
 /** Tables and indexes stay in memory, and no checkpoint falls into a run. */
@@ -34,7 +36,7 @@ const variants = [
   {
     name: "postgresql",
     summary: "a transaction for each bundle or message",
-    figures: ["files", "singles", "latency", "alone"],
+    figures: ["files", "singles", "alone"],
     singlesWindow: 32_768,
     client: { batched: true, connections: 4 },
   },
@@ -45,7 +47,7 @@ const variants = [
     singlesWindow: 64,
     client: { batched: false, connections: 64 },
   },
-];
+] as const;
 type ClientOptions = (typeof variants)[number]["client"];
 
 const startMs = 60_000;
@@ -59,16 +61,17 @@ export function preparePostgres(progress: (line: string) => void): readonly Syst
     description: `PostgreSQL ${/[\d.]+/.exec(String(version))}, primary and synchronous standby, both synced; ${summary}`,
     isCompiled: true,
     start(options) {
-      const directory = canEnter(resolve(options.directory)) ? options.directory : "/var/tmp";
+      const directory = canEnter(options.directory) ? options.directory : "/var/tmp";
       if (directory !== options.directory) progress(`PostgreSQL cannot enter ${options.directory}; using ${directory}`);
       return startCluster(root, client, { ...options, directory });
     },
   }));
 }
 
-async function startCluster(installed: string, client: ClientOptions, options: StartOptions): Promise<Chain> {
+async function startCluster(installed: string, client: ClientOptions, options: Context): Promise<Chain> {
   const { own, password, programs, asUser, run } = prepareServerFolder(installed, options.directory);
   const signal = AbortSignal.any([options.signal, AbortSignal.timeout(startMs)]);
+  const ports = await reservePorts();
   const logFile = join(own, "log");
   const log = openSync(logFile, "a");
   const servers: ChildProcess[] = [];
@@ -89,14 +92,15 @@ async function startCluster(installed: string, client: ClientOptions, options: S
   const close = async () => {
     await Promise.all(stopAll().map((server) => once(server, "exit")));
     process.removeListener("exit", stopAll);
+    ports.release();
     rmSync(own, { recursive: true, force: true });
   };
 
   try {
     run("initdb", "-D primary -U bench --pwfile password --auth scram-sha-256 --no-locale --no-sync");
-    const primary = await startServer("primary", options.portBase);
-    run("pg_basebackup", `-D standby -U bench -h 127.0.0.1 -p ${options.portBase} -R --checkpoint fast --no-sync`);
-    const standby = await startServer("standby", options.portBase + 1);
+    const primary = await startServer("primary", ports.base);
+    run("pg_basebackup", `-D standby -U bench -h 127.0.0.1 -p ${ports.base} -R --checkpoint fast --no-sync`);
+    const standby = await startServer("standby", ports.base + 1);
     const synchronous = "SELECT 1 FROM pg_stat_replication WHERE sync_state = 'sync'";
     while ((await query(primary, synchronous)).rowCount === 0) await delay(50, undefined, { signal });
     const workload = createWorkload();
@@ -104,9 +108,7 @@ async function startCluster(installed: string, client: ClientOptions, options: S
     await query(primary, `${readFileSync(join(import.meta.dirname, "ledger.sql"))} ${accounts}; ANALYZE accounts`);
     return {
       target: { system: "postgresql", urls: [primary, standby], ...workload, ...client },
-      pids: () => servers.map(({ pid }) => pid),
-      killLeader: () => Promise.reject(new Error("PostgreSQL has no failover of its own")),
-      close,
+      [Symbol.asyncDispose]: close,
     };
   } catch (error) {
     const output = readFileSync(logFile, "utf8").slice(-2_000);

@@ -16,16 +16,16 @@ npm run simulate -- --minutes 0.01
 npm run simulate -- --seed 42 --everything`,
   explore: "npm run explore -- --scenario repair --max-states 500 --walks 1",
   bench: `
-npm run bench -- --figure alone --runs 1 --seconds 1 --warmup 0 --soak 1 \\
+npm run bench -- --figure documents --scenario post,grpc --window 20 --runs 1 --seconds 0.2 --warmup 0 \\
   --json out.json --write docs/internals/benchmarks.md --profile .bench/profiles
-npm run bench -- --age 1m --rate 10 --runs 1 --seconds 1 --warmup 0 --soak 0.02
-npm run bench -- --figure documents --scenario post,grpc --window 20 --seconds 0.2 --warmup 0 --sweep out.svg
-npm run bench -- --figure sites --window 8 --runs 1 --seconds 1 --warmup 0
+npm run bench -- --figure operator --swarms 2 --runs 1 --seconds 1
 npm run bench -- --help
 ls out.json .bench/profiles/*.cpuprofile`,
-  "bench:gateway": "npm run bench:gateway -- --pairs 1",
-  "bench:operator": "npm run bench:operator -- --swarms 2 --runs 1 --rest 1",
-  "bench:wan": "npm run bench:wan -- --honest --runs 1 --seconds 1 --warmup 0",
+  "bench of the ledger": `
+npm run bench -- --figure singles --window 2000 --runs 1 --seconds 1 --warmup 0
+npm run bench -- --figure wan --honest --runs 1 --seconds 1 --warmup 0`,
+  "bench of an old chain":
+    "npm run bench -- --figure age --age 1m --rate 10 --runs 1 --seconds 1 --warmup 0 --soak 0.02",
 };
 
 /** Commands for the swarm of `npm start`, after README.md's. */

@@ -1,35 +1,31 @@
 /** Checks out and installs commits of this repository, each once in its own directory. */
 import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, renameSync, rmSync } from "node:fs";
-import { join, resolve } from "node:path";
+import { join } from "node:path";
 
 /** Directory of this working tree. */
-export const workingTree = join(import.meta.dirname, "../../..");
+export const workingTree = join(import.meta.dirname, "..");
+const cache = join(workingTree, ".cache/bench");
 
 /** Resolves a git revision to its commit hash. Throws if there is none. */
-export function resolveCommit(name: string): string {
+function resolveCommit(name: string): string {
   const { status, stdout } = git("rev-parse", "--verify", "--quiet", "--end-of-options", `${name}^{commit}`);
-  if (status !== 0) throw new Error(`--peer ${name}: neither cometbft, postgresql nor a commit of this repository.`);
+  if (status !== 0) throw new Error(`--peer ${name}: no commit of this repository`);
   return stdout.trim();
 }
 
 /** Short hash of the working tree's commit, with `-dirty` when files differ from it. */
 export const describeWorkingTree = (): string => git("describe", "--always", "--exclude=*", "--dirty").stdout.trim();
 
-/** Short hash and subject. */
-export const describeCommit = (commit: string): string => git("log", "-1", "--format=%h, %s", commit).stdout.trim();
-
-/**
- * Path of the installed commit below `directory`; installs it first if necessary, which takes a minute. Throws the
- * error when that fails.
- */
-export function checkOut(commit: string, directory: string, progress: (line: string) => void): string {
-  const finished = join(resolve(directory), commit);
+/** Returns the directory of the installed revision. Installs it first if necessary, which takes a minute. */
+export function checkOut(revision: string, progress: (line: string) => void): string {
+  const commit = resolveCommit(revision);
+  const finished = join(cache, commit);
   if (existsSync(finished)) return finished;
   // The final name is given only to a complete installation.
   const unfinished = `${finished}.unfinished`;
   rmSync(unfinished, { recursive: true, force: true });
-  mkdirSync(directory, { recursive: true });
+  mkdirSync(cache, { recursive: true });
   progress(`checking out ${commit}`);
   runCommand("git", ["clone", "--quiet", "--shared", "--no-checkout", workingTree, unfinished], workingTree);
   runCommand("git", ["checkout", "--quiet", "--detach", commit], unfinished);

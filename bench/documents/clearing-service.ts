@@ -5,14 +5,14 @@ import { json } from "node:stream/consumers";
 import type { SecureContextOptions } from "node:tls";
 import type { ScreeningRequest } from "../../gateway/screening/schema.ts";
 
-/** Starts a screening service with mutual TLS that clears everything at once. Returns its URL. */
-export async function startClearingService(tls: SecureContextOptions): Promise<string> {
+/** Starts a screening service with mutual TLS that clears everything at once. */
+export async function startClearingService(tls: SecureContextOptions) {
   const server = createServer({ ...tls, requestCert: true }, async (request, response) => {
     const { subjects } = (await json(request)) as ScreeningRequest;
-    response.end(
-      JSON.stringify({ listVersion: "2026-01-01", results: subjects.map(({ id }) => ({ id, verdict: "clear" })) }),
-    );
+    const results = subjects.map(({ id }) => ({ id, verdict: "clear" }));
+    response.end(JSON.stringify({ listVersion: "2026-01-01", results }));
   });
   await once(server.listen(0, "127.0.0.1"), "listening");
-  return `https://127.0.0.1:${(server.address() as AddressInfo).port}/`;
+  const { port } = server.address() as AddressInfo;
+  return { url: `https://127.0.0.1:${port}/`, [Symbol.asyncDispose]: () => server[Symbol.asyncDispose]() };
 }

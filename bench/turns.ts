@@ -62,9 +62,11 @@ export async function inOwnDirectory<Result>(context: Context, work: (context: C
   }
 }
 
-/** Returns what the test kit needs to start a turn's swarm. `nodeOptions` apply to every pod. */
-export function swarmOptions({ directory, signal, profile }: Context, nodeOptions: readonly string[] = []) {
-  const profiling = profile ? ["--cpu-prof", `--cpu-prof-dir="${profile}"`] : [];
-  const env = { NODE_OPTIONS: [...nodeOptions, ...profiling].join(" ") };
-  return { directory: join(directory, "swarm"), signal, env } satisfies SwarmOptions;
+/** As in a cluster. The devnet's operator asks validators more often, which takes CPU time from them. */
+const reporting = { statusEveryMs: 1_000, roundEveryMs: 3_000 };
+
+/** Returns what the test kit needs to start a turn's swarm. */
+export function swarmOptions({ directory, signal, profile }: Context): SwarmOptions {
+  const env = profile ? { NODE_OPTIONS: `--cpu-prof --cpu-prof-dir="${profile}"` } : {};
+  return { directory: join(directory, "swarm"), signal, env, reporting };
 }

@@ -42,6 +42,7 @@ export interface EmbeddedClusterOptions extends Pick<KubeletOptions, "backoff" |
   readonly reportClock?: DevnetOperatorOptions["reportClock"];
   /** False when the operator is a process of its own. */
   readonly operated?: boolean;
+  readonly reporting?: DevnetOperatorOptions["reporting"];
   /** Everything uses mutual TLS. */
   readonly secured?: boolean;
   /** An API server with the CRDs, to use instead of the embedded one. No kubeconfig is written then. */
@@ -146,6 +147,7 @@ export async function openEmbeddedCluster(options: EmbeddedClusterOptions): Prom
   const operator = operated
     ? await startDevnetOperator({
         ...operatorOptions,
+        reporting: options.reporting,
         reportClock: options.reportClock,
         api: server.client(operatorName),
       })

@@ -30,8 +30,8 @@ export interface DevnetOperatorOptions {
   readonly auditorKey?: string | undefined;
   /** Absolute path of the kubeconfig with which gateways reach their Lease. */
   readonly kubeconfig?: string;
-  /** Interval between two rounds of chain reports, ms. Default 1,000. */
-  readonly roundEveryMs?: number;
+  /** Intervals between the statuses of a validator, and between rounds of chain reports, ms. */
+  readonly reporting?: { readonly statusEveryMs?: number; readonly roundEveryMs?: number } | undefined;
   /** Schedules the calls to validators. Default: the system's. */
   readonly reportClock?: Clock | undefined;
 }
@@ -48,14 +48,14 @@ export interface DevnetOperator {
  */
 const lease = { leaseDurationMs: 140_000, renewDeadlineMs: 60_000, retryMs: 5_000, stopMs: 60_000 };
 /** Local validators are polled often: it is cheap, and changes are noticed sooner. */
-const reporting = { statusEveryMs: 250, retryMs: 500 };
+const reporting = { statusEveryMs: 250, roundEveryMs: 1_000, retryMs: 500 };
 
 /** Name of the Secret with the key of the operator's authority. */
 export const authoritySecret = "validator-swarm-authority";
 
 /** Starts the operator. Only one may run at a time, because it deletes the lease of an earlier one. */
 export async function startDevnetOperator(options: DevnetOperatorOptions): Promise<DevnetOperator> {
-  const { api, namespace, addresses, direct, metrics, onAction, roundEveryMs = 1_000 } = options;
+  const { api, namespace, addresses, direct, metrics, onAction } = options;
   const clock = systemClock;
   const random = Math.random;
   const stop = new AbortController();
@@ -66,7 +66,7 @@ export async function startDevnetOperator(options: DevnetOperatorOptions): Promi
   const validators = createValidatorClients({
     ...(certificates && { credentials: certificates.credentials }),
     ...reporting,
-    roundEveryMs,
+    ...options.reporting,
     clock: options.reportClock ?? clock,
     random,
     onChange: (swarm) => operator.enqueue(swarm),

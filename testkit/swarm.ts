@@ -14,7 +14,7 @@ import { type ProcessResult, runProcess } from "../lib/testing/run-process.ts";
 import type { ValidatorSwarmStatus } from "../operator/api/status.ts";
 import type { CredentialTexts } from "../operator/cluster/client-certificate-reloader.ts";
 import { validatorSwarms } from "../operator/kube/kinds.ts";
-import { arrayAt, type JsonRecord, textAt } from "../operator/kube/object-types-and-accessors.ts";
+import { arrayAt, type JsonRecord, type StoredObject, textAt } from "../operator/kube/object-types-and-accessors.ts";
 import { type Component, swarmSubject } from "../operator/objects/names.ts";
 import { type Bank, openBank } from "./bank.ts";
 import { afterCurrentTest, createSwarmDirectory } from "./swarm/directory.ts";
@@ -35,6 +35,8 @@ export interface SwarmOptions extends Partial<Omit<SiteOptions, "manifest" | "di
   readonly ownCertificates?: boolean;
   /** Sets what a manifest cannot: returns a pod's configuration, given the operator's. Called often. */
   readonly configure?: (pod: { readonly name: string; readonly program: string }, config: Config) => object;
+  /** Options of Node for the pods of one program, such as `gateway`. */
+  readonly nodeOptions?: Readonly<Record<string, readonly string[]>>;
   /** Interrupts the wait for readiness. */
   readonly signal?: AbortSignal;
 }
@@ -164,7 +166,7 @@ async function openSwarm(
     direct: !options.linked,
     programs: { ...programs, ...options.programs },
     env: { NODE_COMPILE_CACHE: await sharedCompileCache(), ...options.env },
-    overrides: overridePods(held, options.configure),
+    overrides: overridePods(held, options),
   });
   resources.defer(site.close);
   const observer = site.observe();
@@ -212,14 +214,15 @@ async function openSwarm(
   };
 }
 
-function overridePods(held: ReadonlySet<string>, configure: SwarmOptions["configure"]): PodOverrides {
+function overridePods(held: ReadonlySet<string>, { configure, nodeOptions }: SwarmOptions): PodOverrides {
+  const programOf = (pod: StoredObject) => textAt(arrayAt(pod["spec"], "containers")[0], "name");
   return {
     isHeld: (pod) => held.has(pod),
+    nodeOptions: (pod) => nodeOptions?.[programOf(pod)] ?? [],
     configMap(pod, map) {
       const text = textAt(map["data"], "config.json");
       if (!configure || text === "") return map;
-      const program = textAt(arrayAt(pod["spec"], "containers")[0], "name");
-      const config = configure({ name: pod.metadata.name, program }, JSON.parse(text));
+      const config = configure({ name: pod.metadata.name, program: programOf(pod) }, JSON.parse(text));
       return { ...map, data: { ...(map["data"] as JsonRecord), "config.json": JSON.stringify(config) } };
     },
   };

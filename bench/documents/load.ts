@@ -1,6 +1,7 @@
 /** Puts the banks of a variant under load, round after round. */
 import assert from "node:assert/strict";
 import { createSecureContext } from "node:tls";
+import { pauseSampling } from "../../lib/testing/cpu-speed-clock.ts";
 import type { Swarm } from "../../testkit/swarm.ts";
 import { eventually } from "../../testkit/wait.ts";
 import type { Context } from "../options.ts";
@@ -28,8 +29,9 @@ export async function measureVariant<Result>(context: Context, variant: VariantN
   const pods = (await Promise.all(swarms.map(processesOf))).flat();
   if (profile) progress(`profiles by process id: ${pods.map(({ name, pid }) => `${name} ${pid}`).join(", ")}`);
   const states = swarms.flatMap(banksOf);
-  // The kit's status streams would take CPU time from the swarm.
+  // The kit's status streams and its clock would take CPU time from the swarm.
   await Promise.all(swarms.map(({ observer }) => observer.close()));
+  pauseSampling();
 
   const results: Record<string, Result> = {};
   for (const [at, name] of scenariosByVariant(context).get(variant)!.entries()) {

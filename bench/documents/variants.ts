@@ -98,14 +98,14 @@ const departures = {
 };
 
 /** Node sizes its heap by a container's memory limit, which a process here cannot see. These are its sizes for 1Gi. */
-const heapOptions = ["--max-old-space-size=512", "--max-semi-space-size=16"];
+const nodeOptions = { gateway: ["--max-old-space-size=512", "--max-semi-space-size=16"] };
 
 /** Resolves when every site is ready. They are closed with the stack. */
 export async function startVariant(name: VariantName, context: Context, stack: AsyncDisposableStack) {
   const launch: Launch = async (manifest, spec = {}, options = {}) => {
     const document = deriveManifest(manifest, spec);
     const directory = join(context.directory, document.metadata.name);
-    const all = { ...swarmOptions(context, heapOptions), directory, ownCertificates: true, ...options };
+    const all = { ...swarmOptions(context), directory, nodeOptions, ownCertificates: true, ...options };
     return stack.use(await launchSwarm(document, departures, all));
   };
   const swarms = await variants[name](launch, stack);

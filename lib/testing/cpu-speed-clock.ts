@@ -16,7 +16,7 @@ let speed = measureSpeed(20 * verifications);
 let scaledElapsedMs = 0;
 let updatedAt = performance.now();
 /** Starts at the first use: many tests import this file and never read the clock. */
-let isSampling = false;
+let sampler: NodeJS.Timeout | undefined;
 
 function sampleSpeed(): void {
   speed += weight * (measureSpeed(verifications) - speed);
@@ -25,12 +25,17 @@ function sampleSpeed(): void {
 
 /** Milliseconds of the reference machine that have passed; never faster than the wall clock. */
 export function scaledNow(): number {
-  if (!isSampling) setInterval(sampleSpeed, sampleIntervalMs).unref();
-  isSampling = true;
+  sampler ??= setInterval(sampleSpeed, sampleIntervalMs).unref();
   const now = performance.now();
   scaledElapsedMs += (now - updatedAt) * speed;
   updatedAt = now;
   return scaledElapsedMs;
+}
+
+/** Stops measuring the speed until the clock is read again, so that a benchmark has the cores to itself. */
+export function pauseSampling(): void {
+  clearInterval(sampler);
+  sampler = undefined;
 }
 
 /** Measures elapsed time on both clocks, and the host's slowdown relative to the reference machine. */

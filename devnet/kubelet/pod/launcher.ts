@@ -6,7 +6,7 @@ import { backoffDelayMs } from "../../../lib/async/backoff.ts";
 import type { StoredObject } from "../../../operator/kube/object-types-and-accessors.ts";
 import { isPortFree } from "../../port-allocator.ts";
 import type { Backoff } from "../../restart-backoff.ts";
-import { resolveCommand } from "../container-env-and-args.ts";
+import { type Command, resolveCommand } from "../container-env-and-args.ts";
 import { mountVolumes, preparePod, type VolumeSources } from "../mounts.ts";
 import { systemErrorMessage } from "../system-errors.ts";
 import type { VolumeLocks } from "../volume-locks.ts";
@@ -30,6 +30,11 @@ const scheduleRetryMs = 1_000;
 const heldRetryMs = 200;
 const portRetryMs = 1_000;
 const systemErrorRetryMs = 5_000;
+
+function withNodeOptions({ args, env }: Command, options: readonly string[] = []): Command {
+  if (options.length === 0) return { args, env };
+  return { args, env: { ...env, NODE_OPTIONS: [...options, env["NODE_OPTIONS"] ?? ""].join(" ") } };
+}
 
 export function createPodLauncher(options: PodLauncherOptions) {
   const { current, runtime, images, layout, clock, backoff, holders, processes, isClosing, overrides } = options;
@@ -95,7 +100,13 @@ export function createPodLauncher(options: PodLauncherOptions) {
     const lockedClaim = holders.tryAcquire(uid, referencesOf(pod).claims);
     if (lockedClaim !== undefined)
       return setWaiting(run, "ContainerCreating", `another pod is on the volume ${lockedClaim}`);
-    processes.start(run, plan, image.program, files.root, command.command);
+    processes.start(
+      run,
+      plan,
+      image.program,
+      files.root,
+      withNodeOptions(command.command, overrides?.nodeOptions(pod)),
+    );
     return 0;
   }
 

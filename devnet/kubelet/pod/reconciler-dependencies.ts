@@ -33,6 +33,8 @@ export interface PodOverrides {
   readonly isHeld: (pod: string) => boolean;
   /** Returns the ConfigMap as this pod sees it. */
   readonly configMap: (pod: StoredObject, map: StoredObject) => StoredObject;
+  /** Returns options of Node that only this pod gets. Its own take precedence. */
+  readonly nodeOptions: (pod: StoredObject) => readonly string[];
 }
 
 export interface PodsOptions {

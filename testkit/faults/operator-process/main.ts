@@ -79,6 +79,6 @@ const operator = await startDevnetOperator({
   kubeconfig,
   metrics: createMetrics(),
   // The process lives only for seconds, and first needs every validator's report.
-  roundEveryMs: 200,
+  reporting: { roundEveryMs: 200 },
 });
 await operator.done;

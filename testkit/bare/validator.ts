@@ -32,7 +32,7 @@ const pollMs = 100;
 const maxWaitMs = 20 * 60_000;
 
 /** Creates the keys that the volume lacks, and returns its member. */
-export async function createIdentity(dataDir: string, id: string, hasSeals = true) {
+export async function createIdentity(dataDir: string, id: string) {
   mkdirSync(dataDir, { recursive: true });
   const disk = createNodeDisk(dataDir);
   await checkVolumeFormat(disk, dataDir);
@@ -40,7 +40,7 @@ export async function createIdentity(dataDir: string, id: string, hasSeals = tru
   if (opened.kind !== "ok") throw new Error(opened.fault.message);
   const bls = blsSigner(opened.identity.blsSecret);
   const peer = ed25519Signer(opened.identity.peerSecret);
-  const seal = hasSeals ? mlDsaSigner(opened.identity.sealSecret) : undefined;
+  const seal = mlDsaSigner(opened.identity.sealSecret);
   const proofOfPossession = toHex(possessionOf({ bls, peer, seal }));
   return { id, region: id, power: 1, blsKey: toHex(bls.publicKey), peerKey: toHex(peer.publicKey), proofOfPossession };
 }

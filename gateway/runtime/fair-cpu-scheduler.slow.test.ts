@@ -1,7 +1,7 @@
 /** Files that are large in any respect do not block the gateway's event loop or delay other clients. */
 
 import { once } from "node:events";
-import { writeFile as writeToDisk } from "node:fs/promises";
+import { mkdtemp, writeFile as writeToDisk } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { type ProgramProcess, startProgram } from "../../lib/testing/program-process.ts";
@@ -23,7 +23,7 @@ const ATTEMPTS = 8;
 /** Size of the file of payments, bytes. Gateways accept up to 64 MiB. */
 const largest = sized({ usual: 8 * 1024 * 1024, long: 66_000_000 });
 
-const folder = sharedFolder();
+const root = sharedFolder();
 let swarm: SteppedSwarm;
 let gateway: ProgramProcess;
 let base: string;
@@ -35,6 +35,7 @@ const hook = await startWebhookServer(() => {
 });
 
 async function startGateway(): Promise<void> {
+  const folder = await mkdtemp(join(root, "gateway-"));
   swarm = await SteppedSwarm.start();
   const keyOf = (bic: string) => join(folder, bic);
   await writeKeyFiles(folder);
@@ -59,11 +60,10 @@ async function startGateway(): Promise<void> {
 async function stopGateway(): Promise<void> {
   await gateway.kill("SIGKILL");
   await swarm.close();
-  hook.close();
 }
 
 beforeAll(startGateway);
-afterAll(stopGateway);
+afterAll(() => stopGateway().finally(hook.close));
 
 const get = (path: string, bic = "QSWADEFFXXX") =>
   fetchChecked(`${base}${path}`, { headers: { "x-institution": bic } });

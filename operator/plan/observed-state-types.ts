@@ -309,8 +309,6 @@ export type CanaryOutcome = NonNullable<CanaryTrial["outcome"]>;
 /** `generation` is written before anything is created under it. */
 export type SeatMemory = OperatorState["seats"][number];
 
-export type LostIdentity = OperatorState["lost"][number];
-
 export type LossReason =
   | "volume-gone"
   | "node-unreachable"

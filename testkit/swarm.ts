@@ -6,7 +6,7 @@ import { bundledPrograms, sharedCompileCache } from "../devnet/bundled-programs.
 import { readSeeds } from "../devnet/development-keys.ts";
 import type { PodOverrides } from "../devnet/kubelet/pod/reconciler-dependencies.ts";
 import type { SwarmObserver } from "../devnet/live-swarm-state.ts";
-import type { LoadTarget } from "../devnet/load/load-generator.ts";
+import type { LoadTarget } from "../devnet/load/payment-series.ts";
 import { defaultBackoff } from "../devnet/restart-backoff.ts";
 import { type DevnetSite, type SiteOptions, saveCredentials, startSite } from "../devnet/sites/site.ts";
 import { waitUntilReady } from "../devnet/wait-for-swarm-ready.ts";

@@ -1,7 +1,7 @@
 /** The swarm of an experiment: its API, its validators, and keys to pay with. */
 
 import type { SwarmObserver } from "../../devnet/live-swarm-state.ts";
-import type { LoadTarget } from "../../devnet/load/load-generator.ts";
+import type { LoadTarget } from "../../devnet/load/payment-series.ts";
 import type { ApiClient } from "../../operator/kube/api-client.ts";
 import type { FaultInjector } from "./injector-interface.ts";
 

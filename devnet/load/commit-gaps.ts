@@ -1,5 +1,5 @@
 /** Records when a validator's final and settled heights grew, to compute the commit gap and the settlement gap. */
-import type { Devnet } from "../devnet.ts";
+import type { LoadTarget } from "./payment-series.ts";
 
 export interface Gaps {
   /** Longest time in ms without a height increase since the start, including the time since the last one. */
@@ -10,7 +10,7 @@ export interface Gaps {
 
 /** Follows the highest heights that any of these seats reports, or any seat when `seats` is absent. */
 export function watchGaps(
-  devnet: Pick<Devnet, "view">,
+  devnet: Pick<LoadTarget, "view">,
   {
     seats,
     clock = () => performance.now(),

@@ -7,9 +7,8 @@ import {
   SubmitResponse_Outcome as Outcome,
   GetMessageResponse_State as State,
 } from "../../protocol/proto/validator/v1/validator_pb.js";
-import type { SwarmView } from "../live-swarm-state.ts";
 import type { ValidatorLink } from "../validator-status-stream.ts";
-import { createPaymentSeries, type PaymentSeries } from "./payment-series.ts";
+import { createPaymentSeries, type LoadTarget, type PaymentSeries } from "./payment-series.ts";
 
 export interface Load {
   /** What the load sends, from message 0 on. */
@@ -18,13 +17,6 @@ export interface Load {
   readonly acknowledged: ReadonlyMap<string, Uint8Array>;
   /** Stops submitting; resolves when all calls have ended. */
   stop(): Promise<void>;
-}
-
-/** The parts of a swarm that a load needs. */
-export interface LoadTarget {
-  readonly view: SwarmView;
-  /** Returns the ed25519 seeds, hexadecimal, of institutions that bring no key, by BIC; "" is the operator's. */
-  readonly seeds: () => Promise<ReadonlyMap<string, string>>;
 }
 
 /**

@@ -10,14 +10,21 @@ import {
 } from "../../protocol/codec/payment-message.ts";
 import { digest } from "../../protocol/consensus/types.ts";
 import { dateAt } from "../../protocol/ledger/executed-keys/duplicate-window.ts";
-import type { Devnet } from "../devnet.ts";
+import type { SwarmView } from "../live-swarm-state.ts";
+
+/** The parts of a swarm that a load needs. */
+export interface LoadTarget {
+  readonly view: SwarmView;
+  /** Returns the ed25519 seeds, hexadecimal, of institutions that bring no key, by BIC; "" is the operator's. */
+  readonly seeds: () => Promise<ReadonlyMap<string, string>>;
+}
 
 /** The first institution pays 0.01 EUR to each of the others in turn. */
 export interface PaymentSeries {
   readonly uetr: (message: number, payment: number) => Uint8Array;
   /** Returns a function that signs a message for the swarm's chain. Rejects without the payer's key or accounts. */
   readonly signerFor: (
-    swarm: Pick<Devnet, "view" | "seeds">,
+    swarm: LoadTarget,
   ) => Promise<(message: number) => { readonly key: Uint8Array; readonly bytes: Uint8Array }>;
 }
 

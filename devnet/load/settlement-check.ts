@@ -2,7 +2,8 @@
 import { ConnectError } from "@connectrpc/connect";
 import { scaledNow } from "../../lib/testing/cpu-speed-clock.ts";
 import { GetMessageResponse_State as MessageState } from "../../protocol/proto/validator/v1/validator_pb.js";
-import { findUnsettled, type Load, type LoadTarget } from "./load-generator.ts";
+import { findUnsettled, type Load } from "./load-generator.ts";
+import type { LoadTarget } from "./payment-series.ts";
 
 const settleTimeoutMs = 120_000;
 /** Number of simultaneous requests for messages. */

@@ -29,7 +29,7 @@ export async function measureDocuments(context: Context): Promise<void> {
   if (context.sweep) return sweepLoad(context, context.sweep);
   const turns = context.peer ? turnsOfBuilds(context, context.peer) : turnsOfVariants(context);
   const { series, caption } = await measureAndReport(context, turns, labels);
-  writeTable(context, `${formatMedians(context, series)}\n\n${caption}`);
+  writeTable(context, `${formatMedians(context, series)}\n\nMedians. ${caption}`);
 }
 
 const loadOf = ({ rate, window }: Context, scenario: ScenarioName) =>

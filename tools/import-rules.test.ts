@@ -135,6 +135,13 @@ describe("layers", () => {
     expect(findImports(selectSources(["cli", "devnet"]), isInternal)).toEqual([]);
   });
 
+  test("no suite imports from another suite's folder", () => {
+    const suiteOf = (path: string) => /^e2e\/([^/]+)\//.exec(path)?.[1];
+    const inSuites = all.filter(({ path }) => suiteOf(path) !== undefined);
+    const isForeign = (name: string, importer: string) => isUnder(name, ["e2e"]) && suiteOf(name) !== suiteOf(importer);
+    expect(findImports(inSuites, isForeign)).toEqual([]);
+  });
+
   test("no import cycle between files", () => {
     expect(findCycle(all)).toEqual([]);
   });
@@ -213,6 +220,11 @@ describe("one owner for each capability", () => {
     const others = selectSources(layers.flat(), ["validator/signing", "protocol/crypto", "validator/simulator"]);
     expect(findText(selectSources(["validator/signing"]), signs)).not.toEqual([]);
     expect(findText(others, signs)).toEqual([]);
+  });
+
+  test("only client/connect.ts creates clients of validators", () => {
+    const creates = /\bcreateClient\((Admin|Settlement)Service\b/;
+    expect(all.filter(({ text }) => creates.test(text)).map(({ path }) => path)).toEqual(["client/connect.ts"]);
   });
 
   const servers = ["lib", "client", "validator", "gateway", "exporter", "netting", "operator"];

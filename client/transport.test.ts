@@ -1,7 +1,7 @@
 import { constants, createServer, type Http2ServerResponse } from "node:http2";
 import { Code } from "@connectrpc/connect";
 import { afterAll, expect, test } from "vitest";
-import { listenLocally } from "../lib/testing/free-port.ts";
+import { findFreePort, listenLocally } from "../lib/testing/free-port.ts";
 import { startWorkerServer } from "../lib/testing/worker-server.ts";
 import { connectValidator } from "./connect.ts";
 
@@ -79,4 +79,10 @@ test("a cancelled call rejects", async () => {
   const call = clientOf(silent.url).getStatus({}, { signal: stop.signal });
   stop.abort();
   await expect(call).rejects.toMatchObject({ code: Code.Canceled });
+});
+
+test("a connection that is refused is reported as that", async () => {
+  const address = `127.0.0.1:${await findFreePort()}`;
+  const refusal = { code: Code.Unavailable, rawMessage: `connect ECONNREFUSED ${address}` };
+  await expect(clientOf(`http://${address}`).getStatus({})).rejects.toMatchObject(refusal);
 });

@@ -88,7 +88,8 @@ function readResponse(stream: ClientHttp2Stream, maxBytes: number) {
   stream.on("error", (error) => {
     // A validator refuses further calls while a connection has too much open or unread: it is busy, not gone.
     const isBusy = stream.rstCode === constants.NGHTTP2_ENHANCE_YOUR_CALM;
-    reject(ConnectError.from(error, isBusy ? Code.ResourceExhausted : Code.Unavailable));
+    // If the connection could not be opened, the stream's error is about a cancellation, and its cause says why.
+    reject(ConnectError.from(error.cause ?? error, isBusy ? Code.ResourceExhausted : Code.Unavailable));
   });
   stream.once("close", () => isAnswered || reject(new ConnectError("the connection was lost", Code.Unavailable)));
   return { answer, giveUp };

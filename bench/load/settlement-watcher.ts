@@ -2,13 +2,11 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { create, toBinary } from "@bufbuild/protobuf";
 import { BinaryReader, WireType } from "@bufbuild/protobuf/wire";
-import { createClient } from "@connectrpc/connect";
 import { encodeEnvelope, transformSplitEnvelope } from "@connectrpc/connect/protocol";
-import { createValidatorTransport } from "../../client/transport.ts";
+import { connectValidator } from "../../client/connect.ts";
 import { createSession } from "../../lib/net/http2-session.ts";
 import { viewOf } from "../../protocol/codec/binary-reader-writer.ts";
 import {
-  AdminService,
   MessageOutcomeSchema,
   SettledBlockSchema,
   SettlementService,
@@ -38,8 +36,6 @@ export function startWatch(
   finality: boolean,
   handlers: WatchHandlers,
 ): Watch {
-  // Connects as a gateway does. Connect's default flow-control windows delay a busy swarm's reports by seconds.
-  const sessionWith = (url: string) => createSession(url, () => tls ?? {});
   const closing = new AbortController();
   const { signal } = closing;
   const heights = urls.map(() => 0);
@@ -48,7 +44,8 @@ export function startWatch(
   const followSettlements = async (url: string, validator: number): Promise<void> => {
     const { parent, name, input } = SettlementService.method.watchSettlements;
     const headers = { "content-type": "application/connect+proto" };
-    const session = sessionWith(url);
+    // Connects as a gateway does. Connect's default flow-control windows delay a busy swarm's reports by seconds.
+    const session = createSession(url, () => tls ?? {});
     let from = firstHeight;
     while (!signal.aborted) {
       try {
@@ -66,10 +63,10 @@ export function startWatch(
   };
 
   const followFinality = async (url: string, validator: number): Promise<void> => {
-    const client = createClient(AdminService, createValidatorTransport(url, sessionWith(url), maxMessageBytes));
+    using connection = connectValidator(url, { tls: () => tls ?? {}, maxBytes: maxMessageBytes });
     while (!signal.aborted) {
       try {
-        for await (const status of client.watchStatus({ intervalMs: statusEveryMs }, { signal })) {
+        for await (const status of connection.admin.watchStatus({ intervalMs: statusEveryMs }, { signal })) {
           heights[validator] = Math.max(heights[validator] ?? 0, Number(status.finalizedHeight));
           const agreed = [...heights].sort((a, b) => b - a)[settledBy - 1] ?? 0;
           if (agreed <= finalHeight) continue;

@@ -90,13 +90,9 @@ async function testOverwrittenChunk(fixture: StoreFixture): Promise<string> {
   const [good, foreign] = [Buffer.from("the good one"), Buffer.from("another one.")];
   await openS3Store(optionsFor(bucket, locked("Governance", 1))).put("chunk", good);
   const [{ VersionId: first } = {}] = await versionsOf(bucket, "chunk");
-  // Stores list a thousand versions at once.
-  for (let i = 0; i < 1_010; i += 10)
-    await Promise.all(
-      Array.from({ length: 10 }, () =>
-        client.send(new PutObjectCommand({ Bucket: bucket, Key: "chunk", Body: foreign })),
-      ),
-    );
+  // Stores list a thousand versions at once. In turn, because SeaweedFS 4.18 makes a key's second writer wait a second.
+  for (let i = 0; i < 1_010; i++)
+    await client.send(new PutObjectCommand({ Bucket: bucket, Key: "chunk", Body: foreign }));
   const store = openS3Store(optionsFor(bucket, locked("Governance", 3)));
   assert(await store.retain("chunk", sha256Hex(good), good.length), "the good version was not found");
   const { until } = await lockOf(bucket, "chunk", first);

@@ -113,8 +113,9 @@ describe("a pod", () => {
   test("reports its exit and remains until its finalizers are removed", async () => {
     await env.startWithMember("quick-a", { metadata: { finalizers: ["validatorswarm.io/identity"] } });
     const [pid] = startsOf("quick-a");
-    env.remove(pods, "quick-a");
-    const ended = await env.waitFor(pods, "quick-a", (pod) => statusOf(pod)["phase"] === "Succeeded");
+    env.remove(pods, "quick-a", { graceful: true });
+    const ended = await env.waitFor(pods, "quick-a", (pod) => statusOf(pod)["phase"] !== "Running");
+    expect(statusOf(ended)["phase"]).toBe("Succeeded");
     expect(container(ended)?.state).toHaveProperty("terminated.exitCode", 0);
     expect(identifyProcess(pid!)).toBeUndefined();
     env.patch(pods, "quick-a", { metadata: { finalizers: [] } });
@@ -128,7 +129,7 @@ describe("a pod", () => {
       spec: { terminationGracePeriodSeconds: 1 },
       metadata: { finalizers: ["validatorswarm.io/identity"] },
     });
-    env.remove(pods, "quick-a");
+    env.remove(pods, "quick-a", { graceful: true });
     const ended = await env.waitFor(pods, "quick-a", (pod) => statusOf(pod)["phase"] === "Failed");
     expect(container(ended)?.state).toHaveProperty("terminated.exitCode", 137);
   });

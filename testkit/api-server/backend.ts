@@ -111,9 +111,10 @@ function accessObjects(store: Store) {
     /** Stores exactly this, even if no write could produce it. */
     plant: ({ resource, namespace = "", name }: ObjectPath, object: JsonObject) =>
       void store.put({ resource: resourceAt(resource), namespace, name, object, owners: [] }),
-    /** Gives a pod no grace period. */
-    remove(path: ObjectPath): Reply {
-      const options = { preconditions: {}, propagation: "Background", grace: 0, nowMs: Date.now() } as const;
+    /** A pod gets its grace period only if the deletion is `graceful`. */
+    remove(path: ObjectPath, { graceful = false } = {}): Reply {
+      const grace = graceful ? undefined : 0;
+      const options = { preconditions: {}, propagation: "Background", grace, nowMs: Date.now() } as const;
       return write(path, (target, entry) => decideDelete(target, entry, options));
     },
     /** The changes since the last compaction. */

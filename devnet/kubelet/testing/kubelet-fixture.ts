@@ -33,7 +33,8 @@ export interface KubeletFixture {
   readonly start: () => Promise<Kubelet>;
   readonly put: (kind: Kind, object: JsonObject) => void;
   readonly patch: (kind: Kind, name: string, patch: JsonObject) => void;
-  readonly remove: (kind: Kind, name: string) => void;
+  /** A pod gets its grace period only if the deletion is `graceful`. */
+  readonly remove: (kind: Kind, name: string, options?: { readonly graceful: boolean }) => void;
   readonly get: (kind: Kind, name: string) => StoredObject | undefined;
   /** Resolves with the object's first matching state, now or later; undefined stands for a deleted object. */
   readonly waitFor: (
@@ -104,7 +105,7 @@ export async function createKubeletFixture(): Promise<KubeletFixture> {
     get,
     waitFor,
     patch: (kind, name, patch) => void objects.merge(pathOf(kind, name), patch, "test"),
-    remove: (kind, name) => void objects.remove(pathOf(kind, name)),
+    remove: (kind, name, options) => void objects.remove(pathOf(kind, name), options),
     async start() {
       await killOrphans(kubeletLayout(directory).run);
       const kubelet = await startKubelet({

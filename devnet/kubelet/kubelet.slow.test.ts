@@ -67,10 +67,13 @@ describe("a pod", () => {
   });
 
   test("killed externally reports its exit and restarts", async () => {
-    await env.startWithMember("quick-a");
+    // On a busy host, a short back-off is over before a status can show it.
+    await env.start({ backoffMs: 2_000 });
+    await env.createMember("quick-a");
+    await env.waitFor(pods, "quick-a", ready);
     process.kill(startsOf("quick-a")[0]!, "SIGKILL");
-    const down = await env.waitFor(pods, "quick-a", (pod) => !ready(pod));
-    expect(container(down)?.state).toHaveProperty("waiting.reason", "CrashLoopBackOff");
+    const down = await env.waitFor(pods, "quick-a", waitingFor("CrashLoopBackOff"));
+    expect(ready(down)).toBe(false);
     expect(container(down)?.lastState).toHaveProperty("terminated.exitCode", 137);
     const up = await env.waitFor(pods, "quick-a", ready);
     expect(container(up)).toMatchObject({ restartCount: 1 });

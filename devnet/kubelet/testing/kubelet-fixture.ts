@@ -2,7 +2,6 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { findFreePort } from "../../../lib/testing/free-port.ts";
 import { systemClock } from "../../../operator/kube/clock.ts";
 import { configMaps, persistentVolumeClaims, pods, validatorSwarms } from "../../../operator/kube/kinds.ts";
 import {
@@ -14,6 +13,7 @@ import {
 } from "../../../operator/kube/object-types-and-accessors.ts";
 import { createFixture, type Fixture } from "../../../operator/kube/testing/fixture.ts";
 import type { ObjectPath } from "../../../testkit/api-server/backend.ts";
+import { reservePorts } from "../../../testkit/swarm/ports.ts";
 import { createAddresses } from "../../addresses.ts";
 import type { JsonObject } from "../../api-server/json.ts";
 import { createLinks, type Links } from "../../links/links.ts";
@@ -30,7 +30,7 @@ export interface KubeletFixture {
   readonly ports: PortAllocator;
   readonly links: Links;
   readonly problems: readonly string[];
-  readonly start: () => Promise<Kubelet>;
+  readonly start: (options?: { readonly backoffMs: number }) => Promise<Kubelet>;
   readonly put: (kind: Kind, object: JsonObject) => void;
   readonly patch: (kind: Kind, name: string, patch: JsonObject) => void;
   /** A pod gets its grace period only if the deletion is `graceful`. */
@@ -68,8 +68,7 @@ export async function createKubeletFixture(): Promise<KubeletFixture> {
   const fixture = await createFixture();
   const { objects } = fixture.server;
   const directory = mkdtempSync(join(tmpdir(), "kubelet-"));
-  // A hundred ports from this base are probably free, although other test files run at the same time.
-  const base = 10_000 + ((await findFreePort()) % 200) * 100;
+  const { base, release: releasePorts } = await reservePorts();
   const ports = openPortAllocator({ file: join(directory, "ports.json"), base });
   const addresses = createAddresses(ports);
   const links = createLinks();
@@ -106,7 +105,7 @@ export async function createKubeletFixture(): Promise<KubeletFixture> {
     waitFor,
     patch: (kind, name, patch) => void objects.merge(pathOf(kind, name), patch, "test"),
     remove: (kind, name, options) => void objects.remove(pathOf(kind, name), options),
-    async start() {
+    async start({ backoffMs = 20 } = {}) {
       await killOrphans(kubeletLayout(directory).run);
       const kubelet = await startKubelet({
         api: fixture.client("kubelet"),
@@ -118,7 +117,7 @@ export async function createKubeletFixture(): Promise<KubeletFixture> {
         addresses,
         links,
         onProblem: (message) => problems.push(message),
-        backoff: { initialMs: 20, maxMs: 100, healthyMs: 60_000 },
+        backoff: { initialMs: backoffMs, maxMs: 5 * backoffMs, healthyMs: 60_000 },
       });
       kubelets.push(kubelet);
       return kubelet;
@@ -146,6 +145,7 @@ export async function createKubeletFixture(): Promise<KubeletFixture> {
     async [Symbol.asyncDispose]() {
       for (const kubelet of kubelets) await kubelet.close(2_000);
       await links.close();
+      releasePorts();
       await fixture[Symbol.asyncDispose]();
       rmSync(directory, { recursive: true, force: true });
     },

@@ -30,7 +30,7 @@ export interface KubeletFixture {
   readonly ports: PortAllocator;
   readonly links: Links;
   readonly problems: readonly string[];
-  readonly start: (options?: { readonly backoffMs: number }) => Promise<Kubelet>;
+  readonly start: (options?: { readonly backoffMs?: number }) => Promise<Kubelet>;
   readonly put: (kind: Kind, object: JsonObject) => void;
   readonly patch: (kind: Kind, name: string, patch: JsonObject) => void;
   /** A pod gets its grace period only if the deletion is `graceful`. */

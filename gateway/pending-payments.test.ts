@@ -1,3 +1,4 @@
+/** Pending payments under faults of validators and webhooks. `e2e/payments/schemes` has the usual cases. */
 import { createServer, type ServerResponse } from "node:http";
 import { join } from "node:path";
 import { pino } from "pino";

@@ -1,3 +1,4 @@
+/** Runs real validator processes on real ports, from empty volumes to settled payments, through kill -9 and back. */
 import { hash } from "node:crypto";
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";

@@ -1,3 +1,4 @@
+/** How a validator process exits: on a signal, and when it cannot serve. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";

@@ -1,3 +1,4 @@
+/** A bank's webhook. */
 import { createServer, type IncomingMessage } from "node:http";
 import { listenLocally } from "../../lib/testing/free-port.ts";
 

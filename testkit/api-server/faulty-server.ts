@@ -1,3 +1,4 @@
+/** The devnet's API server behind an HTTP proxy that records requests and injects the faults that a test chooses. */
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import { isObject, type JsonObject, objectAt, parseJson, stringAt } from "../../devnet/api-server/json.ts";
 import type { ServerRequest } from "../../devnet/api-server/request-types.ts";

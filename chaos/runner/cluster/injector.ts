@@ -1,3 +1,7 @@
+/**
+ * Injects faults in a cluster with Chaos Mesh: creates an object for each, watches it until the fault is in force, and
+ * deletes it afterwards.
+ */
 import type { ClusterAccess } from "../../../cli/cluster/select-api-server.ts";
 import type { ApiRequest } from "../../../operator/kube/api-client.ts";
 import { systemClock } from "../../../operator/kube/clock.ts";

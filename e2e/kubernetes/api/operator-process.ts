@@ -1,3 +1,4 @@
+/** Runs `operator/main.ts` as in a cluster: a separate process with its service account's token and permissions. */
 import { createWriteStream, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { startProgram } from "../../../lib/testing/program-process.ts";

@@ -1,3 +1,4 @@
+/** Receives alerts from Prometheus in place of an Alertmanager, and lets the suite wait for them. */
 import { createServer } from "node:http";
 import { json } from "node:stream/consumers";
 import { z } from "zod";

@@ -1,3 +1,4 @@
+/** The planner's state of a blue-green rollout, written to the status before any action for it. */
 import { identityName } from "../desired-state.ts";
 import type { OperatorState } from "../status-form.ts";
 

@@ -1,3 +1,4 @@
+/** An S3 bucket in memory, with versions and Object Lock, for tests that need answers which real stores seldom give. */
 import { createServer } from "node:http";
 import { buffer } from "node:stream/consumers";
 import { onTestFinished } from "vitest";

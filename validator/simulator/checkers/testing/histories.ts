@@ -1,3 +1,4 @@
+/** Histories for the checkers' tests: a good one of two blocks, which tests spoil one fact at a time. */
 import { blockWith } from "../../../../protocol/codec/testing/builders.ts";
 import type { Block, Digest, SeatIndex, VoteKind } from "../../../../protocol/consensus/types.ts";
 import { digest, epoch, height, view, zeroDigest } from "../../../../protocol/consensus/types.ts";

@@ -6,7 +6,7 @@ export interface WorkerServer {
   readonly url: string;
   /** Blocks this thread for this time from the next request's arrival on; the request is answered meanwhile. */
   readonly blockAtRequest: (milliseconds: number) => void;
-  readonly close: () => Promise<number>;
+  readonly close: () => Promise<void>;
 }
 
 const program = `
@@ -18,6 +18,12 @@ const server = require("node:" + protocol).createServer((request, response) => {
   response.setHeader("content-type", type);
   response.end(body);
 });
+const sockets = [];
+server.on("connection", (socket) => sockets.push(socket));
+parentPort.once("message", () => {
+  server.close();
+  for (const socket of sockets) socket.destroy();
+});
 server.listen(0, "127.0.0.1", () => parentPort.postMessage(server.address().port));
 `;
 
@@ -25,15 +31,23 @@ export async function startWorkerServer(protocol: "http" | "http2", type: string
   const blocked = new Int32Array(new SharedArrayBuffer(4));
   const worker = new Worker(program, { eval: true, workerData: { protocol, type, body, blocked } });
   const [port] = await once(worker, "message");
+  const letAnswer = () => {
+    Atomics.store(blocked, 0, 1);
+    Atomics.notify(blocked, 0);
+  };
   return {
     url: `http://127.0.0.1:${port}`,
     blockAtRequest(milliseconds) {
       worker.once("message", () => {
-        Atomics.store(blocked, 0, 1);
-        Atomics.notify(blocked, 0);
+        letAnswer();
         Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, milliseconds);
       });
     },
-    close: () => worker.terminate(),
+    // The thread ends by itself: with `worker.terminate()`, Node 24.21's HTTP/2 server has aborted the whole process.
+    async close() {
+      letAnswer();
+      worker.postMessage("close");
+      await once(worker, "exit");
+    },
   };
 }

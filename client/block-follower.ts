@@ -32,6 +32,9 @@ export interface FollowOptions {
 /** How far a stream may be ahead of the agreed height before it is paused, in blocks. */
 const MAX_AHEAD_BLOCKS = 512;
 
+/** The same limit in bytes of one seat's reports. The report that crosses it is kept, so a block of any size passes. */
+const MAX_AHEAD_BYTES = 16 << 20;
+
 /** Interval between checks of the validators and their powers while nothing settles, ms. */
 const REFRESH_INTERVAL_MS = 1_000;
 
@@ -107,11 +110,14 @@ async function streamFromValidator(
       })) {
         lastFailure = "";
         const height = Number(block.height);
-        if (!identities.has(block)) identities.set(block, identityOf(block));
-        quorum.report({ seat, height, identity: identities.get(block)!, block });
+        if (!summaries.has(block)) summaries.set(block, summarize(block));
+        const { identity, bytes } = summaries.get(block)!;
+        quorum.report({ seat, height, identity, bytes, block });
         changes.notify();
         // Waiting here stops reading the stream, so a validator cannot fill this process's memory.
-        while (height > quorum.height + MAX_AHEAD_BLOCKS && !signal.aborted) await changes.next();
+        const isFarAhead = () =>
+          height > quorum.height + MAX_AHEAD_BLOCKS || quorum.pendingBytes(seat) > MAX_AHEAD_BYTES;
+        while (isFarAhead() && !signal.aborted) await changes.next();
       }
     } catch (error) {
       if (signal.aborted) break;
@@ -134,10 +140,10 @@ async function streamFromValidator(
 }
 
 /** Equal reports are usually one object (`gateway/chain/shared-decoding.ts`). */
-const identities = new WeakMap<SettledBlock, string>();
+const summaries = new WeakMap<SettledBlock, ReturnType<typeof summarize>>();
 
-/** Returns a digest of all report fields that the gateway relies on. */
-function identityOf({ height, time, block, receiptsRoot, messages, resolutions }: SettledBlock): string {
+/** Returns a digest of all report fields that the gateway relies on, and their size. */
+function summarize({ height, time, block, receiptsRoot, messages, resolutions }: SettledBlock) {
   const bytes = [block, receiptsRoot];
   const numbers = [Number(height), Number(time), block.length, receiptsRoot.length, messages.length];
   for (const { institution, messageKey, message, settled, rejected, reasons, creditors, asked } of messages) {
@@ -149,7 +155,8 @@ function identityOf({ height, time, block, receiptsRoot, messages, resolutions }
   }
   numbers.push(resolutions.length);
   for (const { payment: one, code, reasonCode } of resolutions) {
-    if (one === undefined) return "malformed";
+    numbers.push(one === undefined ? 0 : 1);
+    if (one === undefined) continue;
     numbers.push(code, one.sender, one.receiver, one.index, one.reason);
     numbers.push(Number(one.height), Number(one.time), Number(one.deadline));
     for (const field of [one.id, one.record, one.messageKey, one.message, Buffer.from(reasonCode)]) {
@@ -157,7 +164,10 @@ function identityOf({ height, time, block, receiptsRoot, messages, resolutions }
       numbers.push(field.length);
     }
   }
-  return createHash("sha256").update(new Float64Array(numbers)).update(Buffer.concat(bytes)).digest("base64");
+  const header = new Float64Array(numbers);
+  const body = Buffer.concat(bytes);
+  const identity = createHash("sha256").update(header).update(body).digest("base64");
+  return { identity, bytes: header.byteLength + body.length };
 }
 
 interface Notifier {

@@ -11,6 +11,8 @@ interface Report<Block> {
   readonly height: number;
   /** Digest of all fields that the reader relies on: equal for matching reports. */
   readonly identity: string;
+  /** Its size, for `pendingBytes`. */
+  readonly bytes?: number;
   readonly block: Block;
 }
 
@@ -31,6 +33,8 @@ export interface BlockQuorum<Block> {
   setTrust(trust: Trust): void;
   /** Number of reported heights that are not agreed on yet. */
   readonly pending: number;
+  /** Returns the size of the seat's reports that are not agreed on yet. */
+  pendingBytes(seat: string): number;
 }
 
 /** Creates a block quorum that starts above the given height. */
@@ -62,6 +66,7 @@ export function createBlockQuorum<Block>(above: number): BlockQuorum<Block> {
     get pending() {
       return reports.size;
     },
+    pendingBytes: (seat) => reports.values().reduce((sum, bySeat) => sum + (bySeat.get(seat)?.bytes ?? 0), 0),
     report(report) {
       passed.set(report.seat, Math.max(passed.get(report.seat) ?? 0, report.height));
       if (report.height <= height) return;

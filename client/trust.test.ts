@@ -58,3 +58,8 @@ test("the agreed height lies between those of correct seats", () =>
       expect(agreedHeight(trust, bySeat)).toBeGreaterThanOrEqual(Math.min(...heights));
     }),
   ));
+
+test("a height that is not a number does not reorder the others", () => {
+  const heights = new Map(Object.entries({ a: 1, b: Number.NaN, c: 7, d: 5 }));
+  expect(agreedHeight(equalTrust([...heights.keys()]), heights)).toBe(5);
+});

@@ -23,7 +23,10 @@ export const isBelieved = (trust: Trust, seats: Iterable<string>): boolean => po
 
 /** Returns the greatest height that a correct seat has reached; undefined if too few seats are listed. */
 export function agreedHeight(trust: Trust, bySeat: ReadonlyMap<string, number>): number | undefined {
-  const reports = [...bySeat].map(([seat, value]) => ({ value, power: trust.powers.get(seat) ?? 0 }));
+  const reports = [...bySeat]
+    // One seat's NaN would break the order of all the others.
+    .filter(([, value]) => !Number.isNaN(value))
+    .map(([seat, value]) => ({ value, power: trust.powers.get(seat) ?? 0 }));
   return highestCorroborated(reports, trust.faultPower);
 }
 

@@ -16,6 +16,7 @@ test.each([
   ["one source cannot raise an alarm", [keeping(9), notYet, notYet, down], { kind: "not-yet" }],
   ["lagging sources hide no gap", [keeping(9), keeping(9), notYet, notYet], { kind: "pruned" }],
   ["one source cannot make a reader skip blocks", [keeping(1e9), down, down, down], { keptFrom: undefined }],
+  ["nor say that they are lost", [keeping(9), notYet, down, down], { kind: "failed" }],
   ["nor skip more than all have pruned", [keeping(1e9), keeping(9)], { keptFrom: 9 }],
   ["without sources nothing is known", [], { kind: "failed", keptFrom: undefined }],
 ])("%s", async (_, answers, expected) => {

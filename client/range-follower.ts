@@ -90,10 +90,11 @@ function verdictOn(misses: readonly Miss[]): NoRange["kind"] {
   // An archive always lags, so beside validators it cannot attest that a block does not exist.
   const ofValidators = misses.filter(({ source }) => !source.archive);
   const witnesses = ofValidators.length > 0 ? ofValidators : misses;
-  const denying = namesOf(witnesses.filter(({ kind }) => kind === "not-yet"));
+  const saying = (wanted: Miss["kind"]) => namesOf(witnesses.filter(({ kind }) => kind === wanted));
+  const isAttested = (kind: Miss["kind"]) => isBelieved(equalTrust(namesOf(witnesses)), saying(kind));
   // Correct validators that lag deny a block which the others have pruned.
-  const isDisputed = denying.length <= count("pruned") + count("refused");
-  if (!isDisputed && isBelieved(equalTrust(namesOf(witnesses)), denying)) return "not-yet";
+  const isDisputed = saying("not-yet").length <= count("pruned") + count("refused");
+  if (!isDisputed && isAttested("not-yet")) return "not-yet";
   if (count("refused") > 0) return "refused";
-  return count("pruned") > 0 ? "pruned" : "failed";
+  return isAttested("pruned") ? "pruned" : "failed";
 }

@@ -21,8 +21,8 @@ test.each([
     institutions: [{ bic: "QSWADEFF", keyFile: "key" }],
     dataDir,
   });
-  expect(await openGateway(parsed, pino({ level: "silent" }))).toEqual({
-    kind: "invalid",
+  await expect(openGateway(parsed, pino({ level: "silent" }))).rejects.toMatchObject({
+    exit: { code: 8 },
     message: expect.stringContaining(`${dataDir} has data of ${found}, and this release reads only format 5`),
   });
   expect((await readdir(dataDir, { recursive: true })).sort()).toEqual([file, "intake"].sort());

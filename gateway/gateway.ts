@@ -7,6 +7,7 @@ import { ALL_INSTITUTIONS, followSettlements } from "../client/block-follower.ts
 import { sleep } from "../lib/async/sleep.ts";
 import { claimDirectory } from "../lib/fs/data-format-version.ts";
 import { createKeyring } from "../lib/keys/keyring.ts";
+import { ExitError, exitCodes, UsageError } from "../lib/service/exit.ts";
 import { toHex } from "../protocol/codec/binary-reader-writer.ts";
 import { takeWebhookAnswer } from "./api/decision-handler.ts";
 import type { GatewayContext } from "./api/handler-context.ts";
@@ -54,11 +55,6 @@ export interface Gateway extends GatewayContext {
   close(): Promise<void>;
 }
 
-/** A gateway, or the reason why it cannot start. */
-export type OpenResult =
-  | { readonly kind: "ok"; readonly gateway: Gateway }
-  | { readonly kind: "invalid"; readonly message: string };
-
 /** Format of the data directory. Raised with every change of its files that another release would misread. */
 const DATA_FORMAT = 5;
 /** How long a gateway with open files waits for blocks that validators may still be fetching, ms. */
@@ -72,11 +68,11 @@ interface GatewayKeys {
   readonly close: () => void;
 }
 
-/** Reads the keys and starts to follow the chain. Data of another format is left untouched. */
-export async function openGateway(config: GatewayConfig, log: Logger, now = Date.now): Promise<OpenResult> {
+/** Reads the keys and starts to follow the chain. Throws `ExitError` for a bad key file, or data of another format. */
+export async function openGateway(config: GatewayConfig, log: Logger, now = Date.now): Promise<Gateway> {
   // `openStore` reports and retries a failing volume.
   const message = await claimDataDir(config).catch(() => "");
-  if (message !== "") return { kind: "invalid", message };
+  if (message !== "") throw new ExitError(exitCodes.format, message);
   const institutions = new Map<string, ClientInstitution>();
   const metrics = createMetrics();
   const keyring = createKeyring();
@@ -89,7 +85,7 @@ export async function openGateway(config: GatewayConfig, log: Logger, now = Date
     const watched = await watchKeyFile(keyFile, keyring, log);
     if (watched.kind === "invalid") {
       close();
-      return watched;
+      throw new UsageError(`keyFile of ${bic}: ${watched.message}`);
     }
     const verifySignature = signedHeaders && (await loadVerifier(signedHeaders, log.child({ bic }), now));
     const screening = hook && new ScreeningService(bic, hook, metrics, log);
@@ -101,7 +97,7 @@ export async function openGateway(config: GatewayConfig, log: Logger, now = Date
   const overdue = signingDeadline(config);
   if (Number.isFinite(overdue))
     gateway.metrics.gateway_tls_overdue_timestamp_seconds.set({ file: "signed-headers" }, overdue);
-  return { kind: "ok", gateway };
+  return gateway;
 }
 
 /** A gateway with what its background tasks share. */

@@ -4,7 +4,6 @@ import type { Logger } from "pino";
 import { listen } from "../lib/net/listen-host.ts";
 import { fromConfigFile, type Invocation } from "../lib/service/arguments.ts";
 import { reloadMs } from "../lib/service/config.ts";
-import { ExitError, exitCodes } from "../lib/service/exit.ts";
 import { serveProbes } from "../lib/service/probes.ts";
 import { runService, type Service } from "../lib/service/run.ts";
 import { awaitPendingOutcomes } from "./drain-pending-outcomes.ts";
@@ -32,10 +31,8 @@ async function serve(readConfig: () => GatewayConfig, log: Logger, stopping: Pro
   const stopped = stopping.then(() => "stopped" as const);
   const config = overridePorts(readConfig(), process.env);
   // Opening may wait for a key's device, and there is nothing to drain yet.
-  const opened = await Promise.race([openGateway(config, log), stopped]);
-  if (opened === "stopped") return opened;
-  if (opened.kind === "invalid") throw new ExitError(exitCodes.format, opened.message);
-  const { gateway } = opened;
+  const gateway = await Promise.race([openGateway(config, log), stopped]);
+  if (gateway === "stopped") return gateway;
 
   const { server, grpc, drain } = await createGatewayServers(gateway, log);
   const { host, tls } = config.listen;

@@ -1,9 +1,10 @@
 /** The netting agent's process: one group, one volume. */
 import { claimDirectory } from "../lib/fs/data-format-version.ts";
+import { isDeviceReference } from "../lib/keys/key-reference-parser.ts";
 import { createKeyring } from "../lib/keys/keyring.ts";
 import { fromConfigFile, type Invocation } from "../lib/service/arguments.ts";
 import { reloadMs } from "../lib/service/config.ts";
-import { ExitError, exitCodes } from "../lib/service/exit.ts";
+import { ExitError, exitCodes, UsageError } from "../lib/service/exit.ts";
 import { serveProbes } from "../lib/service/probes.ts";
 import { runService, type Service } from "../lib/service/run.ts";
 import { startAgent } from "./agent.ts";
@@ -19,7 +20,9 @@ async function run({ config, reload }: Invocation<AgentConfig>, { log, signal }:
   if (refusal !== "") throw new ExitError(exitCodes.format, refusal);
   const keyring = createKeyring();
   const key = await keyring.openArgument(config.key);
-  if (key.kind === "failed") throw new ExitError(exitCodes.crashed, key.reason);
+  // A device may come back; a file stays as it is.
+  if (key.kind === "failed")
+    throw isDeviceReference(config.key) ? new Error(key.reason) : new UsageError(`key: ${key.reason}`);
   const prover = config.prover && (await openProver(config.prover));
   const pool = connectValidators(config);
   setInterval(() => pool.use(reload(log)), reloadMs);

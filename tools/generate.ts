@@ -1,6 +1,6 @@
 /**
  * `npm run generate`: writes every file that is generated from code. With `--check` it changes nothing and fails when a
- * file is stale; `npm test` runs it that way.
+ * file is stale; `npm run check` runs it that way.
  */
 import { spawnSync } from "node:child_process";
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";

@@ -29,6 +29,7 @@ const host = "127.0.0.1";
 /** Nothing listens here: a server starts and stops without its peers. */
 const absent = `https://${host}:1`;
 const secret = "ec7e".repeat(16);
+const absentTls = { cert: "absent.pem", key: "absent.pem", ca: "absent.pem" };
 const members = [0, 1, 2, 3].map((i) => memberNamed(`seat-${i}`, i));
 const genesis = Buffer.from(encodeGenesis(testGenesis({ members }).genesis)).toString();
 
@@ -39,11 +40,14 @@ interface Program {
   /** Returns a valid file with the probes on this port. A job has none. */
   readonly valid?: (port: number) => string | object;
   readonly hasProbes?: false;
+  /** Fields that name a file which is read at the start, and is absent. */
+  readonly unreadable?: readonly object[];
 }
 
 const programs: readonly Program[] = [
   {
     folder: "validator",
+    unreadable: [{ genesis: "absent.json" }],
     valid: (port) => ({
       seat: "one",
       dataDir: newPath(),
@@ -54,6 +58,7 @@ const programs: readonly Program[] = [
   },
   {
     folder: "gateway",
+    unreadable: [{ institutions: [{ bic: "QSWADEFF", keyFile: "absent.key" }] }, { validatorTls: absentTls }],
     valid: (port) => ({
       listen: { port: 0 },
       metrics: { port },
@@ -64,6 +69,7 @@ const programs: readonly Program[] = [
   },
   {
     folder: "validator/archive",
+    unreadable: [{ tls: absentTls }],
     valid: (healthPort) => ({
       genesis,
       validators: [],
@@ -84,6 +90,7 @@ const programs: readonly Program[] = [
   },
   {
     folder: "netting",
+    unreadable: [{ key: "absent.key" }, { key: secret }],
     valid: (metricsPort) => ({
       group: "retail",
       key: fileWith(secret),
@@ -112,7 +119,8 @@ const programs: readonly Program[] = [
   { folder: "validator/checkpoint", args: (file) => ["list", "--config", file] },
 ];
 
-describe.each(programs)("$folder", ({ folder, args = (file) => ["--config", file], valid, hasProbes = true }) => {
+describe.each(programs)("$folder", (program) => {
+  const { folder, args = (file) => ["--config", file], valid, hasProbes = true, unreadable = [] } = program;
   const main = join(import.meta.dirname, "..", folder, "main.ts");
   const run = (given: readonly string[]) => runProcess(process.execPath, [main, ...given], { env });
 
@@ -138,6 +146,12 @@ describe.each(programs)("$folder", ({ folder, args = (file) => ["--config", file
   });
 
   if (!valid) return;
+
+  test.for(unreadable)("a named file that cannot be read ends it with code 2: %#", async (fields) => {
+    const { code, stdout, stderr } = await run(args(fileWith({ ...(valid(0) as object), ...fields }), 0));
+    expect({ code, stderr }, stdout).toEqual({ code: 2, stderr: expect.stringMatching(/absent\.|not the key/) });
+    expect(stdout + stderr).not.toContain(secret);
+  });
 
   test("a port in use ends it with code 4", async () => {
     await using holder = createServer();

@@ -121,7 +121,8 @@ function createRandomBytes() {
   return (length: number) => {
     if (used + length > pool.length) {
       pool = randomFillSync(new Uint8Array(Math.max(length, 65_536)));
-      [view, used] = [viewOf(pool), 0];
+      view = viewOf(pool);
+      used = 0;
     }
     const start = used;
     used += length;

@@ -4,7 +4,10 @@ import { expect, onTestFinished, test } from "vitest";
 import { clientsOver } from "../../client/connect.ts";
 import { uetrAt } from "../../gateway/testing/pacs008-fixtures.ts";
 import { issueCertificate, makeAuthority } from "../../lib/testing/certificates.ts";
-import { SettlementService } from "../../protocol/proto/validator/v1/validator_pb.js";
+import {
+  SettlementService,
+  GetMessageResponse_State as State,
+} from "../../protocol/proto/validator/v1/validator_pb.js";
 import type { ValidatorServices } from "../../validator/driver/service-interfaces.ts";
 import { createClients, scriptedServices, startTlsServer } from "../../validator/rpc/testing/servers.ts";
 import { fetchProof } from "./fetch-payment-proof.ts";
@@ -40,10 +43,20 @@ test("another bank's payment with the same UETR does not hide a proof", async ()
   expect(second.kind === "proof" && [...second.bytes]).toEqual([1]);
 });
 
-test("one validator of four cannot deny that there is a proof", async () => {
+test("one validator of four can neither deny a proof nor invent one", async () => {
   const down = clientsOver(createRouterTransport(() => {})).settlement;
   const empty = createRouterTransport(({ service }) => service(SettlementService, { getDirectory: () => ({}) }));
   const denying = clientsOver(empty).settlement;
   expect(await fetchProof([down, down, down, denying], uetrAt(1))).toEqual({ kind: "unreachable" });
   expect(await fetchProof([down, down, denying, denying], uetrAt(1))).toMatchObject({ kind: "none" });
+  const invented = createRouterTransport(({ service }) =>
+    service(SettlementService, {
+      getDirectory: () => ({ institutions: [{}] }),
+      getPayment: () => ({ state: State.SETTLED }),
+      getProof: () => ({ proof: Uint8Array.of(1, 2, 3) }),
+    }),
+  );
+  const liar = clientsOver(invented).settlement;
+  expect(await fetchProof([liar, denying, denying, down], uetrAt(1))).toMatchObject({ kind: "none" });
+  expect(await fetchProof([liar, down, down, down], uetrAt(1))).toEqual({ kind: "unreachable" });
 });

@@ -3,6 +3,9 @@ import { Code, ConnectError } from "@connectrpc/connect";
 import type { SettlementClient } from "../../client/connect.ts";
 import { believedReplies, equalTrust, type Reply } from "../../client/trust.ts";
 import { uuidToBytes } from "../../gateway/iso20022/uetr.ts";
+import { bytesEqual, toHex } from "../../protocol/codec/binary-reader-writer.ts";
+import { readRecord } from "../../protocol/codec/payment-message.ts";
+import { checkPaths, decodeProof } from "../../protocol/ledger/proofs/settlement-proof.ts";
 import { GetMessageResponse_State as State } from "../../protocol/proto/validator/v1/validator_pb.js";
 
 export type FetchedProof =
@@ -15,7 +18,8 @@ const callTimeoutMs = 5_000;
 
 /**
  * Asks one validator after another. A UETR is unique only for one sender, so every institution is tried, unless `from`
- * names one by its eleven-letter BIC. A denial has no proof, so enough validators must give the same.
+ * names one by its eleven-letter BIC. There is no anchor to verify with here, so enough validators must agree. If the
+ * others are down or have pruned the payment, one validator's well-formed proof is returned.
  */
 export async function fetchProof(
   validators: readonly SettlementClient[],
@@ -24,15 +28,32 @@ export async function fetchProof(
 ): Promise<FetchedProof> {
   const bytes = uuidToBytes(uetr);
   const seats = validators.map((_, index) => String(index));
-  const denials: (Reply & { readonly answer: FetchedProof })[] = [];
+  const replies: (Reply & { readonly answer: FetchedProof })[] = [];
+  const believed = (kind: FetchedProof["kind"]) => {
+    const ofKind = replies.filter(({ answer }) => answer.kind === kind);
+    return believedReplies(equalTrust(seats), ofKind)[0]?.answer;
+  };
   for (const [index, validator] of validators.entries()) {
     const answer = await fetchProofFrom(validator, bytes, from).catch(explainFailure);
-    if (answer.kind === "proof") return answer;
-    // Each validator prunes at its own time.
-    if (answer.kind === "none")
-      denials.push({ seat: seats[index]!, identity: answer.isPruned ? "" : answer.reason, answer });
+    replies.push({ seat: seats[index]!, identity: identityOf(answer, bytes), answer });
+    const proof = believed("proof");
+    if (proof) return proof;
   }
-  return believedReplies(equalTrust(seats), denials)[0]?.answer ?? { kind: "unreachable" };
+  const denial = believed("none");
+  if (denial?.kind === "none" && !denial.isPruned) return denial;
+  const lone = replies.find(({ answer, identity }) => answer.kind === "proof" && identity !== "");
+  return lone?.answer ?? denial ?? { kind: "unreachable" };
+}
+
+/** Equal for answers that mean the same. Empty for a proof that is malformed or of another payment. */
+function identityOf(answer: FetchedProof, uetr: Uint8Array): string {
+  if (answer.kind === "unreachable") return "";
+  // Each validator prunes at its own time.
+  if (answer.kind === "none") return answer.isPruned ? "" : answer.reason;
+  const decoded = decodeProof(answer.bytes);
+  if (decoded.kind === "refused" || checkPaths(decoded.value) !== undefined) return "";
+  const { record, height, position, receiptsRoot } = decoded.value;
+  return bytesEqual(readRecord(record, 0).uetr, uetr) ? `${height} ${position} ${toHex(receiptsRoot)}` : "";
 }
 
 function explainFailure(error: unknown): FetchedProof {

@@ -13,6 +13,7 @@ import {
 } from "../../validator/driver/testing/retired-keys.ts";
 import { anchorOf } from "../../validator/driver/testing/trust-anchor.ts";
 import { scriptedHost, startTestServer, type TestServer } from "../../validator/rpc/testing/servers.ts";
+import { exitCodes } from "../output/exit-codes.ts";
 import { outputSchemas } from "../output/schemas.ts";
 import { failure, parseDocumentedOutput } from "../testing/api-server-fixture.ts";
 import { createHome } from "../testing/run-cli-process.ts";
@@ -66,6 +67,8 @@ test("an anchor moves across new keys on every seat, unless validators disagree 
   writeFileSync(path("old.json"), before);
   const update = "anchor update old.json --validator";
   expect(await run(`${update} ${honest.url} ${forger.url}`)).toMatchObject(failure(1, "show different sets"));
+  const down = [1, 2, 3].map((port) => `http://127.0.0.1:${port}`).join(" ");
+  expect(await run(`${update} ${forger.url} ${down}`)).toMatchObject(failure(exitCodes.unreachable, "too few"));
   await forged.skip(5 * 365 * dayMs);
   expect(await run(`${update} ${forger.url}`)).toMatchObject(failure(1, "ahead of this machine's clock"));
   expect(readFileSync(path("old.json"), "utf8")).toBe(before);

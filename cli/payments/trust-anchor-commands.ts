@@ -2,6 +2,7 @@
 import { existsSync } from "node:fs";
 import { ConnectError } from "@connectrpc/connect";
 import type { Connection } from "../../client/connect.ts";
+import { isBelieved } from "../../client/trust.ts";
 import type { TrustedChain } from "../../client/trusted-chain.ts";
 import { sealKeysOf } from "../../protocol/ledger/chain-state.ts";
 import type { TrustAnchor, TrustedSet } from "../../protocol/ledger/membership/validator-set-handover.ts";
@@ -20,7 +21,7 @@ import { green, red } from "../client/terminal-formatting.ts";
 import { type Failed, failed } from "../cluster/api-error-messages.ts";
 import type { OpenAccess, ValidatorOptions } from "../cluster/find-swarm-endpoints.ts";
 import { loadAnchorFile, loadTrust, type TrustOptions } from "../cluster/trusted-chain.ts";
-import { connectValidators } from "../cluster/validator-client.ts";
+import { connectValidators, trustIn } from "../cluster/validator-client.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
 import type { AnchorOutput } from "./json-output-schemas.ts";
@@ -81,7 +82,10 @@ export function showAnchor(file: string, options: TrustOptions, output: Output):
   return print(read.genesis.chainName, read.genesis.anchor, options, output);
 }
 
-/** Asks every validator, and takes the newest block of the keys that most of the valid answers lead to. */
+/**
+ * Asks every validator, and takes the newest block of the keys that most of the valid answers lead to. Certificates do
+ * not show that these keys are still in use: that takes the trust rule, or a fingerprint.
+ */
 async function moveAnchor(open: OpenAccess, anchor: TrustAnchor, options: AnchorOptions): Promise<Moved> {
   const expired = options.fingerprint === undefined && checkExpiry(anchor, clockOf(options));
   if (expired)
@@ -96,15 +100,22 @@ async function moveAnchor(open: OpenAccess, anchor: TrustAnchor, options: Anchor
   const reached = answers.flatMap((each) => (each.kind === "moved" ? [each.trusted] : []));
   const byKeys = Map.groupBy(reached, fingerprintOfAll);
   const majority = byKeys.values().find((group) => 2 * group.length > reached.length);
-  if (majority) return { kind: "moved", trusted: majority.reduce((a, b) => (b.height > a.height ? b : a)) };
-  if (reached.length > 0)
+  const witnesses = found.validators.filter((_, at) => {
+    const answer = answers[at]!;
+    return answer.kind === "moved" && majority?.includes(answer.trusted);
+  });
+  const urls = witnesses.map(({ url }) => url);
+  if (majority && (options.fingerprint !== undefined || isBelieved(trustIn(found.validators), urls)))
+    return { kind: "moved", trusted: majority.reduce((a, b) => (b.height > a.height ? b : a)) };
+  if (byKeys.size > 1)
     return failed(
       exitCodes.failed,
       "validators show different sets. Try again; if that lasts, run swarm verify-chain.",
     );
   const failures = answers.filter((each) => each.kind === "failed");
   const code = failures.find((each) => each.code !== exitCodes.unreachable)?.code ?? exitCodes.unreachable;
-  return failed(code, ["no validator leads to a current set.", ...failures.map(({ reason }) => reason)].join("\n  "));
+  const summary = `${majority ? "too few validators lead" : "no validator leads"} to a current set.`;
+  return failed(code, [summary, ...failures.map(({ reason }) => reason)].join("\n  "));
 }
 
 async function followValidator(

@@ -55,15 +55,15 @@ async function loadChain(open: OpenAccess, { swarm, genesis, anchor, startFromBa
   }
 }
 
-/** Returns 0 if too few validators show their status to this caller. */
-async function settledHeightOf(validators: readonly Connection[]): Promise<number> {
+/** Returns undefined if too few validators show their status to this caller. */
+async function settledHeightOf(validators: readonly Connection[]): Promise<number | undefined> {
   const heights = new Map<string, number>();
   const asked = validators.map(async ({ url, admin }) => {
     const { settledHeight } = await admin.getStatus({}, { timeoutMs: 2_000 });
     heights.set(url, Number(settledHeight));
   });
   await Promise.allSettled(asked);
-  return agreedHeight(trustIn(validators), heights) ?? 0;
+  return agreedHeight(trustIn(validators), heights);
 }
 
 /** Exports at least up to `settled`, so that the query sees a payment that was just made. */
@@ -85,7 +85,8 @@ async function update(database: PGlite, chain: ExportedChain, sources: RangeSour
     onOpened: (cursor) => cursor?.startHeight && noteStart(cursor.startHeight),
     onStartedFromBalances: noteStart,
     onProgress({ height, head }) {
-      [target, exported] = [target || head, height];
+      target ||= head;
+      exported = height;
       if (awaitsBalances()) return;
       if (height >= target) return reached.abort();
       if (performance.now() < reportedAt + progressMs) return;
@@ -114,12 +115,13 @@ export async function runSql(open: OpenAccess, query: string, options: SqlOption
     archive: archives.includes(each),
   }));
   const settled = await settledHeightOf(validators);
+  if (settled === undefined) output.error("Too few validators show their height: the newest bookings may be missing.");
   try {
     return await withLocalBooks(
       loaded.chain,
       { rebuild: options.rebuild, progress: output.error },
       async (database) => {
-        await update(database, loaded.chain, sources, settled, output);
+        await update(database, loaded.chain, sources, settled ?? 0, output);
         return printQuery(database, query, options.csv, output).then(
           () => exitCodes.ok,
           (error) => output.fail(exitCodes.usage, `The query failed: ${messageOf(error)}. --help lists the views.`),

@@ -45,7 +45,10 @@ export class RecentBlocks {
   /** Continues after blocks that were not followed. `now`: ms since the Unix epoch. */
   skipTo(height: number, now: number): void {
     if (height === this.height) return;
-    [this.first, this.height, this.blocks, this.weight] = [height + 1, height, [], 0];
+    this.first = height + 1;
+    this.height = height;
+    this.blocks = [];
+    this.weight = 0;
     this.resolved.clear();
     this.requested.clear();
     this.keys.since = now;
@@ -55,8 +58,10 @@ export class RecentBlocks {
   /** Notes a block's message keys, before its outcomes are applied. */
   noteKeys({ messages, time }: SettledBlock): void {
     for (const { institution, messageKey } of messages) this.keys.all.add(fingerprintOf(institution, messageKey));
-    if (this.keys.all.size > MAX_KEYS)
-      [this.olderKeys, this.keys] = [this.keys, { all: new Set(), since: Number(time) }];
+    if (this.keys.all.size > MAX_KEYS) {
+      this.olderKeys = this.keys;
+      this.keys = { all: new Set(), since: Number(time) };
+    }
   }
 
   /** False if no block can have had this message of a file that was created at that time, ms since the Unix epoch. */

@@ -40,6 +40,12 @@ test("F validators cannot block a payment by claiming to be full", async () => {
   expect(all.contacted).toEqual([0, 1, 2]);
 });
 
+test("nor can seats of little power, however many they are", async () => {
+  const { validators, send } = swarmOf(full, full, undefined, undefined, undefined);
+  for (const [at, validator] of validators.entries()) Object.assign(validator, { power: at < 2 ? 6 : 12 });
+  expect(await send(0)).toMatchObject({ kind: "accepted", seat: "2" });
+});
+
 test("only one payment waits for an unresponsive validator: later ones try the others first", async () => {
   const { contacted, send } = swarmOf(Code.DeadlineExceeded, undefined, undefined, undefined);
   for (const first of [0, 4, 8]) expect(await send(first)).toMatchObject({ kind: "accepted", seat: "1" });

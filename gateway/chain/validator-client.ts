@@ -4,7 +4,7 @@ import { Code, ConnectError, type Transport } from "@connectrpc/connect";
 import type { Logger } from "pino";
 import { connectValidator } from "../../client/connect.ts";
 import { failOver, markResponsive, markUnresponsive } from "../../client/failover.ts";
-import { configuredTrust } from "../../client/trust.ts";
+import { configuredTrust, isBelieved } from "../../client/trust.ts";
 import {
   openValidatorPool,
   type Validator,
@@ -114,11 +114,11 @@ const CROSS_CHECK_TIMEOUT_MS = 3_000;
 /** A larger message, with its private payload, is worth a batch of its own, and would use up a maker's bandwidth. */
 const MAX_MAKER_BYTES = 256 * 1024;
 /**
- * Returns how many validators with a full queue are tried. The same blocks drain all queues, so another is unlikely to
- * have capacity, and reading the message would add to its load. But the number must exceed F: Byzantine validators
- * could block payments by claiming to be full.
+ * Returns whether enough seats have a full queue to try no more. The same blocks drain all queues, so another is
+ * unlikely to have capacity, and reading the message would add to its load. But Byzantine seats may claim to be full.
  */
-const maxBusyAttempts = (validators: number): number => Math.max(2, Math.ceil(validators / 3));
+const isSwarmBusy = (seats: readonly string[], validators: readonly Validator[]): boolean =>
+  seats.length > 1 && isBelieved(configuredTrust(validators), seats);
 
 /** False for an error with retry advice: that validator is full, or briefly not ready. */
 const isUnresponsive = (failure: ConnectError): boolean =>
@@ -136,16 +136,15 @@ export async function submitWithFailover(
   content: Uint8Array,
   options: SubmitOptions,
 ): Promise<SubmitResult> {
-  /** Advised times until the next attempt, ms. */
-  const busy: number[] = [];
+  /** Advised times until the next attempt, ms, by seat. */
+  const busy = new Map<string, number>();
   let reason = "no validator is configured";
   /** Why a validator that is up takes no message. It says more than the error of one that is down. */
   let explained: string | undefined;
   const refusals: (SubmitResult & { readonly kind: "refused" })[] = [];
   let executed: SubmitResult | undefined;
-  const maxBusy = maxBusyAttempts(validators.length);
   const attempt = async (validator: Validator) => {
-    if (busy.length >= maxBusy || options.signal?.aborted) return undefined;
+    if (isSwarmBusy([...busy.keys()], validators) || options.signal?.aborted) return undefined;
     const { seat, client } = validator;
     try {
       const answer = await client.submit(
@@ -168,7 +167,7 @@ export async function submitWithFailover(
       reason = `${seat}: ${isRefused ? answer.reason : "the answer has no outcome"}`;
     } catch (error) {
       const failure = ConnectError.from(error);
-      if (failure.code === Code.ResourceExhausted) busy.push(retryDelayMs(failure));
+      if (failure.code === Code.ResourceExhausted) busy.set(seat, retryDelayMs(failure));
       else if (failure.code === Code.InvalidArgument || failure.code === Code.PermissionDenied)
         refusals.push({ kind: "refused", code: "NARR", reason: failure.rawMessage });
       else if (isUnresponsive(failure)) markUnresponsive(validator);
@@ -188,9 +187,9 @@ export async function submitWithFailover(
   // Validators say this of a settled message whose block is gone, which the caller can verify like any used id.
   const duplicate = refusals.find(({ code }) => code === "DU03");
   if (duplicate !== undefined && !isBundle(message)) return { ...duplicate, code: "DU01" };
-  return busy.length === 0
+  return busy.size === 0
     ? { kind: "unavailable", reason: explained ?? reason }
-    : { kind: "busy", retryAfterMs: Math.min(...busy) };
+    : { kind: "busy", retryAfterMs: Math.min(...busy.values()) };
 }
 
 /** A bundle's id is its hash, so a duplicate-id claim is false and counts as an ordinary refusal. */

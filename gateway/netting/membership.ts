@@ -286,7 +286,8 @@ export class Membership {
       this.limitComparison(FAILED_SYNC_MS);
       throw error;
     });
-    [this.version, this.proposal] = [state.version, state.proposal];
+    this.version = state.version;
+    this.proposal = state.proposal;
     if (state.generation !== journal.generation) {
       this.limitComparison(FAILED_SYNC_MS);
       return false;

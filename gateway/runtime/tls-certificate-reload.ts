@@ -1,9 +1,10 @@
 /** Hot reload of TLS certificates that are renewed in place. */
 import { X509Certificate } from "node:crypto";
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { createSecureContext } from "node:tls";
 import type { Logger } from "pino";
 import { parseCrls, parseTrustStore } from "../../lib/net/certificate-revocation.ts";
+import { readNamedFile } from "../../lib/service/config.ts";
 
 /** Paths of PEM files. */
 export interface TlsFiles {
@@ -54,9 +55,8 @@ export const activeCaFile = ({ ca, ownCa }: TlsFiles): string =>
   ownCa !== undefined && existsSync(ownCa) ? ownCa : ca;
 
 export function readTls(files: TlsFiles): TlsMaterial {
-  const { cert, key } = files;
-  const ca = activeCaFile(files);
-  return { cert: readFileSync(cert, "utf8"), key: readFileSync(key, "utf8"), ca: readFileSync(ca, "utf8") };
+  const read = (path: string, field: string) => readNamedFile(path, `TLS ${field}`).toString("utf8");
+  return { cert: read(files.cert, "cert"), key: read(files.key, "key"), ca: read(activeCaFile(files), "ca") };
 }
 
 /** Calls `use` with renewed certificates. Files that cannot be used, half-written ones for example, change nothing. */

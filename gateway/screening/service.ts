@@ -50,7 +50,10 @@ export class ScreeningService {
   });
 
   constructor(bic: string, config: ScreeningConfig, metrics: Metrics, log: Logger) {
-    [this.bic, this.config, this.metrics, this.log] = [bic, config, metrics, log];
+    this.bic = bic;
+    this.config = config;
+    this.metrics = metrics;
+    this.log = log;
     this.connection = connectService(config);
     for (const result of metricTable.gateway_screened_payments_total.labels.result)
       metrics.gateway_screened_payments_total.inc({ bic, result }, 0);

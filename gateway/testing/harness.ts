@@ -79,9 +79,7 @@ async function awaitReady(gateway: Gateway): Promise<boolean> {
 export async function serveGateway(settings: object, now?: () => number, renewMs?: number) {
   const log = pino({ level: "silent" });
   const config = parseConfig(gatewayProgram, settings);
-  const opened = await openGateway(config, log, now);
-  if (opened.kind === "invalid") throw new Error(opened.message);
-  const { gateway } = opened;
+  const gateway = await openGateway(config, log, now);
   const { server, grpc, quotas, drain } = await createGatewayServers(gateway, log, renewMs);
   const port = await listenLocally(server);
   const grpcPort = grpc && (await listenLocally(grpc.server));

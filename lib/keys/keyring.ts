@@ -44,7 +44,10 @@ export function createKeyring(): Keyring {
     open,
     async openArgument(text) {
       const content = isDeviceReference(text) ? text : await readFile(text, "utf8").catch(() => undefined);
-      if (content === undefined) return { kind: "failed", reason: `${text} cannot be read` };
+      if (content === undefined) {
+        const isKeyItself = parseReference(text).kind === "ok";
+        return { kind: "failed", reason: isKeyItself ? "name the key's file, not the key" : `${text} cannot be read` };
+      }
       const read = parseReference(content);
       if (read.kind === "ok") return open(read.reference);
       return { kind: "failed", reason: isDeviceReference(text) ? read.reason : `${text}: ${read.reason}` };

@@ -13,7 +13,8 @@ export function coalesceUnreadChunks(stream: Readable): void {
   let filled = 0;
   function flush(): void {
     const bytes = page?.subarray(0, filled);
-    [page, filled] = [undefined, 0];
+    page = undefined;
+    filled = 0;
     if (bytes) push(bytes);
   }
   // A paused stream has no event for each chunk, and reading them would lift its backpressure.

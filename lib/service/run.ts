@@ -80,7 +80,7 @@ function reportAndExit(error: unknown, log: Logger, onCrash?: (error: unknown) =
   }
   const fields = describe(error);
   // libp2p and gRPC pass the system's code on only in their messages.
-  if (/EADDRINUSE|EADDRNOTAVAIL|listen EACCES/.test(fields.error)) {
+  if (/listen (EADDRINUSE|EADDRNOTAVAIL|EACCES)/.test(fields.error)) {
     log.fatal({ error: fields.error }, "address-in-use");
     process.exit(exitCodes.address.code);
   }

@@ -43,7 +43,7 @@ export interface KeyLocation {
 
 /**
  * Keys of executed payments inside the duplicate window. The ledger decides, this store only remembers.
- * `storage/executed-keys.ts` keeps it on disk with bounded memory, tests use `in-memory-executed-keys.ts`. It is synchronous,
+ * `storage/executed-keys/` keeps it on disk with bounded memory, tests use `in-memory.ts`. It is synchronous,
  * because execution does not yield between two payments.
  */
 export interface ExecutedKeys {

@@ -47,7 +47,8 @@ export function* buildCycleTree(leaves: readonly bigint[]): Generator<void, Cycl
     const parents: bigint[] = [];
     for (let at = 0; at < nodes.length; at += 2)
       if (parents.push(compress(nodes[at]!, nodes[at + 1] ?? empty)) % 32 === 0) yield;
-    [nodes, empty] = [parents, compress(empty, empty)];
+    nodes = parents;
+    empty = compress(empty, empty);
   }
   return {
     root: nodes[0] ?? empty,

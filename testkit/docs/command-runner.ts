@@ -1,6 +1,6 @@
 /**
  * Runs the commands in docs/ verbatim. A block marked `sh` is run; an unmarked block right after it is the expected
- * output, in which `…` is a wildcard. `sh untried: WHY` marks commands that no suite can run; doc-command-runner.test.ts counts
+ * output, in which `…` is a wildcard. `sh untried: WHY` marks commands that no suite can run; documented-commands.test.ts counts
  * those, and sections that no suite runs.
  */
 import { spawn } from "node:child_process";

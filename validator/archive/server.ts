@@ -1,8 +1,8 @@
 /** Serves the archive with the validators' own read handlers, and so with the same roles and limits. */
 
-import { readFileSync } from "node:fs";
 import { Code, ConnectError } from "@connectrpc/connect";
 import { hexToBytes } from "@noble/hashes/utils.js";
+import { readNamedFile } from "../../lib/service/config.ts";
 import { StoreError } from "../../protocol/checkpoint/errors.ts";
 import type { FollowedChain } from "../../protocol/crypto/followed-chain.ts";
 import { isPending, isReceived } from "../../protocol/ledger/payments/receipt-codes.ts";
@@ -137,9 +137,9 @@ async function lookUpAll<Key, Result>(
 /** Reads the PEM files that a configuration names. */
 export const readPems = ({ tls }: ArchiverConfig): TlsPems | undefined =>
   tls && {
-    cert: readFileSync(tls.cert, "utf8"),
-    key: readFileSync(tls.key, "utf8"),
-    clientCa: readFileSync(tls.ca, "utf8"),
+    cert: readNamedFile(tls.cert, "tls.cert").toString("utf8"),
+    key: readNamedFile(tls.key, "tls.key").toString("utf8"),
+    clientCa: readNamedFile(tls.ca, "tls.ca").toString("utf8"),
   };
 
 /** Validators export the archive's metrics, so that they are there when the archiver is not. */

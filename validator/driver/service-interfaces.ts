@@ -87,7 +87,7 @@ export type PaymentState =
   | {
       readonly kind: "settled";
       readonly height: Height;
-      /** Receipt code: 0 for settled, otherwise the reason for the rejection (`ledger/receipt-codes.ts`). */
+      /** Receipt code: 0 for settled, otherwise the reason for the rejection (`ledger/payments/receipt-codes.ts`). */
       readonly code: number;
       readonly messageKey: Uint8Array;
       /** The 80-byte record; empty, and the message key zeros, if its block is not kept here. */
@@ -339,7 +339,7 @@ export interface GovernanceOutcome {
   readonly granted: boolean;
   /** Why it was refused; "" if it was granted, or if only the outcome is still kept here. */
   readonly reason: string;
-  /** Canonical bytes (`ledger/chain-report-verification.ts`) that lead to the root named by the report's header. */
+  /** Canonical bytes (`proofs/chain-report-verification.ts`) that lead to the root named by the report's header. */
   readonly receipt: Uint8Array;
 }
 

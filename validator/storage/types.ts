@@ -135,7 +135,7 @@ export interface Store {
   /** Returns the newest proven checkpoint, or the one of this height if proven. It stays until it is released. */
   holdCheckpoint(height?: Height): Promise<HeldCheckpoint | undefined>;
   readonly seals: SealFiles;
-  /** Handovers of trust to later validator sets, by epoch, ascending: bytes of `ledger/settlement-proof-codec.ts`, opaque here. */
+  /** Handovers of trust to later validator sets, by epoch, ascending: bytes of `proofs/settlement-proof-codec.ts`, opaque here. */
   readonly handovers: ReadonlyMap<number, Uint8Array>;
   /** Saves an epoch's handover, durably when it resolves. Later ones for the same epoch are ignored. */
   saveHandover(epoch: number, bytes: Uint8Array): Promise<void>;

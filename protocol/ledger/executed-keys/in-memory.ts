@@ -1,6 +1,6 @@
 /**
  * Executed keys in one flat table in memory, for the keys of one message, rehearsals, tests, benchmarks and the
- * simulator. `storage/executed-keys.ts` also bounds its memory.
+ * simulator. `storage/executed-keys/` also bounds its memory.
  */
 import type { ExecutedKeys, KeyLocation } from "../types.ts";
 

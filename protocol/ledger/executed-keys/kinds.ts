@@ -10,6 +10,6 @@ export const messageKeyKind = 0x80;
 export const messageHashKind = 0x40;
 /**
  * Marks a block's receipts root, stored as two keys of 16 bytes if the block has receipts. Together with the block's
- * other keys it gives the block's leaf in the history (`executed-keys-verification.ts`).
+ * other keys it gives the block's leaf in the history (`verification.ts`).
  */
 export const receiptsRootKind = 0x20;

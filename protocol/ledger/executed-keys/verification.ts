@@ -9,7 +9,7 @@ import { keyListDigest, listKey, openKeyList, receiptsRoot } from "../proofs/rec
 import { receiptsRootKind } from "./kinds.ts";
 import { fullHeight, heightWord, placeWord, positionIn, tagOf, tagWord } from "./layout.ts";
 
-/** Length of an exported key (`executed-key-layout.ts`). */
+/** Length of an exported key (`layout.ts`). */
 export const exportedKeyBytes = 28;
 /** Number of keys in a full part of a transfer. */
 export const keysPerPart = 32_768;

@@ -2,7 +2,7 @@
  * Governance transactions: canonical bytes, signatures, and the actions that they request. The governance set may
  * request anything with k of its n keys, a site's owner or operator changes of its own seats and profile,
  * and an institution changes of its key and delegate. Whether an action is granted is decided
- * when it executes (`governance-action-handlers.ts`).
+ * when it executes (`action-handlers.ts`).
  */
 
 import { sha256 } from "@noble/hashes/sha2.js";

@@ -194,7 +194,7 @@ export function countUnsettled(codes: Uint8Array): number {
 export const countRejected = (codes: Uint8Array): number =>
   codes.reduce((sum, code) => (isRejection(code) ? sum + 1 : sum), 0);
 
-/** Length of a key in a block's digest: its 16 bytes, tag u32, place u32 (`executed-key-layout.ts`). */
+/** Length of a key in a block's digest: its 16 bytes, tag u32, place u32 (`executed-keys/layout.ts`). */
 const listedKeyBytes = 24;
 /** Memory for the keys of most blocks. Clearing and collecting new memory would take a third of the time. */
 const scratch = new Uint8Array(1 << 20);

@@ -1,4 +1,4 @@
-/** Changes sites and their seats. `site-limits.ts` decides which of these changes a site may ask for alone. */
+/** Changes sites and their seats. `limits.ts` decides which of these changes a site may ask for alone. */
 import { computeThresholds } from "../../consensus/voting-power.ts";
 import type { ChainState, ValidatorSet } from "../chain-state.ts";
 import { canonicalJson, maxGovernanceKeys, maxZones } from "../genesis.ts";

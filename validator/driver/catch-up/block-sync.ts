@@ -102,7 +102,8 @@ export function createBlockSync(options: BlockSyncOptions): BlockSync {
     const others = membership().others.map(({ peer }) => peer);
     const rest = others.filter((peer) => !likely.includes(peer));
     const peers = [...ranking.order(likely), ...ranking.order(rest)].slice(0, maxAttempts);
-    [wanted, isPostponed] = [effect, isBehind()];
+    wanted = effect;
+    isPostponed = isBehind();
     if (isPostponed) return peers.forEach(scheduleProbe);
     for (const peer of peers) {
       const reached = await awaitUnlessSlow(clock, fetchChainFrom(peer, effect.tip, effect.above));

@@ -48,11 +48,13 @@ export function createEraBackfill(options: BackfillOptions): { stop(): Promise<v
   async function step(): Promise<number> {
     const era = findMissingEra(store, ledger(), next);
     if (era < 0 || misses === maxMisses || !guard.healthy || !store.history.hasRoomForLeaves) {
-      [next, misses] = [Number.POSITIVE_INFINITY, 0];
+      next = Number.POSITIVE_INFINITY;
+      misses = 0;
       return idleDelayMs;
     }
     const leaves = await fetchEra(era);
-    [next, misses] = [era - 1, leaves ? 0 : misses + 1];
+    next = era - 1;
+    misses = leaves ? 0 : misses + 1;
     if (!leaves || stopped) return missDelayMs;
     try {
       writing = saveEra(store, era, leaves);

@@ -134,7 +134,9 @@ function createTimedPersist({ clock, guard, feed, onFatal }: OutboxOptions) {
     const sustained = Math.min(last, elapsed);
     const milliseconds = sustained < slowWriteMs ? 0 : sustained;
     const isNew = milliseconds !== reported;
-    [isTiming, last, reported] = [false, elapsed, milliseconds];
+    isTiming = false;
+    last = elapsed;
+    reported = milliseconds;
     if (isNew) feed({ kind: "write-delay", milliseconds });
   }
   return (entries: readonly Entry[]) => {

@@ -65,7 +65,7 @@ export function createTable(keys: number): KeyTable {
   return { entries, index, slots: new Int32Array(2 * size), count: 0, newest: 0 };
 }
 
-/** Looks up the key that begins at `at` of `keys` (`executed-key-prefetch.ts`), in blocks above `forgotten`. */
+/** Looks up the key that begins at `at` of `keys` (`prefetch.ts`), in blocks above `forgotten`. */
 export function findInTable(
   table: KeyTable,
   keys: Uint32Array,

@@ -106,7 +106,7 @@ function displace(table: RunTable, full: number, first: number): void {
   table.stash.push({ bucket, slot });
 }
 
-/** Words of the rows whose buckets are read ahead (`executed-key-prefetch.ts`), and where the result goes. */
+/** Words of the rows whose buckets are read ahead (`prefetch.ts`), and where the result goes. */
 const aheadWords = 512 * indexWords;
 const prefetched = new Int32Array(1);
 

@@ -106,7 +106,8 @@ export function createStaging(options: StagingOptions): StagedKeys & { expire(he
 
   return {
     async begin(range) {
-      [transfer, table] = [undefined, createTable(1)];
+      transfer = undefined;
+      table = createTable(1);
       if (!isWhole) await dropAbove(set, -1);
       isWhole = false;
       transfer = { range, ...(await resume(options, range)), minFreeBytes: (await disk.free()) / 2 };
@@ -131,7 +132,8 @@ export function createStaging(options: StagingOptions): StagedKeys & { expire(he
       try {
         if (hasProgress()) await save();
       } finally {
-        [transfer, table] = [undefined, createTable(1)];
+        transfer = undefined;
+        table = createTable(1);
         await dropAbove(set, isWhole ? (files.pinned.get("staged")?.height ?? -1) : -1);
       }
     },

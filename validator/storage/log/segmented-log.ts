@@ -1,6 +1,6 @@
 /**
  * The segmented log: commits groups to the newest segment, reads records by location, and drops segments from the
- * oldest end. `log-framing.ts` defines the bytes, `log-record-codec.ts` the meaning of records.
+ * oldest end. `framing.ts` defines the bytes, `record-codec.ts` the meaning of records.
  */
 import type { Disk } from "../disk-interface.ts";
 import { asStorageFault, type StorageFault, type StorageFaultError } from "../storage-errors.ts";

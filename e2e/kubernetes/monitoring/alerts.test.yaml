@@ -1,5 +1,5 @@
 # Tests for `promtool test rules`: each alert fires for its fault, after its time and not before, and for nothing less.
-rule_files: [../../tools/monitoring/prometheus/rules.yaml]
+rule_files: [../../../tools/monitoring/prometheus/rules.yaml]
 evaluation_interval: 30s
 tests:
   - name: two of four seats are gone for good

@@ -27,10 +27,11 @@ async function createNamespace(name: string): Promise<void> {
   await suite.kubectl(["wait", "-n", name, "--for=create", "serviceaccount/default", "--timeout=60s"]);
 }
 
-// This comes first, because its operators would also reconcile the swarms that other parts leave.
+// This precedes the operator's policy, which admits no image of the samples' registry. It leaves no swarm.
+describe("admission", () => defineAdmissionScenarios(suite));
+// This comes next, because its operators would also reconcile the swarms that other parts leave.
 describe("lifecycle", () => defineLifecycleScenarios(suite, directory));
 scenario("a namespace-scoped operator needs no permissions in other namespaces", () => testNamespacedOperator(suite));
-describe("admission", () => defineAdmissionScenarios(suite));
 describe("orders", () => defineOrderAttributionScenarios(suite));
 describe("embedded", () => defineDevnetScenarios(suite));
 describe("writing", () => defineWriteScenarios(suite));

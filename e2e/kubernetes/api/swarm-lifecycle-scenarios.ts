@@ -208,7 +208,7 @@ async function testCheckpoints(): Promise<void> {
 }
 
 async function testGreenGateway(): Promise<void> {
-  await patchSpec({ rollout: { strategy: "BlueGreen" }, image: `green/${swarm.nextImage}` });
+  await patchSpec({ rollout: { strategy: "BlueGreen" }, image: swarm.nextImage.replace("@", ":green@") });
   await eventually(async () => expect(await namesOf(deployments)).toContain(greenGatewayName(name)));
   await patchSpec({ image: null });
   await eventually(async () => expect(await namesOf(deployments)).not.toContain(greenGatewayName(name)));

@@ -103,6 +103,8 @@ underLoad("payments to a dead bank time out, and those still held settle when it
 });
 
 underLoad("while the chain is stopped, a hold stays pending beyond its deadline", async () => {
+  // The first call reads the whole feed, which may take longer than a hold lasts.
+  await payee.entry("feed", payWith("a"));
   const uetr = await hold();
   await payee.entry("feed", payWith("a"));
   const stopped = swarm.validators().slice(0, 2);

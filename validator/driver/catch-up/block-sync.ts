@@ -98,9 +98,7 @@ export function createBlockSync(options: BlockSyncOptions): BlockSync {
 
   /** Fetches the chain to a certified block, whose hash authenticates every block before it. */
   async function fetchChain(effect: Extract<Effect, { kind: "fetch-blocks" }>): Promise<void> {
-    const likely = effect.from.flatMap((seat) => options.peerAt(seat) ?? []);
-    const others = membership().others.map(({ peer }) => peer);
-    const rest = others.filter((peer) => !likely.includes(peer));
+    const { likely, rest } = candidatesFor(effect, options);
     const peers = [...ranking.order(likely), ...ranking.order(rest)].slice(0, maxAttempts);
     wanted = effect;
     isPostponed = isBehind();
@@ -265,6 +263,13 @@ export function createBlockSync(options: BlockSyncOptions): BlockSync {
       cancel();
     },
   };
+}
+
+/** Returns the peers that the core expects to have the chain, and all others. */
+function candidatesFor({ from }: Extract<Effect, { kind: "fetch-blocks" }>, options: BlockSyncOptions) {
+  const likely = from.flatMap((seat) => options.peerAt(seat) ?? []);
+  const others = options.membership().others.map(({ peer }) => peer);
+  return { likely, rest: others.filter((peer) => !likely.includes(peer)) };
 }
 
 /**

@@ -34,6 +34,21 @@ test("a Byzantine validator can neither forge nor block an outcome", () => {
   expect(reportBlock(quorum, "c", 1, "x")).toBe("x");
 });
 
+test("a seat's bytes are pending until its reports are replaced, agreed on or skipped", () => {
+  const quorum = start();
+  const report = (seat: string, height: number, bytes: number) =>
+    quorum.report({ seat, height, bytes, identity: "x", block: "x" });
+  const pending = () => ["a", "b"].map(quorum.pendingBytes);
+  for (const height of [1, 2, 3]) report("a", height, 100);
+  report("a", 1, 5);
+  report("b", 1, 7);
+  expect(pending()).toEqual([205, 7]);
+  quorum.next();
+  expect(pending()).toEqual([200, 0]);
+  quorum.skipTo(2);
+  expect(pending()).toEqual([100, 0]);
+});
+
 test("non-members have no voting power", () => {
   const quorum = start();
   for (const seat of ["x", "y", "z"]) expect(reportBlock(quorum, seat, 1, "x")).toBeUndefined();

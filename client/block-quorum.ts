@@ -42,12 +42,20 @@ export function createBlockQuorum<Block>(above: number): BlockQuorum<Block> {
   let height = above;
   let trust: Trust = { powers: new Map(), faultPower: 0 };
   const reports = new Map<number, Map<string, Report<Block>>>();
+  /** The size of each seat's `reports`. */
+  const bytesOf = new Map<string, number>();
   /** The highest height each seat has reported. */
   const passed = new Map<string, number>();
-
   /** The lowest height that each seat still has; 0 when it has all. */
   const retainedFrom = new Map<string, number>();
 
+  const account = ({ seat, bytes = 0 }: Report<Block>, sign: 1 | -1): void => {
+    bytesOf.set(seat, (bytesOf.get(seat) ?? 0) + sign * bytes);
+  };
+  const forget = (at: number): void => {
+    for (const report of reports.get(at)!.values()) account(report, -1);
+    reports.delete(at);
+  };
   const lowest = (): number | undefined => {
     let found: number | undefined;
     for (const reported of reports.keys()) if (found === undefined || reported < found) found = reported;
@@ -66,11 +74,14 @@ export function createBlockQuorum<Block>(above: number): BlockQuorum<Block> {
     get pending() {
       return reports.size;
     },
-    pendingBytes: (seat) => reports.values().reduce((sum, bySeat) => sum + (bySeat.get(seat)?.bytes ?? 0), 0),
+    pendingBytes: (seat) => bytesOf.get(seat) ?? 0,
     report(report) {
       passed.set(report.seat, Math.max(passed.get(report.seat) ?? 0, report.height));
       if (report.height <= height) return;
       const bySeat = reports.get(report.height) ?? new Map<string, Report<Block>>();
+      const replaced = bySeat.get(report.seat);
+      if (replaced) account(replaced, -1);
+      account(report, 1);
       bySeat.set(report.seat, report);
       reports.set(report.height, bySeat);
     },
@@ -79,7 +90,7 @@ export function createBlockQuorum<Block>(above: number): BlockQuorum<Block> {
         const bySeat = reports.get(at)!;
         const [report] = believedReplies(trust, bySeat.values());
         if (report === undefined && !isSkippedByQuorum(at, bySeat)) return undefined;
-        reports.delete(at);
+        forget(at);
         height = at;
         if (report !== undefined) return report.block;
       }
@@ -93,7 +104,7 @@ export function createBlockQuorum<Block>(above: number): BlockQuorum<Block> {
       return keptFrom - 1 > height ? keptFrom - 1 : undefined;
     },
     skipTo(upTo) {
-      for (const reported of [...reports.keys()]) if (reported <= upTo) reports.delete(reported);
+      for (const reported of [...reports.keys()]) if (reported <= upTo) forget(reported);
       height = Math.max(height, upTo);
     },
     setTrust(next) {

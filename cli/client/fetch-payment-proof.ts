@@ -49,7 +49,7 @@ export async function fetchProof(
 function identityOf(answer: FetchedProof, uetr: Uint8Array): string {
   if (answer.kind === "unreachable") return "";
   // Each validator prunes at its own time.
-  if (answer.kind === "none") return answer.isPruned ? "" : answer.reason;
+  if (answer.kind === "none") return answer.isPruned ? "pruned" : answer.reason;
   const decoded = decodeProof(answer.bytes);
   if (decoded.kind === "refused" || checkPaths(decoded.value) !== undefined) return "";
   const { record, height, position, receiptsRoot } = decoded.value;

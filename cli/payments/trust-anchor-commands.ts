@@ -97,16 +97,17 @@ async function moveAnchor(open: OpenAccess, anchor: TrustAnchor, options: Anchor
   if (found.kind === "failed") return found;
   const follow = options.sealed ? followSeals : followValidator;
   const answers = await Promise.all(found.validators.map((each) => follow(each, anchor, options)));
-  const reached = answers.flatMap((each) => (each.kind === "moved" ? [each.trusted] : []));
-  const byKeys = Map.groupBy(reached, fingerprintOfAll);
+  const reached = answers.flatMap((each, at) =>
+    each.kind === "moved" ? [{ url: found.validators[at]!.url, trusted: each.trusted }] : [],
+  );
+  const byKeys = Map.groupBy(reached, ({ trusted }) => fingerprintOfAll(trusted));
   const majority = byKeys.values().find((group) => 2 * group.length > reached.length);
-  const witnesses = found.validators.filter((_, at) => {
-    const answer = answers[at]!;
-    return answer.kind === "moved" && majority?.includes(answer.trusted);
-  });
-  const urls = witnesses.map(({ url }) => url);
+  const urls = majority?.map(({ url }) => url) ?? [];
   if (majority && (options.fingerprint !== undefined || isBelieved(trustIn(found.validators), urls)))
-    return { kind: "moved", trusted: majority.reduce((a, b) => (b.height > a.height ? b : a)) };
+    return {
+      kind: "moved",
+      trusted: majority.map(({ trusted }) => trusted).reduce((a, b) => (b.height > a.height ? b : a)),
+    };
   if (byKeys.size > 1)
     return failed(
       exitCodes.failed,

@@ -7,6 +7,7 @@ import { text } from "node:stream/consumers";
 import { expect, test } from "vitest";
 import { runProcess } from "../lib/testing/run-process.ts";
 import { temporaryFolder } from "../lib/testing/temporary-folder.ts";
+import { reservePorts } from "../testkit/swarm/ports.ts";
 
 const program = join(import.meta.dirname, "start.ts");
 const environment = (directory: string) => ({ PATH: process.env["PATH"] ?? "", SWARM_DIR: directory });
@@ -32,7 +33,8 @@ test("a directory of another format is refused and left untouched", async () => 
 
 test("Ctrl-C during startup is not reported as a manifest error", async () => {
   const directory = temporaryFolder();
-  const child = spawn(process.execPath, [program, "--port-base", "30800"], {
+  const { base } = await reservePorts();
+  const child = spawn(process.execPath, [program, "--port-base", String(base)], {
     env: environment(directory),
     stdio: ["ignore", "pipe", "pipe"],
   });

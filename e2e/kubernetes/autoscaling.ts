@@ -5,8 +5,7 @@ import { type ClientRequest, createServer } from "node:http";
 import { Agent, request } from "node:https";
 import { join } from "node:path";
 import { parseAllDocuments } from "yaml";
-import { listenLocally } from "../../lib/testing/free-port.ts";
-import { findFreePorts } from "../../testkit/control-plane/control-plane.ts";
+import { findFreePort, listenLocally } from "../../lib/testing/free-port.ts";
 import { pollUntil } from "./api/api-clients-fixture.ts";
 import { createHostService } from "./host-service.ts";
 import { type Prometheus, startPrometheus } from "./monitoring/prometheus.ts";
@@ -30,7 +29,7 @@ export async function testAutoscaling(context: LocalScenarioContext): Promise<st
     response.end(`settlement_institutions_online ${institutions}\n`);
   });
   const bankExporterPort = await listenLocally(bankExporter);
-  const [port, adapterPort] = await findFreePorts();
+  const [port, adapterPort] = await Promise.all([findFreePort(), findFreePort()]);
   const prometheus = await startScraper(context, port, bankExporterPort);
   let held: readonly ClientRequest[] = [];
   try {

@@ -4,11 +4,10 @@
  */
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { request } from "node:https";
-import { createServer } from "node:net";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { scaledNow } from "../../lib/testing/cpu-speed-clock.ts";
-import { listenLocally } from "../../lib/testing/free-port.ts";
+import { findFreePort } from "../../lib/testing/free-port.ts";
 import { type ProcessResult, runProcess } from "../../lib/testing/run-process.ts";
 import type { Authority, IssuedCertificate } from "../../operator/certificates/authority.ts";
 import { isRecord, numberAt, textAt } from "../../operator/kube/object-types-and-accessors.ts";
@@ -101,7 +100,7 @@ async function startComponents(
   running: Component[],
   stop: () => Promise<void>,
 ): Promise<ControlPlane> {
-  const [port, etcdPort, etcdPeerPort] = await findFreePorts();
+  const [port, etcdPort, etcdPeerPort] = await Promise.all([findFreePort(), findFreePort(), findFreePort()]);
   const server = `https://${options.address}:${port}`;
   const etcd = `http://127.0.0.1:${etcdPort}`;
   const authority = await createPlaneAuthority();
@@ -359,13 +358,4 @@ export function createKubectl(directory: string): ApiServerAccess["kubectl"] {
     KUBECACHEDIR: join(directory, "kubectl-cache"),
   };
   return (args, input) => runProcess(kubectl, args, { env, timeout: 120_000 }, input);
-}
-
-/** Three free ports. All are held until all are known, so they differ. */
-export async function findFreePorts(): Promise<readonly [number, number, number]> {
-  const servers = Array.from({ length: 3 }, () => createServer());
-  const ports = await Promise.all(servers.map(listenLocally));
-  await Promise.all(servers.map((server) => new Promise((resolve) => server.close(resolve))));
-  const [first = 0, second = 0, third = 0] = ports;
-  return [first, second, third];
 }

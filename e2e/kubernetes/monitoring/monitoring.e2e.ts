@@ -11,8 +11,8 @@ import { beforeAll, describe } from "vitest";
 import { startLoad } from "../../../devnet/load/load-generator.ts";
 import { writeFile } from "../../../gateway/testing/pacs008-fixtures.ts";
 import { serveProbes } from "../../../lib/service/probes.ts";
+import { findFreePort } from "../../../lib/testing/free-port.ts";
 import { swarmCheckpoints } from "../../../operator/kube/kinds.ts";
-import { findFreePorts } from "../../../testkit/control-plane/control-plane.ts";
 import { install } from "../../../testkit/programs.ts";
 import { scenario, useCleanup, useLogDirectory } from "../../../testkit/scenario.ts";
 import { frankfurt } from "../../../testkit/swarm/manifests.ts";
@@ -42,7 +42,7 @@ async function startMonitoredSwarm(): Promise<void> {
   install("prometheus");
   swarm = await startSwarm("quickstart", {}, { linked: true, directory: join(directory, "swarm") });
   defer(swarm.close);
-  const [port] = await findFreePorts();
+  const port = await findFreePort();
   const { metrics } = swarm.cluster;
   const probes = await serveProbes({ host: "127.0.0.1", port: 0 }, { scrape: metrics.scrape });
   defer(() => probes.close());

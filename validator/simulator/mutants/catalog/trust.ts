@@ -89,12 +89,14 @@ export const trustMutants: readonly Mutant[] = [
     breaks: "a report counts only with more than F voting power",
     edits: [{ file: "client/trust.ts", search: "> trust.faultPower", replace: ">= trust.faultPower" }],
     test: { file: "client/trust.test.ts", title: "neither forge nor block" },
+    failsWith: "Property failed",
   },
   {
     name: "trust: the listed seats are the whole chain",
     breaks: "a reply must also satisfy the powers that it states",
     edits: [{ file: "client/trust.ts", search: "!isBelieved(stated, seats)", replace: "false" }],
     test: { file: "netting/chain.test.ts", title: "does not decide what the agent believes" },
+    failsWith: "instead of rejecting",
   },
   {
     name: "trust: one seat raises the agent's height",
@@ -107,5 +109,6 @@ export const trustMutants: readonly Mutant[] = [
       },
     ],
     test: { file: "netting/chain.test.ts", title: "at a false height" },
+    failsWith: "(it lags)",
   },
 ];

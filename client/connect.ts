@@ -1,10 +1,10 @@
 /** The only file that creates clients of validators. An archiver serves a part of the same services. */
-import { readFileSync } from "node:fs";
 import type { SecureClientSessionOptions } from "node:http2";
 import { type Client, createClient, type Transport } from "@connectrpc/connect";
 import { parseTrustStore } from "../lib/net/certificate-revocation.ts";
 import { createSession, type Session, type SessionOptions } from "../lib/net/http2-session.ts";
 import { pinToSite, type SiteTrust } from "../lib/net/site-tls.ts";
+import { readTls, type TlsFiles, type TlsPems } from "../lib/service/tls-files.ts";
 import { AdminService, SettlementService } from "../protocol/proto/validator/v1/validator_pb.js";
 import { createValidatorTransport } from "./transport.ts";
 
@@ -25,9 +25,12 @@ export interface Connection extends Clients, Pick<Session, "isSilent" | "roundTr
   readonly close: Session["end"];
 }
 
+/** A validator whose certificate is on a revocation list in `ca` is refused. */
+export type ClientTls = Partial<TlsPems> & Omit<SecureClientSessionOptions, keyof TlsPems | "crl">;
+
 export interface ConnectOptions extends SessionOptions {
   /** Called for each new connection, so that renewed certificates are used. */
-  readonly tls?: (() => SecureClientSessionOptions) | undefined;
+  readonly tls?: (() => ClientTls) | undefined;
   /** For another site's validator: the only authorities and subjects that are accepted. */
   readonly pinnedTo?: Partial<SiteTrust> | undefined;
   /** A larger answer fails with RESOURCE_EXHAUSTED. */
@@ -41,9 +44,14 @@ const defaultMaxBytes = 17 << 20;
 /** Connects at the first call, and again after a loss. `url` is `http://…` or `https://…`. */
 export function connectValidator(url: string, options: ConnectOptions = {}): Connection {
   const { tls, pinnedTo, maxBytes = defaultMaxBytes, wrapTransport = (transport) => transport } = options;
-  // The own revocation lists do not cover another site's authority.
-  const pinned = pinnedTo && { ...pinToSite(pinnedTo), crl: undefined };
-  const session = createSession(url, () => ({ ...tls?.(), ...pinned }), options);
+  const pinned = pinnedTo && pinToSite(pinnedTo);
+  function sessionOptions(): SecureClientSessionOptions {
+    const { ca, ...identity } = tls?.() ?? {};
+    // The own revocation lists do not cover another site's authority.
+    if (pinned) return { ...identity, ...pinned };
+    return ca === undefined ? identity : { ...identity, ...parseTrustStore(ca) };
+  }
+  const session = createSession(url, sessionOptions, options);
   const limitedTo = (limit: number) => clientsOver(wrapTransport(createValidatorTransport(url, session, limit)));
   return {
     ...limitedTo(maxBytes),
@@ -62,15 +70,5 @@ export const clientsOver = (transport: Transport): Clients => ({
   admin: createClient(AdminService, transport),
 });
 
-/** Paths of PEM files. `ca` may also hold revocation lists. */
-export interface TlsFiles {
-  readonly cert: string;
-  readonly key: string;
-  readonly ca: string;
-}
-
-/** Returns a `tls` option that reads the files each time. A file that cannot be read fails the call that connects. */
-export function tlsFromFiles(files: TlsFiles | undefined): () => SecureClientSessionOptions {
-  const read = (file: string) => readFileSync(file, "utf8");
-  return () => (files ? { cert: read(files.cert), key: read(files.key), ...parseTrustStore(read(files.ca)) } : {});
-}
+/** Returns a `tls` option that reads the files each time. Unusable files fail the call that connects. */
+export const tlsFromFiles = (files: TlsFiles | undefined) => () => (files ? readTls(files) : {});

@@ -1,6 +1,7 @@
-import { constants, createServer, type Http2ServerResponse } from "node:http2";
+import { constants, createSecureServer, createServer, type Http2ServerResponse } from "node:http2";
 import { Code } from "@connectrpc/connect";
 import { afterAll, expect, test } from "vitest";
+import { createCrl, issueCertificate, makeAuthority } from "../lib/testing/certificates.ts";
 import { findFreePort, listenLocally } from "../lib/testing/free-port.ts";
 import { startWorkerServer } from "../lib/testing/worker-server.ts";
 import { connectValidator } from "./connect.ts";
@@ -85,4 +86,18 @@ test("a connection that is refused is reported as that", async () => {
   const address = `127.0.0.1:${await findFreePort()}`;
   const refusal = { code: Code.Unavailable, rawMessage: `connect ECONNREFUSED ${address}` };
   await expect(clientOf(`http://${address}`).getStatus({})).rejects.toMatchObject(refusal);
+});
+
+test("a validator is refused once the authority's file revokes its certificate", async () => {
+  const authority = await makeAuthority();
+  const issued = await issueCertificate(authority, "CN=validator", "localhost");
+  const server = createSecureServer(issued, (_, response) => response.writeHead(200, proto).end());
+  const url = `https://localhost:${await listenLocally(server)}`;
+  closers.push(() => server.close());
+  async function callWith(list: string): Promise<void> {
+    using connection = connectValidator(url, { tls: () => ({ ca: `${authority.cert}\n${list}` }) });
+    await connection.admin.getStatus({});
+  }
+  await callWith(await createCrl(authority));
+  await expect(callWith(await createCrl(authority, issued))).rejects.toThrow(/revoked/i);
 });

@@ -1,7 +1,5 @@
-/** The connection to one validator, which follows its status. */
-import type { SecureClientSessionOptions } from "node:http2";
 import { Code, ConnectError } from "@connectrpc/connect";
-import { type Clients, connectValidator } from "../client/connect.ts";
+import { type Clients, type ClientTls, connectValidator } from "../client/connect.ts";
 import { sleep } from "../lib/async/sleep.ts";
 import { type SeatStatus, toSeatStatus } from "./seat-status.ts";
 
@@ -20,7 +18,7 @@ export interface ValidatorLink extends Clients {
 export interface RpcEndpoint {
   readonly url: string;
   /** Options for connections that need more than plain HTTP/2 to that address. */
-  readonly nodeOptions?: SecureClientSessionOptions;
+  readonly nodeOptions?: ClientTls;
 }
 
 const rpcTimeoutMs = 5_000;

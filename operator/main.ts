@@ -1,12 +1,12 @@
 /** The operator's process in a cluster: `node operator/main.ts --image IMAGE`; `--help` lists its options. */
 import { randomUUID } from "node:crypto";
-import { ExitError, exitCodes, UsageError } from "../lib/service/exit.ts";
+import { ExitError, exitCodes } from "../lib/service/exit.ts";
 import { serveProbes } from "../lib/service/probes.ts";
 import { runService, type Service } from "../lib/service/run.ts";
+import { followTls } from "../lib/service/tls-files.ts";
 import packageJson from "../package.json" with { type: "json" };
 import { createClusterKeys } from "./apply/read-key-secrets.ts";
 import { createCertificates } from "./certificates/swarm-certificates.ts";
-import { openCredentials } from "./cluster/client-certificate-reloader.ts";
 import { type OperatorSettings, parseOptions } from "./cluster/command-line-options.ts";
 import { createOperatorLog } from "./cluster/log.ts";
 import { clusterPlatform } from "./cluster/platform.ts";
@@ -27,8 +27,8 @@ const authoritySecret = `${operatorName}-authority`;
 /** Runs until a signal, and releases the lease. */
 async function run(settings: OperatorSettings, { log, signal }: Service): Promise<void> {
   const { credentials: files } = settings;
-  const credentials = files && openCredentials(files, (reason) => log.warn({ reason }, "credentials-unusable"));
-  if (credentials?.kind === "failed") throw new UsageError(credentials.reason);
+  const onUnusable = (error: string) => log.warn({ error }, "certificate-unusable");
+  const credentials = files && followTls(() => files, { onUnusable });
 
   const metrics = createMetrics();
   let operator: ReturnType<typeof startOperator> | undefined;
@@ -46,7 +46,7 @@ async function run(settings: OperatorSettings, { log, signal }: Service): Promis
   const api = createApiClient({ config: settings.config, clock, userAgent });
   const { lease, scope } = settings;
   const secret = { namespace: lease.namespace, name: authoritySecret };
-  const certificates = createCertificates({ api, clock, signal, secret, files: credentials?.current });
+  const certificates = createCertificates({ api, clock, signal, secret, files: credentials?.reload });
   const validators = createValidatorClients({
     clock,
     random,

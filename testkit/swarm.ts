@@ -10,9 +10,9 @@ import type { LoadTarget } from "../devnet/load/payment-series.ts";
 import { defaultBackoff } from "../devnet/restart-backoff.ts";
 import { type DevnetSite, type SiteOptions, saveCredentials, startSite } from "../devnet/sites/site.ts";
 import { waitUntilReady } from "../devnet/wait-for-swarm-ready.ts";
+import type { TlsPems } from "../lib/service/tls-files.ts";
 import { type ProcessResult, runProcess } from "../lib/testing/run-process.ts";
 import type { ValidatorSwarmStatus } from "../operator/api/status.ts";
-import type { CredentialTexts } from "../operator/cluster/client-certificate-reloader.ts";
 import { validatorSwarms } from "../operator/kube/kinds.ts";
 import { arrayAt, type JsonRecord, type StoredObject, textAt } from "../operator/kube/object-types-and-accessors.ts";
 import { type Component, swarmSubject } from "../operator/objects/names.ts";
@@ -77,7 +77,7 @@ export interface Swarm
   readonly observer: SwarmObserver;
   readonly objects: Objects;
   /** The swarm's own client certificate as PEM, and as paths. */
-  readonly tls: CredentialTexts;
+  readonly tls: TlsPems;
   readonly tlsFiles: ReturnType<typeof saveCredentials>;
   /** Returns a bank that uses all gateways, and is closed with the swarm. */
   readonly bank: (bic: string) => Bank;

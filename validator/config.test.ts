@@ -59,7 +59,7 @@ describe("errors name the field and the fix", () => {
       { ...least, rpc: { host: "0.0.0.0", port: 1 } },
       /^rpc\.host: 0\.0\.0\.0 is reachable from other machines\. Set rpc\.tls, or bind 127\.0\.0\.1\.$/,
     ],
-    [{ ...least, rpc: { ...least.rpc, tls: { cert: "c", key: "k" } } }, /^rpc\.tls\.clientCa: missing/],
+    [{ ...least, rpc: { ...least.rpc, tls: { cert: "c", key: "k" } } }, /^rpc\.tls\.ca: missing/],
     [
       { ...least, peers: Array(2).fill({ seat: "two", addresses: ["/ip4/10.0.0.1/tcp/1"] }) },
       /^peers: two is listed twice/,
@@ -74,9 +74,7 @@ describe("errors name the field and the fix", () => {
 });
 
 test("any address is allowed with TLS", () => {
-  expect(
-    problems({ ...least, rpc: { host: "0.0.0.0", port: 1, tls: { cert: "c", key: "k", clientCa: "a" } } }),
-  ).toEqual([]);
+  expect(problems({ ...least, rpc: { host: "0.0.0.0", port: 1, tls: { cert: "c", key: "k", ca: "a" } } })).toEqual([]);
 });
 
 test("help names every field and exit code, and every field has a help text", () => {

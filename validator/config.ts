@@ -22,7 +22,7 @@ const seatName = z
 const tls = z.strictObject({
   cert: path.meta({ description: "PEM file with this server's certificate and its chain." }),
   key: path.meta({ description: "PEM file with the certificate's private key." }),
-  clientCa: path.meta({
+  ca: path.meta({
     description:
       "PEM file with the authorities that issue client certificates and, optionally, their revocation lists. Clients without a certificate are refused.",
   }),

@@ -15,6 +15,7 @@ import { readNamedFile, reloadMs } from "../lib/service/config.ts";
 import { ExitError } from "../lib/service/exit.ts";
 import { serveProbes } from "../lib/service/probes.ts";
 import { runService, type Service } from "../lib/service/run.ts";
+import { followTls, type TlsPems } from "../lib/service/tls-files.ts";
 import packageJson from "../package.json" with { type: "json" };
 import { toHex } from "../protocol/codec/binary-reader-writer.ts";
 import { blsSigner } from "../protocol/crypto/bls.ts";
@@ -35,7 +36,6 @@ import { peerName } from "./network/libp2p-peer-id.ts";
 import { defaultNetworkLimits } from "./network/limits.ts";
 import { createNetwork } from "./network/peer-network.ts";
 import type { GenesisResult, Host } from "./rpc/host-process-interface.ts";
-import type { RpcServer, TlsPems } from "./rpc/http2-server.ts";
 import {
   createObservation,
   type Observation,
@@ -77,8 +77,6 @@ type Closer = () => Promise<void> | void;
 
 /** Interval at which the volume is checked, ms. */
 const volumeCheckMs = 1_000;
-/** Interval at which the certificate's files are read, ms. Certificates are renewed days before the old one ends. */
-const certificateCheckMs = 60_000;
 /** Interval at which silent members are looked for, ms. */
 const reachabilityCheckMs = 250;
 
@@ -366,41 +364,19 @@ async function startServers(
   closers: Closer[],
 ): Promise<{ readonly rpcPort: number; readonly metricsPort: number }> {
   const files = config.rpc.tls;
-  const tls = files && readTls(files);
+  const onRenewed = (pems: TlsPems) => {
+    rpc.renew(pems);
+    log("certificate-renewed", {});
+  };
+  const onUnusable = (error: string) => log("certificate-unusable", { error });
+  const followed = files && followTls(() => files, { onRenewed, onUnusable });
+  const tls = followed?.first;
   const health = await serveProbes(config.metrics, validatorProbes(metrics, host));
   closers.push(health.close);
   const rpc = await startRpc({ config: config.rpc, tls, host, metrics, log, telemetry, release, settlementLatency });
   closers.push(rpc.close);
-  if (tls) closers.push(watchTlsFiles(tls, () => readTls(files), rpc, log));
+  if (followed) closers.push(followed.watch());
   return { rpcPort: rpc.port, metricsPort: health.port };
-}
-
-type TlsFiles = NonNullable<ValidatorConfig["rpc"]["tls"]>;
-
-function readTls(files: TlsFiles): TlsPems {
-  return {
-    cert: readNamedFile(files.cert, "rpc.tls.cert").toString("utf8"),
-    key: readNamedFile(files.key, "rpc.tls.key").toString("utf8"),
-    clientCa: readNamedFile(files.clientCa, "rpc.tls.clientCa").toString("utf8"),
-  };
-}
-
-/** Replaces certificates that were renewed, because a validator runs for years. Unusable files change nothing. */
-function watchTlsFiles(first: TlsPems, read: () => TlsPems, rpc: RpcServer, log: Log): () => void {
-  let seen = JSON.stringify(first);
-  const pollTimer = setInterval(() => {
-    try {
-      const texts = read();
-      const now = JSON.stringify(texts);
-      if (now === seen) return;
-      seen = now;
-      rpc.renew(texts);
-      log("certificate-renewed", {});
-    } catch (error) {
-      log("certificate-unusable", { error: error instanceof Error ? error.message : String(error) });
-    }
-  }, certificateCheckMs);
-  return () => clearInterval(pollTimer);
 }
 
 /** Returns the exit for a storage fault: restartable after a full or failing disk, otherwise permanent. */

@@ -1,5 +1,5 @@
 /** Messages between the benchmark and its load generator: plain values over the child's channel. */
-import type { CredentialTexts } from "../../operator/cluster/client-certificate-reloader.ts";
+import type { TlsPems } from "../../lib/service/tls-files.ts";
 import type { Percentiles } from "../../testkit/statistics.ts";
 
 export type LoadTarget = SwarmTarget | CometTarget | PostgresTarget;
@@ -23,7 +23,7 @@ export interface SwarmTarget extends Workload {
   /** URLs of the validators' services, in the order of the seats. */
   readonly urls: readonly string[];
   /** Absent for validators without TLS. */
-  readonly tls?: CredentialTexts;
+  readonly tls?: TlsPems;
   /** Height of the chain's first block; absent: 1. */
   readonly firstHeight?: number;
   /** Number of validators that have to report a message before it counts as settled: F + 1. */

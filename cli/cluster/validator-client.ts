@@ -20,13 +20,13 @@ export async function connectValidators(
 > {
   const found = await findValidators(open, options);
   if (found.kind === "failed") return found;
-  const nodeOptions: { cert?: Buffer; key?: Buffer; ca?: Buffer } = {};
+  const nodeOptions: { cert?: string; key?: string; ca?: string } = {};
   for (const name of ["cert", "key", "ca"] as const) {
     const file = options[name];
     if (file === undefined) continue;
     const pem = tryReadFile(file);
     if (!pem) return failed(exitCodes.usage, `${file} cannot be read.`);
-    nodeOptions[name] = pem;
+    nodeOptions[name] = pem.toString();
   }
   const connect = (url: string) => connectValidator(url, { tls: () => nodeOptions, maxBytes });
   const archives = options.archive === undefined ? (found.archives ?? []) : [options.archive];

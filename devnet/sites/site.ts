@@ -9,11 +9,11 @@ import type { ApiAccess } from "../../cli/cluster/select-api-server.ts";
 import { awaitCard, joinChain } from "../../cli/sites/site-steps.ts";
 import type { Ed25519Signer } from "../../lib/keys/ed25519.ts";
 import { keyFileSigner } from "../../lib/keys/hybrid.ts";
+import type { TlsPems } from "../../lib/service/tls-files.ts";
 import { seatPrefix } from "../../operator/api/rules/seat-name-format.ts";
 import { readStatus, type ValidatorSwarmStatus } from "../../operator/api/status.ts";
 import { parseValidatorSwarm, type ValidatorSwarm } from "../../operator/api/validator-swarm.ts";
 import { loadAuthority } from "../../operator/certificates/swarm-certificates.ts";
-import type { CredentialTexts } from "../../operator/cluster/client-certificate-reloader.ts";
 import { systemClock } from "../../operator/kube/clock.ts";
 import { validatorSwarms } from "../../operator/kube/kinds.ts";
 import { gatewayName, swarmSubject } from "../../operator/objects/names.ts";
@@ -63,9 +63,9 @@ export interface DevnetSite extends ApiAccess, Pick<EmbeddedCluster, "directory"
   /** Resolves when its seats vote and its gateways take payments. */
   readonly ready: () => Promise<void>;
   /** Returns the first gateway's URL with a bank's credentials, which are also in the folder `tls/BIC`. */
-  readonly gateway: (bank?: number) => { readonly bic: string; readonly url: string; readonly tls: CredentialTexts };
+  readonly gateway: (bank?: number) => { readonly bic: string; readonly url: string; readonly tls: TlsPems };
   /** Issues a client certificate of the site's authority. `subject`: RFC 4514. */
-  readonly issue: (subject: string) => Promise<CredentialTexts>;
+  readonly issue: (subject: string) => Promise<TlsPems>;
   /** Follows the site's validators until the result is closed. */
   readonly observe: (consoleUrl?: string) => SwarmObserver;
 }
@@ -199,7 +199,7 @@ function openOwnerKey(file: string): Ed25519Signer {
 }
 
 /** Writes PEM files, and returns their paths. */
-export function saveCredentials(folder: string, texts: CredentialTexts) {
+export function saveCredentials(folder: string, texts: TlsPems) {
   mkdirSync(folder, { recursive: true, mode: 0o700 });
   const files = { ca: join(folder, "ca.crt"), cert: join(folder, "tls.crt"), key: join(folder, "tls.key") };
   for (const part of ["ca", "cert", "key"] as const) writeFileSync(files[part], texts[part], { mode: 0o600 });

@@ -11,18 +11,14 @@ import {
   type ValidatorList,
   type ValidatorPool,
 } from "../../client/validator-pool.ts";
+import { readTls, type TlsPems } from "../../lib/service/tls-files.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { creditBundle, parseMessage } from "../../protocol/codec/payment-message.ts";
 import { RetryInfoSchema } from "../../protocol/proto/google/rpc/error_details_pb.js";
 import { SubmitResponse_Outcome } from "../../protocol/proto/validator/v1/validator_pb.js";
 import type { GatewayConfig } from "../runtime/config.ts";
 import type { Metrics } from "../runtime/metrics.ts";
-import {
-  certificateRenewalDeadline,
-  readTls,
-  type TlsMaterial,
-  watchTlsFiles,
-} from "../runtime/tls-certificate-reload.ts";
+import { certificateRenewalDeadline, watchTlsFiles } from "../runtime/tls-certificate-reload.ts";
 import { avoidMaker, nearestMaker } from "./batch-makers.ts";
 import { agreeOnDirectory, type Directory, type DirectoryReply } from "./participant-directory.ts";
 import { createSharedDecoding } from "./shared-decoding.ts";
@@ -56,13 +52,13 @@ export function connectValidators(
   chain: () => Directory | undefined = () => undefined,
 ): Connections {
   const files = config.validatorTls;
-  let material: Partial<TlsMaterial> = {};
-  const renew = (texts: TlsMaterial) => {
+  let material: Partial<TlsPems> = {};
+  const renew = (texts: TlsPems) => {
     material = texts;
     overdue.set({ file: "validators" }, certificateRenewalDeadline(texts.cert));
   };
   if (files) renew(readTls(files));
-  const stopWatching = files && watchTlsFiles(files, renew, log);
+  const stopWatching = files && watchTlsFiles(() => files, renew, log);
   const tls = () => material;
   const maxBytes = MAX_RESPONSE_BYTES;
   const pool = openValidatorPool(config, { tls, maxBytes, wrapTransport: createSharedDecoding() });

@@ -12,13 +12,8 @@ import type { Logger } from "pino";
 import { limitConnections } from "../../lib/net/connection-limits.ts";
 import { hybridOnly } from "../../lib/net/key-exchange.ts";
 import { listenHost } from "../../lib/net/listen-host.ts";
-import {
-  readTls,
-  type TlsFiles,
-  type TlsMaterial,
-  tlsOptionsOf,
-  watchTlsFiles,
-} from "../runtime/tls-certificate-reload.ts";
+import { readTls, type TlsFiles, type TlsPems, tlsOptionsOf } from "../../lib/service/tls-files.ts";
+import { watchTlsFiles } from "../runtime/tls-certificate-reload.ts";
 import { StorageError } from "../store/database.ts";
 import { WRITER_METHODS, type WriterApi, WriterUnavailable, writerApiOf } from "./writer-api.ts";
 
@@ -34,7 +29,7 @@ interface LinkOptions {
 const MAX_REQUEST_BYTES = 256 << 20;
 /** A status query must not wait long for a writer on a lost node. */
 const timeoutMs = (method: keyof WriterApi) => (method === "accept" || method === "prove" ? 60_000 : 5_000);
-const secure = (material: TlsMaterial) => ({ ...tlsOptionsOf(material), ...hybridOnly });
+const secure = (material: TlsPems) => ({ ...tlsOptionsOf(material), ...hybridOnly });
 
 /** Resolves once the writer listens. */
 export async function serveReplicas(
@@ -64,7 +59,13 @@ export async function serveReplicas(
       },
     );
   const secured = tls && https.createServer({ ...secure(readTls(tls)), requestCert: true }, handle);
-  const stopWatching = tls && watchTlsFiles(tls, (material) => secured?.setSecureContext(secure(material)), log);
+  const stopWatching =
+    tls &&
+    watchTlsFiles(
+      () => tls,
+      (material) => secured?.setSecureContext(secure(material)),
+      log,
+    );
   const server = secured ?? http.createServer(handle);
   server.keepAliveTimeout = 60_000;
   limitConnections(server, { maxOpen: 2_048, firstRequestMs: 10_000 });
@@ -79,14 +80,14 @@ export async function serveReplicas(
 export function connectWriter({ tls, tokenOf, log, signal }: LinkOptions, url: string): (bic: string) => WriterApi {
   const protocol = tls ? https : http;
   const agent = new protocol.Agent({ keepAlive: true, timeout: 30_000, maxSockets: 128 });
-  function renew(material: TlsMaterial): void {
+  function renew(material: TlsPems): void {
     const { subject } = new X509Certificate(material.cert);
     const checkServerIdentity = (_: string, { raw }: PeerCertificate) =>
       new X509Certificate(raw).subject === subject ? undefined : new Error("its certificate is not a gateway's");
     Object.assign((agent as https.Agent).options, secure(material), { checkServerIdentity });
   }
   if (tls) renew(readTls(tls));
-  const stopWatching = tls && watchTlsFiles(tls, renew, log);
+  const stopWatching = tls && watchTlsFiles(() => tls, renew, log);
   signal.addEventListener("abort", () => {
     stopWatching?.();
     agent.destroy();

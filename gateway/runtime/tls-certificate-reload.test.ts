@@ -3,11 +3,12 @@ import { renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { pino } from "pino";
 import { beforeEach, expect, test } from "vitest";
+import { readTls, type TlsPems } from "../../lib/service/tls-files.ts";
 import { issueCertificate, makeAuthority } from "../../lib/testing/certificates.ts";
 import { temporaryFolder } from "../../lib/testing/temporary-folder.ts";
 import { connectValidators } from "../chain/validator-client.ts";
 import { createMetrics } from "./metrics.ts";
-import { certificateRenewalDeadline, readTls, type TlsMaterial, watchTlsFiles } from "./tls-certificate-reload.ts";
+import { certificateRenewalDeadline, watchTlsFiles } from "./tls-certificate-reload.ts";
 
 let folder: string;
 beforeEach(() => {
@@ -24,7 +25,7 @@ test("a complete renewal is applied; a partial one is not", async () => {
   const root = await makeAuthority();
   const [first, second] = [await issueCertificate(root, "CN=first"), await issueCertificate(root, "CN=second")];
   const files = { cert: put("cert", first.cert), key: put("key", first.key), ca: put("ca", root.cert) };
-  const reloaded = Promise.withResolvers<TlsMaterial>();
+  const reloaded = Promise.withResolvers<TlsPems>();
   const logged: string[] = [];
   const warned = new EventTarget();
   const write = (line: string) => {
@@ -32,7 +33,7 @@ test("a complete renewal is applied; a partial one is not", async () => {
     warned.dispatchEvent(new Event("line"));
   };
   const log = pino({}, { write });
-  const stop = watchTlsFiles(files, reloaded.resolve, log, 5);
+  const stop = watchTlsFiles(() => files, reloaded.resolve, log, 5);
   try {
     const half = once(warned, "line");
     put("cert", second.cert);

@@ -3,10 +3,10 @@
  * including its own as a client of the swarm's validators; cert-manager issues and renews their Secrets.
  */
 import { createSecureContext } from "node:tls";
+import type { TlsPems } from "../../lib/service/tls-files.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { contains } from "../apply/compare.ts";
 import { type EnsureResult, ensured } from "../apply/ensure-result.ts";
-import type { CredentialTexts } from "../cluster/client-certificate-reloader.ts";
 import type { ApiClient } from "../kube/api-client.ts";
 import { certificates, secrets } from "../kube/kinds.ts";
 import { type KubeObject, pathOf, readObject, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
@@ -25,7 +25,7 @@ export interface DesiredCertificate {
 
 export interface IssuanceResult {
   /** Also present when a Certificate could not be written: the previously issued one stays in use until it expires. */
-  readonly own: CredentialTexts | undefined;
+  readonly own: TlsPems | undefined;
   readonly outcome: EnsureResult;
 }
 

@@ -5,9 +5,9 @@
  */
 
 import { X509Certificate } from "node:crypto";
+import type { TlsPems } from "../../lib/service/tls-files.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { type EnsureResult, ensured } from "../apply/ensure-result.ts";
-import type { CredentialTexts } from "../cluster/client-certificate-reloader.ts";
 import type { ApiClient } from "../kube/api-client.ts";
 import type { Clock } from "../kube/clock.ts";
 import { secrets } from "../kube/kinds.ts";
@@ -80,9 +80,9 @@ export function createCertificates(options: CertificateOptions): Certificates {
   /** When each swarm's Secrets are due for the next check, and the request that the last check was for. */
   const lastChecks = new Map<ObjectKey, { readonly uid: string; readonly request: string; readonly until: number }>();
   /** The operator's client credentials for swarms with an issuer of their own. */
-  const issued = new Map<ObjectKey, CredentialTexts>();
+  const issued = new Map<ObjectKey, TlsPems>();
   let authority: Authority | undefined;
-  let own: CredentialTexts | undefined;
+  let own: TlsPems | undefined;
 
   /** Returns the authority, once the operator's own certificate is renewed if due; a sentence when there is none. */
   async function ensureAuthority(): Promise<Authority | string> {

@@ -6,10 +6,10 @@ import type { Address } from "../../lib/net/listen-host.ts";
 import { parseFlags } from "../../lib/service/arguments.ts";
 import { UsageError } from "../../lib/service/exit.ts";
 import { logLevels } from "../../lib/service/log.ts";
+import type { TlsFiles } from "../../lib/service/tls-files.ts";
 import { KubeConfig } from "../kube/kube-config.ts";
 import { parseScope, type Scope } from "../kube/namespace-scope.ts";
 import { operatorName } from "../objects/names.ts";
-import type { CredentialFiles } from "./client-certificate-reloader.ts";
 
 export interface OperatorSettings {
   readonly scope: Scope;
@@ -21,7 +21,7 @@ export interface OperatorSettings {
   readonly addresses: readonly Address[];
   readonly logLevel: string;
   readonly config: KubeConfig;
-  readonly credentials: CredentialFiles | undefined;
+  readonly credentials: TlsFiles | undefined;
   /** Name of this pod, shown in the Lease. */
   readonly podName: string;
 }
@@ -144,7 +144,7 @@ function ownNamespace(config: KubeConfig): string {
   }
 }
 
-function credentialsOf({ validatorCa, validatorCert, validatorKey }: Flags): CredentialFiles | undefined {
+function credentialsOf({ validatorCa, validatorCert, validatorKey }: Flags): TlsFiles | undefined {
   if (validatorCa === undefined && validatorCert === undefined && validatorKey === undefined) return undefined;
   if (validatorCa === undefined || validatorCert === undefined || validatorKey === undefined)
     throw new UsageError("--validator-ca, --validator-cert and --validator-key go together: give all three or none.");

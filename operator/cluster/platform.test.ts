@@ -43,7 +43,7 @@ test("a validator accepts its configuration: TLS for callers, and peers dialled 
   expect(parsed.rpc.tls).toEqual({
     cert: "var/lib/swarm/tls/tls.crt",
     key: "var/lib/swarm/tls/tls.key",
-    clientCa: "var/lib/swarm/tls/ca.crt",
+    ca: "var/lib/swarm/tls/ca.crt",
     operators: ["CN=validator-swarm-operator"],
     gateways: ["CN=quickstart,O=bank"],
     backups: ["CN=quickstart-checkpoint,O=bank"],

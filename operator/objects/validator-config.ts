@@ -135,7 +135,7 @@ function rpcTls(swarm: string, namespace: string, { security }: ValidatorSwarmSp
   return {
     cert,
     key,
-    clientCa: ca,
+    ca,
     operators: [operatorSubject],
     gateways: [swarmSubject(swarm, namespace)],
     backups: [checkpointSubject(swarm, namespace)],

@@ -5,7 +5,7 @@ import { hexToBytes } from "@noble/hashes/utils.js";
 import { createSourceOrder, inTurn } from "../../client/source-order.ts";
 import { createMutex } from "../../lib/async/mutex.ts";
 import { sleep } from "../../lib/async/sleep.ts";
-import { parseTrustStore } from "../../lib/net/certificate-revocation.ts";
+import { readTls } from "../../lib/service/tls-files.ts";
 import { type Failure, StoreError } from "../../protocol/checkpoint/errors.ts";
 import { type FollowedChain, followedChainOf, timelessClock } from "../../protocol/crypto/followed-chain.ts";
 import { openDirectoryStore } from "../checkpoint/directory-store.ts";
@@ -19,7 +19,7 @@ import { erasePersonalData, removeExpired } from "./expiry.ts";
 import { headKey, loadHead } from "./head.ts";
 import { openDataKeys } from "./personal-data.ts";
 import type { RemoteSource } from "./remote-payloads.ts";
-import { readPems, startArchiveServer } from "./server.ts";
+import { startArchiveServer } from "./server.ts";
 import { type ArchiveSnapshot, checkTrust, openSnapshot } from "./snapshot.ts";
 import { type ArchiveSource, connectSource } from "./sources.ts";
 import { trimTrails } from "./trail-retention.ts";
@@ -99,10 +99,10 @@ async function withSources(
   signal: AbortSignal,
   work: (sources: ArchiveSource[], remote: RemoteSource[]) => Promise<unknown>,
 ): Promise<void> {
-  const pems = readPems(config);
+  const pems = config.tls && readTls(config.tls);
   const tls = () => {
     signal.throwIfAborted();
-    return pems ? { cert: pems.cert, key: pems.key, ...parseTrustStore(pems.clientCa) } : {};
+    return pems ?? {};
   };
   const own = inTurn(config.validators, Math.floor(Math.random() * config.validators.length));
   const sources = own.map(({ identity, url }) => connectSource(identity, url, tls));
@@ -218,8 +218,7 @@ export async function startArchiver(
     for (let isBehind = true; isBehind && !signal.aborted; ) {
       config = readSettings();
       chain = followedChainOf(config);
-      const pems = readPems(config);
-      if (pems) server.renew(pems);
+      if (config.tls) server.renew(readTls(config.tls));
       await withSources(config, signal, async (sources, remote) => {
         const otherSites = config.otherSites && { ...config.otherSites, sources: slowLast(remote) };
         isBehind = await step({

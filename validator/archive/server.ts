@@ -2,7 +2,7 @@
 
 import { Code, ConnectError } from "@connectrpc/connect";
 import { hexToBytes } from "@noble/hashes/utils.js";
-import { readNamedFile } from "../../lib/service/config.ts";
+import { readTls } from "../../lib/service/tls-files.ts";
 import { StoreError } from "../../protocol/checkpoint/errors.ts";
 import type { FollowedChain } from "../../protocol/crypto/followed-chain.ts";
 import { isPending, isReceived } from "../../protocol/ledger/payments/receipt-codes.ts";
@@ -14,7 +14,7 @@ import { rpcLimits } from "../config.ts";
 import type { ReceivedQuery } from "../driver/service-interfaces.ts";
 import { type Caller, isKnownCaller } from "../rpc/access/authorization.ts";
 import { callerGone, invalid, retryLater } from "../rpc/errors.ts";
-import { type RpcServer, startRpcServer, type TlsPems } from "../rpc/http2-server.ts";
+import { type RpcServer, startRpcServer } from "../rpc/http2-server.ts";
 import { createWatchers } from "../rpc/limits/streams.ts";
 import { createMiddleware } from "../rpc/middleware.ts";
 import type { Log } from "../rpc/monitoring/logging.ts";
@@ -134,14 +134,6 @@ async function lookUpAll<Key, Result>(
   return results;
 }
 
-/** Reads the PEM files that a configuration names. */
-export const readPems = ({ tls }: ArchiverConfig): TlsPems | undefined =>
-  tls && {
-    cert: readNamedFile(tls.cert, "tls.cert").toString("utf8"),
-    key: readNamedFile(tls.key, "tls.key").toString("utf8"),
-    clientCa: readNamedFile(tls.ca, "tls.ca").toString("utf8"),
-  };
-
 /** Validators export the archive's metrics, so that they are there when the archiver is not. */
 const noMetrics: Metrics = {
   count() {},
@@ -167,7 +159,7 @@ export function startArchiveServer(config: ArchiverConfig, archive: ServedArchiv
   });
   return startRpcServer({
     ...config.listen,
-    tls: readPems(config),
+    tls: config.tls && readTls(config.tls),
     limits,
     metrics: noMetrics,
     log,

@@ -1,5 +1,6 @@
 import { Code, ConnectError } from "@connectrpc/connect";
-import { type AdminClient, connectValidator, type TlsFiles, tlsFromFiles } from "../../client/connect.ts";
+import { type AdminClient, connectValidator, tlsFromFiles } from "../../client/connect.ts";
+import type { TlsFiles } from "../../lib/service/tls-files.ts";
 import { type Failure, failed } from "../../protocol/checkpoint/errors.ts";
 import { decodeBlock } from "../../protocol/codec/block.ts";
 import { decodeCertificate } from "../../protocol/codec/certificate.ts";

@@ -20,12 +20,12 @@ import {
 } from "@connectrpc/connect";
 import type { UniversalHandler } from "@connectrpc/connect/protocol";
 import { universalRequestFromNodeRequest, universalResponseToNodeResponse } from "@connectrpc/connect-node";
-import { parseTrustStore } from "../../lib/net/certificate-revocation.ts";
 import { coalesceUnreadChunks } from "../../lib/net/coalesce-unread-chunks.ts";
 import { limitConnections } from "../../lib/net/connection-limits.ts";
 import { enforceKeepalive } from "../../lib/net/http2-keepalive.ts";
 import { explainKeyExchangeFailure } from "../../lib/net/key-exchange.ts";
 import { listenHost } from "../../lib/net/listen-host.ts";
+import { type TlsPems, tlsOptionsOf } from "../../lib/service/tls-files.ts";
 import { isLoopback, type ValidatorConfig } from "../config.ts";
 import { type Caller, callerKey, partyOf } from "./access/authorization.ts";
 import { createSessionCallers, type SessionCallersOptions } from "./access/session-callers.ts";
@@ -35,13 +35,6 @@ import { createBudget, type Lease } from "./limits/memory-budget.ts";
 import type { Log } from "./monitoring/logging.ts";
 import type { Metrics } from "./monitoring/metrics.ts";
 import { collectUnaryCalls, discardRest, handleUnary, isFastPathRequest, type UnaryCall } from "./unary-fast-path.ts";
-
-/** Contents of the PEM files. */
-export interface TlsPems {
-  readonly cert: string;
-  readonly key: string;
-  readonly clientCa: string;
-}
 
 export interface RpcServerOptions extends SessionCallersOptions {
   readonly host: string;
@@ -102,7 +95,7 @@ export async function startRpcServer(options: RpcServerOptions): Promise<RpcServ
   const budget = createBudget(options.limits.inFlightBytes);
   const shutdown = new AbortController();
   const quotaKeyOf = (caller: Caller) => (options.knows(caller) ? partyOf(caller) : "");
-  const callers = createSessionCallers(options, options.tls?.clientCa);
+  const callers = createSessionCallers(options, options.tls?.ca);
   const sessions = callers.open;
   const sockets = new Set<Socket>();
 
@@ -187,7 +180,7 @@ export async function startRpcServer(options: RpcServerOptions): Promise<RpcServ
     port: (server.address() as AddressInfo).port,
     renew: (tls) => {
       secured?.setSecureContext(secureContext(tls));
-      callers.renew(tls.clientCa);
+      callers.renew(tls.ca);
     },
     close: async () => {
       clearInterval(following);
@@ -235,8 +228,7 @@ function limitTime(request: Http2ServerRequest, isUnary: boolean): void {
   if (!isUnary) request.once("end", () => clearTimeout(timer));
 }
 
-const secureContext = ({ cert, key, clientCa }: TlsPems) =>
-  ({ cert, key, ...parseTrustStore(clientCa), minVersion: "TLSv1.3" }) as const;
+const secureContext = (pems: TlsPems) => ({ ...tlsOptionsOf(pems), minVersion: "TLSv1.3" }) as const;
 
 async function handleWithConnect(
   handler: UniversalHandler,

@@ -1,5 +1,6 @@
 /** Serves all services of one validator on one port. */
 
+import type { TlsPems } from "../../lib/service/tls-files.ts";
 import { maxGovernanceBytes } from "../../protocol/codec/block.ts";
 import { maxMessagePayments } from "../../protocol/codec/payment-message.ts";
 import type { ValidatorConfig } from "../config.ts";
@@ -7,7 +8,7 @@ import { archiverZoneOf, type Caller, isKnownCaller, mayOperate } from "./access
 import { createPrivateAccessAudit } from "./access/private-access-audit.ts";
 import type { Host } from "./host-process-interface.ts";
 import { requireServices } from "./host-process-interface.ts";
-import { type RpcServer, startRpcServer, type TlsPems } from "./http2-server.ts";
+import { type RpcServer, startRpcServer } from "./http2-server.ts";
 import { shedSubmission } from "./limits/load-shedding.ts";
 import { createWatchers } from "./limits/streams.ts";
 import { createMiddleware } from "./middleware.ts";

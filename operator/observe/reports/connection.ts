@@ -4,10 +4,10 @@
  * after `idleTimeoutMs`.
  */
 import { randomBytes } from "node:crypto";
-import type { SecureClientSessionOptions } from "node:http2";
 import { ConnectError } from "@connectrpc/connect";
 import { type ConnectOptions, connectValidator } from "../../../client/connect.ts";
 import { sanitizeText } from "../../../client/sanitize-text.ts";
+import type { TlsPems } from "../../../lib/service/tls-files.ts";
 import { sha256 } from "../../../protocol/crypto/hash.ts";
 import { challengeLength } from "../../../protocol/crypto/peer-key-challenge.ts";
 import type { GetChainReportResponse } from "../../../protocol/proto/validator/v1/validator_pb.js";
@@ -30,7 +30,7 @@ export interface ReportTarget {
 }
 
 /** Authority of the validators' certificates, the operator's certificate and its key, PEM. */
-export type Credentials = () => Pick<SecureClientSessionOptions, "ca" | "cert" | "key">;
+export type Credentials = () => Partial<TlsPems>;
 
 export interface ConnectionHandlers {
   /** Called after every connection or reconnection. */

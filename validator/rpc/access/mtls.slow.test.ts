@@ -378,7 +378,7 @@ test("a revoked certificate does not get in, and ends the connections that it op
   const states = () =>
     Promise.all([lost, kept, as(bankA), as(bankB)].map((caller) => codeOf(caller.admin.getStatus({}))));
   expect(await states()).toEqual(["ok", "ok", "ok", "ok"]);
-  const renew = (clientCa: string) => server.rpc.renew({ cert: own.cert, key: own.key, clientCa });
+  const renew = (ca: string) => server.rpc.renew({ cert: own.cert, key: own.key, ca });
   renew(authority.cert + (await createCrl(authority, bankA)));
   const [first, second, again, other] = await states();
   expect([first === "ok", second, again === "ok", other]).toEqual([false, "ok", false, "ok"]);
@@ -394,9 +394,9 @@ test("a renewed certificate is shown to new connections; what is no certificate 
   const open = as(operator);
   expect(await codeOf(open.admin.getStatus({}))).toBe("ok");
   const withNext = () => createClients(server.url, { ca: next.cert, ...caller });
-  expect(() => server.rpc.renew({ cert: own.cert, key: operator.key, clientCa: next.cert })).toThrow();
+  expect(() => server.rpc.renew({ cert: own.cert, key: operator.key, ca: next.cert })).toThrow();
   expect(await codeOf(withNext().admin.getStatus({}))).not.toBe("ok");
-  server.rpc.renew({ cert: own.cert, key: own.key, clientCa: next.cert });
+  server.rpc.renew({ cert: own.cert, key: own.key, ca: next.cert });
   expect(await codeOf(withNext().admin.getStatus({}))).toBe("ok");
   expect(await codeOf(as(operator).admin.getStatus({}))).not.toBe("ok");
   expect(await codeOf(open.admin.getStatus({}))).toBe("ok");

@@ -28,10 +28,10 @@ export interface SessionCallersOptions {
   readonly hasRole?: (caller: Caller) => boolean;
 }
 
-/** `clientCa`: the own authorities and their revocation lists, PEM. */
-export function createSessionCallers({ sites, hasRole }: SessionCallersOptions, clientCa = "") {
+/** `ca`: the own authorities and their revocation lists, PEM. */
+export function createSessionCallers({ sites, hasRole }: SessionCallersOptions, ca = "") {
   const open = new Map<ServerHttp2Session, Authenticated>();
-  let ownAuthorities = parsePemCertificates(clientCa);
+  let ownAuthorities = parsePemCertificates(ca);
   let known = sites?.();
 
   /** Applies a change of sites to open connections, and ends those that have no rights left. */

@@ -34,13 +34,13 @@ const founders = [
 ];
 
 /** The scripted payment goes from BANK0 to BANK1. `CN=operator` of the own authority has every role. */
-async function serve(clientCa = own.cert) {
+async function serve(ca = own.cert) {
   const { services } = scriptedServices();
   const sites = vi.spyOn(services, "sites").mockReturnValue(founders);
   const roles = ["operators", "gateways", "backups", "archivers", "readers"].map((role) => [role, ["CN=operator"]]);
   const issued = await issueCertificate(own, "CN=validator");
   const limits = { connections: 16, watchers: 8 };
-  const server = await startTlsServer(services, issued, clientCa, Object.fromEntries(roles), limits);
+  const server = await startTlsServer(services, issued, ca, Object.fromEntries(roles), limits);
   onTestFinished(server.rpc.close);
   function presenting(issued: Partial<Issued>) {
     const { settlement, admin } = createClients(server.url, { ca: own.cert, ...issued });

@@ -364,7 +364,7 @@ export async function startTestServer(
   host: Host,
   options: {
     readonly config?: ValidatorConfig["rpc"];
-    readonly tls?: { cert: string; key: string; clientCa: string };
+    readonly tls?: { cert: string; key: string; ca: string };
     readonly telemetry?: Telemetry;
   } = {},
 ): Promise<TestServer> {
@@ -384,10 +384,10 @@ export async function startTestServer(
 }
 
 /** Starts the real server with mutual TLS. `roles`: subjects by role, as in `rpc.tls` of the configuration. */
-export function startTlsServer(services: ValidatorServices, own: Issued, clientCa: string, roles: object, limits = {}) {
-  const tls = { cert: "c", key: "k", clientCa: "a", ...roles };
+export function startTlsServer(services: ValidatorServices, own: Issued, ca: string, roles: object, limits = {}) {
+  const tls = { cert: "c", key: "k", ca: "a", ...roles };
   const { rpc } = configFrom({ rpc: { host: "127.0.0.1", port: 0, tls, limits } });
-  return startTestServer(scriptedHost(services), { config: rpc, tls: { ...own, clientCa } });
+  return startTestServer(scriptedHost(services), { config: rpc, tls: { ...own, ca } });
 }
 
 /** Returns clients of both services over one connection. */

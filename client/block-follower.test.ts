@@ -1,34 +1,55 @@
 import { once } from "node:events";
-import { create } from "@bufbuild/protobuf";
+import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
+import { BinaryWriter, WireType } from "@bufbuild/protobuf/wire";
+import { EmptySchema } from "@bufbuild/protobuf/wkt";
+import type { Transport } from "@connectrpc/connect";
 import { expect, test } from "vitest";
 import { SettledBlockSchema } from "../protocol/proto/validator/v1/validator_pb.js";
 import { followSettlements } from "./block-follower.ts";
-import type { SettlementClient } from "./connect.ts";
+import { clientsOver, type SettlementClient } from "./connect.ts";
+import { createSharedDecoding } from "./shared-decoding.ts";
 import { equalTrust } from "./trust.ts";
 
 const blockAt = (height: number, bytes: number) =>
-  create(SettledBlockSchema, { height: BigInt(height), block: new Uint8Array(bytes) });
+  toBinary(SettledBlockSchema, create(SettledBlockSchema, { height: BigInt(height), block: new Uint8Array(bytes) }));
 
-test.each([
-  ["large", 4 << 20, 4],
-  ["small", 1, 513],
-])("a validator's %s invented blocks are read up to a bound, and the others' pass", async (_, bytes, bound) => {
+const padding = new BinaryWriter()
+  .tag(999, WireType.LengthDelimited)
+  .bytes(new Uint8Array(4 << 20))
+  .finish();
+
+/** Larger than what a seat may have waiting. */
+const trueBlock = blockAt(1, 17 << 20);
+
+function clientStreaming(reports: () => AsyncIterable<Uint8Array>): SettlementClient {
+  async function* undecoded() {
+    for await (const report of reports()) yield fromBinary(EmptySchema, report);
+  }
+  const transport = { stream: async () => ({ message: undecoded() }) } as unknown as Transport;
+  return clientsOver(createSharedDecoding()(transport)).settlement;
+}
+
+test.each<[string, (height: number) => Uint8Array, number]>([
+  ["large invented", (height) => blockAt(height, 4 << 20), 4],
+  ["small invented", (height) => blockAt(height, 1), 513],
+  ["padded invented", (height) => Buffer.concat([blockAt(height, 1), padding]), 4],
+  ["padded true", () => Buffer.concat([trueBlock, padding]), 1],
+])("a validator's %s blocks are read up to a bound, and the others' pass", async (_, lie, bound) => {
   const stop = new AbortController();
   const lied = Promise.withResolvers<void>();
   let pulled = 0;
   async function* liar() {
     setImmediate(lied.resolve);
-    while (pulled < 2 * bound) yield blockAt(++pulled, bytes);
+    while (pulled < 2 * bound) yield lie(++pulled);
   }
   async function* correct() {
     await lied.promise;
-    // Larger than what a seat may have waiting.
-    yield blockAt(1, 17 << 20);
+    yield trueBlock;
     if (!stop.signal.aborted) await once(stop.signal, "abort");
   }
-  const validators = Object.entries({ a: liar, b: correct, c: correct }).map(([seat, watchSettlements]) => ({
+  const validators = Object.entries({ a: liar, b: correct, c: correct }).map(([seat, reports]) => ({
     seat,
-    client: { watchSettlements } as unknown as SettlementClient,
+    client: clientStreaming(reports),
   }));
   const agreed: { readonly bytes: number; readonly pulled: number }[] = [];
   await followSettlements({
@@ -37,12 +58,12 @@ test.each([
     institution: 0,
     directory: () => equalTrust(["a", "b", "c", "d"]),
     async onBlock({ block }) {
-      agreed.push({ bytes: block.length, pulled });
+      agreed.push({ bytes: block.buffer.byteLength, pulled });
       stop.abort();
     },
     onGap: () => {},
     gapDeadlineMs: () => 0,
     signal: stop.signal,
   });
-  expect(agreed).toEqual([{ bytes: 17 << 20, pulled: bound }]);
+  expect(agreed).toEqual([{ bytes: trueBlock.length, pulled: bound }]);
 });

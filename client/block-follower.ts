@@ -4,6 +4,7 @@ import { Code, ConnectError } from "@connectrpc/connect";
 import { sleep } from "../lib/async/sleep.ts";
 import type { SettledBlock } from "../protocol/proto/validator/v1/validator_pb.js";
 import { type BlockQuorum, createBlockQuorum } from "./block-quorum.ts";
+import { encodedSizeOf } from "./shared-decoding.ts";
 import type { Trust } from "./trust.ts";
 import type { Validator } from "./validator-pool.ts";
 
@@ -139,11 +140,12 @@ async function streamFromValidator(
   options.onStream?.(seat, false);
 }
 
-/** Equal reports are usually one object (`gateway/chain/shared-decoding.ts`). */
+/** Equal reports are usually one object (`shared-decoding.ts`). */
 const summaries = new WeakMap<SettledBlock, ReturnType<typeof summarize>>();
 
-/** Returns a digest of all report fields that the gateway relies on, and their size. */
-function summarize({ height, time, block, receiptsRoot, messages, resolutions }: SettledBlock) {
+/** Returns a digest of all report fields that the gateway relies on, and the report's size with any padding. */
+function summarize(report: SettledBlock) {
+  const { height, time, block, receiptsRoot, messages, resolutions } = report;
   const bytes = [block, receiptsRoot];
   const numbers = [Number(height), Number(time), block.length, receiptsRoot.length, messages.length];
   for (const { institution, messageKey, message, settled, rejected, reasons, creditors, asked } of messages) {
@@ -167,7 +169,7 @@ function summarize({ height, time, block, receiptsRoot, messages, resolutions }:
   const header = new Float64Array(numbers);
   const body = Buffer.concat(bytes);
   const identity = createHash("sha256").update(header).update(body).digest("base64");
-  return { identity, bytes: header.byteLength + body.length };
+  return { identity, bytes: Math.max(header.byteLength + body.length, encodedSizeOf(report)) };
 }
 
 interface Notifier {

@@ -88,7 +88,9 @@ export function createBlockQuorum<Block>(above: number): BlockQuorum<Block> {
     next() {
       for (let at = lowest(); at !== undefined; at = lowest()) {
         const bySeat = reports.get(at)!;
-        const [report] = believedReplies(trust, bySeat.values());
+        const matching = [...believedReplies(trust, bySeat.values())];
+        // A faulty seat may pad a true report.
+        const [report] = matching.sort((a, b) => (a.bytes ?? 0) - (b.bytes ?? 0));
         if (report === undefined && !isSkippedByQuorum(at, bySeat)) return undefined;
         forget(at);
         height = at;

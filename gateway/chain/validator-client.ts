@@ -4,6 +4,7 @@ import { Code, ConnectError, type Transport } from "@connectrpc/connect";
 import type { Logger } from "pino";
 import { connectValidator } from "../../client/connect.ts";
 import { failOver, markResponsive, markUnresponsive } from "../../client/failover.ts";
+import { createSharedDecoding } from "../../client/shared-decoding.ts";
 import { configuredTrust, isBelieved } from "../../client/trust.ts";
 import {
   openValidatorPool,
@@ -21,7 +22,6 @@ import type { Metrics } from "../runtime/metrics.ts";
 import { certificateRenewalDeadline, watchTlsFiles } from "../runtime/tls-certificate-reload.ts";
 import { avoidMaker, nearestMaker } from "./batch-makers.ts";
 import { agreeOnDirectory, type Directory, type DirectoryReply } from "./participant-directory.ts";
-import { createSharedDecoding } from "./shared-decoding.ts";
 
 /** An archiver serves the same reads. One with a zone is asked only for private payloads. */
 export interface Archive extends Validator {

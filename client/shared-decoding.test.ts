@@ -1,12 +1,11 @@
 import { createServer } from "node:http2";
 import { create, toBinary } from "@bufbuild/protobuf";
 import { encodeEnvelope } from "@connectrpc/connect/protocol";
-import { pino } from "pino";
 import { expect, onTestFinished, test } from "vitest";
-import { SettledBlockSchema } from "../../protocol/proto/validator/v1/validator_pb.js";
-import { listen } from "../../testkit/virtual-time/validators.ts";
-import { createMetrics } from "../runtime/metrics.ts";
-import { connectValidators } from "./validator-client.ts";
+import { SettledBlockSchema } from "../protocol/proto/validator/v1/validator_pb.js";
+import { listen } from "../testkit/virtual-time/validators.ts";
+import { createSharedDecoding } from "./shared-decoding.ts";
+import { openValidatorPool } from "./validator-pool.ts";
 
 /** Connects to validators that each stream one of these messages, and then keep the stream open. */
 async function connect(...messages: readonly Uint8Array[]) {
@@ -16,11 +15,8 @@ async function connect(...messages: readonly Uint8Array[]) {
     response.write(encodeEnvelope(0, messages[Number(url.split("/")[1])]!));
   });
   const served = await listen(server);
-  const config = {
-    validators: messages.map((_, at) => ({ seat: `${at}`, url: `${served.url}/${at}` })),
-    archives: [],
-  };
-  const { validators, close } = connectValidators(config, pino({ level: "silent" }), createMetrics());
+  const config = { validators: messages.map((_, at) => ({ seat: `${at}`, url: `${served.url}/${at}` })) };
+  const { validators, close } = openValidatorPool(config, { wrapTransport: createSharedDecoding() });
   onTestFinished(served.close);
   onTestFinished(close);
   const read = async (at: number) =>

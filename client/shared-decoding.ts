@@ -3,17 +3,19 @@ import { hash } from "node:crypto";
 import { type DescMessage, fromBinary, type Message, type MessageShape, toBinary } from "@bufbuild/protobuf";
 import { type Empty, EmptySchema } from "@bufbuild/protobuf/wkt";
 import type { Transport } from "@connectrpc/connect";
-import { createCache } from "../../lib/cache.ts";
+import { createCache } from "../lib/cache.ts";
 
 /** Encoded bytes of the messages that are kept: 10,000 outcomes. A validator that lags by more is decoded again. */
 const CACHED_BYTES = 2 ** 20;
 
+const encodedSizes = new WeakMap<Message, number>();
+
+/** Returns the size of the buffer that a decoded message's fields keep alive, bytes; 0 for any other message. */
+export const encodedSizeOf = (message: Message): number => encodedSizes.get(message) ?? 0;
+
 /** Returns a function that wraps transports, whose streams then share decoded messages. These must not be modified. */
 export function createSharedDecoding(): (transport: Transport) => Transport {
-  const cache = createCache<string, { readonly message: Message; readonly size: number }>(
-    CACHED_BYTES,
-    ({ size }) => size,
-  );
+  const cache = createCache<string, Message>(CACHED_BYTES, (message) => encodedSizeOf(message) + 1_024);
 
   async function* decodeAll<Schema extends DescMessage>(
     schema: Schema,
@@ -24,8 +26,9 @@ export function createSharedDecoding(): (transport: Transport) => Transport {
       for await (const fields of undecoded) {
         const bytes = toBinary(EmptySchema, fields);
         const key = schema.typeName + hash("sha256", bytes, "base64");
-        const message = cache.get(key)?.message ?? fromBinary(schema, bytes);
-        cache.set(key, { message, size: bytes.length + 1_024 });
+        const message = cache.get(key) ?? fromBinary(schema, bytes, { readUnknownFields: false });
+        encodedSizes.set(message, bytes.length);
+        cache.set(key, message);
         yield message as MessageShape<Schema>;
       }
     } finally {

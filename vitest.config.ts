@@ -18,7 +18,7 @@ export default defineConfig({
     setupFiles: ["./lib/testing/setup.ts"],
     coverage: {
       provider: "v8",
-      include: ["{lib,protocol,validator,gateway,exporter,netting,operator,cli}/**/*.ts"],
+      include: ["{lib,protocol,client,validator,gateway,exporter,netting,operator,cli}/**/*.ts"],
       exclude: ["**/testing/**", "**/*.{test,bench,d}.ts"],
       reporter: ["text-summary", "lcov"],
       reportsDirectory: ".cache/coverage",

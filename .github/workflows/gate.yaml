@@ -32,4 +32,5 @@ jobs:
           path: |
             .cache/verify
             e2e/output
+            /tmp/swarm-*/**/*.log
           include-hidden-files: true

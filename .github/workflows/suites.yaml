@@ -52,8 +52,19 @@ jobs:
         run: |
           sudo sysctl fs.inotify.max_user_instances=1024 fs.inotify.max_user_watches=1048576
           kind create cluster --config e2e/kubernetes/kind.yaml --kubeconfig "$RUNNER_TEMP/kubeconfig" --wait 5m
-          echo "E2E_KUBECONFIG=$RUNNER_TEMP/kubeconfig" >> "$GITHUB_ENV"
-      - run: npm run verify -- ${{ matrix.suite }} ${{ inputs.long && '--long' || '' }}
+          # The suite dials pods.
+          kubectl --kubeconfig "$RUNNER_TEMP/kubeconfig" get nodes --output json |
+            jq --raw-output '.items[] | "route add \(.spec.podCIDR) via \(.status.addresses[0].address)"' |
+            sudo ip -batch -
+      - name: Run the suite as root, because it starts containers itself
+        if: matrix.suite == 'kubernetes'
+        run: |
+          npm ci
+          trap 'sudo chown --recursive "$USER" . ~/.cache /tmp/swarm-* || true' EXIT
+          sudo --preserve-env env "PATH=$PATH" "HOME=$HOME" "E2E_KUBECONFIG=$RUNNER_TEMP/kubeconfig" \
+            npm run verify -- kubernetes ${{ inputs.long && '--long' || '' }}
+      - if: matrix.suite != 'kubernetes'
+        run: npm run verify -- ${{ matrix.suite }} ${{ inputs.long && '--long' || '' }}
       - name: Upload logs
         if: failure()
         uses: actions/upload-artifact@v6
@@ -62,4 +73,5 @@ jobs:
           path: |
             .cache/verify
             e2e/output
+            /tmp/swarm-*/**/*.log
           include-hidden-files: true

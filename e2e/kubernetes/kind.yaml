@@ -1,5 +1,5 @@
 # A cluster with the nodes that the Kubernetes suite needs: `kind create cluster --config e2e/kubernetes/kind.yaml`, then
-# `E2E_KUBECONFIG=~/.kube/config npm run verify -- kubernetes`.
+# add routes to its pods and run the suite as .github/workflows/suites.yaml does.
 apiVersion: kind.x-k8s.io/v1alpha4
 kind: Cluster
 nodes:

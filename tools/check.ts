@@ -1,6 +1,7 @@
 /** `npm run check`: the static checks, one after the other. A failure does not stop the others. */
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
+import { parseScriptArguments } from "../lib/script-arguments.ts";
 
 const bin = join(import.meta.dirname, "..", "node_modules", ".bin");
 
@@ -11,6 +12,8 @@ const checks = [
   { name: "wire", command: "buf", args: ["lint", "protocol/proto"] },
   { name: "generated files", command: "node", args: ["tools/generate.ts", "--check"] },
 ];
+
+parseScriptArguments(`npm run check\n\nChecks ${checks.map(({ name }) => name).join(", ")}.`, {});
 
 for (const { name, command, args } of checks) {
   const started = performance.now();

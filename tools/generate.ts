@@ -1,17 +1,21 @@
-/**
- * `npm run generate`: writes every file that is generated from code. With `--check` it changes nothing and fails when a
- * file is stale; `npm run check` runs it that way.
- */
+/** `npm run generate`. `npm run check` runs it with `--check`. */
 import { spawnSync } from "node:child_process";
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describeApi } from "../gateway/http/routes.ts";
+import { parseScriptArguments } from "../lib/script-arguments.ts";
 import { apiTypesHeader, generateApiTypes } from "./gateway-api-types.ts";
 import { generateFiles } from "./generated-files.ts";
 
+const help = `npm run generate -- [--check]
+
+Writes every file that is generated from code.
+
+  --check  change nothing, and fail if a file is stale`;
+
+const { check } = parseScriptArguments(help, { options: { check: { type: "boolean" } } }).values;
 const root = join(import.meta.dirname, "..");
-const check = process.argv.includes("--check");
 const stale: string[] = [];
 
 function writeIfStale(path: string, content: string): void {

@@ -3,9 +3,19 @@
  * What tests log is shown only after a failure. The last line counts tests.
  */
 import { Writable } from "node:stream";
-import { parseCLI, startVitest } from "vitest/node";
+import { createCLI, parseCLI, startVitest } from "vitest/node";
+import { exitWithUsage } from "../lib/script-arguments.ts";
 
-const { filter, options } = parseCLI(["vitest", "run", ...process.argv.slice(2)]);
+const args = ["vitest", "run", ...process.argv.slice(2)];
+// `parseCLI` goes on after --help, and takes the path after a misspelled option for its value.
+try {
+  const cli = createCLI();
+  if (cli.parse(["node", ...args], { run: false }).options["help"]) process.exit();
+  cli.matchedCommand?.checkUnknownOptions();
+} catch (error) {
+  exitWithUsage((error as Error).message);
+}
+const { filter, options } = parseCLI(args);
 
 /** Vitest's reports of failures, Node's warnings, and the error output of programs that tests start. */
 const errors: Buffer[] = [];

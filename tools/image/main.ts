@@ -1,17 +1,22 @@
-/**
- * `npm run image [DIRECTORY]`: builds the image into dist/ by default, as an OCI archive and as the context of the
- * Dockerfile. It needs no container tool, and the same sources and machine give the same digest.
- * `--prover` adds the netting prover, which needs Go.
- */
+/** `npm run image`. It needs no container tool, and the same sources and machine give the same digest. */
 import { chmodSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
-import { parseArgs } from "node:util";
+import { parseScriptArguments } from "../../lib/script-arguments.ts";
 import { root } from "./bundle.ts";
 import { imageName, layerNames, renderDockerfile } from "./config.ts";
 import { buildImageLayers } from "./layers.ts";
 import { architecture, buildOciArchive } from "./oci-archive.ts";
 
-const { values, positionals } = parseArgs({ allowPositionals: true, options: { prover: { type: "boolean" } } });
+const help = `npm run image -- [--prover] [DIRECTORY]
+
+Builds the image into DIRECTORY (default: dist), as an OCI archive and as the context of a Dockerfile.
+
+  --prover  add the netting prover, which needs Go`;
+
+const { values, positionals } = parseScriptArguments(help, {
+  allowPositionals: true,
+  options: { prover: { type: "boolean" } },
+});
 const [directory = join(root, "dist")] = positionals;
 const out = resolve(directory);
 

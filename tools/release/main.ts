@@ -7,8 +7,8 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { parseArgs } from "node:util";
 import { describeApi } from "../../gateway/http/routes.ts";
+import { parseScriptArguments } from "../../lib/script-arguments.ts";
 import packageJson from "../../package.json" with { type: "json" };
 import { auditDependencies } from "../audit/audit.ts";
 import { formatAudit } from "../audit/result.ts";
@@ -24,23 +24,20 @@ const { name, version } = packageJson;
 const versionSuffix = `${version}-${architecture}`;
 const checksums = "SHA256SUMS";
 
-const { values, positionals } = parseArgs({
-  options: {
-    key: { type: "string" },
-    reproduce: { type: "boolean", default: false },
-    help: { type: "boolean", default: false },
-  },
-  allowPositionals: true,
-});
-if (values.help) {
-  console.log(`npm run release -- [--key FILE | --reproduce] [DIRECTORY]
+const help = `npm run release -- [--key FILE | --reproduce] [DIRECTORY]
 
 Audits the dependencies, which needs Go and both advisory services, and builds the release.
 
   --key FILE   minisign's secret key, which signs the checksums. Without it the release is not signed.
-  --reproduce  rebuild an existing release to compare its checksums: no audit, and no signature`);
-  process.exit();
-}
+  --reproduce  rebuild an existing release to compare its checksums: no audit, and no signature`;
+
+const { values, positionals } = parseScriptArguments(help, {
+  options: {
+    key: { type: "string" },
+    reproduce: { type: "boolean", default: false },
+  },
+  allowPositionals: true,
+});
 if (values.reproduce && values.key !== undefined) {
   console.error("--reproduce leaves out the audit, so its files cannot be signed.");
   process.exit(2);

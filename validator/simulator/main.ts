@@ -1,6 +1,6 @@
 /** `npm run simulate`: runs seeds of hostile worlds. Ends with `N passed, N failed`. */
 import { availableParallelism } from "node:os";
-import { parseArgs } from "node:util";
+import { exitWithUsage, parseScriptArguments } from "../../lib/script-arguments.ts";
 import { createAttackTally } from "./attack-tally.ts";
 import { runMutants, selectMutants } from "./mutants/run.ts";
 import { type RunOptions, runSeed, type SeedResult } from "./run-seed.ts";
@@ -28,7 +28,7 @@ npm run simulate -- --mutants [--only TEXT]… [--workers N]
 A failing seed prints the command that replays it. Exit code: 0 all passed, 1 some failed, 2 wrong arguments.
 `;
 
-const { values } = parseArgs({
+const { values } = parseScriptArguments(help, {
   options: {
     seeds: { type: "string" },
     minutes: { type: "string" },
@@ -42,23 +42,17 @@ const { values } = parseArgs({
     only: { type: "string", multiple: true, default: [] },
     everything: { type: "boolean", default: false },
     worker: { type: "boolean", default: false },
-    help: { type: "boolean", default: false },
   },
 });
 
-function refuse(reason: string): never {
-  console.error(`${reason}\n\n${help}`);
-  process.exit(2);
-}
-
 function parseInteger(name: string, text: string, min: number): number {
   const value = Number(text);
-  if (!Number.isSafeInteger(value) || value < min) refuse(`--${name} is a whole number, at least ${min}`);
+  if (!Number.isSafeInteger(value) || value < min) exitWithUsage(`--${name} is a whole number, at least ${min}`);
   return value;
 }
 
 for (const name of values.strategy ?? [])
-  if (!allStrategies.some((known) => known.name === name)) refuse(`there is no strategy ${name}`);
+  if (!allStrategies.some((known) => known.name === name)) exitWithUsage(`there is no strategy ${name}`);
 const options: RunOptions = {
   ...(values.strategy ? { strategies: values.strategy } : {}),
   ...(values.members === undefined ? {} : { members: parseInteger("members", values.members, 4) }),
@@ -96,7 +90,7 @@ const clockSeed = () => Math.floor(Date.now() / 10) % 2 ** 32;
 
 function parseSearch({ seeds, minutes, from, workers }: typeof values): Search {
   const limit = minutes === undefined ? Number.POSITIVE_INFINITY : Number(minutes) * 60_000;
-  if (!(limit > 0)) refuse("--minutes is a number above 0");
+  if (!(limit > 0)) exitWithUsage("--minutes is a number above 0");
   return {
     first: from === undefined ? (minutes === undefined ? 1 : clockSeed()) : parseInteger("from", from, 0),
     count:
@@ -142,12 +136,10 @@ async function runMany({ first, count, limit, workers }: Search): Promise<never>
   process.exit(failed.length + idle.length === 0 ? 0 : 1);
 }
 
-if (values.help) {
-  console.log(help);
-} else if (values.worker) {
+if (values.worker) {
   serveSeeds((seed) => runSeed(seed, options));
 } else if (values.mutants) {
-  for (const text of values.only) if (selectMutants([text]).length === 0) refuse(`no mutant matches ${text}`);
+  for (const text of values.only) if (selectMutants([text]).length === 0) exitWithUsage(`no mutant matches ${text}`);
   process.exit((await runMutants(selectMutants(values.only), parseInteger("workers", values.workers, 1))) ? 0 : 1);
 } else if (values.seed !== undefined) {
   await runOne(parseInteger("seed", values.seed, 0));

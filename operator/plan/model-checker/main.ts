@@ -1,6 +1,6 @@
 /** `npm run explore` runs the shipped planner through the reachable states of small swarms. */
 import { join } from "node:path";
-import { parseArgs } from "node:util";
+import { exitWithUsage, parseScriptArguments } from "../../../lib/script-arguments.ts";
 import { runChild, runOnAllCores } from "./child-process.ts";
 import { intersectUncovered, startCoverage, toSourceLocations } from "./coverage.ts";
 import type { Part, PartResult } from "./explore-one-scenario.ts";
@@ -29,7 +29,7 @@ Prints the states explored, and the places of the planner that nothing reached. 
 state, 1 one was broken (with the path that leads there), 2 wrong arguments.
 `;
 
-const { values } = parseArgs({
+const { values } = parseScriptArguments(help, {
   options: {
     percent: { type: "string", default: "100" },
     scenario: { type: "string" },
@@ -46,14 +46,8 @@ const { values } = parseArgs({
     mutant: { type: "string" },
     /** A part as JSON, for a child process that prints its outcome as JSON. */
     part: { type: "string" },
-    help: { type: "boolean", default: false },
   },
 });
-
-function exitWithUsage(reason: string): never {
-  console.error(`${reason}\n\n${help}`);
-  process.exit(2);
-}
 
 function integerOption(
   name: "percent" | "seats" | "faults" | "changes" | "max-states" | "walks" | "length" | "seed",
@@ -70,9 +64,7 @@ const planner = join(import.meta.dirname, "../");
 const started = performance.now();
 const seconds = () => `${((performance.now() - started) / 1_000).toFixed(0)} s`;
 
-if (values.help) console.log(help);
-else if (values.part !== undefined)
-  console.log(JSON.stringify(await runInProcess(JSON.parse(values.part) as Part, false)));
+if (values.part !== undefined) console.log(JSON.stringify(await runInProcess(JSON.parse(values.part) as Part, false)));
 else if (values.mutants || values.mutant !== undefined) {
   const { runMutants } = await import("./mutants/run.ts");
   process.exitCode = (await runMutants(values.mutant, integerOption("percent", 1, 100))) ? 0 : 1;

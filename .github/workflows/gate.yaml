@@ -32,5 +32,5 @@ jobs:
           path: |
             .cache/verify
             e2e/output
-            /tmp/swarm-*/**/*.log
+            /tmp/swarm-*/**/logs/*.log
           include-hidden-files: true

@@ -44,5 +44,5 @@ scenario("a rollout while the archiver is away", async () => {
   await run(`swarm proof ${payment.uetrs[0]} --cert ${cert} --key ${key} --ca ${ca} ${sources}`);
   expect(await run(`swarm verify-proof ${payment.uetrs[0]}.proof`)).toContain("VALID");
   expect(findTrailFolders(archiver.volume())).toHaveLength(8);
-  return run(`swarm archive verify ${archiver.volume()}`);
+  return await run(`swarm archive verify ${archiver.volume()}`);
 });

@@ -2,7 +2,7 @@
  * Loaded with `--import`: moves the date of a running process ahead by the milliseconds in `CLOCK_SHIFT_FILE`. The
  * uptime moves too, so a validator sees its machine wake up.
  */
-import { readFileSync, watch } from "node:fs";
+import { existsSync, readFileSync, watch } from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
 import os from "node:os";
 
@@ -12,7 +12,8 @@ function readShift(): void {
   // The file is empty for a moment while it is rewritten.
   shiftMs = Math.max(shiftMs, Number(readFileSync(file, "utf8")));
 }
-watch(file, readShift).unref();
+// A test that shifts its own clock outlives the file.
+watch(file, () => existsSync(file) && readShift()).unref();
 readShift();
 
 const [realNow, realUptime] = [Date.now, os.uptime];

@@ -17,14 +17,19 @@ scenario("Tessera's checker accepts a trail as a transparency log, and detects a
   }
   // The checker always exits with 0, so its output decides.
   const check = async () => {
-    const options = [`--storage_url=${pathToFileURL(folder)}/`, `--public_key=${folder}/verifier`, "--ui=false"];
+    const options = [
+      `--storage_url=${pathToFileURL(folder)}/`,
+      `--public_key=${folder}/verifier`,
+      "--ui=false",
+      "-N=8",
+    ];
     const { stdout, stderr } = await runProcess(install("tessera-fsck"), options, { timeout: 60_000 });
-    return /Successfully fsck'd log with size \d+/.exec(stdout + stderr)?.[0];
+    return stdout + stderr;
   };
-  expect(await check()).toBeDefined();
+  expect(await check()).toContain("Successfully fsck'd log with size");
   const bundle = join(folder, "tile/entries/100");
   const bytes = readFileSync(bundle);
   bytes.writeUInt8(bytes.readUInt8(1_000) ^ 1, 1_000);
   writeFileSync(bundle, bytes);
-  expect(await check()).toBeUndefined();
+  expect(await check()).toContain("fsck failed: failed: tile/0/100");
 });

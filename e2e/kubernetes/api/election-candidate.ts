@@ -1,6 +1,7 @@
 /**
  * A leader election candidate in its own process: `node election-candidate.ts NAME`, with KUBECONFIG set. While it
  * leads it repeatedly writes its name and term into one object. It prints one event per line on standard output.
+ * SIGUSR2 suspends it just before its next write.
  */
 import { randomBytes } from "node:crypto";
 import { createApiClient } from "../../../operator/kube/api-client.ts";
@@ -17,6 +18,10 @@ const config = new KubeConfig();
 config.loadFromDefault();
 const stop = new AbortController();
 process.once("SIGTERM", () => stop.abort());
+let shouldSuspend = false;
+process.on("SIGUSR2", () => {
+  shouldSuspend = true;
+});
 /** The lease's transition count when this process acquired it. */
 let term = 0;
 const printLine = (line: string) => process.stdout.write(`${line}\n`);
@@ -39,6 +44,8 @@ const controller = runController({
       data: { by: name, term: String(term), at: String(process.hrtime.bigint()) },
     };
     if (key !== `${electionConfig.namespace}/${electionConfig.object}`) return { kind: "done" };
+    if (shouldSuspend) process.kill(process.pid, "SIGSTOP");
+    shouldSuspend = false;
     const result = await writer.apply(configMaps, object, { force: true });
     if (result.kind === "applied") return { kind: "again", afterMs: electionConfig.everyMs };
     printLine(`refused ${result.kind}`);

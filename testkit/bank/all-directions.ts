@@ -1,6 +1,6 @@
 /** Every bank pays every other. */
 import assert from "node:assert/strict";
-import { sleepScaled } from "../../lib/testing/cpu-speed-clock.ts";
+import { setTimeout as delay } from "node:timers/promises";
 import type { Bank } from "../bank.ts";
 import { eventually } from "../wait.ts";
 import type { Payments } from "./payments.ts";
@@ -32,7 +32,7 @@ export async function whilePaying(banks: readonly Bank[], work: () => Promise<un
   const runs: { readonly from: Bank; readonly to: Bank; readonly payments: Payments }[] = [];
   for (const { from, to } of directions) {
     runs.push({ from, to, payments: from.pay(to, options) });
-    await sleepScaled(intervalMs);
+    await delay(intervalMs);
   }
   await work().finally(() => Promise.allSettled(runs.map(({ payments }) => payments.stop())));
   await payEachOther(banks);

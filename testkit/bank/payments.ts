@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { EventEmitter, once } from "node:events";
+import { setTimeout as delay } from "node:timers/promises";
 import { writeFile } from "../../gateway/testing/pacs008-fixtures.ts";
 import { scaledNow, sleepScaled } from "../../lib/testing/cpu-speed-clock.ts";
 import { eventually } from "../wait.ts";
@@ -21,7 +22,7 @@ export interface PayOptions {
   readonly count?: number;
   /** Payments in each pacs.008. Default 1. */
   readonly perFile?: number;
-  /** Least scaled time between two files. Default 0. */
+  /** Least time between two files, by the wall clock: a swarm that saturates its host gets no less load. Default 0. */
   readonly intervalMs?: number;
   /** Most files that await their acceptance. Default 16. */
   readonly concurrency?: number;
@@ -152,7 +153,7 @@ export class Payments {
       });
       this.files.push(file);
       yield file;
-      await sleepScaled(intervalMs);
+      if (intervalMs > 0) await delay(intervalMs);
     }
   }
 

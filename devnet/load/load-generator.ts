@@ -23,7 +23,12 @@ export interface Load {
  * Submits a message with `payments` payments every `intervalMs` of scaled time, to the validators in round robin. An
  * unacknowledged message is retried on the next validator.
  */
-export async function startLoad(target: LoadTarget, intervalMs: number, payments = 10): Promise<Load> {
+export async function startLoad(
+  target: LoadTarget,
+  intervalMs: number,
+  payments = 10,
+  sleep = sleepScaled,
+): Promise<Load> {
   const series = createPaymentSeries(payments);
   const sign = await series.signerFor(target);
   const acknowledged = new Map<string, Uint8Array>();
@@ -54,7 +59,7 @@ export async function startLoad(target: LoadTarget, intervalMs: number, payments
     for (let n = 0; !stopped; n++) {
       const one: Promise<void> = submit(n).finally(() => inFlight.delete(one));
       inFlight.add(one);
-      await sleepScaled(intervalMs);
+      await sleep(intervalMs);
     }
   })();
 

@@ -5,7 +5,6 @@ import { GetMessageResponse_State as MessageState } from "../../protocol/proto/v
 import { findUnsettled, type Load } from "./load-generator.ts";
 import type { LoadTarget } from "./payment-series.ts";
 
-const settleTimeoutMs = 120_000;
 /** Number of simultaneous requests for messages. */
 const lookupConcurrency = 16;
 
@@ -27,6 +26,7 @@ export async function assertAllSettled(
   devnet: Pick<LoadTarget, "view">,
   { acknowledged }: Load,
   seen = new Set<string>(),
+  settleTimeoutMs = 120_000,
 ): Promise<void> {
   const open = [...acknowledged].filter(([key]) => !seen.has(key));
   let missing: readonly Uint8Array[] = open.map(([, key]) => key);

@@ -8,3 +8,5 @@ export const logVotes = { monitoring: { logLevel: "trace" } };
 export const minPaymentsPerSecond = 1_000;
 /** Between two commits: twice the goal of 2 s, because starting green validators share two cores with the voters. */
 export const maxRolloutGapMs = 4_000;
+/** Scaled time in which the operator replaces an identity or brings a swarm back. */
+export const maxRecoveryMs = 90_000;

@@ -1,6 +1,7 @@
 /** Validators are killed with SIGKILL under load: one, two of four, all four. Seats are added and removed. */
 import { expect, onTestFinished } from "vitest";
 import { watchGaps } from "../../devnet/load/commit-gaps.ts";
+import { findUnsettled } from "../../devnet/load/load-generator.ts";
 import { scaledNow } from "../../lib/testing/cpu-speed-clock.ts";
 import { underLoad, waitForBlocks } from "../../testkit/faults/load.ts";
 import { scenario, useSwarm } from "../../testkit/scenario.ts";
@@ -12,7 +13,7 @@ import type { Swarm } from "../../testkit/swarm.ts";
 import { eventually } from "../../testkit/wait.ts";
 
 /** Few large messages: two cores cannot execute many blocks on seven validators. */
-const load = { intervalMs: 250, paymentsPerMessage: 100 };
+const load = { intervalMs: 250, paymentsPerMessage: 100, settleMs: 30_000 };
 /** Bounds derived from the protocol's parameters plus a margin, in scaled time. */
 const maxCommitGapMs = 2_000;
 const maxSettlementGapMs = 10_000;
@@ -20,6 +21,14 @@ const maxSettlementGapMs = 10_000;
 const stallMs = 3_000;
 
 const shared = useSwarm("quickstart");
+
+/** Runs `work` under load. Every validator, a killed one too, must then find each acknowledged message. */
+async function withoutLoss(swarm: Swarm, work: () => Promise<unknown>) {
+  const figures = await underLoad(swarm, load, work);
+  for (const link of swarm.view.links)
+    await eventually(async () => expect(await findUnsettled(link, figures.messages)).toEqual([]), load.settleMs);
+  return figures;
+}
 
 /** Keeps the victims dead while `meanwhile` runs. They must return with their identities, and be required again. */
 async function crash(swarm: Swarm, victims: readonly Validator[], meanwhile = async () => {}): Promise<void> {
@@ -38,7 +47,7 @@ async function crash(swarm: Swarm, victims: readonly Validator[], meanwhile = as
 async function scaleUpAndDown(seats: number): Promise<string> {
   const swarm = await shared();
   const { run } = commandLine(swarm.cluster);
-  const { commitGapMs, summary } = await underLoad(swarm, load, async () => {
+  const { commitGapMs, summary } = await withoutLoss(swarm, async () => {
     for (const replicas of [seats, 4]) {
       const { epoch } = swarm.status()!;
       await run(`swarm scale quickstart --replicas ${replicas}`);
@@ -59,7 +68,7 @@ for (const index of sized({ usual: [0, 1], long: [0, 1, 2, 3] }))
   scenario(`kill -9 of seat ${index + 1} under load`, async () => {
     const swarm = await shared();
     const { region } = swarm.view.seats[index]!;
-    const { summary } = await underLoad(swarm, load, async () => {
+    const { summary } = await withoutLoss(swarm, async () => {
       const gaps = watchGaps(swarm, { clock: scaledNow });
       onTestFinished(gaps.stop);
       await crash(swarm, [swarm.validator(index)], async () => {
@@ -82,12 +91,12 @@ scenario("kill -9 of two of four: commits stop, then resume", async () => {
     // A block that both had signed before may still become final.
     await eventually(() => expect(gaps.commit()).toBeGreaterThan(stallMs)).finally(gaps.stop);
   }
-  return (await underLoad(swarm, load, () => crash(swarm, swarm.validators().slice(1, 3), expectStall))).summary;
+  return (await withoutLoss(swarm, () => crash(swarm, swarm.validators().slice(1, 3), expectStall))).summary;
 });
 
 scenario("kill -9 of all four at once", async () => {
   const swarm = await shared();
-  return (await underLoad(swarm, load, () => crash(swarm, swarm.validators()))).summary;
+  return (await withoutLoss(swarm, () => crash(swarm, swarm.validators()))).summary;
 });
 
 // After the other scenarios, the chain's first blocks are pruned everywhere, and its validator set has changed.

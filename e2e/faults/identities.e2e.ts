@@ -9,7 +9,7 @@ import { deriveManifest } from "../../testkit/swarm/manifests.ts";
 import { findCondition } from "../../testkit/swarm/status.ts";
 import type { Swarm } from "../../testkit/swarm.ts";
 import { eventually } from "../../testkit/wait.ts";
-import { logVotes } from "./bounds.ts";
+import { logVotes, maxRecoveryMs } from "./bounds.ts";
 import { followIdentity } from "./lost-identity.ts";
 
 /** In scaled time: a validator checks its volume each second, and earlier votes may still arrive. */
@@ -43,8 +43,11 @@ scenario("a seat whose key equivocated is reported until an administrator replac
   const victim = swarm.validator(2);
   const stolen = await followIdentity(swarm, victim);
   await equivocate(swarm, victim);
-  await swarm.waitForStatus("the status requests manual intervention", (status) =>
-    ["Ready", "Degraded", "Progressing"].every((type) => findCondition(status, type)?.reason === "SeatConvicted"),
+  await swarm.waitForStatus(
+    "the status requests manual intervention",
+    (status) =>
+      ["Ready", "Degraded", "Progressing"].every((type) => findCondition(status, type)?.reason === "SeatConvicted"),
+    maxRecoveryMs,
   );
   // Three seats would tolerate no failure, so it keeps its power.
   expect(swarm.view.seats[2]).toMatchObject({ name: victim.seat, power: 12 });
@@ -58,7 +61,7 @@ scenario("a swarm hibernates and resumes from its volumes", async () => {
   expect(await swarm.cli("hibernate", swarm.name)).toMatchObject({ code: 0 });
   await eventually(async () => expect(await swarm.objects.list(pods, "validator")).toHaveLength(0));
   expect(await swarm.cli("wake", swarm.name)).toMatchObject({ code: 0 });
-  await waitUntilReconciled(swarm);
+  await waitUntilReconciled(swarm, maxRecoveryMs);
   expect(identitiesOf(swarm)).toEqual(before);
 });
 
@@ -70,7 +73,7 @@ scenario("a swarm is deleted and recreated from its retained volumes", async () 
   for (const kind of [validatorSwarms, pods])
     await eventually(async () => expect(await swarm.objects.list(kind)).toHaveLength(0));
   await swarm.objects.create(validatorSwarms, swarm.name, deriveManifest("quickstart", logVotes));
-  await swarm.waitForStatus("it has pods again", () => swarm.pods("validator").length === 4);
+  await swarm.waitForStatus("it has pods again", () => swarm.pods("validator").length === 4, maxRecoveryMs);
   await swarm.ready();
   expect(identitiesOf(swarm)).toEqual(before);
   expect(swarm.status()?.chainId).toBe(chainId);

@@ -1,12 +1,14 @@
 /** Follows an identity that is about to be lost, by the votes that the others log. The swarm needs `logVotes`. */
 import { expect } from "vitest";
 import { lastVotes } from "../../chaos/runner/vote-log.ts";
+import { startStopwatch } from "../../lib/testing/cpu-speed-clock.ts";
 import { persistentVolumeClaims } from "../../operator/kube/kinds.ts";
 import { waitForBlocks } from "../../testkit/faults/load.ts";
 import { waitUntilReconciled } from "../../testkit/swarm/changes.ts";
 import type { Validator } from "../../testkit/swarm/pods.ts";
 import type { Swarm } from "../../testkit/swarm.ts";
 import { eventually } from "../../testkit/wait.ts";
+import { maxRecoveryMs } from "./bounds.ts";
 
 export async function followIdentity(swarm: Swarm, validator: Validator) {
   const identity = validator.name;
@@ -21,8 +23,10 @@ export async function followIdentity(swarm: Swarm, validator: Validator) {
 
   /** Waits until another identity has the seat and its power on chain. This one must be silent from then on. */
   async function expectReplaced(): Promise<void> {
-    await swarm.waitForStatus(`${identity} is replaced`, () => seatNow()?.identity !== identity, 90_000);
-    await waitUntilReconciled(swarm, 90_000);
+    const watch = startStopwatch();
+    await swarm.waitForStatus(`${identity} is replaced`, () => seatNow()?.identity !== identity, maxRecoveryMs);
+    await waitUntilReconciled(swarm, maxRecoveryMs);
+    expect(watch().scaledMs).toBeLessThanOrEqual(maxRecoveryMs);
     expect(seatNow()?.power).toBe(power);
     const replacedAt = Date.now();
     await waitForBlocks(swarm, 3);

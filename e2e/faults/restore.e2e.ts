@@ -38,13 +38,13 @@ async function backUpUnderLoad(server: ObjectStoreServer) {
   onTestFinished(load.stop);
   const began = scaledNow();
   const sendUntil = (messages: number) => eventually(() => expect(load.acknowledged.size).toBeGreaterThan(messages));
-  await sendUntil(30);
+  await sendUntil(33);
   const s3 = bucketOf(server, bucket);
   const objectLock = { mode: "Compliance", days: 1 };
   const checkpoint = await takeCheckpoint(swarm, "before-disaster", { s3: { ...s3, objectLock } });
   const { proof } = await swarm.validator(0).settlement.getProof({ institution: 0, uetr: load.series.uetr(0, 0) });
   // Payments after the checkpoint are lost with the volumes, acknowledged or not.
-  await sendUntil(load.acknowledged.size + 15);
+  await sendUntil(load.acknowledged.size + 16);
   const seconds = (scaledNow() - began) / 1_000;
   expect((load.acknowledged.size * paymentsPerMessage) / seconds).toBeGreaterThanOrEqual(minPaymentsPerSecond);
   await load.stop();

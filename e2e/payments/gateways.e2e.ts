@@ -1,5 +1,6 @@
 /** A bank sends the same payments to two gateways. Each is made once, and both gateways report the same. */
 import { expect } from "vitest";
+import { withScaledTimeout } from "../../lib/testing/cpu-speed-clock.ts";
 import type { Bank } from "../../testkit/bank.ts";
 import { scenario, useSwarm } from "../../testkit/scenario.ts";
 import { sized } from "../../testkit/size.ts";
@@ -9,6 +10,14 @@ import { eventually } from "../../testkit/wait.ts";
 
 const count = sized({ usual: 100, long: 500 });
 const shared = useSwarm("quickstart", threeBanks(), mixedSigning);
+
+/** The swarm's start does not count. */
+function timedScenario(name: string, run: () => Promise<void>): void {
+  scenario(name, async () => {
+    await shared();
+    await withScaledTimeout(120_000, () => name, run());
+  });
+}
 
 /** Waits until both gateways report this status of the file, with the same reasons. */
 async function expectSameStatus(bank: Bank, messageId: string, status: string): Promise<void> {
@@ -23,14 +32,15 @@ async function expectSameStatus(bank: Bank, messageId: string, status: string): 
   expect(first).toEqual(second);
 }
 
-scenario("payments sent to both gateways are made once, although one is killed and gets a resend", async () => {
+timedScenario("payments sent to both gateways are made once, although one is killed and gets a resend", async () => {
   const swarm = await shared();
   const payer = swarm.bank(frankfurt);
   const payee = swarm.bank(stockholm);
   const victim = payer.at(0);
   const opening = await payee.balance();
   const racing = payer.at(1).pay(payee, { count, copyTo: victim });
-  await racing.accepted(count / 2);
+  // The rest are under way at the kill.
+  await racing.accepted(count - 32);
   await swarm.gateway(0).hold();
   const missed = payer.at(1).pay(payee, { count });
   await missed.accepted();
@@ -42,20 +52,25 @@ scenario("payments sent to both gateways are made once, although one is killed a
     await payments.expectSettledOnce({ balances: false });
     for (const { messageId } of payments.files) await expectSameStatus(payer, messageId, "ACSC");
   }
-  expect(await victim.feed("reports")).toEqual(await payer.at(1).feed("reports"));
+  const reports = await victim.feed("reports");
+  expect(reports).toEqual(await payer.at(1).feed("reports"));
+  for (const { xml } of reports) expect(xml).toContain("<GrpSts>ACSC</GrpSts>");
+  for (const entries of [reports, await payee.feed()])
+    expect(entries.flatMap(({ uetrs }) => uetrs)).toHaveLength(2 * count);
   expect(await payee.at(0).feed()).toEqual(await payee.at(1).feed());
   for (const gateway of [0, 1]) expect(await payee.at(gateway).balance()).toBe(opening + 2 * count * 100);
   expect(await swarm.gateway(1).metric("gateway_signed_messages_total", 'signer="delegate"')).toBe(0);
 });
 
-scenario("a resend without its UETR, under another message id, is rejected at both gateways", async () => {
+timedScenario("a resend without its UETR, under another message id, is rejected at both gateways", async () => {
   const payer = (await shared()).bank(frankfurt);
   const payments = payer.pay(stockholm, { count: count / 5 });
   await payments.expectSettledOnce();
-  for (const [at, { xml, messageId }] of payments.files.entries()) {
+  const resends = payments.files.map(async ({ xml, messageId }, at) => {
     const copy = xml.replace(messageId, `AGAIN-${at}`).replace(/<UETR>.*<\/UETR>/, "");
     expect(await payer.at(at % 2).post(copy)).toMatchObject({ status: 202 });
-  }
+  });
+  await Promise.all(resends);
   for (const at of payments.files.keys()) await expectSameStatus(payer, `AGAIN-${at}`, "RJCT");
   await payments.expectSettledOnce();
 });

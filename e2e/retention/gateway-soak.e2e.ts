@@ -4,14 +4,18 @@
  */
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
+import { once } from "node:events";
 import { readdirSync, statSync } from "node:fs";
+import { get } from "node:https";
 import { join } from "node:path";
+import { createInterface } from "node:readline";
 import { DatabaseSync } from "node:sqlite";
 import { inflateSync } from "node:zlib";
 import { expect } from "vitest";
 import { decodeFiles } from "../../gateway/store/file-record.ts";
 import { writeFile } from "../../gateway/testing/pacs008-fixtures.ts";
 import { runToCompletion } from "../../lib/async/cooperative-scheduler.ts";
+import type { FeedEntry } from "../../testkit/bank/connection.ts";
 import type { Bank } from "../../testkit/bank.ts";
 import { peakResidentBytes, residentBytes } from "../../testkit/process-stats.ts";
 import { scenario } from "../../testkit/scenario.ts";
@@ -43,10 +47,17 @@ async function pay(bank: Bank, count: number): Promise<void> {
   assert(status === 202, body);
 }
 
-async function follow(bank: Bank, feed: keyof typeof awaited, content: string): Promise<void> {
-  for await (const { uetrs, xml } of bank.follow(feed))
+/** Reads one response for the whole run, so that a leak in a long-lived stream counts. */
+async function follow(bank: Bank, url: string, feed: keyof typeof awaited, content: string): Promise<void> {
+  const request = get(new URL(`/institutions/${bank.bic}/${feed}?follow=true`, url), bank.tls);
+  const [response] = await once(request, "response");
+  for await (const line of createInterface(response)) {
+    if (line === "") continue;
+    const { uetrs, xml }: FeedEntry = JSON.parse(line);
     if (!xml.includes(content) || !uetrs.every((uetr) => awaited[feed].delete(uetr)))
       throw new Error(`wrong or repeated: ${xml.slice(0, 500)}`);
+  }
+  throw new Error(`the stream of ${feed} ended`);
 }
 
 async function payRound(bank: Bank): Promise<void> {
@@ -54,7 +65,7 @@ async function payRound(bank: Bank): Promise<void> {
     for (let sent = 0; sent < round.singles / round.connections; sent++) await pay(bank, 1);
   });
   await Promise.all([...singles, ...Array.from({ length: round.files }, () => pay(bank, 1_000))]);
-  await eventually(() => expect(awaited.feed.size + awaited.reports.size).toBe(0), 120_000);
+  await expect.poll(() => awaited.feed.size + awaited.reports.size, { timeout: 120_000 }).toBe(0);
 }
 
 function countStoredPayments(dataDir: string): number {
@@ -71,7 +82,10 @@ scenario("memory stays flat and below 400 MB, and each payment is delivered and 
   const dataDir = gateway.volume();
   const sender = swarm.bank(frankfurt);
   const receiver = swarm.bank(stockholm);
-  const readers = [follow(receiver, "feed", debtorName), follow(sender, "reports", "<TxSts>ACSC")];
+  const readers = [
+    follow(receiver, gateway.url, "feed", debtorName),
+    follow(sender, gateway.url, "reports", "<TxSts>ACSC"),
+  ];
   const resident: number[] = [];
   for (let sent = 0; sent < total; sent += round.payments) {
     await Promise.race([payRound(sender), ...readers]);

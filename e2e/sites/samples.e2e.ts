@@ -50,6 +50,6 @@ for (const [sample, directions] of Object.entries({ consortium: 12, production: 
     const currencyOf = ({ bic }: Bank) => terms.accounts.find(({ institution }) => institution === bic)!.currency;
     let paid = 0;
     for (const [currency, holders] of Map.groupBy(banks, currencyOf))
-      paid += (await payEachOther(holders, currency)).length;
+      paid += (await payEachOther(holders, currency, 60_000)).length;
     expect(paid).toBe(directions);
   });

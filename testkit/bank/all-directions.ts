@@ -1,6 +1,7 @@
 /** Every bank pays every other. */
 import assert from "node:assert/strict";
 import { setTimeout as delay } from "node:timers/promises";
+import { scaledNow } from "../../lib/testing/cpu-speed-clock.ts";
 import type { Bank } from "../bank.ts";
 import { eventually } from "../wait.ts";
 import type { Payments } from "./payments.ts";
@@ -12,10 +13,20 @@ const cents = 100;
 const directionsOf = (banks: readonly Bank[]) =>
   banks.flatMap((from) => banks.filter(({ bic }) => bic !== from.bic).map((to) => ({ from, to })));
 
+/** `ms`: scaled time for all runs together. */
+async function expectAllSettled(runs: readonly Payments[], ms = 90_000): Promise<void> {
+  const deadline = scaledNow() + ms;
+  for (const payments of runs) await payments.expectSettledOnce({ balances: false, ms: deadline - scaledNow() });
+}
+
 /** Pays once in each direction, and rejects unless each payment is settled and delivered once. */
-export async function payEachOther(banks: readonly Bank[], currency = "EUR"): Promise<readonly Payments[]> {
+export async function payEachOther(
+  banks: readonly Bank[],
+  currency = "EUR",
+  ms?: number,
+): Promise<readonly Payments[]> {
   const runs = directionsOf(banks).map(({ from, to }) => from.pay(to, { currency }));
-  for (const payments of runs) await payments.expectSettledOnce({ balances: false });
+  await expectAllSettled(runs, ms);
   return runs;
 }
 
@@ -35,9 +46,8 @@ export async function whilePaying(banks: readonly Bank[], work: () => Promise<un
     await delay(intervalMs);
   }
   await work().finally(() => Promise.allSettled(runs.map(({ payments }) => payments.stop())));
-  await payEachOther(banks);
+  await Promise.all([payEachOther(banks), expectAllSettled(runs.map(({ payments }) => payments))]);
   for (const { from, to, payments } of runs) {
-    await payments.expectSettledOnce({ balances: false });
     const sum = payments.uetrs.length * cents;
     expected.set(from.bic, expected.get(from.bic)! - sum);
     expected.set(to.bic, expected.get(to.bic)! + sum);

@@ -7,10 +7,21 @@ import { scaledNow } from "../../lib/testing/cpu-speed-clock.ts";
 import type { Swarm } from "../swarm.ts";
 import { eventually } from "../wait.ts";
 
+interface LoadOptions {
+  readonly intervalMs: number;
+  readonly paymentsPerMessage: number;
+  /** Waits between messages. Default: in scaled time, so that a slower host gets less load. */
+  readonly sleep?: (ms: number) => Promise<void>;
+  /** Scaled time for the last messages to settle. Default: two minutes. */
+  readonly settleMs?: number;
+}
+
 /** All times are scaled. */
 export interface LoadFigures {
   /** Acknowledged, and settled. */
   readonly payments: number;
+  /** The keys of their messages. */
+  readonly messages: readonly Uint8Array[];
   readonly paymentsPerSecond: number;
   readonly commitGapMs: number;
   readonly summary: string;
@@ -24,16 +35,16 @@ export async function waitForBlocks({ view: { state } }: Swarm, count: number, m
 }
 
 /**
- * Submits a message every `intervalMs` of scaled time while `work` runs. Rejects unless every acknowledged message then
+ * Submits a message every `intervalMs` while `work` runs. Rejects unless every acknowledged message then
  * settles on every seat, with equal state roots.
  */
 export async function underLoad(
   swarm: Swarm,
-  { intervalMs, paymentsPerMessage }: { readonly intervalMs: number; readonly paymentsPerMessage: number },
+  { intervalMs, paymentsPerMessage, sleep, settleMs }: LoadOptions,
   work: (load: Load) => Promise<unknown>,
 ): Promise<LoadFigures> {
   await using running = new AsyncDisposableStack();
-  const load = await startLoad(swarm, intervalMs, paymentsPerMessage);
+  const load = await startLoad(swarm, intervalMs, paymentsPerMessage, sleep);
   running.defer(load.stop);
   const began = scaledNow();
   await waitForBlocks(swarm, 5);
@@ -47,10 +58,10 @@ export async function underLoad(
   const payments = load.acknowledged.size * paymentsPerMessage;
   const paymentsPerSecond = Math.floor((1_000 * payments) / (scaledNow() - began));
   assert(payments > 0, "no message was acknowledged");
-  await assertAllSettled(swarm, load);
+  await assertAllSettled(swarm, load, new Set(), settleMs);
   await assertSeatsAgree(swarm);
   const summary = `${payments} payments settled at ${paymentsPerSecond}/s; commit gap ${commitGapMs} ms, settlement gap ${settlementGapMs} ms`;
-  return { payments, paymentsPerSecond, commitGapMs, summary };
+  return { payments, messages: [...load.acknowledged.values()], paymentsPerSecond, commitGapMs, summary };
 }
 
 /** Compares heights and roots, because an identity that joined late cannot look up the earlier messages. */

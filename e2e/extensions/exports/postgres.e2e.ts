@@ -36,7 +36,7 @@ const exporting = step("a new export names what its Secrets lack, and catches up
 
   const uri = `postgresql://clerk:outdated@${new URL(postgres.secret.uri).host}/postgres?sslmode=no-verify`;
   await swarm.objects.createSecret("books-app", { uri });
-  await expectStopped("certificate");
+  await expectExport({ state: "Stopped", reason: "SinkUnavailable", message: expect.stringContaining("certificate") });
   await setSecret("books-ca", "ca.crt", postgres.secret["ca.crt"]);
   await expectStopped("password");
   expect(JSON.stringify(swarm.status())).not.toContain("outdated");
@@ -46,13 +46,18 @@ const exporting = step("a new export names what its Secrets lack, and catches up
   const { accounts } = swarm.view.swarm.spec.genesis;
   expect(await postgres.query("select from swarm.balances")).toHaveLength(accounts.length);
   expect(await exporter().metrics()).toMatch(/^swarm_exporter_lag_seconds\{export="books"\} \d/m);
+  await eventually(async () => {
+    expect(await exporter().metric("swarm_exporter_lag_blocks")).toBe(0);
+    expect(await exporter().metric("swarm_exporter_lag_seconds")).toBeLessThan(10);
+  });
   expect(pids()).toEqual(before);
 });
 
 scenario("a kill between the bookings and the cursor leaves neither", async () => {
   await exporting();
   const booked = () => postgres.query("select count(uetr)::int, max(number)::int from swarm.journal");
-  const [{ max }] = await booked();
+  // Each account has its opening entry.
+  const max = swarm.view.swarm.spec.genesis.accounts.length;
   const blocker = await postgres.connect();
   await blocker.query("begin; lock swarm.accounts in exclusive mode");
   await swarm.bank(frankfurt).pay(stockholm, { count: 100, perFile: 100 }).expectSettledOnce();

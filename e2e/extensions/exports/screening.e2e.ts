@@ -2,7 +2,7 @@
 import { randomUUID } from "node:crypto";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { beforeAll, expect } from "vitest";
+import { beforeAll, expect, vi } from "vitest";
 import { saveCredentials } from "../../../devnet/sites/site.ts";
 import { outcomesIn, writeCancellationRequest, writeInstant } from "../../../gateway/testing/instant-fixtures.ts";
 import { writeFile } from "../../../gateway/testing/pacs008-fixtures.ts";
@@ -16,6 +16,8 @@ import { banks, mixedSigning, threeBanks } from "../../../testkit/swarm/three-ba
 import type { Swarm } from "../../../testkit/swarm.ts";
 import { eventually } from "../../../testkit/wait.ts";
 import { example, startScreeningService } from "./screening-service.ts";
+
+vi.setConfig({ testTimeout: 180_000 });
 
 const directory = useLogDirectory("screening-");
 const defer = useCleanup();

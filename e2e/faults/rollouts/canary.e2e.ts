@@ -45,7 +45,11 @@ async function runTrial(swarm: Swarm, distanceMs: number, settings: object, verd
 function waitForOutcome(swarm: Swarm, reason: string): Promise<number> {
   const holds = (status: ValidatorSwarmStatus) =>
     isSteady(status) && !status.disruptionLock && findCondition(status, "RolloutHealthy")?.reason === reason;
-  return swarm.waitForStatus(`reconciled with ${reason}`, holds, verdictTimeoutMs);
+  return swarm.waitForStatus(
+    `reconciled with ${reason}`,
+    holds,
+    reason === "CanaryPromoted" ? verdictTimeoutMs : 120_000,
+  );
 }
 
 async function podsOf(swarm: Swarm) {

@@ -5,13 +5,15 @@ import { expect } from "vitest";
 import { underLoad } from "../../../testkit/faults/load.ts";
 import { brokenReleases, buildReleaseImage, type Release } from "../../../testkit/releases/builds.ts";
 import { scenario, useSwarm } from "../../../testkit/scenario.ts";
-import { isLong } from "../../../testkit/size.ts";
+import { isLong, sized } from "../../../testkit/size.ts";
 import { findCondition, inStage, isIdle } from "../../../testkit/swarm/status.ts";
 import type { Swarm } from "../../../testkit/swarm.ts";
-import { validatorsOnly } from "../bounds.ts";
+import { maxRolloutGapMs, minPaymentsPerSecond, validatorsOnly } from "../bounds.ts";
 
 /** Few large messages: on two cores eight validators spend their time on messages, not on payments. */
 const load = { intervalMs: 400, paymentsPerMessage: 1_000 };
+/** A learner with wrong roots must not slow the swarm even at this load. */
+const heavyLoad = { ...load, intervalMs: sized({ usual: 400, long: 200 }) };
 const rollbackTimeoutMs = 60_000;
 
 /** For a fault that must show in the shadow. */
@@ -44,14 +46,19 @@ for (const { release, when, diagnosis } of faults)
   scenario(`the faulty release ${release.name} is rolled back`, async () => {
     const swarm = await shared();
     const { image } = await buildReleaseImage(release, swarm.directory);
-    const { summary } = await underLoad(swarm, load, async () => {
+    const diverges = release === brokenReleases.wrongRoot;
+    const figures = await underLoad(swarm, diverges ? heavyLoad : load, async () => {
       await swarm.patchSpec({ image, rollout: { shadow: when.shadow } });
       await swarm.waitForStatus("the fault is detected", inStage("RollingBack"));
       expect(diagnosisOf(swarm)).toMatch(diagnosis);
       expect(swarm.status()?.operatorState?.rollout?.failure?.moved).toBeLessThanOrEqual(when.maxMovedSeats);
       await swarm.waitForStatus("the release is gone", isIdle, rollbackTimeoutMs);
     });
-    return summary;
+    if (diverges) {
+      expect(figures.commitGapMs).toBeLessThanOrEqual(maxRolloutGapMs);
+      expect(figures.paymentsPerSecond).toBeGreaterThanOrEqual(minPaymentsPerSecond);
+    }
+    return figures.summary;
   });
 
 scenario("a faulty release dies on every seat at once, and the former one continues on its volumes", async () => {

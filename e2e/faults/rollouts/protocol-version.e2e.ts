@@ -13,7 +13,7 @@ import { eventually } from "../../../testkit/wait.ts";
 import { validatorsOnly } from "../bounds.ts";
 
 /** Many messages cause many blocks: the next protocol version begins 64 blocks later. */
-const load = { intervalMs: 50, paymentsPerMessage: 20 };
+const load = { intervalMs: 50, paymentsPerMessage: 20, settleMs: 30_000 };
 const directory = useLogDirectory("protocol-version-");
 
 const seedOf = (person: string) => hash("sha256", person);
@@ -50,6 +50,6 @@ scenario("adjacent releases replace each other, then protocol version 2 gets new
   });
   await eventually(() => {
     for (const { status } of swarm.view.state.seats()) expect(status?.settledPayments).toBeGreaterThanOrEqual(payments);
-  });
+  }, load.settleMs);
   return summary;
 });

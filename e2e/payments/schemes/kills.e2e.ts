@@ -48,8 +48,10 @@ async function hold(digit = "0"): Promise<string> {
 /** Waits until forty payments that are sent from now on have been delivered. */
 async function expectProgress(): Promise<void> {
   const earlier = new Set(sent.keys());
+  const began = performance.now();
   let delivered = 0;
-  for await (const { uetrs } of payee.follow()) if (!earlier.has(uetrs[0]!) && ++delivered > 40) return;
+  for await (const { uetrs } of payee.follow()) if (!earlier.has(uetrs[0]!) && ++delivered > 40) break;
+  expect(performance.now() - began).toBeLessThan(60_000);
 }
 
 vi.setConfig({ testTimeout: 180_000 });

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { globSync } from "node:fs";
 import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
 import { expect, test } from "vitest";
 import { underLoad } from "../../../testkit/faults/load.ts";
 import { isLong } from "../../../testkit/size.ts";
@@ -10,7 +11,7 @@ import { eventually } from "../../../testkit/wait.ts";
 import { copyFiledTrails, hasWrapped, smallestTrails } from "../trails.ts";
 
 /** Enough for a payment in every block, and few enough to leave the cores to consensus. */
-const load = { intervalMs: 16, paymentsPerMessage: 1 };
+const load = { intervalMs: 16, paymentsPerMessage: 1, sleep: delay };
 
 // Even the smallest trail takes minutes to fill.
 test.runIf(isLong)("the archived trails have no gap at the highest block rate", async () => {

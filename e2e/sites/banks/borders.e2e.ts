@@ -70,7 +70,9 @@ scenario("a bank pays and is paid while its only seat is away, even after its ga
   seat.signal("SIGSTOP");
   onTestFinished(() => seat.signal("SIGCONT"));
   await newYork.gateway(0).kill();
-  await payEachOther([frankfurt.ownBank, newYork.ownBank, singapore.ownBank]);
+  const [toNewYork] = await payEachOther([frankfurt.ownBank, newYork.ownBank, singapore.ownBank]);
+  const delivery = await newYork.ownBank.entry("feed", toNewYork!.uetrs[0]!);
+  expect(delivery.xml).toContain("Erika Mustermann");
   expect(seat.pid()).toBe(pid);
 });
 

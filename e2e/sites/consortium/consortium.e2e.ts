@@ -44,8 +44,8 @@ const found = lazy(async () => {
 /** What Frankfurt, Stockholm, New York and Singapore begin at the same moment. */
 const rounds: readonly (readonly Maintenance[])[] = [
   ["drain", "drain", "drain", "drain"],
-  ["blue-green", "drain", "rolling", "scale up"],
-  ["drain", "blue-green", "drain", "scale down"],
+  ["blue-green", "drain", "scale up", "rolling"],
+  ["drain", "blue-green", "scale down", "drain"],
   ["rolling", "rolling", "rolling", "rolling"],
   ["rolling", "drain", "blue-green", "drain"],
   ["drain", "rolling", "drain", "blue-green"],
@@ -57,8 +57,8 @@ const rounds: readonly (readonly Maintenance[])[] = [
 
 for (const [round, kinds] of rounds.slice(0, sized({ usual: 2, long: 10 })).entries())
   scenario(`round ${round + 1}: ${kinds.join(", ")}`, async () => {
-    const { founders, singapore } = await found();
-    if (kinds.includes("scale down") && singapore.validators().length === 1) await maintain(singapore, "scale up");
+    const { founders, newYork } = await found();
+    if (kinds.includes("scale down") && newYork.validators().length === 1) await maintain(newYork, "scale up");
     const stop = monitorChain(founders);
     await whilePaying(banksOf(founders), () =>
       Promise.all(founders.map((site, i) => maintain(site, kinds[i]!, round))),
@@ -104,6 +104,7 @@ async function readArchived({ name, cluster, tls }: Site, messageId: string): Pr
 
 scenario("one control plane is killed, and the others pay, repair a site's only seat, archive and govern", async () => {
   const { founders, frankfurt, stockholm, newYork, singapore } = await found();
+  if (newYork.validators().length > 1) await maintain(newYork, "scale down");
   const runs = await whilePaying(banksOf(founders), async () => {
     await frankfurt.plane!.killApiServer();
     await expect(frankfurt.run("kubectl get pods")).rejects.toThrow("refused");

@@ -1,3 +1,4 @@
+/** The connection to one validator, which follows its status. */
 import { Code, ConnectError } from "@connectrpc/connect";
 import { type Clients, type ClientTls, connectValidator } from "../client/connect.ts";
 import { sleep } from "../lib/async/sleep.ts";

@@ -22,7 +22,7 @@ export async function occupyPort(port: number): Promise<Server | undefined> {
 /** Returns a free port of 127.0.0.1, which neither the kernel nor this function gives away until this process ends. */
 export async function findFreePort(): Promise<number> {
   for (let lockPort = firstPort; lockPort < endOfPorts; lockPort += 2) {
-    // Whoever listens on an even port owns the next one.
+    // Each even port is a lock between test processes: its listener has reserved the odd port above it.
     const lock = await occupyPort(lockPort);
     const trial = lock && (await occupyPort(lockPort + 1));
     if (!trial) continue;

@@ -1,7 +1,7 @@
 /** Mutants of the gateway that pay twice, or misreport a settled payment. */
 import type { Mutant } from "../types.ts";
 
-const file = "gateway/submission/idempotency.test.ts";
+const file = "gateway/submission/idempotency.slow.test.ts";
 
 export const gatewayMutants: readonly Mutant[] = [
   {

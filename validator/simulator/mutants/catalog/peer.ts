@@ -51,7 +51,7 @@ export const peerMutants: readonly Mutant[] = [
         replace: "",
       },
     ],
-    test: { file: "validator/driver/driver.test.ts", title: "leaves executed keys out of its checkpoint" },
+    test: { file: "validator/driver/driver.slow.test.ts", title: "leaves executed keys out of its checkpoint" },
   },
   {
     name: "old outcomes unchecked",
@@ -82,7 +82,7 @@ export const peerMutants: readonly Mutant[] = [
         replace: "if (false) penalize",
       },
     ],
-    test: { file: "validator/driver/driver.test.ts", title: "malformed messages are refused" },
+    test: { file: "validator/driver/driver.slow.test.ts", title: "malformed messages are refused" },
   },
   {
     name: "forged copy executed",

@@ -80,7 +80,7 @@ export const reputationMutants: readonly Mutant[] = [
     edits: [
       { file: "protocol/ledger/state-root.ts", search: "hashOf(state.reputation)", replace: "hashOf(state.beacon)" },
     ],
-    test: { file: "protocol/ledger/snapshot-codec.test.ts", title: "commits to every kind of state" },
+    test: { file: "protocol/ledger/snapshot-codec.slow.test.ts", title: "commits to every kind of state" },
   },
   {
     name: "idle leader is slow",

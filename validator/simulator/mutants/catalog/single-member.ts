@@ -114,7 +114,7 @@ export const singleMemberMutants: readonly Mutant[] = [
     name: "convicted member leads",
     breaks: "Convictions: the draw ignores them",
     edits: [{ file: "protocol/consensus/leader-election.ts", search: "? 0 : power", replace: "? power : power" }],
-    test: { file: "validator/driver/conviction.test.ts", title: "that equivocates" },
+    test: { file: "validator/driver/conviction.slow.test.ts", title: "that equivocates" },
   },
   {
     name: "conviction leaves no tolerance",
@@ -122,7 +122,7 @@ export const singleMemberMutants: readonly Mutant[] = [
     edits: [
       { file: "protocol/ledger/membership/validator-set-changes.ts", search: "if (isNeeded || ", replace: "if (" },
     ],
-    test: { file: "validator/driver/conviction.test.ts", title: "that equivocates" },
+    test: { file: "validator/driver/conviction.slow.test.ts", title: "that equivocates" },
   },
   {
     name: "evidence repeated",

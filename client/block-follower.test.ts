@@ -1,13 +1,11 @@
 import { once } from "node:events";
-import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
+import { create, toBinary } from "@bufbuild/protobuf";
 import { BinaryWriter, WireType } from "@bufbuild/protobuf/wire";
-import { EmptySchema } from "@bufbuild/protobuf/wkt";
 import type { Transport } from "@connectrpc/connect";
 import { expect, test } from "vitest";
 import { SettledBlockSchema } from "../protocol/proto/validator/v1/validator_pb.js";
 import { followSettlements } from "./block-follower.ts";
 import { clientsOver, type SettlementClient } from "./connect.ts";
-import { createSharedDecoding } from "./shared-decoding.ts";
 import { equalTrust } from "./trust.ts";
 
 const blockAt = (height: number, bytes: number) =>
@@ -23,16 +21,18 @@ const trueBlock = blockAt(1, 17 << 20);
 
 function clientStreaming(reports: () => AsyncIterable<Uint8Array>): SettlementClient {
   async function* undecoded() {
-    for await (const report of reports()) yield fromBinary(EmptySchema, report);
+    for await (const report of reports()) yield { value: report };
   }
   const transport = { stream: async () => ({ message: undecoded() }) } as unknown as Transport;
-  return clientsOver(createSharedDecoding()(transport)).settlement;
+  return clientsOver(transport).settlement;
 }
 
 test.each<[string, (height: number) => Uint8Array, number]>([
   ["large invented", (height) => blockAt(height, 4 << 20), 4],
   ["small invented", (height) => blockAt(height, 1), 513],
   ["padded invented", (height) => Buffer.concat([blockAt(height, 1), padding]), 4],
+  // Decoding one of these would end its stream.
+  ["malformed", (height) => Buffer.concat([blockAt(height, 1), Buffer.of(0xff)]), 513],
   ["padded true", () => Buffer.concat([trueBlock, padding]), 1],
 ])("a validator's %s blocks are read up to a bound, and the others' pass", async (_, lie, bound) => {
   const stop = new AbortController();

@@ -1,10 +1,11 @@
-/** Follows the chain through all validators, and passes each block on once a quorum agrees on it. */
-import { createHash } from "node:crypto";
+/** Follows the chain through all validators, and passes each block on once a quorum has sent the same bytes. */
+import { hash } from "node:crypto";
+import { fromBinary } from "@bufbuild/protobuf";
+import { BinaryReader } from "@bufbuild/protobuf/wire";
 import { Code, ConnectError } from "@connectrpc/connect";
 import { sleep } from "../lib/async/sleep.ts";
-import type { SettledBlock } from "../protocol/proto/validator/v1/validator_pb.js";
+import { type SettledBlock, SettledBlockSchema } from "../protocol/proto/validator/v1/validator_pb.js";
 import { type BlockQuorum, createBlockQuorum } from "./block-quorum.ts";
-import { encodedSizeOf } from "./shared-decoding.ts";
 import type { Trust } from "./trust.ts";
 import type { Validator } from "./validator-pool.ts";
 
@@ -47,7 +48,7 @@ export const ALL_INSTITUTIONS = 0xffff_ffff;
 
 /** Follows until aborted, or until `onBlock` rejects. */
 export async function followSettlements(options: FollowOptions): Promise<void> {
-  const quorum = createBlockQuorum<SettledBlock>(options.height);
+  const quorum = createBlockQuorum<Uint8Array>(options.height);
   const changes = createNotifier();
   const stop = new AbortController();
   const signal = AbortSignal.any([options.signal, stop.signal]);
@@ -73,7 +74,7 @@ export async function followSettlements(options: FollowOptions): Promise<void> {
         quorum.skipTo(last);
       }
       for (let block = quorum.next(); block !== undefined && !signal.aborted; block = quorum.next()) {
-        await options.onBlock(block);
+        await options.onBlock(fromBinary(SettledBlockSchema, block));
         changes.notify();
       }
       await changed;
@@ -88,7 +89,7 @@ export async function followSettlements(options: FollowOptions): Promise<void> {
 /** Keeps one validator's stream open, starting above the agreed height. */
 async function streamFromValidator(
   options: FollowOptions,
-  quorum: BlockQuorum<SettledBlock>,
+  quorum: BlockQuorum<Uint8Array>,
   validator: Validator,
   changes: Notifier,
   signal: AbortSignal,
@@ -102,7 +103,7 @@ async function streamFromValidator(
         institution: options.institution,
         bics: options.bics ?? [],
       };
-      for await (const block of client.watchSettlements(request, {
+      for await (const { value: block } of client.undecoded.watchSettlements(request, {
         signal,
         onHeader: () => {
           quorum.setRetainedFrom(seat, 0);
@@ -110,10 +111,8 @@ async function streamFromValidator(
         },
       })) {
         lastFailure = "";
-        const height = Number(block.height);
-        if (!summaries.has(block)) summaries.set(block, summarize(block));
-        const { identity, bytes } = summaries.get(block)!;
-        quorum.report({ seat, height, identity, bytes, block });
+        const height = heightOf(block);
+        quorum.report({ seat, height, identity: hash("sha256", block, "base64"), bytes: block.length, block });
         changes.notify();
         // Waiting here stops reading the stream, so a validator cannot fill this process's memory.
         const isFarAhead = () =>
@@ -140,36 +139,15 @@ async function streamFromValidator(
   options.onStream?.(seat, false);
 }
 
-/** Equal reports are usually one object (`shared-decoding.ts`). */
-const summaries = new WeakMap<SettledBlock, ReturnType<typeof summarize>>();
-
-/** Returns a digest of all report fields that the gateway relies on, and the report's size with any padding. */
-function summarize(report: SettledBlock) {
-  const { height, time, block, receiptsRoot, messages, resolutions } = report;
-  const bytes = [block, receiptsRoot];
-  const numbers = [Number(height), Number(time), block.length, receiptsRoot.length, messages.length];
-  for (const { institution, messageKey, message, settled, rejected, reasons, creditors, asked } of messages) {
-    bytes.push(messageKey, message, reasons);
-    numbers.push(institution, settled, rejected, messageKey.length, message.length, reasons.length, creditors.length);
-    for (const creditor of creditors) numbers.push(creditor);
-    numbers.push(asked.length);
-    for (const one of asked) numbers.push(one);
+/** A correct validator writes the height first. Returns 0, which is ignored, for any other report. */
+function heightOf(report: Uint8Array): number {
+  const reader = new BinaryReader(report);
+  try {
+    const [field] = reader.tag();
+    return field === SettledBlockSchema.field.height.number ? Number(reader.uint64()) : 0;
+  } catch {
+    return 0;
   }
-  numbers.push(resolutions.length);
-  for (const { payment: one, code, reasonCode } of resolutions) {
-    numbers.push(one === undefined ? 0 : 1);
-    if (one === undefined) continue;
-    numbers.push(code, one.sender, one.receiver, one.index, one.reason);
-    numbers.push(Number(one.height), Number(one.time), Number(one.deadline));
-    for (const field of [one.id, one.record, one.messageKey, one.message, Buffer.from(reasonCode)]) {
-      bytes.push(field);
-      numbers.push(field.length);
-    }
-  }
-  const header = new Float64Array(numbers);
-  const body = Buffer.concat(bytes);
-  const identity = createHash("sha256").update(header).update(body).digest("base64");
-  return { identity, bytes: Math.max(header.byteLength + body.length, encodedSizeOf(report)) };
 }
 
 interface Notifier {

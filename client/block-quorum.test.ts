@@ -1,6 +1,8 @@
+import { toBinary } from "@bufbuild/protobuf";
 import { expect, test } from "vitest";
 import { agreeOnDirectory } from "../gateway/chain/participant-directory.ts";
 import { testDirectory } from "../gateway/testing/directory-fixture.ts";
+import { type GetDirectoryResponse, GetDirectoryResponseSchema } from "../protocol/proto/validator/v1/validator_pb.js";
 import { type BlockQuorum, createBlockQuorum } from "./block-quorum.ts";
 import { configuredTrust, equalTrust } from "./trust.ts";
 
@@ -97,13 +99,15 @@ test("blocks that too few validators retain are missing, whatever one of them cl
   expect([quorum.height, quorum.missingUpTo()]).toEqual([49, undefined]);
 });
 
+const encode = (directory: GetDirectoryResponse) => toBinary(GetDirectoryResponseSchema, directory);
+
 test("a directory needs more than F configured power, not only the power that it claims itself", () => {
   const honest = testDirectory();
   const forged = testDirectory();
   forged.institutions[0]!.bic = "DEUTDEFFXXX";
   const agreeOn = (...answers: readonly (readonly [string, typeof honest])[]) =>
     agreeOnDirectory(
-      answers.map(([seat, response]) => ({ seat, response })),
+      answers.map(([seat, response]) => ({ seat, encoded: encode(response) })),
       equalTrust([...four.keys()]),
     );
   expect(agreeOn(["a", honest])).toBeUndefined();
@@ -122,7 +126,7 @@ test("a majority of low-power seats cannot outvote high-power seats on the direc
   const [honest, forged] = [testDirectory(seats), testDirectory(seats)];
   for (const member of honest.members) member.power = BigInt(powers[member.seat as keyof typeof powers]);
   honest.faultPower = 5n;
-  const answers = seats.map((seat) => ({ seat, response: seat < "d" ? honest : forged }));
+  const answers = seats.map((seat) => ({ seat, encoded: encode(seat < "d" ? honest : forged) }));
   const configured = configuredTrust(Object.entries(powers).map(([seat, power]) => ({ seat, power })));
   expect(agreeOnDirectory(answers, configured)?.faultPower).toBe(5);
   expect(agreeOnDirectory(answers.slice(3), configured)).toBeUndefined();

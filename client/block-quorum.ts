@@ -9,7 +9,7 @@ import { agreedHeight, believedReplies, isBelieved, type Trust } from "./trust.t
 interface Report<Block> {
   readonly seat: string;
   readonly height: number;
-  /** Digest of all fields that the reader relies on: equal for matching reports. */
+  /** Equal for matching reports. */
   readonly identity: string;
   /** Its size, for `pendingBytes`. */
   readonly bytes?: number;
@@ -88,9 +88,7 @@ export function createBlockQuorum<Block>(above: number): BlockQuorum<Block> {
     next() {
       for (let at = lowest(); at !== undefined; at = lowest()) {
         const bySeat = reports.get(at)!;
-        const matching = [...believedReplies(trust, bySeat.values())];
-        // A faulty seat may pad a true report.
-        const [report] = matching.sort((a, b) => (a.bytes ?? 0) - (b.bytes ?? 0));
+        const [report] = believedReplies(trust, bySeat.values());
         if (report === undefined && !isSkippedByQuorum(at, bySeat)) return undefined;
         forget(at);
         height = at;

@@ -6,9 +6,19 @@ import { createSession, type Session, type SessionOptions } from "../lib/net/htt
 import { pinToSite, type SiteTrust } from "../lib/net/site-tls.ts";
 import { readTls, type TlsFiles, type TlsPems } from "../lib/service/tls-files.ts";
 import { AdminService, SettlementService } from "../protocol/proto/validator/v1/validator_pb.js";
+import { undecoded } from "./decoding.ts";
 import { createValidatorTransport } from "./transport.ts";
 
-export type SettlementClient = Client<typeof SettlementService>;
+const undecodedMethods = {
+  watchSettlements: { ...SettlementService.method.watchSettlements, output: undecoded },
+  getDirectory: { ...SettlementService.method.getDirectory, output: undecoded },
+};
+const undecodedService = { ...SettlementService, method: undecodedMethods, methods: Object.values(undecodedMethods) };
+
+export type SettlementClient = Client<typeof SettlementService> & {
+  /** Calls whose true answers can be huge. They return bytes, to be decoded once a quorum has sent the same. */
+  readonly undecoded: Client<typeof undecodedService>;
+};
 export type AdminClient = Client<typeof AdminService>;
 
 /** Calls reject with `ConnectError`, or with the error of unusable TLS options. */
@@ -35,15 +45,20 @@ export interface ConnectOptions extends SessionOptions {
   readonly pinnedTo?: Partial<SiteTrust> | undefined;
   /** A larger answer fails with RESOURCE_EXHAUSTED. */
   readonly maxBytes?: number | undefined;
+  /** The same for its size once decoded. */
+  readonly maxHeapBytes?: number;
   readonly wrapTransport?: (transport: Transport) => Transport;
 }
 
 /** Above the largest proof. */
 const defaultMaxBytes = 17 << 20;
+/** Above the largest directory that fits into `defaultMaxBytes`. */
+const defaultMaxHeapBytes = 256 << 20;
 
 /** Connects at the first call, and again after a loss. `url` is `http://…` or `https://…`. */
 export function connectValidator(url: string, options: ConnectOptions = {}): Connection {
-  const { tls, pinnedTo, maxBytes = defaultMaxBytes, wrapTransport = (transport) => transport } = options;
+  const { maxBytes = defaultMaxBytes, maxHeapBytes = defaultMaxHeapBytes } = options;
+  const { tls, pinnedTo, wrapTransport = (transport) => transport } = options;
   const pinned = pinnedTo && pinToSite(pinnedTo);
   function sessionOptions(): SecureClientSessionOptions {
     const { ca, ...identity } = tls?.() ?? {};
@@ -52,7 +67,8 @@ export function connectValidator(url: string, options: ConnectOptions = {}): Con
     return ca === undefined ? identity : { ...identity, ...parseTrustStore(ca) };
   }
   const session = createSession(url, sessionOptions, options);
-  const limitedTo = (limit: number) => clientsOver(wrapTransport(createValidatorTransport(url, session, limit)));
+  const limitedTo = (limit: number) =>
+    clientsOver(wrapTransport(createValidatorTransport(url, session, { maxBytes: limit, maxHeapBytes })));
   return {
     ...limitedTo(maxBytes),
     limitedTo,
@@ -64,9 +80,9 @@ export function connectValidator(url: string, options: ConnectOptions = {}): Con
   };
 }
 
-/** For tests, whose transport is in memory or speaks another protocol. */
+/** For tests, whose transport is in memory or speaks another protocol. `undecoded` does not work over those. */
 export const clientsOver = (transport: Transport): Clients => ({
-  settlement: createClient(SettlementService, transport),
+  settlement: { ...createClient(SettlementService, transport), undecoded: createClient(undecodedService, transport) },
   admin: createClient(AdminService, transport),
 });
 

@@ -1,27 +1,31 @@
 import { constants, createSecureServer, createServer, type Http2ServerResponse } from "node:http2";
+import { create, toBinary } from "@bufbuild/protobuf";
 import { Code } from "@connectrpc/connect";
+import { encodeEnvelope } from "@connectrpc/connect/protocol";
+import { endStreamFlag } from "@connectrpc/connect/protocol-connect";
 import { afterAll, expect, test } from "vitest";
 import { createCrl, issueCertificate, makeAuthority } from "../lib/testing/certificates.ts";
 import { findFreePort, listenLocally } from "../lib/testing/free-port.ts";
 import { startWorkerServer } from "../lib/testing/worker-server.ts";
-import { connectValidator } from "./connect.ts";
+import { GetStatusResponseSchema } from "../protocol/proto/validator/v1/validator_pb.js";
+import { type ConnectOptions, connectValidator } from "./connect.ts";
 
 const maxBytes = 1_000;
 const closers: (() => unknown)[] = [];
 afterAll(() => Promise.all(closers.map((end) => end())));
 
-function clientOf(url: string) {
-  const { admin, close } = connectValidator(url, { maxBytes });
+function clientOf(url: string, limits: ConnectOptions = { maxBytes }) {
+  const { admin, close } = connectValidator(url, limits);
   closers.push(close);
   return admin;
 }
 
-/** Calls a server with this answer and returns the outcome. */
-async function callServer(answer: (response: Http2ServerResponse) => void) {
-  const server = createServer((_, response) => answer(response));
+/** Returns a client of a server with this answer. */
+async function serve(answer: (response: Http2ServerResponse) => void, limits?: ConnectOptions) {
+  const server = createServer({ maxSessionMemory: 100 }, (_, response) => answer(response));
   const port = await listenLocally(server);
   closers.push(() => server.close());
-  return clientOf(`http://127.0.0.1:${port}`).getStatus({});
+  return clientOf(`http://127.0.0.1:${port}`, limits);
 }
 
 const json = { "content-type": "application/json" };
@@ -52,7 +56,47 @@ test.each<[string, (response: Http2ServerResponse) => void, Code]>([
     Code.Unavailable,
   ],
 ])("%s is an error with its code", async (_, answer, code) => {
-  await expect(callServer(answer)).rejects.toMatchObject({ code });
+  const client = await serve(answer);
+  await expect(client.getStatus({})).rejects.toMatchObject({ code });
+});
+
+const streamed = { "content-type": "application/connect+proto" };
+const exhausted = { code: Code.ResourceExhausted };
+const smallHeap = { maxHeapBytes: 100_000 };
+const manyPeers = toBinary(GetStatusResponseSchema, create(GetStatusResponseSchema, { peers: Array(5_000).fill({}) }));
+const longError = JSON.stringify({ code: "not_found", message: "x".repeat(1 << 18) });
+
+test.each([
+  ["many fields", 200, proto, manyPeers],
+  ["a long error", 404, json, longError],
+])("an answer with %s is not decoded", async (_, status, headers, body) => {
+  const client = await serve((response) => response.writeHead(status, headers).end(body), smallHeap);
+  await expect(client.getStatus({})).rejects.toMatchObject(exhausted);
+});
+
+test.each([
+  ["many fields", encodeEnvelope(0, manyPeers), Code.ResourceExhausted],
+  ["a long error", encodeEnvelope(endStreamFlag, Buffer.from(`{"error":${longError}}`)), Code.ResourceExhausted],
+  ["a malformed message", encodeEnvelope(0, Buffer.of(0xff)), Code.Internal],
+])("a stream with %s fails, and is closed", async (_, envelope, code) => {
+  const closed = Promise.withResolvers<void>();
+  const answer = (response: Http2ServerResponse) =>
+    response.once("close", closed.resolve).writeHead(200, streamed).write(envelope);
+  const client = await serve(answer, smallHeap);
+  await expect(Array.fromAsync(client.watchStatus({}))).rejects.toMatchObject({ code });
+  await closed.promise;
+});
+
+test("unfinished answers share one bound, and give their part back when they end", async () => {
+  const beginning = Buffer.alloc(1 << 20);
+  let answer = (response: Http2ServerResponse): unknown => response.write(beginning);
+  const client = await serve((response) => answer(response.writeHead(200, proto)), { maxBytes: beginning.length });
+  const stop = new AbortController();
+  const calls = Array.from({ length: 66 }, () => client.getStatus({}, { signal: AbortSignal.any([stop.signal]) }));
+  await expect(Promise.all(calls)).rejects.toThrow("too many large answers");
+  stop.abort();
+  answer = (response) => response.end(manyPeers);
+  await expect.poll(async () => (await client.getStatus({})).peers.length).toBe(5_000);
 });
 
 test("an unreachable server is an error too", async () => {

@@ -1,10 +1,14 @@
 /** The chain's directory, as agreed by more than F voting power. */
 
-import { believedReplies, statedTrust, type Trust } from "../../client/trust.ts";
-import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
+import { hash } from "node:crypto";
+import { fromBinary } from "@bufbuild/protobuf";
+import { believedReplies, isBelieved, statedTrust, type Trust } from "../../client/trust.ts";
 import { currencyOf } from "../../protocol/ledger/accounts/currencies.ts";
 import type { Calendar } from "../../protocol/ledger/payments/business-days.ts";
-import type { GetDirectoryResponse } from "../../protocol/proto/validator/v1/validator_pb.js";
+import {
+  type GetDirectoryResponse,
+  GetDirectoryResponseSchema,
+} from "../../protocol/proto/validator/v1/validator_pb.js";
 import type { Participants } from "../iso20022/agent-routing.ts";
 import { BANK_PROFILES, type Recipient } from "../iso20022/bank-profiles.ts";
 import { normalizeBic } from "../iso20022/field-validation.ts";
@@ -76,57 +80,32 @@ export function recipientOf(bank: KeyProfile | undefined, directory: Directory |
 
 export interface DirectoryReply {
   readonly seat: string;
-  readonly response: GetDirectoryResponse;
+  /** A `GetDirectoryResponse`. */
+  readonly encoded: Uint8Array;
 }
 
 /** Returns the directory on which more than F voting power agrees; undefined without a quorum. */
 export function agreeOnDirectory(answers: readonly DirectoryReply[], configured: Trust): Directory | undefined {
-  const replies = answers.map(({ seat, response }) => ({
-    seat,
-    response,
-    identity: identityOf(response),
-    stated: statedTrust(response),
-  }));
+  const groups = Map.groupBy(answers, ({ encoded }) => hash("sha256", encoded));
+  const replies = groups.entries().flatMap(([identity, group]) => {
+    const seats = group.map(({ seat }) => seat);
+    // What only faulty seats have sent could fill the heap.
+    const response = isBelieved(configured, seats) && decodeDirectory(group[0]!.encoded);
+    if (!response) return [];
+    const stated = statedTrust(response);
+    return seats.map((seat) => ({ seat, identity, stated, response }));
+  });
   const [agreed] = believedReplies(configured, replies);
   return agreed && readDirectory(agreed.response);
 }
 
-/** Returns a string that is equal for equal directories. */
-function identityOf(response: GetDirectoryResponse): string {
-  return JSON.stringify([
-    toHex(response.chainId),
-    response.institutions.map((one) => [
-      one.index,
-      one.bic,
-      toHex(one.key),
-      one.certificateSubject,
-      one.suspended,
-      one.lei,
-      one.reachableParties,
-      one.delegate && [
-        toHex(one.delegate.key),
-        one.delegate.decides,
-        one.delegate.limits.map(({ currency, payment }) => [currency, String(payment)]),
-      ],
-    ]),
-    response.accounts.map((one) => [
-      one.index,
-      one.institution,
-      one.currency,
-      one.name,
-      one.iban,
-      one.confirmInstant,
-      one.queue,
-    ]),
-    response.zones,
-    response.nettingMembers,
-    response.members.map((one) => [one.seat, String(one.power), one.region, one.zones]),
-    String(response.faultPower),
-    String(response.expiryWindow),
-    String(response.duplicateWindow),
-    response.calendars.map(readCalendar),
-    response.restored && [toHex(response.restored.chainId), String(response.restored.height)],
-  ]);
+function decodeDirectory(encoded: Uint8Array): GetDirectoryResponse | undefined {
+  try {
+    return fromBinary(GetDirectoryResponseSchema, encoded);
+  } catch {
+    // A configuration that lists fewer than three seats believes any one of them.
+    return undefined;
+  }
 }
 
 /** Converts one validator's reply, without verifying it. */

@@ -1,9 +1,13 @@
 /** Which validators a payment goes to while some of them are full, faulty or lost. */
+import { toBinary } from "@bufbuild/protobuf";
 import { Code, ConnectError } from "@connectrpc/connect";
 import { expect, test } from "vitest";
 import type { Validator } from "../../client/validator-pool.ts";
 import { RetryInfoSchema } from "../../protocol/proto/google/rpc/error_details_pb.js";
-import { SubmitResponse_Outcome as Outcome } from "../../protocol/proto/validator/v1/validator_pb.js";
+import {
+  GetDirectoryResponseSchema,
+  SubmitResponse_Outcome as Outcome,
+} from "../../protocol/proto/validator/v1/validator_pb.js";
 import { testDirectory } from "../testing/directory-fixture.ts";
 import { fetchDirectory, submitWithFailover } from "./validator-client.ts";
 
@@ -18,7 +22,7 @@ function swarmOf(...failures: readonly (Code | ConnectError | undefined)[]) {
       return given;
     };
     const client = {
-      getDirectory: () => answer(testDirectory()),
+      undecoded: { getDirectory: () => answer({ value: toBinary(GetDirectoryResponseSchema, testDirectory()) }) },
       submit() {
         contacted.push(at);
         return answer({ outcome: Outcome.ACCEPTED, height: 0n });

@@ -4,7 +4,6 @@ import { Code, ConnectError, type Transport } from "@connectrpc/connect";
 import type { Logger } from "pino";
 import { connectValidator } from "../../client/connect.ts";
 import { failOver, markResponsive, markUnresponsive } from "../../client/failover.ts";
-import { createSharedDecoding } from "../../client/shared-decoding.ts";
 import { configuredTrust, isBelieved } from "../../client/trust.ts";
 import {
   openValidatorPool,
@@ -34,6 +33,8 @@ export interface Connections extends ValidatorPool {
 
 /** Above the largest report of a block: 320 batches of 4,000 single payments, at about 96 bytes each. */
 const MAX_RESPONSE_BYTES = 160 * 1024 * 1024;
+/** For an answer that is decoded before a quorum agrees on it. An archive is believed, and has no such limit. */
+const MAX_HEAP_BYTES = 32 * 1024 * 1024;
 
 /** Names the chain in each call. An archive that a restore has left behind then refuses, and reports no undone payment. */
 function forChain(transport: Transport, chain: () => Directory | undefined): Transport {
@@ -61,10 +62,11 @@ export function connectValidators(
   const stopWatching = files && watchTlsFiles(() => files, renew, log);
   const tls = () => material;
   const maxBytes = MAX_RESPONSE_BYTES;
-  const pool = openValidatorPool(config, { tls, maxBytes, wrapTransport: createSharedDecoding() });
+  const pool = openValidatorPool(config, { tls, maxBytes, maxHeapBytes: MAX_HEAP_BYTES });
   const archives = config.archives.map(({ url, zone }) => {
     const wrapTransport = (transport: Transport) => forChain(transport, chain);
-    const { settlement, isSilent, close } = connectValidator(url, { tls, maxBytes, wrapTransport });
+    const options = { tls, maxBytes, maxHeapBytes: Number.POSITIVE_INFINITY, wrapTransport };
+    const { settlement, isSilent, close } = connectValidator(url, options);
     return { seat: `archive ${zone ?? ""}`, zone, client: settlement, isRemote: true, isSilent, close };
   });
   return {
@@ -213,7 +215,8 @@ export async function fetchDirectory(
   const answers = await Promise.all(
     validators.map(async (validator): Promise<DirectoryReply[]> => {
       try {
-        return [{ seat: validator.seat, response: await validator.client.getDirectory({}, { timeoutMs }) }];
+        const { value } = await validator.client.undecoded.getDirectory({}, { timeoutMs });
+        return [{ seat: validator.seat, encoded: value }];
       } catch (error) {
         // This validator is unreachable or not ready; the others decide.
         if (isUnresponsive(ConnectError.from(error))) markUnresponsive(validator);

@@ -117,7 +117,7 @@ test("a bank that polls with an old cursor has the blocks after it read once", a
   for (let block = 0; block < 50; block++) await it.swarm.pass();
   await serve(BANKS);
   const [last] = await it.feedOf(newcomer);
-  const streams = it.gateway.validators.map(({ client }) => vi.spyOn(client, "watchSettlements"));
+  const streams = it.gateway.validators.map(({ client }) => vi.spyOn(client.undecoded, "watchSettlements"));
   expect(await it.feedOf(newcomer, `?from=${last?.cursor}`)).toEqual([]);
   // The gateway's own stream of new blocks may open only now.
   expect(streams.flatMap(({ mock }) => mock.calls).filter(([{ bics }]) => !bics?.length)).toEqual([]);

@@ -1,9 +1,9 @@
 /** Reads a call's messages for Connect, which would allocate any announced length and decode any number of fields. */
 import { constants, type ServerHttp2Stream } from "node:http2";
-import { type DescMessage, ScalarType } from "@bufbuild/protobuf";
-import { BinaryReader, WireType } from "@bufbuild/protobuf/wire";
+import type { DescMessage } from "@bufbuild/protobuf";
 import { Code, ConnectError } from "@connectrpc/connect";
 import { createCondition } from "../../lib/async/condition.ts";
+import { scanFields } from "../../lib/net/protobuf-scan.ts";
 import { MAX_MESSAGE_BYTES, SMALL_BYTES } from "../api/quotas.ts";
 import { type Call, EMPTY_MESSAGE, STALLED_MS } from "./call.ts";
 
@@ -83,28 +83,16 @@ function createFiller(stream: ServerHttp2Stream, signal: AbortSignal) {
 
 /** Counts the fields of a request and of its documents without decoding them; throws a `ConnectError` at the limits. */
 function countFields(schema: DescMessage, message: Uint8Array): number {
-  const reader = new BinaryReader(message);
   let total = 0;
-  function scan({ fields }: DescMessage, end: number, maxFields: number): void {
-    for (let count = 0; reader.pos < end; count++, total++) {
-      if (count === maxFields)
+  try {
+    scanFields(schema, message, (_field, _bytes, index, parent) => {
+      total++;
+      if (index === (parent === schema ? MAX_DOCUMENTS : MAX_DOCUMENT_FIELDS))
         throw new ConnectError(
           `a message has at most ${MAX_DOCUMENTS} documents of ${MAX_DOCUMENT_FIELDS} fields`,
           Code.ResourceExhausted,
         );
-      const [number, type] = reader.tag();
-      const field = fields.find((one) => one.number === number);
-      const isVarint = field?.enum !== undefined || field?.scalar === ScalarType.BOOL;
-      // The decoder may go by a field's declared type, and would then see other fields than this scan.
-      if (field ? type !== (isVarint ? WireType.Varint : WireType.LengthDelimited) : type === WireType.StartGroup)
-        throw malformed();
-      if (field?.message) scan(field.message, reader.uint32() + reader.pos, MAX_DOCUMENT_FIELDS);
-      else reader.skip(type);
-    }
-    if (reader.pos !== end) throw malformed();
-  }
-  try {
-    scan(schema, message.length, MAX_DOCUMENTS);
+    });
     return total;
   } catch (error) {
     throw error instanceof ConnectError ? error : malformed();

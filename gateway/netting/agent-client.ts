@@ -41,7 +41,13 @@ export const memberTokens =
 
 function dial(address: string, tls: () => SecureClientSessionOptions) {
   const session = createSession(address, () => ({ ...hybridOnly, ...tls() }));
-  return { transport: createValidatorTransport(address, session, maxAgentMessageBytes), close: session.end };
+  return {
+    transport: createValidatorTransport(address, session, {
+      maxBytes: maxAgentMessageBytes,
+      maxHeapBytes: 8 * maxAgentMessageBytes,
+    }),
+    close: session.end,
+  };
 }
 
 async function fetchCertificate({ address, key }: NettingGroup["agent"]): Promise<GetCertificateResponse> {

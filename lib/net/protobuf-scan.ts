@@ -1,0 +1,48 @@
+/** Walks an encoded protobuf message without decoding it, so that a reader can refuse one that would fill its heap. */
+import { type DescField, type DescMessage, ScalarType } from "@bufbuild/protobuf";
+import { BinaryReader, WireType } from "@bufbuild/protobuf/wire";
+
+/** `field` is undefined if unknown. `bytes`: the size of its value. `index`: its place in its message, from 0. */
+export type FieldVisitor = (field: DescField | undefined, bytes: number, index: number, parent: DescMessage) => void;
+
+/** Visits every field, a message after its own fields. Throws on malformed input, and on maps, which no schema has. */
+export function scanFields(schema: DescMessage, encoded: Uint8Array, visit: FieldVisitor): void {
+  const reader = new BinaryReader(encoded);
+  function scan(parent: DescMessage, end: number): void {
+    for (let index = 0; reader.pos < end; index++) {
+      const [number, type] = reader.tag();
+      const field = parent.fields.find((one) => one.number === number);
+      // The decoder may go by a field's declared type, and would then see other fields than this scan.
+      if (!allowsWireType(field, type)) throw new RangeError(`field ${number} has wire type ${type}`);
+      const start = reader.pos;
+      if (field?.message) scan(field.message, reader.uint32() + reader.pos);
+      else if (field && isPacked(field, type)) skipPacked(reader, wireTypeOf(field));
+      else reader.skip(type);
+      visit(field, reader.pos - start, index, parent);
+    }
+    if (reader.pos !== end) throw new RangeError("a field is longer than its message");
+  }
+  scan(schema, encoded.length);
+}
+
+function skipPacked(reader: BinaryReader, type: WireType): void {
+  const end = reader.uint32() + reader.pos;
+  while (reader.pos < end) reader.skip(type);
+  if (reader.pos !== end) throw new RangeError("a number is longer than its list");
+}
+
+const isPacked = (field: DescField, type: WireType): boolean =>
+  field.fieldKind === "list" && type === WireType.LengthDelimited && wireTypeOf(field) !== type;
+
+function allowsWireType(field: DescField | undefined, type: WireType): boolean {
+  if (field === undefined) return type !== WireType.StartGroup;
+  return field.fieldKind !== "map" && (type === wireTypeOf(field) || isPacked(field, type));
+}
+
+function wireTypeOf({ message, scalar }: DescField): WireType {
+  const { BYTES, STRING, DOUBLE, FIXED64, SFIXED64, FLOAT, FIXED32, SFIXED32 } = ScalarType;
+  if (message || scalar === BYTES || scalar === STRING) return WireType.LengthDelimited;
+  if (scalar === DOUBLE || scalar === FIXED64 || scalar === SFIXED64) return WireType.Bit64;
+  if (scalar === FLOAT || scalar === FIXED32 || scalar === SFIXED32) return WireType.Bit32;
+  return WireType.Varint;
+}

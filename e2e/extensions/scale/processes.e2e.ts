@@ -66,7 +66,8 @@ scenario("it goes on while an aggregator is killed, which then catches up", asyn
   expect(await currentView(others)).toBeLessThan(turn);
   expect(await others[0]!.metric("consensus_epoch")).toBe(config.epoch);
   const summary = await settleThroughAggregators(swarm, others);
-  expect(await currentView(others)).toBeGreaterThan(turn);
+  // A payment may take a single view, so those payments need not have reached the victim's turn.
+  while ((await currentView(others)) <= turn) await pay(swarm, 1, others);
   const heightOf = (validator: Validator) => validator.metric("consensus_height", '"settled"');
   const height = await heightOf(others[0]!);
   await victim.release();

@@ -1,7 +1,7 @@
 /** Mutants of the rules for held, queued and scheduled payments. */
 import type { Mutant } from "../types.ts";
 
-const file = "protocol/ledger/pending/execution.test.ts";
+const file = "protocol/ledger/pending/execution.slow.test.ts";
 
 export const pendingMutants: readonly Mutant[] = [
   {

@@ -12,7 +12,7 @@ export const schemeMutants: readonly Mutant[] = [
         replace: "institutionOf(creditorAgent) ?? institutionOf(instructedAgent)",
       },
     ],
-    test: { file: "gateway/agent-routing.test.ts", title: "that use correspondents" },
+    test: { file: "gateway/agent-routing.slow.test.ts", title: "that use correspondents" },
   },
   {
     name: "scheme: header from any participant",
@@ -24,7 +24,7 @@ export const schemeMutants: readonly Mutant[] = [
         replace: "(system + name) !== undefined",
       },
     ],
-    test: { file: "gateway/agent-routing.test.ts", title: "another's routing number" },
+    test: { file: "gateway/agent-routing.slow.test.ts", title: "another's routing number" },
   },
   {
     name: "scheme: unverified agent delivered",
@@ -36,7 +36,7 @@ export const schemeMutants: readonly Mutant[] = [
         replace: "",
       },
     ],
-    test: { file: "gateway/agent-routing.test.ts", title: "instructs a clearing house" },
+    test: { file: "gateway/agent-routing.slow.test.ts", title: "instructs a clearing house" },
   },
   {
     name: "scheme: future time stamp accepted",

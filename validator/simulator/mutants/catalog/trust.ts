@@ -32,7 +32,7 @@ export const trustMutants: readonly Mutant[] = [
         replace: "if (signed <= trustThreshold(trusted) && header.epoch > trusted.epoch)",
       },
     ],
-    test: { file: "protocol/ledger/proofs/settlement-proof.test.ts", title: "until its signers have left" },
+    test: { file: "protocol/ledger/proofs/settlement-proof.slow.test.ts", title: "until its signers have left" },
   },
   {
     name: "trust: one key on every seat",
@@ -44,13 +44,16 @@ export const trustMutants: readonly Mutant[] = [
         replace: ".size < 0",
       },
     ],
-    test: { file: "protocol/ledger/proofs/settlement-proof.test.ts", title: "takes every seat of an invented set" },
+    test: {
+      file: "protocol/ledger/proofs/settlement-proof.slow.test.ts",
+      title: "takes every seat of an invented set",
+    },
   },
   {
     name: "trust: unproven banks",
     breaks: "both banks are under the state root",
     edits: [{ file: "protocol/ledger/proofs/settlement-proof.ts", search: " ?? checkParties(proof)", replace: "" }],
-    test: { file: "protocol/ledger/proofs/settlement-proof.test.ts", title: "neither can be swapped" },
+    test: { file: "protocol/ledger/proofs/settlement-proof.slow.test.ts", title: "neither can be swapped" },
   },
   {
     name: "trust: joining by an expired set",

@@ -16,19 +16,21 @@ export function scanFields(schema: DescMessage, encoded: Uint8Array, visit: Fiel
       if (!allowsWireType(field, type)) throw new RangeError(`field ${number} has wire type ${type}`);
       const start = reader.pos;
       if (field?.message) scan(field.message, reader.uint32() + reader.pos);
-      else if (field && isPacked(field, type)) skipPacked(reader, wireTypeOf(field));
       else reader.skip(type);
       visit(field, reader.pos - start, index, parent);
+      // After the visit, so that a list that the visitor refuses costs no time.
+      if (field && isPacked(field, type)) checkPacked(encoded.subarray(start, reader.pos), wireTypeOf(field));
     }
     if (reader.pos !== end) throw new RangeError("a field is longer than its message");
   }
   scan(schema, encoded.length);
 }
 
-function skipPacked(reader: BinaryReader, type: WireType): void {
-  const end = reader.uint32() + reader.pos;
-  while (reader.pos < end) reader.skip(type);
-  if (reader.pos !== end) throw new RangeError("a number is longer than its list");
+/** `list` begins with its length. Throws if its last number is cut off. */
+function checkPacked(list: Uint8Array, type: WireType): void {
+  const reader = new BinaryReader(list);
+  reader.uint32();
+  while (reader.pos < list.length) reader.skip(type);
 }
 
 const isPacked = (field: DescField, type: WireType): boolean =>

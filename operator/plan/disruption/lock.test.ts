@@ -1,9 +1,11 @@
 import { expect, test } from "vitest";
 import { deriveFacts } from "../derived-facts.ts";
+import { faultEvents } from "../model-checker/events.ts";
 import { runningWorld, specOf } from "../model-checker/scenarios.ts";
 import { now, type Scenario } from "../model-checker/world.ts";
 import { observe } from "../model-checker/world-to-snapshot.ts";
 import type { DisruptionLock, TransactionOutcome } from "../observed-state-types.ts";
+import { runRounds, scenarioOf, traceOf } from "../testing/model.ts";
 import { planLock } from "./lock.ts";
 
 test("a transaction that outlives its epoch keeps the lock, and is resubmitted", () => {
@@ -24,4 +26,22 @@ test("a transaction that outlives its epoch keeps the lock, and is resubmitted",
   };
   expect(actionsInNextEpoch([{ id, outcome: "pending", reason: "" }])).toEqual(["submit-governance"]);
   expect(actionsInNextEpoch([])).toEqual(["release-lock"]);
+});
+
+const five = specOf([2, 2, 2, 2], 5);
+
+test.each([
+  ["scale-down", { ...five, replicas: 4 }],
+  ["restart", { ...five, podRevision: "next" }],
+])("the lock of a %s does not hold up the repair of an identity that is lost for good", (_, next) => {
+  const scenario = scenarioOf(five, next);
+  const locked = traceOf(scenario).filter(({ lock }) => lock?.identities.includes("s-r0-0-g1"));
+  const isLoss = /s-r0-0-g1 (is lost|says that it is retired)/;
+  const losses = locked.flatMap(faultEvents).filter(({ label }) => isLoss.test(label));
+  expect(losses.length).toBeGreaterThan(0);
+  for (const loss of losses) {
+    // No time passes in these rounds, so the lock cannot time out.
+    const keys = runRounds(40, loss.next, scenario).chain?.current.members.map(({ blsKey }) => blsKey);
+    expect(keys, loss.label).toContain("key s-r0-0-g2");
+  }
 });

@@ -7,7 +7,7 @@ import { coversResidency } from "../../../protocol/consensus/voting-power.ts";
 import type { Action } from "../actions.ts";
 import { isRollingBack } from "../blue-green/rollout-state.ts";
 import { type Chain, convictedIn, freshReports, maxReportAgeMs } from "../chain-state.ts";
-import type { Facts } from "../derived-facts.ts";
+import { type Facts, isGivenUp } from "../derived-facts.ts";
 import { heightOf } from "../membership/governed-changes.ts";
 import { movedPower } from "../membership/steps.ts";
 import type { Disruption, DisruptionLock, RefusedTransaction, SetMember } from "../observed-state-types.ts";
@@ -162,10 +162,13 @@ function checkRestartProgress(facts: Facts, chain: Chain, lock: DisruptionLock):
 }
 
 /**
- * Says why the seat's power is not accounted for yet; undefined when it votes, or has had long enough and counts as
- * down.
+ * Says why the seat's power is not accounted for yet; undefined when it votes, or counts as down: it has had long
+ * enough, or its holder is lost for good.
  */
-function whyNotRecovered({ now }: Facts, chain: Chain, lock: DisruptionLock, seat: string): string | undefined {
+function whyNotRecovered({ now, seats }: Facts, chain: Chain, lock: DisruptionLock, seat: string): string | undefined {
+  const holder = seats.find(({ id }) => id === seat)?.holder;
+  // Its replacement needs the lock.
+  if (holder && isGivenUp(holder)) return undefined;
   if (chain.voting.get(seat) === "yes" || now - lock.acquiredAt >= recoveryTimeoutMs) return undefined;
   return `${seat} does not vote again yet. If that lasts, see its pod's log.`;
 }

@@ -300,7 +300,8 @@ const emptied = {
   "scaled away": { cordoned: false, drained: true },
 } as const;
 
-function faultEvents(world: World): readonly Event[] {
+/** Every fault that can strike this world next. */
+export function faultEvents(world: World): readonly Event[] {
   const found: Event[] = [];
   const add = (label: string, change: Change) => found.push(event(world, "fault", label, change));
   for (const [r, region] of world.regions.entries()) {

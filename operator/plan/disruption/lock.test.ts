@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { deriveFacts } from "../derived-facts.ts";
 import { faultEvents } from "../model-checker/events.ts";
+import { performPrefix, planFor } from "../model-checker/operator.ts";
 import { runningWorld, specOf } from "../model-checker/scenarios.ts";
 import { now, type Scenario } from "../model-checker/world.ts";
 import { observe } from "../model-checker/world-to-snapshot.ts";
@@ -44,4 +45,19 @@ test.each([
     const keys = runRounds(40, loss.next, scenario).chain?.current.members.map(({ blsKey }) => blsKey);
     expect(keys, loss.label).toContain("key s-r0-0-g2");
   }
+});
+
+test("a faulty release that is first tried on a retired identity reaches no seat that votes", () => {
+  const seven = specOf([1, 1, 1, 1, 1, 1, 1], 7);
+  const scenario: Scenario = { ...scenarioOf(seven, { ...seven, podRevision: "b" }), releases: { b: "crashes" } };
+  const retirement = faultEvents(runningWorld(scenario)).find(({ label }) => label.endsWith("retired"))!;
+  let world = { ...retirement.next, spec: 1 };
+  // The cluster makes no progress, so the old pod is still terminating.
+  for (let pass = 0; pass < 10; pass++) {
+    const planned = planFor(world, scenario);
+    world = performPrefix(world, planned, planned.actions.length, scenario, true).next;
+  }
+  const pods = runRounds(40, world, scenario).regions.flatMap((region) => region.pods);
+  const updated = pods.filter(({ revision }) => revision === "b");
+  expect(updated.map(({ name }) => name).toSorted()).toEqual(["s-r0-0-g1", "s-r0-0-g2"]);
 });

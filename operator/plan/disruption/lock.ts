@@ -7,7 +7,7 @@ import { coversResidency } from "../../../protocol/consensus/voting-power.ts";
 import type { Action } from "../actions.ts";
 import { isRollingBack } from "../blue-green/rollout-state.ts";
 import { type Chain, convictedIn, freshReports, maxReportAgeMs } from "../chain-state.ts";
-import { type Facts, isGivenUp } from "../derived-facts.ts";
+import { type Facts, type Identity, isGivenUp } from "../derived-facts.ts";
 import { heightOf } from "../membership/governed-changes.ts";
 import { movedPower } from "../membership/steps.ts";
 import type { Disruption, DisruptionLock, RefusedTransaction, SetMember } from "../observed-state-types.ts";
@@ -168,9 +168,15 @@ function checkRestartProgress(facts: Facts, chain: Chain, lock: DisruptionLock):
 function whyNotRecovered({ now, seats }: Facts, chain: Chain, lock: DisruptionLock, seat: string): string | undefined {
   const holder = seats.find(({ id }) => id === seat)?.holder;
   // Its replacement needs the lock.
-  if (holder && isGivenUp(holder)) return undefined;
+  if (holder && isGivenUp(holder) && !awaitsNewPod(lock, holder)) return undefined;
   if (chain.voting.get(seat) === "yes" || now - lock.acquiredAt >= recoveryTimeoutMs) return undefined;
   return `${seat} does not vote again yet. If that lasts, see its pod's log.`;
+}
+
+/** Whether a restart has yet to create its pod. Only that pod's silence halts a rollout (`haltedBy`). */
+function awaitsNewPod({ purpose, podUid }: DisruptionLock, { pod, loss }: Identity): boolean {
+  if (purpose !== "restart" || loss?.reason === "volume-gone") return false;
+  return pod === undefined || pod.uid === podUid;
 }
 
 /** The verified refusal of the lock's transaction, if there is one. */

@@ -22,6 +22,7 @@ const configurations = {
   BlockTime: "INIT Init\nNEXT Next\nINVARIANTS TimeIsBounded SomeCorrectLeaderIsAccepted\n",
   Progress: "SPECIFICATION Spec\nPROPERTY PaymentBecomesFinal\n",
   Zones: "INIT Init\nNEXT Next\nINVARIANTS HeldByItsZone OthersNeverWait\n",
+  FinalAnswers: "INIT Init\nNEXT Next\nINVARIANTS RejectionIsFinal UsedIdHasAnAnswer\n",
   Convictions:
     "INIT Init\nNEXT Next\nINVARIANTS ConvictedLeadNoView SetBearsTheChange PowerIsKeptOnlyIfNeeded OneEpochPerOffender\n",
   Coverage:

@@ -2,7 +2,7 @@
 import { enumerateBlocks, type ModelInstance } from "./tla-model-instances.ts";
 
 export interface Check {
-  readonly model: "Simplex" | "Progress" | "Coverage" | "BlockTime" | "Zones" | "Convictions";
+  readonly model: "Simplex" | "Progress" | "Coverage" | "BlockTime" | "Zones" | "Convictions" | "FinalAnswers";
   readonly what: string;
   /** The rule that correct members break in this check. */
   readonly mutant?: string;
@@ -94,6 +94,19 @@ export const checks: readonly Check[] = [
     "power-is-always-taken",
     "any-power-moves",
     "evidence-counts-again",
+  ]),
+  { model: "FinalAnswers", what: "no copy of a file settles after its rejection" },
+  ...mutantsOf("FinalAnswers", undefined, [
+    "rejected-messages-use-no-id",
+    "gateways-reject",
+    "ids-are-kept-for-one-window",
+    "ids-are-kept-for-their-own-part",
+    "far-dates-are-rejected",
+    "retries-are-reported",
+    "retries-use-the-id",
+    "parts-are-independent",
+    "the-writer-rejects",
+    "refusals-claim-no-id",
   ]),
   { model: "Progress", what: "a payment becomes final" },
   ...mutantsOf("Progress", undefined, [

@@ -44,7 +44,20 @@ export function readProposedChange(words: readonly string[], { filename, account
   return withYaml(subject, (card) => readChange({ kind: "admit-site", card, accounts, threshold }));
 }
 
-function withYaml(file: string, use: (document: unknown) => Change): Change {
+/** Reads a YAML file with a list of changes. */
+export const readChangeList = (file: string) =>
+  withYaml(file, (documents) => {
+    if (!Array.isArray(documents)) return usageError(`${file} must hold a list of changes.`);
+    const actions: Action[] = [];
+    for (const [i, document] of documents.entries()) {
+      const change = readChange(document);
+      if (change.kind === "failed") return usageError(`${file}, change ${i + 1}: ${change.reason}`);
+      actions.push(change.action);
+    }
+    return { kind: "changes", actions } as const;
+  });
+
+function withYaml<Result>(file: string, use: (document: unknown) => Result): Result | Failed {
   const text = readInput(file)?.toString("utf8");
   if (text === undefined) return usageError(`${file} cannot be read.`);
   let document: unknown;

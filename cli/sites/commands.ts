@@ -44,6 +44,10 @@ export function addSiteCommands({ command, onCluster, inCluster, run, plugin }: 
       "last height that is known to be settled; default: the checkpoint's",
       parseCount,
     )
+    .option(
+      "--corrections <file>",
+      "for --from: YAML list of the revocations, suspensions and limits decided after the checkpoint, which are lost otherwise",
+    )
     .option(...yes)
     .option(...timeout)
     .action((terms: string, files: string[], options: ClusterCommandOptions<FoundOptions>) =>
@@ -71,7 +75,10 @@ export function addSiteCommands({ command, onCluster, inCluster, run, plugin }: 
     );
   command("sign-recovery", "Print a signed statement that allows one genesis to continue a chain from its checkpoint.")
     .argument("<file>", "genesis from swarm found --from")
-    .requiredOption("--sign <file...>", `governance keys of the old chain: ${keyHelp}`)
+    .requiredOption(
+      "--sign <file...>",
+      `governance keys of the checkpoint, and those that a correction names: ${keyHelp}`,
+    )
     .action((file: string, options: ClusterCommandOptions<{ sign: string[] }>) =>
       run(options, async (output) => (await import("./recovery.ts")).printRecovery(file, options.sign, output)),
     );

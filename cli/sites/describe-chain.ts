@@ -5,8 +5,10 @@ import type { OfferedChain } from "../../operator/sites/join.ts";
 import { defaultParameters, parameterTable } from "../../protocol/consensus/parameters.ts";
 import { dayMs } from "../../protocol/ledger/executed-keys/duplicate-window.ts";
 import type { Genesis } from "../../protocol/ledger/genesis.ts";
+import { summarizeAction } from "../../protocol/ledger/governance/proposal-summary.ts";
 import { defaultMaxSeats } from "../../protocol/ledger/sites/site.ts";
 import { bold, table, yellow } from "../client/terminal-formatting.ts";
+import { formatChange } from "../governance/change-document.ts";
 import { money } from "../output/money.ts";
 
 const columns = (...titles: readonly string[]) => titles.map((title) => ({ title }));
@@ -24,11 +26,24 @@ export function describeChain(chain: OfferedChain): string {
     ...(restored
       ? [
           `It continues chain ${restored.chainId} from height ${restored.height}, root ${restored.stateRoot}, with the money, institutions and governance keys of that checkpoint. Last settled height: ${restored.settledHeight}.`,
+          ...correctionLines(chain),
         ]
       : moneyLines(genesis)),
     ...(fingerprint ? [] : ruleLines(genesis)),
     ...warnings(chain).map((warning) => yellow(`Warning: ${warning}`)),
   ].join("\n");
+}
+
+/** Shows every field, because a correction can hand a bank's money or the whole chain to another key. */
+function correctionLines({ corrections, fingerprint }: OfferedChain): readonly string[] {
+  const listed = corrections.flatMap((action, i) => [
+    "",
+    `${bold(`Correction ${i + 1}`)}: ${summarizeAction(action)}`,
+    formatChange(action),
+  ]);
+  const except = corrections.length > 0 ? "Apart from these corrections" : "Without --corrections";
+  const warning = `Warning: whatever was decided after the checkpoint is lost. ${except}, keys that were revoked since are valid again, and suspensions and lower limits are undone.`;
+  return fingerprint ? listed : [...listed, "", yellow(warning)];
 }
 
 function powerLines({ genesis: { faultModel }, directory: { sites, members } }: OfferedChain): readonly string[] {

@@ -14,14 +14,13 @@ import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import type { Output } from "../output/output.ts";
 import { applySite, fetchSignedCard, type SiteAccess } from "./card.ts";
 import { confirm, describeChain, notConfirmed } from "./describe-chain.ts";
-import { readRestorePoint } from "./recovery.ts";
+import { type RestoreOptions, readRestorePoint } from "./recovery.ts";
 import { withSigners } from "./signers.ts";
 import { awaitCard, fetchGenesis, joinChain, previewJoin } from "./site-steps.ts";
 
-export interface FoundOptions extends AccessOptions {
+export interface FoundOptions extends AccessOptions, RestoreOptions {
   readonly sign?: readonly string[];
   readonly from?: string;
-  readonly settledHeight?: number;
   readonly yes: boolean;
   /** Seconds. */
   readonly timeout: number;
@@ -46,6 +45,8 @@ export async function foundChain(
   options: FoundOptions,
   output: Output,
 ): Promise<ExitCode> {
+  if (options.corrections !== undefined && options.from === undefined)
+    return output.fail(exitCodes.usage, "--corrections needs --from.");
   using clients = new DisposableStack();
   const contexts = options.context?.split(",") ?? [];
   const open = (context = contexts[0]) => {
@@ -53,8 +54,7 @@ export async function foundChain(
     if (access.kind === "found") clients.defer(() => access.cluster.api.close());
     return access;
   };
-  const from =
-    options.from === undefined ? undefined : await readRestorePoint(options.from, options.settledHeight, open);
+  const from = options.from === undefined ? undefined : await readRestorePoint(options.from, options, open);
   if (from?.kind === "failed") return output.fail(from.code, from.reason);
   const result = await makeGenesis(terms, files, { options, output, contexts, open, restored: from?.point });
   if (result.kind === "failed") return output.fail(result.code, result.reason);

@@ -8,18 +8,28 @@ import { swarmCheckpoints } from "../../operator/kube/kinds.ts";
 import { openChain } from "../../operator/sites/join.ts";
 import { parseRecovery, signRecovery } from "../../protocol/checkpoint/recovery-statement.ts";
 import { recoveryBytes } from "../../protocol/ledger/disaster-recovery.ts";
-import { restorePointSchema } from "../../protocol/ledger/genesis.ts";
+import { maxCorrections, restorePointSchema } from "../../protocol/ledger/genesis.ts";
+import { parseCorrections } from "../../protocol/ledger/restore-corrections.ts";
 import { readInput } from "../client/read-file.ts";
 import { failed } from "../cluster/api-error-messages.ts";
 import { getObject } from "../cluster/api-reads.ts";
 import type { OpenAccess } from "../cluster/find-swarm-endpoints.ts";
+import { readChangeList } from "../governance/change-document.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
 import { describeChain } from "./describe-chain.ts";
 import { withSigners } from "./signers.ts";
 
+export interface RestoreOptions {
+  readonly settledHeight?: number;
+  /** YAML file with a list of changes. */
+  readonly corrections?: string;
+}
+
 /** `from`: the name of a SwarmCheckpoint, or a .json file with a line of `checkpoint list`. */
-export async function readRestorePoint(from: string, settledHeight: number | undefined, open: OpenAccess) {
+export async function readRestorePoint(from: string, { settledHeight, corrections }: RestoreOptions, open: OpenAccess) {
+  const changes = corrections === undefined ? undefined : readCorrections(corrections);
+  if (changes?.kind === "failed") return changes;
   const read = from.endsWith(".json") ? readListEntry(from) : await readCheckpoint(from, open);
   if (read.kind === "failed") return read;
   const { chainId, height, stateRoot } = Object(read.fields);
@@ -28,10 +38,20 @@ export async function readRestorePoint(from: string, settledHeight: number | und
     height,
     stateRoot,
     settledHeight: settledHeight ?? height,
+    corrections: changes?.actions,
   }).data;
   return point && read.isVerified
     ? ({ kind: "point", point } as const)
     : failed(exitCodes.refused, `Checkpoint ${from} is not verified: it is not proven that a swarm can start from it.`);
+}
+
+function readCorrections(file: string) {
+  const changes = readChangeList(file);
+  if (changes.kind === "failed") return changes;
+  if (changes.actions.length > maxCorrections)
+    return failed(exitCodes.usage, `${file} has more than ${maxCorrections} corrections.`);
+  const parsed = parseCorrections([...changes.actions]);
+  return typeof parsed === "string" ? failed(exitCodes.usage, `${file}, ${parsed}.`) : changes;
 }
 
 function readListEntry(file: string) {

@@ -143,8 +143,11 @@ test("banks restore with three commands each, and their statements allow no othe
   write("checkpoint.json", JSON.stringify(point));
   expect(await swarm(found, 4)).toContain("is not verified");
   write("checkpoint.json", JSON.stringify({ ...point, verification: {} }));
-  await swarm(`${found} > genesis.json`);
-  await swarm(`${found} --settled-height 1001 > other.json`);
+  write("wrong.yaml", "- { kind: expel-site, site: frankfurt }");
+  expect(await swarm(`${found} --corrections wrong.yaml`, 2)).toContain("a restore cannot carry expel-site");
+  write("since.yaml", "- { kind: relimit, institution: QSWADEFFXXX, currency: EUR, perDayLimit: 5 }");
+  expect(await swarm(`${found} --corrections since.yaml > genesis.json`)).toMatch(/Correction 1.*perDayLimit: "5.00"/s);
+  expect(await swarm(`${found} > other.json`)).toContain("keys that were revoked since are valid again");
   for (const bank of banks) await swarm(`sign-recovery genesis.json --sign ${bank}.hex > ${bank}.recovery`);
 
   const join = (file: string) => `join frankfurt ${file} --context frankfurt --yes`;

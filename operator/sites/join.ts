@@ -6,7 +6,9 @@ import { tryParseJson } from "../../lib/json.ts";
 import { parseRecovery } from "../../protocol/checkpoint/recovery-statement.ts";
 import { initialChainState } from "../../protocol/ledger/chain-state.ts";
 import { canonicalJson, type Genesis, parseGenesis } from "../../protocol/ledger/genesis.ts";
+import type { Action } from "../../protocol/ledger/governance/transaction.ts";
 import { checkExpiry, checkHeaderTime } from "../../protocol/ledger/proofs/trust-anchor.ts";
+import { parseCorrections } from "../../protocol/ledger/restore-corrections.ts";
 import { checkSitesDisjoint } from "../../protocol/ledger/sites/site.ts";
 import { type Invalid, invalid } from "../genesis-document.ts";
 import type { UnsignedCard } from "./card.ts";
@@ -27,6 +29,8 @@ export interface OfferedChain {
   readonly kind: "ok";
   readonly genesis: Genesis;
   readonly directory: Directory;
+  /** What a restore changes in its checkpoint's state. */
+  readonly corrections: readonly Action[];
   /** Of the invitation's validator set and sites, which nothing proves; absent for a new chain. */
   readonly fingerprint?: string;
 }
@@ -45,13 +49,21 @@ export function openChain({ genesis: text, invitation }: JoinRequest, now: numbe
   const untimely = checkExpiry(anchor, { now }) ?? checkHeaderTime(anchor, { now });
   if (untimely)
     return invalid(`The file cannot be trusted: ${untimely.reason}. Ask a member for a new one (swarm invite).`);
+  const corrections = parseCorrections(genesis.restored?.corrections);
+  if (typeof corrections === "string") return invalid(`The genesis is not valid: ${corrections}.`);
   const first = initialChainState(genesis, chainId);
-  if (!invitation) return { kind: "ok", genesis, directory: directoryOf(first) };
+  if (!invitation) return { kind: "ok", genesis, corrections, directory: directoryOf(first) };
   const { directory } = invitation;
   const { members, epoch } = directoryOf({ ...first, set: anchor.set });
   if (directory.chainId !== chainId || directory.epoch !== epoch || !isSame(directory.members, members))
     return invalid("The invitation's sites do not match its trust anchor. Ask a member for a new one (swarm invite).");
-  return { kind: "ok", genesis, directory, fingerprint: hash("sha256", canonicalJson([anchor.set, directory])) };
+  return {
+    kind: "ok",
+    genesis,
+    corrections,
+    directory,
+    fingerprint: hash("sha256", canonicalJson([anchor.set, directory])),
+  };
 }
 
 const isSame = (a: unknown, b: unknown) => canonicalJson(a) === canonicalJson(b);

@@ -249,7 +249,8 @@ export function openLedger(
   };
 }
 
-function openTables(content: SnapshotContent) {
+/** Returns a snapshot's accounts and pending payments, with all holds in place. */
+export function openTables(content: SnapshotContent) {
   const accounts = createAccounts(content.accounts);
   const table = new PendingTable(accounts, content.pending);
   holdPrefunding(table, undefined, content.state.netting);

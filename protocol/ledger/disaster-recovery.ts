@@ -19,6 +19,8 @@ import type { Genesis } from "./genesis.ts";
 import { anchorHash } from "./genesis-parent-hash.ts";
 import type { Governance } from "./governance/transaction.ts";
 import { voided } from "./pending/execution.ts";
+import { applyCorrections } from "./restore-corrections.ts";
+import { ruleBook } from "./rules-by-version.ts";
 import type { SnapshotContent } from "./snapshot-codec.ts";
 
 /**
@@ -64,10 +66,15 @@ export type RestoredState =
   | { readonly kind: "refused"; readonly reason: string };
 
 /**
- * Returns the first state of the chain of `genesis`, made from the old chain's. The caller has verified the statement,
- * and that the state has the statement's root.
+ * Returns the first state of the chain of `genesis`, made from the old chain's and the document's corrections. The
+ * caller has verified the statement, and that the state has the statement's root.
  */
-export function restoredState(content: SnapshotContent, genesis: Genesis, chainId: Digest): RestoredState {
+export function restoredState(
+  content: SnapshotContent,
+  genesis: Genesis,
+  chainId: Digest,
+  book = ruleBook,
+): RestoredState {
   const { state } = content;
   const height = toHeight(content.height);
   // Banks send their files again once the new chain runs, and executed payments are remembered by block time. So the
@@ -98,8 +105,6 @@ export function restoredState(content: SnapshotContent, genesis: Genesis, chainI
     ...(state.netting && { netting: state.netting.map(restoredGroup) }),
     restoredTime: state.restoredTime ?? content.time,
   };
-  const weak = checkSecondKeys(restored);
-  if (weak !== "") return { kind: "refused", reason: weak };
   // A lost block may have cancelled a pending payment, and no checkpoint has its private payload.
   const pending = content.pending.map(({ slot, bytes }) => {
     return { slot, bytes: encodePending({ ...readPending(bytes), deadline: voided }) };
@@ -107,5 +112,8 @@ export function restoredState(content: SnapshotContent, genesis: Genesis, chainI
   const [forgotten, ...marks] = content.times;
   const times = [forgotten, ...marks.map((mark) => ({ ...mark, time: mark.time + outage }))] as const;
   const anchor = { hash: anchorHash(chainId), height, time, rootHeight: height, root: zeroDigest };
-  return { kind: "restored", content: { ...content, pending, time, times, state: restored, anchor } };
+  const corrected = applyCorrections({ ...content, pending, time, times, state: restored, anchor }, genesis, book);
+  if (typeof corrected === "string") return { kind: "refused", reason: corrected };
+  const weak = checkSecondKeys(corrected.state);
+  return weak === "" ? { kind: "restored", content: corrected } : { kind: "refused", reason: weak };
 }

@@ -35,6 +35,7 @@ export const maxRetiredKeys = 256;
 /** Fewer than sites, because every key has room for open proposals in the state that all operators read. */
 export const maxGovernanceKeys = 32;
 export const maxZones = 32;
+export const maxCorrections = 1_024;
 
 export const memberSchema = z.strictObject({
   id: name,
@@ -157,6 +158,8 @@ export const restorePointSchema = z.strictObject({
   stateRoot: hex(32),
   /** The last height known to have settled. Payments above `height` up to this one have to be submitted again. */
   settledHeight: z.int().min(1),
+  /** Governance actions that apply to the checkpoint's state. `parseCorrections` checks them. */
+  corrections: z.array(z.record(z.string(), z.unknown())).max(maxCorrections).optional(),
 });
 export type RestorePoint = z.output<typeof restorePointSchema>;
 
@@ -304,7 +307,7 @@ export function parseGenesis(document: unknown): ParsedGenesis {
     return { kind: "refused", reasons };
   }
   const genesis = parsed.data;
-  if (JSON.stringify([genesis.governance, genesis.institutions]).includes(forbiddenText))
+  if (JSON.stringify([genesis.governance, genesis.institutions, genesis.restored]).includes(forbiddenText))
     return { kind: "refused", reasons: [`genesis: no snapshot or report could hold the subject ${forbiddenText}`] };
   const weak = checkSecondKeys(genesis);
   if (weak !== "") return { kind: "refused", reasons: [`genesis.institutions: ${weak}`] };

@@ -66,7 +66,7 @@ function chainOf(restored = restorable(), first = 0): Chain {
 async function sendState(
   chain: Chain,
   volume: Store,
-  signer = governor,
+  signers = [governor],
   allowed = chain,
 ): Promise<StateReceiverResult> {
   const receiver = createStateReceiver(chain, chain.genesis.restored!, volume);
@@ -76,7 +76,7 @@ async function sendState(
     const result = await receiver.receivePart({ index: index++, kind: part.kind, content: part.content });
     if (result.kind !== "more") return result;
   }
-  const content = Buffer.from(JSON.stringify(await signRecovery(allowed.chainId, [signer])));
+  const content = Buffer.from(JSON.stringify(await signRecovery(allowed.chainId, signers)));
   return receiver.receivePart({ index, kind: "end", content });
 }
 
@@ -108,9 +108,9 @@ describe("a restored chain's first state", () => {
   });
 
   test("is refused without the governance set's signature, for another root, and with a key used before", async () => {
-    const restore = async (chain: Chain, signer?: Ed25519Signer) =>
-      withOpenVolume(folder(), (volume) => sendState(chain, volume, signer));
-    expect(await restore(chainOf(), outsider)).toMatchObject({
+    const restore = async (chain: Chain, signers?: Ed25519Signer[]) =>
+      withOpenVolume(folder(), (volume) => sendState(chain, volume, signers));
+    expect(await restore(chainOf(), [outsider])).toMatchObject({
       kind: "refused",
       reason: expect.stringContaining("0 good signatures"),
     });
@@ -147,13 +147,23 @@ describe("the statement", () => {
     const agreed = chainOf();
     const lone = parseGenesis({ ...agreed.genesis, faultModel: "Crash", members: agreed.genesis.members.slice(0, 1) });
     if (lone.kind === "refused") throw new Error(lone.reasons.join());
-    expect(await withOpenVolume(folder(), (volume) => sendState(lone, volume, governor, agreed))).toEqual({
+    expect(await withOpenVolume(folder(), (volume) => sendState(lone, volume, [governor], agreed))).toEqual({
       kind: "refused",
       reason: `the recovery statement allows another genesis, ${agreed.chainId}`,
     });
     const relabelled = { ...(await signRecovery(agreed.chainId, [governor])), genesis: lone.chainId };
     const governance = { keys: [bytesToHex(governor.publicKey)], threshold: 1 };
     expect(checkRecoveryStatement(relabelled, lone.chainId, governance, verifyEd25519)).toContain("0 good signatures");
+  });
+
+  test("needs the checkpoint's governors, and those that a correction puts in their place", async () => {
+    const corrections = [{ kind: "set-governance", threshold: 1, keys: [bytesToHex(outsider.publicKey)] }];
+    const chain = chainOf({ ...restorable(), corrections });
+    const signedBy = (...signers: Ed25519Signer[]) =>
+      withOpenVolume(folder(), (volume) => sendState(chain, volume, signers));
+    expect(await signedBy(outsider)).toMatchObject({ reason: expect.stringMatching(/0 good.*asks for$/) });
+    expect(await signedBy(governor)).toMatchObject({ reason: expect.stringMatching(/0 good.*after the corrections/) });
+    expect(await signedBy(governor, outsider)).toMatchObject({ kind: "restored" });
   });
 
   test("counts each key once, and has one reading", async () => {

@@ -77,10 +77,10 @@ function proveHeight(ledger: SettlementLedger, at: number, time: number): RangeP
 }
 
 /** Returns the arguments of `createSignedChain` for a chain that continues from the ledger's present state. */
-export function restorePoint(ledger: SettlementLedger, name = "restored", afterMs = 0) {
+export function restorePoint(ledger: SettlementLedger, name = "restored", afterMs = 0, corrections?: ActionDocument[]) {
   const content = unwrap(decodeSnapshot(ledger.snapshot()));
   const { height, root: stateRoot } = ledger.executed;
-  const restored = { chainId: ledger.state.chainId, height, stateRoot, settledHeight: height };
+  const restored = { chainId: ledger.state.chainId, height, stateRoot, settledHeight: height, corrections };
   const chain = testGenesis({
     members: membersNamed(name),
     institutions: [],

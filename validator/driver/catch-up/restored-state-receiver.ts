@@ -6,9 +6,14 @@
 import { verifySignature } from "../../../lib/keys/hybrid.ts";
 import { parseRecovery } from "../../../protocol/checkpoint/recovery-statement.ts";
 import { digest, height as toHeight } from "../../../protocol/consensus/types.ts";
-import { checkRecoveryStatement, restoredState } from "../../../protocol/ledger/disaster-recovery.ts";
+import {
+  checkRecoveryStatement,
+  type Recovery,
+  type RestoredState,
+  restoredState,
+} from "../../../protocol/ledger/disaster-recovery.ts";
 import type { RestorePoint } from "../../../protocol/ledger/genesis.ts";
-import { decodeSnapshot, encodeSnapshot } from "../../../protocol/ledger/snapshot-codec.ts";
+import { decodeSnapshot, encodeSnapshot, type SnapshotContent } from "../../../protocol/ledger/snapshot-codec.ts";
 import type { Store } from "../../storage/types.ts";
 import { type Chain, openFork } from "../execution/open-ledger.ts";
 import { maxStateBytes } from "./checkpoint-verification.ts";
@@ -35,6 +40,16 @@ export interface StateReceiver {
 
 const refused = (reason: string) => ({ kind: "refused", reason }) as const;
 const more: StateReceiverResult = { kind: "more" };
+
+/** Governors that a correction names must sign as well: revoked keys do not suffice, and a mistyped one is noticed. */
+function signedFirstState(chain: Chain, content: SnapshotContent, recovery: Recovery): RestoredState {
+  const fault = checkRecoveryStatement(recovery, chain.chainId, content.state.governance, verifySignature);
+  if (fault !== "") return refused(fault);
+  const first = restoredState(content, chain.genesis, chain.chainId, chain.rules);
+  if (first.kind === "refused" || content.state.governance.keys.length === 0) return first;
+  const missing = checkRecoveryStatement(recovery, chain.chainId, first.content.state.governance, verifySignature);
+  return missing === "" ? first : refused(`${missing} after the corrections`);
+}
 
 export function createStateReceiver(chain: Chain, statement: RestorePoint, store: Store): StateReceiver {
   let next = 0;
@@ -82,12 +97,10 @@ export function createStateReceiver(chain: Chain, statement: RestorePoint, store
     const { content, ledger } = found;
     const recovery = parseRecovery(new TextDecoder().decode(signed));
     if (!recovery) return refused("the recovery statement is missing or malformed");
-    const fault = checkRecoveryStatement(recovery, chain.chainId, content.state.governance, verifySignature);
-    if (fault !== "") return refused(fault);
+    const first = signedFirstState(chain, content, recovery);
+    if (first.kind === "refused") return first;
     const wrong = await (receiver ?? (await receiveKeys(ledger, { staged }))).finish();
     if (wrong) return refused(`the executed keys: ${wrong}`);
-    const first = restoredState(content, chain.genesis, chain.chainId);
-    if (first.kind === "refused") return first;
     const height = toHeight(statement.height);
     await staged.adopt();
     const started = openFork({ ...chain, keys: store.keys }, first.content);

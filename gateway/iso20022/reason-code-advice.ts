@@ -36,7 +36,6 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
   DS0B: "sign the final document, in the registered form and with a registered certificate",
   DS0D: "register a current certificate, and sign with its key",
   DS17: "ask the gateway's administrator which key it signs with",
-  DS0G: "have the payment signed with the bank's own key, or split the amount",
   DS0H: "send the payment as the bank whose account pays",
   DT01: "use a date that exists",
   DT04: "send the payment when it may settle, with a time stamp that is not ahead",

@@ -34,7 +34,6 @@ export const REASONS = {
   DS0B: "header's signature is not valid, or not in the registered form",
   DS0D: "certificate of the header's signature is not valid now, or a pending payment's key was revoked",
   DS17: "signature is not genuine",
-  DS0G: "signer is not allowed to sign this payment",
   DS0H: "signer is not allowed to sign for this account",
   DT01: "date is invalid",
   DT04: "settlement date or time is too far in the future",

@@ -28,7 +28,7 @@ const INCLUSION_DEADLINE_MS = { unknown: 1_000, known: 10_000 };
 
 /** Receipts of a bundle entry after which it is resubmitted under its bank's own key, or its first outcome adopted. */
 const retryUnbundledReceipts: ReadonlySet<number> = new Set(
-  (["bad-signature", "delegate-limit", "repeated-message"] as const).map(receiptCode),
+  (["bad-signature", "delegate-limit", "fenced", "share-full", "repeated-message"] as const).map(receiptCode),
 );
 
 /** One payment of a bundle, as views of its bytes. */

@@ -91,7 +91,6 @@ test("random messages end as the plain model says, money is conserved, and a sec
       const [chain, twin] = [testChain(), testChain()];
       const model = createModel();
       const executedIds = new Set<string>();
-      const rejected = new Set<string>();
       const signatures = new Map<string, boolean>();
       for (const messages of blocks) {
         // Authenticity depends only on a message's bytes, so equal messages get equal answers.
@@ -100,14 +99,14 @@ test("random messages end as the plain model says, money is conserved, and a sec
           const bytes = Buffer.from(m.made.bytes).toString("hex");
           const authentic = signatures.get(bytes) ?? m.authentic;
           signatures.set(bytes, authentic);
-          return { ...m, bytes, authentic };
+          return { ...m, authentic };
         });
         for (const m of batches) {
           const day = Math.floor((chain.genesis.time + (chain.blocks.length + 1) * 60_000) / 86_400_000);
           const { messages: outcomes, root } = chain.execute([batchOf(m.made)], {}, { authentic: m.authentic });
           expect(twin.execute([batchOf(m.made)], {}, { authentic: m.authentic }).root).toBe(root);
           const name = `${m.institution} ${m.id}`;
-          if (executedIds.has(name) || rejected.has(m.bytes)) {
+          if (executedIds.has(name)) {
             expect(outcomes).toEqual([]);
             continue;
           }
@@ -120,8 +119,7 @@ test("random messages end as the plain model says, money is conserved, and a sec
               ? model.all(m.institution, day, payments)
               : model.each(m.institution, day, payments);
             expect(names).toEqual(expected);
-            if (names.includes("settled")) executedIds.add(name);
-            else rejected.add(m.bytes);
+            executedIds.add(name);
           }
           expect([...chain.ledger.accounts.columns.balance.subarray(0, 8)]).toEqual(model.balances);
         }
@@ -132,14 +130,14 @@ test("random messages end as the plain model says, money is conserved, and a sec
 });
 
 describe("outcomes are final", () => {
-  test("a rejected message never executes later, even when money has come; another of its id may", () => {
+  test("a rejected message never executes later, even when money has come, nor does a copy with other bytes", () => {
     const chain = testChain();
     const poor = message(chain, "m", [{ id: 1, amount: 100_000_001 }]);
     expect(chain.execute([batchOf(poor)]).messages).toMatchObject([{ settled: 0 }]);
     chain.execute([batchOf(message(chain, "gift", [{ id: 1, debtor: 2, creditor: 0 }], { institution: 1 }))]);
     expect(chain.execute([batchOf(poor)]).messages).toEqual([]);
     const again = message(chain, "m", [{ id: 1, amount: 100_000_001 }], { expiry: chain.genesis.time + 7_200_000 });
-    expect(chain.execute([batchOf(again)]).messages).toMatchObject([{ settled: 1 }]);
+    expect(chain.execute([batchOf(again)]).messages).toEqual([]);
   });
 
   test("a forged copy of a message does not consume it", () => {
@@ -161,8 +159,8 @@ describe("outcomes are final", () => {
     };
     const chain = testChain({}, { keys });
     chain.execute([batchOf(message(chain, "m", [{ id: 1 }, { id: 1 }], { atomic: true }))]);
-    // The only keys are the message's hash and the two halves of the block's receipts root.
-    expect(added).toEqual([0x41, 0x20, 0x20]);
+    // The only keys are the message's id and the two halves of the block's receipts root.
+    expect(added).toEqual([0x81, 0x20, 0x20]);
     const codes = [...(chain.execute([batchOf(message(chain, "n", [{ id: 1 }]))]).messages[0]?.codes ?? [])];
     expect(codes).toEqual([receiptCode("settled")]);
   });

@@ -15,9 +15,14 @@ import {
 import { idOf, pendingId, type Resolution } from "../../protocol/codec/pending-payment.ts";
 import { isVerdict, recordFlag, recordTypes } from "../../protocol/codec/record-types.ts";
 import { sha256 } from "../../protocol/crypto/hash.ts";
-import { isInconclusiveCode, isUndecided } from "../../protocol/ledger/payments/bundle-execution.ts";
+import { isUndecided } from "../../protocol/ledger/payments/bundle-execution.ts";
 import type { PaymentKeys } from "../../protocol/ledger/payments/keys.ts";
-import { consumesMessageId, isPending, isReceived } from "../../protocol/ledger/payments/receipt-codes.ts";
+import {
+  consumesMessageId,
+  consumesNoKey,
+  isPending,
+  isReceived,
+} from "../../protocol/ledger/payments/receipt-codes.ts";
 import type { RangeBlock, RangeMessage } from "../../protocol/ledger/proofs/block-range-codec.ts";
 import type { ProvenDirectory } from "../../protocol/ledger/proofs/proven-directory.ts";
 import { rebuildOutcome } from "../driver/catch-up/outcome-verification.ts";
@@ -53,7 +58,7 @@ export function* decidedPayments({ messages }: RangeBlock): Generator<DecidedPay
     const view = viewOf(records);
     for (const [offset, code] of message.codes.entries()) {
       position += 1;
-      if (isBundle ? isInconclusiveCode(code) : isOpen) continue;
+      if (isBundle ? consumesNoKey(code) : isOpen) continue;
       const at = offset * strideOf(header.kind);
       const sender = isBundle ? view.getUint32(at + entryOffset.institution, true) : header.institution;
       const messageKey = isBundle

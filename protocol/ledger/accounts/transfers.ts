@@ -10,7 +10,6 @@ import {
   amountAt,
   countToday,
   creditorAt,
-  dateWord,
   debtorAt,
   decodeAt,
   isCustomerTransferAt,
@@ -25,8 +24,6 @@ const settled = receiptCode("settled");
 const duplicatePayment = receiptCode("duplicate-payment");
 const duplicatePending = receiptCode("duplicate-pending");
 const repeatedInMessage = receiptCode("repeated-in-message");
-const forgottenDate = receiptCode("forgotten-date");
-const expired = receiptCode("expired");
 const atomicAbort = receiptCode("atomic-abort");
 
 /** Number of 32-bit words in a record. */
@@ -77,32 +74,11 @@ export function applyTransfer(
   accounts.touch(creditor);
 }
 
-/**
- * Writes the codes of a message that has expired. Payments that have settled or are pending are duplicates. Without any,
- * all codes are `expired`, which is never reported: any member can replay a message whose keys are forgotten.
- */
-export function rejectExpired(context: BlockContext, message: PaymentMessage, codes: Uint8Array): void {
-  const payments = openPaymentColumns(context.keys, message);
-  const record = recordWords(message);
-  for (let i = 0; i < codes.length; i++) {
-    const late = (record[i * words + dateWord] as number) < context.rules.dates.first ? forgottenDate : expired;
-    codes[i] = findDuplicate(context, payments, message.header.institution, i) || late;
-  }
-  if (!codes.includes(duplicatePayment) && !codes.includes(duplicatePending)) codes.fill(expired);
-}
-
 /** Only customer transfers can be netted, so other messages need no writer. */
 export function hasCustomerTransfer(message: PaymentMessage): boolean {
   const record = recordWords(message);
   for (let at = 0; at < record.length; at += words) if (isCustomerTransferAt(record, at)) return true;
   return false;
-}
-
-/** Writes the codes of a message with an outdated fencing token. */
-export function rejectFenced(context: BlockContext, message: PaymentMessage, codes: Uint8Array): void {
-  const payments = openPaymentColumns(context.keys, message);
-  for (let i = 0; i < codes.length; i++)
-    codes[i] = findDuplicate(context, payments, message.header.institution, i) || receiptCode("fenced");
 }
 
 /**

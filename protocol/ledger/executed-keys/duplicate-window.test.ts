@@ -45,7 +45,7 @@ describe.each(ways)("in a %s", (way) => {
     expect(send([{ id: 2, reference: 2 }, { id: 3 }, { id: 4 }])).toEqual(["settled", "settled", "settled"]);
   });
 
-  test("a settled payment is a duplicate before funds, limits, date, expiry and suspension", () => {
+  test("a settled payment is a duplicate before funds, limits, date and suspension, and expiry decides nothing", () => {
     const { send, govern } = createBank(way);
     const payment = { id: 1, amount: 60_000_000 };
     expect(send([payment])).toEqual(["settled"]);
@@ -53,7 +53,7 @@ describe.each(ways)("in a %s", (way) => {
     govern({ kind: "relimit", institution: "QSWADEFFXXX", currency: "EUR", perPaymentLimit: 1 });
     for (const valueDate of [20_260_101, 20_250_101, 20_270_101])
       expect(send([{ ...payment, valueDate }])).toEqual(["duplicate-payment"]);
-    expect(send([{ id: 2 }, payment], -1)).toEqual([...(way === "bundle" ? [] : ["expired"]), "duplicate-payment"]);
+    expect(send([{ id: 2 }, payment], -1)).toEqual([]);
     govern({ kind: "suspend-institution", bic: "QSWADEFFXXX" });
     expect(send([{ id: 2 }, payment])).toEqual(["suspended", "duplicate-payment"]);
   });

@@ -60,7 +60,7 @@ export function advanceRetention(
   { height, time }: BlockTime,
   windows: { readonly duplicateWindow: number; readonly expiryWindow: number },
 ): RetentionMarks {
-  // A rejected message must not get a second chance, so its hash stays until it has expired.
+  // A rejected message must not get a second chance, so its id stays until it has expired.
   const retention = Math.max(windows.duplicateWindow, windows.expiryWindow);
   let kept = marks;
   while (kept[1] && kept[1].time < time - retention) kept = [kept[1], ...kept.slice(2)];

@@ -6,8 +6,6 @@ export const resolutionKeyKind = 0x83;
 export const referenceKind = 0x10;
 /** Bit in a message's kind that marks the message's own key, stored beside those of its payments. */
 export const messageKeyKind = 0x80;
-/** Bit that marks the hash of a message whose payments were all rejected. These exact bytes never execute again. */
-export const messageHashKind = 0x40;
 /**
  * Marks a block's receipts root, stored as two keys of 16 bytes if the block has receipts. Together with the block's
  * other keys it gives the block's leaf in the history (`verification.ts`).

@@ -167,9 +167,9 @@ test.for(["message", "bundle"])("a %s pays only with the newest writer's token, 
   const first = tokenIn(on);
   expect([send(0, { id: 999 }), send(first)]).toEqual(["settled", "settled"]);
   on.wait(fenceGraceMs / 60_000);
-  expect([send(0), send(0, { id: 999 }), send(first)]).toEqual(["fenced", "duplicate-payment", "settled"]);
-  // The rejection is final: the same file does not settle when it is resent with the new token.
-  expect([send(0, {}, 0, 998), send(first, {}, 0, 998)]).toEqual(["fenced", "not executed"]);
+  expect([send(0), send(0, { id: 999 }), send(first)]).toEqual(["fenced", "fenced", "settled"]);
+  // That is no rejection: the same file settles when it is resent with the new token.
+  expect([send(0, {}, 0, 998), send(first, {}, 0, 998)]).toEqual(["fenced", "settled"]);
   expect([send(0, { type: "institution-transfer" }), send(0, {}, 1)]).toEqual(["settled", "settled"]);
 
   on.govern(opening({}, "second"));

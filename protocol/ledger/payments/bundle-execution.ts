@@ -6,18 +6,12 @@
 
 import { bytesEqual, copyWords, toHex, viewOf } from "../../codec/binary-reader-writer.ts";
 import { entryOffset, readEntry, readEntryFields } from "../../codec/payment-bundle.ts";
-import {
-  creditTransfer,
-  entryHashesOf,
-  entryLength,
-  multipleInstitutions,
-  type PaymentMessage,
-} from "../../codec/payment-message.ts";
+import { creditTransfer, entryLength, multipleInstitutions, type PaymentMessage } from "../../codec/payment-message.ts";
 import { type Fence, isFenced } from "../../netting/fence.ts";
 import { currencyOf } from "../accounts/currencies.ts";
 import { applyTransfer, findDuplicate, recordWords, type TransferContext } from "../accounts/transfers.ts";
 import type { InstitutionState } from "../chain-state.ts";
-import { messageHashKind, messageKeyKind } from "../executed-keys/kinds.ts";
+import { messageKeyKind } from "../executed-keys/kinds.ts";
 import { openKeyColumn } from "../executed-keys/lookup.ts";
 import { admitPending, applyDecision } from "../pending/execution.ts";
 import type { ColumnKeys, ExecutedKeys, MessageOutcome } from "../types.ts";
@@ -107,7 +101,7 @@ export function* transferEntries(
   // The delegations' own string, so that each entry compares a reference instead of 64 characters.
   const by = context.delegations.find((each) => each?.key === signer)?.key ?? signer;
   const signed = { by, at: message.header.expiry };
-  const known = keysOf(keys, message, entry, entryHashes);
+  const known = keysOf(keys, message, entry);
   const transferEntry = (i: number) => {
     const at = i * words;
     const sender = entry[at + institutionWord] as number;
@@ -116,7 +110,7 @@ export function* transferEntries(
       isKnown && wasEntryExecuted(known, i) ? repeatedMessage : validateEntry(context, rules, signed, entry, at);
     if (code === applied) code = applyDecision(context, sender, decodeAt(entry, at), true);
     // A payment that has settled is a duplicate before anything else, but only its institution is told so.
-    else if (code === expired || !consumesNoKey(code)) code = findDuplicate(context, known.payments, sender, i) || code;
+    else if (consumesMessageId(code)) code = findDuplicate(context, known.payments, sender, i) || code;
     if (isReceived(code)) {
       known.payments.use(i, height, position + i, code);
       applyTransfer(context, entry, at, code);
@@ -128,7 +122,6 @@ export function* transferEntries(
       rules.columns.dayDelegated[debtor] = Math.min(sum, Number.MAX_SAFE_INTEGER);
     }
     if (consumesMessageId(code)) known.ids.insert(i, height, position + i, code === settled ? 0 : 1);
-    else if (!consumesNoKey(code)) known.rejections.insert(i, height, position + i, 0);
     codes[i] = code;
   };
   for (let i = 0; i < codes.length; i++) {
@@ -146,30 +139,25 @@ function envelopeOf({ header: { zone }, records }: PaymentMessage, hashes: Uint8
 interface EntryKeys {
   readonly payments: PaymentColumns;
   readonly ids: ColumnKeys;
-  /** Hashes of rejected entries. */
-  readonly rejections: ColumnKeys;
 }
 
-function keysOf(keys: ExecutedKeys, message: PaymentMessage, entry: Uint32Array, entryHashes: Uint8Array): EntryKeys {
+function keysOf(keys: ExecutedKeys, message: PaymentMessage, entry: Uint32Array): EntryKeys {
   const institutions = new Uint32Array(entry.length / words);
   for (let i = 0; i < institutions.length; i++) institutions[i] = entry[i * words + institutionWord] as number;
   const inEntries = { institutions, source: message.records, stride: entryLength };
-  const inHashes = { institutions, source: entryHashes, stride: 32 };
   return {
     payments: openPaymentColumns(keys, message, institutions),
     ids: openKeyColumn(keys, { kind: creditTransfer | messageKeyKind, ...inEntries, offset: entryOffset.messageKey }),
-    rejections: openKeyColumn(keys, { kind: creditTransfer | messageHashKind, ...inHashes, offset: 0 }),
   };
 }
 
 /** Returns whether the entry was executed before, in another bundle or as a message signed by its institution. */
-const wasEntryExecuted = ({ ids, rejections }: EntryKeys, i: number): boolean =>
-  ids.find(i) !== undefined || rejections.find(i) !== undefined;
+const wasEntryExecuted = ({ ids }: EntryKeys, i: number): boolean => ids.find(i) !== undefined;
 
 /** Returns whether every entry is in a block up to the keys' height, or has expired at this time. */
 export function areEntriesExecutedOrExpired(keys: ExecutedKeys, message: PaymentMessage, time: number): boolean {
   const { header, records } = message;
-  const known = keysOf(keys, message, recordWords(message), entryHashesOf(message));
+  const known = keysOf(keys, message, recordWords(message));
   for (let i = 0; i < header.count; i++)
     if (readEntry(records, i).expiry > time && !wasEntryExecuted(known, i)) return false;
   return true;
@@ -264,14 +252,8 @@ export function readEntryOutcome(entries: Uint8Array, codes: Uint8Array, i: numb
 }
 
 /**
- * Returns whether an entry with this code leaves its message undecided: any sender could have submitted the entry, or
- * the institution has to sign the payment itself.
- */
-export const isInconclusiveCode = (code: number): boolean => consumesNoKey(code) || code === delegateLimit;
-
-/**
  * Returns whether a block leaves a message other than a bundle undecided: any member could have included a copy with a
- * bad signature, and the institution's own may follow.
+ * bad signature, and the institution's own may follow. So may the copy of a message that is to be retried.
  */
 export const isUndecided = ({ entries, codes }: Pick<MessageOutcome, "entries" | "codes">): boolean =>
   !entries && codes.every(consumesNoKey);
@@ -282,7 +264,7 @@ export function outcomesOf(message: MessageOutcome): readonly MessageOutcome[] {
   if (!entries) return isUndecided(message) ? [] : [message];
   const outcomes: MessageOutcome[] = [];
   for (let i = 0; i < codes.length; i++)
-    if (!isInconclusiveCode(codes[i] as number)) outcomes.push(readEntryOutcome(entries, codes, i));
+    if (!consumesNoKey(codes[i] as number)) outcomes.push(readEntryOutcome(entries, codes, i));
   return outcomes;
 }
 
@@ -300,7 +282,7 @@ export function findEntryOutcome(
   const first = viewOf(bytes).getUint32(0, true);
   for (let i = 0; i < codes.length; i++) {
     const start = i * entryOutcomeLength;
-    if (view.getUint32(start + at, true) !== first || isInconclusiveCode(codes[i] as number)) continue;
+    if (view.getUint32(start + at, true) !== first || consumesNoKey(codes[i] as number)) continue;
     if (institution !== undefined && view.getUint32(start, true) !== institution) continue;
     if (bytesEqual(entries.subarray(start + at, start + at + 32), bytes)) return i;
   }

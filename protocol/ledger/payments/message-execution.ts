@@ -6,14 +6,14 @@ import { creditBundle, entryHashesOf, messageIdOf, type PaymentMessage } from ".
 import type { Header } from "../../consensus/types.ts";
 import { isFenced, newestWriters } from "../../netting/fence.ts";
 import type { Accounts } from "../accounts/accounts.ts";
-import { hasCustomerTransfer, recordWords, rejectExpired, rejectFenced } from "../accounts/transfers.ts";
+import { hasCustomerTransfer, recordWords } from "../accounts/transfers.ts";
 import { askedBy } from "../block-outcome.ts";
 import type { ChainState } from "../chain-state.ts";
 import { type BlockTime, openDates } from "../executed-keys/duplicate-window.ts";
-import { messageHashKind, messageKeyKind } from "../executed-keys/kinds.ts";
+import { messageKeyKind } from "../executed-keys/kinds.ts";
 import type { BlockContext } from "../pending/execution.ts";
 import type { PendingTable } from "../pending/table.ts";
-import { consumedKeyKind, countUnsettled, type ReceiptSource, receiptSource } from "../proofs/receipt-tree.ts";
+import { countUnsettled, type ReceiptSource, receiptSource } from "../proofs/receipt-tree.ts";
 import type { Rules } from "../rules-by-version.ts";
 import type { ExecutedKeys, Ledger, MessageOutcome } from "../types.ts";
 import { type Delegations, delegationsOf, encodeEntryOutcomes } from "./bundle-execution.ts";
@@ -83,40 +83,30 @@ export function openPayments(options: PaymentsOptions): Payments {
   let nextPosition = 0;
 
   function executeMessage(message: PaymentMessage, messageHash: Uint8Array, authentic: () => boolean): void {
-    const { kind, institution, messageKey, count, atomic, expiry, fencingToken = 0 } = message.header;
+    const { kind, institution, messageKey, count, atomic } = message.header;
     // A message that was executed before keeps its first result. It gets no second receipts and no second chance. This
     // comes before the check of its signature, which takes far longer.
-    if (institution < institutions.length && wasExecuted(message, messageHash)) return;
+    if (institution < institutions.length && keys.find(kind | messageKeyKind, institution, messageKey, 0)) return;
     const codes = new Uint8Array(count);
     const credited = new Uint8Array(institutions.length);
-    const refusal = refusalOf(message, authentic);
-    if (refusal !== undefined) codes.fill(refusal);
-    else if (expiry <= time || expiry > time + expiryWindow) rejectExpired(common, message, codes);
-    else if (isFenced(common.fences[institution], fencingToken, time) && hasCustomerTransfer(message))
-      rejectFenced(common, message, codes);
+    const obstacle = findObstacle(message, authentic);
+    if (obstacle !== undefined) codes.fill(obstacle);
     else {
       const transfer = atomic ? rules.transferAll : rules.transferEach;
       transfer({ ...common, messageHash, credited }, message, recordWords(message), nextPosition, codes);
-    }
-    const consumed = consumedKeyKind(codes);
-    if (consumed === "id")
       keys.add(kind | messageKeyKind, institution, messageKey, 0, height, nextPosition, countUnsettled(codes));
-    if (consumed === "bytes") keys.add(kind | messageHashKind, institution, messageHash, 0, height, nextPosition);
+    }
     recordOutcome(message, messageHash, codes, credited);
   }
 
-  function wasExecuted({ header: { kind, institution, messageKey } }: PaymentMessage, messageHash: Uint8Array) {
-    return (
-      keys.find(kind | messageKeyKind, institution, messageKey, 0) !== undefined ||
-      keys.find(kind | messageHashKind, institution, messageHash, 0) !== undefined
-    );
-  }
-
-  /** Returns why the whole message is rejected; undefined if its payments are to be validated one by one. */
-  function refusalOf({ header: message }: PaymentMessage, authentic: () => boolean): number | undefined {
-    const institution = institutions[message.institution];
-    if (!institution || message.zone > zones.length) return receiptCode("unknown-institution");
-    if (!authentic() || !bytesEqual(message.chainId, chainId)) return receiptCode("bad-signature");
+  /** Returns the code of a message that is not judged, and leaves its id free; undefined if it is to be executed. */
+  function findObstacle(message: PaymentMessage, authentic: () => boolean): number | undefined {
+    const { institution, zone, expiry, fencingToken = 0 } = message.header;
+    if (!institutions[institution] || zone > zones.length) return receiptCode("unknown-institution");
+    if (!authentic() || !bytesEqual(message.header.chainId, chainId)) return receiptCode("bad-signature");
+    if (expiry <= time || expiry > time + expiryWindow) return receiptCode("expired");
+    if (isFenced(common.fences[institution], fencingToken, time) && hasCustomerTransfer(message))
+      return receiptCode("fenced");
     return undefined;
   }
 

@@ -44,7 +44,7 @@ export const receiptTable = [
   {
     code: 18,
     name: "delegate-limit",
-    reason: "DS0G",
+    reason: "",
     help: "The amount is above what the institution lets its delegate sign: the institution's own key can.",
   },
   {
@@ -93,7 +93,8 @@ export const receiptTable = [
   { code: 37, name: "under-review", reason: "", help: "The payment waits until the debtor's bank releases it." },
   { code: 38, name: "review-rejected", reason: "MS03", help: "The debtor's bank rejected the payment after a review." },
   { code: 39, name: "review-expired", reason: "MS03", help: "The debtor's bank did not release the payment in time." },
-  { code: 40, name: "fenced", reason: "AB03", help: "The bank's current netting writer has not checked the payment." },
+  { code: 40, name: "fenced", reason: "", help: "The bank's current netting writer has not checked the payment." },
+  { code: 41, name: "share-full", reason: "", help: "The bank has used up its share of the ledger for now." },
 ] as const satisfies readonly Receipt[];
 
 export type ReceiptName = (typeof receiptTable)[number]["name"];
@@ -109,34 +110,42 @@ const scheduled = receiptCode("scheduled");
 const delivered = receiptCode("delivered");
 const applied = receiptCode("applied");
 const underReview = receiptCode("under-review");
+const delegateLimit = receiptCode("delegate-limit");
 const fenced = receiptCode("fenced");
+const shareFull = receiptCode("share-full");
 
 /** Returns whether the payment waits in the ledger. A resolution in this block or a later one ends it. */
 export const isPending = (code: number): boolean => (code >= held && code <= scheduled) || code === underReview;
 
-/** Returns whether the record had no effect. */
-export const isRejection = (code: number): boolean =>
-  code !== 0 && (code < held || code > applied) && code !== underReview;
-
 /**
- * Returns whether the record uses up its message's id. A fenced one does, although it is rejected: a resent file carries
- * the next token, and that copy must not settle after the first was reported as rejected.
+ * Returns whether the ledger cannot take the message now. All its records have the code, and it leaves nothing behind.
+ * This is no rejection: the same message, or another copy, may still settle.
  */
-export const consumesMessageId = (code: number): boolean => !isRejection(code) || code === fenced;
+export const isRetry = (code: number): boolean => code === shareFull || code === fenced || code === delegateLimit;
+
+/** Returns whether the record was turned down. That is final if the code `consumesMessageId`. */
+export const isRejection = (code: number): boolean =>
+  code !== 0 && (code < held || code > applied) && code !== underReview && !isRetry(code);
 
 /** Returns whether the creditor's bank receives the record, as money or as a notice. This uses up the record's keys. */
 export const isReceived = (code: number): boolean => code === 0 || code === delivered;
 
-/** Codes of messages refused before their payments are validated. Such a message may be submitted again. */
-const nonConsumingCodes: ReadonlySet<number> = new Set([
+/** Codes that any member can cause, by forging or replaying a message. */
+const forgeableCodes: ReadonlySet<number> = new Set([
   receiptCode("bad-signature"),
   receiptCode("unknown-institution"),
   receiptCode("expired"),
   receiptCode("repeated-message"),
 ]);
 
-/** Returns whether a message whose payments all have such a code adds nothing to the executed keys. */
-export const consumesNoKey = (code: number): boolean => code !== 0 && nonConsumingCodes.has(code);
+/** Returns whether the code decides nothing. Its message adds no executed key, and has no outcome for its bank. */
+export const consumesNoKey = (code: number): boolean => code !== 0 && (forgeableCodes.has(code) || isRetry(code));
+
+/**
+ * Returns whether the record was judged. Its message then uses up its id, even if every record is rejected, so that no
+ * copy can settle after a rejection.
+ */
+export const consumesMessageId = (code: number): boolean => !consumesNoKey(code);
 
 export function receiptOf(code: number): Receipt | undefined {
   return receiptTable[code];

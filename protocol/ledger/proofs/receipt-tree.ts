@@ -17,16 +17,15 @@ import {
   entryLength,
   hasReference,
   type PaymentMessage,
-  recordLeaves,
   recordLength,
   recordOffset,
   resolutionLength,
   resolutionsKind,
 } from "../../codec/payment-message.ts";
 import { pendingId, pendingOffset } from "../../codec/pending-payment.ts";
-import { messageHashKind, messageKeyKind, referenceKind, resolutionKeyKind } from "../executed-keys/kinds.ts";
+import { messageKeyKind, referenceKind, resolutionKeyKind } from "../executed-keys/kinds.ts";
 import { noticeBit, placeOf, tagOf } from "../executed-keys/layout.ts";
-import { consumesMessageId, consumesNoKey, isReceived, isRejection } from "../payments/receipt-codes.ts";
+import { consumesMessageId, isReceived, isRejection } from "../payments/receipt-codes.ts";
 import { resolutionDetail } from "../payments/resolution-keys.ts";
 
 /** One message of a block with its results. */
@@ -174,16 +173,6 @@ export function receiptsRoot(leaves: Uint8Array): Uint8Array {
   return merkleRoot(leaves);
 }
 
-/**
- * Returns what a message adds to the executed keys. `id`: a record used up the institution's message id. `bytes`: none
- * did, so another message may use the id, but this exact one never executes again. `nothing`: the message
- * was not its institution's, or not in time.
- */
-export function consumedKeyKind(codes: Uint8Array): "id" | "bytes" | "nothing" {
-  if (codes.some(consumesMessageId)) return "id";
-  return codes.every(consumesNoKey) ? "nothing" : "bytes";
-}
-
 /** Returns the number of records that moved no money. */
 export function countUnsettled(codes: Uint8Array): number {
   let unsettled = 0;
@@ -239,7 +228,6 @@ export function keysDigest(sources: readonly ReceiptSource[]): Uint8Array {
 }
 
 const idKind = creditTransfer | messageKeyKind;
-const hashKind = creditTransfer | messageHashKind;
 
 function listPayment(
   list: KeyList,
@@ -259,10 +247,8 @@ function listPayment(
 }
 
 function listMessage(list: KeyList, source: ReceiptSource, first: number): void {
-  const { institution, records, codes, messageKey, messageHash } = source;
-  const consumed = consumedKeyKind(codes);
-  if (consumed === "bytes") listKey(list, viewOf(messageHash), 0, tagOf(hashKind, institution), placeOf(first, 0));
-  if (consumed !== "id") return;
+  const { institution, records, codes, messageKey } = source;
+  if (!codes.some(consumesMessageId)) return;
   listKey(list, viewOf(messageKey), 0, tagOf(idKind, institution), placeOf(first, countUnsettled(codes)));
   const view = viewOf(records);
   for (let i = 0; i < codes.length; i++)
@@ -283,7 +269,6 @@ function listResolutions(list: KeyList, { records, codes }: ReceiptSource, first
 
 function listEntries(list: KeyList, { records, codes }: ReceiptSource, first: number): void {
   const view = viewOf(records);
-  let hashes: DataView | undefined;
   for (let i = 0; i < codes.length; i++) {
     const entry = entryLength * i;
     const institution = view.getUint32(entry + entryOffset.institution, true);
@@ -292,9 +277,6 @@ function listEntries(list: KeyList, { records, codes }: ReceiptSource, first: nu
       const place = placeOf(first + i, code === 0 ? 0 : 1);
       listKey(list, view, entry + entryOffset.messageKey, tagOf(idKind, institution), place);
       if (isReceived(code)) listPayment(list, view, entry, institution, first + i, code);
-    } else if (!consumesNoKey(code)) {
-      hashes ??= viewOf(recordLeaves(creditBundle, records));
-      listKey(list, hashes, 32 * i, tagOf(hashKind, institution), placeOf(first + i, 0));
     }
   }
 }

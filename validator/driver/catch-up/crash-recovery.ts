@@ -3,7 +3,7 @@
  * finds the batches that are still to be ordered.
  */
 import { parseBatch } from "../../../protocol/codec/batch.ts";
-import { creditBundle, messageHash, type PaymentMessage } from "../../../protocol/codec/payment-message.ts";
+import { creditBundle, type PaymentMessage } from "../../../protocol/codec/payment-message.ts";
 import { withoutCarriers } from "../../../protocol/consensus/block-tree.ts";
 import { recover } from "../../../protocol/consensus/restart-recovery.ts";
 import type { State } from "../../../protocol/consensus/state.ts";
@@ -24,7 +24,7 @@ import { height as toHeight } from "../../../protocol/consensus/types.ts";
 import type { MemberKeys } from "../../../protocol/crypto/bls.ts";
 import { verifyCertificate, verifyCertificates } from "../../../protocol/crypto/quorum-certificate-verification.ts";
 import type { SettlementLedger } from "../../../protocol/ledger/block-execution.ts";
-import { messageHashKind, messageKeyKind } from "../../../protocol/ledger/executed-keys/kinds.ts";
+import { messageKeyKind } from "../../../protocol/ledger/executed-keys/kinds.ts";
 import { areEntriesExecutedOrExpired } from "../../../protocol/ledger/payments/bundle-execution.ts";
 import type { ExecutedBlock } from "../../../protocol/ledger/types.ts";
 import type { SigningGuard } from "../../signing/double-sign-guard.ts";
@@ -234,15 +234,10 @@ export async function findUnorderedBatches(store: Store, chain: ChainView): Prom
 
 /**
  * Returns whether no block after this time can execute the message: a block up to the ledger's height has a message
- * with its key, or rejected this very message as a whole, or it has expired.
+ * with its key, or it has expired.
  */
 export function isExecutedOrExpired({ keys }: Pick<Store, "keys">, message: PaymentMessage, time: number): boolean {
-  const { header, bytes } = message;
-  const { kind, institution, messageKey, expiry } = header;
+  const { kind, institution, messageKey, expiry } = message.header;
   if (kind === creditBundle) return areEntriesExecutedOrExpired(keys, message, time);
-  if (expiry <= time) return true;
-  return (
-    keys.find(kind | messageKeyKind, institution, messageKey, 0) !== undefined ||
-    keys.find(kind | messageHashKind, institution, messageHash(bytes), 0) !== undefined
-  );
+  return expiry <= time || keys.find(kind | messageKeyKind, institution, messageKey, 0) !== undefined;
 }

@@ -8,8 +8,8 @@ import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import { type Block, type Certificate, type Height, height as toHeight } from "../../../protocol/consensus/types.ts";
 import type { SettlementLedger } from "../../../protocol/ledger/block-execution.ts";
 import { type BlockOutcome, decodeOutcome, encodeOutcome } from "../../../protocol/ledger/block-outcome.ts";
-import { isUndecided, outcomesOf } from "../../../protocol/ledger/payments/bundle-execution.ts";
-import { isRejection } from "../../../protocol/ledger/payments/receipt-codes.ts";
+import { isUndecided } from "../../../protocol/ledger/payments/bundle-execution.ts";
+import { consumesNoKey } from "../../../protocol/ledger/payments/receipt-codes.ts";
 import { countRejected } from "../../../protocol/ledger/proofs/receipt-tree.ts";
 import type { ExecutedBlock, MessageOutcome } from "../../../protocol/ledger/types.ts";
 import type { Store } from "../../storage/types.ts";
@@ -43,8 +43,6 @@ export interface Settlement {
   /** Returns the height of an executed message by institution and key, or by hash, if it is still in memory. */
   heightOfMessage(institution: number, messageKey: Uint8Array): Height | undefined;
   heightOfHash(messageHash: Uint8Array): Height | undefined;
-  /** Caches an executed message's height again after a client queried it. */
-  cacheHeight(height: Height, message: MessageOutcome): void;
   stream(fromHeight: number, signal: AbortSignal): AsyncIterable<SettledBlock>;
   stop(): void;
 }
@@ -85,12 +83,7 @@ export function createSettlement(options: SettlementOptions): Settlement {
 
   function cacheOutcome(outcome: BlockOutcome): void {
     outcomes.set(outcome.height, outcome);
-    for (const message of outcome.messages) {
-      if (!isUndecided(message)) cacheHeight(outcome.height, message);
-      // The executed keys find all entries but the rejected ones.
-      if (message.entries && hasRejection(message))
-        for (const entry of outcomesOf(message)) if (hasRejection(entry)) cacheHeight(outcome.height, entry);
-    }
+    for (const message of outcome.messages) if (!isUndecided(message)) cacheHeight(outcome.height, message);
   }
 
   /** `wasted`: the part of the message that was of no use, 0 to 1. */
@@ -224,7 +217,6 @@ export function createSettlement(options: SettlementOptions): Settlement {
       advance();
     },
     outcome,
-    cacheHeight,
     ...heightLookups,
     stream(fromHeight, signal) {
       const lowest = lowestQueryableHeight(store);
@@ -249,14 +241,19 @@ function archiveStatusOf({ store, ledger, chain }: SettlementOptions): Validator
 /** Remembers the blocks of the newest executed messages. */
 function createMessageHeights(
   limits: SettlementOptions["limits"],
-): Pick<Settlement, "cacheHeight" | "heightOfMessage" | "heightOfHash"> {
+): Pick<Settlement, "heightOfMessage" | "heightOfHash"> & {
+  cacheHeight(height: Height, message: MessageOutcome): void;
+} {
   const byKey = createCache<string, Height>(limits.rememberedMessages);
   const byHash = createCache<string, Height>(limits.rememberedMessages);
   const bundles = createCache<string, Height>(limits.rememberedBundles);
   return {
     cacheHeight(height, message) {
       const { institution, messageKey, messageHash, entries } = message;
-      (entries && !hasRejection(message) ? bundles : byKey).set(pendingKey(institution, messageKey), height);
+      (entries && !message.codes.some(consumesNoKey) ? bundles : byKey).set(
+        pendingKey(institution, messageKey),
+        height,
+      );
       // The hash locates a private payload, and that of a bundle is read only entry by entry.
       if (!entries) byHash.set(toHex(messageHash), height);
     },
@@ -288,8 +285,6 @@ export function storeOutcome(store: Pick<Store, "keep">, executed: ExecutedBlock
   store.keep({ kind: "outcome", height, bytes: encodeOutcome(outcome) });
   return outcome;
 }
-
-const hasRejection = ({ settled, payments, codes }: MessageOutcome) => settled < payments && codes.some(isRejection);
 
 /** Counts a pending payment when it ends. `ordered`: all records in the block, also those executed before. */
 function countResults(outcome: BlockOutcome, ordered: number) {

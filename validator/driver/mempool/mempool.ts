@@ -10,7 +10,6 @@
 import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import { creditBundle } from "../../../protocol/codec/payment-message.ts";
 import type { Digest } from "../../../protocol/consensus/types.ts";
-import { consumesMessageId } from "../../../protocol/ledger/payments/receipt-codes.ts";
 import type { MessageOutcome } from "../../../protocol/ledger/types.ts";
 import { findUnorderedBatches } from "../catch-up/crash-recovery.ts";
 import type { DriverContext } from "../options.ts";
@@ -162,12 +161,9 @@ function createClientIntake(context: DriverContext, parts: SubmitParts, answers:
     submissions,
     dissemination,
     zoneOutage,
-    executed: async (institution, messageKey, hash) => {
-      const found = await answers().queries.executedMessage(institution, messageKey, hash);
-      const { height, outcome } = found ?? {};
-      return (
-        outcome && height && { height, hash: toHex(outcome.messageHash), usedId: outcome.codes.some(consumesMessageId) }
-      );
+    executed: async (institution, messageKey) => {
+      const found = await answers().queries.executedMessage(institution, messageKey);
+      return found && { height: found.height, hash: toHex(found.outcome.messageHash) };
     },
     executedAt: (institution, messageKey) => answers().queries.executedAt(institution, messageKey),
     paidAt: (institution, payments) => answers().queries.paidAt(institution, payments),

@@ -15,7 +15,7 @@ import type { Height } from "../../../protocol/consensus/types.ts";
 import { height as toHeight } from "../../../protocol/consensus/types.ts";
 import type { BlockOutcome } from "../../../protocol/ledger/block-outcome.ts";
 import { payloadReaders } from "../../../protocol/ledger/block-outcome.ts";
-import { messageHashKind, messageKeyKind } from "../../../protocol/ledger/executed-keys/kinds.ts";
+import { messageKeyKind } from "../../../protocol/ledger/executed-keys/kinds.ts";
 import { noticeBit } from "../../../protocol/ledger/executed-keys/layout.ts";
 import { findEntryOutcome, isUndecided, readEntryOutcome } from "../../../protocol/ledger/payments/bundle-execution.ts";
 import { findPayment, findResolution, type PaymentKeys } from "../../../protocol/ledger/payments/keys.ts";
@@ -45,11 +45,8 @@ interface ExecutedMessage {
 
 export interface Queries
   extends Pick<ValidatorServices, "message" | "payment" | "paidAt" | "findPending" | "listPending" | "privatePayload"> {
-  /**
-   * Returns the executed message with this key; undefined if none is remembered. A message whose payments were all
-   * rejected is found by `hash`, as long as its executed keys exist. After such a lookup its key is enough.
-   */
-  executedMessage(institution: number, messageKey: Uint8Array, hash?: Uint8Array): Promise<ExecutedMessage | undefined>;
+  /** Returns the executed message with this key; undefined if none is remembered, or its block is gone. */
+  executedMessage(institution: number, messageKey: Uint8Array): Promise<ExecutedMessage | undefined>;
   /** Returns the block whose execution used up the message's id, even if it is no longer kept here. */
   executedAt(institution: number, messageKey: Uint8Array): Height | undefined;
 }
@@ -70,22 +67,12 @@ export function createQueries(options: QueriesOptions): Queries {
     return location && toHeight(location.height);
   }
 
-  async function executedMessage(
-    institution: number,
-    messageKey: Uint8Array,
-    hash?: Uint8Array,
-  ): Promise<ExecutedMessage | undefined> {
-    const known = executedAt(institution, messageKey);
-    const byHash = known === undefined ? hash : undefined;
-    const rejected = byHash && store.keys.find(creditTransfer | messageHashKind, institution, byHash, 0);
-    const height = known ?? rejected?.height ?? settlement.heightOfMessage(institution, messageKey);
-    const block = height === undefined ? undefined : await settlement.outcome(toHeight(height));
-    // Several rejected messages of one block may share an id, so these are looked up by hash.
-    const query = rejected ? { institution, name: byHash } : { institution, messageKey };
-    const outcome = block && findOutcome(block.messages, query)?.outcome;
-    if (!block || !outcome) return undefined;
-    if (rejected) settlement.cacheHeight(block.height, outcome);
-    return { height: block.height, outcome };
+  async function executedMessage(institution: number, messageKey: Uint8Array): Promise<ExecutedMessage | undefined> {
+    // A bundle leaves no id of its own.
+    const height = executedAt(institution, messageKey) ?? settlement.heightOfMessage(institution, messageKey);
+    const block = height === undefined ? undefined : await settlement.outcome(height);
+    const outcome = block && findOutcome(block.messages, { institution, messageKey })?.outcome;
+    return outcome && { height: block.height, outcome };
   }
 
   async function message(institution: number, messageKey: Uint8Array): Promise<MessageState> {

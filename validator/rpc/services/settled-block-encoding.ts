@@ -10,12 +10,11 @@ import { multipleInstitutions } from "../../../protocol/codec/payment-message.ts
 import type { Resolution } from "../../../protocol/codec/pending-payment.ts";
 import {
   entryOutcomeLength,
-  isInconclusiveCode,
   isUndecided,
   outcomeOffset,
   outcomesOf,
 } from "../../../protocol/ledger/payments/bundle-execution.ts";
-import { isRejection, receiptCode } from "../../../protocol/ledger/payments/receipt-codes.ts";
+import { consumesNoKey, isRejection, receiptCode } from "../../../protocol/ledger/payments/receipt-codes.ts";
 import type { MessageOutcome } from "../../../protocol/ledger/types.ts";
 import { MessageOutcomeSchema, SettledBlockSchema } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import type { SettledBlock } from "../../driver/service-interfaces.ts";
@@ -125,7 +124,7 @@ function encodeEntries(entries: Uint8Array, codes: Uint8Array, wanted: ReadonlyS
     const entryStart = entryOutcomeLength * i;
     const institution = from.getUint32(entryStart, true);
     const creditor = from.getUint32(entryStart + outcomeOffset.credited, true);
-    if (isInconclusiveCode(code) || (wanted && !wanted.has(institution) && !wanted.has(creditor))) continue;
+    if (consumesNoKey(code) || (wanted && !wanted.has(institution) && !wanted.has(creditor))) continue;
     out[at] = (messagesField << 3) | WireType.LengthDelimited;
     const start = at + 2;
     at = start;

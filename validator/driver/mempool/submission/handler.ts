@@ -32,15 +32,11 @@ export interface SubmitHandlerOptions
   readonly submissions: SubmissionQueue;
   readonly index: MessageIndex;
   readonly dissemination: Dissemination;
-  /**
-   * Finds a message that a block already has, by its key, or by its hash if it was rejected as a whole. Returns the
-   * block's height, the message's hash (hexadecimal) and whether it used up its id.
-   */
+  /** Finds a message that a block already has. Returns the block's height and the message's hash, hexadecimal. */
   readonly executed: (
     institution: number,
     messageKey: Uint8Array,
-    hash: Uint8Array,
-  ) => Promise<{ readonly height: Height; readonly hash: string; readonly usedId: boolean } | undefined>;
+  ) => Promise<{ readonly height: Height; readonly hash: string } | undefined>;
   /** Returns the block whose execution used up the message's id, even if it is no longer kept here. */
   readonly executedAt: (institution: number, messageKey: Uint8Array) => Height | undefined;
   readonly paidAt: ValidatorServices["paidAt"];
@@ -87,11 +83,10 @@ async function checkExecuted(
 ): Promise<SubmitResult | undefined> {
   const { institution } = message.header;
   const id = messageIdOf(message.header, hash);
-  const done = await executed(institution, id, hash);
+  const done = await executed(institution, id);
   if (done?.hash === toHex(hash)) return { kind: "accepted", messageHash: hash, height: done.height };
-  // Only executed payments use a message id up.
-  if (done?.usedId) return duplicate;
-  const height = done ? undefined : executedAt(institution, id);
+  if (done) return duplicate;
+  const height = executedAt(institution, id);
   const cause =
     height === undefined
       ? refusal

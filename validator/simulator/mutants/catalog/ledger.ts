@@ -112,8 +112,8 @@ export const ledgerMutants: readonly Mutant[] = [
     edits: [
       {
         file: "protocol/ledger/payments/message-execution.ts",
-        search: "!authentic() || !bytesEqual(message.chainId",
-        replace: "!bytesEqual(message.chainId",
+        search: "!authentic() || !bytesEqual(message.header.chainId, chainId)) return",
+        replace: "!bytesEqual(message.header.chainId, chainId)) return",
       },
     ],
     test: { file: "protocol/ledger/model.test.ts", title: "a forged copy of a message" },
@@ -124,7 +124,7 @@ export const ledgerMutants: readonly Mutant[] = [
     edits: [
       {
         file: "protocol/ledger/payments/bundle-execution.ts",
-        search: "if (!isInconclusiveCode(codes[i] as number)) outcomes",
+        search: "if (!consumesNoKey(codes[i] as number)) outcomes",
         replace: "outcomes",
       },
     ],

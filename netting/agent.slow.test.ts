@@ -126,10 +126,12 @@ test("a writer that cannot register, as when its bank is suspended, does not sto
     institutions: new Map(keys.map(({ key }, index) => [index, { key: Buffer.from(key, "hex") }])),
   };
   const [tables, abort] = [await WriterTables.open(join(newFolder(), "db"), 1 << 24), new AbortController()];
+  await tables.unlock({ present: [new Uint8Array(32)], earlier: [] }, 0);
   const writer = new Membership(
     {
       key: { seed: new Uint8Array(32), publicKey: group.auditorKey },
       seeds: [],
+      awaitsKey: false,
       log: pino({ enabled: false }),
       signal: abort.signal,
       scope: () => ({ directory, validators: [] }) as unknown as LookupScope,

@@ -46,6 +46,13 @@ test("a rotated key is used and the previous one is retained; an invalid key fil
   expect(logged.join("")).not.toContain(seeds[1]!.toString("hex"));
 });
 
+test("a restarted gateway has the previous key from a file beside the current one", async () => {
+  put(seeds[1]!.toString("hex"));
+  writeFileSync(`${file}.previous`, seeds[0]!.toString("hex"));
+  await watch(createKeyring());
+  expect(loadedKeys()).toEqual(publicKeys.toReversed());
+});
+
 test("an optional key file is used once it appears, and only an invalid one is logged", async () => {
   const log = pino({}, { write: (line: string) => void logged.push(line) });
   keys = await watchOptionalKeyFile(file, createKeyring(), log, times);

@@ -63,7 +63,8 @@ async function readKeyFile(file: string): Promise<FileRead> {
 
 /**
  * Watches a key file, so that replacing it rotates the institution's key. An invalid file is logged and leaves the old
- * key in use. An unreachable device is retried in the background.
+ * key in use. An unreachable device is retried in the background. `FILE.previous` may hold the key before a rotation,
+ * which a restart would otherwise forget, together with what it encrypts on the volume.
  */
 export async function watchKeyFile(
   file: string,
@@ -72,12 +73,22 @@ export async function watchKeyFile(
   intervals = KEY_CHECK_INTERVALS,
 ): Promise<KeysResult> {
   const first = await readKeyFile(file);
-  return first.kind === "invalid"
-    ? first
-    : { kind: "ok", keys: await watchOptionalKeyFile(file, keyring, log, intervals) };
+  if (first.kind === "invalid") return first;
+  const current = await watchOptionalKeyFile(file, keyring, log, intervals);
+  const previous = await watchOptionalKeyFile(`${file}.previous`, keyring, log, intervals);
+  const keys: Keys = {
+    // The previous key never stands in for one whose device is unreachable.
+    all: () => (current.all().length === 0 ? [] : [...current.all(), ...previous.all()]),
+    usable: current.usable,
+    close() {
+      current.close();
+      previous.close();
+    },
+  };
+  return { kind: "ok", keys };
 }
 
-/** Like `watchKeyFile`, but has no key until the file exists and is valid. */
+/** Watches one key file, and has no key until that exists and is valid. */
 export async function watchOptionalKeyFile(
   file: string,
   keyring: Keyring,

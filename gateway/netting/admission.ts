@@ -12,9 +12,8 @@ import {
   CLAIM_RETENTION_MS,
   LISTED,
   type NewPayment,
-  type PaymentRow,
+  type StoredPayment,
   saveFile,
-  savePayment,
   toNettedPayment,
   type WriterTables,
 } from "./tables.ts";
@@ -60,7 +59,7 @@ export async function checkKeys(tables: WriterTables, keys: readonly PaymentKeys
 }
 
 export const rowsOfFile = (tables: WriterTables, messageId: string) =>
-  tables.all<PaymentRow>("SELECT at, state, refs, height, time FROM payments WHERE file = ? ORDER BY at", messageId);
+  tables.all<StoredPayment>("SELECT at, state, refs, height, time FROM payments WHERE file = ? ORDER BY at", messageId);
 
 /** See `WriterApi.accept`. A file that was rebuilt in part gets its missing payments. */
 export function admitFile(journal: Journal, offer: Omit<FileOffer, "token">): Promise<NettedPayments | "other-file"> {
@@ -91,7 +90,7 @@ export function admitFile(journal: Journal, offer: Omit<FileOffer, "token">): Pr
     const opened = rows.filter(({ state }) => state === "open");
     // A file without a payment does not use up its message id.
     if (!offer.isDryRun && opened.length + stored.length > 0) {
-      await tables.database.runAll([saveFile(file), ...rows.map(savePayment)]);
+      await tables.database.runAll([saveFile(file), ...rows.map(tables.savePayment)]);
       for (const { amount = 0, time } of opened) {
         journal.open.count += 1;
         journal.open.amount += amount;

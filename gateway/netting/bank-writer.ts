@@ -22,7 +22,8 @@ import { readCycleProof } from "./chain-reads.ts";
 import { Journal, type JournalOwner, journalName } from "./journal.ts";
 import { type MemberBank, Membership } from "./membership.ts";
 import { entryOf, type WriterKey } from "./payloads.ts";
-import { LISTED, type PaymentRow, saveSetting, toNettedPayment } from "./tables.ts";
+import { LISTED, type PaymentRow, type StoredPayment, toNettedPayment } from "./tables.ts";
+import { MISSING_KEY } from "./volume-keys.ts";
 import {
   type FileOffer,
   type NettedEntry,
@@ -36,6 +37,8 @@ interface BankOptions extends JournalOwner, Pick<MemberBank, "scope" | "log" | "
   readonly metrics: Metrics;
   /** Returns the bank's key that the chain names. Throws if the gateway lacks it. */
   readonly bankKey: () => InstitutionKey;
+  /** Returns all its keys that the gateway has, beginning with that of the key file. */
+  readonly heldKeys: () => readonly InstitutionKey[];
   /** See `netting.reconciledUntil` in the configuration; ms since the Unix epoch. */
   readonly reconciledUntil: number;
 }
@@ -43,7 +46,8 @@ interface BankOptions extends JournalOwner, Pick<MemberBank, "scope" | "log" | "
 /** A writer that has not read the chain for this long may have been replaced. */
 const MAX_STATE_AGE_MS = 30_000;
 const PRUNE_INTERVAL_MS = 60_000;
-const KEPT_SEEDS = 8;
+/** Seeds that are tried on a payload, each at the cost of a key exchange. */
+const TRIED_SEEDS = 8;
 const FEED_PAGE = { entries: 64, payments: 1_000 };
 
 /** Derives 32 secret bytes that all gateways with the bank's key share. */
@@ -72,6 +76,7 @@ export class BankWriter implements WriterApi, MemberBank {
   private readonly memberships = new Map<string, Membership>();
   private readonly running: Promise<void>[] = [];
   private fence: WriterFence = { token: 0, closesAt: 0 };
+  private loadedKeys = "";
   private updatedAt = Number.NEGATIVE_INFINITY;
   private prunedAt = performance.now();
   private tree: { readonly cycle: string; readonly built: Promise<CycleTree> } | undefined;
@@ -99,6 +104,10 @@ export class BankWriter implements WriterApi, MemberBank {
 
   horizon(): number {
     return Math.max(this.retainedFrom(), this.reconciledUntil());
+  }
+
+  get awaitsKey(): boolean {
+    return this.options.tables.keys.lockedAt > this.horizon();
   }
 
   private retainedFrom(): number {
@@ -129,18 +138,25 @@ export class BankWriter implements WriterApi, MemberBank {
 
   /** The HPKE key derives from the bank's key, so that a new volume can read the agent's copy. */
   private async loadIdentity(): Promise<void> {
-    const { tables, bankKey } = this.options;
-    const seed = secretOf(bankKey(), "writer");
-    if (toHex(seed) === toHex(this.key.seed)) return;
+    const { tables, bankKey, heldKeys, now } = this.options;
+    const keys = [bankKey(), ...heldKeys()];
+    const names = keys.map(({ signer }) => toHex(signer.publicKey)).join();
+    if (names === this.loadedKeys) return;
     const { chainId, restored } = this.scope().directory;
     await tables.followChain(toHex(chainId), restored && { ...restored, chainId: toHex(restored.chainId) });
-    const seeds = [...new Set([toHex(seed), ...((await tables.setting("seeds"))?.split(",") ?? [])])].slice(
-      0,
-      KEPT_SEEDS,
-    );
-    await tables.database.run(saveSetting("seeds", seeds.join()));
+    const seeds = keys.map((each) => secretOf(each, "writer"));
+    await tables.unlock({ present: seeds.slice(0, 2), earlier: seeds.slice(2) }, now());
+    if (this.awaitsKey) this.log.warn({ reason: MISSING_KEY }, "the netting writer cannot read all of its volume");
+    const seed = seeds[0]!;
     const key = { seed, publicKey: Buffer.from(await hpkePublicKey(seed)).toString("base64") };
-    Object.assign(this, { key, seeds: seeds.map((each) => Buffer.from(each, "hex")) });
+    Object.assign(this, { key, seeds: tables.keys.seeds.slice(0, TRIED_SEEDS), loadedKeys: names });
+  }
+
+  /** Throws while the payment's key is awaited. Once the bank has given that up, the details are empty. */
+  private decrypt(stored: StoredPayment): PaymentRow {
+    const row = this.options.tables.decrypt(stored);
+    if (!row && this.awaitsKey) throw new WriterUnavailable(MISSING_KEY);
+    return row ?? { ...stored, salt: "", content: "" };
   }
 
   private async measure(): Promise<void> {
@@ -193,10 +209,10 @@ export class BankWriter implements WriterApi, MemberBank {
   async findPayment({ uetr, reference = "" }: PaymentKeys): Promise<NettedPayments> {
     const order = "state IN ('open', 'settled') DESC, state = 'received', id DESC";
     const sql = `SELECT * FROM payments WHERE ${uetr ? "uetr" : "reference"} = ? ORDER BY ${order} LIMIT 1`;
-    return this.withFile(await this.options.tables.all<PaymentRow>(sql, uetr ?? reference));
+    return this.withFile(await this.options.tables.all<StoredPayment>(sql, uetr ?? reference));
   }
 
-  private async withFile(rows: readonly PaymentRow[]): Promise<NettedPayments> {
+  private async withFile(rows: readonly StoredPayment[]): Promise<NettedPayments> {
     const [file] = rows[0]?.file ? await this.options.tables.files([rows[0].file]) : [];
     return { file, payments: rows.map(toNettedPayment) };
   }
@@ -208,15 +224,15 @@ export class BankWriter implements WriterApi, MemberBank {
       after,
     );
     const columns =
-      "file, state, refs, height, time, amount, before, commitment, iif(file IS NULL, content, '') AS content";
+      "file, state, refs, height, time, amount, before, commitment, iif(file IS NULL, details, NULL) AS details";
     const entries: NettedEntry[] = [];
     let count = 0;
     for (const { place: cursor, sender, ids } of listed) {
-      const rows = await tables.all<PaymentRow>(
+      const rows = await tables.all<StoredPayment>(
         `SELECT ${columns} FROM payments WHERE id IN ${LISTED} ORDER BY at, id`,
         ids,
       );
-      const received = rows.filter(({ state }) => state === "received");
+      const received = rows.filter(({ state }) => state === "received").map((row) => this.decrypt(row));
       const credits = received.map(({ amount, content, before, commitment }) => ({
         amount,
         content,
@@ -230,12 +246,15 @@ export class BankWriter implements WriterApi, MemberBank {
   }
 
   async prove({ uetr, fromEpoch }: Parameters<WriterApi["prove"]>[0]): Promise<string | null> {
-    const row = await this.options.tables.one<PaymentRow & { json: string; leaves: Uint8Array | null; shares: string }>(
+    const row = await this.options.tables.one<
+      StoredPayment & { json: string; leaves: Uint8Array | null; shares: string }
+    >(
       "SELECT payments.*, json, leaves, shares FROM payments JOIN cycles USING (journal, cycle) WHERE uetr = ? ORDER BY state = 'received' LIMIT 1",
       uetr,
     );
     if (!row) return null;
-    const { json, leaves, salt, content } = row;
+    const { json, leaves } = row;
+    const { salt, content } = this.decrypt(row);
     if (!leaves) throw new WriterUnavailable("the agent has not served the payment's cycle yet");
     const proof = await readCycleProof(this.scope(), JSON.parse(json), fromEpoch);
     if (!proof)

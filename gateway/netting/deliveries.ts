@@ -10,7 +10,8 @@ import type { Statement } from "../store/database.ts";
 import { type CheckedCycle, checkCycle, fingerprintOf } from "./cycle-check.ts";
 import type { Journal } from "./journal.ts";
 import { openCredits } from "./payloads.ts";
-import { advanceFeed, savePayment } from "./tables.ts";
+import { advanceFeed } from "./tables.ts";
+import { MISSING_KEY } from "./volume-keys.ts";
 
 const RETRY_MS = 5_000;
 /** The newest cycles go first, or they would wait for a failed attempt at each one that the agent has lost. */
@@ -20,6 +21,8 @@ const MAX_USAGE = 0.85;
 
 interface Sources {
   readonly seeds: readonly Uint8Array[];
+  /** True while an earlier seed is missing. Credits that no seed opens then wait for it. */
+  readonly awaitsKey?: boolean;
   readonly segmentsOf: (cycle: number) => AsyncIterable<Segment>;
   /** Returns, once, the result of checking this cycle before it was co-signed. */
   readonly takeChecked: (cycle: SettledCycle) => CheckedCycle | undefined;
@@ -46,7 +49,7 @@ function explainMissing(error: unknown): string {
 /** Delivers the cycle that is due first. Returns false if none is. Rejects if it must be tried again. */
 export async function deliverNextCycle(
   journal: Journal,
-  { seeds, segmentsOf, takeChecked, waive }: Sources,
+  { segmentsOf, takeChecked, waive, ...keys }: Sources,
 ): Promise<boolean> {
   const { name, member, owner } = journal;
   const { tables, now } = owner;
@@ -81,7 +84,7 @@ export async function deliverNextCycle(
     if (expected === undefined) continue;
     if (expected !== fingerprintOf(segment)) break;
     if ((await tables.usage()) > MAX_USAGE) throw new Error("the netting store is too full for deliveries");
-    const changes = await deliveryOf(journal, cycle, segment, seeds, next.delivered - first);
+    const changes = await deliveryOf(journal, cycle, segment, keys, next.delivered - first);
     if (changes.length > 0) await tables.database.runAll([...changes, set("delivered", slot)]);
     if (--left === 0) break;
   }
@@ -99,11 +102,12 @@ async function deliveryOf(
   { name: journal, member: creditor, owner }: Journal,
   { cycle, height, time, positions, currency }: SettledCycle,
   { debtor, from, leaves, shares }: Segment,
-  seeds: readonly Uint8Array[],
+  { seeds, awaitsKey }: Pick<Sources, "seeds" | "awaitsKey">,
   first: number,
 ): Promise<readonly Statement[]> {
   const share = shares.find((each) => each.creditor === creditor)!;
   const items = await openCredits(seeds, share);
+  if (awaitsKey && items.some(({ salt }) => salt === "")) throw new Error(MISSING_KEY);
   const sender = positions[debtor]!.bic;
   const common = { journal, state: "received", debtor, creditor, cycle, height, time } as const;
   const rows = share.credits.flatMap(({ index, amount, commitment }, at) => {
@@ -111,7 +115,7 @@ async function deliveryOf(
     const uetr = uetrIn(items[at]!.content) ?? deriveUetr(sender, `${journal}/${before}`, undefined);
     const refs = JSON.stringify({ uetr, currency: currencyOf(currency)?.numeric });
     const own = { uetr, refs, before, amount: Number(amount), commitment: toHex(commitment) };
-    return index < first ? [] : [savePayment({ ...common, ...own, ...items[at]! })];
+    return index < first ? [] : [owner.tables.savePayment({ ...common, ...own, ...items[at]! })];
   });
   const entry = `INSERT INTO feed (sender, height, time, ids)
     SELECT ?, ?, ?, json_group_array(id) FROM (SELECT id FROM payments ORDER BY id DESC LIMIT ?)`;

@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Code, ConnectError } from "@connectrpc/connect";
@@ -17,7 +17,7 @@ import { checkCycle } from "./cycle-check.ts";
 import { deliverNextCycle } from "./deliveries.ts";
 import { Journal } from "./journal.ts";
 import { openBackup } from "./payloads.ts";
-import { WriterTables } from "./tables.ts";
+import { type StoredPayment, WriterTables } from "./tables.ts";
 
 const seed = new Uint8Array(32).fill(1);
 const key = { seed, publicKey: Buffer.from(await hpkePublicKey(seed)).toString("base64") };
@@ -48,6 +48,7 @@ async function openWriter(bic = "A", maxBytes = 1 << 24) {
   const tables = await WriterTables.open(join(folder, "db"), maxBytes);
   onTestFinished(() => tables.database.close().then(() => rmSync(folder, { recursive: true })));
   await tables.followChain("first");
+  await tables.unlock({ present: [seed], earlier: [] }, 0);
   const clock = { time: 1_000 };
   const journal = new Journal({ id: "first", bic, tables, now: () => clock.time, feedStart: BigInt }, groupIn(0));
   await journal.enter(groupIn(0));
@@ -55,11 +56,12 @@ async function openWriter(bic = "A", maxBytes = 1 << 24) {
     journal,
     tables,
     clock,
+    volume: () => Buffer.concat(readdirSync(folder).map((name) => readFileSync(join(folder, name)))),
     /** Each payment is its number and its amount. */
     async pay(messageId: string, ...payments: (readonly [number, number])[]) {
       const offers = payments.map(([at, amount]) => ({
         references: { ...keysAt(at), currency: 978 },
-        order: { creditor: "B", amount, content: encodeContent(uetrAt(at), '{"parties":""}') },
+        order: { creditor: "B", amount, content: encodeContent(uetrAt(at), '{"parties":"Mustermann"}') },
       }));
       const [digest, total] = [`${payments}`, payments.length];
       const file = {
@@ -247,4 +249,62 @@ test("cycles that the agent lost delay no new one, and stay due until the bank w
   clock.time += 5_000;
   for (let lost = 0; lost < 7; lost++) expect(await deliver(Code.NotFound, true)).toBe(true);
   expect(await journal.undelivered()).toBeUndefined();
+});
+
+/** Settles one payment. `deliver` fetches it with the keys that the creditor then has. */
+async function settleOne() {
+  const [debtor, creditor] = [await openWriter(), await openWriter("B")];
+  await debtor.pay("F", [1, 10]);
+  const segment = await debtor.cut();
+  await creditor.settle(segment);
+  const deliver = () =>
+    deliverNextCycle(creditor.journal, {
+      seeds: creditor.tables.keys.seeds,
+      awaitsKey: creditor.tables.keys.lockedAt > 0,
+      async *segmentsOf() {
+        yield segment;
+      },
+      takeChecked: () => undefined,
+      waive: () => false,
+    });
+  return { debtor, creditor, deliver };
+}
+
+const contentsOf = async (tables: WriterTables) =>
+  (await tables.all<StoredPayment>("SELECT * FROM payments ORDER BY id")).map((row) => tables.decrypt(row)?.content);
+const readable = expect.stringContaining("Mustermann");
+const nextSeed = new Uint8Array(32).fill(2);
+
+test("neither bank's volume shows customer data, or a key to it", async () => {
+  const { debtor, creditor, deliver } = await settleOne();
+  await deliver();
+  for (const { volume, tables } of [debtor, creditor]) {
+    const parts = [uetrAt(1), "Mustermann", Buffer.from(seed), Buffer.from(seed).toString("hex")];
+    expect(parts.filter((part) => volume().includes(part))).toEqual([uetrAt(1)]);
+    expect(await contentsOf(tables)).toEqual([readable]);
+  }
+});
+
+test("after a rotation the new key alone opens all payments, and the old one no later payment", async () => {
+  const { pay, tables } = await openWriter();
+  await pay("F", [1, 1]);
+  await tables.unlock({ present: [seed, nextSeed], earlier: [] }, 1);
+  await tables.unlock({ present: [nextSeed], earlier: [] }, 2);
+  await pay("G", [2, 1]);
+  expect([await contentsOf(tables), tables.keys.lockedAt]).toEqual([[readable, readable], 0]);
+  await tables.unlock({ present: [seed], earlier: [] }, 3);
+  expect(await contentsOf(tables)).toEqual([readable, undefined]);
+});
+
+test("without its earlier key a writer pays on, rejects what it cannot send, and keeps credits for that key", async () => {
+  const { debtor, creditor, deliver } = await settleOne();
+  await debtor.pay("G", [2, 20]);
+  for (const { tables } of [debtor, creditor]) await tables.unlock({ present: [nextSeed], earlier: [] }, 1);
+  await debtor.pay("H", [3, 30]);
+  expect(entriesOf(await debtor.cut()).map(({ amount }) => amount)).toEqual([30]);
+  expect(await debtor.verdicts(1, 2, 3)).toBe("pending,not-settled,pending");
+  await expect(deliver()).rejects.toThrow("previous key");
+  await creditor.tables.unlock({ present: [nextSeed], earlier: [seed] }, 2);
+  await deliver();
+  expect(await contentsOf(creditor.tables)).toEqual([readable]);
 });

@@ -6,7 +6,7 @@ import { headOf } from "../../protocol/netting/segment.ts";
 import { type Segment, SegmentSchema } from "../../protocol/proto/netting/v1/agent_pb.js";
 import type { Statement } from "../store/database.ts";
 import { type Backup, sealSegment, type WriterKey } from "./payloads.ts";
-import { advanceFeed, LISTED, type PaymentRow, saveFile, savePayment, type WriterTables } from "./tables.ts";
+import { advanceFeed, LISTED, type PaymentRow, type StoredPayment, saveFile, type WriterTables } from "./tables.ts";
 
 export interface JournalOwner {
   readonly bic: string;
@@ -107,16 +107,20 @@ export class Journal {
     const { tables } = this.owner;
     const { group, tip } = this;
     const { cycleLimit, generation } = group.members[this.member]!;
-    const uncut = await tables.all<PaymentRow>(
+    const stored = await tables.all<StoredPayment>(
       `SELECT * FROM payments WHERE id IN (SELECT id FROM (
          SELECT id, sum(amount) OVER earlier AS paid, sum(size) OVER earlier - size AS bytes FROM (
-           SELECT id, amount, octet_length(content) AS size FROM payments WHERE ${OPEN} AND segment IS NULL ORDER BY id LIMIT ?
+           SELECT id, amount, octet_length(details) AS size FROM payments WHERE ${OPEN} AND segment IS NULL ORDER BY id LIMIT ?
          ) WINDOW earlier AS (ORDER BY id)
        ) WHERE paid <= ? AND bytes < ${MAX_CONTENT_BYTES}) ORDER BY id`,
       this.name,
       maxEntries,
       cycleLimit,
     );
+    const opened = stored.map((row) => tables.decrypt(row));
+    const unreadable = stored.filter((_, at) => !opened[at]);
+    if (unreadable.length > 0) await this.voidUncut(unreadable);
+    const uncut = opened.filter((row) => row !== undefined);
     if (uncut.length === 0) return false;
     const files = await tables.files(uncut.map(({ file }) => file));
     const { segment, rows } = await sealSegment(group, key, tip, { files, rows: uncut });
@@ -130,6 +134,14 @@ export class Journal {
       );
       return true;
     });
+  }
+
+  /** Rejects payments whose key is missing: the creditor's bank would get their money, but not learn for whom. */
+  private voidUncut(rows: readonly StoredPayment[]): Promise<void> {
+    const ids = JSON.stringify(rows.map(({ id }) => id));
+    const selected: Statement = [`${OPEN} AND segment IS NULL AND id IN ${LISTED}`, this.name, ids];
+    const outcome = { state: "void", cycle: null, height: 0, time: this.owner.now() } as const;
+    return this.owner.tables.exclusive(() => this.commit(this, this.end(selected, outcome)));
   }
 
   /**
@@ -150,7 +162,7 @@ export class Journal {
         [`UPDATE payments SET segment = NULL WHERE ${OPEN} AND segment IN ${LISTED}`, this.name, forked],
         [`UPDATE payments SET state = 'void' WHERE ${copies}`, keys, keys],
         ...files.map(saveFile),
-        ...rows.map(savePayment),
+        ...rows.map(this.owner.tables.savePayment),
       ]);
       await this.load();
       return true;

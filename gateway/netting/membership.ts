@@ -30,6 +30,8 @@ export interface MemberBank {
   /** The newest HPKE key, and the seeds of all that are kept. */
   readonly key: WriterKey;
   readonly seeds: readonly Uint8Array[];
+  /** True while an earlier key of the bank is missing, and the bank has not given it up. */
+  readonly awaitsKey: boolean;
   readonly log: Logger;
   readonly signal: AbortSignal;
   scope(): LookupScope;
@@ -113,6 +115,7 @@ export class Membership {
       this.repeat("fetch a cycle", () =>
         deliverNextCycle(this.journal, {
           seeds: this.bank.seeds,
+          awaitsKey: this.bank.awaitsKey,
           segmentsOf,
           takeChecked,
           waive: (cycle) => this.waive(cycle),

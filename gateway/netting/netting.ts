@@ -155,6 +155,7 @@ export class Netting {
         log: log.child({ bic }),
         tables: await WriterTables.open(join(config.dataDir, `netting-${bic}.db`), maxBytes),
         bankKey: () => this.bankKey(bic),
+        heldKeys: () => this.options.institutions.get(bic)?.keys.all() ?? [],
         feedStart: (height) => cursorOf({ height: Math.max(height, start + 1, recent.height), position: 0 }),
         reconciledUntil: Date.parse(config.netting?.reconciledUntil ?? "") || 0,
       });

@@ -11,10 +11,10 @@ import { appendEntry, type JournalEntry } from "../../protocol/netting/journal.t
 import { buildSegment, headOf, maxSegmentBytes } from "../../protocol/netting/segment.ts";
 import type { Segment, Share } from "../../protocol/proto/netting/v1/agent_pb.js";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
-import type { PaymentRow } from "./tables.ts";
+import type { PaymentRow, StoredPayment } from "./tables.ts";
 import type { NettedFile } from "./writer-api.ts";
 
-export const entryOf = ({ debtor, creditor, amount, commitment }: PaymentRow): JournalEntry => ({
+export const entryOf = ({ debtor, creditor, amount, commitment }: PaymentRow | StoredPayment): JournalEntry => ({
   debtor,
   creditor,
   amount,

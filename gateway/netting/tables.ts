@@ -1,6 +1,15 @@
 /** The database of one bank's writer (docs/decisions/netting.md). Heads are hexadecimal. */
+
 import { createMutex } from "../../lib/async/mutex.ts";
 import { type Database, openDatabase, PAGE_BYTES, type Statement } from "../store/database.ts";
+import {
+  type HeldSeeds,
+  openDetails,
+  type PaymentDetails,
+  sealDetails,
+  unwrapSeeds,
+  type VolumeKeys,
+} from "./volume-keys.ts";
 import type { NettedFile, NettedPayment } from "./writer-api.ts";
 
 const SCHEMA = `
@@ -11,7 +20,7 @@ const SCHEMA = `
   CREATE TABLE IF NOT EXISTS payments (
     id INTEGER PRIMARY KEY AUTOINCREMENT, journal TEXT, file TEXT, at INTEGER, uetr TEXT, reference TEXT, state TEXT,
     debtor INTEGER, creditor INTEGER, amount INTEGER, segment TEXT, before TEXT, cycle INTEGER, height INTEGER,
-    time INTEGER, refs TEXT, commitment TEXT, salt TEXT, content TEXT, UNIQUE (file, at));
+    time INTEGER, refs TEXT, commitment TEXT, details BLOB, UNIQUE (file, at));
   CREATE INDEX IF NOT EXISTS payments_by_uetr ON payments (uetr);
   CREATE INDEX IF NOT EXISTS payments_by_reference ON payments (reference);
   CREATE INDEX IF NOT EXISTS payments_by_time ON payments (time);
@@ -28,7 +37,7 @@ const SCHEMA = `
     cursor INTEGER PRIMARY KEY AUTOINCREMENT, sender TEXT, height INTEGER, time INTEGER, ids TEXT);
   CREATE INDEX IF NOT EXISTS feed_by_time ON feed (time);`;
 
-export interface PaymentRow extends Pick<NettedPayment, "state" | "height" | "time"> {
+export interface PaymentRow extends PaymentDetails, Pick<NettedPayment, "state" | "height" | "time"> {
   readonly id: number;
   readonly journal: string;
   /** MsgId and position there; null for a received payment. */
@@ -47,21 +56,19 @@ export interface PaymentRow extends Pick<NettedPayment, "state" | "height" | "ti
   /** A `FilePayment` in JSON. */
   readonly refs: string;
   readonly commitment: string;
-  readonly salt: string;
-  readonly content: string;
+}
+
+/** A payment as it is on the volume, with its details encrypted. */
+export interface StoredPayment extends Omit<PaymentRow, keyof PaymentDetails> {
+  readonly details: Uint8Array;
 }
 
 export type NewPayment = Partial<PaymentRow> & Pick<PaymentRow, "state" | "refs" | "height" | "time">;
 
 const COLUMNS =
-  "journal,file,at,uetr,reference,state,debtor,creditor,amount,segment,before,cycle,height,time,refs,commitment,salt,content";
+  "journal,file,at,uetr,reference,state,debtor,creditor,amount,segment,before,cycle,height,time,refs,commitment";
 const COLUMN_NAMES = COLUMNS.split(",") as (keyof PaymentRow)[];
-const SAVE_PAYMENT = `REPLACE INTO payments (${COLUMNS}) VALUES (${COLUMN_NAMES.map(() => "?")})`;
-
-export const savePayment = (row: NewPayment): Statement => [
-  SAVE_PAYMENT,
-  ...COLUMN_NAMES.map((name) => row[name] ?? null),
-];
+const SAVE_PAYMENT = `REPLACE INTO payments (details,${COLUMNS}) VALUES (?,${COLUMN_NAMES.map(() => "?")})`;
 
 export const saveFile = (file: NettedFile): Statement => [
   "INSERT OR IGNORE INTO files VALUES (?, ?, ?)",
@@ -70,11 +77,7 @@ export const saveFile = (file: NettedFile): Statement => [
   file.received,
 ];
 
-export const saveSetting = (name: string, value: string): Statement => [
-  "REPLACE INTO settings VALUES (?, ?)",
-  name,
-  value,
-];
+const saveSetting = (name: string, value: string): Statement => ["REPLACE INTO settings VALUES (?, ?)", name, value];
 
 export const toNettedPayment = ({ state, refs, height, time }: NewPayment): NettedPayment => ({
   state,
@@ -100,6 +103,8 @@ export class WriterTables {
   readonly database: Database;
   /** Held from a read to the write that depends on it. */
   readonly exclusive = createMutex();
+  /** Empty until `unlock`. */
+  keys: VolumeKeys = { seeds: [], vaults: [], wrapped: [], lockedAt: 0 };
   private readonly maxBytes: number;
 
   private constructor(database: Database, maxBytes: number) {
@@ -121,6 +126,25 @@ export class WriterTables {
 
   async setting(name: string): Promise<string | undefined> {
     return (await this.one<{ value: string }>("SELECT value FROM settings WHERE name = ?", name))?.value;
+  }
+
+  /** Takes the bank's keys. Call it before any payment is saved, and whenever they change. */
+  async unlock(held: HeldSeeds, now: number): Promise<void> {
+    const keys = unwrapSeeds(JSON.parse((await this.setting("seeds")) ?? "[]"), held, now);
+    await this.database.run(saveSetting("seeds", JSON.stringify(keys.wrapped)));
+    this.keys = keys;
+  }
+
+  readonly savePayment = (row: NewPayment): Statement => {
+    const { commitment, salt = "", content = "" } = row;
+    const details = commitment === undefined ? null : sealDetails(this.keys, commitment, { salt, content });
+    return [SAVE_PAYMENT, details, ...COLUMN_NAMES.map((name) => row[name] ?? null)];
+  };
+
+  /** Decrypts a payment that was not refused. Returns undefined if its key is missing. */
+  decrypt({ details, ...row }: StoredPayment): PaymentRow | undefined {
+    const opened = openDetails(this.keys, row.commitment, details);
+    return opened && { ...row, ...opened };
   }
 
   async files(ids: readonly (string | null)[]): Promise<NettedFile[]> {

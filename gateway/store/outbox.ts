@@ -1,8 +1,9 @@
 /**
- * Keeps accepted messages until they have an outcome, so that resubmission survives a restart. They are the only names
- * and accounts on the volume, and are encrypted (AES-256-GCM) under keys that are not on it.
+ * Keeps accepted messages until they have an outcome, so that resubmission survives a restart. They hold names and
+ * accounts, so they are encrypted under keys that are not on the volume.
  */
-import { createCipheriv, createDecipheriv, randomBytes } from "node:crypto";
+import { randomBytes } from "node:crypto";
+import { createVault, openWithAny } from "../../lib/keys/vault.ts";
 import type { Store } from "./idempotency-store.ts";
 
 /** A signed message and its private payload, as submitted. */
@@ -24,19 +25,17 @@ export interface Outbox {
 /** Returns the 32-byte keys that a message may be encrypted under, newest first; undefined for an unknown owner. */
 type KeysOf = (owner: string, hash: Uint8Array) => readonly Uint8Array[] | undefined;
 
-const NONCE_BYTES = 12;
 const LENGTH_BYTES = 4;
-const TAG_BYTES = 16;
+/** Each message has its own key, which already binds it. */
+const NO_CONTEXT = "";
 
 export function createOutbox(store: Pick<Store, "tables">, keysOf: KeysOf): Outbox {
   return {
     async add(hash, owner, { message, privatePayload }) {
-      const nonce = randomBytes(NONCE_BYTES);
       const length = Buffer.alloc(LENGTH_BYTES);
       length.writeUInt32LE(message.length);
-      const cipher = createCipheriv("aes-256-gcm", keysOf(owner, hash)![0]!, nonce);
-      const pieces = [length, message, privatePayload].map((piece) => cipher.update(piece));
-      const sealed = Buffer.concat([nonce, ...pieces, cipher.final(), cipher.getAuthTag()]);
+      const vault = createVault(keysOf(owner, hash)![0]!, randomBytes);
+      const sealed = vault.seal(NO_CONTEXT, Buffer.concat([length, message, privatePayload]));
       // More than new files may take, so that those which were admitted find room.
       return store.tables.insert(0.85, ["INSERT OR IGNORE INTO outbox VALUES (?, ?, ?)", hash, owner, sealed]);
     },
@@ -44,21 +43,17 @@ export function createOutbox(store: Pick<Store, "tables">, keysOf: KeysOf): Outb
       const sql = "SELECT owner, sealed FROM outbox WHERE hash = ?";
       const [row] = await store.tables.run<{ owner: string; sealed: Uint8Array }>([sql, hash]);
       const keys = row && keysOf(row.owner, hash);
-      return keys?.length === 0 ? "locked" : row && keys?.map((key) => decrypt(row.sealed, key)).find(Boolean);
+      return keys?.length === 0 ? "locked" : row && keys && decrypt(row.sealed, keys);
     },
     remove: (hash) => store.tables.run(["DELETE FROM outbox WHERE hash = ?", hash]),
     all: () => store.tables.run(["SELECT hash FROM outbox"]),
   };
 }
 
-function decrypt(sealed: Uint8Array, key: Uint8Array): SentMessage | undefined {
-  try {
-    const cipher = createDecipheriv("aes-256-gcm", key, sealed.subarray(0, NONCE_BYTES));
-    const bytes = cipher.setAuthTag(sealed.subarray(-TAG_BYTES)).update(sealed.subarray(NONCE_BYTES, -TAG_BYTES));
-    cipher.final();
-    const end = LENGTH_BYTES + bytes.readUInt32LE();
-    return { message: bytes.subarray(LENGTH_BYTES, end), privatePayload: bytes.subarray(end) };
-  } catch {
-    return undefined;
-  }
+function decrypt(sealed: Uint8Array, keys: readonly Uint8Array[]): SentMessage | undefined {
+  const vaults = keys.map((key) => createVault(key, randomBytes));
+  const bytes = openWithAny(vaults, NO_CONTEXT, sealed);
+  if (!bytes) return undefined;
+  const end = LENGTH_BYTES + Buffer.from(bytes.subarray(0, LENGTH_BYTES)).readUInt32LE();
+  return { message: bytes.subarray(LENGTH_BYTES, end), privatePayload: bytes.subarray(end) };
 }

@@ -4,6 +4,7 @@
  */
 
 import { randomBytes } from "node:crypto";
+import { createVault, type Vault } from "../../lib/keys/vault.ts";
 import { utcDayOf } from "../../lib/utc-day.ts";
 import { StoreError } from "../../protocol/checkpoint/errors.ts";
 import { bytesEqual, concat, createReader, createWriter } from "../../protocol/codec/binary-reader-writer.ts";
@@ -12,7 +13,6 @@ import { sha256 } from "../../protocol/crypto/hash.ts";
 import type { ProvenDirectory } from "../../protocol/ledger/proofs/proven-directory.ts";
 import { writeSized } from "../../protocol/ledger/proofs/settlement-proof-codec.ts";
 import { mapConcurrently, type ObjectStore } from "../checkpoint/object-store.ts";
-import { createVault, type Vault } from "../storage/private-payload-encryption.ts";
 import { ArchiveDamageError, type BlobReader, compressBlob, createPack, expandBlob } from "./blobs.ts";
 import type { PrivateChunk } from "./catalog.ts";
 

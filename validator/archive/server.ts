@@ -2,6 +2,7 @@
 
 import { Code, ConnectError } from "@connectrpc/connect";
 import { hexToBytes } from "@noble/hashes/utils.js";
+import type { Vault } from "../../lib/keys/vault.ts";
 import { readTls } from "../../lib/service/tls-files.ts";
 import { StoreError } from "../../protocol/checkpoint/errors.ts";
 import type { FollowedChain } from "../../protocol/crypto/followed-chain.ts";
@@ -20,7 +21,6 @@ import { createMiddleware } from "../rpc/middleware.ts";
 import type { Log } from "../rpc/monitoring/logging.ts";
 import type { Metrics } from "../rpc/monitoring/metrics.ts";
 import { type ReadServices, routeReads } from "../rpc/services/settlement.ts";
-import type { Vault } from "../storage/private-payload-encryption.ts";
 import { ArchiveDamageError, createLoader } from "./blobs.ts";
 import type { ArchiverConfig } from "./config.ts";
 import type { DataKeys } from "./personal-data.ts";

@@ -1,21 +1,12 @@
-/** Seals private payloads at rest with AES-256-GCM. The key is created on the volume and read only here. */
+/** The key that seals private payloads at rest. It is created on the volume and read only here. */
 
-import { createCipheriv, createDecipheriv, createSecretKey } from "node:crypto";
 import { crc32 } from "node:zlib";
+import { createVault, type Vault } from "../../lib/keys/vault.ts";
 import type { Disk } from "./disk-interface.ts";
 import { readAt } from "./file-helpers.ts";
 import type { StorageFault } from "./storage-errors.ts";
 
-export interface Vault {
-  /** Returns nonce (12 bytes), tag (16) and ciphertext, bound to the message hash (hexadecimal). */
-  seal(message: string, content: Uint8Array): Uint8Array;
-  /** Returns undefined if it was not sealed here for this message. */
-  open(message: string, sealed: Uint8Array): Uint8Array | undefined;
-}
-
 const keyBytes = 32;
-const nonceBytes = 12;
-const tagBytes = 16;
 
 export type VaultOpening =
   | { readonly kind: "ok"; readonly vault: Vault }
@@ -33,34 +24,6 @@ export async function openVault(
 ): Promise<VaultOpening> {
   const key = await loadSecret(disk, path, fresh, () => random(keyBytes));
   return key.kind === "fault" ? key : { kind: "ok", vault: createVault(key.secret, random) };
-}
-
-export function createVault(secret: Uint8Array, random: (bytes: number) => Uint8Array): Vault {
-  // Passed as bytes, the key would be imported for each payload, which costs more than sealing.
-  const key = createSecretKey(secret);
-  return {
-    seal: (message, content) => {
-      const nonce = random(nonceBytes);
-      const cipher = createCipheriv("aes-256-gcm", key, nonce);
-      cipher.setAAD(Buffer.from(message, "hex"));
-      const body = cipher.update(content);
-      cipher.final();
-      return Buffer.concat([nonce, cipher.getAuthTag(), body]);
-    },
-    open: (message, sealed) => {
-      if (sealed.length < nonceBytes + tagBytes) return undefined;
-      const decipher = createDecipheriv("aes-256-gcm", key, sealed.subarray(0, nonceBytes));
-      decipher.setAAD(Buffer.from(message, "hex"));
-      decipher.setAuthTag(sealed.subarray(nonceBytes, nonceBytes + tagBytes));
-      const content = decipher.update(sealed.subarray(nonceBytes + tagBytes));
-      try {
-        decipher.final();
-        return content;
-      } catch {
-        return undefined;
-      }
-    },
-  };
 }
 
 export type SecretRead =

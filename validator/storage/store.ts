@@ -2,6 +2,7 @@
 
 import { randomBytes } from "node:crypto";
 import { createMutex } from "../../lib/async/mutex.ts";
+import type { Vault } from "../../lib/keys/vault.ts";
 import { encodeCertificate } from "../../protocol/codec/certificate.ts";
 import type { Block, Digest, Height } from "../../protocol/consensus/types.ts";
 import { openTrail } from "./audit-trail/open.ts";
@@ -33,7 +34,7 @@ import {
 } from "./log/record-codec.ts";
 import { segmentPath } from "./log/scan.ts";
 import { type Log, openLog } from "./log/segmented-log.ts";
-import { openVault, type Vault } from "./private-payload-encryption.ts";
+import { openVault } from "./private-payload-encryption.ts";
 import { asStorageFault, rethrowAsFault, type StorageFault, StorageFaultError } from "./storage-errors.ts";
 import type { Store } from "./types.ts";
 

@@ -1,8 +1,9 @@
 /** Keeps the signed message and private payload of payments that outlast their block, sealed, one file for each message. */
+
+import type { Vault } from "../../../lib/keys/vault.ts";
 import { createReader, createWriter } from "../../../protocol/codec/binary-reader-writer.ts";
 import { type Disk, DiskError } from "../disk-interface.ts";
 import { readAt, replaceFile } from "../file-helpers.ts";
-import type { Vault } from "../private-payload-encryption.ts";
 import { rethrowAsFault } from "../storage-errors.ts";
 
 export interface SignedPayload {

@@ -2,8 +2,9 @@
  * Entries handed to the log that are not durable yet. They can be read at once, and become part of the contents when
  * they are on the disk.
  */
+
+import type { Vault } from "../../../lib/keys/vault.ts";
 import { type Block, type Digest, type Height, height, zeroDigest } from "../../../protocol/consensus/types.ts";
-import type { Vault } from "../private-payload-encryption.ts";
 import type { Entry } from "../types.ts";
 import type { Record } from "./framing.ts";
 import type { LogIndex } from "./log-index.ts";

@@ -8,6 +8,7 @@ import { transferAll, transferEach } from "./accounts/transfers.ts";
 import { applyGovernanceAction } from "./governance/action-handlers.ts";
 import type { Action } from "./governance/transaction.ts";
 import { refuse } from "./membership/validator-set-changes.ts";
+import { followControls } from "./netting/controls.ts";
 import { transferEntries } from "./payments/bundle-execution.ts";
 import { takeUpAllDue } from "./pending/execution.ts";
 import { releaseQueued } from "./pending/queue-release.ts";
@@ -28,7 +29,7 @@ export interface Rules {
 
 export type RuleBook = ReadonlyMap<number, Rules>;
 
-/** Judges keys by the resulting state, whichever action registers them. */
+/** Judges keys, and updates netting groups, by the resulting state, whichever action led to it. */
 const govern: Rules["govern"] = (state, accounts, action, before, crypto, block) => {
   const result = applyGovernanceAction(state, accounts, action, before, crypto, block);
   if (result.kind === "refused") return result;
@@ -36,7 +37,8 @@ const govern: Rules["govern"] = (state, accounts, action, before, crypto, block)
     (part) => result.state[part] === state[part],
   );
   const fault = isUnchanged ? "" : checkSecondKeys(result.state, block.time);
-  return fault === "" ? result : refuse(fault);
+  if (fault !== "") return refuse(fault);
+  return { ...result, state: followControls(state, result.state, accounts, block.time) };
 };
 
 const version1: Rules = {

@@ -22,6 +22,8 @@ export const nettingActions = [
     terms: termsSchema.optional(),
   }),
   z.strictObject({ kind: z.literal("close-netting-group"), group }),
+  /** Applies at once. `member`: its BIC. */
+  z.strictObject({ kind: z.literal("retire-netting-member"), group, member: order.bic }),
   z.strictObject({ kind: z.literal("prefund-netting"), ...order, amount: amountSchema }),
   /** Starts the notice period, or starts it again. Absent fields of a pending notice stay. */
   z.strictObject({
@@ -32,12 +34,14 @@ export const nettingActions = [
   }),
   /** Applies at once. Another id than the present writer's voids that one's signatures. */
   z.strictObject({ kind: z.literal("register-netting-writer"), ...order, writer: writerSchema }),
+  /** Voids the member's signatures at once, so that its writer can sign its open payments in another order. */
+  z.strictObject({ kind: z.literal("renew-netting-journal"), ...order }),
   z.strictObject({
     kind: z.literal("settle-cycle"),
     ...cycleSchema.shape,
     /**
      * By member index. With a proof: of `headDigest`, by each member whose head moved. Without: of `cycleDigest`, by
-     * each member that is not retired. null for the others.
+     * each member that pays or receives. null for the others.
      */
     signatures: z.array(z.strictObject({ expiresAt, signature: z.base64() }).nullable()).max(maxGroupMembers),
     proof: z.base64().length(256).optional(),
@@ -54,4 +58,5 @@ export const isNettingAction = (action: { readonly kind: string }): action is Ne
 export const isNettingOrder = (action: { readonly kind: string }): action is NettingOrder =>
   action.kind === "prefund-netting" ||
   action.kind === "give-netting-notice" ||
+  action.kind === "renew-netting-journal" ||
   action.kind === "register-netting-writer";

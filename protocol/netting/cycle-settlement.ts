@@ -2,7 +2,17 @@
 import type { SettleCycle } from "./actions.ts";
 import { cycleDigest, headDigest, settledCycleDigest } from "./digests.ts";
 import type { CycleStatement } from "./groth16.ts";
-import { type Cycle, fieldFromHex, lastCycle, type NettingGroup, recentCycles, type SettledCycle } from "./group.ts";
+import {
+  type Cycle,
+  fieldFromHex,
+  lastCycle,
+  type NettingGroup,
+  type NettingMember,
+  paymentLimitOf,
+  recentCycles,
+  type SettledCycle,
+  takesPart,
+} from "./group.ts";
 
 export type VerifyCycleProof = (verifyingKey: Uint8Array, statement: CycleStatement, proof: Uint8Array) => boolean;
 
@@ -11,10 +21,14 @@ export interface CycleContext {
   /** Of the block; time in ms. */
   readonly height: number;
   readonly time: number;
-  readonly isSuspended: (bic: string) => boolean;
+  /** Returns why suspension or limits keep a member out of a cycle with this net; "" if they do not. */
+  readonly checkMember: (member: NettingMember, net: number) => string;
   readonly isSignedBy: (bic: string, digest: Uint8Array, signature: Uint8Array) => boolean;
   readonly verifyCycleProof: VerifyCycleProof;
 }
+
+/** The one refusal that an agent cannot foresee, since ordinary payments use the same limit. */
+export const aboveDayLimit = (bic: string): string => `the net of ${bic} is above what is left of its day limit`;
 
 const fromBase64 = (text: string): Uint8Array => Buffer.from(text, "base64");
 
@@ -62,10 +76,11 @@ function checkPositions(
     const member = members[index]!;
     const pays = head !== member.head;
     if (bic !== member.bic) return `member ${index} is ${member.bic}`;
-    if (generation !== member.generation) return `${bic} is in generation ${member.generation}`;
-    if (member.retired && (pays || net !== 0)) return `${bic} is retired`;
-    // It may still receive: one such payment would otherwise block its debtor's whole journal.
-    if (pays && context.isSuspended(bic)) return `${bic} is suspended`;
+    if (!takesPart(member, positions[index]!)) continue;
+    if (member.retired) return `${bic} is retired`;
+    const stopped = context.checkMember(member, net);
+    if (stopped !== "") return stopped;
+    if (pays && generation !== member.generation) return `${bic} is in generation ${member.generation}`;
     if (!pays && net < 0) return `${bic} has made no payment`;
     if (-net > member.balance) return `the prefunding of ${bic} does not cover its net`;
     if (-net > member.cycleLimit) return `the net of ${bic} is above its cycle limit`;
@@ -76,10 +91,11 @@ function checkPositions(
 function checkSignatures(group: NettingGroup, cycle: SettleCycle, { chainId, time, isSignedBy }: CycleContext): string {
   for (const [member, { bic, generation, head: settled, retired }] of group.members.entries()) {
     const { head } = cycle.positions[member]!;
-    // Proofs of payments rely on every signature in a co-signed cycle having been verified.
-    if (!cycle.proof && retired && cycle.signatures[member]) return `${bic} is retired, and cannot sign`;
-    if (cycle.proof ? head === settled : retired) continue;
     const signed = cycle.signatures[member];
+    if (!cycle.proof && retired && signed) return `${bic} is retired, and cannot sign`;
+    // Proofs of payments rely on every signature in a co-signed cycle having been verified.
+    const isLeftOut = !signed && !takesPart(group.members[member]!, cycle.positions[member]!);
+    if (cycle.proof ? head === settled : isLeftOut) continue;
     if (!signed) return `${bic} did not sign`;
     const { expiresAt, signature } = signed;
     if (expiresAt < time) return `the signature of ${bic} has expired`;
@@ -93,12 +109,12 @@ function checkSignatures(group: NettingGroup, cycle: SettleCycle, { chainId, tim
 
 /** Returns what a proof of the group's next cycle must state. */
 export function statementOf(group: NettingGroup, cycle: Cycle): CycleStatement {
-  const positions = group.members.map(({ head, paymentLimit, cycleLimit }, index) => ({
-    from: fieldFromHex(head),
+  const positions = group.members.map((member, index) => ({
+    from: fieldFromHex(member.head),
     to: fieldFromHex(cycle.positions[index]!.head),
     net: BigInt(cycle.positions[index]!.net),
-    paymentLimit: BigInt(paymentLimit),
-    cycleLimit: BigInt(cycleLimit),
+    paymentLimit: BigInt(paymentLimitOf(member)),
+    cycleLimit: BigInt(member.cycleLimit),
   }));
   return { root: fieldFromHex(cycle.root), positions };
 }

@@ -57,9 +57,9 @@ export function nextCycle(
     ...(last && { previous: { digest: settledCycleDigest(last), height: last.height } }),
     root: fieldToHex(root),
     ...(sharesRoot && { sharesRoot }),
-    positions: group.members.map(({ bic, generation }, i) => ({
+    positions: group.members.map(({ bic, generation, head }, i) => ({
       bic,
-      generation,
+      generation: fieldToHex(heads[i]!) === head ? 0 : generation,
       head: fieldToHex(heads[i]!),
       net: Number(nets[i]),
     })),

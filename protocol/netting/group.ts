@@ -47,7 +47,7 @@ const memberTerms = z.strictObject({
 /** What members rely on when they sign. It changes only after the notice period. */
 export const termsSchema = z.strictObject({
   members: z.array(memberTerms).min(2).max(maxGroupMembers),
-  /** Absent: cycles settle only with every member's signature. */
+  /** Absent: cycles settle only with the signatures of all that take part. */
   verifyingKey: base64(4_272).optional(),
   requireProof: z.boolean().default(false),
   noticeSeconds: z
@@ -78,14 +78,22 @@ const memberSchema = memberTerms.extend({
   head: field,
   /** Signatures of earlier generations are void. */
   generation: count,
+  /** Open payments of this generation and later ones may be signed again. Earlier ones have ended. */
+  renewableFrom: count,
+  /** Copies of the bank's suspension and its account's limit for one payment, for the agent and the writers. */
+  suspended: z.literal(true).optional(),
+  accountLimit: count.optional(),
   /** The number of the bank's next order, and its earliest block time. */
   sequence: count,
   notBefore: count,
   writer: registeredWriter.optional(),
+  /** Its writer ended with the bank's key, and no other has registered since. */
+  writerRevoked: z.literal(true).optional(),
   retiredAt: count.optional(),
   notice: z.strictObject({ maturesAt: count, withdraw: count }).optional(),
 });
 
+/** `generation` is 0 unless the head moves, so that only a member that pays can void a cycle. */
 export const positionSchema = z.strictObject({ bic, generation: count, head: field, net: z.int() });
 
 /** All that the chain learns of a cycle. */
@@ -139,6 +147,20 @@ export type SettledCycle = Readonly<z.output<typeof settledCycleSchema>>;
 
 /** Returns the number of the newest settled cycle; 0 if there is none. */
 export const lastCycle = ({ cycles }: NettingGroup): number => cycles.at(-1)?.cycle ?? 0;
+
+export const isActive = ({ retired, suspended }: NettingMember): boolean => !retired && !suspended;
+
+/** Returns the most that one netted payment of the member may be. */
+export const paymentLimitOf = ({ paymentLimit, accountLimit = paymentLimit }: NettingMember): number =>
+  Math.min(paymentLimit, accountLimit);
+
+/** Returns whether the member pays or receives in the next cycle, where it has this position. */
+export const takesPart = (member: NettingMember, { head, net }: Cycle["positions"][number]): boolean =>
+  head !== member.head || net !== 0;
+
+/** Returns whether the bank may have netted payments, so that its gateways must ask a writer about duplicates. */
+export const needsWriter = ({ writer, writerRevoked, head }: NettingMember): boolean =>
+  writer !== undefined || (writerRevoked === true && fieldFromHex(head) !== 0n);
 
 /** Decodes `GetNettingResponse.groups`; undefined if it is malformed. */
 export function decodeGroups(json: string): readonly NettingGroup[] | undefined {

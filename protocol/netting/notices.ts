@@ -1,17 +1,12 @@
 /** Applies what has waited for the notice period. Each such change advances generations, which voids signatures. */
+import { fenced, retire } from "./generations.ts";
 import { fieldToHex, type GroupTerms, type NettingGroup, type NettingMember } from "./group.ts";
 
-/** Returns the index of a bank's main account in a currency. */
-export type AccountOf = (bic: string, currency: string) => number;
-
-const fenced = (member: NettingMember): NettingMember => ({ ...member, generation: member.generation + 1 });
-const retire = (member: NettingMember, time: number): NettingMember => ({
-  ...member,
-  retired: true,
-  retiredAt: member.retiredAt ?? time,
-  balance: 0,
-  notice: undefined,
-});
+/** Returns the index of a bank's main account in a currency, with the controls that apply to it. */
+export type AccountOf = (
+  bic: string,
+  currency: string,
+) => Pick<NettingMember, "account" | "accountLimit" | "suspended">;
 
 /** Returns the members under new terms, which list the present ones first. */
 export function membersUnder(
@@ -20,10 +15,10 @@ export function membersUnder(
   accountOf: AccountOf,
   time: number,
 ): NettingMember[] {
-  const initial = { balance: 0, head: fieldToHex(0n), generation: 0, sequence: 0, notBefore: 0 };
+  const initial = { balance: 0, head: fieldToHex(0n), generation: 0, renewableFrom: 0, sequence: 0, notBefore: 0 };
   return terms.members.map((next, index) => {
     const present = group.members[index];
-    const kept = present ? fenced(present) : { ...initial, account: accountOf(next.bic, group.currency) };
+    const kept = present ? fenced(present) : { ...initial, ...accountOf(next.bic, group.currency) };
     const member = { ...kept, ...next, retired: undefined };
     return next.retired ? retire(member, time) : { ...member, retiredAt: undefined };
   });
@@ -52,9 +47,15 @@ export function matureNotices(group: NettingGroup, time: number, accountOf: Acco
 
 /** Drops the writers of members that retired up to this time, ms. Returns the same object if there are none. */
 export function releaseRetired(group: NettingGroup, until: number): NettingGroup {
-  const isReleased = ({ writer, retiredAt }: NettingMember) => writer && retiredAt !== undefined && retiredAt <= until;
+  const isReleased = ({ writer, writerRevoked, retiredAt }: NettingMember) =>
+    (writer || writerRevoked) && retiredAt !== undefined && retiredAt <= until;
   if (!group.members.some(isReleased)) return group;
-  return { ...group, members: group.members.map((each) => (isReleased(each) ? { ...each, writer: undefined } : each)) };
+  return {
+    ...group,
+    members: group.members.map((each) =>
+      isReleased(each) ? { ...each, writer: undefined, writerRevoked: undefined } : each,
+    ),
+  };
 }
 
 /** Returns the group on a restored chain, where no earlier signature counts. */

@@ -6,6 +6,7 @@ import { currencyByNumber } from "../../protocol/ledger/accounts/currencies.ts";
 import type { SettlementLedger } from "../../protocol/ledger/block-execution.ts";
 import { businessDayAt } from "../../protocol/ledger/payments/business-days.ts";
 import { calendarOf, dayOf } from "../../protocol/ledger/payments/open-days.ts";
+import { needsWriter } from "../../protocol/netting/group.ts";
 import type { AccountStates, Directory, DirectoryInstitution, Horizon } from "./service-interfaces.ts";
 
 export interface ChainView {
@@ -128,8 +129,7 @@ function directoryOf({ state, accounts }: SettlementLedger, institutions: readon
         ...labelOf(state, index),
       };
     }),
-    nettingMembers:
-      state.netting?.flatMap((group) => group.members.flatMap(({ bic, writer }) => (writer ? bic : []))) ?? [],
+    nettingMembers: state.netting?.flatMap((group) => group.members.filter(needsWriter).map(({ bic }) => bic)) ?? [],
     calendars: state.calendars,
     zones: state.zones,
     expiryWindow: state.expiryWindow,

@@ -76,3 +76,11 @@ export function isSupersededKeyChange({ retired = [], delegatedAt = 0 }: Institu
   if (action.kind === "rotate-institution") return retired.some(({ key }) => key === action.currentKey);
   return action.signedAt !== undefined && action.signedAt <= delegatedAt;
 }
+
+/** Returns what a governance transaction at this block time (ms) revoked. A key takes the delegate with it. */
+export function revocationBetween(was: InstitutionState, is: InstitutionState, time: number) {
+  if (is.retired !== was.retired) return is.retired?.every(({ until }) => until <= time) ? "key" : undefined;
+  // A rotation with an overlap may have dropped the delegate already, and left its pending payments.
+  const isOrdered = was.delegate !== undefined || is.delegatedAt !== was.delegatedAt;
+  return isOrdered && !is.delegate ? "delegate" : undefined;
+}

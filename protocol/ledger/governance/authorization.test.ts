@@ -88,8 +88,10 @@ describe("the operator of the only site", () => {
       opening(),
       { kind: "change-netting-group", group: "retail" },
       { kind: "close-netting-group", group: "retail" },
+      { kind: "retire-netting-member", group: "retail", member: bic },
       { kind: "prefund-netting", ...netting.orderOf(0), amount: 1 },
       { kind: "give-netting-notice", ...netting.orderOf(0) },
+      { kind: "renew-netting-journal", ...netting.orderOf(0) },
       { kind: "register-netting-writer", ...netting.orderOf(0), writer: { id: "a".repeat(32), key: hpkeKey } },
       netting.cosign(),
     ];

@@ -25,6 +25,10 @@ function summarizeNetting(action: NettingAction): string {
       return `Change the netting group ${action.group}`;
     case "close-netting-group":
       return `Close the netting group ${action.group}`;
+    case "retire-netting-member":
+      return `Retire ${action.member} from the netting group ${action.group} at once`;
+    case "renew-netting-journal":
+      return `Renew the journal of ${action.bic} in the netting group ${action.group}`;
     case "prefund-netting":
       return `Prefund ${action.bic} in the netting group ${action.group}`;
     case "give-netting-notice":

@@ -47,12 +47,12 @@ function payOpenly({ chain, now }: NettingChain, debtor: number, amount: number)
 describe("recorded proofs", () =>
   testFrauds({ verifyingKey: () => verifyingKey, prove: async (name) => proofs[name] }));
 
-test("a cycle without a proof needs every member's signature of exactly these nets", () => {
+test("a cycle without a proof needs each payer's and payee's signature of exactly these nets", () => {
   const on = nettingChain();
   const cycle = on.cosign(entry(0, 1, 700));
   const withNets = (...nets: number[]) =>
     on.settle({ ...cycle, positions: cycle.positions.map((each, i) => ({ ...each, net: nets[i]! })) });
-  expect(on.settle({ ...cycle, signatures: cycle.signatures.with(2, null) })).toBe("QSWCSGSGXXX did not sign");
+  expect(on.settle({ ...cycle, signatures: cycle.signatures.with(1, null) })).toBe("QSWBUS33XXX did not sign");
   expect(withNets(-700, 0, 700)).toMatch(/signature .* invalid/);
   expect(withNets(-700, 701, 0)).toMatch(/add up/);
   expect(withNets(-700, 701, -1)).toMatch(/no payment/);
@@ -113,7 +113,7 @@ test("no authority acts for another", () => {
   expect(on.run(buildAgentTransaction(on.chainId, cycle, keyNamed("next").sign))).toBe("");
 });
 
-test("prefunding executes once, counts against the day limit, and cannot be spent otherwise", () => {
+test("prefunding executes once, and cannot be spent otherwise", () => {
   const on = nettingChain();
   const order = { kind: "prefund-netting", ...on.orderOf(0), amount: 1_000 } as const;
   expect(on.order(0, { ...order, expiresAt: 1 })).toMatch(/expired/);
@@ -124,8 +124,6 @@ test("prefunding executes once, counts against the day limit, and cannot be spen
   expect(on.prefund(0, 7_001)).toMatch(/available funds/);
   expect(on.govern({ kind: "withdraw", institution: bic, currency: "EUR", amount: 7_001 })).toMatch(/debit cap/);
   expect([payOpenly(on, 0, 7_001), payOpenly(on, 0, 7_000)]).toEqual([false, true]);
-  on.govern({ kind: "relimit", institution: banks[1]!, currency: "EUR", perDayLimit: 2_001 });
-  expect([on.prefund(1, 1), on.prefund(1, 1)]).toEqual(["", "the account's day limit would be exceeded"]);
 });
 
 test("money returns in the block that voids the earlier signatures", async () => {
@@ -240,10 +238,8 @@ test("members join and retire, and the group closes, after the notice period", (
   expect(on.govern(opening())).toMatch(/full/);
 });
 
-test("a suspended bank only receives, and a replaced key signs until its overlap ends", () => {
+test("a replaced key signs until its overlap ends", () => {
   const on = nettingChain();
-  on.govern({ kind: "suspend-institution", bic: banks[1]! });
-  expect(on.settle(on.cosign(entry(1, 0, 1)))).toMatch(/suspended/);
   on.govern({ kind: "rotate-institution", bic, key: keyNamed("next").key, overlapSeconds: 90 });
   expect([pay(on), pay(on)]).toEqual(["", `the signature of ${bic} is invalid`]);
 });
@@ -273,7 +269,9 @@ test("a restore keeps heads and holds, and advances every generation", () => {
   const on = nettingChain();
   pay(on);
   const { state, pending } = createSignedChain(...restorePoint(on.chain.ledger)).ledger();
-  expect(state.netting![0]!.members).toEqual(on.group().members.map((member) => ({ ...member, generation: 1 })));
+  expect(state.netting![0]!.members).toEqual(
+    on.group().members.map((member) => ({ ...member, generation: 1, renewableFrom: 1 })),
+  );
   expect(pending.totals(0).held).toBe(1_999);
 });
 

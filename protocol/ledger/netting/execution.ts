@@ -6,17 +6,19 @@ import { hexToBytes } from "@noble/hashes/utils.js";
 import type { NettingAction, NettingOrder, SettleCycle } from "../../netting/actions.ts";
 import { settleCycle, type VerifyCycleProof } from "../../netting/cycle-settlement.ts";
 import { newestWriters, nextFence } from "../../netting/fence.ts";
+import { fenced, renewed, retireMember } from "../../netting/generations.ts";
 import { type GroupTerms, lastCycle, maxGroups, type NettingGroup, type NettingMember } from "../../netting/group.ts";
-import { type AccountOf, matureNotices, membersUnder, releaseRetired } from "../../netting/notices.ts";
+import { matureNotices, membersUnder, releaseRetired } from "../../netting/notices.ts";
 import { type Accounts, maxBalance } from "../accounts/accounts.ts";
-import { findAccount } from "../accounts/lookup.ts";
 import type { ChainState } from "../chain-state.ts";
 import { dayMs } from "../executed-keys/duplicate-window.ts";
 import { nextRequestTime } from "../governance/request-rate-limit.ts";
 import type { ActionOf, Authority } from "../governance/transaction.ts";
 import { type ActionResult, grant, refuse } from "../membership/validator-set-changes.ts";
+import { countOn } from "../payments/controls.ts";
 import { dayOf } from "../payments/open-days.ts";
 import type { PendingTable } from "../pending/table.ts";
+import { checkNet, mainAccounts } from "./controls.ts";
 
 export interface NettingCrypto {
   readonly verifySignature: (key: Uint8Array, message: Uint8Array, signature: Uint8Array) => boolean;
@@ -40,10 +42,6 @@ const closedGroupMs = 30 * dayMs;
 const groupOf = ({ netting }: ChainState, { group }: NettingAction) => netting?.find(({ name }) => name === group);
 const memberOf = (state: ChainState, order: NettingOrder) =>
   groupOf(state, order)?.members.find(({ bic }) => bic === order.bic);
-const mainAccounts =
-  (state: ChainState, accounts: Accounts): AccountOf =>
-  (institution, currency) =>
-    findAccount(state, accounts, { institution, currency });
 
 /** Executes an authorized action. `holdPrefunding` must follow. */
 export function applyNettingAction(action: NettingAction, context: Context): ActionResult {
@@ -52,10 +50,11 @@ export function applyNettingAction(action: NettingAction, context: Context): Act
   if (time < notBefore(state, action)) return refuse("its signer's rate limit is reached: submit it again later");
   const next = decide(action, context);
   if (typeof next === "string") return refuse(next);
-  if (action.kind === "prefund-netting") countToday(memberOf(state, action)!.account, action.amount, next, context);
   if (action.kind === "settle-cycle")
     for (const [index, { account }] of next.members.entries()) {
-      accounts.columns.balance[account]! += action.positions[index]!.net;
+      const { net } = action.positions[index]!;
+      accounts.columns.balance[account]! += net;
+      if (net < 0) countOn(accounts.columns, account, dayOf(time, state.calendars[next.currency]), -net);
       accounts.touch(account);
     }
   return grant({ ...state, netting: state.netting?.map((group) => (group.name === next.name ? next : group)) });
@@ -112,6 +111,10 @@ function decide(
     }
     case "close-netting-group":
       return { ...group, change: { maturesAt } };
+    case "retire-netting-member": {
+      const member = group.members.find(({ bic }) => bic === action.member);
+      return member ? retireMember(group, member, context.time) : `${action.member} is not a member of ${group.name}`;
+    }
     case "settle-cycle":
       return context.authority === "agent" ? decideCycle(group, action, context) : "only the agent submits cycles";
     default:
@@ -142,7 +145,7 @@ function checkTerms(
   if (members.some(({ bic }, index) => bics[index] !== bic))
     return "list the present members first and in order; mark those that leave as retired";
   if (terms.requireProof && !terms.verifyingKey) return "requireProof needs a verifying key";
-  const unknown = bics.find((bic) => mainAccounts(state, accounts)(bic, currency) < 0);
+  const unknown = bics.find((bic) => mainAccounts(state, accounts)(bic, currency).account < 0);
   return unknown ? `${unknown} has no main account in ${currency}` : "";
 }
 
@@ -160,58 +163,58 @@ function decideOrder(
   if (order.expiresAt < time) return "the order has expired";
   // A refused order keeps its sequence, so it could be replayed for as long as it is valid.
   if (order.expiresAt > time + dayMs) return "the order must expire within a day";
-  const changed =
-    order.kind === "prefund-netting"
-      ? checkFunds(member.account, order.amount, group, context) || { balance: member.balance + order.amount }
-      : order.kind === "register-netting-writer"
-        ? registerWriter(member, order, context)
-        : { notice: { maturesAt, withdraw: order.withdraw ?? member.notice?.withdraw ?? 0 } };
+  const changed = applyOrder(member, order, maturesAt, context);
   if (typeof changed === "string") return changed;
   const turn = { sequence: member.sequence + 1, notBefore: nextRequestTime("institution", time, member.notBefore) };
   return {
     ...group,
-    members: group.members.map((each) => (each === member ? { ...member, ...changed, ...turn } : each)),
+    members: group.members.map((each) => (each === member ? { ...changed, ...turn } : each)),
   };
+}
+
+function applyOrder(
+  member: NettingMember,
+  order: NettingOrder,
+  maturesAt: number,
+  context: Context,
+): NettingMember | string {
+  switch (order.kind) {
+    case "prefund-netting":
+      return (
+        checkFunds(context.accounts, member.account, order.amount) || {
+          ...member,
+          balance: member.balance + order.amount,
+        }
+      );
+    case "give-netting-notice":
+      return { ...member, notice: { maturesAt, withdraw: order.withdraw ?? member.notice?.withdraw ?? 0 } };
+    case "register-netting-writer":
+      return registerWriter(member, order, context);
+    case "renew-netting-journal":
+      return renewed(member);
+  }
 }
 
 /** A writer cannot know all that its predecessor signed or reserved, so both end here. */
 function registerWriter(
-  { bic, generation, writer: current }: NettingMember,
+  member: NettingMember,
   { writer }: ActionOf<"register-netting-writer">,
   context: Context,
-) {
+): NettingMember {
+  const { bic, writer: current, writerRevoked } = member;
   const fence = nextFence(newestWriters(context.state.netting).get(bic), writer.id, context);
+  const hasPredecessor = current ? current.id !== writer.id : writerRevoked;
   return {
+    ...(hasPredecessor ? fenced(member) : member),
     writer: { ...writer, fence, notBefore: nextRequestTime("writer", context.time, current?.notBefore) },
-    generation: current && current.id !== writer.id ? generation + 1 : generation,
+    writerRevoked: undefined,
   };
 }
 
-/** The ledger sees no netted payment, so the prefunding counts against the account's day limit instead. */
-function checkFunds(
-  account: number,
-  amount: number,
-  { currency }: NettingGroup,
-  { state, accounts, time }: Context,
-): string {
-  const { balance, debitCap, day, dayTotal, perDayLimit } = accounts.fields(account);
+function checkFunds(accounts: Accounts, account: number, amount: number): string {
+  const { balance, debitCap } = accounts.fields(account);
   const held = accounts.columns.held[account]! + amount;
-  if (held > maxBalance || balance - held < -debitCap) return "the account's available funds do not cover the amount";
-  const spent = day === dayOf(time, state.calendars[currency]) ? dayTotal : 0;
-  return spent + amount > Math.min(perDayLimit, maxBalance) ? "the account's day limit would be exceeded" : "";
-}
-
-function countToday(
-  account: number,
-  amount: number,
-  { currency }: NettingGroup,
-  { state, accounts, time }: Context,
-): void {
-  const { day, dayTotal, dayDelegated } = accounts.columns;
-  const today = dayOf(time, state.calendars[currency]);
-  if (day[account] !== today) [day[account], dayTotal[account], dayDelegated[account]] = [today, 0, 0];
-  dayTotal[account]! += amount;
-  accounts.touch(account);
+  return held > maxBalance || balance - held < -debitCap ? "the account's available funds do not cover the amount" : "";
 }
 
 function decideCycle(
@@ -224,7 +227,7 @@ function decideCycle(
     chainId: state.chainId,
     height,
     time,
-    isSuspended: (bic) => institutionOf(bic).suspended,
+    checkMember: (member, net) => checkNet(accounts, dayOf(time, state.calendars[group.currency]), member, net),
     isSignedBy(bic, digest, signature) {
       const institution = institutionOf(bic);
       const overlapping = institution.retired?.filter(({ until }) => time < until) ?? [];

@@ -152,7 +152,7 @@ export function parseNettedProof(text: string) {
   }
 }
 
-/** Returns whether both banks co-signed a share with the payment. A retired member has checked nothing. */
+/** Returns whether both banks co-signed a share with the payment. A member that was left out has checked nothing. */
 function isCoSigned({ cycle, inclusion: { entry, share } }: z.output<typeof nettedProofSchema>): boolean {
   const parsed = parseTransaction(hexToBytes(cycle.transaction));
   if (!share || parsed.kind === "refused" || parsed.value.action.kind !== "settle-cycle") return false;

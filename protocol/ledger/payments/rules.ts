@@ -9,6 +9,7 @@ import { accountMask, recordFlag, recordTypes } from "../../codec/record-types.t
 import { type AccountColumns, maxBalance } from "../accounts/accounts.ts";
 import { dayMs, type OpenDates } from "../executed-keys/duplicate-window.ts";
 import type { PendingTable } from "../pending/table.ts";
+import { checkControls, countOn, noLimit, spentOn } from "./controls.ts";
 import { type OpenDays, openingOf } from "./open-days.ts";
 import { receiptCode } from "./receipt-codes.ts";
 
@@ -19,8 +20,6 @@ const notTheOwner = receiptCode("not-the-owner");
 const wrongCurrency = receiptCode("wrong-currency");
 const zeroAmount = receiptCode("zero-amount");
 const amountTooLarge = receiptCode("amount-too-large");
-const paymentLimit = receiptCode("payment-limit");
-const dayLimit = receiptCode("day-limit");
 const insufficientFunds = receiptCode("insufficient-funds");
 const suspended = receiptCode("suspended");
 const forgottenDate = receiptCode("forgotten-date");
@@ -111,8 +110,8 @@ export function validatePayment(
   if (debtor >= count) return unknownDebtor;
   if (creditor >= count) return unknownCreditor;
   if (columns.institution[debtor] !== institution) return notTheOwner;
-  if (stopped[columns.institution[creditor] as number] === 1) return suspended;
-  if (type === notice) return delivered;
+  const isStopped = stopped[columns.institution[creditor] as number] === 1;
+  if (type === notice) return isStopped ? suspended : delivered;
   if (type === liquidityTransfer && (columns.institution[creditor] !== institution || debtor === creditor))
     return notAllowed;
   const currency = currencyAt(record, at);
@@ -120,11 +119,14 @@ export function validatePayment(
   const amount = amountAt(record, at);
   if (amount > maxBalance) return amountTooLarge;
   if (amount === 0) return zeroAmount;
-  if (amount > (columns.perPaymentLimit[debtor] as number)) return paymentLimit;
+  const spent = spentOn(columns, debtor, rules.days.day[currency] as number);
+  // It counts against the day on which it is judged again.
+  const isForLater = (flags & recordFlag.review) !== 0 || timing === scheduled;
+  const leftToday = isForLater ? noLimit : (columns.perDayLimit[debtor] as number) - spent;
+  const stop = checkControls(isStopped, amount, columns.perPaymentLimit[debtor] as number, leftToday);
+  if (stop !== 0) return stop;
   if (flags & recordFlag.review) return underReview;
   if (timing === scheduled) return scheduled;
-  const spent = columns.day[debtor] === rules.days.day[currency] ? (columns.dayTotal[debtor] as number) : 0;
-  if (spent + amount > (columns.perDayLimit[debtor] as number)) return dayLimit;
   if (spent + amount > maxBalance) return amountTooLarge;
   // Two banks behind one account need no funds to pay each other.
   const funds = debtor === creditor ? settled : validateFunds(rules, debtor, creditor, amount, mayWait);
@@ -160,15 +162,9 @@ function validateFunds(
   return (columns.balance[creditor] as number) + amount > maxBalance ? amountTooLarge : settled;
 }
 
-/** Counts an amount against the account's day limit, after starting its sums again if a new business day has opened. */
+/** Counts an amount against the account's limit for the open business day. */
 export function countToday({ columns, days }: ValidationInputs, account: number, amount: number): void {
-  const day = days.day[columns.currency[account] as number] as number;
-  if (columns.day[account] !== day) {
-    columns.day[account] = day;
-    columns.dayTotal[account] = 0;
-    columns.dayDelegated[account] = 0;
-  }
-  columns.dayTotal[account] = (columns.dayTotal[account] as number) + amount;
+  countOn(columns, account, days.day[columns.currency[account] as number] as number, amount);
 }
 
 export function moveMoney(

@@ -200,6 +200,36 @@ test("revoking a key ends what its bank has pending, and rotating it does not", 
   expect(run([accept(signed)])).toMatchObject({ codes: ["not-pending"], ended: Array(3).fill("key-revoked") });
 });
 
+test("a suspension ends the bank's holds, queue, schedule and reviews, even if it is lifted in the same block", () => {
+  const { chain, run, sign } = start();
+  const later = { valueDate: 20_260_105 };
+  const own = sign([
+    { id: 1, instant: true },
+    { id: 2, amount: 5_000 },
+    { id: 3, ...later },
+    { id: 4, review: true },
+  ]);
+  const incoming = sign([{ id: 1, debtor: 2, creditor: 0, ...later }], { institution: 1 });
+  run(
+    [own, incoming],
+    [
+      { kind: "suspend-institution", bic },
+      { kind: "resume-institution", bic },
+    ],
+  );
+  chain.reopen();
+  expect(run([]).ended).toEqual(Array(4).fill("suspended"));
+  expect(run([], [], 4 * dayMs).ended).toEqual(["settled"]);
+});
+
+test("a delegate that a rotation has dropped can still be revoked", () => {
+  const { chain, run } = start(delegating());
+  const stolen = bundle(chain, [{ id: 1, message: "stolen", valueDate: 20_260_105 }]);
+  run([stolen], [{ kind: "rotate-institution", bic, key: "aa".repeat(32), overlapSeconds: 60 }]);
+  run([], [{ kind: "delegate-institution", bic }]);
+  expect(run([]).ended).toEqual(["key-revoked"]);
+});
+
 test("removing a delegate ends the pending payments that it signed, and replacing it does not", () => {
   const { chain, run, sign } = start(delegating());
   const later = { valueDate: 20_260_105 };

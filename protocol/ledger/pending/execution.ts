@@ -6,6 +6,7 @@ import { creditTransfer, type PaymentRecord, recordLength } from "../../codec/pa
 import { holdDeadline, idOf, type PendingPayment, type Resolution, readPending } from "../../codec/pending-payment.ts";
 import { recordFlag, termsOffset } from "../../codec/record-types.ts";
 import { type Accounts, maxBalance } from "../accounts/accounts.ts";
+import { revocationBetween } from "../accounts/institution-keys.ts";
 import type { ChainState } from "../chain-state.ts";
 import { referenceKind, resolutionKeyKind } from "../executed-keys/kinds.ts";
 import { businessDayAt } from "../payments/business-days.ts";
@@ -28,6 +29,8 @@ export const maxDuePerBlock: Readonly<Record<Lane, number>> = { holds: 4_096, wa
 
 /** The deadline of a payment that a revocation or a restore has ended. It is due before all others. */
 export const voided = 0;
+/** The same for a suspension, which ends the payment even if the bank is resumed first. */
+const stopped = 1;
 
 /** What the payments of one block share. */
 export interface BlockContext {
@@ -172,8 +175,7 @@ function settleHold(context: BlockContext, entry: PendingEntry): void {
   assert(entry.reason === held, "only money that is held moves without a check of funds");
   const { columns } = context.rules;
   const { debtor, creditor, amount } = entry;
-  if (isSuspended(context.rules, entry)) resolve(context, entry, receiptCode("suspended"));
-  else if (debtor !== creditor && (columns.balance[creditor] as number) + amount > maxBalance)
+  if (debtor !== creditor && (columns.balance[creditor] as number) + amount > maxBalance)
     resolve(context, entry, receiptCode("amount-too-large"));
   else {
     moveMoney(columns, debtor, creditor, amount);
@@ -186,6 +188,7 @@ export function takeUpDue(context: BlockContext, entry: PendingEntry): void {
   assert(entry.deadline <= context.rules.time, "no payment is taken up before its deadline");
   if (entry.deadline === voided)
     resolve(context, entry, receiptCode(entry.height <= context.restoredHeight ? "chain-restored" : "key-revoked"));
+  else if (entry.deadline === stopped) resolve(context, entry, receiptCode("suspended"));
   else if (entry.reason === held) resolve(context, entry, receiptCode("timed-out"));
   else if (entry.reason === scheduled) judgeAgain(context, entry);
   else {
@@ -253,13 +256,15 @@ export function followGovernance(table: PendingTable, before: ChainState, after:
       if ((entry.reason === queued || entry.reason === scheduled) && entry.deadline > time)
         move(entry, waitingDeadline(after.calendars, time, readPending(entry.bytes).record, entry.reason));
   if (after.institutions === before.institutions) return;
-  for (const [sender, { retired, delegate }] of after.institutions.entries()) {
+  for (const [bank, was] of before.institutions.entries()) {
+    const institution = after.institutions[bank]!;
     // What a thief has scheduled must not outlive the stolen key.
-    const was = before.institutions[sender];
-    const isRotated = retired !== was?.retired;
-    const isRevoked = isRotated ? retired?.every(({ until }) => until <= time) : was?.delegate && !delegate;
-    if (isRevoked)
-      for (const entry of table.list(sender))
-        if (entry.sender === sender && (isRotated || readPending(entry.bytes).delegated)) move(entry, voided);
+    const revoked = revocationBetween(was, institution, time);
+    if (revoked)
+      for (const entry of table.list(bank))
+        if (entry.sender === bank && (revoked === "key" || readPending(entry.bytes).delegated)) move(entry, voided);
+    // The list includes the holds that the bank can no longer decide.
+    if (institution.suspended && !was.suspended)
+      for (const entry of table.list(bank)) move(entry, Math.min(entry.deadline, stopped));
   }
 }

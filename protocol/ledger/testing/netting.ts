@@ -6,7 +6,7 @@ import type { GovernanceTransaction } from "../../consensus/types.ts";
 import type { SettleCycle } from "../../netting/actions.ts";
 import { cycleDigest, headDigest, nextCycle } from "../../netting/digests.ts";
 import { verifyCycleProof } from "../../netting/groth16.ts";
-import { fieldFromHex, type GroupTerms, type NettingGroup } from "../../netting/group.ts";
+import { fieldFromHex, type GroupTerms, type NettingGroup, takesPart } from "../../netting/group.ts";
 import { type JournalEntry, type NettedCycle, netCycle } from "../../netting/journal.ts";
 import {
   type ActionDocument,
@@ -62,7 +62,8 @@ export function signCycle(
   const cycle = nextCycle(group, netted);
   const signatures = group.members.map(({ generation, retired, head: settled }, member) => {
     const head = netted.heads[member]!;
-    if (proof ? head === fieldFromHex(settled) : retired) return null;
+    const isLeftOut = retired || !takesPart(group.members[member]!, cycle.positions[member]!);
+    if (proof ? head === fieldFromHex(settled) : isLeftOut) return null;
     const digest = proof
       ? headDigest(chainId, group, { member, generation, head, expiresAt })
       : cycleDigest(chainId, group, cycle, expiresAt);

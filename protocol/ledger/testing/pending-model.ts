@@ -83,6 +83,10 @@ export class PendingModel {
     }));
     this.counted = this.counted.filter(({ currency }) => !closed.includes(currency));
     [this.time, this.ended] = [time, {}];
+    for (const each of this.pending) {
+      const isAsked = each.reason === "held" && this.suspended.has(this.accounts[each.creditor]!.bank);
+      if (isAsked || this.suspended.has(each.sender)) this.finish(each, "suspended");
+    }
     const due = this.pending.filter(({ deadline }) => deadline <= time);
     for (const each of due.sort(
       (a, b) => Number(b.reason === "held") - Number(a.reason === "held") || a.deadline - b.deadline,
@@ -124,9 +128,9 @@ export class PendingModel {
       [payment.review && !mayWait, "not-allowed"],
       [1_000 * rejectAt <= Math.max(this.time, opening), "reject-time"],
       [opening > this.time + (mayWait ? 10 * day : 0), "future-date"],
+      [type === "liquidity-transfer" && (to.bank !== sender || to === from), "not-allowed"],
       [this.suspended.has(to.bank), "suspended"],
       [type === "notice", "delivered"],
-      [type === "liquidity-transfer" && (to.bank !== sender || to === from), "not-allowed"],
       [payment.review, "under-review"],
       [opening > this.time, "scheduled"],
       [sum(this.counted.filter((each) => each.debtor === debtor)) + amount > from.perDayLimit, "day-limit"],
@@ -157,8 +161,7 @@ export class PendingModel {
     if (payment.review) return bank === payment.sender ? this.review(payment, verdict, byDelegate) : "not-the-owner";
     if (bank !== this.accounts[verdict === "cancel" ? payment.debtor : payment.creditor]!.bank) return "not-the-owner";
     if (payment.reason === "held" ? verdict === "cancel" : verdict !== "cancel") return "not-allowed";
-    const accept = this.suspended.has(payment.sender) ? "suspended" : "settled";
-    this.finish(payment, { accept, reject: "refused-by-creditor", cancel: "cancelled" }[verdict]);
+    this.finish(payment, { accept: "settled", reject: "refused-by-creditor", cancel: "cancelled" }[verdict]);
     return "applied";
   }
 

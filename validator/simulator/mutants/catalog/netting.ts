@@ -2,8 +2,28 @@
 import type { Mutant } from "../types.ts";
 
 const file = "protocol/ledger/netting/execution.test.ts";
+const controls = "protocol/ledger/netting/controls.ts";
+const controlsTest = "protocol/ledger/netting/controls.test.ts";
 
 export const nettingMutants: readonly Mutant[] = [
+  {
+    name: "netting: a writer outlives its key",
+    breaks: "a revoked key has no later effect",
+    edits: [{ file: controls, search: '=== "key"', replace: "=== null" }],
+    test: { file: controlsTest, title: "in every group" },
+  },
+  {
+    name: "netting: a suspended bank receives",
+    breaks: "a suspension reaches every route",
+    edits: [{ file: controls, search: "checkControls(suspended,", replace: "checkControls(suspended && net < 0," }],
+    test: { file: controlsTest, title: "neither pays nor receives" },
+  },
+  {
+    name: "netting: nets ignore the day limit",
+    breaks: "limits apply to every route",
+    edits: [{ file: controls, search: "Math.max(0, leftToday)", replace: "noLimit" }],
+    test: { file: controlsTest, title: "share one day limit" },
+  },
   {
     name: "netting: the previous writer's token stays valid",
     breaks: "no payment settles by both routes",
@@ -13,7 +33,7 @@ export const nettingMutants: readonly Mutant[] = [
   {
     name: "netting: a new writer keeps the generation",
     breaks: "no payment settles by both routes",
-    edits: [{ file: "protocol/ledger/netting/execution.ts", search: "? generation + 1 :", replace: "? generation :" }],
+    edits: [{ file: "protocol/ledger/netting/execution.ts", search: "? fenced(member) :", replace: "? member :" }],
     test: { file, title: "only at a limited rate" },
   },
   {
@@ -40,7 +60,7 @@ export const nettingMutants: readonly Mutant[] = [
     edits: [
       {
         file: "protocol/netting/cycle-settlement.ts",
-        search: "cycle.proof ? head === settled : retired",
+        search: "cycle.proof ? head === settled : isLeftOut",
         replace: "head === settled",
       },
     ],
@@ -73,7 +93,9 @@ export const nettingMutants: readonly Mutant[] = [
   {
     name: "netting: generations stay",
     breaks: "a rejected payment cannot settle",
-    edits: [{ file: "protocol/netting/notices.ts", search: "member.generation + 1", replace: "member.generation" }],
+    edits: [
+      { file: "protocol/netting/generations.ts", search: "member.generation + 1 }", replace: "member.generation }" },
+    ],
     test: { file, title: "voids the earlier signatures" },
   },
   {

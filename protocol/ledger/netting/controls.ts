@@ -1,0 +1,56 @@
+/** Carries suspensions, limits and revocations into the netting groups. */
+import { aboveDayLimit } from "../../netting/cycle-settlement.ts";
+import { renewed, stopMember } from "../../netting/generations.ts";
+import type { NettingGroup, NettingMember } from "../../netting/group.ts";
+import type { AccountOf } from "../../netting/notices.ts";
+import { type Accounts, maxBalance } from "../accounts/accounts.ts";
+import { revocationBetween } from "../accounts/institution-keys.ts";
+import { findAccount, findInstitution } from "../accounts/lookup.ts";
+import type { ChainState } from "../chain-state.ts";
+import { checkControls, noLimit, spentOn } from "../payments/controls.ts";
+import { receiptCode } from "../payments/receipt-codes.ts";
+
+function paymentLimitAt({ columns }: Accounts, account: number): number | undefined {
+  const limit = columns.perPaymentLimit[account];
+  return limit === noLimit ? undefined : limit;
+}
+
+/** The account is −1 if the bank has none. */
+export const mainAccounts =
+  (state: ChainState, accounts: Accounts): AccountOf =>
+  (institution, currency) => {
+    const account = findAccount(state, accounts, { institution, currency });
+    const suspended = state.institutions[findInstitution(state, institution)]?.suspended || undefined;
+    return { account, accountLimit: paymentLimitAt(accounts, account), suspended };
+  };
+
+/** Judges a member's net on a business day like a payment. Only the proof or the agent can judge single amounts. */
+export function checkNet({ columns }: Accounts, today: number, member: NettingMember, net: number): string {
+  const { account, bic, suspended = false } = member;
+  const leftToday = Math.min(columns.perDayLimit[account]!, maxBalance) - spentOn(columns, account, today);
+  const code = checkControls(suspended, -net, noLimit, Math.max(0, leftToday));
+  if (code === 0) return "";
+  return code === receiptCode("suspended") ? `${bic} is suspended` : aboveDayLimit(bic);
+}
+
+/** Returns the state after a governance action at this block time (ms), with the action's effects on all groups. */
+export function followControls(before: ChainState, after: ChainState, accounts: Accounts, time: number): ChainState {
+  function follow(group: NettingGroup, index: number): NettingGroup {
+    const member = group.members[index]!;
+    const replace = (next: NettingMember) => ({ ...group, members: group.members.with(index, next) });
+    const bank = accounts.columns.institution[member.account]!;
+    const institution = after.institutions[bank]!;
+    if (revocationBetween(before.institutions[bank]!, institution, time) === "key") {
+      const writerRevoked = member.writer ? true : member.writerRevoked;
+      // A bank must not lift the rate limit of its orders by rotating its own key.
+      const notBefore = institution.selfRotated ? member.notBefore : 0;
+      return stopMember(group, { ...member, writer: undefined, writerRevoked, notBefore });
+    }
+    if (institution.suspended && !member.suspended) return stopMember(group, { ...member, suspended: true });
+    if (!institution.suspended && member.suspended) return replace({ ...member, suspended: undefined });
+    const accountLimit = paymentLimitAt(accounts, member.account);
+    return accountLimit === member.accountLimit ? group : replace(renewed({ ...member, accountLimit }));
+  }
+  const netting = after.netting?.map((group) => group.members.keys().reduce(follow, group));
+  return netting?.some((group, index) => group !== after.netting![index]) ? { ...after, netting } : after;
+}

@@ -5,6 +5,7 @@ import { afterAll, expect, onTestFinished, test, vi } from "vitest";
 import { listenLocally } from "../lib/testing/free-port.ts";
 import { temporaryFolder } from "../lib/testing/temporary-folder.ts";
 import type { BlockRange } from "../protocol/ledger/proofs/block-range-codec.ts";
+import { newReference } from "../protocol/ledger/testing/chain.ts";
 import { settleFirstCycle } from "../protocol/ledger/testing/netting.ts";
 import { createSignedChain, restorePoint } from "../protocol/ledger/testing/signed-chain.ts";
 import { serveSwarm } from "../testkit/virtual-time/validators.ts";
@@ -80,7 +81,7 @@ test("the views show exact major units, and the bookings cannot be changed", asy
   const served = await serveChain();
   served.chain.execute([], [opening("JPY"), opening("KWD", 9_007_199_254_740_991)]);
   const { uetr } = served.pay("first", { amount: 1_050 });
-  served.chain.execute([], [{ kind: "withdraw", institution, currency: "EUR", amount: 1 }]);
+  served.chain.execute([], [{ kind: "withdraw", institution, currency: "EUR", amount: 1, reference: newReference() }]);
   await exportOf(sinkOf("views"), [served]).catchUp();
   await expectLedgerBalances("views", served);
   const own = `where bic = '${institution}'`;

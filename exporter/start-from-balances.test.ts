@@ -53,8 +53,8 @@ test("an overdraft opens as a debit, and payments pending at the start are booke
   expect(opened.bookings[0]).toMatchObject({ height: 2, time: signed.now(), debit: 0, credit: "outside", amount: 200 });
   const decisions = [decisionOn(file, 0, "accept"), decisionOn(file, 1, "reject", "AC04")];
   signed.execute([message(signed, "decisions", decisions, { institution: 1 })]);
-  signed.execute([], [{ kind: "fund", ...account, amount: 9_000 }]);
-  signed.execute([], [{ kind: "fund", ...account, name: "reserve", amount: 7 }]);
+  signed.execute([], [{ kind: "fund", ...account, amount: 9_000, reference: "T2-1" }]);
+  signed.execute([], [{ kind: "fund", ...account, name: "reserve", amount: 7, reference: "T2-2" }]);
   const { after, bookings } = step(opened.after, responseOf(signed, 3));
   const records = recordsOf(bookings, after).map(({ kind, amount }) => `${kind} ${amount}`);
   expect(records).toEqual(["customer-transfer 100", "fund 9000", "customer-transfer 5000", "fund 7"]);
@@ -85,7 +85,7 @@ test("a ledger proves earlier balances only for a bounded time after a request",
     signed.execute(
       [],
       [
-        { kind: "fund", ...account, amount: 1_000 },
+        { kind: "fund", ...account, amount: 1_000, reference: "T2-3" },
         { kind: "open-account", account: { ...account, name: `n${i}` } },
       ],
     );

@@ -1,4 +1,5 @@
 /** Pending payments under faults of validators and webhooks. `e2e/payments/schemes` has the usual cases. */
+
 import { createServer, type ServerResponse } from "node:http";
 import { join } from "node:path";
 import { pino } from "pino";
@@ -9,6 +10,7 @@ import { parseMessage, readRecord } from "../protocol/codec/payment-message.ts";
 import { idOf } from "../protocol/codec/pending-payment.ts";
 import { unwrap } from "../protocol/codec/testing/unwrap.ts";
 import { receiptCode } from "../protocol/ledger/payments/receipt-codes.ts";
+import { newReference } from "../protocol/ledger/testing/chain.ts";
 import {
   GetMessageResponse_State as State,
   SubmitResponse_Outcome,
@@ -41,7 +43,13 @@ async function resolve(...decisions: ("accept" | "reject")[]): Promise<void> {
 
 const afterDeadline = () => Date.now() + 60_000;
 const fundOnePayment = () =>
-  it.swarm.validator.govern({ kind: "fund", institution: payer, currency: "EUR", amount: 10_000 });
+  it.swarm.validator.govern({
+    kind: "fund",
+    institution: payer,
+    currency: "EUR",
+    amount: 10_000,
+    reference: newReference(),
+  });
 
 /** Starts a webhook that leaves its responses to the test. */
 async function listen() {

@@ -4,14 +4,17 @@ import type { GovernanceStatus } from "../../operator/api/status.ts";
 import type { Digest } from "../../protocol/consensus/types.ts";
 import { computeThresholds, countTolerableFailures } from "../../protocol/consensus/voting-power.ts";
 import { summarizeAction } from "../../protocol/ledger/governance/proposal-summary.ts";
-import { type Action, type ActionOf, type Proposal, proposalId } from "../../protocol/ledger/governance/transaction.ts";
+import {
+  type Action,
+  type ActionOf,
+  type Proposal,
+  proposalId,
+  shortId,
+} from "../../protocol/ledger/governance/transaction.ts";
 import { keysWithOwner, resizeGovernance } from "../../protocol/ledger/sites/changes.ts";
 import { type Site, weightOf } from "../../protocol/ledger/sites/site.ts";
 import { bold, table } from "../client/terminal-formatting.ts";
 import { formatChange } from "./change-document.ts";
-
-/** 160 bits: a proposer chooses the nonces, so two proposals with one ID of n bits cost it only 2^(n/2) hashes. */
-export const shortId = (id: string): string => id.slice(0, 40);
 
 type Holder = Pick<NonNullable<GovernanceStatus["holders"]>[number], "name" | "owner" | "power" | "zones">;
 interface Standing {

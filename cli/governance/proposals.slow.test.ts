@@ -30,7 +30,7 @@ const seeds = ["11", "22", "33"].map((byte) => byte.repeat(32));
 const keys = seeds.map((seed) => Buffer.from(ed25519Signer(Buffer.from(seed, "hex")).publicKey).toString("hex"));
 const chainId = digest("ab".repeat(32));
 const annotation = "validatorswarm.io/governance";
-const fund = "{ kind: fund, institution: QSWADEFFXXX, currency: EUR, amount: 1000.5 }";
+const fund = "{ kind: fund, institution: QSWADEFFXXX, currency: EUR, amount: 1000.5, reference: T2-1 }";
 
 let cluster: Cluster;
 const file = (name: string) => join(cluster.home.path, name);
@@ -62,7 +62,9 @@ function proposedByBank(action: Action) {
   const { set, governance } = foundConsortium().ledger.state;
   const proposal = { action, expiresAt: 1_800_000_000_000, nonce: 0 };
   const id = proposalId(chainId, proposal);
-  const proposals = [{ ...proposal, id, approvals: [{ key: governance.keys[0]!, signature: "" }] }];
+  const proposals = [
+    { ...proposal, id, opener: governance.keys[0]!, approvals: [{ key: governance.keys[0]!, signature: "" }] },
+  ];
   return { id, status: describeGovernance({ set, governance: { ...governance, proposals } }) };
 }
 
@@ -84,7 +86,11 @@ test("one key of one: signed, submitted, answered", async () => {
   });
   const parsed = parseTransaction(await submitted);
   if (parsed.kind !== "ok") throw new Error("no transaction");
-  expect(parsed.value).toMatchObject({ chainId, authority: "governance", action: { kind: "fund", amount: 100_050 } });
+  expect(parsed.value).toMatchObject({
+    chainId,
+    authority: "governance",
+    action: { kind: "fund", amount: 100_050, reference: "T2-1" },
+  });
   const governance = { threshold: 1, keys };
   expect(
     checkAuthorization({ governance, set: testChain().ledger.state.set }, chainId, parsed.value, verifyEd25519),
@@ -241,12 +247,12 @@ describe("nothing is submitted", () => {
   test.each<[string, string, string]>([
     [
       "an amount finer than the currency's",
-      "{ kind: fund, institution: QSWADEFFXXX, currency: EUR, amount: 1.005 }",
+      "{ kind: fund, institution: QSWADEFFXXX, currency: EUR, amount: 1.005, reference: T2-3 }",
       "1.005: Must be",
     ],
     [
       "an amount of no currency",
-      "{ kind: fund, institution: QSWADEFFXXX, currency: XYZ, amount: 100 }",
+      "{ kind: fund, institution: QSWADEFFXXX, currency: XYZ, amount: 100, reference: T2-4 }",
       "100: Must be an amount",
     ],
     ["an unknown kind", "{ kind: print-money }", "kind: Must be one of add-institution, "],

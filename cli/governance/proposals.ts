@@ -10,6 +10,7 @@ import {
   type Proposal,
   proposalId,
   proposalSchema,
+  shortId,
 } from "../../protocol/ledger/governance/transaction.ts";
 import { readInput } from "../client/read-file.ts";
 import { type Failed, failed } from "../cluster/api-error-messages.ts";
@@ -17,7 +18,7 @@ import type { ClusterAccess } from "../cluster/select-api-server.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
 import { type ChangeOptions, readProposedChange } from "./change-document.ts";
-import { describeProposal, nameOfKey, shortId } from "./describe-proposal.ts";
+import { describeProposal, nameOfKey } from "./describe-proposal.ts";
 import { signWithKeys } from "./sign-with-keys.ts";
 import { type Chain, readChain, submitTransaction } from "./submit-transaction.ts";
 

@@ -33,7 +33,10 @@ describe.skipIf(!hasSoftHsm)(`a PKCS #11 token (${needsSoftHsm})`, () => {
     const governance = { threshold: 3, keys };
     cluster.put(swarmResource, "quickstart", { ...quickstart(), status: healthyStatus({ governance }) });
     const file = (name: string) => join(cluster.home.path, name);
-    writeFileSync(file("fund.yaml"), "{ kind: fund, institution: QSWADEFFXXX, currency: EUR, amount: 1000.5 }");
+    writeFileSync(
+      file("fund.yaml"),
+      "{ kind: fund, institution: QSWADEFFXXX, currency: EUR, amount: 1000.5, reference: T2-1 }",
+    );
     writeFileSync(file("2.hex"), seeds[1]!.toString("hex"));
     writeFileSync(
       file("proposal"),

@@ -11,7 +11,7 @@ import { type GovernanceStatus, readStatus } from "../../operator/api/status.ts"
 import { arrayAt, type StoredObject, textAt } from "../../operator/kube/object-types-and-accessors.ts";
 import { governanceAnnotation } from "../../operator/objects/names.ts";
 import { type Digest, digest } from "../../protocol/consensus/types.ts";
-import { parseTransaction, transactionHash } from "../../protocol/ledger/governance/transaction.ts";
+import { parseTransaction, shortId, transactionHash } from "../../protocol/ledger/governance/transaction.ts";
 import { bold, green, red } from "../client/terminal-formatting.ts";
 import { type Failed, failed } from "../cluster/api-error-messages.ts";
 import type { ClusterAccess } from "../cluster/select-api-server.ts";
@@ -20,7 +20,6 @@ import { type Output, writeJson } from "../output/output.ts";
 import type { GovernResult } from "../output/schemas.ts";
 import { isFailed, sendOrder, swarmReader } from "../swarms/lifecycle.ts";
 import { waitForSwarm } from "../swarms/wait-helpers.ts";
-import { shortId } from "./describe-proposal.ts";
 
 /** A swarm's chain, as its status shows it. */
 export interface Chain {

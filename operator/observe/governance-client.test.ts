@@ -294,7 +294,13 @@ describe("the governance client", () => {
 });
 
 describe("a user-signed transaction", () => {
-  const funded = { kind: "fund", institution: "QSWADEFFXXX", currency: "EUR", amount: "100" } as const;
+  const funded = {
+    kind: "fund",
+    institution: "QSWADEFFXXX",
+    currency: "EUR",
+    amount: "100",
+    reference: "T2-1",
+  } as const;
   const { chainId } = chain();
   const proposal = { action: { ...funded, amount: 100 }, expiresAt: 1, nonce: 0 };
   const approvalOf = (who: number) =>
@@ -325,8 +331,8 @@ describe("a user-signed transaction", () => {
 
   test("an approval has the outcome of its proposal, whichever transaction decided it", async () => {
     const id = proposalId(chainId, proposal);
-    const proposals = [{ ...proposal, id, approvals: [{ key: keyOf(8), signature: "" }] }];
-    const decision = { id, expiresAt: 1, granted: false, closedEpoch: false, transaction: hexOf(7, 32) };
+    const proposals = [{ ...proposal, id, opener: keyOf(8), approvals: [{ key: keyOf(8), signature: "" }] }];
+    const decision = { id, expiresAt: 1, granted: false, transaction: hexOf(7, 32) };
     let known = chain();
     const { relay } = createClient(() => known, 0, [supersededReason]);
     for (const [state, outcome] of [
@@ -334,6 +340,8 @@ describe("a user-signed transaction", () => {
       [{ proposals, threshold: 2 }, "Recorded"],
       [{ proposals }, "Pending"],
       [{ keys: [], decisions: [{ ...decision, granted: true }] }, "Granted"],
+      [{ withdrawals: [{ id: id.slice(0, 40), key: keyOf(8), expiresAt: 1 }] }, "Refused"],
+      [{ decisions: [{ id, expiresAt: 1, granted: false, reason: "cancelled" }] }, "Refused"],
       [{ decisions: [decision] }, "Pending"],
     ] as const) {
       known = chain({ state });

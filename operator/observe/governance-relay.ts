@@ -7,7 +7,14 @@ import { bytesToHex } from "@noble/hashes/utils.js";
 import type { LightClient, TrackedTransaction } from "../../client/light-client.ts";
 import { verifySignature } from "../../lib/keys/hybrid.ts";
 import { checkAuthorization, isStaleTransaction } from "../../protocol/ledger/governance/authorization.ts";
-import { findDecision, findOpen, isDue, newApprovals } from "../../protocol/ledger/governance/proposals.ts";
+import {
+  checkNotWithdrawn,
+  findDecision,
+  findOpen,
+  isDue,
+  isWithdrawn,
+  newApprovals,
+} from "../../protocol/ledger/governance/proposals.ts";
 import { isProposal, parseTransaction, transactionHash } from "../../protocol/ledger/governance/transaction.ts";
 import type { Submission } from "../api/governance-status.ts";
 import type { GovernanceStatus } from "../api/status.ts";
@@ -122,12 +129,17 @@ function evaluateTransaction(transaction: Uint8Array, known: LightClient | undef
   const hash = receiptOf(transaction, known);
   const receipt = known.outcomes().find(({ id }) => id === hash);
   const now = { governance, set: known.newest.set };
+  const { action } = parsed.value;
+  if (action.kind === "withdraw-approval" && isWithdrawn(governance, action.proposal, action.key))
+    return statusOf("Granted");
   // Signatures are checked last: the transaction may have changed the keys.
   if (isProposal(parsed.value)) {
     const { id } = parsed.value;
     const decision = findDecision(governance, id);
-    if (decision)
-      return decision.granted ? statusOf("Granted") : statusOf("Refused", receipt?.reason || unknownReasonMessage);
+    if (decision?.granted) return statusOf("Granted");
+    if (decision) return statusOf("Refused", decision.reason || receipt?.reason || unknownReasonMessage);
+    const withdrawn = checkNotWithdrawn(governance, parsed.value);
+    if (withdrawn !== "") return statusOf("Refused", withdrawn);
     if (isDue(governance, id)) return statusOf("Pending", "The proposal has enough approvals, and waits for a block.");
     if (newApprovals(governance, parsed.value).length === 0)
       return statusOf("Recorded", `${findOpen(governance, id)?.approvals.length} of ${governance.threshold} approvals`);

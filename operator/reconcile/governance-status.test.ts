@@ -11,6 +11,7 @@ test("however many keys fill their room, the status stays small and shows a late
     action,
     expiresAt: 1,
     nonce: 0,
+    opener: `${key}`,
     approvals: [{ key: `${key}`, signature: "" }],
   });
   const large: Action = { kind: "route-parties", parties: Array(570).fill("KLNBDE33XXX") };

@@ -4,6 +4,7 @@ import { interleaveRoundRobin } from "../../protocol/consensus/fair-interleaving
 import type { ProvableState } from "../../protocol/ledger/chain-state.ts";
 import { summarizeAction } from "../../protocol/ledger/governance/proposal-summary.ts";
 import type { OpenProposal } from "../../protocol/ledger/governance/transaction.ts";
+import { isUrgentAction } from "../../protocol/ledger/governance/urgency.ts";
 import { powerIn, regionsOf, type Site, seatsOfSite, weightOf } from "../../protocol/ledger/sites/site.ts";
 import { maxListedProposals, maxOutcomes, parseSubmissions } from "../api/governance-status.ts";
 import type { GovernanceStatus } from "../api/status.ts";
@@ -60,11 +61,12 @@ function describeHolder(
   return { name, ...(owner && { owner }), ...(operator && { operator }), power, weight, zones };
 }
 
-/** The keys that opened proposals take turns for the room. */
+/** The keys that opened proposals take turns for the room, each with its urgent ones first. */
 function listProposals(proposals: readonly OpenProposal[]): GovernanceStatus["proposals"] {
   let room = maxDocumentBytes;
-  const fair = interleaveRoundRobin(proposals, ({ approvals }) => approvals[0]?.key ?? "");
-  return fair.slice(0, maxListedProposals).map(({ id, approvals, ...proposal }) => {
+  const sorted = proposals.toSorted((a, b) => Number(isUrgentAction(b.action)) - Number(isUrgentAction(a.action)));
+  const fair = interleaveRoundRobin(sorted, ({ opener }) => opener);
+  return fair.slice(0, maxListedProposals).map(({ id, approvals, opener: _, ...proposal }) => {
     const document = JSON.stringify(proposal);
     // The API server stores these characters as six bytes each.
     const bytes = Buffer.byteLength(JSON.stringify(document).replace(/[<>&\u2028\u2029]/g, "\\u0000"));

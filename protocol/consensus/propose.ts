@@ -4,7 +4,7 @@ import { assert } from "../../lib/assert.ts";
 import { selectBatches, unorderedBatches } from "./batch-index.ts";
 import { ancestry, justifiedParent, mustClose, type Parent } from "./block-tree.ts";
 import { fetchBlock, fetchViews } from "./certificate-handling.ts";
-import { selectGovernance } from "./governance/selection.ts";
+import { areGovernorsWaiting, selectGovernance } from "./governance/selection.ts";
 import { isOrder } from "./governance/transaction-header.ts";
 import { regionsIn } from "./regions/bitmap.ts";
 import { isRegionPresent } from "./regions/coverage.ts";
@@ -163,6 +163,7 @@ function payloadWaitMs(state: State, parent: Parent, lagging: boolean, now: numb
   let maxWaitMs = idle;
   if (isSteady) maxWaitMs = minTimeout / 3;
   else if (pushing) maxWaitMs = currentTimeout(state) / 3;
+  else if (areGovernorsWaiting(state)) maxWaitMs = 0;
   return Math.max(0, Math.min(state.enteredAt + maxWaitMs, Math.max(ready, now)) - now);
 }
 

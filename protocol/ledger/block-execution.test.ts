@@ -131,7 +131,11 @@ test("an expired payment of a suspended institution is rejected as expired", () 
 describe("governance", () => {
   test("funds, suspends and resumes, each once", () => {
     const chain = testChain();
-    const fund = signAction(chain, { kind: "fund", institution: "QSWADEFFXXX", currency: "EUR", amount: 500 }, 0);
+    const fund = signAction(
+      chain,
+      { kind: "fund", institution: "QSWADEFFXXX", currency: "EUR", amount: 500, reference: "T2-1" },
+      0,
+    );
     expect(chain.execute([], { governance: [fund] }).governance).toMatchObject([{ granted: true }]);
     expect(chain.ledger.accounts.columns.balance[0]).toBe(100_000_500);
     expect(chain.execute([], { governance: [fund] }).governance).toMatchObject([
@@ -146,7 +150,11 @@ describe("governance", () => {
 
   test("without the signatures of the governance set nothing happens", () => {
     const chain = testChain({}, { verify: () => false });
-    const fund = signAction(chain, { kind: "fund", institution: "QSWADEFFXXX", currency: "EUR", amount: 500 }, 0);
+    const fund = signAction(
+      chain,
+      { kind: "fund", institution: "QSWADEFFXXX", currency: "EUR", amount: 500, reference: "T2-2" },
+      0,
+    );
     expect(chain.execute([], { governance: [fund] }).governance).toMatchObject([{ granted: false }]);
     expect(chain.ledger.isAdmissibleInBlock(fund)).toBe(false);
   });

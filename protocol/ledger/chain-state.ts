@@ -4,6 +4,7 @@ import type { z } from "zod";
 import type { CoverageChange, CoverageState, Digest, FaultModel, Member, Parameters } from "../consensus/types.ts";
 import type { NettingGroup } from "../netting/group.ts";
 import type { delegateSchema, Genesis } from "./genesis.ts";
+import type { Memory } from "./governance/memory.ts";
 import type { Governance } from "./governance/transaction.ts";
 import { type BeaconState, firstBeacon } from "./membership/leader-election-beacon.ts";
 import { initialReputation, type Reputation, type Standing } from "./membership/leader-reputation.ts";
@@ -109,6 +110,8 @@ export interface ChainState {
   readonly institutions: readonly InstitutionState[];
   readonly set: LedgerSet;
   readonly governance: Governance;
+  /** Absent until the first decision. */
+  readonly memory?: Memory | undefined;
   readonly coverage: CoverageState;
   readonly beacon: BeaconState;
   readonly reputation: Reputation;

@@ -98,6 +98,7 @@ export function restoredState(
     duplicateWindow,
     institutions,
     governance: { ...first.governance, keys, threshold, protocol, secondKeysRequired },
+    memory: state.memory,
     issued,
     settledPayments,
     accountLabels: state.accountLabels,

@@ -21,7 +21,7 @@ test("the bytes of docs/reference/formats.md and docs/internals/state-root.md st
   const paid = message(chain, "golden", [{ id: 1 }, { id: 2, amount: 0 }, { id: 3, creditor: 4 }]);
   const first = chain.execute([batchOf(paid)]);
   roots.push(first.root);
-  const fund = { kind: "fund", institution: "QSWADEFFXXX", currency: "EUR", amount: 500 } as const;
+  const fund = { kind: "fund", institution: "QSWADEFFXXX", currency: "EUR", amount: 500, reference: "T2-1" } as const;
   const transaction = signAction(chain, fund);
   const second = chain.execute(
     [],
@@ -47,17 +47,17 @@ test("the bytes of docs/reference/formats.md and docs/internals/state-root.md st
       "leaf": "5d1f693d8618a65105b8b74c829e010d2dec98f9cc48e9fddee4e6c4b7f131b9",
       "receipts": [
         "de9546e8ea4435388d73cd4f078f350dca369b18a4dbe6a1b16c3daaf63397b3",
-        "504f1d90682e5e5a324c3c0ba47741f7fa15a0f317141c384257bc5cb132894f",
+        "6e608a9b6ccea4dbd3067167c2f4c61cc722547197ede3e45fd6a6b99c28a481",
       ],
       "roots": [
         "c3f871c3c15b6eaca57f7c6b04bbcdec8bf01b1be2bdc33b198fe94144a2d80f",
         "c32754addd6b1eda484c35f8a6c1253b9ede29885ebed1b67ba7ce35a7a17faa",
-        "6b15236e884b7e6ee500c50d957ba286651368c897e403095f6bd40986607ba6",
+        "bb735d9361d99d59e5b9943971ac88d374d047a910f598260fe740c4266c5040",
       ],
       "snapshot": [
-        "0437f70ca629fb0bbe489a2fc2d15d3e0b419ae25e7f22ece984865f33c68c26",
+        "41f9174ed8655cd5a1a7134b3516712b1bd3474935a3dda12b46a625d0e215c8",
       ],
-      "transaction": "15979d0990d066eb537c1d0e47dd5f43cbdac7caa55b6b6147f1b22bae9fe394",
+      "transaction": "c0dca416fcfef0383519a8d8c5f4c22ff31be4ebe338fb79cbe0ee8ab7efa21c",
     }
   `);
 });

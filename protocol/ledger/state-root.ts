@@ -19,6 +19,7 @@ import { digest, zeroDigest } from "../consensus/types.ts";
 import { type ChainState, type LedgerSet, withoutFormerKeys } from "./chain-state.ts";
 import type { RetentionMarks } from "./executed-keys/duplicate-window.ts";
 import { canonicalJson } from "./genesis.ts";
+import { logNames, type Memory } from "./governance/memory.ts";
 
 /** The components in order. */
 const components = [
@@ -153,6 +154,16 @@ export function institutionsLeaf(table: Uint8Array, ownersRoot: Uint8Array): Uin
   return hashChunks(concat(table, ownersRoot));
 }
 
+/** Returns sha256 over each log's sha256 over those of its pages; no bytes while there is no memory. */
+function memoryDigest(memory: Memory | undefined): Uint8Array {
+  if (!memory) return new Uint8Array(0);
+  if (!cached.has(memory)) {
+    const logs = logNames.map((name) => sha256(concat(...(memory[name] ?? []).map(hashOf))));
+    cached.set(memory, sha256(concat(...logs)));
+  }
+  return cached.get(memory)!;
+}
+
 export function stateTree(
   state: ChainState,
   position: Position,
@@ -168,8 +179,10 @@ export function stateTree(
     validators: setLeaf(state.set),
     governance: hashOf(state.governance),
     coverage: coverageLeaf(state),
-    // No proof opens this component, so it also covers the set with its former keys.
-    beacon: sha256(concat(hashOf(state.beacon), hashOf(state.reputation), hashOf(state.set))),
+    // No proof opens this component, so it also covers the set with its former keys, and governance's memory.
+    beacon: sha256(
+      concat(hashOf(state.beacon), hashOf(state.reputation), hashOf(state.set), memoryDigest(state.memory)),
+    ),
   };
   return buildMerkleTree(concat(...components.map((component) => leaves[component])));
 }

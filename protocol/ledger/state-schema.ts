@@ -20,6 +20,7 @@ import {
   memberSchema,
   parametersSchema,
 } from "./genesis.ts";
+import { memorySchema } from "./governance/memory.ts";
 import { maxDecisions } from "./governance/proposals.ts";
 import { proposalSchema } from "./governance/transaction.ts";
 import { maxScore } from "./membership/leader-reputation.ts";
@@ -85,17 +86,17 @@ const decision = z.strictObject({
   id: digestSchema,
   expiresAt: count,
   granted: z.boolean(),
-  closedEpoch: z.boolean(),
-  transaction: digestSchema,
+  transaction: digestSchema.optional(),
+  reason: z.string().max(256).optional(),
 });
 
 export const governanceState = z.strictObject({
   ...governance.shape,
-  proposals: z.array(proposalSchema.extend({ id: digestSchema, approvals: z.array(approval).min(1) })).optional(),
-  decisions: z
-    .array(decision)
-    .max(2 * maxDecisions)
+  proposals: z
+    .array(proposalSchema.extend({ id: digestSchema, opener: key, approvals: z.array(approval).min(1) }))
     .optional(),
+  decisions: z.array(decision).max(maxDecisions).optional(),
+  withdrawals: z.array(z.strictObject({ id: z.string().regex(/^[0-9a-f]{40}$/), key, expiresAt: count })).optional(),
   protocol: protocolSchema,
   secondKeysRequired: z.literal(true).optional(),
   usedCards: z.array(digestSchema).max(maxUsedCards).optional(),
@@ -132,6 +133,7 @@ const chainState = z.strictObject({
     rotated: z.array(z.strictObject({ id, blsKey, peerKey, height: count })).optional(),
   }),
   governance: governanceState,
+  memory: memorySchema.refine((logs) => Object.keys(logs).length > 0).optional(),
   coverage: z.strictObject({ modeSeq: count, degraded: z.array(region) }),
   beacon: z.strictObject({
     current: digestSchema,

@@ -2,6 +2,7 @@
  * What a gateway's tests run against: a real validator whose blocks the test makes, behind one lying proxy for each
  * seat. Honest seats agree, so one validator answers for all of them (docs/decisions/testing.md).
  */
+
 import assert from "node:assert";
 import { onTestFinished } from "vitest";
 import { BANKS, bankSeed, delegateSeed, testDirectory } from "../../gateway/testing/directory-fixture.ts";
@@ -10,6 +11,7 @@ import { temporaryFolder } from "../../lib/testing/temporary-folder.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { idOf, type PendingPayment } from "../../protocol/codec/pending-payment.ts";
 import type { GenesisDocument } from "../../protocol/ledger/genesis.ts";
+import { newReference } from "../../protocol/ledger/testing/chain.ts";
 import { runArchiver, settingsFor } from "../../validator/archive/testing/archive-fixture.ts";
 import type { SettledBlock } from "../../validator/driver/service-interfaces.ts";
 import { createMessages } from "../../validator/driver/testing/payment-messages.ts";
@@ -123,9 +125,21 @@ export class SteppedSwarm {
   /** Adds a block that empties the first bank's euro account, then one with the waiting messages that refills it. */
   async settleUnfunded(time = Date.now()): Promise<void> {
     const amount = Number(this.validator.services.accounts(0).accounts[0]!.balance);
-    await this.validator.govern({ kind: "withdraw", institution: BANKS[0], currency: "EUR", amount });
+    await this.validator.govern({
+      kind: "withdraw",
+      institution: BANKS[0],
+      currency: "EUR",
+      amount,
+      reference: newReference(),
+    });
     await this.pass(0);
-    await this.validator.govern({ kind: "fund", institution: BANKS[0], currency: "EUR", amount });
+    await this.validator.govern({
+      kind: "fund",
+      institution: BANKS[0],
+      currency: "EUR",
+      amount,
+      reference: newReference(),
+    });
     await this.settle(time);
   }
 

@@ -32,7 +32,7 @@ async function settleSamples() {
   swarm.submit(1, bundled.message, bundled.private);
   await swarm.until(allSettled(swarm, 3), 60_000);
   const actions = [
-    { kind: "fund", institution: bic, currency: "EUR", amount: 100_000_000 },
+    { kind: "fund", institution: bic, currency: "EUR", amount: 100_000_000, reference: "T2-1" },
     { kind: "set-parameters", parameters: { checkpointInterval: 50 } },
   ] as const;
   for (const [i, action] of actions.entries()) {

@@ -46,7 +46,13 @@ function order(sign: (bytes: Uint8Array) => Uint8Array): GovernanceTransaction {
 }
 
 const unsigned = order(() => new Uint8Array(64));
-const decision = governance(7, { kind: "fund", institution: "QSWADEFFXXX", currency: "EUR", amount: 1 });
+const decision = governance(7, {
+  kind: "fund",
+  institution: "QSWADEFFXXX",
+  currency: "EUR",
+  amount: 1,
+  reference: "T2-1",
+});
 
 test.each<[string, Body["governance"], number]>([
   ["full of unsigned orders", Array(32).fill(unsigned), 0],

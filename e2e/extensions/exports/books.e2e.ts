@@ -1,4 +1,5 @@
 /** One swarm's life in all three sinks. The test runs the exporters: it needs seven, and a manifest has four. */
+
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { Code } from "@connectrpc/connect";
@@ -9,6 +10,7 @@ import { advance } from "../../../exporter/cursor.ts";
 import { type ExporterProcess, startExporterProcess } from "../../../exporter/testing/exporter-process.ts";
 import { forgeries } from "../../../exporter/testing/forgeries.ts";
 import { allocatorEnv } from "../../../operator/objects/pod.ts";
+import { newReference } from "../../../protocol/ledger/testing/chain.ts";
 import { peakResidentBytes } from "../../../testkit/process-stats.ts";
 import { scenario, step, useCleanup, useLogDirectory } from "../../../testkit/scenario.ts";
 import { type PostgresServer, startPostgres } from "../../../testkit/servers/postgres.ts";
@@ -121,7 +123,7 @@ async function expectLedgerInAllSinks(reversals = 0): Promise<void> {
 
 /** Sends files, with a funding or withdrawal, holds, returns and rejected payments beside them. */
 async function trade(count: number, kind: "fund" | "withdraw"): Promise<void> {
-  await govern(swarm, { kind, institution: frankfurt, currency: "EUR", amount: "10000.00" });
+  await govern(swarm, { kind, institution: frankfurt, currency: "EUR", amount: "10000.00", reference: newReference() });
   otherBookings += 1;
   async function sendFiles(): Promise<void> {
     for (let left = count / 2; left > 0; left -= 5_000) await settle(swarm, payments(Math.min(left, 5_000)));

@@ -26,7 +26,7 @@ async function replaceGovernors(swarm: Swarm): Promise<void> {
   for (const person of ["founder", ...people]) save(`${person}.hex`, seedOf(person));
   save("operator.hex", (await swarm.seeds()).get("")!);
   save("governors.yaml", { kind: "set-governance", threshold: 2, keys: people.map(keyOf) });
-  save("fund.yaml", { kind: "fund", institution: frankfurt, currency: "EUR", amount: "1.00" });
+  save("fund.yaml", { kind: "fund", institution: frankfurt, currency: "EUR", amount: "1.00", reference: "T2-1" });
   await run("swarm propose quickstart -f governors.yaml --sign founder.hex");
   await expect(run("swarm propose quickstart -f fund.yaml --sign operator.hex")).rejects.toThrow();
   await run("swarm propose quickstart -f fund.yaml --sign ada.hex ben.hex");

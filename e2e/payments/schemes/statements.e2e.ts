@@ -1,10 +1,12 @@
 /** A business day on real processes, closed by a governed calendar, and its statements as outside software reads them. */
+
 import { randomUUID } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, expect, test } from "vitest";
 import { type TestPayment, writeFile } from "../../../gateway/testing/pacs008-fixtures.ts";
 import { dateAt } from "../../../protocol/ledger/executed-keys/duplicate-window.ts";
+import { newReference } from "../../../protocol/ledger/testing/chain.ts";
 import { step, useSwarm } from "../../../testkit/scenario.ts";
 import { govern, oneGovernor } from "../../../testkit/swarm/governance.ts";
 import { frankfurt, newYork, readManifest, singapore, stockholm } from "../../../testkit/swarm/manifests.ts";
@@ -70,7 +72,13 @@ const closedDay = step(
         { amount: "99.00", uetr },
       ]),
     ).toContain("PDNG");
-    await govern(swarm, { kind: "fund", institution: newYork, currency: "EUR", amount: "30.00" });
+    await govern(swarm, {
+      kind: "fund",
+      institution: newYork,
+      currency: "EUR",
+      amount: "30.00",
+      reference: newReference(),
+    });
     expect(await unanswered).toContain("AB05");
     expect(await cli(`statement EUR --as ${frankfurt}`)).toMatchObject({
       code: 3,

@@ -124,7 +124,7 @@ scenario("one control plane is killed, and the others pay, repair a site's only 
 
   const { bic } = stockholm.ownBank;
   const funded = (await stockholm.ownBank.balance()) / 100 + 5;
-  singapore.save("fund.yaml", { kind: "fund", institution: bic, currency: "EUR", amount: "5.00" });
+  singapore.save("fund.yaml", { kind: "fund", institution: bic, currency: "EUR", amount: "5.00", reference: "T2-1" });
   await govern("-f fund.yaml", singapore, newYork, stockholm);
   const tls = `stockholm/tls/${bic}`;
   const access = `--gateway ${stockholm.gateway(0).url} --ca ${tls}/ca.crt --cert ${tls}/tls.crt --key ${tls}/tls.key`;

@@ -1,10 +1,10 @@
 /**
- * Governance transactions that wait for a block. Each kind has its own capacity, so that a flood of requests cannot
- * crowd out evidence or the governance set's transactions.
+ * Governance transactions that wait for a block. Each lane has its own capacity, so that a flood of requests cannot
+ * crowd out evidence or the governance set's transactions, and nothing routine a revocation.
  */
 
 import type { GovernanceTransaction } from "../types.ts";
-import { authorityOf, isEvidence, sameBytes } from "./transaction-header.ts";
+import { laneOf, sameBytes } from "./transaction-header.ts";
 
 export interface PendingTransaction {
   readonly transaction: GovernanceTransaction;
@@ -14,16 +14,8 @@ export interface PendingTransaction {
   readonly chargedTo: string;
 }
 
-/** `request`: of a site, an institution or one governance key. Each can create any number of them. */
-type Kind = "evidence" | "decision" | "request";
-
-/** Capacity for the governance set's decisions, and for requests. Evidence is limited to one for each member. */
-const maxPerKind = 64;
-
-export function kindOf({ transaction: { bytes } }: PendingTransaction): Kind {
-  if (isEvidence(bytes)) return "evidence";
-  return authorityOf(bytes) === "governance" ? "decision" : "request";
-}
+/** Evidence is limited to one for each member instead. */
+const maxPerLane = 64;
 
 /**
  * Returns the pool with the transaction added: the same pool for a duplicate, undefined if it is full. A full pool
@@ -33,13 +25,13 @@ export function addToPool(
   pool: readonly PendingTransaction[],
   next: PendingTransaction,
 ): readonly PendingTransaction[] | undefined {
-  const kind = kindOf(next);
-  const same = pool.filter((each) => kindOf(each) === kind);
+  const lane = laneOf(next.transaction.bytes);
+  const same = pool.filter(({ transaction }) => laneOf(transaction.bytes) === lane);
   // One proof against a member is enough, whatever else it signed.
   const isKnown = ({ transaction: { bytes }, chargedTo }: PendingTransaction) =>
-    kind === "evidence" ? chargedTo === next.chargedTo : sameBytes(bytes, next.transaction.bytes);
+    lane === "evidence" ? chargedTo === next.chargedTo : sameBytes(bytes, next.transaction.bytes);
   if (same.some(isKnown)) return pool;
-  if (kind === "evidence" || same.length < maxPerKind) return [...pool, next];
+  if (lane === "evidence" || same.length < maxPerLane) return [...pool, next];
   const last = pickRequestToEvict(same, next);
   return last && [...pool.filter((each) => each !== last), next];
 }

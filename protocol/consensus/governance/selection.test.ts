@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { buildProposalTransaction } from "../../ledger/governance/transaction.ts";
+import { type ActionDocument, buildProposalTransaction } from "../../ledger/governance/transaction.ts";
 import { decisionOf, governor } from "../../ledger/testing/chain.ts";
 import {
   casts,
@@ -14,7 +14,7 @@ import { evidenceMagic } from "./transaction-header.ts";
 
 const actions = {
   close: { kind: "set-parameters", parameters: {} },
-  fund: { kind: "fund", institution: "QSWADEFFXXX", currency: "EUR", amount: 1 },
+  fund: { kind: "fund", institution: "QSWADEFFXXX", currency: "EUR", amount: 1, reference: "T2-1" },
 } as const;
 const decision = (nonce: number, kind: keyof typeof actions) => decisionOf(config.chainId, 0, actions[kind], nonce);
 const ofSeat: GovernanceTransaction = { bytes: new Uint8Array([1]), closesEpoch: true };
@@ -93,4 +93,28 @@ test("banks' requests, however many, leave room for one that closes the epoch", 
   for (let i = 0; i < 20; i++) one.feed({ kind: "governance", transaction: request(i), chargedTo: "A" });
   one.feed({ kind: "governance", transaction: ofSeat, chargedTo: "an owner" });
   expect(proposals(one.feed({ kind: "disk", healthy: true }))[0]?.at(-1)).toBe(ofSeat);
+});
+
+describe.each(["governance", "approval"] as const)("routine transactions of the authority %s", (authority) => {
+  const signed = (action: ActionDocument, nonce = 0) =>
+    buildProposalTransaction(config.chainId, authority, { action, expiresAt: 1, nonce }, [governor]);
+  const suspension = signed({ kind: "suspend-institution", bic: "QSWADEFFXXX" });
+
+  test("fill their lane of the pool beside 64 banks, and a suspension still goes first", () => {
+    const one = startMember(config, leaderOfFirst);
+    one.feed({ kind: "disk", healthy: false });
+    const give = (transaction: GovernanceTransaction, party: number) =>
+      one.ignored({ kind: "governance", transaction, chargedTo: `${party}` });
+    for (let i = 0; i < 64; i++) give(request(i), i);
+    for (let i = 0; i < 64; i++) expect(give(signed(actions.fund, i), i)).toBeUndefined();
+    expect([give(signed(actions.fund, 64), 64), give(suspension, 0)]).toEqual(["governance-pool-full", undefined]);
+    expect(proposals(one.feed({ kind: "disk", healthy: true }))[0]?.[0]).toBe(suspension);
+  });
+
+  test("use up no quota that a suspension needs", () => {
+    const large = signed({ kind: "route-parties", parties: Array(600).fill("KLNBDE33XXX") });
+    const reactionTo = (next: GovernanceTransaction) =>
+      casts(startMember().feed(propose(toBlock(1, { body: { governance: [large, next] } }))));
+    expect([signed(actions.fund), suspension].map(reactionTo)).toEqual([["nullify 1"], ["notarize 1"]]);
+  });
 });

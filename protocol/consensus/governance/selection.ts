@@ -7,8 +7,8 @@ import { interleaveRoundRobin } from "../fair-interleaving.ts";
 import { lateViews } from "../parameters.ts";
 import { type Draft, ignoreInput, roundOf, type State } from "../state.ts";
 import type { Block, Digest, GovernanceTransaction } from "../types.ts";
-import { addToPool, kindOf, type PendingTransaction } from "./pool.ts";
-import { authorityOf, sameBytes } from "./transaction-header.ts";
+import { addToPool, type PendingTransaction } from "./pool.ts";
+import { authorityOf, isByGovernors, isEvidence, isUrgent, laneOf, sameBytes } from "./transaction-header.ts";
 
 export function poolGovernance(draft: Draft, next: PendingTransaction): void {
   const { governance } = draft.state;
@@ -28,7 +28,7 @@ function contains(transactions: readonly GovernanceTransaction[], { bytes }: Gov
 }
 
 /**
- * Bytes of one authority's orders after which a leader adds no more within `lateViews` views. An order is any
+ * Bytes of one lane's orders after which a leader adds no more within `lateViews` views. An order is any
  * transaction that leaves the epoch open. Only execution knows whether it is a repetition, so a leader could repeat it,
  * or sign any number with its own keys. Audit trails record each three times over.
  */
@@ -47,10 +47,9 @@ export function withinOrderQuota(
   const { leader } = roundOf(state, state.view);
   const usedBy = new Map<string, number>();
   const charge = ({ bytes, closesEpoch }: GovernanceTransaction): boolean => {
-    const authority = authorityOf(bytes);
-    if (closesEpoch || !authority) return true;
-    const used = usedBy.get(authority) ?? 0;
-    usedBy.set(authority, used + bytes.length);
+    if (closesEpoch || !authorityOf(bytes)) return true;
+    const used = usedBy.get(laneOf(bytes)) ?? 0;
+    usedBy.set(laneOf(bytes), used + bytes.length);
     return used < orderQuotaBytes;
   };
   let block = state.blocks.get(parent);
@@ -58,6 +57,10 @@ export function withinOrderQuota(
     if (block.header.proposer === leader) block.body.governance.forEach(charge);
   return governance.filter(charge);
 }
+
+/** Returns whether an order of governors waits. Quotas recover with views, so a leader that has none left must not idle. */
+export const areGovernorsWaiting = ({ governance }: State): boolean =>
+  governance.some(({ transaction }) => !transaction.closesEpoch && isByGovernors(transaction.bytes));
 
 /**
  * Limits per block. Governance transactions are rare and small, and these limits keep a block far below its maximum
@@ -68,9 +71,9 @@ const maxGovernanceBytes = 224 * 1024;
 
 /**
  * Returns the pooled transactions that a leader puts into a block on this chain, as many as fit. Evidence comes first,
- * because the offender may have new keys in the next epoch; then the governance set's decisions; then requests, round
- * robin by party. A transaction that closes the epoch is the block's last, because the next validator set validates
- * what follows.
+ * because the offender may have new keys in the next epoch; then what governors ask urgently; then their other
+ * decisions; then requests, round robin by party. A transaction that closes the epoch is the block's last, because the
+ * next validator set validates what follows.
  */
 export function selectGovernance(
   state: State,
@@ -92,17 +95,29 @@ export function selectGovernance(
   return selected;
 }
 
+function rankOf({ transaction: { bytes, closesEpoch } }: PendingTransaction) {
+  if (isEvidence(bytes)) return "evidence";
+  if (authorityOf(bytes) !== "governance")
+    return isUrgent(bytes) && isByGovernors(bytes) ? "urgent request" : "request";
+  if (!isUrgent(bytes)) return "decision";
+  return closesEpoch ? "urgent closing" : "urgent decision";
+}
+
 /** Returns the transactions in the order in which blocks take them. */
 function sortByPriority(waiting: readonly PendingTransaction[]): readonly GovernanceTransaction[] {
-  const of = (kind: ReturnType<typeof kindOf>) => waiting.filter((each) => kindOf(each) === kind);
-  const requests = interleaveRoundRobin(of("request"), ({ chargedTo }) => chargedTo).map(
-    ({ transaction }) => transaction,
-  );
+  const ranked = Object.groupBy(waiting, rankOf);
+  const of = (rank: keyof typeof ranked) =>
+    interleaveRoundRobin(ranked[rank] ?? [], ({ chargedTo }) => chargedTo).map(({ transaction }) => transaction);
+  const requests = of("request");
   const closing = requests.filter(({ closesEpoch }) => closesEpoch);
   const others = requests.filter(({ closesEpoch }) => !closesEpoch);
   return [
-    ...of("evidence").map(({ transaction }) => transaction),
-    ...of("decision").map(({ transaction }) => transaction),
+    ...of("evidence"),
+    ...of("urgent decision"),
+    // A stolen governance key must not fill the blocks that would revoke it.
+    ...of("urgent request").slice(0, maxGovernance / 2),
+    ...of("urgent closing"),
+    ...of("decision"),
     // Banks leave room for a request that closes the epoch, which has to be the last.
     ...(closing.length > 0 ? others.slice(0, maxGovernance / 2) : others),
     ...closing,

@@ -125,9 +125,10 @@ test("a hybrid key's approvals in the state are bounded", () => {
     { key: bank.key },
     { threshold: 5, keys: [governor, ...openers].map(({ key }) => key) },
   );
-  const reasons = Array.from({ length: maxHybridApprovals + 1 }, (_, nonce) => {
+  const reasons = Array.from({ length: maxHybridApprovals.routine + 2 }, (_, nonce) => {
     const proposal = {
-      action: { kind: "suspend-institution", bic },
+      // The last one is urgent, and has room of its own.
+      action: { kind: nonce > maxHybridApprovals.routine ? "suspend-institution" : "resume-institution", bic },
       expiresAt: chain.genesis.time + 86_400_000,
       nonce,
     } as const;

@@ -24,7 +24,9 @@ import { approveVersion } from "../protocol-version.ts";
 import { admitSite } from "../sites/admission.ts";
 import { type CardCrypto, checkCard } from "../sites/card.ts";
 import { changeSite, expelSite, setMembersAndWeights, setSeats, updateSite } from "../sites/changes.ts";
+import { checkReferenceUnused, recordReference } from "./funding-references.ts";
 import type { Action, ActionOf, Authority } from "./transaction.ts";
+import { cancelProposal, withdrawApproval } from "./undo.ts";
 
 /** The block's height and time (ms), and the authority that asks. */
 interface ActionContext {
@@ -108,13 +110,19 @@ export function applyGovernanceAction(
     }
     case "require-second-keys":
       return grant({ ...state, governance: { ...state.governance, secondKeysRequired: action.required || undefined } });
-    case "set-governance": {
-      if (action.threshold > action.keys.length) return refuse("the threshold is above the number of keys");
-      const { threshold, keys } = action;
-      if (new Set(keys).size !== keys.length) return refuse("a key is named twice");
-      return grant({ ...state, governance: { ...state.governance, threshold, keys } });
-    }
+    case "set-governance":
+      return setGovernors(state, action);
+    case "cancel-proposal":
+      return cancelProposal(state, action, now.time);
+    case "withdraw-approval":
+      return withdrawApproval(state, action, now.time);
   }
+}
+
+function setGovernors(state: ChainState, { threshold, keys }: ActionOf<"set-governance">): ActionResult {
+  if (threshold > keys.length) return refuse("the threshold is above the number of keys");
+  if (new Set(keys).size !== keys.length) return refuse("a key is named twice");
+  return grant({ ...state, governance: { ...state.governance, threshold, keys } });
 }
 
 function updateInstitution(state: ChainState, bic: string, change: Partial<InstitutionState>): ActionResult {
@@ -241,6 +249,8 @@ function changeAccount(
   if (index < 0) return refuse(`${institution} has no account ${name ? `${name} ` : ""}in ${currency}`);
   if (action.kind === "relimit") return relimit(state, accounts, index, action, dayOf(time, state.calendars[currency]));
   if (action.kind === "configure-account") return configureAccount(state, accounts, index, action);
+  const repeated = checkReferenceUnused(state, action);
+  if (repeated !== "") return refuse(repeated);
   const moved = action.kind === "fund" ? action.amount : -action.amount;
   const balance = (accounts.columns.balance[index] ?? 0) + moved;
   if (balance > maxBalance) return refuse("the balance would not fit");
@@ -250,7 +260,7 @@ function changeAccount(
   if (!next) return refuse("the money in this currency would not fit");
   accounts.columns.balance[index] = balance;
   accounts.touch(index);
-  return grant(next);
+  return grant(recordReference(next, action.reference, time));
 }
 
 /** Returns the balance without held money, which has been promised to creditors' banks. */

@@ -4,7 +4,13 @@ import { inSites } from "../testing/sites.ts";
 import { type ActionDocument, buildSiteTransaction } from "./transaction.ts";
 
 const close: ActionDocument = { kind: "set-parameters", parameters: { idleInterval: 60 } };
-const fund: ActionDocument = { kind: "fund", institution: "QSWADEFFXXX", currency: "EUR", amount: 1 };
+const fund: ActionDocument = {
+  kind: "fund",
+  institution: "QSWADEFFXXX",
+  currency: "EUR",
+  amount: 1,
+  reference: "T2-1",
+};
 
 const ownedChain = () => {
   const { genesis } = testChain();

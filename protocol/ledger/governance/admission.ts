@@ -26,7 +26,17 @@ import { versionAt } from "../protocol-version.ts";
 import type { RuleBook } from "../rules-by-version.ts";
 import { checkAuthorization, checkTurn, epochOf, isStaleTransaction, requesterOf } from "./authorization.ts";
 import type { LedgerCrypto } from "./execution.ts";
-import { checkUndecided, findOpen, isDue, minProposalLifetimeMs, recordApprovals } from "./proposals.ts";
+import { checkReferenceUnused } from "./funding-references.ts";
+import {
+  checkMayClose,
+  checkNotEnded,
+  checkNotWithdrawn,
+  checkUndecided,
+  findOpen,
+  isDue,
+  minProposalLifetimeMs,
+  recordApprovals,
+} from "./proposals.ts";
 import { limitsOf } from "./requester-roles.ts";
 import {
   closesEpoch,
@@ -35,6 +45,7 @@ import {
   type ProposalTransaction,
   parseTransaction,
 } from "./transaction.ts";
+import { withdrawApproval } from "./undo.ts";
 
 /** `chargedTo`: whose quota the transaction uses in a pool (`consensus/governance/pool.ts`). */
 export type AdmissionStatus =
@@ -136,11 +147,9 @@ function checkAdmissible(
     checkAuthorization({ governance, set }, chainId, parsed.value, crypto.verifySignature);
   if (reason !== "") return refuse(reason);
   if (isProposal(parsed.value)) {
-    // By the block's time, a decision that expired in the pools would make every leader's block invalid.
+    const { epochStart } = options.position();
     if (judged === "block")
-      return unless(
-        transaction.closesEpoch ? checkUndecided(governance, parsed.value, time, options.position().epochStart) : "",
-      );
+      return unless(transaction.closesEpoch ? checkMayClose(now, parsed.value, time, epochStart) : "");
     // An open proposal gets its answer from execution.
     const isOpen =
       authority === "approval" ? findOpen(governance, parsed.value.id) : isDue(governance, parsed.value.id);
@@ -211,6 +220,10 @@ function earliestTime(
   }
   if (unauthorized !== "") return unauthorized;
   if (isProposal(transaction)) return checkProposalPoolable(now, transaction, time) || 0;
+  if (action.kind === "withdraw-approval") {
+    const result = withdrawApproval(now, action, time);
+    return result.kind === "refused" ? result.reason : 0;
+  }
   if (isNettingOrder(action) || action.kind === "settle-cycle") {
     if (isSupersededNetting(now, action)) return supersededReason;
     return earliestNettingTime(action, { ...position(), state: now, accounts, crypto, authority });
@@ -219,13 +232,19 @@ function earliestTime(
   return limitsOf(now, transaction).notBefore;
 }
 
-function checkProposalPoolable({ governance }: ChainState, transaction: ProposalTransaction, time: number): string {
-  const ended = checkUndecided(governance, transaction, time);
+function checkProposalPoolable(now: ChainState, transaction: ProposalTransaction, time: number): string {
+  const { governance } = now;
+  const ended = checkUndecided(now, transaction, time) || checkNotWithdrawn(governance, transaction);
   if (ended !== "" || transaction.authority === "governance") return ended;
-  if (!findOpen(governance, transaction.id) && transaction.expiresAt < time + minProposalLifetimeMs)
-    return "the proposal expires too soon to be opened";
+  const futile = findOpen(governance, transaction.id) ? "" : checkWorthOpening(now, transaction, time);
+  if (futile !== "") return futile;
   const recorded = recordApprovals(governance, transaction);
   return typeof recorded === "string" ? recorded : "";
+}
+
+function checkWorthOpening(now: ChainState, { action, expiresAt }: ProposalTransaction, time: number): string {
+  if (expiresAt < time + minProposalLifetimeMs) return "the proposal expires too soon to be opened";
+  return action.kind === "cancel-proposal" ? checkNotEnded(now, action.proposal) : checkReferenceUnused(now, action);
 }
 
 const malformedReason = "not a governance transaction";

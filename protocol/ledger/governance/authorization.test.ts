@@ -65,8 +65,8 @@ describe("the operator of the only site", () => {
     );
     const netting = nettingChain();
     const money: readonly ActionDocument[] = [
-      { kind: "fund", institution: bic, currency: "EUR", amount: 1 },
-      { kind: "withdraw", institution: bic, currency: "EUR", amount: 1 },
+      { kind: "fund", institution: bic, currency: "EUR", amount: 1, reference: "T2-1" },
+      { kind: "withdraw", institution: bic, currency: "EUR", amount: 1, reference: "T2-2" },
       { kind: "set-duplicate-window", days: 3 },
       { kind: "set-calendar", currency: "EUR", days: [] },
       { kind: "configure-account", institution: bic, currency: "EUR", queue: true },
@@ -102,7 +102,14 @@ describe("the operator of the only site", () => {
     expect(chain.ledger.state.issued).toEqual(state.issued);
     // A new action has to be added to one of these lists, which decides who may ask for it.
     const validators = ["set-seats", "rotate-seat", "change-learners", "set-site-profile", "set-site-operator"];
-    const others = [...validators, "set-parameters", "activate-protocol", "admit-site"];
+    const others = [
+      ...validators,
+      "cancel-proposal",
+      "withdraw-approval",
+      "set-parameters",
+      "activate-protocol",
+      "admit-site",
+    ];
     const kinds = actionSchema.options.map(({ shape }) => shape.kind.value);
     expect(new Set([...money.map(({ kind }) => kind), ...others])).toEqual(new Set(kinds));
   });
@@ -123,7 +130,7 @@ describe("the operator of the only site", () => {
 
   test("governs a chain that has no governance keys for money", () => {
     const chain = chainOf({ threshold: 1, keys: [] });
-    const fund: ActionDocument = { kind: "fund", institution: bic, currency: "EUR", amount: 1 };
+    const fund: ActionDocument = { kind: "fund", institution: bic, currency: "EUR", amount: 1, reference: "T2-3" };
     expect(execute(chain, byGovernance(chain, fund))).toBe("one of its keys is not in the governance set");
     expect(executeAsOperator(chain, slower)).toBe("");
   });
@@ -174,7 +181,7 @@ describe("an institution's key", () => {
 
   test("authorizes actions for that institution only", () => {
     const chain = chainOf();
-    const fund: ActionDocument = { kind: "fund", institution: bic, currency: "EUR", amount: 1 };
+    const fund: ActionDocument = { kind: "fund", institution: bic, currency: "EUR", amount: 1, reference: "T2-4" };
     expect(executeAsBank(chain, fund, 11)).toBe("fund is the governance set's to ask for");
     expect(closesEpoch(next(11, 12))).toBe(false);
   });

@@ -8,7 +8,7 @@ import type { NettingGroup } from "../../netting/group.ts";
 import type { InstitutionState, ValidatorSet } from "../chain-state.ts";
 import { checkSiteLimits } from "../sites/limits.ts";
 import { soleSite } from "../sites/site.ts";
-import { findDecision, newApprovals } from "./proposals.ts";
+import { findDecision, findOpen, isWithdrawn, newApprovals } from "./proposals.ts";
 import { limitsOf, roleOf } from "./requester-roles.ts";
 import { type Action, type Governance, isProposal, type ParsedTransaction, parseTransaction } from "./transaction.ts";
 
@@ -35,6 +35,8 @@ export function checkAuthorization(
   const { action, signedBytes } = transaction;
   const signed: SignatureCheck = (publicKey, signature) =>
     publicKey !== undefined && verify(hexToBytes(publicKey), signedBytes, signature);
+  if ((transaction.authority === "governor") !== (action.kind === "withdraw-approval"))
+    return "only its own key withdraws an approval, and that key alone does nothing else";
   if (isProposal(transaction)) {
     const { keys, threshold } = now.governance;
     const { approvals, authority } = transaction;
@@ -44,6 +46,10 @@ export function checkAuthorization(
   }
   if (signersOf(now, transaction).some((key) => transaction.signature.length < signatureLengthOf(key)))
     return missingSecondSignature;
+  if (action.kind === "withdraw-approval") {
+    if (!now.governance.keys.includes(action.key)) return "its key is not in the governance set";
+    return signed(action.key, transaction.signature) ? "" : "its signature is bad";
+  }
   if (transaction.authority === "agent") {
     if (action.kind !== "settle-cycle") return "a netting agent only submits cycles";
     return !now.institutions || signed(agentKeyOf(now, action), transaction.signature)
@@ -68,6 +74,7 @@ export function requesterOf({ governance }: Authorities, transaction: ParsedTran
   if (transaction.authority === "approval") return newApprovals(governance, transaction)[0]?.key ?? "";
   const { authority, action } = transaction;
   if (action.kind === "settle-cycle") return `agent ${action.group}`;
+  if (action.kind === "withdraw-approval") return action.key;
   return authority === "institution" && "bic" in action ? action.bic : roleOf(transaction);
 }
 
@@ -80,6 +87,8 @@ export function signersOf(
     case "governance":
     case "approval":
       return transaction.approvals.map(({ key }) => key);
+    case "governor":
+      return transaction.action.kind === "withdraw-approval" ? [transaction.action.key] : [];
     case "agent":
       return [agentKeyOf({ netting }, transaction.action) ?? ""];
     case "site":
@@ -146,7 +155,10 @@ export function isStaleTransaction(bytes: Uint8Array, now: Authorities): boolean
   const parsed = parseTransaction(bytes);
   if (parsed.kind === "refused") return false;
   const transaction = parsed.value;
+  const { action } = transaction;
+  if (action.kind === "withdraw-approval") return isWithdrawn(now.governance, action.proposal, action.key);
   if (!isProposal(transaction)) return isPastRequest(now, transaction);
-  if (findDecision(now.governance, transaction.id)) return true;
-  return transaction.authority === "approval" && newApprovals(now.governance, transaction).length === 0;
+  if (findDecision(now.governance, transaction.id)?.transaction) return true;
+  const recorded = findOpen(now.governance, transaction.id)?.approvals.map(({ key }) => key) ?? [];
+  return transaction.authority === "approval" && transaction.approvals.every(({ key }) => recorded.includes(key));
 }

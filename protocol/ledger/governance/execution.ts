@@ -13,7 +13,7 @@ import type { NettingCrypto } from "../netting/execution.ts";
 import type { GovernanceReceipt } from "../proofs/receipt-tree.ts";
 import type { Rules } from "../rules-by-version.ts";
 import { checkAuthorization, checkTurn, signersOf } from "./authorization.ts";
-import { checkUndecided, recordApprovals, recordDecision } from "./proposals.ts";
+import { checkNotWithdrawn, checkUndecided, recordApprovals, recordClosing, recordDecision } from "./proposals.ts";
 import { updateRoles } from "./requester-roles.ts";
 import { closesEpoch, isProposal, parseTransaction, transactionHash } from "./transaction.ts";
 
@@ -38,12 +38,26 @@ export interface GovernanceContext {
   readonly before: ValidatorSet;
 }
 
+interface Executed {
+  readonly state: ChainState;
+  readonly receipt: GovernanceReceipt;
+}
+
 /** Executes a transaction on the state that the previous one left. It is granted unless a rule refuses it. */
 export function executeGovernance(
   state: ChainState,
   transaction: GovernanceTransaction,
   context: GovernanceContext,
-): { readonly state: ChainState; readonly receipt: GovernanceReceipt } {
+): Executed {
+  const executed = applyTransaction(state, transaction, context);
+  const { closing, time } = context.header;
+  const parsed = parseTransaction(transaction.bytes);
+  const isClosing = closing && transaction.closesEpoch;
+  if (!isClosing || parsed.kind === "refused" || !isProposal(parsed.value)) return executed;
+  return { ...executed, state: recordClosing(executed.state, parsed.value, time) };
+}
+
+function applyTransaction(state: ChainState, transaction: GovernanceTransaction, context: GovernanceContext): Executed {
   const { chainId, chainName, accounts, rules, crypto, header, before } = context;
   const hash = transactionHash(transaction.bytes);
   const toResult = (reason: string, next = state) => ({
@@ -60,9 +74,10 @@ export function executeGovernance(
   const { action, authority } = signed;
   const { height, time } = header;
   if (!rules.knows(action)) return toResult("the rules in force have no such action");
-  const fault =
-    (isProposal(signed) ? checkUndecided(state.governance, signed, time) : checkTurn(state, signed, time)) ||
-    checkAuthorization(state, chainId, signed, crypto.verifySignature);
+  const untimely = isProposal(signed)
+    ? checkUndecided(state, signed, time) || checkNotWithdrawn(state.governance, signed)
+    : checkTurn(state, signed, time);
+  const fault = untimely || checkAuthorization(state, chainId, signed, crypto.verifySignature);
   if (fault !== "") return toResult(fault);
   const authorized = (reason: string, next = state) => ({
     state: next,
@@ -84,10 +99,9 @@ export function executeGovernance(
     id: signed.id,
     expiresAt: signed.expiresAt,
     granted: reason === "",
-    closedEpoch,
     transaction: bytesToHex(hash),
   };
-  return authorized(reason, { ...next, governance: recordDecision(next.governance, decision) });
+  return authorized(reason, recordDecision(next, state.governance, decision, time));
 }
 
 /** Records a proven offender, for the epoch that follows this block. Returns the reason if it is refused. */

@@ -4,7 +4,7 @@ import { isNettingAction, type NettingAction } from "../../netting/actions.ts";
 import { currencyOf } from "../accounts/currencies.ts";
 import type { SeatChanges } from "../membership/seat-changes.ts";
 import { powerIn } from "../sites/site.ts";
-import type { Action } from "./transaction.ts";
+import { type Action, shortId } from "./transaction.ts";
 
 function money({ amount, currency }: { readonly amount: number; readonly currency: string }): string {
   const { digits = 0 } = currencyOf(currency) ?? {};
@@ -98,6 +98,10 @@ export function summarizeAction(action: Action): string {
       return `Use protocol version ${action.version} once the sites know it`;
     case "require-second-keys":
       return action.required ? "Require second keys of all signers" : "Make second keys optional";
+    case "cancel-proposal":
+      return `Cancel proposal ${shortId(action.proposal)}`;
+    case "withdraw-approval":
+      return `Withdraw an approval of proposal ${shortId(action.proposal)}`;
     case "set-governance":
       return `Replace the governance set by ${action.threshold} of ${action.keys.length} keys`;
   }

@@ -5,14 +5,19 @@ import { restoreLedger } from "../block-execution.ts";
 import { ledgerOptionsOf } from "../testing/chain.ts";
 import { cardOf, foundConsortium, keyOf, signerOf } from "../testing/consortium.ts";
 import { decidedReason, dueDecisions, maxDecisions } from "./proposals.ts";
-import { type ActionDocument, buildProposalTransaction } from "./transaction.ts";
+import { type ActionDocument, buildProposalTransaction, buildWithdrawal, proposalId, shortId } from "./transaction.ts";
+import { maxWithdrawalsPerKey } from "./undo.ts";
 
-const fund = (amount: number): ActionDocument => ({
+const fund = (amount: number, reference = `T2-${amount}`): ActionDocument => ({
   kind: "fund",
   institution: "QSWADEFFXXX",
   currency: "EUR",
   amount: `${amount}`,
+  reference,
 });
+const day = 1_440;
+const withdrawn = "an approval that it needs was withdrawn";
+const cancelled = "the proposal was cancelled";
 const slower = { kind: "set-parameters", parameters: { idleInterval: 60 } } as const;
 
 /** Three of the owners a, b, c and d govern. */
@@ -28,8 +33,22 @@ function setUp() {
         { action, expiresAt: chain.genesis.time + minutes * 60_000, nonce: 0 },
         [...owners].map(signerOf),
       );
+  const expiresAt = chain.genesis.time + 3_600_000;
+  const idOf = (action: ActionDocument, minutes = 60) =>
+    proposalId(chain.chainId, { action, expiresAt: chain.genesis.time + minutes * 60_000, nonce: 0 });
   return {
     ...banks,
+    withdrawal: (owner: string, action: ActionDocument, minutes = 60, signer = owner) =>
+      buildWithdrawal(
+        chain.chainId,
+        { id: idOf(action, minutes), expiresAt },
+        { ...signerOf(signer), key: keyOf(owner) },
+      ),
+    cancel: (action: ActionDocument, minutes = 60): ActionDocument => ({
+      kind: "cancel-proposal",
+      proposal: shortId(idOf(action, minutes)),
+    }),
+    restart: () => unwrap(restoreLedger(ledgerOptionsOf(chain), ledger.snapshot(), ledger.executed.root)),
     approval: by("approval"),
     decision: by("governance"),
     executeDue: () => dueDecisions(ledger.state).map((each) => run(each)),
@@ -73,14 +92,116 @@ test("fewer keys than the threshold execute nothing and end no epoch", () => {
   expect(invalid.map((each) => ledger.isAdmissibleInBlock(each))).toEqual(invalid.map(() => false));
 });
 
-test("approvals survive a change of the key list, except those of removed keys", () => {
-  const { run, approval, decision, executeDue, funded, ledger, chain } = setUp();
-  for (const each of [approval("ad", fund(1)), approval("d", fund(10))]) run(each);
-  expect(run(decision("abc", { kind: "set-governance", threshold: 3, keys: [..."gcba"].map(keyOf) }))).toBe("");
-  expect([run(approval("b", fund(1))), executeDue(), ledger.state.governance.proposals?.length]).toEqual(["", [], 1]);
-  run(approval("g", fund(1)));
-  const restarted = unwrap(restoreLedger(ledgerOptionsOf(chain), ledger.snapshot(), ledger.executed.root));
-  expect([dueDecisions(restarted.state).map((each) => run(each)), funded()]).toEqual([[""], 1]);
+test.each<ActionDocument>([
+  { kind: "set-governance", threshold: 3, keys: [..."gcba"].map(keyOf) },
+  { kind: "set-governance", threshold: 2, keys: [..."abcd"].map(keyOf) },
+  { kind: "expel-site", site: "d" },
+  { kind: "admit-site", card: cardOf("e"), threshold: 3 },
+  { kind: "change-site", site: "d", owner: keyOf("g") },
+])("a change of the governors ends open proposals for good: $kind", (change) => {
+  const { run, approval, decision, ledger, restart } = setUp();
+  expect([run(approval("ab", fund(1))), run(decision("abc", change))]).toEqual(["", ""]);
+  expect(ledger.state.governance.proposals).toEqual([]);
+  const reason = "the proposal ended when the governors changed";
+  for (const replay of [approval("ab", fund(1)), decision("abc", fund(1))])
+    expect([restart().admissionStatus(replay), run(replay)]).toEqual([{ kind: "void", reason }, reason]);
+  expect(run(decision("abc", fund(1), 61))).toBe("");
+});
+
+test.each([
+  ["withdrawn approvals", withdrawn],
+  ["a cancellation", cancelled],
+  ["its reference", "the reference T2-7 was booked before"],
+])("a replaced proposal funds nothing six days later, because of %s", (remedy, reason) => {
+  const { run, approval, decision, withdrawal, cancel, executeDue, funded, restart } = setUp();
+  const wrong = fund(1_000_000_000_00, "T2-7");
+  run(approval("ab", wrong, 7 * day));
+  run(approval("abc", fund(1_000_000_00, remedy === "its reference" ? "t2 -7" : "T2-8")));
+  if (remedy === "withdrawn approvals") for (const owner of "ab") run(withdrawal(owner, wrong, 7 * day));
+  if (remedy === "a cancellation") run(approval("abc", cancel(wrong, 7 * day)));
+  executeDue();
+  run(approval("d", wrong, 7 * day), 6 * day);
+  for (const replayed of ["a", "ab", "abd"]) run(approval(replayed, wrong, 7 * day));
+  expect([run(decision("abd", wrong, 7 * day)), dueDecisions(restart().state)]).toEqual([reason, []]);
+  expect(funded()).toBe(1_000_000_00);
+});
+
+test("in any order and with any replays, a proposal executes exactly when three approvals stand", () => {
+  const owners = fc.subarray([..."abcd"], { minLength: 1 });
+  const kinds = fc.constantFrom("approve", "approve", "withdraw", "withdraw", "decide", "due", "due", "cancel");
+  const property = fc.property(fc.array(fc.tuple(kinds, owners), { minLength: 6 }), (steps) => {
+    const { run, approval, decision, withdrawal, cancel, executeDue, funded } = setUp();
+    const [approved, gone] = [new Set<string>(), new Set<string>()];
+    let fate = "open";
+    for (const [kind, keys] of steps) {
+      if (kind === "approve") {
+        run(approval(keys.join(""), fund(1)));
+        for (const key of keys) approved.add(key);
+      } else if (kind === "withdraw") {
+        run(withdrawal(keys[0]!, fund(1)));
+        gone.add(keys[0]!);
+      } else if (kind === "cancel") {
+        run(decision(keys.join(""), cancel(fund(1))));
+        if (fate === "open" && keys.length >= 3) fate = "cancelled";
+      } else {
+        if (kind === "due") executeDue();
+        else run(decision(keys.join(""), fund(1)));
+        const standing = (kind === "due" ? approved : new Set(keys)).difference(gone);
+        if (fate === "open" && standing.size >= 3) fate = "executed";
+      }
+      expect(funded()).toBe(Number(fate === "executed"));
+    }
+  });
+  fc.assert(property, { numRuns: 40 });
+});
+
+test("a proposal is cancelled before it reaches the chain, even one dated ahead, but not after it was executed", () => {
+  const { run, decision, withdrawal, cancel } = setUp();
+  run(decision("abc", fund(2)));
+  for (const late of [decision("abc", cancel(fund(2))), withdrawal("a", fund(2))])
+    expect(run(late)).toBe(decidedReason);
+  expect(run(decision("abc", cancel(fund(1), 100 * day)))).toBe("");
+  expect(run(decision("abc", fund(1), 100 * day), 99 * day)).toBe(cancelled);
+});
+
+test("a key withdraws only its own approvals, and a limited number", () => {
+  const { run, approval, withdrawal, ledger, chain } = setUp();
+  for (const foreign of [withdrawal("a", fund(1), 60, "d"), withdrawal("g", fund(1))])
+    expect(ledger.isAdmissibleInBlock(foreign)).toBe(false);
+  for (let n = 0; n < 8; n++) for (const owner of n === 0 ? "d" : "da") run(approval(owner, fund(n)));
+  chain.execute([], { governance: Array.from({ length: maxWithdrawalsPerKey }, (_, n) => withdrawal("d", fund(n))) });
+  // Those that another key has approved still take the room of the key that opened them.
+  expect([200, 201].map((n) => run(approval("d", fund(n))))).toEqual(["", expect.stringContaining("8 open")]);
+  expect(ledger.admissionStatus(withdrawal("d", fund(200))).kind).toBe("void");
+  expect([..."da"].map((owner) => run(withdrawal(owner, fund(200))))).toEqual([expect.stringContaining("cancel"), ""]);
+  chain.execute([], {}, { minutes: 7 * day });
+  expect(ledger.state.governance.withdrawals).toEqual([]);
+});
+
+test.each([withdrawn, cancelled])("a leader closes at most one epoch with a void decision: %s", (reason) => {
+  const { run, decision, withdrawal, cancel, ledger } = setUp();
+  const stale = decision("abc", slower);
+  run(reason === withdrawn ? withdrawal("a", slower) : decision("abc", cancel(slower)));
+  // Other members may not have executed that yet.
+  expect([ledger.admissionStatus(stale), ledger.isAdmissibleInBlock(stale)]).toEqual([{ kind: "void", reason }, true]);
+  expect(run(stale)).toBe(reason);
+  const again = ["abc", "abd", "bcd"].map((owners) => ledger.isAdmissibleInBlock(decision(owners, slower)));
+  expect(again).toEqual([false, false, reason === withdrawn]);
+});
+
+test("a reference is used up by a booking for any bank in either direction, and not by a refusal", () => {
+  const { run, approval, decision, restart } = setUp();
+  const debit = (amount: number): ActionDocument => ({
+    kind: "withdraw",
+    institution: "QSWBUS33XXX",
+    currency: "EUR",
+    amount,
+    reference: "T2-1",
+  });
+  const reason = "the reference T2-1 was booked before";
+  const reasons = [debit(1e12), fund(1), debit(1)].map((action) => run(decision("abc", action)));
+  expect(reasons).toEqual([expect.stringContaining("debit cap"), "", reason]);
+  expect(restart().admissionStatus(approval("a", debit(2)))).toEqual({ kind: "void", reason });
 });
 
 test("a proposal meets the state of the moment of its threshold, and a refused one is over", () => {
@@ -93,13 +214,13 @@ test("a proposal meets the state of the moment of its threshold, and a refused o
   expect(run(decision("abcd", expulsion))).toBe(decidedReason);
 });
 
-test("a proposal lasts a week at most, and is not replayed once it is forgotten", () => {
+test("a proposal lasts a week at most, and is not replayed after that", () => {
   const { run, approval, decision, ledger } = setUp();
   expect(run(approval("a", fund(1), 7 * 24 * 60 + 2))).toContain("more than a week");
   expect([run(approval("a", fund(1))), run(decision("abc", fund(2)))]).toEqual(["", ""]);
   expect(run(approval("b", fund(1)), 57)).toBe("the proposal has expired");
   expect(ledger.state.governance).toMatchObject({ proposals: [], decisions: [] });
-  expect(run(decision("abc", fund(2)))).toBe("the proposal has expired");
+  expect(run(decision("abc", fund(2)))).toBe(decidedReason);
 });
 
 test("one key fills only its own room, and cannot reuse it quickly", () => {
@@ -115,14 +236,32 @@ test("one key fills only its own room, and cannot reuse it quickly", () => {
   expect([run(large(3_000)), run(large(3_001))]).toEqual(["", expect.stringContaining("65536 bytes")]);
 });
 
-test("a full list of decisions holds up no expulsion, and empties as they expire", () => {
-  const { run, decision, chain, funded } = setUp();
-  chain.execute([], {
-    governance: Array.from({ length: maxDecisions + 1 }, (_, n) => decision("abc", fund(1), 60 + n)),
-  });
-  expect([funded(), run(decision("abc", { kind: "expel-site", site: "d" }))]).toEqual([maxDecisions, ""]);
-  chain.execute([], {}, { minutes: 60 });
-  expect(run(decision("abc", fund(2), 600))).toBe("");
+test("a week of routine decisions and full rooms block no suspension, revocation or funding, and allow no replay", () => {
+  const { run, approval, decision, executeDue, chain, ledger, funded } = setUp();
+  const bic = "QSWADEFFXXX";
+  const first = decision("abc", { kind: "resume-institution", bic }, 7 * day);
+  const fundings = Array.from({ length: 1_100 }, (_, n) => decision("abc", fund(1, `${n}`), 7 * day));
+  const open = Array.from({ length: 32 }, (_, n) => approval("abcd"[n % 4]!, fund(n), 7 * day));
+  chain.execute([], { governance: [first, ...fundings, ...open] });
+  expect([funded(), ledger.state.governance.decisions?.length]).toEqual([1_100, maxDecisions]);
+  expect(run(approval("a", fund(99), 7 * day), 6 * day)).toContain("8 open proposals");
+  const urgent: ActionDocument[] = [
+    { kind: "suspend-institution", bic },
+    { kind: "rotate-institution", bic, key: keyOf("next"), overlapSeconds: 0 },
+    { kind: "change-site", site: "d", operator: null },
+  ];
+  for (const action of urgent) expect([run(approval("abc", action, 7 * day)), executeDue()]).toEqual(["", [""]]);
+  expect([run(decision("abc", fund(99), 7 * day)), run(first)]).toEqual(["", decidedReason]);
+});
+
+test("a transaction cannot claim another urgency than its action has", () => {
+  const { decision, cancel, ledger } = setUp();
+  for (const { bytes } of [decision("abc", fund(1)), decision("abc", cancel(fund(1)))]) {
+    const claims = [0, 1, 2].filter((flag) =>
+      ledger.isAdmissibleInBlock({ bytes: bytes.with(7, flag), closesEpoch: false }),
+    );
+    expect(claims).toEqual([bytes[7]]);
+  }
 });
 
 test("a block's validity does not depend on how far a member has executed the epoch", () => {

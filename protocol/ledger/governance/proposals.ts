@@ -8,54 +8,82 @@ import { hasSecondKey } from "../../codec/signature.ts";
 import type { GovernanceTransaction } from "../../consensus/types.ts";
 import type { ChainState } from "../chain-state.ts";
 import { canonicalJson } from "../genesis.ts";
+import { maxProposalLifetimeMs, remember, remembers } from "./memory.ts";
 import {
   buildProposalTransaction,
-  closesEpoch,
   type Decision,
   type Governance,
   type OpenProposal,
   type ProposalTransaction,
+  shortId,
 } from "./transaction.ts";
+import { isUrgentAction } from "./urgency.ts";
 
-export const maxProposalLifetimeMs = 7 * 86_400_000;
 /** Pools open no proposal that ends sooner. A key could otherwise reuse its room as fast as blocks come. */
 export const minProposalLifetimeMs = 10 * 60_000;
-/** Room of each key for the proposals that it has opened, so that no key can take another's. */
+/** Room of each key for the routine proposals that it has opened, and again for the urgent ones. */
 const maxOpenPerKey = 8;
-const maxOpenBytesPerKey = 64 * 1024;
+const maxOpenBytesPerKey = { routine: 64 * 1024, urgent: 32 * 1024 };
 /** Open proposals that a hybrid key may have approved. Each adds 11 kB to the state that all operators read. */
-export const maxHybridApprovals = 24;
-/** Unexpired decisions that closed an epoch, and as many others. Only the threshold can fill either list. */
-export const maxDecisions = 1_024;
+export const maxHybridApprovals = { routine: 24, urgent: 8 };
+/** The newest decisions, from which operators learn outcomes. `memory.ts` prevents replays. */
+export const maxDecisions = 512;
 
-type Proposals = Pick<Governance, "proposals" | "decisions">;
+type Proposals = Pick<Governance, "proposals" | "decisions" | "withdrawals">;
 
-export const findOpen = ({ proposals }: Proposals, id: string) => proposals?.find((each) => each.id === id);
+/** `id`: whole or short. */
+export const findOpen = ({ proposals }: Proposals, id: string) =>
+  proposals?.find((each) => shortId(each.id) === shortId(id));
 export const findDecision = ({ decisions }: Proposals, id: string) => decisions?.find((each) => each.id === id);
+export const isWithdrawn = ({ withdrawals = [] }: Proposals, id: string, key: string): boolean =>
+  withdrawals.some((each) => each.key === key && each.id === shortId(id));
 
 export const decidedReason = "the proposal was executed before";
+const withdrawnReason = "an approval that it needs was withdrawn";
 
-/**
- * Returns why the proposal can be neither approved nor executed in a block of this time (ms); "" if it can.
- * `expiredUntil`: the time by which its expiry is judged.
- */
-export function checkUndecided(
-  governance: Proposals,
-  { id, expiresAt, action }: ProposalTransaction,
-  time: number,
-  expiredUntil = time,
-): string {
-  if (findDecision(governance, id)) return decidedReason;
-  if (expiresAt <= expiredUntil) return "the proposal has expired";
-  if (expiresAt > time + maxProposalLifetimeMs) return "the proposal would be open for more than a week";
-  const alike = governance.decisions?.filter(({ closedEpoch }) => closedEpoch === closesEpoch(action)) ?? [];
-  return alike.length < maxDecisions ? "" : `${maxDecisions} executed proposals have not expired yet`;
+/** The ways in which a proposal ends before it expires. */
+const endings = {
+  executed: { log: "proposals", reason: decidedReason },
+  cancelled: { log: "cancellations", reason: "the proposal was cancelled" },
+  lapsed: { log: "proposals", reason: "the proposal ended when the governors changed" },
+} as const;
+
+/** Returns how the proposal has ended; "" if it has not. */
+export function checkNotEnded(state: ChainState, id: string): string {
+  for (const [ending, { log, reason }] of Object.entries(endings))
+    if (remembers(state, log, `${ending} ${shortId(id)}`)) return reason;
+  return "";
 }
 
-/** Returns the transaction's approvals that the chain lacks. */
-export function newApprovals(governance: Proposals, { id, approvals }: ProposalTransaction) {
-  const known = findOpen(governance, id)?.approvals ?? [];
-  return approvals.filter(({ key }) => !known.some((each) => each.key === key));
+/** Times in ms. `expiredUntil`: the time by which the expiry is judged. */
+function checkLifetime(expiresAt: number, time: number, expiredUntil = time): string {
+  if (expiresAt <= expiredUntil) return "the proposal has expired";
+  return expiresAt > time + maxProposalLifetimeMs ? "the proposal would be open for more than a week" : "";
+}
+
+/** Returns why the proposal can be neither approved nor executed in a block of this time (ms); "" if it can. */
+export function checkUndecided(
+  state: ChainState,
+  { id, expiresAt }: Pick<OpenProposal, "id" | "expiresAt">,
+  time: number,
+): string {
+  return checkNotEnded(state, id) || checkLifetime(expiresAt, time);
+}
+
+const standingApprovals = (governance: Proposals, { id, approvals }: ProposalTransaction) =>
+  approvals.filter(({ key }) => !isWithdrawn(governance, id, key));
+
+/** Returns a reason if withdrawals have left the transaction with too few signatures; otherwise "". */
+export function checkNotWithdrawn(governance: Governance, transaction: ProposalTransaction): string {
+  const needed = transaction.authority === "governance" ? governance.threshold : 1;
+  const standing = standingApprovals(governance, transaction).length;
+  return standing < Math.min(needed, transaction.approvals.length) ? withdrawnReason : "";
+}
+
+/** Returns the transaction's approvals that the chain lacks, and that were not withdrawn. */
+export function newApprovals(governance: Proposals, transaction: ProposalTransaction) {
+  const known = findOpen(governance, transaction.id)?.approvals ?? [];
+  return standingApprovals(governance, transaction).filter(({ key }) => !known.some((each) => each.key === key));
 }
 
 /** Records verified approvals, the first of which opens the proposal. Returns the reason if they are refused. */
@@ -66,49 +94,97 @@ export function recordApprovals(governance: Governance, transaction: ProposalTra
     key,
     signature: bytesToHex(signature),
   }));
-  if (approvals.length === 0) return "the chain has these approvals";
-  const approvedBy = (key: string) => proposals.filter((each) => each.approvals.some((one) => one.key === key)).length;
-  if (approvals.some(({ key }) => hasSecondKey(key) && approvedBy(key) >= maxHybridApprovals))
-    return `its key has approved ${maxHybridApprovals} proposals that are still open`;
-  const open = findOpen(governance, id);
+  if (!approvals[0]) return "the chain has these approvals";
+  const room = isUrgentAction(action) ? "urgent" : "routine";
+  const alike = proposals.filter((each) => isUrgentAction(each.action) === isUrgentAction(action));
+  const approvedBy = (key: string) => alike.filter((each) => each.approvals.some((one) => one.key === key)).length;
+  if (approvals.some(({ key }) => hasSecondKey(key) && approvedBy(key) >= maxHybridApprovals[room]))
+    return `its key has approved ${maxHybridApprovals[room]} proposals that are still open`;
+  const open = proposals.find((each) => each.id === id);
   if (open) {
     const approved = { ...open, approvals: [...open.approvals, ...approvals] };
     return { ...governance, proposals: proposals.with(proposals.indexOf(open), approved) };
   }
-  const all = [...proposals, { id, action, expiresAt, nonce, approvals }];
-  const own = all.filter((each) => each.approvals[0]?.key === approvals[0]?.key);
+  const opened = { id, action, expiresAt, nonce, opener: approvals[0].key, approvals };
+  const own = [...alike, opened].filter(({ opener }) => opener === opened.opener);
   if (own.length > maxOpenPerKey)
     return `its key has ${maxOpenPerKey} open proposals: another key has to open this one`;
-  if (utf8ToBytes(canonicalJson(own.map((each) => each.action))).length > maxOpenBytesPerKey)
-    return `its key's open proposals would exceed ${maxOpenBytesPerKey} bytes: another key has to open this one`;
-  return { ...governance, proposals: all };
+  if (utf8ToBytes(canonicalJson(own.map((each) => each.action))).length > maxOpenBytesPerKey[room])
+    return `its key's open proposals would exceed ${maxOpenBytesPerKey[room]} bytes: another key has to open this one`;
+  return { ...governance, proposals: [...proposals, opened] };
 }
 
-/** Closes an executed proposal, and drops the approvals of keys that it has removed. */
-export function recordDecision(governance: Governance, decision: Decision): Governance {
-  const { proposals = [], decisions = [], keys } = governance;
-  const open = proposals
-    .map((each) => ({ ...each, approvals: each.approvals.filter(({ key }) => keys.includes(key)) }))
-    .filter(({ id, approvals }) => id !== decision.id && approvals.length > 0);
-  return { ...governance, proposals: open, decisions: [...decisions, decision] };
+function withDecision(state: ChainState, decision: Decision): ChainState {
+  const { proposals = [], decisions = [] } = state.governance;
+  const governance = {
+    ...state.governance,
+    proposals: proposals.filter(({ id }) => id !== decision.id),
+    decisions: [...decisions, decision].slice(-maxDecisions),
+  };
+  return { ...state, governance };
+}
+
+const rememberEnding = (state: ChainState, id: string, ending: keyof typeof endings, time: number) =>
+  remember(state, endings[ending].log, `${ending} ${shortId(id)}`, time);
+
+/** Ends a proposal without executing it, whether it is open or not. `time`: the block's, ms. */
+export function endProposal(state: ChainState, id: string, ending: "cancelled" | "lapsed", time: number): ChainState {
+  const next = rememberEnding(state, id, ending, time);
+  const open = findOpen(state.governance, id);
+  if (!open) return next;
+  return withDecision(next, { id: open.id, expiresAt: open.expiresAt, granted: false, reason: endings[ending].reason });
+}
+
+const governorsOf = ({ threshold, keys }: Governance) => [threshold, ...keys.toSorted()].join();
+
+/**
+ * Ends an executed proposal. If it has changed the governors of `before`, all open ones end too: they were approved
+ * under other rules. `time`: the block's, ms.
+ */
+export function recordDecision(state: ChainState, before: Governance, decision: Decision, time: number): ChainState {
+  const lapsed = governorsOf(before) === governorsOf(state.governance) ? [] : (state.governance.proposals ?? []);
+  let next = rememberEnding(state, decision.id, "executed", time);
+  for (const { id } of lapsed) if (id !== decision.id) next = endProposal(next, id, "lapsed", time);
+  return withDecision(next, decision);
 }
 
 /**
- * Forgets what has expired by the end of a block. Blocks are judged by the decisions that closed an epoch, so these
- * change only with an epoch's last block.
+ * Notes that a decision has closed an epoch, even if it was refused, so that no leader closes another with it. A
+ * proposal that has not ended may still do so with other approvals than the withdrawn ones. `time`: the block's, ms.
  */
-export function dropExpiredProposals(
+export function recordClosing(state: ChainState, { id, approvals }: ProposalTransaction, time: number): ChainState {
+  if (checkNotEnded(state, id) !== "") return remember(state, "closings", id, time);
+  return approvals
+    .filter(({ key }) => isWithdrawn(state.governance, id, key))
+    .reduce((next, { key }) => remember(next, "closings", `${id} ${key}`, time), state);
+}
+
+/**
+ * Returns why a block of this time may not close its epoch with the decision; "" if it may. It reads only what is fixed
+ * since `epochStart`: by the block's time, a decision that expired in the pools would make every leader's block invalid.
+ */
+export function checkMayClose(
   state: ChainState,
-  block: { readonly time: number; readonly closing: boolean },
-): ChainState {
-  const { proposals = [], decisions = [] } = state.governance;
-  const isOpen = ({ expiresAt }: OpenProposal | Decision) => expiresAt > block.time;
-  const isKept = (each: Decision) => isOpen(each) || (each.closedEpoch && !block.closing);
-  if (proposals.every(isOpen) && decisions.every(isKept)) return state;
-  return {
-    ...state,
-    governance: { ...state.governance, proposals: proposals.filter(isOpen), decisions: decisions.filter(isKept) },
+  { id, expiresAt, approvals }: ProposalTransaction,
+  time: number,
+  epochStart: number,
+): string {
+  if (remembers(state, "closings", id)) return decidedReason;
+  const standing = approvals.filter(({ key }) => !remembers(state, "closings", `${id} ${key}`));
+  return standing.length < state.governance.threshold ? withdrawnReason : checkLifetime(expiresAt, time, epochStart);
+}
+
+/** Forgets what has expired by the end of a block. */
+export function dropExpiredProposals(state: ChainState, block: { readonly time: number }): ChainState {
+  const { proposals = [], decisions = [], withdrawals } = state.governance;
+  const isKept = ({ expiresAt }: { readonly expiresAt: number }) => expiresAt > block.time;
+  if (proposals.every(isKept) && decisions.every(isKept) && (withdrawals ?? []).every(isKept)) return state;
+  const kept = {
+    proposals: proposals.filter(isKept),
+    decisions: decisions.filter(isKept),
+    withdrawals: withdrawals?.filter(isKept),
   };
+  return { ...state, governance: { ...state.governance, ...kept } };
 }
 
 /** Returns whether the chain has enough approvals to execute the proposal. */

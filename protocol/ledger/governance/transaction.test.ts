@@ -6,7 +6,13 @@ describe("a governance transaction's bytes", () => {
   const transaction = (action: ActionDocument) => signAction(testChain(), action);
 
   test("have one encoding: no byte order mark, no broken UTF-8, no spaces, no other order", () => {
-    const { bytes } = transaction({ kind: "fund", institution: "QSWADEFFXXX", currency: "EUR", amount: 5 });
+    const { bytes } = transaction({
+      kind: "fund",
+      institution: "QSWADEFFXXX",
+      currency: "EUR",
+      amount: 5,
+      reference: "T2-1",
+    });
     expect(parseTransaction(bytes).kind).toBe("ok");
     const bodyAt = 4 + 4 + 32 + 4;
     const respell = (spell: (body: Uint8Array) => Uint8Array) => {

@@ -17,7 +17,7 @@ import {
   secondPartLength,
   signatureLengthOf,
 } from "../../codec/signature.ts";
-import { authorities, authorityOf, governanceMagic } from "../../consensus/governance/transaction-header.ts";
+import { authorities, authorityOf, governanceMagic, isUrgent } from "../../consensus/governance/transaction-header.ts";
 import { parameterTable } from "../../consensus/parameters.ts";
 import type { Digest, GovernanceTransaction } from "../../consensus/types.ts";
 import { nettingActions } from "../../netting/actions.ts";
@@ -39,6 +39,7 @@ import { plannedDaysSchema } from "../payments/business-days.ts";
 import type { Protocol } from "../protocol-version.ts";
 import { cardSchema } from "../sites/card.ts";
 import { maxSites, type Site, siteProfileSchema, siteSchema } from "../sites/site.ts";
+import { isUrgentAction } from "./urgency.ts";
 
 const bic = institutionSchema.shape.bic;
 const hexKey = institutionSchema.shape.key;
@@ -54,6 +55,11 @@ const amount = accountSchema.shape.debitCap.unwrap();
 const { name, iban, confirmInstant, queue } = accountSchema.shape;
 const account = { institution: bic, currency, name };
 const governed = parameterTable.map((row) => row.name);
+/** Names the movement of money outside the chain (`funding-references.ts`). */
+const reference = z.string().regex(/^[!-~][ -~]{0,63}$/, "must be 1 to 64 ASCII characters");
+const proposal = z.string().regex(/^[0-9a-f]{40,64}$/, "must be at least 40 characters of a proposal's ID");
+/** Block time, ms since the Unix epoch. */
+const expiresAt = z.int().positive().max(8e15);
 const maxOverlapSeconds = 30 * 86_400;
 
 /** The action that a transaction asks for. Amounts are in minor units. */
@@ -96,8 +102,8 @@ export const actionSchema = z.discriminatedUnion("kind", [
     signedAt: z.int().positive().optional(),
   }),
   z.strictObject({ kind: z.literal("open-account"), account: accountSchema }),
-  z.strictObject({ kind: z.literal("fund"), ...account, amount }),
-  z.strictObject({ kind: z.literal("withdraw"), ...account, amount }),
+  z.strictObject({ kind: z.literal("fund"), ...account, amount, reference }),
+  z.strictObject({ kind: z.literal("withdraw"), ...account, amount, reference }),
   z.strictObject({
     kind: z.literal("relimit"),
     ...account,
@@ -194,6 +200,10 @@ export const actionSchema = z.discriminatedUnion("kind", [
     threshold: z.int().min(1),
     keys: z.array(hexKey).min(1).max(maxGovernanceKeys),
   }),
+  /** Ends a proposal, also one that has not reached the chain. */
+  z.strictObject({ kind: z.literal("cancel-proposal"), proposal }),
+  /** Ends the approval of the key that signs this. `expiresAt`: the proposal's, or any other time within a week. */
+  z.strictObject({ kind: z.literal("withdraw-approval"), proposal, key: hexKey, expiresAt }),
   ...nettingActions,
 ]);
 
@@ -208,6 +218,10 @@ export interface Governance {
   /** Open proposals, oldest first. */
   readonly proposals?: readonly OpenProposal[] | undefined;
   readonly decisions?: readonly Decision[] | undefined;
+  /** Approvals that no longer count: the proposal's short ID, the key, and until when that is remembered, ms. */
+  readonly withdrawals?:
+    | readonly { readonly id: string; readonly key: string; readonly expiresAt: number }[]
+    | undefined;
   readonly protocol: Protocol;
   readonly secondKeysRequired?: true | undefined;
   /** In the order of their names. Absent if no operator runs a seat. */
@@ -224,8 +238,7 @@ export type SiteRole = (typeof siteRoles)[number];
 
 export const proposalSchema = z.strictObject({
   action: actionSchema,
-  /** Block time, ms since the Unix epoch. */
-  expiresAt: z.int().positive().max(8e15),
+  expiresAt,
   /** Distinguishes proposals that are otherwise equal. */
   nonce: z.int().nonnegative(),
 });
@@ -234,18 +247,21 @@ export type Proposal = z.output<typeof proposalSchema>;
 export interface OpenProposal extends Proposal {
   /** Its digest, hexadecimal. */
   readonly id: string;
-  /** Hexadecimal, in the order of arrival. The proposal takes room of the first key. */
+  /** The key that approved it first. The proposal takes its room, also after it has withdrawn. */
+  readonly opener: string;
+  /** Hexadecimal, in the order of arrival. */
   readonly approvals: readonly { readonly key: string; readonly signature: string }[];
 }
 
-/** An executed proposal, remembered until it expires so that it cannot be replayed. */
+/** How a proposal ended. */
 export interface Decision {
   readonly id: string;
   readonly expiresAt: number;
   readonly granted: boolean;
-  readonly closedEpoch: boolean;
-  /** Hash of the transaction, whose receipt has the reason of a refusal. */
-  readonly transaction: string;
+  /** Hash of the transaction that executed it, whose receipt has the reason of a refusal. */
+  readonly transaction?: string | undefined;
+  /** Why it ended without being executed. */
+  readonly reason?: string | undefined;
 }
 
 /** The action itself prevents replays: it names the key that it ends, or when it was signed. */
@@ -276,7 +292,10 @@ export type ParsedTransaction =
   | ProposalTransaction
   | (Signed & z.output<typeof requestSchema> & { readonly authority: "site"; readonly signature: Uint8Array })
   | (Signed &
-      z.output<typeof orderSchema> & { readonly authority: "institution" | "agent"; readonly signature: Uint8Array });
+      z.output<typeof orderSchema> & {
+        readonly authority: "institution" | "agent" | "governor";
+        readonly signature: Uint8Array;
+      });
 
 export const isProposal = (transaction: ParsedTransaction): transaction is ProposalTransaction => "id" in transaction;
 
@@ -308,19 +327,20 @@ const maxCycleBytes = 120 * 1024;
 
 const encodeBody = (content: object) => utf8ToBytes(canonicalJson(content));
 
-/** Encodes `"VSG1"`, version u16, authority u16, chainId 32, body length u32 and the body. */
-function encodeUnsigned(chainId: Digest, authority: Authority, body: Uint8Array): Uint8Array {
+/** Encodes `"VSG1"`, version u16, authority u8, urgent u8, chainId 32, body length u32 and the body. */
+function encodeUnsigned(chainId: Digest, authority: Authority, body: Uint8Array, urgent = false): Uint8Array {
   const out = createWriter(64 + body.length);
   out.bytes(governanceMagic);
   out.u16(1);
-  out.u16(authorities.indexOf(authority));
+  out.u8(authorities.indexOf(authority));
+  out.u8(Number(urgent));
   out.digest(chainId);
   out.u32(body.length);
   out.bytes(body);
   return out.finish();
 }
 
-/** An approval signs the same bytes as the decision, which is built from the approvals. */
+/** An approval signs the same bytes as the decision, which is built from the approvals. Urgency follows from the body. */
 function bytesToSign(chainId: Digest, authority: Authority, body: Uint8Array): Uint8Array {
   return sha256(
     concat(domain("governance"), encodeUnsigned(chainId, authority === "approval" ? "governance" : authority, body)),
@@ -345,6 +365,9 @@ export function proposalId(chainId: Digest, proposal: ProposalDocument): string 
   return bytesToHex(bytesToSign(chainId, "governance", encodeProposal(proposal)));
 }
 
+/** 160 bits: a proposer chooses the nonces, so two proposals with one ID of n bits cost it only 2^(n/2) hashes. */
+export const shortId = (id: string): string => id.slice(0, 40);
+
 /** Builds a proposal with the approvals of these keys of the governance set. */
 export function buildProposalTransaction(
   chainId: Digest,
@@ -358,7 +381,7 @@ export function buildProposalTransaction(
     .toSorted((a, b) => (a.key < b.key ? -1 : 1))
     .flatMap((signer) => [hexToBytes(signer.key), signer.sign(message)]);
   return {
-    bytes: concat(encodeUnsigned(chainId, authority, body), ...approvals),
+    bytes: concat(encodeUnsigned(chainId, authority, body, isUrgentAction(proposal.action)), ...approvals),
     closesEpoch: closesEpoch(proposal.action, authority),
   };
 }
@@ -391,9 +414,25 @@ export function buildAgentTransaction(
   return { bytes: signAlone(chainId, "agent", { action }, sign), closesEpoch: false };
 }
 
-function signAlone(chainId: Digest, authority: Authority, content: object, sign: Signer["sign"]): Uint8Array {
+/** Builds the transaction by which a governance key takes back its approval of a proposal. */
+export function buildWithdrawal(
+  chainId: Digest,
+  { id, expiresAt }: Pick<OpenProposal, "id" | "expiresAt">,
+  { key, sign }: Signer,
+): GovernanceTransaction {
+  const action = { kind: "withdraw-approval", proposal: id, key, expiresAt } as const;
+  return { bytes: signAlone(chainId, "governor", { action }, sign), closesEpoch: false };
+}
+
+function signAlone<Content extends { readonly action: ActionDocument }>(
+  chainId: Digest,
+  authority: Authority,
+  content: Content,
+  sign: Signer["sign"],
+): Uint8Array {
   const body = encodeBody(content);
-  return concat(encodeUnsigned(chainId, authority, body), sign(bytesToSign(chainId, authority, body)));
+  const unsigned = encodeUnsigned(chainId, authority, body, isUrgentAction(content.action));
+  return concat(unsigned, sign(bytesToSign(chainId, authority, body)));
 }
 
 /**
@@ -407,21 +446,25 @@ export function transactionHash(bytes: Uint8Array): Uint8Array {
 }
 
 /** Memoized, because the pool, block validation and execution all parse the same transaction. */
-export const parseTransaction = memoizeParser(parse);
+export const parseTransaction = memoizeParser((bytes): Decoded<ParsedTransaction> => {
+  const parsed = parse(bytes);
+  const isMislabeled = parsed.kind === "ok" && isUrgent(bytes) !== isUrgentAction(parsed.value.action);
+  return isMislabeled ? refused("governance: its urgency contradicts its action", "not-canonical") : parsed;
+});
 
 const notCanonical = () => refused("governance: not a canonical action", "not-canonical");
 
 function parse(bytes: Uint8Array): Decoded<ParsedTransaction> {
   const input = createReader(bytes);
   if (!bytesEqual(input.bytes(4), governanceMagic) || input.u16() !== 1) return refused("governance: magic or version");
-  const authority = authorities[input.u16()];
-  if (authority === undefined) return refused("governance: unknown authority");
+  const authority = authorities[input.u8()];
+  if (authority === undefined || input.u8() > 1) return refused("governance: unknown authority");
   const chainId = input.digest();
   const length = input.u32();
   if (length > (authority === "agent" ? maxCycleBytes : maxBodyBytes))
     return refused("governance: too large", "too-large");
   const body = input.bytes(length);
-  const isSingle = authority === "site" || authority === "institution" || authority === "agent";
+  const isSingle = authority !== "governance" && authority !== "approval";
   const { remaining } = input;
   const isOneSignature = remaining === 64 || remaining === maxSignatureLength;
   const isSigned = isSingle ? isOneSignature : remaining !== 0;
@@ -432,7 +475,7 @@ function parse(bytes: Uint8Array): Decoded<ParsedTransaction> {
     const { data } = requestSchema.safeParse(content);
     return data ? decoded({ ...signed, ...data, authority, signature: input.bytes(remaining) }) : notCanonical();
   }
-  if (authority === "institution" || authority === "agent") {
+  if (isSingle) {
     const { data } = orderSchema.safeParse(content);
     return data ? decoded({ ...signed, ...data, authority, signature: input.bytes(remaining) }) : notCanonical();
   }

@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { type CoverageChange, epoch, type RegionCertificate, zeroDigest } from "../../consensus/types.ts";
 import type { GenesisDocument } from "../genesis.ts";
 import { type ActionDocument, buildSiteTransaction, closesEpoch, type SiteRole } from "../governance/transaction.ts";
-import { acceptingCrypto, signAction, type TestChain, testChain } from "../testing/chain.ts";
+import { acceptingCrypto, newReference, signAction, type TestChain, testChain } from "../testing/chain.ts";
 import { inSites } from "../testing/sites.ts";
 import { minBeaconViews } from "./leader-election-beacon.ts";
 import { diffSeats } from "./seat-changes.ts";
@@ -271,11 +271,17 @@ describe("what governance may not do", () => {
     const chain = testChain();
     const max = Number.MAX_SAFE_INTEGER - 400_000_000;
     const fund = (institution: string, amount: number) =>
-      ({ kind: "fund", institution, currency: "EUR", amount }) as const;
+      ({ kind: "fund", institution, currency: "EUR", amount, reference: newReference() }) as const;
     expect(executeActions(chain, fund("QSWADEFFXXX", max))).toEqual([""]);
     expect(executeActions(chain, fund("QSWBUS33XXX", 1))).toEqual(["the money in this currency would not fit"]);
     expect(
-      executeActions(chain, { kind: "withdraw", institution: "QSWADEFFXXX", currency: "EUR", amount: max }),
+      executeActions(chain, {
+        kind: "withdraw",
+        institution: "QSWADEFFXXX",
+        currency: "EUR",
+        amount: max,
+        reference: newReference(),
+      }),
     ).toEqual([""]);
     expect(executeActions(chain, fund("QSWBUS33XXX", 1))).toEqual([""]);
     const account = { institution: "QSWADEFFXXX", currency: "CHF", openingBalance: Number.MAX_SAFE_INTEGER };
@@ -288,10 +294,12 @@ describe("what governance may not do", () => {
   test("withdraw below the debit cap, or set a cap above what is owed", () => {
     const chain = testChain();
     const at = { institution: "QSWADEFFXXX", currency: "USD" };
-    expect(executeActions(chain, { kind: "withdraw", ...at, amount: 100_050_001 })).toEqual([
+    expect(executeActions(chain, { kind: "withdraw", ...at, amount: 100_050_001, reference: newReference() })).toEqual([
       "the balance would fall below its debit cap",
     ]);
-    expect(executeActions(chain, { kind: "withdraw", ...at, amount: 100_050_000 })).toEqual([""]);
+    expect(executeActions(chain, { kind: "withdraw", ...at, amount: 100_050_000, reference: newReference() })).toEqual([
+      "",
+    ]);
     expect(executeActions(chain, { kind: "relimit", ...at, debitCap: 49_999 })).toEqual([
       "the balance is already below the new debit cap",
     ]);

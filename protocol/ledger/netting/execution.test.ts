@@ -122,7 +122,9 @@ test("prefunding executes once, and cannot be spent otherwise", () => {
   expect(on.order(0, order)).toMatch(/sequence 2/);
   on.chain.reopen();
   expect(on.prefund(0, 7_001)).toMatch(/available funds/);
-  expect(on.govern({ kind: "withdraw", institution: bic, currency: "EUR", amount: 7_001 })).toMatch(/debit cap/);
+  expect(on.govern({ kind: "withdraw", institution: bic, currency: "EUR", amount: 7_001, reference: "T2-1" })).toMatch(
+    /debit cap/,
+  );
   expect([payOpenly(on, 0, 7_001), payOpenly(on, 0, 7_000)]).toEqual([false, true]);
 });
 

@@ -27,6 +27,7 @@ import {
   governor,
   ledgerOptionsOf,
   message,
+  newReference,
   type PaymentFields,
   signAction,
   testChain,
@@ -105,7 +106,7 @@ test("a range proves its resolutions and closing balances", () => {
 
 test("a decision checks the deadline itself when more holds are due than a block times out", () => {
   const { run, sign, accept } = start();
-  run([], [{ kind: "fund", ...account, amount: 10_000 }]);
+  run([], [{ kind: "fund", ...account, amount: 10_000, reference: newReference() }]);
   const holds = sign(many(maxDuePerBlock.holds + 3, { instant: true, amount: 1 }));
   run([holds]);
   expect(run([accept(holds)], [], 6_999).ended).toEqual(["settled"]);
@@ -179,9 +180,9 @@ test("governance cannot take held money", () => {
   run([], [{ kind: "relimit", ...account, debitCap: 500 }]);
   const hold = sign([{ id: 1, instant: true, amount: 1_400 }]);
   const actions: ActionDocument[] = [
-    { kind: "withdraw", ...account, amount: 101 },
+    { kind: "withdraw", ...account, amount: 101, reference: newReference() },
     { kind: "relimit", ...account, debitCap: 399 },
-    { kind: "withdraw", ...account, amount: 100 },
+    { kind: "withdraw", ...account, amount: 100, reference: newReference() },
   ];
   expect(run([hold], actions).granted).toEqual([false, false, true]);
   expect(run([accept(hold)]).ended).toEqual(["settled"]);
@@ -358,7 +359,11 @@ test("named accounts have their own settings and IBANs", () => {
 });
 
 test("a proposal is booked when it is executed, and not for each approval", () => {
-  const proposal = { action: { kind: "fund", ...account, amount: 5 }, expiresAt: 1, nonce: 0 } as const;
+  const proposal = {
+    action: { kind: "fund", ...account, amount: 5, reference: newReference() },
+    expiresAt: 1,
+    nonce: 0,
+  } as const;
   const governance = (["approval", "governance"] as const).map((authority) => {
     return {
       transaction: buildProposalTransaction(start().chain.chainId, authority, proposal, [governor]).bytes,
@@ -395,7 +400,7 @@ test("a small payment deep in a queue that cannot be paid gets its turn", () => 
   const { run, sign } = start();
   run(
     [sign([...many(queueRoundLimits.payments + 500, { amount: 1_000_000 }), { id: 1, amount: 1_001 }])],
-    [{ kind: "fund", ...account, amount: 1 }],
+    [{ kind: "fund", ...account, amount: 1, reference: newReference() }],
   );
   expect([...run([]).ended, ...run([]).ended]).toEqual(["settled"]);
 });

@@ -10,7 +10,13 @@ import { encodeRange } from "./block-range-codec.ts";
 import { eraBlocks, eraEndOf } from "./receipt-history-tree.ts";
 import { defaultTrustingPeriod } from "./trust-anchor.ts";
 
-const fund = { kind: "fund", institution: "QSWADEFFXXX", currency: "EUR", amount: 100_000_000 } as const;
+const fund = {
+  kind: "fund",
+  institution: "QSWADEFFXXX",
+  currency: "EUR",
+  amount: 100_000_000,
+  reference: "T2-1",
+} as const;
 const verify = (chain: SignedChain, bytes: Uint8Array) => verifyRange(bytes, [], chain.anchor, { now: chain.now() });
 
 function sampleChain(): SignedChain {
@@ -100,7 +106,7 @@ test("bookings add up to the ledger's balances", () => {
     currency: fc.constantFrom("EUR", "CHF"),
   };
   const action = fc.oneof(
-    fc.record({ kind: fc.constantFrom("fund", "withdraw"), ...account, amount }),
+    fc.record({ kind: fc.constantFrom("fund", "withdraw"), ...account, amount, reference: fc.uuid() }),
     fc.record({ kind: fc.constant("open-account"), account: fc.record({ ...account, openingBalance: amount }) }),
   );
   const payments = fc.array(fc.record({ id: fc.nat(60), amount, creditor: fc.nat(9) }), { minLength: 1, maxLength: 4 });
@@ -131,7 +137,7 @@ test("a restored chain continues the books from the restored height only", () =>
   const chain = sampleChain();
   const restored = createSignedChain(...restorePoint(chain.ledger()));
   const lost = chain.execute([message(chain, "lost", [{ id: 8, amount: 5 }])]);
-  restored.execute([message(restored, "new", [{ id: 9, amount: 7 }])], [fund]);
+  restored.execute([message(restored, "new", [{ id: 9, amount: 7 }])], [{ ...fund, reference: "T2-2" }]);
   restored.skip(1);
   expect(verify(restored, encodeRange(restored.range(lost))).kind).toBe("proven");
   expect(() => book([], book([], undefined, chain.range(1)), restored.range(lost + 1))).toThrow("another chain");

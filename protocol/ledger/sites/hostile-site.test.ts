@@ -63,7 +63,7 @@ const action = fc.oneof(
     { kind: "set-parameters", parameters: { epochBlocks: 5_000 } },
     { kind: "activate-protocol", version: 2 },
     { kind: "set-governance", threshold: 1, keys: [keyOf("d")] },
-    { kind: "fund", institution: "QSWADEFFXXX", currency: "EUR", amount: 1 },
+    { kind: "fund", institution: "QSWADEFFXXX", currency: "EUR", amount: 1, reference: "T2-1" },
   ),
 );
 

@@ -1,4 +1,5 @@
 /** Runs random business days on the real ledger, and compares every block with `PendingModel` and with the bookings. */
+
 import assert from "node:assert/strict";
 import { createReader, createWriter, toHex } from "../../codec/binary-reader-writer.ts";
 import { entryHashesOf, messageHash, type PaymentMessage } from "../../codec/payment-message.ts";
@@ -10,7 +11,16 @@ import type { ActionDocument } from "../governance/transaction.ts";
 import { bookBlock } from "../payments/bookings.ts";
 import { receiptOf } from "../payments/receipt-codes.ts";
 import type { ExecutedBlock } from "../types.ts";
-import { batchOf, bundle, delegating, message, type PaymentFields, signAction, testChain } from "./chain.ts";
+import {
+  batchOf,
+  bundle,
+  delegating,
+  message,
+  newReference,
+  type PaymentFields,
+  signAction,
+  testChain,
+} from "./chain.ts";
 import { type ModelDays, type ModelPayment, PendingModel } from "./pending-model.ts";
 
 const [euro, dollar] = [978, 840];
@@ -157,7 +167,8 @@ class BusinessDayRun {
       account.balance += moved;
       this.issued[currency as "EUR" | "USD"] += moved;
     }
-    return [{ kind: choice === 2 ? "fund" : "withdraw", institution, currency, name, amount }, available + moved >= 0];
+    const kind = choice === 2 ? "fund" : "withdraw";
+    return [{ kind, institution, currency, name, amount, reference: newReference() }, available + moved >= 0];
   }
 
   /** Often lands exactly on a deadline or a day's close, or a millisecond before. */

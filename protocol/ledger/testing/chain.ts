@@ -89,6 +89,10 @@ export const acceptingCrypto = {
 /** Signs as the first governance key, for a ledger with `acceptingCrypto`. */
 export const governor = { key: seed(99, 32), sign: () => new Uint8Array(64) };
 
+let lastReference = 0;
+/** Returns a reference for `fund` or `withdraw` that this process has not used. */
+export const newReference = () => `test-${++lastReference}`;
+
 /** Builds a decision that is valid for six days from `time` (ms) on. */
 export const decisionOf = (
   chainId: Digest,

@@ -36,7 +36,13 @@ test("a pending transaction of a replaced governance set is void, and blocks no 
   const swarm = await startSwarm({ seed: 41, parameters });
   const keys = [bytesToHex(ed25519Signer(new Uint8Array(32).fill(7)).publicKey)];
   const replace = swarm.governance(0, { kind: "set-governance", threshold: 1, keys });
-  const fund = swarm.governance(1, { kind: "fund", institution: "QSWADEFFXXX", currency: "EUR", amount: 1000 });
+  const fund = swarm.governance(1, {
+    kind: "fund",
+    institution: "QSWADEFFXXX",
+    currency: "EUR",
+    amount: 1000,
+    reference: "T2-1",
+  });
   for (const transaction of [replace, fund]) expect((await submit(swarm, transaction)).kind).toBe("accepted");
   await swarm.until(() => epochs(swarm).every((at) => at === 1), 5_000);
   await submitUntilAccepted(swarm, 1, "after");

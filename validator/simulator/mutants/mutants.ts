@@ -411,7 +411,7 @@ export const mutants: readonly Mutant[] = [
     edits: [
       {
         file: "protocol/ledger/governance/proposals.ts",
-        search: "if (findDecision(governance, id))",
+        search: 'if (remembers(state, "closings", id))',
         replace: "if (false)",
       },
     ],

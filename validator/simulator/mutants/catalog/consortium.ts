@@ -61,10 +61,34 @@ export const consortiumMutants: readonly Mutant[] = [
     test: sites("version 9"),
   },
   {
-    name: "proposal keeps a removed key",
-    breaks: "approvals end with their key",
-    edits: edit("governance/proposals", "keys.includes(key)", "true"),
-    test: proposals("except those of removed keys"),
+    name: "proposal outlives its governors",
+    breaks: "a change of the governors ends open proposals",
+    edits: edit("governance/proposals", "governorsOf(before) === governorsOf(state.governance)", "true"),
+    test: proposals("ends open proposals for good"),
+  },
+  {
+    name: "withdrawn signature counts",
+    breaks: "no replay brings a withdrawn approval back",
+    edits: edit("governance/proposals", "!isWithdrawn(governance, id, key)", "true"),
+    test: proposals("a replaced proposal"),
+  },
+  {
+    name: "cancellation forgotten",
+    breaks: "no replay brings a cancelled proposal back",
+    edits: edit("governance/proposals", "= rememberEnding(state, id, ending, time)", "= state"),
+    test: proposals("a replaced proposal"),
+  },
+  {
+    name: "reference booked twice",
+    breaks: "a reference funds once",
+    edits: edit("governance/funding-references", "return isUsed", "return false"),
+    test: proposals("a replaced proposal"),
+  },
+  {
+    name: "revocation shares its room",
+    breaks: "routine proposals block no revocation",
+    edits: edit("governance/proposals", "isUrgentAction(each.action) === isUrgentAction(action)", "true"),
+    test: proposals("full rooms"),
   },
   {
     name: "proposal room unlimited",
@@ -73,9 +97,9 @@ export const consortiumMutants: readonly Mutant[] = [
     test: proposals("only its own room"),
   },
   {
-    name: "proposal forgotten within an epoch",
+    name: "block judged by a fresh cancellation",
     breaks: "all members judge a block alike",
-    edits: edit("governance/proposals", "each.closedEpoch && !block.closing"),
-    test: proposals("a block's validity"),
+    edits: edit("governance/proposals", 'remembers(state, "closings", id)', "checkNotEnded(state, id)"),
+    test: proposals("at most one epoch"),
   },
 ];

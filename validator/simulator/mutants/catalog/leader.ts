@@ -156,7 +156,7 @@ export const leaderMutants: readonly Mutant[] = [
     edits: [
       {
         file: "protocol/ledger/governance/proposals.ts",
-        search: "if (findDecision(governance, id))",
+        search: 'if (remembers(state, "closings", id))',
         replace: "if (false)",
       },
     ],

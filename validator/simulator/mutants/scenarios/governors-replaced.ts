@@ -10,7 +10,13 @@ export const governorsReplaced: Scenario = {
     const { swarm } = harness;
     await swarm.startAll();
     const { services } = swarm.driver(0);
-    const fund: ActionDocument = { kind: "fund", institution: "QSWADEFFXXX", currency: "EUR", amount: 1 };
+    const fund: ActionDocument = {
+      kind: "fund",
+      institution: "QSWADEFFXXX",
+      currency: "EUR",
+      amount: 1,
+      reference: "T2-1",
+    };
     const replace: ActionDocument = { kind: "set-governance", threshold: 1, keys: ["ab".repeat(32)] };
     for (const { bytes } of [swarm.governance(0, replace), swarm.governance(1, fund)])
       await services.submitGovernance(bytes);

@@ -1,8 +1,10 @@
 import { hash } from "node:crypto";
 import fc from "fast-check";
 import { expect, test } from "vitest";
+import { ed25519Signer } from "../lib/keys/ed25519.ts";
 import { blsSigner } from "../protocol/crypto/bls.ts";
 import { parseGenesis } from "../protocol/ledger/genesis.ts";
+import { provePeerKey } from "../protocol/ledger/membership/peer-proof.ts";
 import { minorUnits } from "./api/spec/amounts.ts";
 import { spec as specSchema } from "./api/spec/spec.ts";
 import type { Edits } from "./api/testing/invalid-spec-types.ts";
@@ -22,7 +24,9 @@ const ed25519 = (seed: number) => seed.toString(16).padStart(2, "0").repeat(32);
 
 function member(region: string, zones: readonly string[], seed: number): MemberChange {
   const signer = blsSigner(new Uint8Array(32).fill(seed));
-  const peerKey = new Uint8Array(32).fill(seed);
+  const peer = ed25519Signer(new Uint8Array(32).fill(seed));
+  const peerKey = peer.publicKey;
+  const peerProof = provePeerKey(peer, { chainName: "quickstart", site: "quickstart", seat: `quickstart-${region}-0` });
   return {
     id: `quickstart-${region}-0`,
     power: 12,
@@ -30,6 +34,7 @@ function member(region: string, zones: readonly string[], seed: number): MemberC
     zones,
     keys: { blsKey: hex(signer.publicKey), peerKey: hex(peerKey) },
     proofOfPossession: hex(signer.provePossession(peerKey)),
+    peerProof,
   };
 }
 

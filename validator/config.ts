@@ -8,6 +8,7 @@ import { parameterTable } from "../protocol/consensus/parameters.ts";
 import type { Parameters } from "../protocol/consensus/types.ts";
 import { defaultPaymentsPerDay, maxPaymentsPerDay } from "../protocol/ledger/executed-keys/capacity.ts";
 import { maxMembers } from "../protocol/ledger/membership/seat-limits.ts";
+import { siteSchema } from "../protocol/ledger/sites/site.ts";
 
 const multiaddress = z
   .string()
@@ -100,6 +101,13 @@ function isEnumRange(range: (typeof parameterTable)[number]["range"]): range is 
 /** Schema of the configuration. `docs/reference/configuration.md` lists its fields. */
 const configSchema = z.strictObject({
   seat: seatName.meta({ description: "Name of this seat in the validator set." }),
+  chainName: siteSchema.shape.name.optional().meta({
+    description:
+      "Name of the chain. The peer key signs it with `site` and `seat`, as the `peerProof` that a new key needs.",
+  }),
+  site: siteSchema.shape.name
+    .optional()
+    .meta({ description: "Site of this seat. Omit it for a seat that is run by hand." }),
   region: z
     .string()
     .max(63)

@@ -22,6 +22,7 @@ import { blsSigner } from "../protocol/crypto/bls.ts";
 import { signChallenge } from "../protocol/crypto/peer-key-challenge.ts";
 import { memberSigners, type Signers } from "../protocol/crypto/quorum-certificate-verification.ts";
 import type { RestorePoint } from "../protocol/ledger/genesis.ts";
+import { provePeerKey } from "../protocol/ledger/membership/peer-proof.ts";
 import { possessionOf } from "../protocol/seals/seal.ts";
 import { createProcessTrail, type ProcessTrail } from "./audit-trail.ts";
 import { exitCodes, type ValidatorConfig, validatorProgram } from "./config.ts";
@@ -210,7 +211,7 @@ async function run(config: ValidatorConfig, log: Log, closers: Closer[], runtime
   const host: Host = {
     seat: config.seat,
     region: config.region,
-    identity: { blsKey: own.blsKey, peerKey: own.peerKey, proofOfPossession: possessionOf(signers) },
+    identity: publicIdentity(signers, config),
     retired: () => retired,
     services: () => services,
     started: started.promise,
@@ -270,6 +271,16 @@ async function claimVolume(dataDir: string, log: Log) {
 
 const signersOf = ({ blsSecret, peerSecret, sealSecret }: Identity): Signers =>
   memberSigners(blsSigner(blsSecret), ed25519Signer(peerSecret), mlDsaSigner(sealSecret));
+
+function publicIdentity(signers: Signers, { chainName, site, seat }: ValidatorConfig): Host["identity"] {
+  const peerProof = chainName === undefined ? "" : provePeerKey(signers.peer, { chainName, site, seat });
+  return {
+    blsKey: signers.bls.publicKey,
+    peerKey: signers.peer.publicKey,
+    proofOfPossession: possessionOf(signers),
+    peerProof: hexToBytes(peerProof),
+  };
+}
 
 interface StartChainOptions {
   readonly config: ValidatorConfig;

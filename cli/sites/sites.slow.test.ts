@@ -30,7 +30,7 @@ async function startCluster() {
     ...{ identity: "operator-0", lease: { namespace, name: "operator" }, uniqueId: () => randomUUID() },
     scope: { kind: "namespaces", namespaces: [namespace] },
     platform: { ...clusterPlatform("validator-swarm:test", "operators"), tlsSecret: () => undefined },
-    validators: createModelValidators((key): void => operator.enqueue(key)),
+    validators: createModelValidators((key): void => operator.enqueue(key), undefined, "consortium"),
     keys: {
       operator: async () => ({ kind: "ok", key: modelKey }),
       institutions: async () => ({ kind: "ok", keys: new Map() }),

@@ -16,7 +16,7 @@ const record: Action = {
   kind: "record-keys",
   identity: "quickstart-eu-west-0-g1",
   uid: "u",
-  keys: { blsKey: secret, peerKey: secret, proofOfPossession: secret },
+  keys: { blsKey: secret, peerKey: secret, proofOfPossession: secret, peerProof: secret },
   reason: "KeysReported",
   message: "It has reported its keys.",
 };

@@ -105,6 +105,7 @@ export const keyAnnotations = {
   blsKey: qualified("bls-key"),
   peerKey: qualified("peer-key"),
   proofOfPossession: qualified("proof-of-possession"),
+  peerProof: qualified("peer-proof"),
 } as const;
 
 const instanceLabel = "app.kubernetes.io/instance";

@@ -1,7 +1,9 @@
 /** Every field of a spec must influence a pod or another object, the plan, or the genesis. */
 
 import { expect, test } from "vitest";
+import { ed25519Signer } from "../../lib/keys/ed25519.ts";
 import { blsSigner } from "../../protocol/crypto/bls.ts";
+import { provePeerKey } from "../../protocol/ledger/membership/peer-proof.ts";
 import { kinds } from "../api/crd/definitions.ts";
 import { fieldsOf } from "../api/crd/reference-docs.ts";
 import type { StructuralSchema } from "../api/crd/structural-schema.ts";
@@ -48,9 +50,11 @@ const swarm = storedSwarm("quickstart", "bank");
 const hex = (bytes: Uint8Array) => Buffer.from(bytes).toString("hex");
 function keysOf(seed: number) {
   const signer = blsSigner(new Uint8Array(32).fill(seed));
-  const peerKey = new Uint8Array(32).fill(seed);
+  const peer = ed25519Signer(new Uint8Array(32).fill(seed));
+  const peerKey = peer.publicKey;
+  const peerProof = provePeerKey(peer, { chainName: "quickstart", site: "quickstart", seat: identity.seat });
   const keys = { blsKey: hex(signer.publicKey), peerKey: hex(peerKey) };
-  return { keys, proofOfPossession: hex(signer.provePossession(peerKey)) };
+  return { keys, proofOfPossession: hex(signer.provePossession(peerKey)), peerProof };
 }
 const [region] = fullSpec.regions;
 const identity = { name: `quickstart-${region?.name}-0-g1`, seat: `quickstart-${region?.name}-0`, generation: 1 };

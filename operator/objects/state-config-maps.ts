@@ -26,7 +26,8 @@ const text = () => z.string().max(1_024);
 const names = () => z.array(text()).max(maxIdentities).readonly();
 const count = () => z.int().min(0);
 const keys = { blsKey: z.string().length(96), peerKey: z.string().length(64) };
-const allKeys = z.strictObject({ ...keys, proofOfPossession: z.string().min(192).max(258) });
+const peerProof = z.string().length(128);
+const allKeys = z.strictObject({ ...keys, proofOfPossession: z.string().min(192).max(258), peerProof });
 const values = () => z.record(text(), z.union([z.number(), z.string()]));
 
 const body = z.discriminatedUnion("kind", [
@@ -55,7 +56,7 @@ const body = z.discriminatedUnion("kind", [
   }),
   z.strictObject({
     kind: z.literal("change-learners"),
-    admit: z.array(z.strictObject({ seat: text(), learner: text(), peerKey: keys.peerKey })).max(maxMembers),
+    admit: z.array(z.strictObject({ seat: text(), learner: text(), peerKey: keys.peerKey, peerProof })).max(maxMembers),
     dismiss: names(),
   }),
   z.strictObject({ kind: z.literal("set-parameters"), parameters: values() }),

@@ -9,7 +9,7 @@ import { parameterTable } from "../../protocol/consensus/parameters.ts";
 import { parseStored } from "../api/common.ts";
 import { region as regionSchema } from "../api/spec/regions.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
-import { isRecord, type KubeObject, type StoredObject } from "../kube/object-types-and-accessors.ts";
+import { isRecord, type KubeObject, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
 import { buildManifest } from "../kube/typed-manifest-builder.ts";
 import type { IdentityLabels } from "../plan/observed-state-types.ts";
 import { ownedMetadata } from "./metadata.ts";
@@ -101,6 +101,8 @@ function validatorConfig(
     .map((row) => row.name);
   return {
     seat: identity.seat,
+    chainName: textAt(began, "chainName") || (spec.site?.chainName ?? name),
+    site: name,
     region,
     dataDir: relativePath("data"),
     p2p: {

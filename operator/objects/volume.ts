@@ -33,6 +33,7 @@ export const keyRecord = (keys: PublicKeys): Readonly<Record<string, string>> =>
   [keyAnnotations.blsKey]: keys.blsKey,
   [keyAnnotations.peerKey]: keys.peerKey,
   [keyAnnotations.proofOfPossession]: keys.proofOfPossession,
+  [keyAnnotations.peerProof]: keys.peerProof,
 });
 
 /** Reads a claim for the planner; undefined when its labels name no identity. */
@@ -49,7 +50,7 @@ export function readVolume(object: StoredObject): Volume | undefined {
   };
 }
 
-/** The recorded keys; undefined unless all three are valid. */
+/** The recorded keys; undefined unless all parts are valid. */
 function recordedKeys(annotations: Readonly<Record<string, string>>): PublicKeys | undefined {
   const read = (name: string, bytes: number) => {
     const text = annotations[name] ?? "";
@@ -60,5 +61,8 @@ function recordedKeys(annotations: Readonly<Record<string, string>>): PublicKeys
   const proofOfPossession = memberSchema.shape.proofOfPossession.safeParse(
     annotations[keyAnnotations.proofOfPossession],
   ).data;
-  return blsKey && peerKey && proofOfPossession ? { blsKey, peerKey, proofOfPossession } : undefined;
+  const peerProof = read(keyAnnotations.peerProof, 64);
+  return blsKey && peerKey && proofOfPossession && peerProof
+    ? { blsKey, peerKey, proofOfPossession, peerProof }
+    : undefined;
 }

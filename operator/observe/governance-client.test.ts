@@ -91,10 +91,15 @@ function chain(options: ChainOptions = {}): LightClient & { readonly genesis: Ge
 const transactionOf = (body: TransactionBody, at = 0): Transaction => ({ id: `${at} ${body.kind}`, epoch: at, body });
 const admit = (seat: string): TransactionBody => ({
   kind: "change-learners",
-  admit: [{ seat, learner: `${seat}-g2`, peerKey: hexOf(77, 32) }],
+  admit: [{ seat, learner: `${seat}-g2`, peerKey: hexOf(77, 32), peerProof: hexOf(77, 64) }],
   dismiss: [],
 });
-const keys = { blsKey: hexOf(55, 48), peerKey: hexOf(55, 32), proofOfPossession: hexOf(55, 96) };
+const keys = {
+  blsKey: hexOf(55, 48),
+  peerKey: hexOf(55, 32),
+  proofOfPossession: hexOf(55, 96),
+  peerProof: hexOf(55, 64),
+};
 const rotate: TransactionBody = { kind: "rotate-seat", seat: "seat-1", currentKey: hexOf(2, 48), keys };
 const rotation = transactionOf(rotate);
 

@@ -128,8 +128,8 @@ export function seatsOfCard({ layout, seats, chain, standing }: Facts): readonly
   const members = layout.seats.flatMap(({ id, power, region, zones }): MemberChange[] => {
     const keys = seats.find((seat) => seat.id === id)?.candidate?.keys;
     if (!keys) return [];
-    const { blsKey, peerKey, proofOfPossession } = keys;
-    return [{ id, power, region, zones, keys: { blsKey, peerKey }, proofOfPossession }];
+    const { blsKey, peerKey, proofOfPossession, peerProof } = keys;
+    return [{ id, power, region, zones, keys: { blsKey, peerKey }, proofOfPossession, peerProof }];
   });
   return members.length === layout.seats.length ? members : undefined;
 }

@@ -4,11 +4,12 @@
  */
 import type { SiteProfile } from "../../protocol/ledger/sites/site.ts";
 
-/** The public half of an identity, in lower-case hexadecimal: 48, 32 and, with the seal key, 129 bytes. */
+/** The public half of an identity, in lower-case hexadecimal: 48, 32, 129 (with the seal key) and 64 bytes. */
 export interface PublicKeys {
   readonly blsKey: string;
   readonly peerKey: string;
   readonly proofOfPossession: string;
+  readonly peerProof: string;
 }
 
 /** A member of the next set. */
@@ -21,6 +22,8 @@ export interface MemberChange {
   readonly keys: Pick<PublicKeys, "blsKey" | "peerKey">;
   /** Required for a key that was in no set before. */
   readonly proofOfPossession: string | undefined;
+  /** Required on a card. Later a key has given it as a learner. */
+  readonly peerProof?: string;
 }
 
 export type TransactionBody =
@@ -40,7 +43,12 @@ export type TransactionBody =
   /** The changes take effect together or not at all. */
   | {
       readonly kind: "change-learners";
-      readonly admit: readonly { readonly seat: string; readonly learner: string; readonly peerKey: string }[];
+      readonly admit: readonly {
+        readonly seat: string;
+        readonly learner: string;
+        readonly peerKey: string;
+        readonly peerProof: string;
+      }[];
       readonly dismiss: readonly string[];
     }
   | { readonly kind: "set-site-profile"; readonly profile: SiteProfile }

@@ -1,6 +1,7 @@
 /** Founds a chain: the same terms and cards give the same genesis, in whatever order the cards come. */
 
 import { hexToBytes } from "@noble/hashes/utils.js";
+import { verifyEd25519 } from "../../lib/keys/ed25519.ts";
 import { verifySignature } from "../../lib/keys/hybrid.ts";
 import { verifyPossession } from "../../protocol/crypto/bls.ts";
 import { dayMs } from "../../protocol/ledger/executed-keys/duplicate-window.ts";
@@ -12,6 +13,7 @@ import {
   parseGenesis,
   type RestorePoint,
 } from "../../protocol/ledger/genesis.ts";
+import { checkPeerProof } from "../../protocol/ledger/membership/peer-proof.ts";
 import { type Card, checkCard } from "../../protocol/ledger/sites/card.ts";
 import { sortAccounts } from "../api/spec/genesis.ts";
 import { convertAccount, type Invalid, invalid } from "../genesis-document.ts";
@@ -35,7 +37,7 @@ export function foundFromCards(
 ): GenesisResult {
   const startOf = ({ content }: Card) => content.expiresAt - cardLifetimeMs - maxClockLeadMs;
   for (const card of cards) {
-    const crypto = { verifySignature, provesPossession: verifyPossession };
+    const crypto = { verifyEd25519, verifySignature, provesPossession: verifyPossession };
     const fault = checkCard(card, { chainName: terms.chainName, time: now }, crypto);
     if (fault !== "") return invalid(`A card is not valid: ${fault}.`);
     if (startOf(card) > now) return invalid(`The card of ${card.content.site.name} is dated in the future.`);
@@ -100,11 +102,14 @@ export function found(
 
 function checkCards(cards: readonly UnsignedCard[]): string {
   const registered = new Map<string, { readonly site: string; readonly text: string }>();
-  for (const [i, { site, seats, institutions }] of cards.entries()) {
+  for (const [i, { chainName, site, seats, institutions }] of cards.entries()) {
     if (cards[i - 1]?.site.name === site.name) return `There are two cards of site ${site.name}.`;
-    for (const { id, blsKey, peerKey, proofOfPossession } of seats)
+    for (const { id, blsKey, peerKey, proofOfPossession, peerProof } of seats) {
       if (!verifyPossession(hexToBytes(blsKey), hexToBytes(peerKey), hexToBytes(proofOfPossession)))
         return `${id} does not prove that it holds its key.`;
+      const unproven = checkPeerProof({ peerKey, peerProof }, { chainName, site: site.name, seat: id }, verifyEd25519);
+      if (unproven !== "") return `${unproven}.`;
+    }
     for (const institution of institutions) {
       const text = canonicalJson(institution);
       const first = registered.get(institution.bic) ?? { site: site.name, text };

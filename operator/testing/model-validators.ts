@@ -5,7 +5,9 @@
 import { createHash } from "node:crypto";
 import { ed25519Signer } from "../../lib/keys/ed25519.ts";
 import { blsSigner } from "../../protocol/crypto/bls.ts";
+import { provePeerKey } from "../../protocol/ledger/membership/peer-proof.ts";
 import type { ObjectKey } from "../kube/object-types-and-accessors.ts";
+import { seatOfIdentity } from "../objects/names.ts";
 import type { CallResult, OperatorKey, Validators, ValidatorTarget } from "../observe/validator-client-interface.ts";
 import type { PublicKeys, Transaction } from "../plan/governance-transaction-types.ts";
 import { setAfter } from "../plan/model-checker/apply-actions-to-model.ts";
@@ -39,11 +41,22 @@ export const modelKey: OperatorKey = { seed, publicKey: Buffer.from(ed25519Signe
 const hex = (bytes: Uint8Array) => Buffer.from(bytes).toString("hex");
 
 /** Derives the keys of an identity from its name, so that they never change. */
-function keysOf(identity: string): PublicKeys {
+function keysOf(identity: string, swarm: ObjectKey, chainName?: string): PublicKeys {
   const seed = createHash("sha256").update(identity).digest();
   const peer = ed25519Signer(seed).publicKey;
   const bls = blsSigner(seed);
-  return { blsKey: hex(bls.publicKey), peerKey: hex(peer), proofOfPossession: hex(bls.provePossession(peer)) };
+  const site = swarm.slice(swarm.indexOf("/") + 1);
+  const peerProof = provePeerKey(ed25519Signer(seed), {
+    chainName: chainName ?? site,
+    site,
+    seat: seatOfIdentity(identity),
+  });
+  return {
+    blsKey: hex(bls.publicKey),
+    peerKey: hex(peer),
+    proofOfPossession: hex(bls.provePossession(peer)),
+    peerProof,
+  };
 }
 
 const stubs: Pick<Validators, "govern" | "recordCommand" | "lastError"> = {
@@ -52,8 +65,12 @@ const stubs: Pick<Validators, "govern" | "recordCommand" | "lastError"> = {
   recordCommand: async () => ({ kind: "done" }),
 };
 
-/** `wake` is called when reports change, as with real validators. */
-export function createModelValidators(wake: (swarm: ObjectKey) => void, startChain = grantAll): ModelValidators {
+/** `wake` is called when reports change, as with real validators. `chainName`: by default each swarm's name. */
+export function createModelValidators(
+  wake: (swarm: ObjectKey) => void,
+  startChain = grantAll,
+  chainName?: string,
+): ModelValidators {
   const swarms = new Map<ObjectKey, ModelSwarm>();
   const keys = new Map<string, PublicKeys>();
   const swarmAt = (key: ObjectKey) => {
@@ -61,8 +78,8 @@ export function createModelValidators(wake: (swarm: ObjectKey) => void, startCha
     swarms.set(key, known);
     return known;
   };
-  const keysAt = (identity: string) => {
-    const known = keys.get(identity) ?? keysOf(identity);
+  const keysAt = (key: ObjectKey, identity: string) => {
+    const known = keys.get(identity) ?? keysOf(identity, key, chainName);
     keys.set(identity, known);
     return known;
   };
@@ -90,18 +107,18 @@ export function createModelValidators(wake: (swarm: ObjectKey) => void, startCha
       const set = chain?.set();
       const members = new Set(set?.members.map(({ blsKey }) => blsKey));
       const signs = (identity: string) => started.has(identity) && !silent.has(identity);
-      const signing = new Set(targets.flatMap(({ identity }) => (signs(identity) ? keysAt(identity).blsKey : [])));
+      const signing = new Set(targets.flatMap(({ identity }) => (signs(identity) ? keysAt(key, identity).blsKey : [])));
       const liveMembers = set?.members.filter(({ blsKey }) => signing.has(blsKey)).map(({ id }) => id);
       return targets.map(({ identity, podUid }): Report => {
         const follows = set !== undefined && started.has(identity);
-        const votes = follows && members.has(keysAt(identity).blsKey);
+        const votes = follows && members.has(keysAt(key, identity).blsKey);
         const claim = <T>(value: T) =>
           follows ? ({ kind: "verified", value } as const) : ({ kind: "absent" } as const);
         return {
           identity,
           podUid,
           observedAt: Date.now(),
-          keys: { kind: "verified", value: keysAt(identity) },
+          keys: { kind: "verified", value: keysAt(key, identity) },
           role: votes ? "validator" : follows ? "learner" : "waiting",
           voting: votes && signs(identity),
           epoch: set?.epoch ?? 0,

@@ -17,9 +17,10 @@ import { createGovernanceAdmission, type GovernanceAdmission } from "./governanc
 import { executeGovernance, type GovernanceContext, type LedgerCrypto } from "./governance/execution.ts";
 import { dropExpiredProposals } from "./governance/proposals.ts";
 import { checkCounts, checkInvariants } from "./invariants.ts";
+import { dropExpiredLiabilities } from "./membership/accountability.ts";
 import { advanceBeacon, mixReveal } from "./membership/leader-election-beacon.ts";
 import { applyStandings, demotedIn, isDemotionDue, scoreTurn } from "./membership/leader-reputation.ts";
-import { pruneFormerKeys, slashAndTrackRotations } from "./membership/validator-set-changes.ts";
+import { pruneFormerKeys, slashOffenders } from "./membership/validator-set-changes.ts";
 import { holdPrefunding, matureNetting } from "./netting/execution.ts";
 import { openPayments, type Payments } from "./payments/message-execution.ts";
 import { closeDays } from "./payments/open-days.ts";
@@ -319,7 +320,7 @@ function findUnknownRules({ governance }: ChainState, book: RuleBook) {
 
 function closeEpoch(state: ChainState, before: ValidatorSet, header: Block["header"]): ChainState {
   const beacon = advanceBeacon(state.beacon, header, state.set.parameters.minReveals);
-  const next = pruneFormerKeys(slashAndTrackRotations(state.set, before, header.height));
+  const next = pruneFormerKeys(slashOffenders(dropExpiredLiabilities(state.set, header.time), before));
   const scored = applyStandings({ ...state, set: { ...next, epoch: before.epoch + 1 } }, header.time);
   return { ...state, ...scored, beacon, governance: forfeitSlashedWeight(state, next) };
 }

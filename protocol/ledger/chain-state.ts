@@ -55,11 +55,15 @@ export interface Learner {
 }
 
 /**
- * Former keys (hexadecimal) for which the seat `id` is still accountable: evidence against them counts against the
- * seat.
+ * Keys (hexadecimal) that have left the set or lost power, and for which their site still answers (`accountability.ts`).
+ * `id`: their seat, or the one that took its place.
  */
-export interface RotatedKeys extends Pick<Member, "id" | "blsKey" | "peerKey"> {
-  readonly height: number;
+export interface Liability extends Pick<Member, "id" | "blsKey" | "peerKey"> {
+  readonly site?: string | undefined;
+  /** The most that they held. */
+  readonly power: number;
+  /** Block time at which the liability ends, ms. */
+  readonly until: number;
 }
 
 export interface ValidatorSet {
@@ -88,18 +92,23 @@ export interface LedgerSet extends ValidatorSet {
   readonly usedKeys: readonly string[];
   /** Keys that each seat had before its last rotation, to which a rollback may return. */
   readonly predecessors: Readonly<Record<string, { readonly blsKey: string; readonly peerKey: string }>>;
-  /** Keys that seats gave up lately, with the epoch's last height. Absent if there are none. */
-  readonly rotated?: readonly RotatedKeys[] | undefined;
+  /** Each site's oldest first. Absent if there are none. */
+  readonly liabilities?: readonly Liability[] | undefined;
 }
 
-export function withoutFormerKeys({ usedKeys: _, predecessors: __, rotated: ___, ...set }: LedgerSet): ValidatorSet {
+export function withoutFormerKeys({
+  usedKeys: _,
+  predecessors: __,
+  liabilities: ___,
+  ...set
+}: LedgerSet): ValidatorSet {
   return set;
 }
 
-/** Returns the keys that evidence may name: the members', and those that seats recently rotated out. */
-export const accountableKeys = ({ members, rotated = [] }: Pick<LedgerSet, "members" | "rotated">) => [
+/** Returns the keys that evidence may name: the members', and those for which a site still answers. */
+export const accountableKeys = ({ members, liabilities = [] }: Pick<LedgerSet, "members" | "liabilities">) => [
   ...members,
-  ...rotated,
+  ...liabilities,
 ];
 
 export interface ChainState {
@@ -140,7 +149,7 @@ export const labelsOf = (accounts: Genesis["accounts"], first: number): ChainSta
 
 type MemberDocument = Genesis["members"][number];
 
-export function memberOf({ proofOfPossession: _, site: __, ...member }: MemberDocument): Member {
+export function memberOf({ proofOfPossession: _, peerProof: __, site: ___, ...member }: MemberDocument): Member {
   return member;
 }
 

@@ -48,6 +48,8 @@ export const memberSchema = z.strictObject({
   proofOfPossession: z
     .string()
     .regex(/^[0-9a-f]{192}(01[0-9a-f]{64})?$/, "must be 96 bytes, or 129 with a seal key, as lower-case hexadecimal"),
+  /** Required on a card, and where the peer key is new to the chain (`peer-proof.ts`). The set does not keep it. */
+  peerProof: hex(64).optional(),
   /** Absent: the seat is run by hand, and only the governance set acts for it. */
   site: name.optional(),
 });

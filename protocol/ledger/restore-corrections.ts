@@ -48,7 +48,7 @@ export function parseCorrections(documents: RestorePoint["corrections"] = []): r
 }
 
 /** No correctable action has a signature inside it. */
-const noSignatures = { verifySignature: () => false, provesPossession: () => false };
+const noSignatures = { verifyEd25519: () => false, verifySignature: () => false, provesPossession: () => false };
 
 /** Returns the state after all corrections, in their order, or why the rules refuse one. */
 export function applyCorrections(content: SnapshotContent, genesis: Genesis, book: RuleBook): SnapshotContent | string {

@@ -7,6 +7,7 @@ import { checkSecondKeys } from "./accounts/second-keys.ts";
 import { transferAll, transferEach } from "./accounts/transfers.ts";
 import { applyGovernanceAction } from "./governance/action-handlers.ts";
 import type { Action } from "./governance/transaction.ts";
+import { completeSetChange } from "./membership/set-change-rules.ts";
 import { refuse } from "./membership/validator-set-changes.ts";
 import { followControls } from "./netting/controls.ts";
 import { transferEntries } from "./payments/bundle-execution.ts";
@@ -38,7 +39,9 @@ const govern: Rules["govern"] = (state, accounts, action, before, crypto, block)
   );
   const fault = isUnchanged ? "" : checkSecondKeys(result.state, block.time);
   if (fault !== "") return refuse(fault);
-  return { ...result, state: followControls(state, result.state, accounts, block.time) };
+  const completed = completeSetChange(state, result.state, action, crypto.verifyEd25519, block);
+  if (completed.kind === "refused") return completed;
+  return { ...result, state: followControls(state, completed.state, accounts, block.time) };
 };
 
 const version1: Rules = {

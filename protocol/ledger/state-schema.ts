@@ -130,7 +130,9 @@ const chainState = z.strictObject({
   set: validatorSet.safeExtend({
     usedKeys: z.array(z.string().regex(/^([0-9a-f]{64}|[0-9a-f]{96})$/)),
     predecessors: z.record(id, z.strictObject({ blsKey, peerKey })),
-    rotated: z.array(z.strictObject({ id, blsKey, peerKey, height: count })).optional(),
+    liabilities: z
+      .array(z.strictObject({ id, site: id.optional(), blsKey, peerKey, power: count, until: count }))
+      .optional(),
   }),
   governance: governanceState,
   memory: memorySchema.refine((logs) => Object.keys(logs).length > 0).optional(),

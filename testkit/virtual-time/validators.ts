@@ -1,10 +1,12 @@
 /** A chain of simulated validators, with their services on real sockets. */
+
 import { createServer } from "node:http2";
 import type { Server, Socket } from "node:net";
 import { setTimeout as delay } from "node:timers/promises";
 import { create } from "@bufbuild/protobuf";
 import type { ServiceImpl } from "@connectrpc/connect";
 import { connectNodeAdapter } from "@connectrpc/connect-node";
+import { hexToBytes } from "@noble/hashes/utils.js";
 import { onTestFinished } from "vitest";
 import { listenLocally } from "../../lib/testing/free-port.ts";
 import { temporaryFolder } from "../../lib/testing/temporary-folder.ts";
@@ -12,6 +14,7 @@ import { utcDayOf } from "../../lib/utc-day.ts";
 import { waitForAbort } from "../../operator/kube/clock.ts";
 import { signChallenge } from "../../protocol/crypto/peer-key-challenge.ts";
 import { encodeGenesis } from "../../protocol/ledger/genesis.ts";
+import { provePeerKey } from "../../protocol/ledger/membership/peer-proof.ts";
 import {
   AdminService,
   type GetChainReportResponse,
@@ -70,6 +73,7 @@ export function honestBehaviour({ swarm, answer }: SimulatedChain, node: number)
       blsKey,
       peerKey,
       proofOfPossession: signers.bls.provePossession(peerKey),
+      peerProof: hexToBytes(provePeerKey(signers.peer, { chainName: "test", seat: `seat-${node}` })),
       signature: signChallenge(signers.peer, blsKey, challenge),
     }),
     async *watchStatus(_, { signal }) {

@@ -14,6 +14,8 @@ export interface PublicIdentity {
   readonly peerKey: Uint8Array;
   /** BLS signature and seal key, 129 bytes (`docs/reference/formats.md`, kind `possession`). */
   readonly proofOfPossession: Uint8Array;
+  /** Signature of kind `peer-possession`, 64 bytes; empty if the configuration names no chain. */
+  readonly peerProof: Uint8Array;
 }
 
 /** After "restored" the chain starts. "refused": the state is wrong, or none is expected. */

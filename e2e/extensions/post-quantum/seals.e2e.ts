@@ -49,7 +49,7 @@ const chain = parseGenesis({
   time: Date.now(),
   parameters: { checkpointInterval: 10 },
   members: real.slice(0, seats.length),
-  learners: real.slice(seats.length).map(({ id, peerKey }) => ({ id, peerKey })),
+  learners: real.slice(seats.length).map(({ id, peerKey }, i) => ({ id, peerKey, seat: seats[i] })),
   governance: { threshold: 1, keys: [toHex(governor.publicKey)] },
   institutions: banks.map((bic) => ({ bic, key: toHex(signerNamed(bic).publicKey) })),
   accounts: banks.map((institution) => ({ institution, currency: "EUR", openingBalance: 1e9 })),

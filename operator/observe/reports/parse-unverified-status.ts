@@ -88,13 +88,16 @@ export const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString("h
 
 /** Verified when the possession of the BLS key is proven and the peer key has signed this connection's challenge. */
 export function readKeys(identity: GetIdentityResponse, challenge: Uint8Array): Claim<PublicKeys> {
-  const { blsKey, peerKey, proofOfPossession, signature } = identity;
+  const { blsKey, peerKey, proofOfPossession, peerProof, signature } = identity;
   const claimed: PublicKeys = {
     blsKey: hex(blsKey.subarray(0, 48)),
     peerKey: hex(peerKey.subarray(0, 32)),
     proofOfPossession: hex(proofOfPossession.subarray(0, 129)),
+    peerProof: hex(peerProof.subarray(0, 64)),
   };
+  // The chain judges for which seat the peer key has signed.
   const holds =
+    peerProof.length === 64 &&
     memberSchema.shape.proofOfPossession.safeParse(hex(proofOfPossession)).success &&
     verifyPossession(blsKey, peerKey, proofOfPossession);
   return holds && verifyChallenge(identity, challenge, signature)

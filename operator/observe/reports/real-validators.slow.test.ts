@@ -7,6 +7,7 @@ import { ed25519Signer } from "../../../lib/keys/ed25519.ts";
 import { hybridSigner } from "../../../lib/keys/hybrid.ts";
 import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import { buildInstitutionTransaction } from "../../../protocol/ledger/governance/transaction.ts";
+import { provePeerKey } from "../../../protocol/ledger/membership/peer-proof.ts";
 import { waitForBlocks } from "../../../testkit/faults/load.ts";
 import { useSwarm } from "../../../testkit/scenario.ts";
 import { eventually } from "../../../testkit/wait.ts";
@@ -78,8 +79,11 @@ test("before genesis only statuses and keys are reported; with it, everything is
 test("a learner is admitted only in the current epoch, and the outcome is proven", async () => {
   const { collector, governor, set } = await govern();
   const learner = "quickstart-eu-west-0-g2";
-  const peerKey = toHex(ed25519Signer(randomBytes(32)).publicKey);
-  const admit = [{ seat: "quickstart-eu-west-0", learner, peerKey }];
+  const seat = "quickstart-eu-west-0";
+  const peer = ed25519Signer(randomBytes(32));
+  const peerKey = toHex(peer.publicKey);
+  const peerProof = provePeerKey(peer, { chainName: "quickstart", site: "quickstart", seat });
+  const admit = [{ seat, learner, peerKey, peerProof }];
   const admission: Transaction = {
     id: "admit",
     epoch: set.epoch,

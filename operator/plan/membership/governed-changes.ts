@@ -19,7 +19,7 @@ const refusalBackoffMs = 600_000;
 /** The same among several sites, where another site's change or absence is the usual cause. */
 const sharedRefusalBackoffMs = 30_000;
 
-/** Learners that one transaction admits or dismisses. With the longest names they take two thirds of its 48 KiB. */
+/** Learners that one transaction admits or dismisses. With the longest names they take 41 of its 48 KiB. */
 const maxLearnersAtOnce = 64;
 /** Longest id that the status holds. */
 const maxIdLength = 253;
@@ -117,7 +117,9 @@ export function claimAdmission(
 ): Decision | undefined {
   const open = identities
     .flatMap(({ name, seat, keys }) =>
-      keys && !isAdmitted(chain, keys.peerKey) ? [{ seat, learner: name, peerKey: keys.peerKey }] : [],
+      keys && !isAdmitted(chain, keys.peerKey)
+        ? [{ seat, learner: name, peerKey: keys.peerKey, peerProof: keys.peerProof }]
+        : [],
     )
     .slice(0, maxLearnersAtOnce);
   if (open.length === 0) return undefined;

@@ -41,6 +41,6 @@ test("a name that is given a second time is admitted with its new keys, in place
   });
   const { actions } = plan(spec, { ...seen, pods, volumes, reports }, now);
   const asked = actions.flatMap((action) => (action.kind === "acquire-lock" ? [action.claim.transaction?.body] : []));
-  const admit = [{ seat, learner: name, peerKey: keys.peerKey }];
+  const admit = [{ seat, learner: name, peerKey: keys.peerKey, peerProof: keys.peerProof }];
   expect(asked).toEqual([{ kind: "change-learners", admit, dismiss: [name] }]);
 });

@@ -81,7 +81,12 @@ function foundChain(spec: ModelSpec, own: readonly MemberChange[]): ModelChain {
   const set: ValidatorSet = {
     epoch: 0,
     members: [
-      ...own.map(({ keys, proofOfPossession: _, ...member }) => ({ ...member, ...keys, managed: true, site: name })),
+      ...own.map(({ keys, proofOfPossession: _, peerProof: __, ...member }) => ({
+        ...member,
+        ...keys,
+        managed: true,
+        site: name,
+      })),
       ...others.map((member) => ({ ...member, managed: false, site: member.id })),
     ],
     learners: [],

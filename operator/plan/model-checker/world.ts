@@ -239,6 +239,7 @@ export const keysFor = (key: string): PublicKeys => ({
   blsKey: key,
   peerKey: `peer ${key}`,
   proofOfPossession: `proof ${key}`,
+  peerProof: `peer proof ${key}`,
 });
 
 /** Copies the identity's region so that it can be changed, and returns it. */

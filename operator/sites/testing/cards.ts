@@ -3,6 +3,7 @@ import { hash } from "node:crypto";
 import { ed25519Signer } from "../../../lib/keys/ed25519.ts";
 import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import { blsSigner } from "../../../protocol/crypto/bls.ts";
+import { provePeerKey } from "../../../protocol/ledger/membership/peer-proof.ts";
 import { readSites } from "../../api/testing/samples.ts";
 import { parseValidatorSwarm } from "../../api/validator-swarm.ts";
 import type { Invalid } from "../../genesis-document.ts";
@@ -30,7 +31,9 @@ export function cardInputOf(manifest: string): CardInput {
   const members = layout.seats.map(({ place: _, ...seat }) => {
     const bls = blsSigner(hash("sha256", seat.id, "buffer"));
     const keys = { blsKey: toHex(bls.publicKey), peerKey: keyOf(seat.id) };
-    return { ...seat, keys, proofOfPossession: toHex(bls.provePossession(signerOf(seat.id).publicKey)) };
+    const place = { chainName: spec.site?.chainName ?? metadata.name, site: metadata.name, seat: seat.id };
+    const peerProof = provePeerKey(signerOf(seat.id), place);
+    return { ...seat, keys, peerProof, proofOfPossession: toHex(bls.provePossession(signerOf(seat.id).publicKey)) };
   });
   const signers = [...spec.genesis.institutions.map(({ bic }) => bic), delegateKey];
   const institutionKeys = new Map(signers.map((name) => [name, keyOf(name)]));

@@ -203,29 +203,13 @@ describe("a site's owner", () => {
       );
   });
 
-  test.each([
-    ["a learner", admission("a", "squatter", 700), 700],
-    ["its seat", newKeys("a", 1, 700), 701],
-  ])("that registers another's next peer key for %s is named, and stopped by its revocation", (_, action, key) => {
-    const { run, govern, bySite } = setUp();
-    expect(run(bySite(alice, action))).toBe("");
-    expect(run(bySite(bob, admission("b", "b-g2", 700)))).toBe("b-g2: a has registered its peer key");
-    expect(govern({ kind: "change-site", site: "a", owner: hex(next) })).toBe("");
-    expect(run(bySite(alice, admission("a", "again", key)))).toBe("not a good signature of the owner of a");
-    expect([run(bySite(bob, admission("b", "b-g2", key))), run(bySite(bob, newKeys("b", 2, key)))]).toEqual(["", ""]);
-  });
-
-  test("takes neither the name, the key nor the room of another seat's learner", () => {
+  test("takes neither the name nor the room of another seat's learner", () => {
     const { run, bySite, govern } = setUp();
     const learners = Array.from({ length: maxLearners }, (_, i) => ({ id: `filler-${i}`, peerKey: hex(900 + i) }));
     expect(govern({ kind: "set-learners", learners })).toBe("");
     expect(run(bySite(alice, admission("a", "b-g2", 700)))).toBe("");
     expect(run(bySite(bob, admission("b", "b-g2", 701)))).toBe("");
-    expect(run(bySite(alice, newKeys("a", 1, 701)))).toBe("a: a learner of b has the peer key");
     expect(run(bySite(bob, newKeys("b", 2, 701)))).toBe("");
-    // Nor the key to which that seat may roll back.
-    expect(run(bySite(alice, admission("a", "squatter", 2)))).toBe("");
-    expect(run(bySite(bob, newKeys("b", 701, 2)))).toBe("");
   });
 });
 

@@ -24,16 +24,19 @@ import { approveVersion } from "../protocol-version.ts";
 import { admitSite } from "../sites/admission.ts";
 import { type CardCrypto, checkCard } from "../sites/card.ts";
 import { changeSite, expelSite, setMembersAndWeights, setSeats, updateSite } from "../sites/changes.ts";
+import { approveKeys } from "../sites/key-approval.ts";
 import { checkReferenceUnused, recordReference } from "./funding-references.ts";
-import type { Action, ActionOf, Authority } from "./transaction.ts";
+import type { Action, ActionOf, Authority, SiteRole } from "./transaction.ts";
 import { cancelProposal, withdrawApproval } from "./undo.ts";
 
 /** The block's height and time (ms), and the authority that asks. */
-interface ActionContext {
+export interface ActionContext {
   readonly chainName: string;
   readonly height: number;
   readonly time: number;
   readonly authority: Authority;
+  /** Present if a site asks. */
+  readonly role?: SiteRole | undefined;
 }
 
 /**
@@ -84,6 +87,8 @@ export function applyGovernanceAction(
       return updateSite(state, action.site, { profile: action.profile });
     case "set-site-operator":
       return updateSite(state, action.site, { operator: action.operator });
+    case "approve-keys":
+      return approveKeys(state, action);
     case "admit-site": {
       const invalid = checkCard(action.card, now, crypto);
       return invalid === "" ? admitWithAccounts(state, accounts, action) : refuse(invalid);

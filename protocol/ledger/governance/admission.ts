@@ -13,14 +13,9 @@ import { changeInstitutionKeys, isKeyChange, isSupersededKeyChange } from "../ac
 import { checkSecondKeys } from "../accounts/second-keys.ts";
 import type { ChainState } from "../chain-state.ts";
 import { canonicalJson } from "../genesis.ts";
+import { checkStillAccountable, seatsLiableFor } from "../membership/accountability.ts";
 import { checkEvidence, type EvidenceCrypto, parseEvidence } from "../membership/equivocation-evidence.ts";
-import {
-  type ActionResult,
-  checkStillAccountable,
-  findAccountableMember,
-  grant,
-  refuse,
-} from "../membership/validator-set-changes.ts";
+import { type ActionResult, grant, refuse } from "../membership/validator-set-changes.ts";
 import { earliestNettingTime, isSupersededNetting } from "../netting/execution.ts";
 import { versionAt } from "../protocol-version.ts";
 import type { RuleBook } from "../rules-by-version.ts";
@@ -164,6 +159,7 @@ function checkAdmissible(
     height: options.position().height + 1,
     time,
     authority: authority === "approval" ? "governance" : authority,
+    role: parsed.value.authority === "site" ? parsed.value.role : undefined,
   });
   const fixed = (state: ChainState) => canonicalJson([state.set, state.governance]);
   return result.kind === "granted" && fixed(result.state) === fixed(now) ? refuse("it changes nothing") : result;
@@ -173,7 +169,7 @@ function checkEvidenceAdmissible(now: ChainState, transaction: GovernanceTransac
   if (!transaction.closesEpoch) return "evidence closes its epoch";
   const evidence = parseEvidence(transaction.bytes);
   if (evidence.kind === "refused") return malformedReason;
-  if (isSlashedOrRemoved(evidence.value.blsKey, now.set)) return supersededReason;
+  if (isSlashedOrRemoved(evidence.value.blsKey, now)) return supersededReason;
   return checkEvidence(evidence.value, { chainId: now.chainId, ...now.set }, crypto);
 }
 
@@ -182,8 +178,8 @@ function admissionStatus(options: GovernanceAdmissionOptions, transaction: Gover
   if (isObsoleteTransaction(transaction.bytes, now)) return { kind: "void", reason: supersededReason };
   const parsed = parseTransaction(transaction.bytes);
   const chargedTo = parsed.kind === "ok" ? requesterOf(now, parsed.value) : offenderOf(transaction.bytes);
-  const { height, time } = options.position();
-  const late = isEvidence(transaction.bytes) ? checkStillAccountable(chargedTo, now.set, height + 1) : "";
+  const { time } = options.position();
+  const late = isEvidence(transaction.bytes) ? checkStillAccountable(chargedTo, now.set, time) : "";
   if (late !== "") return { kind: "void", reason: late };
   const notBefore = parsed.kind === "ok" ? earliestTime(now, parsed.value, time, options) : 0;
   if (typeof notBefore === "string") return { kind: "void", reason: notBefore };
@@ -260,7 +256,7 @@ function isObsoleteTransaction(
 ): boolean {
   if (!isEvidence(transaction)) return isStaleTransaction(transaction, { set, governance });
   const evidence = parseEvidence(transaction);
-  return evidence.kind === "refused" || isSlashedOrRemoved(evidence.value.blsKey, set);
+  return evidence.kind === "refused" || isSlashedOrRemoved(evidence.value.blsKey, { set, governance });
 }
 
 /** Returns the BLS key that evidence is against; "" for anything else. */
@@ -269,8 +265,7 @@ export function offenderOf(transaction: Uint8Array): string {
   return evidence?.kind === "ok" ? evidence.value.blsKey : "";
 }
 
-/** Returns whether the seat accountable for the key is already slashed, or no longer exists. */
-export function isSlashedOrRemoved(key: string, set: ChainState["set"]): boolean {
-  const member = findAccountableMember(key, set);
-  return !member || member.power === 0 || set.offenders.includes(member.id);
+/** Returns whether the seats that answer for the key are already convicted, or no longer exist. */
+export function isSlashedOrRemoved(key: string, now: Pick<ChainState, "set" | "governance">): boolean {
+  return seatsLiableFor(key, now).length === 0;
 }

@@ -1,6 +1,6 @@
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { describe, expect, test } from "vitest";
-import { ed25519Signer, verifyEd25519 } from "../../../lib/keys/ed25519.ts";
+import { ed25519Signer } from "../../../lib/keys/ed25519.ts";
 import { verifySignature } from "../../../lib/keys/hybrid.ts";
 import type { GenesisDocument } from "../genesis.ts";
 import { ruleBook } from "../rules-by-version.ts";
@@ -20,7 +20,7 @@ const signerOf = (fill: number) => ed25519Signer(new Uint8Array(32).fill(fill));
 const keyOf = (fill: number) => bytesToHex(signerOf(fill).publicKey);
 const [governor, operator, outsider] = [1, 2, 3];
 const bic = "QSWADEFFXXX";
-const crypto = { verifyEd25519, verifySignature, verifyBls: () => true, provesPossession: () => true };
+const crypto = { verifyEd25519: () => true, verifySignature, verifyBls: () => true, provesPossession: () => true };
 const governance = { threshold: 1, keys: [keyOf(governor)] };
 const institutions = [{ bic, key: keyOf(11) }];
 const accounts = [{ institution: bic, currency: "EUR", openingBalance: 100 }];
@@ -104,6 +104,7 @@ describe("the operator of the only site", () => {
     const validators = ["set-seats", "rotate-seat", "change-learners", "set-site-profile", "set-site-operator"];
     const others = [
       ...validators,
+      "approve-keys",
       "cancel-proposal",
       "withdraw-approval",
       "set-parameters",

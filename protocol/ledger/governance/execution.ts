@@ -5,10 +5,10 @@ import { isEvidence } from "../../consensus/governance/transaction-header.ts";
 import type { Digest, GovernanceTransaction, Header } from "../../consensus/types.ts";
 import type { Accounts } from "../accounts/accounts.ts";
 import type { ChainState, ValidatorSet } from "../chain-state.ts";
+import { convict } from "../membership/accountability.ts";
 import type { EvidenceCrypto } from "../membership/equivocation-evidence.ts";
 import { checkEvidence, parseEvidence } from "../membership/equivocation-evidence.ts";
 import type { ProvesPossession } from "../membership/validator-set-changes.ts";
-import { checkStillAccountable, findAccountableMember } from "../membership/validator-set-changes.ts";
 import type { NettingCrypto } from "../netting/execution.ts";
 import type { GovernanceReceipt } from "../proofs/receipt-tree.ts";
 import type { Rules } from "../rules-by-version.ts";
@@ -89,7 +89,8 @@ function applyTransaction(state: ChainState, transaction: GovernanceTransaction,
   }
   const closedEpoch = closesEpoch(action);
   if (closedEpoch && !header.closing) return toResult("only a block that closes its epoch may carry it");
-  const result = rules.govern(state, accounts, action, before, crypto, { chainName, height, time, authority });
+  const role = signed.authority === "site" ? signed.role : undefined;
+  const result = rules.govern(state, accounts, action, before, crypto, { chainName, height, time, authority, role });
   if (result.kind === "granted") for (const account of result.opened ?? []) accounts.open(account);
   const [reason, changed] = result.kind === "refused" ? [result.reason, state] : ["", result.state];
   const next = closedEpoch ? updateRoles(state, changed, signed, time) : changed;
@@ -112,12 +113,8 @@ function applyEvidence(
 ): ChainState | string {
   const evidence = parseEvidence(bytes);
   if (evidence.kind === "refused") return evidence.error.reason;
-  const reason =
+  const set =
     checkEvidence(evidence.value, { chainId, ...state.set }, crypto) ||
-    checkStillAccountable(evidence.value.blsKey, state.set, header.height);
-  if (reason !== "") return reason;
-  const offender = findAccountableMember(evidence.value.blsKey, state.set);
-  const { offenders } = state.set;
-  if (!offender || offender.power === 0 || offenders.includes(offender.id)) return "it was proven before";
-  return { ...state, set: { ...state.set, offenders: [...offenders, offender.id] } };
+    convict(evidence.value.blsKey, state, header.time);
+  return typeof set === "string" ? set : { ...state, set };
 }

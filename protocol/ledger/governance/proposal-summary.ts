@@ -81,6 +81,8 @@ export function summarizeAction(action: Action): string {
       return `Replace the addresses and certificate authorities of site ${action.site}`;
     case "set-site-operator":
       return `${action.operator ? "Name" : "Revoke"} the operator of site ${action.site}`;
+    case "approve-keys":
+      return `Approve the keys of ${action.keys.length} validators of site ${action.site}`;
     case "admit-site":
       return `Admit site ${action.card.content.site.name} with weight ${powerIn(action.card.content.seats)}${action.accounts?.length ? ", and open accounts" : ""}`;
     case "expel-site":

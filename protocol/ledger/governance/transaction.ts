@@ -38,13 +38,14 @@ import { maxMembers } from "../membership/seat-limits.ts";
 import { plannedDaysSchema } from "../payments/business-days.ts";
 import type { Protocol } from "../protocol-version.ts";
 import { cardSchema } from "../sites/card.ts";
-import { maxSites, type Site, siteProfileSchema, siteSchema } from "../sites/site.ts";
+import { maxKeysPerApproval, maxSites, type Site, siteProfileSchema, siteSchema } from "../sites/site.ts";
 import { isUrgentAction } from "./urgency.ts";
 
 const bic = institutionSchema.shape.bic;
 const hexKey = institutionSchema.shape.key;
 const seat = memberSchema.shape.id;
 const site = siteSchema.shape.name;
+const { blsKey, peerKey, peerProof } = memberSchema.shape;
 const learnerFields = { seat, learner: memberSchema.shape.id };
 const requiredRegions = z.record(memberSchema.shape.region, z.int().min(1)).optional();
 /** The governance set's next threshold. Absent: see `resizeGovernance`. */
@@ -130,9 +131,10 @@ export const actionSchema = z.discriminatedUnion("kind", [
   z.strictObject({
     kind: z.literal("rotate-seat"),
     seat,
-    currentKey: memberSchema.shape.blsKey,
-    blsKey: memberSchema.shape.blsKey,
-    peerKey: memberSchema.shape.peerKey,
+    currentKey: blsKey,
+    blsKey,
+    peerKey,
+    peerProof,
     proofOfPossession: memberSchema.shape.proofOfPossession,
     /** Name under which the seat's previous holder continues as a learner. Absent: it does not. */
     keepAs: memberSchema.shape.id.optional(),
@@ -147,6 +149,12 @@ export const actionSchema = z.discriminatedUnion("kind", [
   z.strictObject({ kind: z.literal("set-site-profile"), site, profile: siteProfileSchema }),
   /** Names the site's operator. Absent: none. */
   z.strictObject({ kind: z.literal("set-site-operator"), site, operator: hexKey.optional() }),
+  /** Lets the site's operator give any power to these keys of its members and learners (`key-approval.ts`). */
+  z.strictObject({
+    kind: z.literal("approve-keys"),
+    site,
+    keys: z.array(z.strictObject({ blsKey, peerKey })).min(1).max(maxKeysPerApproval),
+  }),
   z.strictObject({
     kind: z.literal("admit-site"),
     card: cardSchema,
@@ -166,17 +174,19 @@ export const actionSchema = z.discriminatedUnion("kind", [
     regions: siteSchema.shape.regions.optional(),
     institutions: siteSchema.shape.institutions.unwrap().optional(),
     maxSeats: siteSchema.shape.maxSeats,
+    /** Whether the operator needs `approve-keys`. Turning it on approves the keys that hold the site's seats. */
+    keyApproval: z.boolean().optional(),
   }),
   /** Admits learners for seats, which may take these over later, and dismisses others. All changes, or none. */
   z.strictObject({
     kind: z.literal("change-learners"),
-    admit: z.array(z.strictObject({ ...learnerFields, peerKey: memberSchema.shape.peerKey })).max(maxMembers),
+    admit: z.array(z.strictObject({ ...learnerFields, peerKey, peerProof })).max(maxMembers),
     dismiss: z.array(z.strictObject(learnerFields)).max(maxMembers),
   }),
   /** Removes learners and then adds others, also those without a seat. Learners that it does not name stay. */
   z.strictObject({
     kind: z.literal("set-learners"),
-    learners: z.array(learnerSchema).max(maxMembers).default([]),
+    learners: z.array(learnerSchema.extend({ peerProof })).max(maxMembers).default([]),
     remove: z
       .array(learnerSchema.pick({ id: true, seat: true }))
       .max(maxMembers)
@@ -305,6 +315,7 @@ const epochClosingActions: ReadonlySet<Action["kind"]> = new Set([
   "set-seats",
   "set-site-profile",
   "set-site-operator",
+  "approve-keys",
   "admit-site",
   "expel-site",
   "change-site",

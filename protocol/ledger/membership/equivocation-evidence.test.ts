@@ -16,6 +16,7 @@ import { buildSiteTransaction } from "../governance/transaction.ts";
 import { signAction, type TestChain, testChain } from "../testing/chain.ts";
 import { inSites, type SiteKeys } from "../testing/sites.ts";
 import { encodeEvidence, evidenceTransaction, parseEvidence } from "./equivocation-evidence.ts";
+import { provePeerKey } from "./peer-proof.ts";
 import { slashOffenders } from "./validator-set-changes.ts";
 
 const seeded = (name: string) => sha256(new TextEncoder().encode(name));
@@ -179,6 +180,7 @@ describe("a convicted seat", () => {
       power: 1,
       blsKey: i === 3 ? bytesToHex(rotated.publicKey) : member.blsKey,
       peerKey: i === 3 ? bytesToHex(peer.publicKey) : member.peerKey,
+      peerProof: provePeerKey(peer, { chainName: "test", seat: member.id }),
       proofOfPossession: bytesToHex(
         (i === 3 ? rotated : seats[i]!.bls).provePossession((i === 3 ? peer : seats[i]!.peer).publicKey),
       ),
@@ -215,7 +217,8 @@ function rotateSeat3(chain: TestChain, name: string, by: "owner" | "governance")
   const keys = { blsKey: bytesToHex(bls.publicKey), peerKey: bytesToHex(peer.publicKey) };
   const proofOfPossession = bytesToHex(bls.provePossession(peer.publicKey));
   const { epoch } = chain.ledger.epochConfig;
-  const action = { kind: "rotate-seat", seat: "seat-3", currentKey, ...keys, proofOfPossession } as const;
+  const peerProof = provePeerKey(peer, { chainName: "test", site: "seat", seat: "seat-3" });
+  const action = { kind: "rotate-seat", seat: "seat-3", currentKey, ...keys, proofOfPossession, peerProof } as const;
   const transaction =
     by === "owner"
       ? buildSiteTransaction(chain.chainId, epoch, action, { site: "seat", role: "owner", sign: owner.sign })
@@ -224,15 +227,15 @@ function rotateSeat3(chain: TestChain, name: string, by: "owner" | "governance")
 }
 
 test.each([
-  [63, ["new"], true],
-  [64, ["new"], false],
-  [64, ["new", "3"], true],
-])("former keys convict for a limited time: %i blocks after rotations to %j, %s", (blocks, names, convicts) => {
+  [13.9, ["new"], true],
+  [14, ["new"], false],
+  [14, ["new", "3"], true],
+])("former keys convict for a limited time: %d days after rotations to %j, %s", (days, names, convicts) => {
   const chain = ownedChain();
   const { ledger } = chain;
   const evidence = evidenceTransaction(chain.chainId, memberOf(chain, 3), doubleVote(chain))!;
   for (const name of names) expect(rotateSeat3(chain, name, "owner")).toBe("");
-  for (let i = 1; i < blocks; i++) chain.execute([]);
+  chain.execute([], {}, { minutes: Math.round(days * 1_440) });
   expect(ledger.admissionStatus(evidence).kind).toBe(convicts ? "waits" : "void");
   // A leader that pooled it in time keeps its turn, but it ends one epoch only.
   expect(ledger.isAdmissibleInBlock(evidence)).toBe(true);
@@ -265,9 +268,8 @@ test("evidence against the keys that a seat has just given up still counts", () 
   // Nor does a rotation end the conviction.
   rotate(3);
   expect(restartLedger(chain).epochConfig.convicted).toEqual([3]);
-  while (chain.ledger.executed.height < 70) chain.execute([]);
-  chain.execute([], {}, { closing: true });
-  expect(chain.ledger.state.set.rotated).toBeUndefined();
+  chain.execute([], {}, { closing: true, minutes: 14 * 1_440 });
+  expect(chain.ledger.state.set.liabilities).toBeUndefined();
 });
 
 test("evidence of votes by a peer key counts", () => {

@@ -158,7 +158,7 @@ function parse(bytes: Uint8Array): Decoded<EquivocationProof> {
 /** Returns why the evidence proves nothing against a seat of this set; "" if it does. */
 export function checkEvidence(
   { chainId, epoch: at, view: viewNumber, blsKey, statements }: EquivocationProof,
-  chain: { readonly chainId: Digest } & Pick<LedgerSet, "epoch" | "members" | "rotated">,
+  chain: { readonly chainId: Digest } & Pick<LedgerSet, "epoch" | "members" | "liabilities">,
   crypto: EvidenceCrypto,
 ): string {
   if (chainId !== chain.chainId || at > chain.epoch) return "it is of another chain or of an epoch to come";

@@ -2,6 +2,7 @@
 import { electLeader } from "../../consensus/leader-election.ts";
 import { type EpochConfig, type Header, view } from "../../consensus/types.ts";
 import { computeThresholds } from "../../consensus/voting-power.ts";
+import { powerOfSeat, type SitedSeats, successorOf } from "./succession.ts";
 
 export const maxScore = 100;
 /** Points that one turn wins or loses. */
@@ -95,7 +96,32 @@ export function isDemotionDue(state: Scored, blocks: number, time: number): bool
   return blocks >= minEpochBlocks && time - state.reputation.changedAt >= minChangeIntervalMs && isChanged(state);
 }
 
-/** Records the standings in the next epoch's set. Scores belong to seats: new keys do not reset them. */
+/**
+ * Passes scores on through a change of the set, so that a site cannot shed them. Among several sites, each seat that
+ * gains power takes its site's worst. The only site has nobody to cheat, so there only a seat's successor does.
+ */
+export function inheritStandings(
+  reputation: Reputation,
+  from: SitedSeats,
+  to: SitedSeats,
+  isShared: boolean,
+): Reputation {
+  const gainers = to.members.filter(({ id, power }) => to.siteOf[id] !== undefined && power > powerOfSeat(from, id));
+  const standings = new Map(reputation.standings.map((each) => [each.id, each]));
+  for (const standing of reputation.standings) {
+    const seat = from.members.find(({ id }) => id === standing.id);
+    if (!seat) continue;
+    const siblings = isShared ? gainers.filter(({ id }) => to.siteOf[id] === from.siteOf[seat.id]) : [];
+    for (const { id } of siblings.concat(successorOf(seat, from, to) ?? [])) {
+      const own = standings.get(id) ?? standing;
+      const worse = own.score < standing.score ? own : standing;
+      standings.set(id, { ...worse, id, demoted: own.demoted || standing.demoted });
+    }
+  }
+  return { ...reputation, standings: [...standings.values()] };
+}
+
+/** Records the standings in the next epoch's set. New keys do not reset a seat's score. */
 export function applyStandings<S extends Seats>({ set, reputation }: Scored<S>, time: number): Scored<S> {
   const seated = new Set(set.members.filter(({ power }) => power > 0).map(({ id }) => id));
   const kept = set.parameters.reputationMargin > 0 ? reputation.standings.filter(({ id }) => seated.has(id)) : [];

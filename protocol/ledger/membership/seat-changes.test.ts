@@ -35,7 +35,9 @@ test("the largest set can be changed, because a change names only what changes",
   expect(govern(replacement)).toBe("");
   chain.reopen();
   const expected = members.map((each) => ({ ...each, power: 13 })).with(7, added);
-  expect(chain.ledger.state.set.members).toEqual(expected.map(({ proofOfPossession: _, ...member }) => member));
+  expect(chain.ledger.state.set.members).toEqual(
+    expected.map(({ proofOfPossession: _, peerProof: __, ...member }) => member),
+  );
 });
 
 test("every seat of the largest set has room for its learners, and other learners are bounded", () => {

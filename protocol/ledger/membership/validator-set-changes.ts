@@ -8,7 +8,6 @@ import {
   type Learner,
   type LedgerSet,
   memberOf,
-  type RotatedKeys,
   sitesBySeat,
   type ValidatorSet,
 } from "../chain-state.ts";
@@ -82,9 +81,8 @@ export function setMembers(
     requiredRegions: action.requiredRegions ?? set.requiredRegions,
     siteOf: sitesBySeat(seats),
     usedKeys: [...set.usedKeys, ...fresh.flatMap((member) => [member.blsKey, member.peerKey])],
-    // A seat's new holder is not accountable for its former holder.
+    // New keys end a conviction. One of several sites may not ask for that (`sites/limits.ts`).
     offenders: set.offenders.filter((id) => !fresh.some((member) => member.id === id)),
-    rotated: set.rotated?.filter(({ id }) => !fresh.some((member) => member.id === id)),
   });
 }
 
@@ -118,16 +116,14 @@ export function rotateSeat(
   if (fault !== "") return refuse(fault);
   const { [action.seat]: _, ...others } = set.predecessors;
   const isRevocation = authority === "governance" && action.keepAs === undefined;
-  const former = isRevocation
-    ? { predecessors: others, rotated: set.rotated?.filter(({ id }) => id !== action.seat) }
-    : { predecessors: { ...others, [action.seat]: { blsKey: seat.blsKey, peerKey: seat.peerKey } } };
+  const former = { [action.seat]: { blsKey: seat.blsKey, peerKey: seat.peerKey } };
   return changeSet(state, before, {
     ...set,
     learners,
     members: set.members.with(index, rotated),
     possession: set.possession.with(index, action.proofOfPossession),
     usedKeys: reused ? set.usedKeys : [...set.usedKeys, action.blsKey, action.peerKey],
-    ...former,
+    predecessors: isRevocation ? others : { ...others, ...former },
   });
 }
 
@@ -149,7 +145,7 @@ export function setLearners(state: ChainState, action: Omit<ActionOf<"set-learne
   const missing = action.remove.find((each) => !known.has(learnerName(each)));
   if (missing) return refuse(`${missing.seat ?? "the chain"} has no learner ${missing.id}`);
   const removed = new Set(action.remove.map(learnerName));
-  const admitted = action.learners.map((learner) => withSite(state, learner));
+  const admitted = action.learners.map(({ peerProof: _, ...learner }) => withSite(state, learner));
   const learners = [...set.learners.filter((each) => !removed.has(learnerName(each))), ...admitted];
   if (learners.filter(({ seat }) => seat === undefined).length > maxLearners)
     return refuse(`a chain has at most ${maxLearners} learners without a seat`);
@@ -167,12 +163,6 @@ function checkLearners(members: readonly Member[], learners: readonly Learner[],
     const siblings = learners.filter((other) => other.seat === seat);
     if (seat !== undefined && siblings.length > maxLearnersOfSeat)
       return `${seat} would have more than ${maxLearnersOfSeat} learners`;
-    // Nothing proves who holds a peer key, so the refusal names the seat whose owner may have taken another's.
-    const holder =
-      members.find((member) => member.peerKey === peerKey)?.id ??
-      learners.find((other) => other.peerKey === peerKey && !admitted.includes(other))?.seat;
-    if (seat !== undefined && holder !== undefined && holder !== seat)
-      return `${id}: ${holder} has registered its peer key`;
     if (members.some((member) => member.id === id || member.peerKey === peerKey)) return sharedReason;
   }
   const names = [learners.map(learnerName), learners.map(({ peerKey }) => peerKey)];
@@ -204,33 +194,6 @@ export function slashOffenders(set: LedgerSet, before: ValidatorSet): LedgerSet 
   return { ...set, members, offenders: waiting.filter((id) => members.some((member) => member.id === id)) };
 }
 
-/** Number of blocks for which a seat answers for its former keys. Honest members lead many of them. */
-const accountabilityBlocks = 64;
-
-const isRecent = (keys: RotatedKeys, height: number) => keys.height > height - accountabilityBlocks;
-
-/**
- * Returns why evidence against a key of `accountableKeys` comes too late for the block of this height; "" if it does
- * not. That block may still carry it, since its leader may have executed less. It ends the epoch, which drops the key.
- */
-export function checkStillAccountable(key: string, { members, rotated = [] }: LedgerSet, height: number): string {
-  const counting = [...members, ...rotated.filter((keys) => isRecent(keys, height))];
-  return counting.some(({ blsKey }) => blsKey === key) ? "" : "its seat no longer answers for the key";
-}
-
-/**
- * Like `slashOffenders`. Seats answer for the keys that they gave up lately, `height` being the epoch's last:
- * otherwise a member could equivocate in the view of the block that gives it new keys, and go free.
- */
-export function slashAndTrackRotations(set: LedgerSet, before: ValidatorSet, height: number): LedgerSet {
-  const { rotated: known = [], ...next } = slashOffenders(set, before);
-  const given = before.members.filter(({ id, blsKey }) => set.predecessors[id]?.blsKey === blsKey);
-  const rotated = [...known, ...given.map(({ id, blsKey, peerKey }) => ({ id, blsKey, peerKey, height }))].filter(
-    (keys) => isRecent(keys, height) && next.members.some(({ id }) => id === keys.id),
-  );
-  return rotated.length > 0 ? { ...next, rotated } : next;
-}
-
 /** Maximum former keys that a set remembers, the newest ones: 42 KB in each proof that leads to the set. */
 const maxFormerKeys = 256;
 
@@ -240,21 +203,15 @@ const maxFormerKeys = 256;
  * reuse a pruned key, and they could as well choose a new one.
  */
 export function pruneFormerKeys(set: LedgerSet): LedgerSet {
-  const { members, rotated = [], usedKeys } = set;
+  const { members, liabilities = [], usedKeys } = set;
   const predecessors = Object.fromEntries(
     Object.entries(set.predecessors).filter(([seat]) => members.some(({ id }) => id === seat)),
   );
   const counting = new Set(
-    [...members, ...rotated, ...Object.values(predecessors)].flatMap(({ blsKey, peerKey }) => [blsKey, peerKey]),
+    [...members, ...liabilities, ...Object.values(predecessors)].flatMap(({ blsKey, peerKey }) => [blsKey, peerKey]),
   );
   const forgotten = new Set(usedKeys.filter((key) => !counting.has(key)).slice(0, -maxFormerKeys));
   return { ...set, predecessors, usedKeys: usedKeys.filter((key) => !forgotten.has(key)) };
-}
-
-/** Returns the member that has the BLS key, or whose seat is still accountable for it. */
-export function findAccountableMember(key: string, { members, rotated }: Pick<LedgerSet, "members" | "rotated">) {
-  const former = rotated?.find(({ blsKey }) => blsKey === key);
-  return members.find(({ id, blsKey }) => blsKey === key || id === former?.id);
 }
 
 /** Returns the power given back to seats that lost it for equivocation. It does not count as moved. */

@@ -8,7 +8,7 @@ import { createSignedChain, restorePoint, type SignedChain } from "../testing/si
 import { rangeLeaves, verifyRange } from "./block-range.ts";
 import { encodeRange } from "./block-range-codec.ts";
 import { eraBlocks, eraEndOf } from "./receipt-history-tree.ts";
-import { defaultTrustingPeriod } from "./trust-anchor.ts";
+import { defaultTrustingPeriod } from "./trusting-period.ts";
 
 const fund = {
   kind: "fund",

@@ -9,9 +9,8 @@ import { digest, type EpochConfig, type Header } from "../../consensus/types.ts"
 import { canonicalJson, genesisSchema } from "../genesis.ts";
 import { type Refused, refuse, type TrustedSet, trustedSetOf } from "../membership/validator-set-handover.ts";
 import { parseValidatorSet } from "../state-schema.ts";
+import { defaultTrustingPeriod } from "./trusting-period.ts";
 
-/** Time for which the keys of a set are assumed to stay secret after it was last known to be the chain's, ms. */
-export const defaultTrustingPeriod = 14 * 86_400_000;
 /** How far a header may be ahead of the verifier's clock, ms. Verifiers' clocks are less exact than validators'. */
 const maxClockLag = 300_000;
 

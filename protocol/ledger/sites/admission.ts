@@ -42,10 +42,7 @@ function formerSites({ governance: { sites = [] }, set, institutions }: ChainSta
   return [{ ...sole, institutions: [...new Set([...sole.institutions, ...unclaimed])] }];
 }
 
-/**
- * A card is public before it is approved, so another site may have registered its peer keys. That must not block the
- * admission: a learner gives the key up, and the new site replaces a key that a seat has used.
- */
+/** A process that follows already becomes the site's learner. One whose key a seat has used must be replaced. */
 function withLearners({ learners, usedKeys }: LedgerSet, { site, seats }: CardContent): LedgerSet["learners"] {
   const admitted = seats
     .filter(({ peerKey }) => !usedKeys.includes(peerKey))

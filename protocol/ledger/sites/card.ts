@@ -7,6 +7,7 @@ import { concat } from "../../codec/binary-reader-writer.ts";
 import { domain } from "../../codec/certificate.ts";
 import { signatureSchema } from "../../codec/signature.ts";
 import { canonicalJson, institutionSchema, memberSchema } from "../genesis.ts";
+import { checkPeerProof, type VerifyEd25519 } from "../membership/peer-proof.ts";
 import { maxMembers } from "../membership/seat-limits.ts";
 import { checkSeatsAsGranted, hasPrefixOf, siteSchema } from "./site.ts";
 
@@ -27,6 +28,7 @@ export const cardSchema = z.strictObject({
 
 export interface CardCrypto {
   readonly verifySignature: (key: Uint8Array, message: Uint8Array, signature: Uint8Array) => boolean;
+  readonly verifyEd25519: VerifyEd25519;
   readonly provesPossession: (blsKey: Uint8Array, peerKey: Uint8Array, proof: Uint8Array) => boolean;
 }
 
@@ -68,6 +70,8 @@ export function checkCard(
       return `${card} has another site's seat, ${seat.id}`;
     if (!crypto.provesPossession(hexToBytes(seat.blsKey), hexToBytes(seat.peerKey), hexToBytes(seat.proofOfPossession)))
       return `${card} has no valid proof of possession for ${seat.id}`;
+    const unproven = checkPeerProof(seat, { chainName, site: site.name, seat: seat.id }, crypto.verifyEd25519);
+    if (unproven !== "") return `on ${card}, ${unproven}`;
   }
   return checkSeatsAsGranted(site, seats);
 }

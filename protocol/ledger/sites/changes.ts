@@ -13,6 +13,7 @@ import {
   withSet,
 } from "../membership/validator-set-changes.ts";
 import {
+  approvalOf,
   checkSitesDisjoint,
   maxSites,
   powerIn,
@@ -138,11 +139,19 @@ export function changeSite(state: ChainState, action: ActionOf<"change-site">): 
   const { operator = owner === (site.owner ?? owner) ? site.operator : null } = action;
   const unknown = action.institutions?.find((bic) => !state.institutions.some((each) => each.bic === bic));
   if (unknown !== undefined) return refuse(`${unknown} is not on the chain`);
-  // A replaced owner may be stolen, so it loses every role: its other sites, and its place in the governance set.
+  // A replaced owner may be stolen, so it loses every role: its other sites, its approvals and its vote.
   const isReplaced = (key?: string) => key !== undefined && key === site.owner && key !== owner;
+  const { keyApproval: needsApproval = site.keyApproval !== undefined } = action;
+  if (needsApproval && owner === undefined) return refuse(`${site.name} has no owner who could approve keys`);
+  const standingApprovals = (of: Site) =>
+    of.keyApproval && isReplaced(of.owner) ? { ...of.keyApproval, approved: {} } : of.keyApproval;
+  const keyApproval = needsApproval ? (standingApprovals(site) ?? approvalOf(seatsOfSite(set, site.name))) : undefined;
   const changed = sites.map((each) => {
-    if (each === site) return { ...site, owner, operator: operator ?? undefined, regions, institutions, maxSeats };
-    return isReplaced(each.owner) ? { ...each, owner, operator: undefined } : each;
+    if (each === site)
+      return { ...site, owner, operator: operator ?? undefined, regions, institutions, maxSeats, keyApproval };
+    return isReplaced(each.owner)
+      ? { ...each, owner, operator: undefined, keyApproval: standingApprovals(each) }
+      : each;
   });
   const keys = governance.keys.map((key) => (isReplaced(key) ? (owner ?? key) : key));
   if (new Set(keys).size < keys.length) return refuse("the new owner is already in the governance set");

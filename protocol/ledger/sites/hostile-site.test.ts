@@ -4,7 +4,7 @@ import { restoreLedger } from "../block-execution.ts";
 import type { ChainState } from "../chain-state.ts";
 import { type ActionDocument, siteRoles } from "../governance/transaction.ts";
 import { ledgerOptionsOf } from "../testing/chain.ts";
-import { cardOf, foundConsortium, keyOf, seatOf, validatorKeys } from "../testing/consortium.ts";
+import { cardOf, foundConsortium, keyOf, peerProofOf, seatOf, validatorKeys } from "../testing/consortium.ts";
 import { regionsOf, seatsOfSite } from "./site.ts";
 
 /** Mostly what is permitted, so that requests get far and break one rule at a time. */
@@ -30,6 +30,12 @@ const members = fc
 const of = (kind: ActionDocument["kind"], fields: Record<string, fc.Arbitrary<unknown>>) =>
   fc.record(fields).map((drawn) => ({ kind, ...drawn }) as ActionDocument);
 const learner = fc.constantFrom("next", "other");
+/** The site signs with its own keys, and copies the public proofs of the others'. */
+const bestProof = (name: string, id: string) =>
+  name.startsWith("a-") ? peerProofOf(name, "a", name) : peerProofOf(name, "d", id);
+const admission = fc
+  .record({ seat, learner, key })
+  .map(({ key, ...names }) => ({ ...names, peerKey: keyOf(key), peerProof: bestProof(key, names.seat) }));
 const action = fc.oneof(
   {
     weight: 5,
@@ -46,10 +52,11 @@ const action = fc.oneof(
       seat: id,
       currentKey: validatorKeys(id).blsKey,
       ...validatorKeys(next),
+      peerProof: bestProof(next, id),
     }),
   ),
   of("change-learners", {
-    admit: fc.array(fc.record({ seat, learner, peerKey: key.map(keyOf) }), { maxLength: 2 }),
+    admit: fc.array(admission, { maxLength: 2 }),
     dismiss: fc.array(fc.record({ seat, learner }), { maxLength: 1 }),
   }),
   of("set-site-profile", { site, profile: fc.record({ protocolVersion: fc.integer({ min: 1, max: 9 }) }) }),
@@ -89,11 +96,11 @@ test("a hostile site with all its keys gains no power, touches nothing of the ot
   const granted = new Set<string>();
   const requests = fc.array(fc.tuple(action, fc.constantFrom(...siteRoles)), { minLength: 8, maxLength: 16 });
   const property = fc.property(requests, (drawn) => {
-    const { chain, ledger, run, bySite, byGovernance } = foundConsortium();
+    const { chain, ledger, run, bySite, byGovernance } = foundConsortium(undefined, { checksPeerKeys: true });
     run(
       bySite("a", {
         kind: "change-learners",
-        admit: [{ seat: "a-1", learner: "next", peerKey: keyOf("a-1") }],
+        admit: [{ seat: "a-1", learner: "next", peerKey: keyOf("a-1"), peerProof: peerProofOf("a-1", "a", "a-1") }],
         dismiss: [],
       }),
     );

@@ -1,7 +1,7 @@
 /** What a site's keys may ask for. They sign alone, so they must gain no power and leave the chain governable. */
 import { operatorRanges } from "../../consensus/parameters.ts";
 import type { Member, Parameters } from "../../consensus/types.ts";
-import type { LedgerSet, ValidatorSet } from "../chain-state.ts";
+import type { ValidatorSet } from "../chain-state.ts";
 import { canonicalJson } from "../genesis.ts";
 import type { Action, ActionOf, SiteRole } from "../governance/transaction.ts";
 import { maxLearnersOfSeat, maxMembers } from "../membership/seat-limits.ts";
@@ -20,7 +20,7 @@ import {
 /** Returns why the key in this role of the site may not ask for the action; "" if it may. */
 export function checkSiteLimits(
   sites: readonly Site[],
-  set: ValidatorSet | LedgerSet,
+  set: ValidatorSet,
   site: Site,
   role: SiteRole,
   action: Action,
@@ -38,7 +38,7 @@ export function checkSiteLimits(
   if ("site" in action && action.site !== site.name) return `${site.name} cannot act for ${action.site}`;
   switch (action.kind) {
     case "rotate-seat":
-      return checkOwn([action.seat]) || checkPeerKeysFree(set, [{ id: action.seat, peerKey: action.peerKey }]);
+      return checkOwn([action.seat]);
     case "change-learners": {
       const { admit, dismiss } = action;
       const staying = set.learners.filter(
@@ -57,7 +57,6 @@ export function checkSiteLimits(
       if (seats.length > allowed) return `${site.name} may have ${allowed} seats; more need the governance set`;
       return (
         checkOwn(action.members.map(({ id }) => id)) ||
-        checkPeerKeysFree(set, seats) ||
         (isSole ? checkZonesKept(set, seats) : checkWithinGrant(set, site, seats, action))
       );
     }
@@ -65,6 +64,8 @@ export function checkSiteLimits(
       return checkOwn(action.profile.endpoints.map(({ seat }) => seat));
     case "set-site-operator":
       return role === "owner" ? "" : "only a site's owner names its operator";
+    case "approve-keys":
+      return role === "owner" ? "" : "only a site's owner approves keys";
     case "set-parameters":
       return isSole ? checkParameters(action.parameters) : reserved;
     case "activate-protocol":
@@ -97,7 +98,7 @@ function checkWithinGrant(
     const next = members.find(({ id, blsKey }) => id === seat.id || blsKey === seat.blsKey);
     if (set.offenders.includes(seat.id) && next?.power !== seat.power)
       return `${seat.id} is convicted, so only the governance set moves its power`;
-    // Unlike this action, a rotation keeps the seat accountable for its former key.
+    // Unlike a rotation, new keys by this action end a seat's conviction.
     if (next && seat.power > 0 && (next.id !== seat.id || next.blsKey !== seat.blsKey))
       return `${seat.id} changes its keys only by rotate-seat`;
   }
@@ -108,20 +109,6 @@ function checkZonesKept(set: ValidatorSet, next: readonly Member[]): string {
   const zonesOf = (members: readonly Member[]) => members.flatMap(({ zones, power }) => (power > 0 ? zones : []));
   const emptied = zonesOf(set.members).find((zone) => !zonesOf(next).includes(zone));
   return emptied === undefined ? "" : `only the governance set takes the last seat from zone ${emptied}`;
-}
-
-/**
- * Returns why a seat takes the peer key of another seat's learner, which that seat could then never use; "" if none
- * does. A seat may always return to its predecessor's, so a reader of a proven set leaves this check to the chain.
- */
-function checkPeerKeysFree(set: ValidatorSet | LedgerSet, seats: readonly Pick<Member, "id" | "peerKey">[]): string {
-  if (!("predecessors" in set)) return "";
-  const { learners, predecessors } = set;
-  for (const { id, peerKey } of seats) {
-    const holder = learners.find((learner) => learner.peerKey === peerKey)?.seat ?? id;
-    if (holder !== id && predecessors[id]?.peerKey !== peerKey) return `${id}: a learner of ${holder} has the peer key`;
-  }
-  return "";
 }
 
 function checkParameters(parameters: Readonly<Record<string, unknown>>): string {

@@ -53,6 +53,25 @@ export const siteRegionSchema = z.strictObject({
   zones: z.array(name).max(8).default([]),
 });
 
+/** Fits a transaction. */
+export const maxKeysPerApproval = 192;
+
+/** Both by the peer keys of a site's members and learners. */
+const keyApprovalSchema = z.strictObject({
+  /** The BLS key with which the owner has approved each. */
+  approved: z.record(publicKey, z.string().regex(/^[0-9a-f]{96}$/)).default({}),
+  /** Block time at which each last gained power without approval, ms. */
+  gainedAt: z.record(publicKey, z.int().nonnegative()).default({}),
+});
+
+export type KeyApproval = z.output<typeof keyApprovalSchema>;
+export type KeyPair = Pick<Member, "blsKey" | "peerKey">;
+
+/** Returns a record in which exactly these keys are approved. */
+export function approvalOf(keys: readonly KeyPair[]): KeyApproval {
+  return { approved: Object.fromEntries(keys.map(({ peerKey, blsKey }) => [peerKey, blsKey])), gainedAt: {} };
+}
+
 export const siteSchema = z.strictObject({
   /** Name of its ValidatorSwarm. */
   name,
@@ -60,6 +79,8 @@ export const siteSchema = z.strictObject({
   owner: publicKey.optional(),
   /** Online ed25519 key that manages the site's seats and profile. Absent while it is revoked. */
   operator: publicKey.optional(),
+  /** Present if the operator needs the owner to give more than F power to new keys in a day (`key-approval.ts`). */
+  keyApproval: keyApprovalSchema.optional(),
   regions: z
     .array(siteRegionSchema)
     .min(1)

@@ -166,30 +166,6 @@ describe("admission", () => {
     expect(govern(admit(cardOf("d", [seatOf("d", 1, 12)])))).toBe("");
   });
 
-  test("is not blocked by a site that registers the card's keys first", () => {
-    const { govern, run, bySite, split } = foundConsortium();
-    expect(
-      run(
-        bySite("d", {
-          kind: "change-learners",
-          admit: [{ seat: "d-0", learner: "squatter", peerKey: keyOf("e-0") }],
-          dismiss: [],
-        }),
-      ),
-    ).toBe("");
-    expect(
-      run(
-        bySite("d", {
-          kind: "rotate-seat",
-          seat: "d-0",
-          currentKey: validatorKeys("d-0").blsKey,
-          ...validatorKeys("e-1"),
-        }),
-      ),
-    ).toBe("");
-    expect([govern(admit(cardOf("e", [seatOf("e", 0, 6), seatOf("e", 1, 6)]))), split("e", 6, 0, 6)]).toEqual(["", ""]);
-  });
-
   test("of a second site ends the first one's special rights, and leaves it its institutions", () => {
     const { govern, split, ledger } = foundConsortium([12]);
     expect([split("a", 12, 3), govern(admit())]).toEqual(["", ""]);

@@ -168,7 +168,7 @@ export function testChain(
 ): TestChain {
   const { genesis, chainId } = testGenesis(changes);
   const { keys = createMemoryKeys(), verify = () => true, rules, from = 0 } = options;
-  const crypto = options.crypto ?? { ...acceptingCrypto, verifyEd25519: verify, verifySignature: verify };
+  const crypto = options.crypto ?? { ...acceptingCrypto, verifySignature: verify };
   let ledger = createLedgerAt(from, { genesis, chainId, keys, crypto, rules });
   const blocks: Block[] = [];
   let time = genesis.time;

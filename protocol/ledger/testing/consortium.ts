@@ -4,10 +4,11 @@ import { bytesToHex, hexToBytes, utf8ToBytes } from "@noble/hashes/utils.js";
 import { bytesEqual, concat } from "../../codec/binary-reader-writer.ts";
 import type { GovernanceTransaction } from "../../consensus/types.ts";
 import { type ActionDocument, buildSiteTransaction, type SiteRole } from "../governance/transaction.ts";
+import { provePeerKey } from "../membership/peer-proof.ts";
 import { diffSeats, seatDocuments } from "../membership/seat-changes.ts";
 import { type Card, cardBytes, cardContentSchema } from "../sites/card.ts";
 import { powerIn, regionsOf, seatsOfSite } from "../sites/site.ts";
-import { decisionOf, testChain, testGenesis } from "./chain.ts";
+import { acceptingCrypto, decisionOf, testChain, testGenesis } from "./chain.ts";
 import { inSites } from "./sites.ts";
 
 export const keyOf = (name: string): string => bytesToHex(sha256(utf8ToBytes(name)));
@@ -23,6 +24,10 @@ export const validatorKeys = (name: string) => ({
   proofOfPossession: "00".repeat(96),
 });
 
+/** Returns what the peer key with this name signs for a seat. */
+export const peerProofOf = (name: string, site: string | undefined, seat: string, chainName = "test") =>
+  provePeerKey(signerOf(name), { chainName, site, seat });
+
 /** Returns seat `n` of a site, whose region has the site's name. */
 export const seatOf = (site: string, n: number, power: number) => ({
   id: `${site}-${n}`,
@@ -30,6 +35,7 @@ export const seatOf = (site: string, n: number, power: number) => ({
   region: site,
   zones: [] as string[],
   ...validatorKeys(`${site}-${n}`),
+  peerProof: peerProofOf(`${site}-${n}`, site, `${site}-${n}`),
 });
 
 /** The owner's key has the site's name. */
@@ -48,14 +54,17 @@ export function cardOf(site: string, seats = [seatOf(site, 0, 12)], changes: obj
   return { content, signature: bytesToHex(signerOf(site).sign(cardBytes(content))) };
 }
 
-/** Founds sites a, b, c, … with one seat of this power each. All owners but one govern. */
-export function foundConsortium(powers: readonly number[] = [12, 12, 12, 12]) {
+/** Founds sites a, b, c, … with one seat of this power each, or as `soleSite` a with all seats. All owners but one govern. */
+export function foundConsortium(
+  powers: readonly number[] = [12, 12, 12, 12],
+  { checksPeerKeys = false, soleSite = false } = {},
+) {
   const names = [..."abcdefg"];
-  const members = powers.map((power, i) => seatOf(names[i] ?? "", 0, power));
+  const members = powers.map((power, i) => (soleSite ? seatOf("a", i, power) : seatOf(names[i] ?? "", 0, power)));
   const governance = { threshold: Math.max(1, powers.length - 1), keys: names.slice(0, powers.length).map(keyOf) };
   const chain = testChain(
-    inSites(members, governance, (i) => keysOfSite(names[i] ?? "")),
-    { verify },
+    inSites(members, governance, (i) => keysOfSite(names[soleSite ? 0 : i] ?? "")),
+    { crypto: { ...acceptingCrypto, verifySignature: verify, ...(checksPeerKeys && { verifyEd25519: verify }) } },
   );
   const { chainId, ledger } = chain;
   /** Executes the transaction in a block. Returns why it is refused; "" if it is granted. */

@@ -106,7 +106,7 @@ export function createGovernancePool(options: GovernancePoolOptions): Governance
       // A member that has a transaction times out on leaders that lack it and so see no reason for a block.
       if (isWaiting(bytes) && !relay.wasSent(bytes)) relay.broadcast(bytes);
     },
-    isAccused: ({ blsKey }) => isSlashedOrRemoved(blsKey, ledger().state.set) || hasEvidenceAgainst(blsKey),
+    isAccused: ({ blsKey }) => isSlashedOrRemoved(blsKey, ledger().state) || hasEvidenceAgainst(blsKey),
     executed(block, result) {
       auditLogger.logGovernance(block, result);
       // A new epoch checks them all anyway.

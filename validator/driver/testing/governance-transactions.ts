@@ -7,6 +7,7 @@ import type { BlsSigner } from "../../../protocol/crypto/bls.ts";
 import type { Signers } from "../../../protocol/crypto/quorum-certificate-verification.ts";
 import { type ActionDocument, buildInstitutionTransaction } from "../../../protocol/ledger/governance/transaction.ts";
 import { buildEvidence } from "../../../protocol/ledger/membership/equivocation-evidence.ts";
+import { type PeerPlace, provePeerKey } from "../../../protocol/ledger/membership/peer-proof.ts";
 import { provenGovernance } from "../../../protocol/ledger/proofs/chain-report-verification.ts";
 import { possessionOf } from "../../../protocol/seals/seal.ts";
 import { seeded } from "./payment-messages.ts";
@@ -37,10 +38,15 @@ export function equivocationOf(bls: BlsSigner, chainId: Digest, at = 0): Governa
   return evidence;
 }
 
-export const publicKeysOf = ({ bls, peer, seal }: Pick<Signers, "bls" | "peer" | "seal">) => ({
+/** `place`: where on the test chain the keys are to be used. */
+export const publicKeysOf = (
+  { bls, peer, seal }: Pick<Signers, "bls" | "peer" | "seal">,
+  place: Omit<PeerPlace, "chainName">,
+) => ({
   blsKey: bytesToHex(bls.publicKey),
   peerKey: bytesToHex(peer.publicKey),
   proofOfPossession: bytesToHex(possessionOf({ bls, peer, seal })),
+  peerProof: provePeerKey(peer, { chainName: "test", ...place }),
 });
 
 /** Returns the action that replaces a seat's genesis keys. */
@@ -49,7 +55,7 @@ export function seatRotation(swarm: Swarm, seat: number, next: Pick<Signers, "bl
     kind: "rotate-seat",
     seat: `seat-${seat}`,
     currentKey: swarm.genesisConfig.members[seat]?.blsKey ?? "",
-    ...publicKeysOf(next),
+    ...publicKeysOf(next, { site: swarm.chain.genesis.members[seat]?.site, seat: `seat-${seat}` }),
   };
 }
 

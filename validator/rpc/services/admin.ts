@@ -48,11 +48,10 @@ export function routeAdmin(router: ConnectRouter, options: AdminOptions): void {
   router.rpc(
     AdminService.method.getIdentity,
     unary(({ challenge }) => {
-      const { blsKey, peerKey, proofOfPossession } = host.identity;
       if (challenge.length !== 0 && challenge.length !== challengeLength)
         throw invalid("challenge", `is ${challengeLength} bytes, or none`);
       const signature = challenge.length === 0 ? challenge : host.answerChallenge(challenge);
-      return { blsKey, peerKey, proofOfPossession, signature };
+      return { ...host.identity, signature };
     }),
   );
 

@@ -313,6 +313,7 @@ export function scriptedHost(services: ValidatorServices | undefined): Host {
       blsKey: new Uint8Array(48).fill(1),
       peerKey: new Uint8Array(32).fill(2),
       proofOfPossession: new Uint8Array(96).fill(3),
+      peerProof: new Uint8Array(64).fill(4),
     },
     answerChallenge: (challenge) => new Uint8Array(64).fill(challenge[0] ?? 0),
     retired: () => "",

@@ -2582,6 +2582,14 @@ export declare type GetIdentityResponse = Message<"validator.v1.GetIdentityRespo
    * @generated from field: bytes signature = 4;
    */
   signature: Uint8Array;
+
+  /**
+   * Signature by the peer key over the configured chain, site and seat (kind `peer-possession`); empty if the
+   * configuration has no `chainName`.
+   *
+   * @generated from field: bytes peer_proof = 5;
+   */
+  peerProof: Uint8Array;
 };
 
 /**

@@ -43,6 +43,34 @@ export const consortiumMutants: readonly Mutant[] = [
     test: sites("that was slashed"),
   },
   {
+    name: "site outruns evidence",
+    breaks: "a site answers for the power that a key held",
+    edits: edit("membership/accountability", "powerIn(liable) < liability.power"),
+    test: { file: inLedger("membership/accountability.test"), title: "however it moves its weight" },
+  },
+  {
+    name: "site pushes out a misused key",
+    breaks: "former keys are not forgotten early",
+    edits: edit("membership/accountability", "own.length > most"),
+    test: { file: inLedger("membership/accountability.test"), title: "cannot push" },
+  },
+  {
+    name: "site sheds its demotion",
+    breaks: "scores follow a site's weight",
+    edits: edit(
+      "membership/set-change-rules",
+      "inheritStandings(to.reputation, from.set, set, isShared)",
+      "to.reputation",
+    ),
+    test: { file: inLedger("membership/accountability.test"), title: "keeps its demotion" },
+  },
+  {
+    name: "operator rotates every seat unapproved",
+    breaks: "more than F a day needs the owner",
+    edits: edit("sites/key-approval", "recent <= fault", "true"),
+    test: { file: inLedger("sites/key-approval.test"), title: "at most F power in a day" },
+  },
+  {
     name: "site card replayed",
     breaks: "a card admits once",
     edits: edit("sites/admission", "usedCards.includes(id)"),

@@ -130,11 +130,8 @@ export const keyMutants: readonly Mutant[] = [
   {
     name: "learner key taken",
     breaks: "an owner takes the key that another seat is about to get",
-    edits: [{ file: "protocol/ledger/sites/limits.ts", search: "holder !== id", replace: "false" }],
-    test: {
-      file: "protocol/ledger/accounts/key-revocation.test.ts",
-      title: "takes neither the name, the key nor the room",
-    },
+    edits: [{ file: "protocol/ledger/membership/set-change-rules.ts", search: 'unproven !== ""', replace: "false" }],
+    test: { file: "protocol/ledger/membership/peer-proof.test.ts", title: "needs the key's own proof" },
   },
   {
     name: "granted version never lapses",
@@ -180,21 +177,21 @@ export const keyMutants: readonly Mutant[] = [
     breaks: "a thief convicts the seat after governance replaced its keys",
     edits: [
       {
-        file: "protocol/ledger/membership/validator-set-changes.ts",
-        search: 'authority === "governance"',
-        replace: "false",
+        file: "protocol/ledger/membership/accountability.ts",
+        search: "if (isRevoked)",
+        replace: "if (false)",
       },
     ],
     test: { file: "protocol/ledger/membership/equivocation-evidence.test.ts", title: "keys that governance revoked" },
   },
   {
-    name: "former keys convict all epoch",
-    breaks: "a discarded volume convicts its seat a day later",
+    name: "former keys convict for ever",
+    breaks: "a discarded volume convicts its seat a month later",
     edits: [
       {
-        file: "protocol/ledger/membership/validator-set-changes.ts",
-        search: "rotated.filter((keys) => isRecent(keys, height))",
-        replace: "rotated",
+        file: "protocol/ledger/membership/accountability.ts",
+        search: "time < until",
+        replace: "true",
       },
     ],
     test: {

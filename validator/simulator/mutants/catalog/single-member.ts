@@ -130,7 +130,7 @@ export const singleMemberMutants: readonly Mutant[] = [
     edits: [
       {
         file: "protocol/ledger/governance/admission.ts",
-        search: "if (isSlashedOrRemoved(evidence.value.blsKey, now.set))",
+        search: "if (isSlashedOrRemoved(evidence.value.blsKey, now))",
         replace: "if (false)",
       },
     ],

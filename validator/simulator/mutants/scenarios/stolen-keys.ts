@@ -133,7 +133,8 @@ export const operatorAmongOwners: Scenario = {
     const { chainId, genesis } = swarm.chain;
     const thief = { bls: blsSigner(seeded("thief")), peer: signerNamed("thief") };
     const members = genesis.members.slice(3);
-    const added = { id: "site-3-more", power: 1, region: members[0]?.region ?? "", ...publicKeysOf(thief) };
+    const keys = publicKeysOf(thief, { site: "site-3", seat: "site-3-more" });
+    const added = { id: "site-3-more", power: 1, region: members[0]?.region ?? "", ...keys };
     const actions: readonly ActionDocument[] = [
       seatRotation(swarm, 2, thief),
       { kind: "set-members", members: [added], remove: [genesis.members[2]?.id ?? ""], requiredRegions: {} },

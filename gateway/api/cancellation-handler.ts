@@ -5,7 +5,7 @@ import { messageKey, readRecord } from "../../protocol/codec/payment-message.ts"
 import { sha256 } from "../../protocol/crypto/hash.ts";
 import { isPending, receiptCode } from "../../protocol/ledger/payments/receipt-codes.ts";
 import { isMessageKnown, readSettledMessage } from "../chain/message-lookup.ts";
-import { HELD, leavesIdFree, UNDER_REVIEW } from "../chain/message-outcome.ts";
+import { HELD, isAllRejected, UNDER_REVIEW } from "../chain/message-outcome.ts";
 import { recipientOf } from "../chain/participant-directory.ts";
 import { readPayment } from "../chain/payment-lookup.ts";
 import { checkHeaderSender } from "../iso20022/agent-routing.ts";
@@ -24,6 +24,17 @@ import { TRY_AGAIN } from "./status-query-handlers.ts";
 
 const CANCELLED = receiptCode("cancelled");
 
+const DECLINED = {
+  "under-review": {
+    reason: "PENDING",
+    description: "nothing was executed: only your compliance desk can end a payment under review",
+  },
+  forgotten: {
+    reason: "NOLONGERKNOWN",
+    description: "this recall was executed before, and its result is no longer known: ask for the payment's status",
+  },
+};
+
 /** Returns the answer to a recall that cancels, or may yet; undefined for one that is to be delivered. */
 export async function answerCancellation(
   exchange: Exchange,
@@ -34,15 +45,8 @@ export async function answerCancellation(
   if (result === "deliver") return undefined;
   if (result === "unknown") return TRY_AGAIN;
   const to = recipientOf(exchange.caller.institution, exchange.gateway.directory());
-  if (result === "under-review") {
-    const description = "nothing was executed: only your compliance desk can end a payment under review";
-    return rejectResponse(
-      422,
-      { reference: recall.messageId, reason: "PENDING", description, time: Date.now() },
-      xml,
-      to,
-    );
-  }
+  if (result === "under-review" || result === "forgotten")
+    return rejectResponse(422, { reference: recall.messageId, ...DECLINED[result], time: Date.now() }, xml, to);
   const { bic } = exchange.caller.institution;
   const body = xml
     ? writeCancellation({ recall, bic, time: Date.now(), outcome: "cancelled" }, to)
@@ -72,7 +76,7 @@ async function cancel({ gateway, caller: { index: institution, institution: clie
     [key, messageKey(recall.messageId)].map((one) => isMessageKnown(scope, one)),
   );
   const earlier = wasSent && (await readSettledMessage(scope, key));
-  if (earlier && !("outcome" in earlier && leavesIdFree(earlier.outcome))) return "repeated";
+  if (earlier && "outcome" in earlier && !isAllRejected(earlier.outcome)) return "repeated";
   if (earlier === undefined || wasDelivered === undefined) return "unknown";
   // The ledger forgets the key, so the date must end a recall's effect first. Validation refuses it.
   const [first, last] = timeContextAt(Date.now()).days;
@@ -82,6 +86,9 @@ async function cancel({ gateway, caller: { index: institution, institution: clie
   const found = await findRecalled(scope, client, recall);
   if (found === "no-quorum") return "unknown";
   const { pending, reason = 0 } = found ?? {};
+  // Without its receipt, a payment that has settled may be the recalled one or its replacement.
+  if (earlier && !("outcome" in earlier)) return found && reason !== 0 ? "repeated" : "forgotten";
+  if (earlier) return reason === CANCELLED ? "repeated" : "deliver";
   if (reason === UNDER_REVIEW) return "under-review";
   if (!pending || !(await runCooperatively(isOfFile(pending.messageKey, recall.original.messageId)))) return "deliver";
   if (!isPending(reason) || reason === HELD) return reason === CANCELLED ? "repeated" : "deliver";

@@ -1,5 +1,5 @@
 /** Reads the receipts in a message's outcome. */
-import { consumesMessageId, receiptCode } from "../../protocol/ledger/payments/receipt-codes.ts";
+import { consumesMessageId, isRejection, receiptCode } from "../../protocol/ledger/payments/receipt-codes.ts";
 import type { MessageOutcome } from "../../protocol/proto/validator/v1/validator_pb.js";
 
 type Receipts = Pick<MessageOutcome, "reasons">;
@@ -13,6 +13,9 @@ export const receiptAt = ({ reasons }: Receipts, at: number): number =>
   reasons.length === 0 ? 0 : (reasons[at] ?? NO_RECEIPT);
 
 export const recordCount = ({ reasons, settled }: MessageOutcome): number => reasons.length || settled;
+
+/** True if every record was rejected. */
+export const isAllRejected = ({ reasons }: Receipts): boolean => reasons.length > 0 && reasons.every(isRejection);
 
 /** True if every record was rejected in a way that leaves the message's id free. */
 export const leavesIdFree = ({ reasons }: Receipts): boolean => reasons.length > 0 && !reasons.some(consumesMessageId);

@@ -6,7 +6,7 @@ import { randomBytes } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
 import { z } from "zod";
 import { tryParseJson } from "../../lib/json.ts";
-import { bytesEqual, toHex } from "../../protocol/codec/binary-reader-writer.ts";
+import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { decisionRecord } from "../../protocol/codec/decision-record.ts";
 import { creditTransfer, readRecord, recordLength, writeRecord } from "../../protocol/codec/payment-message.ts";
 import { encodePrivatePayload, privateLeaf } from "../../protocol/codec/private-payload.ts";
@@ -21,7 +21,7 @@ import {
   readMessageOutcome,
   readSettledMessage,
 } from "../chain/message-lookup.ts";
-import { leavesIdFree } from "../chain/message-outcome.ts";
+import { isAllRejected } from "../chain/message-outcome.ts";
 import { fetchMessage } from "../chain/private-payload-fetcher.ts";
 import { reasonOf } from "../chain/receipt-reason-codes.ts";
 import { signMessage, zoneIndex } from "../chain/signed-message-builder.ts";
@@ -53,7 +53,7 @@ export async function readReviewDecision(scope: LookupScope, id: string) {
   const found = await readSettledMessage(source, keyOf(id));
   if (found === undefined) return "unknown";
   if (!("outcome" in found)) return "forgotten";
-  if (leavesIdFree(found.outcome)) return "none";
+  if (isAllRejected(found.outcome)) return "none";
   const item = (await fetchMessage(payloadSources(scope), found.outcome, found.height, scope.timeoutMs))?.items?.[0];
   const decision = item && reviewDecision.safeParse(tryParseJson(Buffer.from(item.content).toString())).data;
   return decision ? { ...decision, height: Number(found.height) } : "unknown";
@@ -76,8 +76,7 @@ export async function submitReviewDecision(
   if (answer.kind === "refused" && answer.code !== "DU01") return { refusal: answer.reason };
   for (; !signal.aborted; await delay(50)) {
     const { outcome } = (await readMessageOutcome(scope, signed.key)) ?? {};
-    if (outcome && !leavesIdFree(outcome)) return "decided";
-    if (outcome && bytesEqual(outcome.message, signed.hash)) return { refusal: reasonOf(outcome.reasons[0]!).message };
+    if (outcome) return isAllRejected(outcome) ? { refusal: reasonOf(outcome.reasons[0]!).message } : "decided";
   }
   return "unknown";
 }

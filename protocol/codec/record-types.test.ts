@@ -1,13 +1,12 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { readRecord, recordLength, writeRecord } from "./payment-message.ts";
-import { recordFlag, recordTimeRange } from "./record-types.ts";
+import { recordTimeRange } from "./record-types.ts";
 
-test("any record with a safe amount and no reserved flag is written as it was read", () => {
+test("any record with a safe amount is written as it was read", () => {
   fc.assert(
     fc.property(fc.uint8Array({ minLength: recordLength, maxLength: recordLength }), (bytes) => {
       bytes[30]! &= 0x1f;
-      bytes[34]! &= ~recordFlag.reserved;
       const again = new Uint8Array(recordLength).fill(0xff);
       writeRecord(again, 0, readRecord(bytes, 0));
       expect(again).toEqual(bytes);

@@ -29,6 +29,10 @@ export interface RecordTerms {
   readonly urgent?: boolean | undefined;
   /** Waits until the debtor's bank releases or rejects it. */
   readonly review?: boolean | undefined;
+  /** The sender asks for its rejection, which then holds for every copy of the message. */
+  readonly refused?: boolean | undefined;
+  /** The message's id is kept for the whole horizon, because its file may have later dates than its records. */
+  readonly keep?: boolean | undefined;
   /** Earliest settlement, whole seconds since the Unix epoch, within `recordTimeRange`. Absent or 0: none. */
   readonly notBefore?: number | undefined;
   /** The payment settles only in a block dated before this, in the same unit and range. Absent or 0: no such limit. */
@@ -42,7 +46,7 @@ export interface RecordTerms {
 export const termsOffset = { flags: 34, notBefore: { low: 31, high: 16 }, rejectAt: { low: 35, high: 20 } } as const;
 /** The bits of an account's index. No account has all of them. */
 export const accountMask = 0xf_ffff;
-export const recordFlag = { type: 0x07, instant: 0x10, urgent: 0x20, review: 0x40, reserved: 0x88 } as const;
+export const recordFlag = { type: 0x07, refused: 0x08, instant: 0x10, urgent: 0x20, review: 0x40, keep: 0x80 } as const;
 
 const daySeconds = 86_400;
 
@@ -78,7 +82,8 @@ const readTime = (view: DataView, start: number, { low, high }: TimeOffsets): nu
 export function writeTerms(view: DataView, start: number, date: number, terms: RecordTerms): void {
   const type = terms.type ? recordTypes.indexOf(terms.type) : 0;
   const flags = (terms.instant ? recordFlag.instant : 0) | (terms.urgent ? recordFlag.urgent : 0);
-  view.setUint8(start + termsOffset.flags, type | flags | (terms.review ? recordFlag.review : 0));
+  const finality = (terms.refused ? recordFlag.refused : 0) | (terms.keep ? recordFlag.keep : 0);
+  view.setUint8(start + termsOffset.flags, type | flags | finality | (terms.review ? recordFlag.review : 0));
   writeTime(view, start, termsOffset.notBefore, encodeTime(date, terms.notBefore));
   writeTime(view, start, termsOffset.rejectAt, encodeTime(date, terms.rejectAt));
 }
@@ -94,6 +99,8 @@ export function readTerms(view: DataView, start: number, date: number): RecordTe
   if (flags & recordFlag.instant) terms.instant = true;
   if (flags & recordFlag.urgent) terms.urgent = true;
   if (flags & recordFlag.review) terms.review = true;
+  if (flags & recordFlag.refused) terms.refused = true;
+  if (flags & recordFlag.keep) terms.keep = true;
   if (notBefore > 0) terms.notBefore = recordTimeRange(date).first + notBefore - 1;
   if (rejectAt > 0) terms.rejectAt = recordTimeRange(date).first + rejectAt - 1;
   return terms;

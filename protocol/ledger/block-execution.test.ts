@@ -36,7 +36,7 @@ describe("a payment", () => {
     ["unknown-creditor", { id: 1, creditor: 800 }],
     ["not-the-owner", { id: 1, debtor: 2, creditor: 0 }],
     ["forgotten-date", { id: 1, valueDate: 20_251_227 }],
-    ["future-date", { id: 1, valueDate: 20_260_112 }],
+    ["future-date", { id: 1, valueDate: 20_260_111, instant: true }],
     ["wrong-currency", { id: 1, currency: 840 }],
     ["wrong-currency", { id: 1, creditor: 3 }],
     ["zero-amount", { id: 1, amount: 0 }],

@@ -9,6 +9,7 @@ import { currencyOf } from "./accounts/currencies.ts";
 import { type Closing, chainSources } from "./chain-receipts.ts";
 import { type ChainState, changeCoverage, initialChainState, type ValidatorSet } from "./chain-state.ts";
 import { advanceRetention, nothingForgotten } from "./executed-keys/duplicate-window.ts";
+import { KeptIds } from "./executed-keys/kept-ids.ts";
 import { receiptsRootKind } from "./executed-keys/kinds.ts";
 import type { Genesis } from "./genesis.ts";
 import { anchorHash } from "./genesis-parent-hash.ts";
@@ -47,6 +48,7 @@ export interface SettlementLedger extends Ledger, GovernanceAdmission {
   readonly accounts: Accounts;
   /** Changes while a block is executed. */
   readonly pending: PendingTable;
+  readonly keptIds: Pick<KeptIds, "find" | "countOf">;
   readonly history: History;
   /** The current epoch, which began with the chain's first block or after the newest executed closing block. */
   readonly epochConfig: EpochConfig;
@@ -98,6 +100,7 @@ export function createLedger(options: LedgerOptions): SettlementLedger {
     state,
     accounts,
     pending: [],
+    keptIds: new Uint8Array(0),
     history: createHistory(),
     height: 0,
     time,
@@ -130,8 +133,9 @@ export function openLedger(
 ): SettlementLedger {
   const { accounts, table } = openTables(content);
   const { history } = content;
+  const keptIds = new KeptIds(content.keptIds);
   let { state, height, time, times, anchor, height: governanceHeight } = content;
-  const { record, ...recentProofs } = createRecentStates(history, accounts, table);
+  const { record, ...recentProofs } = createRecentStates(history, accounts, table, keptIds);
   const executedNow = () => recordExecuted(record, state, { height, time, times, anchor });
   let executed = executedNow();
   // The anchor contains the root of its own height, which cannot be part of that root.
@@ -153,10 +157,11 @@ export function openLedger(
     // Only an executing ledger prunes keys, again after a restart. Others are opened to check a peer's state.
     const [forgotten] = times;
     if (forgotten.height > 0) keys.forget(forgotten.height);
+    keptIds.prune(forgotten.time);
     const closed = closeDays(state, accounts, time, header);
     ({ state } = closed);
     const restoredHeight = restored?.height ?? 0;
-    const payments = openPayments({ header, rules, state, accounts, table, keys, forgotten, restoredHeight });
+    const payments = openPayments({ header, rules, state, accounts, table, keys, keptIds, forgotten, restoredHeight });
     current = { block: next, rules, payments, closings: closed.closings };
     rules.takeUpAllDue(payments.context);
   }
@@ -231,6 +236,7 @@ export function openLedger(
     },
     accounts,
     pending: table,
+    keptIds,
     history,
     begin,
     apply: (batch, authentic) => requireCurrent().payments.apply(batch, authentic),
@@ -244,8 +250,8 @@ export function openLedger(
       assert(!current, "a snapshot is taken between blocks");
       const fields = Array.from({ length: accounts.count }, (_, i) => accounts.fields(i));
       const storedAnchor = anchor.height === height ? { ...anchor, root: zeroDigest } : anchor;
-      const pending = table.entries();
-      return encodeSnapshot({ state, accounts: fields, pending, history, height, time, times, anchor: storedAnchor });
+      const tables = { accounts: fields, pending: table.entries(), keptIds: keptIds.encode() };
+      return encodeSnapshot({ state, ...tables, history, height, time, times, anchor: storedAnchor });
     },
   };
 }

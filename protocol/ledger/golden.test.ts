@@ -50,12 +50,12 @@ test("the bytes of docs/reference/formats.md and docs/internals/state-root.md st
         "6e608a9b6ccea4dbd3067167c2f4c61cc722547197ede3e45fd6a6b99c28a481",
       ],
       "roots": [
-        "c3f871c3c15b6eaca57f7c6b04bbcdec8bf01b1be2bdc33b198fe94144a2d80f",
-        "c32754addd6b1eda484c35f8a6c1253b9ede29885ebed1b67ba7ce35a7a17faa",
-        "bb735d9361d99d59e5b9943971ac88d374d047a910f598260fe740c4266c5040",
+        "a54d37f4beec67fc95b9b2e254b4024e91beb84b03e551df1d7ddbeb6b396541",
+        "d1c4fd50ce0fd421bef36d1aa4d726deaa2aee93c09a6899966b3a62f7acab31",
+        "e835adcd30c1f2d1b8818f2e1fe398bf529d78c95f2187081fd2150220677a78",
       ],
       "snapshot": [
-        "41f9174ed8655cd5a1a7134b3516712b1bd3474935a3dda12b46a625d0e215c8",
+        "2ddb41996450a241385601b5a87fb636318be4e5366f8b6430b7d49ada4c164a",
       ],
       "transaction": "c0dca416fcfef0383519a8d8c5f4c22ff31be4ebe338fb79cbe0ee8ab7efa21c",
     }

@@ -8,6 +8,7 @@ import type { Accounts } from "./accounts/accounts.ts";
 import { createAccountOwners } from "./accounts/owners.ts";
 import { createAccountUndoLog } from "./accounts/undo-log.ts";
 import type { ChainState } from "./chain-state.ts";
+import type { KeptIds } from "./executed-keys/kept-ids.ts";
 import { canonicalJson } from "./genesis.ts";
 import type { PendingTable } from "./pending/table.ts";
 import type { CertifiedComponents } from "./proofs/chain-report-verification.ts";
@@ -65,7 +66,7 @@ function createGovernanceEncoder() {
   };
 }
 
-export function createRecentStates(history: History, accounts: Accounts, pending: PendingTable) {
+export function createRecentStates(history: History, accounts: Accounts, pending: PendingTable, keptIds: KeptIds) {
   const recent = new Map<number, RecentState>();
   const encodeGovernance = createGovernanceEncoder();
   const owners = createAccountOwners(accounts);
@@ -74,7 +75,7 @@ export function createRecentStates(history: History, accounts: Accounts, pending
     /** Computes the state's tree, keeps it, and returns its root. */
     record(state: ChainState, position: Position): Digest {
       undoLog.record(position.height);
-      const money = encodeAccounts(state, accounts.root(), pending.root());
+      const money = encodeAccounts(state, accounts.root(), pending.root(), keptIds.root());
       const tree = stateTree(state, position, sha256(money), history.root(), owners.root(state.institutions));
       recent.set(position.height, { tree, state, count: accounts.count, position, money });
       recent.delete(position.height - maxRecentStates);

@@ -9,6 +9,7 @@ import { type AccountFields, accountLength, readAccount, writeAccount } from "./
 import { currencyByNumber } from "./accounts/currencies.ts";
 import type { ChainState } from "./chain-state.ts";
 import type { RetentionMarks } from "./executed-keys/duplicate-window.ts";
+import { areKeptIdsCanonical, keptIdLength } from "./executed-keys/kept-ids.ts";
 import { canonicalJson, maxAccounts, parseCanonicalJson } from "./genesis.ts";
 import type { PendingSlot } from "./pending/table.ts";
 import { decodeHistory, type History } from "./proofs/receipt-history-tree.ts";
@@ -20,6 +21,8 @@ export interface SnapshotContent {
   readonly accounts: readonly AccountFields[];
   /** Ascending. */
   readonly pending: readonly PendingSlot[];
+  /** As `KeptIds.encode` returns them. */
+  readonly keptIds: Uint8Array;
   readonly history: History;
   readonly height: number;
   readonly time: number;
@@ -38,7 +41,7 @@ export function encodeSnapshot(content: SnapshotContent): readonly Uint8Array[] 
   const small = utf8ToBytes(canonicalJson({ state, height, time, times, anchor }));
   const history = content.history.encode();
   const tables = accountLength * content.accounts.length + slotLength * content.pending.length;
-  const out = createWriter(64 + small.length + history.length + tables);
+  const out = createWriter(64 + small.length + history.length + tables + content.keptIds.length);
   out.bytes(magic);
   out.u32(small.length);
   out.u32(history.length);
@@ -51,6 +54,8 @@ export function encodeSnapshot(content: SnapshotContent): readonly Uint8Array[] 
     writeAccount(leaf, account);
     out.bytes(leaf);
   }
+  out.u32(content.keptIds.length / keptIdLength);
+  out.bytes(content.keptIds);
   out.u32(content.pending.length);
   for (const { slot, bytes } of content.pending) {
     out.u32(slot);
@@ -88,8 +93,12 @@ export function decodeSnapshot(parts: readonly Uint8Array[]): Decoded<SnapshotCo
       return refused(`snapshot: account ${i} is of an unknown institution or currency`);
     accounts.push(account);
   }
+  const keptIds = input.bytes(keptIdLength * input.u32());
+  if (input.failed || !areKeptIdsCanonical(keptIds)) return refused("snapshot: invalid kept ids");
   const pending = readSlots(input, accountCount);
-  return pending ? decoded({ ...small, accounts, pending, history }) : refused("snapshot: invalid pending payments");
+  return pending
+    ? decoded({ ...small, accounts, pending, keptIds, history })
+    : refused("snapshot: invalid pending payments");
 }
 
 function readSlots(input: Reader, accounts: number): PendingSlot[] | undefined {

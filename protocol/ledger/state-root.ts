@@ -121,14 +121,20 @@ export function encodePosition(state: ChainState, { height, time, times, anchor 
 }
 
 /**
- * Encodes two roots, sha256 of the labels and of the calendars, queue rounds u64, restored time u64, and sha256 of each
- * netting group.
+ * Encodes two roots, sha256 of the labels and of the calendars, queue rounds u64, restored time u64, the kept ids' root,
+ * and sha256 of each netting group.
  */
-export function encodeAccounts(state: ChainState, accountsRoot: Uint8Array, pendingRoot: Uint8Array): Uint8Array {
-  const out = createWriter(144);
+export function encodeAccounts(
+  state: ChainState,
+  accountsRoot: Uint8Array,
+  pendingRoot: Uint8Array,
+  keptIdsRoot: Uint8Array,
+): Uint8Array {
+  const out = createWriter(176);
   for (const part of [accountsRoot, pendingRoot, hashOf(state.accountLabels), hashOf(state.calendars)]) out.bytes(part);
   out.u64(state.queueRounds);
   out.u64(state.restoredTime ?? 0);
+  out.bytes(keptIdsRoot);
   for (const group of state.netting ?? []) out.bytes(hashOf(group));
   return out.finish();
 }

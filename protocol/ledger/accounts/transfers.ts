@@ -3,6 +3,7 @@
  * that settles at once.
  */
 import { type PaymentMessage, recordLength } from "../../codec/payment-message.ts";
+import { recordFlag, termsOffset } from "../../codec/record-types.ts";
 import { createMemoryKeys } from "../executed-keys/in-memory.ts";
 import { openPaymentColumns, type PaymentColumns } from "../payments/keys.ts";
 import { isPending, isReceived, receiptCode } from "../payments/receipt-codes.ts";
@@ -49,6 +50,8 @@ export function findDuplicate(
   sender: number,
   i: number,
 ): number {
+  // A refusal may stand for a whole file, so its keys say nothing.
+  if (payments.view.getUint8(i * payments.stride + termsOffset.flags) & recordFlag.refused) return 0;
   if (payments.isUsed(i)) return duplicatePayment;
   const entry = table.index.byRecord(sender, payments.view, i * payments.stride);
   if (!entry) return 0;

@@ -51,7 +51,7 @@ describe.each(ways)("in a %s", (way) => {
     expect(send([payment])).toEqual(["settled"]);
     expect(send([{ id: 2, amount: 0 }, payment])).toEqual(["zero-amount", "duplicate-payment"]);
     govern({ kind: "relimit", institution: "QSWADEFFXXX", currency: "EUR", perPaymentLimit: 1 });
-    for (const valueDate of [20_260_101, 20_250_101, 20_270_101])
+    for (const valueDate of [20_260_101, 20_250_101, 20_260_110])
       expect(send([{ ...payment, valueDate }])).toEqual(["duplicate-payment"]);
     expect(send([{ id: 2 }, payment], -1)).toEqual([]);
     govern({ kind: "suspend-institution", bic: "QSWADEFFXXX" });

@@ -11,10 +11,12 @@ import { type Fence, isFenced } from "../../netting/fence.ts";
 import { currencyOf } from "../accounts/currencies.ts";
 import { applyTransfer, findDuplicate, recordWords, type TransferContext } from "../accounts/transfers.ts";
 import type { InstitutionState } from "../chain-state.ts";
+import type { KeptIds } from "../executed-keys/kept-ids.ts";
 import { messageKeyKind } from "../executed-keys/kinds.ts";
 import { openKeyColumn } from "../executed-keys/lookup.ts";
 import { admitPending, applyDecision } from "../pending/execution.ts";
 import type { ColumnKeys, ExecutedKeys, MessageOutcome } from "../types.ts";
+import { beyondHorizon, keptDateOf } from "./id-lifetime.ts";
 import { openPaymentColumns, type PaymentColumns } from "./keys.ts";
 import { consumesMessageId, consumesNoKey, isPending, isReceived, receiptCode } from "./receipt-codes.ts";
 import {
@@ -73,6 +75,7 @@ export interface EntriesContext extends TransferContext {
   /** How long after the block's time an entry may expire, ms. */
   readonly expiryWindow: number;
   readonly delegations: Delegations;
+  readonly keptIds: KeptIds;
   /** By the institution's index; undefined if it has no netting writer. */
   readonly fences: readonly (Fence | undefined)[];
 }
@@ -95,7 +98,7 @@ export function* transferEntries(
   position: number,
   codes: Uint8Array,
 ): Generator<void, void> {
-  const { keys, height, rules } = context;
+  const { keys, keptIds, height, rules } = context;
   const entry = recordWords(message);
   const signer = toHex(message.header.messageKey);
   // The delegations' own string, so that each entry compares a reference instead of 64 characters.
@@ -106,8 +109,11 @@ export function* transferEntries(
     const at = i * words;
     const sender = entry[at + institutionWord] as number;
     const isKnown = sender < context.delegations.length;
-    let code =
-      isKnown && wasEntryExecuted(known, i) ? repeatedMessage : validateEntry(context, rules, signed, entry, at);
+    const idAt = i * entryLength + entryOffset.messageKey;
+    const isRepeated = isKnown && (wasEntryExecuted(known, i) || keptIds.find(sender, message.records, idAt));
+    const keptDate = keptDateOf(rules, entry, at, at + 1);
+    let code = isRepeated ? repeatedMessage : validateEntry(context, rules, signed, entry, at);
+    if (keptDate === beyondHorizon && consumesMessageId(code)) code = receiptCode("beyond-horizon");
     if (code === applied) code = applyDecision(context, sender, decodeAt(entry, at), true);
     // A payment that has settled is a duplicate before anything else, but only its institution is told so.
     else if (consumesMessageId(code)) code = findDuplicate(context, known.payments, sender, i) || code;
@@ -122,6 +128,8 @@ export function* transferEntries(
       rules.columns.dayDelegated[debtor] = Math.min(sum, Number.MAX_SAFE_INTEGER);
     }
     if (consumesMessageId(code)) known.ids.insert(i, height, position + i, code === settled ? 0 : 1);
+    if (keptDate > 0 && consumesMessageId(code))
+      keptIds.keep(sender, message.records.subarray(idAt), keptDate, height, code === settled ? 0 : 1);
     codes[i] = code;
   };
   for (let i = 0; i < codes.length; i++) {

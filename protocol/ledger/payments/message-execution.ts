@@ -10,6 +10,7 @@ import { hasCustomerTransfer, recordWords } from "../accounts/transfers.ts";
 import { askedBy } from "../block-outcome.ts";
 import type { ChainState } from "../chain-state.ts";
 import { type BlockTime, openDates } from "../executed-keys/duplicate-window.ts";
+import type { KeptIds } from "../executed-keys/kept-ids.ts";
 import { messageKeyKind } from "../executed-keys/kinds.ts";
 import type { BlockContext } from "../pending/execution.ts";
 import type { PendingTable } from "../pending/table.ts";
@@ -17,6 +18,7 @@ import { countUnsettled, type ReceiptSource, receiptSource } from "../proofs/rec
 import type { Rules } from "../rules-by-version.ts";
 import type { ExecutedKeys, Ledger, MessageOutcome } from "../types.ts";
 import { type Delegations, delegationsOf, encodeEntryOutcomes } from "./bundle-execution.ts";
+import { beyondHorizon, keptDateOf } from "./id-lifetime.ts";
 import { openDaysAt } from "./open-days.ts";
 import { receiptCode } from "./receipt-codes.ts";
 
@@ -36,6 +38,7 @@ export interface PaymentsOptions {
   readonly accounts: Accounts;
   readonly table: PendingTable;
   readonly keys: ExecutedKeys;
+  readonly keptIds: KeptIds;
   readonly restoredHeight: number;
   /** The newest block whose keys are forgotten. */
   readonly forgotten: BlockTime;
@@ -59,7 +62,7 @@ function getInstitutionTables(institutions: ChainState["institutions"]): Institu
   return made;
 }
 
-function openContext({ header, state, accounts, table, keys, forgotten, restoredHeight }: PaymentsOptions) {
+function openContext({ header, state, accounts, table, keys, keptIds, forgotten, restoredHeight }: PaymentsOptions) {
   const { height, time } = header;
   const { institutions, expiryWindow } = state;
   const { suspended, delegations } = getInstitutionTables(institutions);
@@ -68,11 +71,23 @@ function openContext({ header, state, accounts, table, keys, forgotten, restored
   const rules = { count: accounts.count, columns: accounts.columns, suspended, time, days, dates, table };
   const writers = newestWriters(state.netting);
   const fences = writers.size > 0 ? institutions.map(({ bic }) => writers.get(bic)?.fence) : [];
-  return { rules, accounts, keys, height, institutions, restoredHeight, ended: [], expiryWindow, delegations, fences };
+  return {
+    rules,
+    accounts,
+    keys,
+    keptIds,
+    height,
+    institutions,
+    restoredHeight,
+    ended: [],
+    expiryWindow,
+    delegations,
+    fences,
+  };
 }
 
 export function openPayments(options: PaymentsOptions): Payments {
-  const { rules, state, accounts, keys } = options;
+  const { rules, state, accounts, keys, keptIds } = options;
   const { height, time } = options.header;
   const { institutions, zones, expiryWindow } = state;
   const chainId = hexToBytes(state.chainId);
@@ -87,24 +102,29 @@ export function openPayments(options: PaymentsOptions): Payments {
     // A message that was executed before keeps its first result. It gets no second receipts and no second chance. This
     // comes before the check of its signature, which takes far longer.
     if (institution < institutions.length && keys.find(kind | messageKeyKind, institution, messageKey, 0)) return;
+    if (keptIds.find(institution, messageKey)) return;
     const codes = new Uint8Array(count);
     const credited = new Uint8Array(institutions.length);
-    const obstacle = findObstacle(message, authentic);
+    const record = recordWords(message);
+    const keptDate = keptDateOf(common.rules, record);
+    const obstacle = findObstacle(message, authentic, keptDate);
     if (obstacle !== undefined) codes.fill(obstacle);
     else {
       const transfer = atomic ? rules.transferAll : rules.transferEach;
-      transfer({ ...common, messageHash, credited }, message, recordWords(message), nextPosition, codes);
+      transfer({ ...common, messageHash, credited }, message, record, nextPosition, codes);
       keys.add(kind | messageKeyKind, institution, messageKey, 0, height, nextPosition, countUnsettled(codes));
+      if (keptDate > 0) keptIds.keep(institution, messageKey, keptDate, height, countUnsettled(codes));
     }
     recordOutcome(message, messageHash, codes, credited);
   }
 
   /** Returns the code of a message that is not judged, and leaves its id free; undefined if it is to be executed. */
-  function findObstacle(message: PaymentMessage, authentic: () => boolean): number | undefined {
+  function findObstacle(message: PaymentMessage, authentic: () => boolean, keptDate: number): number | undefined {
     const { institution, zone, expiry, fencingToken = 0 } = message.header;
     if (!institutions[institution] || zone > zones.length) return receiptCode("unknown-institution");
     if (!authentic() || !bytesEqual(message.header.chainId, chainId)) return receiptCode("bad-signature");
     if (expiry <= time || expiry > time + expiryWindow) return receiptCode("expired");
+    if (keptDate === beyondHorizon) return receiptCode("beyond-horizon");
     if (isFenced(common.fences[institution], fencingToken, time) && hasCustomerTransfer(message))
       return receiptCode("fenced");
     return undefined;

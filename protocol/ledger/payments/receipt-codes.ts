@@ -95,6 +95,8 @@ export const receiptTable = [
   { code: 39, name: "review-expired", reason: "MS03", help: "The debtor's bank did not release the payment in time." },
   { code: 40, name: "fenced", reason: "", help: "The bank's current netting writer has not checked the payment." },
   { code: 41, name: "share-full", reason: "", help: "The bank has used up its share of the ledger for now." },
+  { code: 42, name: "refused", reason: "NARR", help: "The sender's gateway refused the payment." },
+  { code: 43, name: "beyond-horizon", reason: "", help: "A date is too far ahead for the ledger to judge it yet." },
 ] as const satisfies readonly Receipt[];
 
 export type ReceiptName = (typeof receiptTable)[number]["name"];
@@ -112,6 +114,7 @@ const applied = receiptCode("applied");
 const underReview = receiptCode("under-review");
 const delegateLimit = receiptCode("delegate-limit");
 const fenced = receiptCode("fenced");
+const beyondHorizon = receiptCode("beyond-horizon");
 const shareFull = receiptCode("share-full");
 
 /** Returns whether the payment waits in the ledger. A resolution in this block or a later one ends it. */
@@ -121,7 +124,8 @@ export const isPending = (code: number): boolean => (code >= held && code <= sch
  * Returns whether the ledger cannot take the message now. All its records have the code, and it leaves nothing behind.
  * This is no rejection: the same message, or another copy, may still settle.
  */
-export const isRetry = (code: number): boolean => code === shareFull || code === fenced || code === delegateLimit;
+export const isRetry = (code: number): boolean =>
+  code === shareFull || code === fenced || code === delegateLimit || code === beyondHorizon;
 
 /** Returns whether the record was turned down. That is final if the code `consumesMessageId`. */
 export const isRejection = (code: number): boolean =>

@@ -30,6 +30,7 @@ const scheduled = receiptCode("scheduled");
 const underReview = receiptCode("under-review");
 const delivered = receiptCode("delivered");
 const rejectTime = receiptCode("reject-time");
+const refused = receiptCode("refused");
 const notAllowed = receiptCode("not-allowed");
 
 const liquidityTransfer = recordTypes.indexOf("liquidity-transfer");
@@ -59,9 +60,11 @@ const hasTimesAt = (record: Uint32Array, at: number): boolean =>
 export const amountAt = (record: Uint32Array, at: number): number =>
   (record[at + amountHighWord]! & 0xff_ffff) * 0x1_0000_0000 + (record[at + amountLowWord] as number);
 export const currencyAt = (record: Uint32Array, at: number): number => (record[at + currencyWord] as number) & 0xffff;
-const flagsAt = (record: Uint32Array, at: number): number => (record[at + currencyWord] as number) >>> 16;
+export const flagsAt = (record: Uint32Array, at: number): number => (record[at + currencyWord] as number) >>> 16;
+export const isRefusedAt = (record: Uint32Array, at: number): boolean =>
+  (flagsAt(record, at) & recordFlag.refused) !== 0;
 export const isDecisionAt = (record: Uint32Array, at: number): boolean =>
-  (flagsAt(record, at) & recordFlag.type) > notice && (flagsAt(record, at) & recordFlag.reserved) === 0;
+  (flagsAt(record, at) & recordFlag.type) > notice && !isRefusedAt(record, at);
 
 export const isCustomerTransferAt = (record: Uint32Array, at: number): boolean =>
   (flagsAt(record, at) & recordFlag.type) === 0;
@@ -97,10 +100,11 @@ export function validatePayment(
   const date = record[at + dateWord] as number;
   // Any other reason would tell the bank that the payment is unpaid, which is not known for such a date.
   if (date < dates.first) return forgottenDate;
+  if (isRefusedAt(record, at)) return refused;
   if (stopped[institution] === 1) return suspended;
   const flags = flagsAt(record, at);
   const type = flags & recordFlag.type;
-  if (type > notice || flags & recordFlag.reserved) return notAllowed;
+  if (type > notice) return notAllowed;
   const mayWait = !atomic && type < liquidityTransfer && !(flags & recordFlag.instant);
   if (flags & recordFlag.review && !mayWait) return notAllowed;
   const timing = validateTiming(rules, record, at, mayWait);

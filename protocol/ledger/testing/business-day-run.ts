@@ -91,7 +91,7 @@ class BusinessDayRun {
     const kind = this.draw(3);
     const currency = kind === 2 ? dollar : euro;
     const type = recordTypes[this.pick([0, 0, 0, 0, 0, 0, 1, 2, 3, 4])];
-    const ahead = this.pick([0, 0, 0, 0, 0, 0, 0, 0, 0, 1, 3, 12]) * dayMs;
+    const ahead = this.pick([0, 0, 0, 0, 0, 0, 0, 0, 0, 1, 3, 10]) * dayMs;
     const drawTime = () =>
       this.draw(8) === 0 ? Math.floor((this.time + ahead + this.draw(9 * hourMs) - hourMs) / 1_000) : undefined;
     return {

@@ -60,7 +60,8 @@ export function createQueries(options: QueriesOptions): Queries {
   const recentPayments = createRecentPayments(options);
 
   const findId = (institution: number, messageKey: Uint8Array) =>
-    store.keys.find(creditTransfer | messageKeyKind, institution, messageKey, 0);
+    store.keys.find(creditTransfer | messageKeyKind, institution, messageKey, 0) ??
+    options.ledger().keptIds.find(institution, messageKey);
 
   function executedAt(institution: number, messageKey: Uint8Array): Height | undefined {
     const location = findId(institution, messageKey);

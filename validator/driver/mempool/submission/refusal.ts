@@ -1,6 +1,6 @@
 /**
- * Refuses authentic messages that no block would execute. A bank takes a refusal to mean that its payments are unpaid,
- * so duplicates come first here as they do in the ledger.
+ * Refuses authentic messages that no block would execute. That is no verdict, since another copy may execute. But a
+ * client may take it to mean that its payments are unpaid, so duplicates come first here as they do in the ledger.
  */
 import { creditBundle, type PaymentMessage, readRecord } from "../../../../protocol/codec/payment-message.ts";
 import { isRemembered } from "../../../../protocol/ledger/executed-keys/duplicate-window.ts";
@@ -13,7 +13,7 @@ const refuse = (code: string, reason: string): Refusal => ({ kind: "refused", co
 
 /** Returns why the message cannot execute now; undefined if it may. The ledger judges a bundle entry by entry. */
 export function checkExecutable(
-  { header }: PaymentMessage,
+  { header, records }: PaymentMessage,
   { chain, wall, maxClockDrift }: IngressContext,
 ): Refusal | undefined {
   if (header.kind === creditBundle) return undefined;
@@ -21,7 +21,9 @@ export function checkExecutable(
   if (header.expiry <= chain.time) return refuse("TM01", "the message has expired");
   if (header.expiry > Math.max(wall, chain.time) + chain.expiryWindow - maxClockDrift)
     return refuse("TM01", "the message's expiry lies beyond the window");
-  return chain.isActive(header.institution) ? undefined : refuse("RC01", "the institution is suspended");
+  // A suspended bank is owed final answers too. Each takes one key of its share.
+  const isRefusal = header.count === 1 && readRecord(records, 0).refused;
+  return isRefusal || chain.isActive(header.institution) ? undefined : refuse("RC01", "the institution is suspended");
 }
 
 /** Returns the refusal if none of the message's payments can have settled, and otherwise one that says so. */

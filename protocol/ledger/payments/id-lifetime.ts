@@ -1,0 +1,35 @@
+/** How long a message's id must be remembered, so that no copy of the message is valid afterwards. */
+import { recordLength } from "../../codec/payment-message.ts";
+import { recordFlag } from "../../codec/record-types.ts";
+import { dateAt, dayMs, earliestZoneMs } from "../executed-keys/duplicate-window.ts";
+import { dateWord, flagsAt, isDecisionAt, maxScheduleMs, type ValidationInputs } from "./rules.ts";
+
+/** Stands for a date so far ahead that a rejection could not be remembered until then. */
+export const beyondHorizon = Number.POSITIVE_INFINITY;
+
+/**
+ * Returns the date, yyyymmdd, for which the id of a message with the records from word `from` to `to` is kept; 0 if its
+ * executed key lasts long enough, or `beyondHorizon`. Decisions have no date of their own.
+ */
+export function keptDateOf(
+  { time, dates }: Pick<ValidationInputs, "time" | "dates">,
+  record: Uint32Array,
+  from = 0,
+  to = record.length,
+): number {
+  let last = 0;
+  let flags = 0;
+  for (let at = from; at < to; at += recordLength / 4) {
+    if (isDecisionAt(record, at)) continue;
+    last = Math.max(last, record[at + dateWord] as number);
+    flags |= flagsAt(record, at);
+  }
+  const keepsLongest = (flags & recordFlag.keep) !== 0;
+  if (last <= dates.last && !keepsLongest) return 0;
+  // A record may hold any number. Rounding it up to a real date bounds the dates in the table.
+  for (let ahead = keepsLongest ? maxScheduleMs : dayMs; ahead <= maxScheduleMs; ahead += dayMs) {
+    const date = dateAt(time + earliestZoneMs + ahead);
+    if (date >= last) return date;
+  }
+  return beyondHorizon;
+}

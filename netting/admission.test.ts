@@ -9,7 +9,7 @@ import { testMember } from "./testing/member.ts";
 
 const chain = nettingChain();
 const [{ chainId }, group] = [chain, chain.group()];
-const view = { chainId, group, banks: banks.map((bic) => ({ key: keyNamed(bic).key, suspended: false })) };
+const view = { chainId, group, banks: banks.map((bic) => ({ key: keyNamed(bic).key })) };
 const member = (signer = 0) => testMember(chainId, group, 0, keyNamed(banks[signer]!).sign);
 const verify = (segment: Segment, bytes = 1) => runToCompletion(verifySegment(view, 0, segment, bytes));
 const summary = verify(member().pay(1, 600, 400)) as Summary;
@@ -30,6 +30,17 @@ test.each<[string, string, () => Segment]>([
   ["a payment above its limit", "above-limit", () => member().pay(1, 1_001)],
   ["a sum above the cycle limit", "above-limit", () => member().pay(1, 1, ...Array(5).fill(1_000))],
 ])("a segment with %s is refused", (_, reason, build) => expect(verify(build())).toBe(reason));
+
+test.each([
+  ["a suspended debtor", 0, { suspended: true }, "inactive-member"],
+  ["a suspended creditor", 1, { suspended: true }, "inactive-member"],
+  ["a payment above its account's limit", 0, { accountLimit: 4 }, "above-limit"],
+] as const)("a segment with %s is refused too", (_, index, controls, reason) => {
+  const members = group.members.with(index, { ...group.members[index]!, ...controls });
+  expect(runToCompletion(verifySegment({ ...view, group: { ...group, members } }, 0, member().pay(1, 5), 1))).toBe(
+    reason,
+  );
+});
 
 test("a creditor notices a credit that the agent withholds", () => {
   const seen = segmentFor(member().pay(1, 5, 6), 1);

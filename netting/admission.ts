@@ -3,7 +3,7 @@
 import { bytesToHex, hexToBytes } from "@noble/hashes/utils.js";
 import { verifySignature } from "../lib/keys/hybrid.ts";
 import { headDigest } from "../protocol/netting/digests.ts";
-import { fieldToHex } from "../protocol/netting/group.ts";
+import { fieldToHex, isActive, paymentLimitOf } from "../protocol/netting/group.ts";
 import { maxCycleEntries } from "../protocol/netting/journal.ts";
 import { headOf, maxSegmentBytes, maxSegmentEntries, segmentDigest, verifyShare } from "../protocol/netting/segment.ts";
 import { segmentLeaf } from "../protocol/netting/share-tree.ts";
@@ -69,7 +69,8 @@ export function* verifySegment(
   bytes: number,
 ): Generator<void, Summary | Refusal> {
   const { members } = view.group;
-  const { generation, paymentLimit, cycleLimit, retired } = members[debtor]!;
+  const member = members[debtor]!;
+  const { generation, cycleLimit } = member;
   const entries = segment.leaves.length / 32;
   const expiresAt = Number(segment.expiresAt);
   if (segment.generation !== generation) return "other-generation";
@@ -83,8 +84,8 @@ export function* verifySegment(
   for (const [index, creditor] of members.entries()) {
     const share = yield* verifyShare(segment, index);
     if (!share) return "malformed";
-    if (share.credits.length > 0 && (retired || creditor.retired)) return "inactive-member";
-    if (share.credits.some(({ amount }) => amount > paymentLimit)) return "above-limit";
+    if (share.credits.length > 0 && !(isActive(member) && isActive(creditor))) return "inactive-member";
+    if (share.credits.some(({ amount }) => amount > paymentLimitOf(member))) return "above-limit";
     totals.push(share.credits.reduce((sum, { amount }) => sum + Number(amount), 0));
   }
   const total = totals.reduce((sum, each) => sum + each);
@@ -110,7 +111,6 @@ export function placeSegment(
   if (sumOf(journal, "bytes") - (journal[held]?.bytes ?? 0) + segment.bytes > maxBacklog.bytes) return "backlog-full";
   if (held >= 0) return journal[held]!.sharesLeaf === segment.sharesLeaf ? held : "out-of-order";
   if (segment.from !== (journal.at(-1)?.head ?? member.head)) return "out-of-order";
-  if (view.banks[segment.debtor]!.suspended) return "inactive-member";
   if (sumOf(journal, "total") + segment.total > member.balance) return "not-covered";
   const isFull =
     journal.length >= maxBacklog.segments || sumOf(journal, "entries") + segment.entries > maxBacklog.entries;

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { pino } from "pino";
 import { expect, onTestFinished, test, vi } from "vitest";
 import type { LookupScope } from "../gateway/chain/message-lookup.ts";
+import { admitFile } from "../gateway/netting/admission.ts";
 import { connectAgent, memberTokens } from "../gateway/netting/agent-client.ts";
 import { Journal } from "../gateway/netting/journal.ts";
 import { Membership } from "../gateway/netting/membership.ts";
@@ -35,7 +36,7 @@ const patience = { timeout: 30_000, interval: 5 };
 const viewOf = ({ chainId, group }: NettingChain) => ({
   chainId,
   group: group(),
-  banks: keys.map(({ key }) => ({ key, suspended: false })),
+  banks: keys.map(({ key }) => ({ key })),
 });
 const run = (ledger: NettingChain, bytes: Uint8Array) => ledger.run({ bytes, closesEpoch: false });
 
@@ -48,12 +49,21 @@ async function start(
   ledger: NettingChain,
   dataDir = newFolder(),
   submit: (bytes: Uint8Array) => unknown = (bytes) => run(ledger, bytes),
+  coSignSeconds = 10,
 ) {
   const listen = { host: "127.0.0.1", port: await findFreePort() };
   const [store, abort] = [openStore(dataDir), new AbortController()];
   const running = await startAgent(
     {
-      config: agentSchema.parse({ group: "retail", key: "-", dataDir, listen, validators: [], cycleSeconds: 999 }),
+      config: agentSchema.parse({
+        group: "retail",
+        key: "-",
+        dataDir,
+        listen,
+        validators: [],
+        cycleSeconds: 999,
+        coSignSeconds,
+      }),
       chain: { read: async () => viewOf(ledger), submit: async (bytes) => void submit(bytes) },
       signer: {
         publicKey: Buffer.from(agent.key, "hex"),
@@ -79,14 +89,19 @@ async function start(
   const clients = keys.map((_, member) => connect(tokensOf(member)));
   const members = keys.map(({ sign }, member) => testMember(ledger.chainId, ledger.group(), member, sign));
   async function coSign() {
+    const unsettled = store.segments(null);
+    const signers = new Set(
+      unsettled.flatMap(({ debtor, totals }) => [debtor, totals.findIndex((total) => total > 0)]),
+    );
     running.cutOff();
-    await Promise.all(members.map((member, i) => member.coSignNext(clients[i]!)));
+    await sign(...signers);
   }
+  const sign = (...signers: number[]) => Promise.all(signers.map((each) => members[each]!.coSignNext(clients[each]!)));
   const pay = (debtor: number, creditor: number, ...amounts: number[]) =>
     clients[debtor]!.append({ segments: [members[debtor]!.pay(creditor, ...amounts)] });
   const settle = (cycle: bigint) =>
     coSign().then(() => syncUntil(clients[0]!, ({ settledCycle }) => settledCycle === cycle));
-  return { ...running, listen, store, stop, connect, tokensOf, clients, members, pay, coSign, settle };
+  return { ...running, listen, store, stop, connect, tokensOf, clients, members, pay, sign, coSign, settle };
 }
 
 test("a cycle settles; a member sees only its own credits, and the auditor all", async () => {
@@ -116,42 +131,132 @@ test("a cycle settles; a member sees only its own credits, and the auditor all",
   await expect(auditor.sync({})).rejects.toThrow("only members");
 });
 
-test("a writer that cannot register, as when its bank is suspended, does not stop the others' cycles", async () => {
-  const ledger = nettingChain();
-  const { listen, pay, cutOff, members, clients } = await start(ledger);
-  const group = { ...ledger.group(), agent: { key: agent.key, address: `https://127.0.0.1:${listen.port}` } };
+/** Runs the first bank's real writer. Resolves once it has registered. */
+async function startWriter(ledger: NettingChain, port: number) {
+  const group = () => ({ ...ledger.group(), agent: { key: agent.key, address: `https://127.0.0.1:${port}` } });
+  for (const member of [1, 2]) ledger.register(member, "a");
+  // The writer's signatures expire by the real clock.
+  ledger.wait(Math.floor((Date.now() - ledger.now()) / 60_000) - 60);
   const directory = {
     chainId: Buffer.from(ledger.chainId, "hex"),
-    institution: (bic: string) => group.members.findIndex((member) => member.bic === bic),
+    institution: (bic: string) => banks.indexOf(bic),
     institutions: new Map(keys.map(({ key }, index) => [index, { key: Buffer.from(key, "hex") }])),
   };
+  const client = {
+    submitNetting: async ({ transaction }: { transaction: Uint8Array }) => run(ledger, transaction) === "",
+  };
   const [tables, abort] = [await WriterTables.open(join(newFolder(), "db"), 1 << 24), new AbortController()];
-  await tables.unlock({ present: [new Uint8Array(32)], earlier: [] }, 0);
+  const seed = new Uint8Array(32);
+  await tables.unlock({ present: [seed], earlier: [] }, 0);
+  const warnings: string[] = [];
+  const owner = { bic: banks[0]!, id: "00".repeat(16), tables, now: Date.now, feedStart: BigInt };
   const writer = new Membership(
     {
-      key: { seed: new Uint8Array(32), publicKey: group.auditorKey },
-      seeds: [],
+      key: { seed, publicKey: base64(await hpkePublicKey(seed)) },
+      seeds: [seed],
       awaitsKey: false,
-      log: pino({ enabled: false }),
+      log: pino({}, { write: (line) => void warnings.push(line) }),
       signal: abort.signal,
-      scope: () => ({ directory, validators: [] }) as unknown as LookupScope,
-      sign: async (bytes) => keys[2]!.sign(bytes),
+      scope: () => ({ directory, validators: [{ seat: "a", client }] }) as unknown as LookupScope,
+      sign: async (bytes) => keys[0]!.sign(bytes),
       horizon: () => 0,
       reconciledUntil: () => 0,
       isReplaced: () => false,
     },
-    new Journal({ bic: banks[2]!, id: "00".repeat(16), tables, now: Date.now, feedStart: BigInt }, group),
+    new Journal({ ...owner, readLeftToday: async () => 1_000 }, group()),
   );
+  Object.defineProperty(writer, "latest", { get: group });
   const stopped = writer.run().then(() => tables.database.close());
   onTestFinished(() => {
     abort.abort();
     return stopped;
   });
-  await pay(0, 1, 100);
+  await expect.poll(() => writer.isRegistered, patience).toBe(true);
+  /** Sends one file that pays 10 to each of these members. */
+  function pay(...creditors: number[]) {
+    const offers = creditors.map((creditor) => ({
+      references: { uetr: `uetr-${creditor}`, currency: 978 },
+      order: { creditor: banks[creditor]!, amount: 10, content: "{}" },
+    }));
+    const file = {
+      messageId: "F",
+      digest: "",
+      content: "",
+      version: "",
+      received: 1,
+      original: {} as never,
+      total: offers.length,
+    };
+    return admitFile(writer.journal, { group: "retail", file, offers, checkedAt: Date.now(), isDryRun: false }, 1_000);
+  }
+  return { pay, warnings, journal: writer.journal };
+}
+
+test("a member that does not sign delays only its own payments, also within another's journal", async () => {
+  const ledger = nettingChain();
+  const { listen, store, cutOff, sign, clients } = await start(ledger, undefined, undefined, 2);
+  const { pay, journal } = await startWriter(ledger, listen.port);
+  await pay(2, 1);
+  await expect.poll(() => store.segments(null), patience).toMatchObject([{ totals: [0, 10, 10] }]);
   cutOff();
-  await Promise.all([0, 1].map((member) => members[member]!.coSignNext(clients[member]!)));
+  await sign(1);
+  await expect.poll(() => store.segments(null), patience).toMatchObject([{ totals: [0, 10, 0], generation: 1 }]);
+  expect((await clients[1]!.sync({})).absent).toEqual([2]);
+  cutOff();
+  await sign(1);
+  await expect.poll(() => journal.open.count, patience).toBe(1);
+  expect(ledger.balances()).toEqual([9_990, 10_010, 10_000]);
+  ledger.govern({ kind: "retire-netting-member", group: "retail", member: banks[2]! });
+  await expect.poll(() => journal.open.count, patience).toBe(0);
+});
+
+test("a debtor signs no cycle that gives the credit of a member that it leaves out to another", async () => {
+  const ledger = nettingChain();
+  const { listen, store, cutOff, sign } = await start(ledger);
+  const { put } = store;
+  store.put = (segment, ...rest) => put({ ...segment, totals: [0, 10, 0] }, ...rest);
+  const { pay, warnings } = await startWriter(ledger, listen.port);
+  await pay(2);
+  await expect.poll(() => store.segments(null), patience).toHaveLength(1);
+  cutOff();
+  await sign(1);
+  await expect.poll(() => warnings.join(), patience).toContain(`it leaves out the creditor ${banks[2]}`);
+  expect(ledger.group().cycles).toEqual([]);
+});
+
+test("a member that voids a cycle is left out of the next one", async () => {
+  const ledger = nettingChain();
+  ledger.register(2, "a");
+  const { pay, cutOff, sign, clients, store } = await start(ledger);
+  await pay(0, 1, 100);
+  await pay(2, 1, 1);
+  cutOff();
+  await sign(0);
+  ledger.register(2, "b");
+  await syncUntil(clients[2]!, ({ generation }) => generation === 1);
+  await clients[2]!.append({ segments: [testMember(ledger.chainId, ledger.group(), 2, keys[2]!.sign).pay(1, 1)] });
+  await sign(0, 1);
   await syncUntil(clients[0]!, ({ settledCycle }) => settledCycle === 1n);
-  expect([writer.isRegistered, ledger.balances()]).toEqual([false, [9_900, 10_100, 10_000]]);
+  await pay(0, 1, 20);
+  cutOff();
+  await sign(0, 1);
+  await syncUntil(clients[0]!, ({ settledCycle }) => settledCycle === 2n);
+  expect([ledger.balances(), store.segments(null).length]).toEqual([[9_880, 10_120, 10_000], 1]);
+});
+
+test("a member above its day limit is left out, and told to renew its journal", async () => {
+  const ledger = nettingChain();
+  const { pay, coSign, sign, clients } = await start(ledger, undefined, (bytes) => {
+    const reason = run(ledger, bytes);
+    if (reason !== "") throw new Error(reason);
+  });
+  await pay(0, 1, 100);
+  await pay(2, 1, 6);
+  ledger.govern({ kind: "relimit", institution: banks[2]!, currency: "EUR", perDayLimit: 5 });
+  await coSign();
+  await syncUntil(clients[2]!, ({ blocked }) => blocked);
+  await sign(0, 1);
+  await expect.poll(ledger.balances, patience).toEqual([9_900, 10_100, 10_000]);
 });
 
 test("impostors, excess calls and a full volume are refused", async () => {

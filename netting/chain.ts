@@ -14,7 +14,7 @@ export interface GroupView {
   readonly chainId: Digest;
   readonly group: NettingGroup;
   /** By member. `key`: the bank's current key, in hexadecimal. */
-  readonly banks: readonly { readonly key: string; readonly suspended: boolean }[];
+  readonly banks: readonly { readonly key: string }[];
 }
 
 export interface Chain {
@@ -41,7 +41,7 @@ async function query({ seat, client }: Validator, name: string, options = call) 
   if (!group) throw new Error(`the chain has no netting group ${name}`);
   const banks = group.members.map(({ bic }) => {
     const bank = directory.institutions.find((each) => each.bic === bic);
-    return { key: bank ? bytesToHex(bank.key) : "", suspended: bank?.suspended ?? true };
+    return { key: bank ? bytesToHex(bank.key) : "" };
   });
   const view: GroupView = { chainId: digest(bytesToHex(netting.chainId)), group, banks };
   const stated = statedTrust(directory);

@@ -31,7 +31,7 @@ export const agentSchema = z.strictObject({
     .positive()
     .max(3_600)
     .default(10)
-    .describe("Wait for a member before the agent proves instead."),
+    .describe("Wait for a member before the agent proves instead, or leaves it out."),
   retentionDays: z.number().positive().default(35).describe("How long settled cycles are kept."),
 });
 

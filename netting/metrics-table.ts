@@ -24,6 +24,11 @@ export const metricTable = {
     labels: { bic: "open" },
     help: "1 while the member's writer does not call.",
   },
+  swarm_netting_member_left_out: {
+    type: "gauge",
+    labels: { bic: "open" },
+    help: "1 while cycles do without the member, because it did not sign one or made one fail.",
+  },
   swarm_netting_free_bytes: {
     type: "gauge",
     labels: {},

@@ -19,8 +19,11 @@ export function createMonitor(state: AgentState) {
     metrics.set("swarm_netting_unsettled_payments", {}, sumOf(held.flat(), "entries"));
     metrics.set("swarm_netting_overdue_seconds", {}, Math.max(0, (Date.now() - oldest) / 1_000 - config.cycleSeconds));
     metrics.set("swarm_netting_free_bytes", {}, state.store.headroom());
-    for (const [member, { bic, retired }] of view?.group.members.entries() ?? [])
+    const leftOut = [...state.exclusions.list("absent"), ...state.exclusions.list("barred")];
+    for (const [member, { bic, retired }] of view?.group.members.entries() ?? []) {
       metrics.set("swarm_netting_member_silent", { bic }, Number(!retired && state.isSilent(member)));
+      metrics.set("swarm_netting_member_left_out", { bic }, Number(!retired && leftOut.includes(member)));
+    }
   });
   return metrics;
 }

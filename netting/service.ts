@@ -5,7 +5,7 @@ import { Code, ConnectError, createContextKey, type HandlerContext, type Service
 import { hexToBytes } from "@noble/hashes/utils.js";
 import { verifySignature } from "../lib/keys/hybrid.ts";
 import { cycleDigest } from "../protocol/netting/digests.ts";
-import { fieldFromHex, lastCycle } from "../protocol/netting/group.ts";
+import { fieldFromHex, lastCycle, takesPart } from "../protocol/netting/group.ts";
 import type { JournalEntry } from "../protocol/netting/journal.ts";
 import { entriesOf, maxSegmentEntries, segmentFor } from "../protocol/netting/segment.ts";
 import {
@@ -18,7 +18,8 @@ import {
 } from "../protocol/proto/netting/v1/agent_pb.js";
 import { expiryMarginMs, type Refusal, type Summary, verifySegment } from "./admission.ts";
 import { type AuditRecord, sealAuditRecord } from "./audit-record.ts";
-import { type AgentState, hasSigned, syncWaitMs } from "./state.ts";
+import { paysOthers, prefixWithout } from "./exclusions.ts";
+import { type AgentState, missingSigners, syncWaitMs } from "./state.ts";
 
 /** A number is a member's index. */
 export type Caller = number | "auditor" | "anonymous";
@@ -36,14 +37,20 @@ function memberOf({ values }: HandlerContext): number {
 function statusFor(state: AgentState, member: number) {
   const view = state.view!;
   const { proposal } = state;
-  const { head, generation, retired } = view.group.members[member]!;
+  const { head, generation } = view.group.members[member]!;
   const settledCycle = lastCycle(view.group);
-  const isAsked = proposal && proposal.cycle.cycle > settledCycle && !retired && !hasSigned(proposal, member);
-  const acceptedHead = state.accepted(view, member).at(-1)?.head ?? head;
+  const isAsked = proposal && proposal.cycle.cycle > settledCycle && missingSigners(proposal).includes(member);
+  const journal = state.accepted(view, member);
+  const acceptedHead = journal.at(-1)?.head ?? head;
+  const absent = state.proverFor(view) ? [] : state.exclusions.list("absent");
+  // Only a journal of which nothing can settle is renewed, so that this voids no cycle.
+  const waitsForAbsent = prefixWithout(journal, absent).length === 0 && paysOthers(journal, absent);
   // A segment is never cut again, so one that the circuit cannot take would block its journal.
   const slots = state.proverFor(view)?.slots ?? (view.group.requireProof ? 0 : maxSegmentEntries);
   const status = {
     generation,
+    absent,
+    blocked: waitsForAbsent || state.refusedNets.get(member) === generation,
     maxSegmentEntries: Math.min(slots, maxSegmentEntries),
     proposal: isAsked ? JSON.stringify(proposal.cycle) : "",
   };
@@ -105,7 +112,8 @@ function coSign({ proposal, notify }: AgentState, member: number, { signature, .
   const expiresAt = Number(request.expiresAt);
   const bank = proposal?.view.banks[member];
   if (!proposal || !bank) throw refuse("no cycle is proposed");
-  if (proposal.view.group.members[member]!.retired) throw refuse("a retired member does not sign");
+  if (!takesPart(proposal.view.group.members[member]!, proposal.cycle.positions[member]!))
+    throw refuse("the member neither pays nor receives in the proposed cycle");
   if (!Number.isSafeInteger(expiresAt) || expiresAt < Date.now() + expiryMarginMs)
     throw refuse("the expiry is out of range");
   const { chainId, group } = proposal.view;

@@ -4,10 +4,11 @@ import { setImmediate } from "node:timers/promises";
 import type { Logger } from "pino";
 import { createCooperativeScheduler } from "../lib/async/cooperative-scheduler.ts";
 import type { Signer } from "../lib/keys/signer.ts";
-import type { Cycle } from "../protocol/netting/group.ts";
+import { type Cycle, takesPart } from "../protocol/netting/group.ts";
 import { expiryMarginMs, signedPrefix } from "./admission.ts";
 import type { Chain, GroupView } from "./chain.ts";
 import type { AgentConfig } from "./config.ts";
+import { createExclusions } from "./exclusions.ts";
 import { openJournals } from "./journals.ts";
 import type { Prover } from "./prover-process.ts";
 import type { HeldSegment, Store } from "./store.ts";
@@ -26,12 +27,19 @@ export interface Proposal {
   readonly view: GroupView;
   readonly cycle: Cycle;
   readonly segments: readonly HeldSegment[];
+  readonly isProven: boolean;
+  /** Its cut-off, by `performance.now()`. */
+  readonly began: number;
   /** By member, in base64. */
   readonly signatures: Map<number, { readonly expiresAt: number; readonly signature: string }>;
 }
 
-export const hasSigned = ({ signatures }: Proposal, member: number): boolean =>
-  (signatures.get(member)?.expiresAt ?? 0) >= Date.now() + expiryMarginMs;
+/** Returns the members that pay or receive in the proposal, and have not signed it. */
+export const missingSigners = ({ view, cycle, signatures }: Proposal): number[] =>
+  view.group.members.flatMap((member, index) => {
+    const hasSigned = (signatures.get(index)?.expiresAt ?? 0) >= Date.now() + expiryMarginMs;
+    return takesPart(member, cycle.positions[index]!) && !hasSigned ? index : [];
+  });
 
 /** A member that is up calls at least this often, ms. */
 export const syncWaitMs = 2_000;
@@ -45,6 +53,8 @@ export function createState(parts: AgentParts) {
   const startedAt = performance.now();
   const lastCalls = new Map<number, number>();
   const clock = { now: () => ({ monotonic: performance.now() }), yield: () => setImmediate() };
+  const coSignMs = 1_000 * parts.config.coSignSeconds;
+  const isSilent = (member: number) => performance.now() - (lastCalls.get(member) ?? startedAt) > syncWaitMs + coSignMs;
   return {
     ...parts,
     journals,
@@ -57,8 +67,10 @@ export function createState(parts: AgentParts) {
     schedule: createCooperativeScheduler(clock),
     accepted: (view: GroupView, member: number) => signedPrefix(view, journals.of(member), Date.now()),
     noteCall: (member: number) => lastCalls.set(member, performance.now()),
-    isSilent: (member: number) =>
-      performance.now() - (lastCalls.get(member) ?? startedAt) > syncWaitMs + 1_000 * parts.config.coSignSeconds,
+    isSilent,
+    exclusions: createExclusions(isSilent, coSignMs),
+    /** By member: the generation in which the ledger has refused its net. */
+    refusedNets: new Map<number, number>(),
     /** Returns the prover if its keys are the group's. */
     proverFor: ({ group }: GroupView) =>
       parts.prover && Buffer.from(parts.prover.verifyingKey).toString("base64") === group.verifyingKey

@@ -53,6 +53,14 @@ function addGroupCommands(netting: Command, { command, run }: CommandBuilder): v
       .option("--require-proof", "with --member: refuse cycles without a proof")
       .option("--notice <seconds>", "with --member: the notice period; default: 600", parseSeconds);
   change("close");
+  command("retire", "Print the document for `swarm propose` that retires a member at once.", netting)
+    .argument("<group>", "name of the group", parseName)
+    .argument("<bic>", "the member; its open payments end, and its prefunding returns")
+    .action((group: string, member: string, options: ClusterCommandOptions<object>) =>
+      run(options, async (output) =>
+        (await import("./group-changes.ts")).printChange({ kind: "retire-netting-member", group, member }, output),
+      ),
+    );
 }
 
 function addMemberCommands(netting: Command, { command, onSwarm, withLazyCluster }: CommandBuilder): void {

@@ -1,4 +1,4 @@
-/** `swarm netting open`, `change` and `close`: each prints a change for `swarm propose`. */
+/** `swarm netting open`, `change`, `close` and `retire`: each prints a change for `swarm propose`. */
 import { stringify } from "yaml";
 import { isVerifyingKey, loadProofVerifier } from "../../protocol/netting/groth16.ts";
 import { tryReadFile } from "../client/read-file.ts";
@@ -52,6 +52,10 @@ export async function printGroupChange(
   };
   // The round trip drops the options that were not given.
   const document = JSON.parse(JSON.stringify({ kind: `${verb}-netting-group`, group, ...fields }));
+  return printChange(document, output);
+}
+
+export function printChange(document: object, output: Output): ExitCode {
   const checked = readChange(document);
   if (checked.kind === "failed") return output.fail(checked.code, checked.reason);
   if (output.json) writeJson(output, document);

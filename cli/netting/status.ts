@@ -44,9 +44,10 @@ function describeGroup({ name, currency, agent, cycles, members, change, closedA
       : "No cycle has settled.",
   ];
   if (change) lines.push(`${change.terms ? "New terms apply" : "The group closes"} at ${instant(change.maturesAt)}.`);
-  for (const { bic, balance, retired, writer, notice } of members) {
+  for (const { bic, balance, retired, suspended, writer, writerRevoked, notice } of members) {
     const notes = [
-      retired ? "retired" : !writer && "no writer yet",
+      retired ? "retired" : !writer && (writerRevoked ? "writer revoked" : "no writer yet"),
+      suspended && "suspended",
       notice && `notice matures at ${instant(notice.maturesAt)}`,
       notice?.withdraw && `releases ${money(Math.min(notice.withdraw, balance), currency)}`,
     ];

@@ -7,6 +7,7 @@ import type { PaymentKeys } from "../iso20022/payment-keys.ts";
 import type { StatusReason } from "../iso20022/writers/pacs002-status.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import type { Statement } from "../store/database.ts";
+import { refusalOf } from "./controls.ts";
 import type { Journal } from "./journal.ts";
 import {
   CLAIM_RETENTION_MS,
@@ -61,8 +62,16 @@ export async function checkKeys(tables: WriterTables, keys: readonly PaymentKeys
 export const rowsOfFile = (tables: WriterTables, messageId: string) =>
   tables.all<StoredPayment>("SELECT at, state, refs, height, time FROM payments WHERE file = ? ORDER BY at", messageId);
 
-/** See `WriterApi.accept`. A file that was rebuilt in part gets its missing payments. */
-export function admitFile(journal: Journal, offer: Omit<FileOffer, "token">): Promise<NettedPayments | "other-file"> {
+/**
+ * See `WriterApi.accept`. A file that was rebuilt in part gets its missing payments. `leftToday`: of the day limit, by
+ * the ledger. It may have counted open payments already, so they are not subtracted: if they exceed the limit together,
+ * their cycle is refused and they are judged again.
+ */
+export function admitFile(
+  journal: Journal,
+  offer: Omit<FileOffer, "token">,
+  leftToday: number,
+): Promise<NettedPayments | "other-file"> {
   const { tables, now } = journal.owner;
   const keys = listKeys(offer.offers.flatMap(({ references, order }) => (order ? references : [])));
   return tables.exclusive(async () => {
@@ -86,7 +95,9 @@ export function admitFile(journal: Journal, offer: Omit<FileOffer, "token">): Pr
     if (usage > MAX_USAGE) throw new WriterUnavailable("the netting store is full");
     if (journal.open.count + file.total > maxCycleEntries)
       throw new WriterUnavailable("too many netted payments wait for a cycle");
-    const rows = await runCooperatively(decideRows(journal, offer, new Set(stored.map(({ at }) => at)), byKey(used)));
+    const rows = await runCooperatively(
+      decideRows(journal, offer, new Set(stored.map(({ at }) => at)), byKey(used), leftToday),
+    );
     const opened = rows.filter(({ state }) => state === "open");
     // A file without a payment does not use up its message id.
     if (!offer.isDryRun && opened.length + stored.length > 0) {
@@ -106,10 +117,11 @@ function* decideRows(
   { file, offers }: Pick<FileOffer, "file" | "offers">,
   stored: ReadonlySet<number | null>,
   used: ReturnType<typeof byKey>,
+  leftToday: number,
 ): Generator<void, readonly NewPayment[]> {
   const rows: NewPayment[] = [];
   const salts = randomBytes(16 * offers.length);
-  let available = journal.balance - journal.open.amount;
+  const left = { prefunding: journal.balance - journal.open.amount, today: leftToday };
   for (const [at, { references, order }] of offers.entries()) {
     yield;
     if (stored.has(at)) continue;
@@ -117,7 +129,7 @@ function* decideRows(
     const row = { journal: journal.name, file: file.messageId, at, uetr, reference, height: 0, time: file.received };
     const verdict = verdictOf(used, references);
     const duplicate = verdict === "not-settled" ? undefined : DUPLICATE_REASONS[verdict];
-    const refused = order ? (duplicate ?? refusalOf(journal, { references, order }, available)) : references.refused;
+    const refused = order ? (duplicate ?? checkOffer(journal, { references, order }, left)) : references.refused;
     if (refused || !order) {
       rows.push({ ...row, state: "refused", refs: JSON.stringify({ ...references, refused }) });
       continue;
@@ -127,25 +139,24 @@ function* decideRows(
     const creditor = journal.group.members.findIndex(({ bic }) => bic === order.creditor);
     const entry = { debtor: journal.member, creditor, amount, commitment: commitmentOf(salt, content) };
     rows.push({ ...row, ...entry, state: "open", refs: JSON.stringify(references), salt, content });
-    available -= amount;
+    left.prefunding -= amount;
+    left.today -= amount;
     for (const key of [uetr, reference]) if (key) used.set(key, "open");
   }
   return rows;
 }
 
-/** The agent would refuse such a payment, and with it all that follow in the journal. */
-function refusalOf(
+function checkOffer(
   { group, member }: Journal,
   { references, order }: Required<Offer>,
-  available: number,
+  left: { readonly prefunding: number; readonly today: number },
 ): StatusReason | undefined {
   const debtor = group.members[member]!;
   const creditor = group.members.find(({ bic }) => bic === order.creditor);
   if (references.currency !== currencyOf(group.currency)?.numeric)
     return { code: "AM03", message: `the netting group's currency is ${group.currency}` };
-  if (!creditor?.writer || creditor.retired || creditor === debtor)
-    return { code: "AGNT", message: "the creditor's bank is not another active member of the netting group" };
-  if (order.amount > Math.min(debtor.paymentLimit, debtor.cycleLimit))
-    return { code: "AM14", message: "the amount is above your limit in the netting group" };
-  return order.amount > available ? { code: "AM04", message: "your prefunding does not cover the amount" } : undefined;
+  const uncovered = { code: "AM04", message: "your prefunding does not cover the amount" };
+  return (
+    refusalOf(debtor, creditor, order.amount, left.today) ?? (order.amount > left.prefunding ? uncovered : undefined)
+  );
 }

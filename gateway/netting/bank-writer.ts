@@ -190,9 +190,10 @@ export class BankWriter implements WriterApi, MemberBank {
       .values()
       .find(({ journal: { group, member } }) => group.name === offer.group && !group.members[member]!.retired);
     if (!membership) return refuseOutsider(offer);
+    const leftToday = await membership.journal.readLeftToday();
     if (!membership.isRegistered) throw new WriterUnavailable("the netting writer is registering");
     requireToken(this.fence.token, offer);
-    return admitFile(membership.journal, offer);
+    return admitFile(membership.journal, offer, leftToday);
   }
 
   checkKeys({ keys, claim }: Parameters<WriterApi["checkKeys"]>[0]) {

@@ -5,11 +5,14 @@ import { quorumRead } from "../../client/quorum-read.ts";
 import type { Validator } from "../../client/validator-pool.ts";
 import { bytesEqual } from "../../protocol/codec/binary-reader-writer.ts";
 import { type CycleProof, cyclesIn, proveCycle } from "../../protocol/ledger/netting/proof.ts";
+import { noLimit } from "../../protocol/ledger/payments/controls.ts";
 import { decodeRange } from "../../protocol/ledger/proofs/block-range-codec.ts";
 import { newestEpoch } from "../../protocol/ledger/proofs/settlement-proof-codec.ts";
 import { settledCycleDigest } from "../../protocol/netting/digests.ts";
 import { decodeGroups, type NettingGroup, type SettledCycle } from "../../protocol/netting/group.ts";
+import { readUntilAgreed } from "../chain/account-lookup.ts";
 import { archiveScope, type LookupScope } from "../chain/message-lookup.ts";
+import { WriterUnavailable } from "./writer-api.ts";
 
 /** Quorum read of all groups in a settled state; undefined without a quorum. */
 export async function readGroups(scope: LookupScope): Promise<readonly NettingGroup[] | undefined> {
@@ -20,6 +23,23 @@ export async function readGroups(scope: LookupScope): Promise<readonly NettingGr
   };
   const agreed = await quorumRead(validators, directory, query, String);
   return agreed === undefined ? undefined : decodeGroups(agreed);
+}
+
+/** Quorum read of what an account may still pay today, minor units. Throws `WriterUnavailable` without a quorum. */
+export async function readLeftToday(
+  { validators, directory, institution }: LookupScope,
+  account: number,
+): Promise<number> {
+  const left = await readUntilAgreed(
+    validators,
+    () => directory,
+    async ({ getAccounts }, options) => {
+      const found = (await getAccounts({ institution }, options)).accounts.find(({ index }) => index === account);
+      return found && (found.dayLimit === undefined ? noLimit : Number(found.dayLimit - found.paidToday));
+    },
+  );
+  if (left === undefined) throw new WriterUnavailable("too few validators agree on the use of your day limit");
+  return left;
 }
 
 /** Other sites serve no block ranges. */

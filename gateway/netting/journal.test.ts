@@ -12,7 +12,7 @@ import { entriesOf } from "../../protocol/netting/segment.ts";
 import { segmentLeaf, sharesRootOf } from "../../protocol/netting/share-tree.ts";
 import type { Segment } from "../../protocol/proto/netting/v1/agent_pb.js";
 import { uetrAt } from "../testing/pacs008-fixtures.ts";
-import { admitFile, checkKeys } from "./admission.ts";
+import { admitFile, checkKeys, rowsOfFile } from "./admission.ts";
 import { checkCycle } from "./cycle-check.ts";
 import { deliverNextCycle } from "./deliveries.ts";
 import { Journal } from "./journal.ts";
@@ -28,7 +28,13 @@ const groupIn = (generation: number, id = "first") =>
     openedAt: 1,
     currency: "EUR",
     cycles: [],
-    members: ["A", "B", "C"].map((bic) => ({ bic, generation, ...terms, writer: { id, key: key.publicKey } })),
+    members: ["A", "B", "C"].map((bic) => ({
+      bic,
+      generation,
+      renewableFrom: generation,
+      ...terms,
+      writer: { id, key: key.publicKey },
+    })),
   }) as unknown as NettingGroup;
 const keysAt = (at: number) => ({ uetr: uetrAt(at), reference: `reference-${at}` });
 
@@ -49,13 +55,25 @@ async function openWriter(bic = "A", maxBytes = 1 << 24) {
   onTestFinished(() => tables.database.close().then(() => rmSync(folder, { recursive: true })));
   await tables.followChain("first");
   await tables.unlock({ present: [seed], earlier: [] }, 0);
+  const account = { leftToday: 1_000 };
   const clock = { time: 1_000 };
-  const journal = new Journal({ id: "first", bic, tables, now: () => clock.time, feedStart: BigInt }, groupIn(0));
+  const journal = new Journal(
+    {
+      id: "first",
+      bic,
+      tables,
+      now: () => clock.time,
+      feedStart: BigInt,
+      readLeftToday: async () => account.leftToday,
+    },
+    groupIn(0),
+  );
   await journal.enter(groupIn(0));
   return {
     journal,
     tables,
     clock,
+    account,
     volume: () => Buffer.concat(readdirSync(folder).map((name) => readFileSync(join(folder, name)))),
     /** Each payment is its number and its amount. */
     async pay(messageId: string, ...payments: (readonly [number, number])[]) {
@@ -73,7 +91,11 @@ async function openWriter(bic = "A", maxBytes = 1 << 24) {
         original: {} as never,
         total,
       };
-      const result = await admitFile(journal, { group: "g", file, offers, checkedAt: clock.time, isDryRun: false });
+      const result = await admitFile(
+        journal,
+        { group: "g", file, offers, checkedAt: clock.time, isDryRun: false },
+        account.leftToday,
+      );
       return typeof result === "string"
         ? result
         : result.payments.map((one) => one.references.refused?.code ?? one.state).join();
@@ -106,6 +128,27 @@ test("admits covered payments once, and cuts segments within the cycle limit", a
   expect(journal.segments.map(({ paid }) => paid)).toEqual([50, 40]);
   journal.open.count = maxCycleEntries;
   await expect(pay("G", [5, 1])).rejects.toThrow("too many netted payments");
+});
+
+test.for([
+  ["nothing has changed", 0, {}, 100, "open,open"],
+  ["the creditor is suspended", 1, { suspended: true }, 100, "AG10,AG10"],
+  ["the debtor is suspended", 0, { suspended: true, renewableFrom: 1 }, 100, "AG10,AG10"],
+  ["the creditor is retired", 1, { retired: true }, 100, "AGNT,AGNT"],
+  ["the creditor's key is revoked", 1, { writer: undefined }, 100, "AGNT,AGNT"],
+  ["the account's limit is lower", 0, { accountLimit: 19 }, 100, "AM14,open"],
+  ["the day limit is nearly used", 0, {}, 29, "open,AM21"],
+] as const)("open and new payments get the same answer if %s", async ([, index, change, leftToday, expected]) => {
+  const { pay, cut, journal, tables, account } = await openWriter();
+  await pay("F", [1, 20], [2, 10]);
+  await cut();
+  account.leftToday = leftToday;
+  const members = groupIn(0).members.map((each, at) => ({ ...each, generation: 1, ...(at === index && change) }));
+  await journal.enter({ ...groupIn(0), members });
+  const outcomes = (await rowsOfFile(tables, "F")).map(({ state, refs }) =>
+    state === "void" ? JSON.parse(refs).refused.code : state,
+  );
+  expect([outcomes.join(), await pay("G", [3, 20], [4, 10]), journal.segments]).toEqual([expected, expected, []]);
 });
 
 test("a nearly full store refuses netted files, but still takes claims", async () => {

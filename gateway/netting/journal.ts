@@ -4,7 +4,9 @@ import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { fieldToHex, type NettingGroup, type SettledCycle } from "../../protocol/netting/group.ts";
 import { headOf } from "../../protocol/netting/segment.ts";
 import { type Segment, SegmentSchema } from "../../protocol/proto/netting/v1/agent_pb.js";
+import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import type { Statement } from "../store/database.ts";
+import { refusalOf } from "./controls.ts";
 import { type Backup, sealSegment, type WriterKey } from "./payloads.ts";
 import { advanceFeed, LISTED, type PaymentRow, type StoredPayment, saveFile, type WriterTables } from "./tables.ts";
 
@@ -16,6 +18,8 @@ export interface JournalOwner {
   readonly now: () => number;
   /** Returns the first feed cursor of the newest block, or of this one if it is later. */
   readonly feedStart: (height: number) => bigint;
+  /** Returns what is left of an account's day limit, minor units. */
+  readonly readLeftToday: (account: number) => Promise<number>;
 }
 
 const EMPTY_HEAD = fieldToHex(0n);
@@ -24,6 +28,27 @@ const MAX_CONTENT_BYTES = 1 << 20;
 const OPEN = "journal = ? AND state = 'open'";
 
 export const journalName = ({ name, openedAt }: NettingGroup): string => `${name}/${openedAt}`;
+
+type OpenPayment = Pick<PaymentRow, "id" | "creditor" | "amount">;
+
+/** Returns the statements that store the reasons of the payments that can no longer settle. */
+function* markRefused({ members }: NettingGroup, debtor: number, open: readonly OpenPayment[], leftToday: number) {
+  const idsByReason = new Map<string, number[]>();
+  let left = leftToday;
+  for (const { id, creditor, amount } of open) {
+    yield;
+    const refusal = refusalOf(members[debtor]!, members[creditor], amount, left);
+    if (!refusal) {
+      left -= amount;
+      continue;
+    }
+    const reason = JSON.stringify(refusal);
+    if (!idsByReason.has(reason)) idsByReason.set(reason, []);
+    idsByReason.get(reason)!.push(id);
+  }
+  const sql = `UPDATE payments SET refs = json_set(refs, '$.refused', json(?)) WHERE id IN ${LISTED}`;
+  return Array.from(idsByReason, ([reason, ids]): Statement => [sql, reason, JSON.stringify(ids)]);
+}
 
 export class Journal {
   readonly owner: JournalOwner;
@@ -37,8 +62,8 @@ export class Journal {
   head = EMPTY_HEAD;
   balance = 0;
   generation = -1;
-  /** Segments that follow `head`, in order. `paid`: their sum, minor units. */
-  segments: { readonly head: string; readonly paid: number }[] = [];
+  /** Segments that follow `head`, in order. `paid`: their sum, minor units. `creditors`: a bit for each member. */
+  segments: { readonly head: string; readonly paid: number; readonly creditors: number }[] = [];
   /** Payments without an outcome. `since`: when the oldest was accepted. */
   open = { count: 0, amount: 0, since: null as number | null };
 
@@ -63,13 +88,17 @@ export class Journal {
     const head =
       stored?.head ?? (await this.storedCycle(stored?.cycle ?? 0))?.positions[this.member]?.head ?? EMPTY_HEAD;
     const [segments, open] = await Promise.all([
-      tables.all("SELECT head, paid FROM segments WHERE journal = ? ORDER BY id", this.name),
+      tables.all("SELECT head, paid, creditors FROM segments WHERE journal = ? ORDER BY id", this.name),
       tables.one(
         `SELECT count(*) AS count, total(amount) AS amount, min(time) AS since FROM payments WHERE ${OPEN}`,
         this.name,
       ),
     ]);
     Object.assign(this, stored, { head, segments, open });
+  }
+
+  readLeftToday(): Promise<number> {
+    return this.owner.readLeftToday(this.group.members[this.member]!.account);
   }
 
   async storedCycle(cycle: number): Promise<SettledCycle | undefined> {
@@ -102,18 +131,20 @@ export class Journal {
     return row && fromBinary(SegmentSchema, row.bytes);
   }
 
-  /** Puts the oldest payments that are in no segment into a durable one. Returns false if there are none. */
-  async cut(key: WriterKey, maxEntries: number): Promise<boolean> {
+  /** Puts the oldest payments that are in no segment into a durable one, except those to absent members. False if none. */
+  async cut(key: WriterKey, maxEntries: number, absent: readonly number[] = []): Promise<boolean> {
     const { tables } = this.owner;
     const { group, tip } = this;
     const { cycleLimit, generation } = group.members[this.member]!;
     const stored = await tables.all<StoredPayment>(
       `SELECT * FROM payments WHERE id IN (SELECT id FROM (
          SELECT id, sum(amount) OVER earlier AS paid, sum(size) OVER earlier - size AS bytes FROM (
-           SELECT id, amount, octet_length(details) AS size FROM payments WHERE ${OPEN} AND segment IS NULL ORDER BY id LIMIT ?
+           SELECT id, amount, octet_length(details) AS size FROM payments
+           WHERE ${OPEN} AND segment IS NULL AND creditor NOT IN ${LISTED} ORDER BY id LIMIT ?
          ) WINDOW earlier AS (ORDER BY id)
        ) WHERE paid <= ? AND bytes < ${MAX_CONTENT_BYTES}) ORDER BY id`,
       this.name,
+      JSON.stringify(absent),
       maxEntries,
       cycleLimit,
     );
@@ -172,12 +203,13 @@ export class Journal {
   private async append(segment: Segment, rows: readonly PaymentRow[], changes: readonly Statement[]): Promise<void> {
     const head = fieldToHex(headOf(segment));
     const paid = rows.reduce((sum, { amount }) => sum + amount, 0);
-    const sql = "INSERT INTO segments (journal, head, paid, bytes) VALUES (?, ?, ?, ?)";
+    const creditors = rows.reduce((bits, { creditor }) => bits | (1 << creditor), 0);
+    const sql = "INSERT INTO segments (journal, head, paid, creditors, bytes) VALUES (?, ?, ?, ?, ?)";
     await this.owner.tables.database.runAll([
       ...changes,
-      [sql, this.name, head, paid, toBinary(SegmentSchema, segment)],
+      [sql, this.name, head, paid, creditors, toBinary(SegmentSchema, segment)],
     ]);
-    this.segments.push({ head, paid });
+    this.segments.push({ head, paid, creditors });
   }
 
   /** Applies a stored cycle. If the journal does not lead to its head, the open payments' outcomes are unknown: they are dropped. */
@@ -205,27 +237,47 @@ export class Journal {
     return members[this.member]!.writer?.id === this.owner.id;
   }
 
-  /**
-   * Applies the rest of a state whose cycles are all applied. A new generation voids every open payment, unless only
-   * this writer's registration began it: cover and limits are then the same, and the payments are signed again.
-   */
+  /** Applies the rest of a state whose cycles are all applied. A new generation voids all segments. */
   enter(group: NettingGroup): Promise<void> {
     const { generation, balance, retired } = group.members[this.member]!;
     return this.owner.tables.exclusive(async () => {
       if (generation > this.generation) {
         // Another writer may have signed them again, so their outcome is unknown until this one has registered.
         if (this.open.count > 0 && !retired && !this.isWriterIn(group)) return;
-        const continues = generation === this.generation + 1 && this.isWriterIn(group) && !this.isWriterIn(this.group);
-        const changes: readonly Statement[] = continues
-          ? [[`UPDATE payments SET segment = NULL WHERE ${OPEN}`, this.name]]
-          : this.end([OPEN, this.name], { state: "void", cycle: null, height: 0, time: this.owner.now() });
         await this.commit({ cycle: this.cycle, head: this.head, generation }, [
-          ...changes,
+          ...(this.open.count > 0 ? await this.judgeAgain(group) : []),
           ["DELETE FROM segments WHERE journal = ?", this.name],
         ]);
       }
       Object.assign(this, { group, balance });
     });
+  }
+
+  /**
+   * Returns whether open payments may be signed again in a new generation. After a restart that must be the one of this
+   * writer's registration: in any other, an earlier run may have rejected them.
+   */
+  private continuesIn(group: NettingGroup): boolean {
+    const { generation, renewableFrom } = group.members[this.member]!;
+    if (!this.isWriterIn(group)) return false;
+    return this.isWriterIn(this.group) ? renewableFrom <= this.generation : generation === this.generation + 1;
+  }
+
+  /** Voids the open payments that cannot settle in a new generation, and takes the others out of their segments. */
+  private async judgeAgain(group: NettingGroup): Promise<readonly Statement[]> {
+    const { tables, now } = this.owner;
+    const outcome = { state: "void", cycle: null, height: 0, time: now() } as const;
+    // The payments of a suspended bank all end too, but with that reason.
+    if (!this.continuesIn(group) && !group.members[this.member]!.suspended) return this.end([OPEN, this.name], outcome);
+    const open = await tables.all<OpenPayment>(
+      `SELECT id, creditor, amount FROM payments WHERE ${OPEN} ORDER BY id`,
+      this.name,
+    );
+    return [
+      ...(await runCooperatively(markRefused(group, this.member, open, await this.readLeftToday()))),
+      ...this.end([`${OPEN} AND refs ->> 'refused' IS NOT NULL`, this.name], outcome),
+      [`UPDATE payments SET segment = NULL WHERE ${OPEN}`, this.name],
+    ];
   }
 
   /** Gives the selected payments their outcome, and each of their files a report. */

@@ -6,14 +6,18 @@ import { verifySignature } from "../../lib/keys/hybrid.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import type { Digest } from "../../protocol/consensus/types.ts";
 import { buildInstitutionTransaction } from "../../protocol/ledger/governance/transaction.ts";
+import type { NettingOrder } from "../../protocol/netting/actions.ts";
 import { cycleDigest, headDigest, nextCycle, settledCycleDigest } from "../../protocol/netting/digests.ts";
 import {
   cycleSchema,
   fieldFromHex,
   lastCycle,
   type NettingGroup,
+  type NettingMember,
+  needsWriter,
   type SettledCycle,
   settledCycleSchema,
+  takesPart,
 } from "../../protocol/netting/group.ts";
 import { maxCycleEntries } from "../../protocol/netting/journal.ts";
 import { headOf, maxSegmentEntries, segmentDigest } from "../../protocol/netting/segment.ts";
@@ -48,6 +52,8 @@ export interface MemberBank {
 const IDLE_MS = 200;
 const RETRY_MS = 1_000;
 const ORDER_RETRY_MS = 3_000;
+/** Slower than the ledger's rate limit, so that an agent cannot use up the bank's orders. */
+const RENEWAL_INTERVAL_MS = 15_000;
 const HEAD_LIFETIME_MS = 86_400_000;
 const ORDER_LIFETIME_MS = 600_000;
 /** The agent is not trusted, so it may delay a starting writer only this long. */
@@ -55,6 +61,8 @@ const FIRST_SYNC_MS = 30_000;
 /** The same once it has failed. */
 const FAILED_SYNC_MS = 5_000;
 const PAST_ALL_SEGMENTS = 0xffff_ffff;
+
+const hasHadWriter = ({ writer, writerRevoked }: NettingMember) => writer !== undefined || writerRevoked === true;
 
 export class Membership {
   readonly journal: Journal;
@@ -71,6 +79,7 @@ export class Membership {
   private proposal = "";
   private checked: { readonly proposal: string; readonly result: CheckedCycle } | undefined;
   private orderedAt = 0;
+  private renewedAt = 0;
 
   constructor(bank: MemberBank, journal: Journal) {
     this.bank = bank;
@@ -83,7 +92,7 @@ export class Membership {
   get fault(): string | undefined {
     if (this.isReplaced) return "has been replaced by another";
     const states = [this.journal.group, this.latest].map(({ members }) => members[this.journal.member]!);
-    const isFenced = this.isRegistered || states.every(({ retired, writer }) => retired || !writer);
+    const isFenced = this.isRegistered || states.every((member) => member.retired || !needsWriter(member));
     return this.chainFault ?? (isFenced ? undefined : "is registering");
   }
 
@@ -190,7 +199,7 @@ export class Membership {
       this.bank.signal.throwIfAborted();
       const cycle = (await journal.storedCycle(number))!;
       const head = cycle.positions[journal.member]?.head ?? journal.head;
-      if (!journal.upTo(head) && group.members[journal.member]!.writer) await this.rebuild(cycle, head);
+      if (!journal.upTo(head) && hasHadWriter(group.members[journal.member]!)) await this.rebuild(cycle, head);
       await journal.settle(cycle);
     }
     await journal.enter(group);
@@ -210,7 +219,7 @@ export class Membership {
       await journal.storeCycle(cycle);
       const number = cycle.cycle - 1;
       const isOld = cycle.time <= bank.horizon();
-      const isBeforeJoining = !cycle.positions[journal.member] || !group.members[journal.member]!.writer;
+      const isBeforeJoining = !cycle.positions[journal.member] || !hasHadWriter(group.members[journal.member]!);
       if (number === journal.cycle || isBeforeJoining || (isOld && journal.generation < 0)) return cycle.cycle;
       const earlier =
         group.cycles.find((each) => each.cycle === number) ??
@@ -256,17 +265,39 @@ export class Membership {
 
   /** Names this run and its key on the chain. A writer that was replaced does not, or two would take turns. */
   private async register(): Promise<void> {
-    const { journal, bank, latest: group, chainId } = this;
-    const { id, bic, now } = journal.owner;
-    const { retired, writer, sequence } = group.members[journal.member]!;
+    const { journal, bank, latest: group } = this;
+    const { id, now } = journal.owner;
+    const { retired, writer } = group.members[journal.member]!;
     this.hasRegistered ||= writer?.id === id;
     // Registering voids the segments that only the agent has, so the writer first takes them over.
     const isReady = !writer || (!this.chainFault && performance.now() >= this.comparesUntil);
     const isDue = writer?.id === id ? writer.key !== bank.key.publicKey : isReady && !bank.isReplaced();
     if (!isDue || retired || now() < this.orderedAt + ORDER_RETRY_MS) return;
     this.orderedAt = now();
-    const order = { group: group.name, bic, sequence, expiresAt: now() + ORDER_LIFETIME_MS };
-    const action = { kind: "register-netting-writer", ...order, writer: { id, key: bank.key.publicKey } } as const;
+    await this.submit({
+      kind: "register-netting-writer",
+      ...this.nextOrder(),
+      writer: { id, key: bank.key.publicKey },
+    });
+  }
+
+  /** Voids the bank's segments, so that the payments behind one that cannot settle can overtake it. */
+  private async renew(): Promise<void> {
+    const { generation, member, owner } = this.journal;
+    const isRenewed = this.latest.members[member]!.generation > generation;
+    if (isRenewed || owner.now() < this.renewedAt + RENEWAL_INTERVAL_MS) return;
+    this.renewedAt = owner.now();
+    await this.submit({ kind: "renew-netting-journal", ...this.nextOrder() });
+  }
+
+  private nextOrder() {
+    const { bic, sequence } = this.latest.members[this.journal.member]!;
+    return { group: this.latest.name, bic, sequence, expiresAt: this.journal.owner.now() + ORDER_LIFETIME_MS };
+  }
+
+  private async submit(action: NettingOrder): Promise<void> {
+    const { bank, chainId } = this;
+    const { now } = this.journal.owner;
     // The builder signs synchronously, and a device does not.
     let signing: Promise<Uint8Array> | undefined;
     buildInstitutionTransaction(chainId, action, (digest) => {
@@ -277,7 +308,7 @@ export class Membership {
     const transaction = buildInstitutionTransaction(chainId, action, () => signature).bytes;
     const { validators, timeoutMs } = bank.scope();
     if (!(await failOver(validators, now(), ({ client }) => client.submitNetting({ transaction }, { timeoutMs }))))
-      throw new Error("no validator accepts the registration");
+      throw new Error(`no validator accepts the order ${action.kind}`);
   }
 
   private async sendJournal(): Promise<boolean> {
@@ -299,7 +330,10 @@ export class Membership {
     if (!journal.upTo(accepted)) await this.adoptUnsettled();
     this.comparesUntil = 0;
     if (this.fault || !this.isRegistered) return false;
-    if (accepted === journal.tip) await journal.cut(bank.key, Math.min(state.maxSegmentEntries, maxSegmentEntries));
+    if (state.blocked) await this.renew();
+    const absent = [...journal.group.members.keys()].filter((member) => state.absent.includes(member));
+    if (accepted === journal.tip)
+      await journal.cut(bank.key, Math.min(state.maxSegmentEntries, maxSegmentEntries), absent);
     const next = journal.segments[journal.upTo(accepted)?.length ?? -1];
     const segment = next && (await journal.readSegment(next.head));
     if (!segment) return false;
@@ -339,15 +373,19 @@ export class Membership {
     if (proposal === "" || this.chainFault || lastCycle(group) !== journal.cycle) return;
     const { root, sharesRoot, positions, cycle: number } = cycleSchema.parse(JSON.parse(proposal));
     if (number !== journal.cycle + 1 || positions.length !== group.members.length) return;
-    // An unregistered writer could make a voided head valid again. It signs cycles without payments of its bank,
-    // because a suspended bank cannot register, and would stop the group.
+    // An unregistered writer could make a voided head valid again. It signs cycles in which its bank only receives.
     if (!this.isRegistered && positions[member]!.head !== group.members[member]!.head) return;
     // Everything but the result comes from the chain.
     const heads = positions.map(({ head }) => fieldFromHex(head));
     const nets = positions.map(({ net }) => BigInt(net));
     const cycle = nextCycle(group, { root: fieldFromHex(root), sharesRoot, heads, nets });
-    const paid = journal.upTo(positions[member]!.head)?.reduce((sum, each) => sum + each.paid, 0);
-    if (paid === undefined) throw new Error(`cycle ${number} is refused: the bank's journal does not have its head`);
+    const own = journal.upTo(positions[member]!.head);
+    if (!own) throw new Error(`cycle ${number} is refused: the bank's journal does not have its head`);
+    // A member that takes no part checks nothing, so the agent could give its credit to another.
+    const isPaid = (index: number) => own.some(({ creditors }) => creditors & (1 << index));
+    const skipped = group.members.find((each, index) => isPaid(index) && !takesPart(each, positions[index]!));
+    if (skipped) throw new Error(`cycle ${number} is refused: it leaves out the creditor ${skipped.bic}`);
+    const paid = own.reduce((sum, each) => sum + each.paid, 0);
     const debtors = { heads: group.members.map(({ head }) => head), isSigned: (one: Segment) => this.isSigned(one) };
     const identity = JSON.stringify(cycle);
     const result =

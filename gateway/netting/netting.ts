@@ -12,7 +12,7 @@ import type { LookupScope } from "../chain/message-lookup.ts";
 import { type GatewayConfig, isNettingWriter, outsideZoneError } from "../runtime/config.ts";
 import type { Metrics } from "../runtime/metrics.ts";
 import { BankWriter, refuseOutsider, requireToken, secretOf } from "./bank-writer.ts";
-import { readGroups } from "./chain-reads.ts";
+import { readGroups, readLeftToday } from "./chain-reads.ts";
 import { connectWriter, serveReplicas } from "./replica-link.ts";
 import { WriterTables } from "./tables.ts";
 import { orUnknown, type WriterApi, WriterUnavailable, writerApiOf } from "./writer-api.ts";
@@ -156,6 +156,7 @@ export class Netting {
         tables: await WriterTables.open(join(config.dataDir, `netting-${bic}.db`), maxBytes),
         bankKey: () => this.bankKey(bic),
         heldKeys: () => this.options.institutions.get(bic)?.keys.all() ?? [],
+        readLeftToday: (account) => readLeftToday(scope(), account),
         feedStart: (height) => cursorOf({ height: Math.max(height, start + 1, recent.height), position: 0 }),
         reconciledUntil: Date.parse(config.netting?.reconciledUntil ?? "") || 0,
       });

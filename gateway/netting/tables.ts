@@ -27,7 +27,8 @@ const SCHEMA = `
   CREATE INDEX IF NOT EXISTS open_payments ON payments (journal, segment) WHERE state = 'open';
   CREATE TABLE IF NOT EXISTS claims (key TEXT PRIMARY KEY, time INTEGER);
   CREATE INDEX IF NOT EXISTS claims_by_time ON claims (time);
-  CREATE TABLE IF NOT EXISTS segments (id INTEGER PRIMARY KEY, journal TEXT, head TEXT, paid INTEGER, bytes BLOB);
+  CREATE TABLE IF NOT EXISTS segments (
+    id INTEGER PRIMARY KEY, journal TEXT, head TEXT, paid INTEGER, creditors INTEGER, bytes BLOB);
   CREATE TABLE IF NOT EXISTS cycles (
     journal TEXT, cycle INTEGER, height INTEGER, time INTEGER, paid INTEGER, due INTEGER, delivered INTEGER DEFAULT 0,
     json TEXT, leaves BLOB, shares TEXT, PRIMARY KEY (journal, cycle));

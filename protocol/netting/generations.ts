@@ -19,15 +19,14 @@ export const retire = (member: NettingMember, time: number): NettingMember => ({
   notice: undefined,
 });
 
-/**
- * Replaces a member, and ends its open payments, notice and prefunding at once. The other journals are renewed, because
- * a payment to that member would block all that follow it.
- */
+/** Ends the member's open payments, notice and prefunding. */
+export const stopped = (member: NettingMember): NettingMember => fenced({ ...member, balance: 0, notice: undefined });
+
+/** Replaces a member and stops it. The other journals are renewed: a payment to it would block all that follow. */
 export function stopMember(group: NettingGroup, member: NettingMember): NettingGroup {
-  const stopped = fenced({ ...member, balance: 0, notice: undefined });
   const wasRetired = group.members.some(({ bic, retired }) => bic === member.bic && retired);
   const others = wasRetired ? group.members : group.members.map(renewed);
-  return { ...group, members: others.map((each) => (each.bic === member.bic ? stopped : each)) };
+  return { ...group, members: others.map((each) => (each.bic === member.bic ? stopped(member) : each)) };
 }
 
 /** Retires a member at once. Terms that wait for their notice period do not bring it back. */

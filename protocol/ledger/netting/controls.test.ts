@@ -39,7 +39,7 @@ test.for(["governance", "the bank"])(
     on.wait(3);
     for (let start = 0; start < 16; start++) on.register(0, start.toString(16));
     expect([on.register(0, "a"), payOpenly(on)]).toEqual([expect.stringMatching(/rate limit/), "fenced"]);
-    const encryptedForThief = on.cosign(entry(1, 0, 5));
+    const others = on.cosign(entry(1, 2, 5));
 
     const revocation = { kind: "rotate-institution", bic: first, key: next.key, overlapSeconds: 0 } as const;
     const own = { ...revocation, currentKey: keyNamed(first).key };
@@ -56,7 +56,8 @@ test.for(["governance", "the bank"])(
       writer: { id: "f".repeat(32), key: hpkeKey },
     } as const;
     expect(on.run(buildInstitutionTransaction(on.chainId, order, next.sign), 0)).toBe("");
-    expect(on.settle(encryptedForThief)).toBe(`${second} is in generation 1`);
+    // The others encrypt their payments again, but no member can make them.
+    expect(on.settle(others)).toBe(signer === "governance" ? `${second} is in generation 1` : "");
   },
 );
 

@@ -1,6 +1,6 @@
 /** Carries suspensions, limits and revocations into the netting groups. */
 import { aboveDayLimit } from "../../netting/cycle-settlement.ts";
-import { renewed, stopMember } from "../../netting/generations.ts";
+import { renewed, stopMember, stopped } from "../../netting/generations.ts";
 import type { NettingGroup, NettingMember } from "../../netting/group.ts";
 import type { AccountOf } from "../../netting/notices.ts";
 import { type Accounts, maxBalance } from "../accounts/accounts.ts";
@@ -41,10 +41,13 @@ export function followControls(before: ChainState, after: ChainState, accounts: 
     const bank = accounts.columns.institution[member.account]!;
     const institution = after.institutions[bank]!;
     if (revocationBetween(before.institutions[bank]!, institution, time) === "key") {
-      const writerRevoked = member.writer ? true : member.writerRevoked;
-      // A bank must not lift the rate limit of its orders by rotating its own key.
-      const notBefore = institution.selfRotated ? member.notBefore : 0;
-      return stopMember(group, { ...member, writer: undefined, writerRevoked, notBefore });
+      const revoked = {
+        ...member,
+        writer: undefined,
+        writerRevoked: member.writer ? true : member.writerRevoked,
+      } as const;
+      // By rotating its own key, a bank must neither lift the rate limit of its orders nor void the others' signatures.
+      return institution.selfRotated ? replace(stopped(revoked)) : stopMember(group, { ...revoked, notBefore: 0 });
     }
     if (institution.suspended && !member.suspended) return stopMember(group, { ...member, suspended: true });
     if (!institution.suspended && member.suspended) return replace({ ...member, suspended: undefined });

@@ -299,6 +299,20 @@ export declare type SyncResponse = Message<"netting.v1.SyncResponse"> & {
    * @generated from field: string proposal = 6;
    */
   proposal: string;
+
+  /**
+   * Members that do not co-sign. The caller holds back its payments to them, which would block those that follow.
+   *
+   * @generated from field: repeated uint32 absent = 7;
+   */
+  absent: number[];
+
+  /**
+   * The caller's journal cannot settle in this order, and it should order `renew-netting-journal`.
+   *
+   * @generated from field: bool blocked = 8;
+   */
+  blocked: boolean;
 };
 
 /**

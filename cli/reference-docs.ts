@@ -34,7 +34,7 @@ function renderPage(program: Command): string {
 | \`status\` | \`get\`, \`list\` (\`--watch\`: \`watch\`) on \`validatorswarms\`; for pods and heights \`list\` (\`watch\`) on \`pods\` and \`get\` on \`pods/proxy\` |
 | \`scale\` | \`get\` on \`validatorswarms\`, \`patch\` on \`validatorswarms\`; \`--wait\`: \`list\`, \`watch\` |
 | \`replace\` | \`list\`, \`patch\` on \`validatorswarms\` |
-| \`restart\`, \`hibernate\`, \`wake\` | \`get\`, \`patch\` on \`validatorswarms\` |
+| \`restart\`, \`hibernate\`, \`wake\`, \`confirm-date\` | \`get\`, \`patch\` on \`validatorswarms\` |
 | \`promote\`, \`pause\`, \`resume\`, \`rollback\` | the same; \`--wait\`: \`list\`, \`watch\` |
 | \`explain\` | \`get\` on \`validatorswarms\` and \`configmaps\` |
 | \`logs\` | \`get\`, \`list\` on \`pods\`, \`get\` on \`pods/log\` |

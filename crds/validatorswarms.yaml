@@ -579,6 +579,13 @@ spec:
                       format: int32
                       minimum: 100
                       maximum: 60000
+                    maxTimeGap:
+                      description: Days without a block after which the chain goes on only if the operators of a quorum confirm the date. On a running chain, values outside 1 to 30 need the governance keys.
+                      type: integer
+                      default: 30
+                      format: int32
+                      minimum: 1
+                      maximum: 3650
                     maxBlockBatches:
                       description: Maximum number of batches in one block. On a running chain, values outside 16 to 320 need the governance keys.
                       type: integer
@@ -3363,6 +3370,10 @@ spec:
                   type: string
                   default: ""
                   maxLength: 64
+                wokenAt:
+                  description: When the swarm last woke from hibernation, which confirms that date.
+                  type: string
+                  format: date-time
                 epoch:
                   description: Epoch of the current validator set.
                   type: integer

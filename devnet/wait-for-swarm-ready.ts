@@ -53,8 +53,11 @@ export async function waitUntilReady(
     stallTimer.refresh();
   };
   const condition = (type: string) => status()?.conditions.find((each) => each.type === type);
+  const awaitsDate = () => condition("Ready")?.reason === "DateUnconfirmed";
   const stallTimeoutMs = stallTimeoutFor(view.swarm.spec.replicas);
   const stallTimer = setTimeout(() => {
+    // The date can only be confirmed through this process's API server.
+    if (awaitsDate()) return void stallTimer.refresh();
     const why = ["PlacementSatisfied", "Ready"].flatMap((type) => {
       const found = condition(type);
       return found && found.status !== "True" ? [found.message] : [];
@@ -86,6 +89,7 @@ export async function waitUntilReady(
           ? `the chain ${now.chainId.slice(0, 16)}… goes on`
           : `genesis created from the keys that the validators generated: ${now.chainId.slice(0, 16)}…`,
       );
+    if (awaitsDate()) reportMilestone("date", condition("Ready")?.message);
     // The validators are asked too, since the conditions may be those of an earlier operator.
     const allReady = view.state.seats().every((seat) => seat.reachable && seat.status?.notReady === "");
     if (!allReady || condition("QuorumAvailable")?.status !== "True") return;

@@ -262,10 +262,10 @@ export type ScaleResult = Readonly<z.infer<typeof scaleResultSchema>>;
 const orderResultSchema = z.object({
   name: text("Name of the swarm."),
   namespace: text("Namespace of the swarm."),
-  order: z.enum(["replace", "restart", "hibernate", "wake"]).meta({ description: "The order." }),
+  order: z.enum(["replace", "restart", "hibernate", "wake", "confirm-date"]).meta({ description: "The order." }),
   subject: text("Identity or swarm that the order is about."),
 });
-/** JSON output of `swarm replace`, `restart`, `hibernate` and `wake`. */
+/** JSON output of `swarm replace`, `restart`, `hibernate`, `wake` and `confirm-date`. */
 export type OrderResult = Readonly<z.infer<typeof orderResultSchema>>;
 
 const rolloutControlResultSchema = orderResultSchema.extend({
@@ -443,6 +443,7 @@ export const outputSchemas = {
   restart: orderResultSchema,
   hibernate: orderResultSchema,
   wake: orderResultSchema,
+  "confirm-date": orderResultSchema,
   promote: rolloutControlResultSchema,
   pause: rolloutControlResultSchema,
   resume: rolloutControlResultSchema,

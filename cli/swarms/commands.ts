@@ -56,9 +56,17 @@ export function addSwarmCommands({ command, onCluster, inCluster }: CommandBuild
         (await import("./lifecycle.ts")).requestRestart(cluster, named, output),
       ),
     );
+  onCluster(command("confirm-date", "Let a chain go on that has had no block for more than consensus.maxTimeGap days."))
+    .argument("<name>", "name of the swarm", parseName)
+    .argument("<date>", "today's date in UTC, such as 2027-03-01; the confirmation lasts a day")
+    .action((named: string, date: string, options: ClusterCommandOptions) =>
+      inCluster(options, async (cluster, output) =>
+        (await import("./lifecycle.ts")).confirmDate(cluster, named, date, output),
+      ),
+    );
   const descriptions = {
     hibernate: "Stop all pods of a swarm and keep its volumes.",
-    wake: "Start a hibernating swarm again, on its volumes.",
+    wake: "Start a hibernating swarm again, on its volumes, and confirm today's date.",
   };
   for (const verb of ["hibernate", "wake"] as const)
     onCluster(command(verb, descriptions[verb]))

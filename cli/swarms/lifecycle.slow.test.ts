@@ -60,6 +60,14 @@ test("a restart is requested as kubectl does for a Deployment", async () => {
   });
 });
 
+test("only today's date can be confirmed", async () => {
+  const confirm = (date: string) => cluster.run(["confirm-date", "quickstart", date]);
+  expect(await confirm("always")).toMatchObject(failure(2, "is not a date"));
+  expect(await confirm("2099-01-01")).toMatchObject(failure(4, "Only today's date"));
+  expect(await confirm(new Date().toISOString())).toMatchObject({ code: 0 });
+  expect(annotations()).toMatchObject({ annotations: { "validatorswarm.io/confirmed-date": expect.any(String) } });
+});
+
 test("no such seat, no such swarm", async () => {
   expect(await cluster.run(["replace", "quickstart-mars-0"])).toMatchObject({
     code: 3,

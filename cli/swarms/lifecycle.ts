@@ -1,5 +1,6 @@
-/** `swarm replace`, `restart`, `hibernate`, `wake`: one merge patch on a swarm each. */
+/** `swarm replace`, `restart`, `hibernate`, `wake`, `confirm-date`: one merge patch on a swarm each. */
 
+import { parseIsoTime } from "../../lib/iso-time.ts";
 import { validatorSwarms } from "../../operator/kube/kinds.ts";
 import {
   arrayAt,
@@ -10,7 +11,8 @@ import {
   type StoredObject,
   textAt,
 } from "../../operator/kube/object-types-and-accessors.ts";
-import { replaceAnnotation, replacedOf, restartAnnotation } from "../../operator/objects/names.ts";
+import { dateAnnotation, replaceAnnotation, replacedOf, restartAnnotation } from "../../operator/objects/names.ts";
+import { isCoveredBy } from "../../protocol/consensus/time-gap.ts";
 import { fieldManager } from "../client/apply-manifest.ts";
 import { bold } from "../client/terminal-formatting.ts";
 import { type Failed, failed, failureOf } from "../cluster/api-error-messages.ts";
@@ -30,11 +32,37 @@ export async function setHibernation(
   const hibernate = order === "hibernate";
   const sent = await sendOrder(cluster, swarmReader(cluster, name), () => ({
     kind: "order",
-    value: { spec: { hibernate } },
+    value: { spec: { hibernate }, ...(!hibernate && confirmationOfNow()) },
     subject: name,
     sentence: hibernate ? "hibernates: its pods stop, and its volumes are kept" : "starts again on its volumes",
   }));
   return printResult(order, sent, output);
+}
+
+/** This machine's clock is a second opinion, because the cluster's machines may share a wrong one. */
+const confirmationOfNow = () => ({ metadata: { annotations: { [dateAnnotation]: new Date().toISOString() } } });
+
+/** Lets block time cross a long gap. `date`: today's, as the user typed it. */
+export async function confirmDate(
+  cluster: ClusterAccess,
+  name: string,
+  date: string,
+  output: Output,
+): Promise<ExitCode> {
+  const time = parseIsoTime(date);
+  if (time === undefined) return output.fail(exitCodes.usage, `${date} is not a date such as 2027-03-01.`);
+  if (!isCoveredBy(time, Date.now()))
+    return output.fail(
+      exitCodes.refused,
+      `Only today's date in UTC can be confirmed, and this machine's clock shows ${new Date().toISOString()}.`,
+    );
+  const sent = await sendOrder(cluster, swarmReader(cluster, name), () => ({
+    kind: "order",
+    value: confirmationOfNow(),
+    subject: name,
+    sentence: `confirms ${date} to its validators, if their clocks agree`,
+  }));
+  return printResult("confirm-date", sent, output);
 }
 
 /** Restarts the swarm's validators, as `kubectl rollout restart` does with a Deployment's pods. */

@@ -415,6 +415,9 @@ export const status = z.strictObject({
   replicas: count().default(0).meta({ description: "Number of the operator's seats in the current validator set." }),
   selector: anyText(253).default("").meta({ description: "Label selector of the voting pods, for autoscalers." }),
   chainId: digest().default("").meta({ description: "ID of the swarm's chain, hexadecimal; empty before genesis." }),
+  wokenAt: time()
+    .optional()
+    .meta({ description: "When the swarm last woke from hibernation, which confirms that date." }),
   epoch: count().default(0).meta({ description: "Epoch of the current validator set." }),
   power: power.optional().meta({ description: "Voting power. Unset before genesis." }),
   seats: entries(seat, ["name"], maxMembers + maxIdentities).meta({

@@ -39,6 +39,8 @@ export const replaceAnnotation = qualified("replace");
  * other text is a new request; times are never compared.
  */
 export const restartAnnotation = "kubectl.kubernetes.io/restartedAt";
+/** On a swarm: the date or time that a person has confirmed, ISO 8601. */
+export const dateAnnotation = qualified("confirmed-date");
 /** On a swarm: a governance transaction that people have signed, base64. */
 export const governanceAnnotation = qualified("governance");
 /** On swarms and checkpoints: the author of each user command, written at admission (`user-commands.ts`). */

@@ -8,6 +8,7 @@ import { bytesToHex } from "@noble/hashes/utils.js";
 import { parseSubmissions } from "../api/governance-status.ts";
 import { isRecord, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
 import {
+  dateAnnotation,
   governanceAnnotation,
   orderedByAnnotation,
   replaceAnnotation,
@@ -22,6 +23,7 @@ export const commandAnnotations = {
   replace: replaceAnnotation,
   restart: restartAnnotation,
   governance: governanceAnnotation,
+  date: dateAnnotation,
 } as const;
 /** `deletion` has no author: the API server reports the deleting user to no policy and no object. */
 type CommandSource = keyof typeof commandAnnotations | "spec" | "deletion";

@@ -76,6 +76,8 @@ export interface Validators {
   readonly govern: (swarm: ObjectKey, submissions: readonly Submission[]) => Promise<GovernanceResult>;
   /** Records a user command in the audit trails of the validators that respond. */
   readonly recordCommand: (swarm: ObjectKey, order: AuditedCommand) => Promise<CallResult>;
+  /** Confirms a date, ISO 8601, to the validators that wait for one. */
+  readonly confirmDate: (swarm: ObjectKey, date: string) => Promise<CallResult>;
   /** Text of an anchor file with the newest proven validator set; "" before genesis. */
   readonly anchor: (swarm: ObjectKey) => string;
   /** The newest proven sites; undefined until a report has proven them. */

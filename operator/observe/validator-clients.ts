@@ -115,6 +115,7 @@ export function createValidatorClients(options: ValidatorClientsOptions): Valida
       return result ? toCallResult(result) : notConnected;
     },
     govern: (swarm, submissions) => govern(swarms.get(swarm), submissions),
+    confirmDate: async (swarm, date) => swarms.get(swarm)?.collector.confirmDate(date) ?? notConnected,
     recordCommand: async (swarm, order) => swarms.get(swarm)?.collector.recordCommand(order) ?? notConnected,
     forget,
     async close() {

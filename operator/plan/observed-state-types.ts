@@ -5,6 +5,7 @@
  */
 
 import type { DialFailure } from "../../lib/net/dial-failures.ts";
+import type { DateProblem } from "../../protocol/consensus/time-gap.ts";
 import type { FaultModel } from "../../protocol/consensus/types.ts";
 import type { Site, SiteProfile } from "../../protocol/ledger/sites/site.ts";
 import type { Window } from "../analysis/measurement-window-types.ts";
@@ -198,6 +199,8 @@ export interface Report {
   readonly dialErrors?: readonly { readonly seat: string; readonly address: string; readonly reason: DialFailure }[];
   /** True while its chain of seals does not reach the current validator set, but still can. */
   readonly awaitsSeal?: boolean;
+  /** How block time and its clock disagree; absent if they do not. */
+  readonly dateProblem?: DateProblem;
   /** What archivers have reported to it (`ArchiveState` in validator.proto); absent if there are none. */
   readonly archive?: {
     readonly height: number;

@@ -313,9 +313,31 @@ function describeAbsent(desired: Facts["desired"], chain: Chain): string {
   return absent.length === 0 ? "" : ` Sites with absent seats: ${absent.map(({ name }) => name).join(", ")}.`;
 }
 
+/** The problem that most validators here have with the date. A single wrong clock only makes its seat unready. */
+function dateCondition({ desired, snapshot }: Pick<Facts, "desired" | "snapshot">): ConditionValue | undefined {
+  const problems = snapshot.reports.filter(({ role }) => role === "validator").map(({ dateProblem }) => dateProblem);
+  const mostHave = (...kinds: typeof problems) =>
+    problems.filter((problem) => kinds.includes(problem)).length > problems.length / 2;
+  if (mostHave("ahead"))
+    return unknown(
+      "ChainAheadOfClocks",
+      "Block time is ahead of the validators' clocks, so payments may expire early. Check the nodes' clocks, and see the runbook ChainAheadOfClocks.",
+    );
+  if (!mostHave("unconfirmed", "confirmed")) return undefined;
+  const advice = problems.includes("unconfirmed")
+    ? `Correct the nodes' clocks or, if they are right, run: swarm confirm-date ${desired.name} YYYY-MM-DD`
+    : "The date is confirmed here. Members with a quorum's power must run, and have it confirmed by their operators.";
+  return no(
+    "DateUnconfirmed",
+    `By the validators' clocks, the newest block is older than consensus.maxTimeGap. ${advice}`,
+  );
+}
+
 function quorumCondition({ chain, desired, snapshot, standing }: Facts): ConditionValue {
   if (desired.hibernate) return hibernating;
   if (!chain) return no("NoChain", "The chain has not started.");
+  const date = dateCondition({ desired, snapshot });
+  if (date) return date;
   const outside = describeStanding(standing, desired, snapshot);
   if (outside) return unknown(outside.reason, outside.message);
   if (chain.available >= chain.quorum)

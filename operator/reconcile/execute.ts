@@ -6,10 +6,11 @@ import { ensureNetworkPolicy } from "../apply/networking.ts";
 import { type PerformContext, performAction } from "../apply/perform-action.ts";
 import { applyGatewayRetainPolicy } from "../apply/volume-lifecycle.ts";
 import type { RunResult } from "../kube/work-queue.ts";
-import { delegateKey } from "../objects/names.ts";
+import { dateAnnotation, delegateKey } from "../objects/names.ts";
 import { exportPollMs } from "../observe/export-status.ts";
 import { resubmitIntervalMs } from "../observe/governance-relay.ts";
 import { describeAction } from "../plan/explain.ts";
+import { dateToConfirm } from "./confirm-date.ts";
 import { applyContextOf, type ReconcileContext, retryAfter } from "./context.ts";
 import { ensureResources } from "./ensure-resources.ts";
 import type { ObservedState } from "./observe-and-plan.ts";
@@ -50,6 +51,7 @@ export async function executePlan(
   // A deletion is audited before it stops the validators, which cannot record it afterwards.
   const canAudit = !deleting || observed.snapshot.pods.some((pod) => !pod.deleting);
   if (observed.genesis && canAudit) await auditUserCommands(context);
+  await relayDate(context, observed, updated);
   const retained = deleting ? await applyGatewayRetainPolicy({ ...shared, claims: observed.claims }) : ensured;
   if (retained.kind !== "ensured") {
     refused.addResult(retained, "VolumesRefused", "ApplyRetainPolicy");
@@ -74,6 +76,22 @@ export async function executePlan(
   if (stopped) return stopped;
   await refused.flush();
   return rest.kind === "failed" ? retryAfter(rest) : { kind: "again", afterMs: nextRequeueMs(observed, updated) };
+}
+
+/** Validators that still wait afterwards get the date again in the next reconcile. */
+async function relayDate(
+  { object, options, run, now }: ReconcileContext,
+  { snapshot }: ObservedState,
+  { status: { wokenAt } }: StatusUpdate,
+): Promise<void> {
+  const date = dateToConfirm(snapshot.reports, { named: object.metadata.annotations?.[dateAnnotation], wokenAt }, now);
+  if (date === undefined) return;
+  const result = await options.validators.confirmDate(run.key, date);
+  const event =
+    result.kind === "done"
+      ? ({ type: "Normal", reason: "DateConfirmed", note: `Block time may advance to ${date}.` } as const)
+      : ({ type: "Warning", reason: "DateRefused", note: `${date} is not confirmed: ${result.reason}` } as const);
+  run.events.report(object, { ...event, action: "ConfirmDate" });
 }
 
 /** Performs the actions, and stops at the first that fails: the next plan starts from the present state. */

@@ -18,6 +18,7 @@ import { summarizeArchive } from "../plan/archive.ts";
 import { withCapacity } from "../plan/capacity-status.ts";
 import { explanationOf } from "../plan/explain.ts";
 import { summarizeDialErrors } from "../plan/unreachable-peers.ts";
+import { trackWaking } from "./confirm-date.ts";
 import { type ReconcileContext, retryAfter } from "./context.ts";
 import { reconcileGovernance } from "./governance-status.ts";
 import type { ObservedState } from "./observe-and-plan.ts";
@@ -41,7 +42,11 @@ export async function updateStatus(
   const { run, object, now, refusals, statusWriter, options } = context;
   const { snapshot, status: before, planned } = observed;
   const { deleting } = snapshot.swarm;
-  const next = { ...toStatus(planned.status, snapshot, selectorOf(object.metadata.name)), chainId: observed.chainId };
+  const next = {
+    ...toStatus(planned.status, snapshot, selectorOf(object.metadata.name)),
+    ...trackWaking(before, observed.desired.hibernate, now),
+    chainId: observed.chainId,
+  };
   const last = before?.governance;
   const governance = deleting ? last : await reconcileGovernance(object, last, options.validators);
   const lastRefused = refusals.of(run.key);

@@ -59,9 +59,10 @@ function keysOf(identity: string, swarm: ObjectKey, chainName?: string): PublicK
   };
 }
 
-const stubs: Pick<Validators, "govern" | "recordCommand" | "lastError"> = {
+const stubs: Pick<Validators, "govern" | "recordCommand" | "confirmDate" | "lastError"> = {
   lastError: () => "",
   govern: async () => ({ proven: undefined, transactions: [] }),
+  confirmDate: async () => ({ kind: "done" }),
   recordCommand: async () => ({ kind: "done" }),
 };
 

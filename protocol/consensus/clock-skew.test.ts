@@ -221,3 +221,19 @@ test("a member's own slow writes widen the bound for as long as they last", () =
   });
   expect(accepted).toEqual([true, false]);
 });
+
+test("a faulty leader cannot take a member across an unconfirmed gap, at once or in steps", () => {
+  const day = 86_400_000;
+  const one = startMember();
+  one.stepWall(365 * day);
+  const votesFor = (days: number) => {
+    while (electLeader(config, one.state().view) !== others[0]) nullify(one, one.state().view);
+    const at = one.state().view;
+    const votes = casts(one.feed(propose(block(at, { time: wall + days * day }))));
+    nullify(one, at);
+    return votes.includes(`notarize ${at}`);
+  };
+  expect([365, 29, 29, 29].map(votesFor)).toEqual([false, false, false, false]);
+  one.feed({ kind: "date-confirmed", date: wall + 365 * day });
+  expect([200, 365].map(votesFor)).toEqual([false, true]);
+});

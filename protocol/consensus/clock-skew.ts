@@ -108,7 +108,7 @@ function peersAheadMs(state: State, time: Time): number {
 }
 
 /** Returns by how many ms the blocks of others with more than F power are old when they arrive; at least 0. */
-function peersBehindMs(state: State, time: Time): number {
+export function peersBehindMs(state: State, time: Time): number {
   const ages = memberSkews(state, time).map(({ value, power }) => ({ value: -value, power }));
   return Math.max(0, highestCorroborated(ages, state.totals.fault) ?? 0);
 }

@@ -14,7 +14,7 @@ export interface ParameterRow {
   readonly name: keyof Parameters;
   /** Inclusive bounds of a number, or the allowed words. */
   readonly range: readonly [number, number] | readonly string[];
-  readonly unit: "ms" | "blocks" | "views" | "batches" | "reveals" | "members" | "";
+  readonly unit: "ms" | "days" | "blocks" | "views" | "batches" | "reveals" | "members" | "";
   readonly scope: ParameterScope;
   readonly help: string;
 }
@@ -55,6 +55,13 @@ export const parameterTable: readonly ParameterRow[] = [
     unit: "ms",
     scope: "governed",
     help: "How far a block's time may be ahead of a validator's clock or, if it carries payments, behind. Keep clocks within half of it.",
+  },
+  {
+    name: "maxTimeGap",
+    range: [1, 3_650],
+    unit: "days",
+    scope: "governed",
+    help: "Days without a block after which the chain goes on only if the operators of a quorum confirm the date.",
   },
   {
     name: "maxBlockBatches",
@@ -150,6 +157,7 @@ export const operatorRanges: { readonly [Name in keyof Parameters]?: readonly [n
   minTimeout: [50, 2_000],
   maxTimeout: [5_000, 60_000],
   maxClockDrift: [500, 1_000],
+  maxTimeGap: [1, 30],
   maxBlockBatches: [16, 320],
   maxExecutionLag: [16, 1_000],
   aggregators: [2, 8],
@@ -170,6 +178,7 @@ export const defaultParameters: Parameters = {
   idleInterval: 1_000,
   settleInterval: 200,
   maxClockDrift: 500,
+  maxTimeGap: 30,
   maxBlockBatches: 256,
   hintTimeout: 50,
   maxExecutionLag: 64,

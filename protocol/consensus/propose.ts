@@ -9,6 +9,7 @@ import { isOrder } from "./governance/transaction-header.ts";
 import { regionsIn } from "./regions/bitmap.ts";
 import { isRegionPresent } from "./regions/coverage.ts";
 import { type Draft, maySign, newestExecuted, roundOf, type State, updateRound } from "./state.ts";
+import { mayReach } from "./time-gap.ts";
 import { reportTurn } from "./turn-timing.ts";
 import type { Block, Body, CoverageChange, Header } from "./types.ts";
 import { height as toHeight, view as toView } from "./types.ts";
@@ -27,6 +28,7 @@ export function proposeCurrent(draft: Draft): void {
     return;
   }
   const { parent } = justified;
+  if (!mayReach(state, parent, time.wall)) return;
   const chain = ancestry(state, parent.hash);
   if (chain.kind !== "whole") {
     if (chain.kind === "missing") fetchBlock(draft, chain.hash, []);

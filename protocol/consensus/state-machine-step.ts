@@ -128,6 +128,7 @@ export function startEpoch(
     verifiedAt: new Map(),
     clocks: carryOverClocks(config, previous),
     stall: { ...noStall, doublings: previous?.stall.doublings ?? 0 },
+    confirmedDate: previous?.confirmedDate,
     diskHealthy: previous?.diskHealthy ?? true,
     quarantined: previous?.quarantined ?? false,
     busyFrom: undefined,
@@ -221,6 +222,9 @@ function handleInput(draft: Draft, input: Input): void {
       return receiveBlocks(draft, input);
     case "executed":
       return onExecuted(draft, input);
+    case "date-confirmed":
+      draft.state.confirmedDate = input.date;
+      return;
     case "timer":
       return onTimer(draft, input);
     case "round-trip":

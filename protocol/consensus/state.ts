@@ -183,6 +183,8 @@ export interface State {
    * since (`clock-skew.ts`).
    */
   readonly stall: { readonly leaders: ReadonlySet<SeatIndex>; readonly doublings: number };
+  /** The date that this member's operator confirmed last, ms since the Unix epoch. A restart forgets it. */
+  readonly confirmedDate: number | undefined;
   readonly diskHealthy: boolean;
   readonly quarantined: boolean;
   /** Monotonic time since when the view's leader has had reason to propose; undefined while the swarm may idle. */

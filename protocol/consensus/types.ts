@@ -54,6 +54,8 @@ export interface Parameters {
   readonly settleInterval: number;
   /** A proposal's time may be this far ahead of the validator's clock or, with payments, behind. */
   readonly maxClockDrift: number;
+  /** Days by which block time may advance at once without a confirmed date. */
+  readonly maxTimeGap: number;
   readonly maxBlockBatches: number;
   /** A leader proposes a batch after this long even without hints from more than F power. */
   readonly hintTimeout: number;
@@ -381,6 +383,8 @@ export type Input =
   | { readonly kind: "round-trip"; readonly seat: SeatIndex; readonly milliseconds: number }
   /** How long this member's votes lately wait for its disk. */
   | { readonly kind: "write-delay"; readonly milliseconds: number }
+  /** This member's operator says what the date is, ms since the Unix epoch. */
+  | { readonly kind: "date-confirmed"; readonly date: number }
   /** The disk failed or recovered. Nothing is signed in between. */
   | { readonly kind: "disk"; readonly healthy: boolean };
 

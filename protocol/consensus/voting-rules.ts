@@ -11,6 +11,7 @@ import { onActivityVerified, recordVoteActivity } from "./member-activity.ts";
 import { lateViews } from "./parameters.ts";
 import { addsCoverage } from "./regions/coverage.ts";
 import { type Draft, earlyViews, ignoreInput, maySign, roundOf, type State, updateRound } from "./state.ts";
+import { mayVoteFor, staysForConfirmation } from "./time-gap.ts";
 import type { Ballot, Block, NullifyReason, SeatIndex, Verified, View, Vote, VoteKind } from "./types.ts";
 import { view as toView, zeroDigest } from "./types.ts";
 import { allowedByOwnVotes, findConflictingVote, type Round, withOwnVote } from "./view-state.ts";
@@ -63,6 +64,7 @@ export function notarizeCurrent(draft: Draft): void {
   const timing = judgeBlockTime(state, proposal.block, validity.parent, time);
   if (timing === "invalid") return abandonView(draft, state.view, "invalid-proposal");
   if (timing === "wait") return;
+  if (!mayVoteFor(state, proposal.block.header, validity.parent, time)) return;
   if (fresh === proposal.block) castVote(draft, "notarize", state.view, proposal.block);
 }
 
@@ -73,8 +75,10 @@ export function abandonView(draft: Draft, view: View, reason: NullifyReason): vo
 
 /** Votes to skip the current view if this member gave up on it, unless it cast finalize there (rule 2). */
 export function nullifyCurrent(draft: Draft): void {
-  const { state } = draft;
-  const { giveUp: reason } = roundOf(state, state.view);
+  const { state, time } = draft;
+  const round = roundOf(state, state.view);
+  if (staysForConfirmation(state, round, time)) return;
+  const { giveUp: reason } = round;
   if (reason !== undefined) castVote(draft, "nullify", state.view, undefined, reason);
 }
 

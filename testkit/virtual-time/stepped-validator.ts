@@ -106,6 +106,7 @@ export class SteppedValidator {
       feed({ kind: "disk", healthy: false });
       await world.runFor(idleInterval);
       setWallClock(world, Math.max(time, parent.time));
+      feed({ kind: "date-confirmed", date: time });
       for (const input of this.#withheld.splice(0)) {
         if (messages === "all" || input.kind === "governance") feed(input);
         else this.#withheld.push(input);

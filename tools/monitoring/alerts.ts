@@ -323,6 +323,22 @@ or max by (swarm) (${of("storage_executed_keys")} / ${of("capacity_executed_keys
       "One payment in a hundred takes {{ $value | humanizeDuration }} or longer from acceptance to settlement.",
   },
   {
+    alert: "DateUnconfirmed",
+    severity: "critical",
+    expr: `count by (swarm) (${of("consensus_date_problem", 'problem!="ahead"')} == 1)`,
+    forMinutes: 2,
+    summary: `Validators of ${swarm} wait for a confirmation of the date`,
+    description: "By their clocks the newest block is older than maxTimeGap. Check the clocks before you confirm.",
+  },
+  {
+    alert: "ChainAheadOfClocks",
+    severity: "critical",
+    expr: `count by (swarm) (${of("consensus_date_problem", 'problem="ahead"')} == 1)`,
+    forMinutes: 2,
+    summary: `Block time of ${swarm} is ahead of validators' clocks`,
+    description: "Their clocks are slow, or the chain has taken a wrong date and payments expire early.",
+  },
+  {
     alert: "ValidatorClockSkewed",
     severity: "warning",
     // A positive offset includes the delay of blocks, for which the default `maxClockDrift` leaves another 250 ms.

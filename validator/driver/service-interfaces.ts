@@ -5,6 +5,7 @@
  */
 
 import type { PendingPayment, Resolution } from "../../protocol/codec/pending-payment.ts";
+import type { DateProblem } from "../../protocol/consensus/time-gap.ts";
 import type {
   Block,
   Certificate,
@@ -309,6 +310,8 @@ export interface ValidatorStatus {
   readonly voting: boolean;
   /** Why it is not ready, a sentence; "" if it is (storage healthy, a quorum connected, not quarantined, caught up). */
   readonly notReady: string;
+  /** How block time and the clock disagree; absent if they do not, or while the validator catches up. */
+  readonly dateProblem?: DateProblem | undefined;
   readonly queuedPayments: number;
   /** Payments settled since genesis. */
   readonly settledPayments: number;
@@ -475,6 +478,8 @@ export interface ValidatorServices {
    * function that it returns unsubscribes.
    */
   watchStatus(changed: () => void): () => void;
+  /** Lets block time cross a gap up to this date, ms since the Unix epoch. Returns why it is refused, or "". */
+  confirmDate(date: number): string;
   submitGovernance(transaction: Uint8Array): Promise<GovernanceResult>;
   /**
    * Returns the report for a reader who trusts the validator set of epoch `from`. `transactions`: hashes of

@@ -33,8 +33,10 @@ variables:
     expression: "('kubectl.kubernetes.io/restartedAt' in variables.now ? variables.now['kubectl.kubernetes.io/restartedAt'] : '') != ('kubectl.kubernetes.io/restartedAt' in variables.was ? variables.was['kubectl.kubernetes.io/restartedAt'] : '') ? 'restart ' + variables.user : variables.before.filter(it, it.startsWith('restart ')).join('')"
   - name: governance
     expression: "('validatorswarm.io/governance' in variables.now ? variables.now['validatorswarm.io/governance'] : '') != ('validatorswarm.io/governance' in variables.was ? variables.was['validatorswarm.io/governance'] : '') ? 'governance ' + variables.user : variables.before.filter(it, it.startsWith('governance ')).join('')"
+  - name: date
+    expression: "('validatorswarm.io/confirmed-date' in variables.now ? variables.now['validatorswarm.io/confirmed-date'] : '') != ('validatorswarm.io/confirmed-date' in variables.was ? variables.was['validatorswarm.io/confirmed-date'] : '') ? 'date ' + variables.user : variables.before.filter(it, it.startsWith('date ')).join('')"
   - name: stamp
-    expression: "[variables.spec, variables.rollout, variables.replace, variables.restart, variables.governance].filter(it, it != '').join('\\n')"
+    expression: "[variables.spec, variables.rollout, variables.replace, variables.restart, variables.governance, variables.date].filter(it, it != '').join('\\n')"
 mutations:
   - patchType: JSONPatch
     jsonPatch:

@@ -102,5 +102,6 @@ export const coveredElsewhere: Readonly<Record<string, string>> = {
   "swarm propose --account": "e2e/sites/sites.e2e.ts",
   "swarm restart": "cli/swarms/lifecycle.slow.test.ts",
   "swarm resume": "cli/swarms/rollout.slow.test.ts",
+  "swarm confirm-date": "e2e/retention/age/long-gap.e2e.ts",
   "swarm wake": "e2e/faults/identities.e2e.ts",
 };

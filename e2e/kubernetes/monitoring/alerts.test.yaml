@@ -127,6 +127,22 @@ tests:
         eval_time: 5m
         exp_alerts: [{ exp_labels: { swarm: b/q, severity: critical }, exp_annotations: { summary: The chain of b/q has forked, description: "Two different blocks are final at height 812. Stop accepting payments; `swarm verify-chain` shows both blocks.", runbook_url: /d/swarm-runbooks#swarmforked } }]
 
+  - name: one chain waits before a gap, and another is ahead of its clocks
+    interval: 1m
+    input_series:
+      - { series: 'consensus_date_problem{swarm="b/q",seat="ann",problem="unconfirmed"}', values: 1x5 }
+      - { series: 'consensus_date_problem{swarm="b/q",seat="ann",problem="ahead"}', values: 0x5 }
+      - { series: 'consensus_date_problem{swarm="b/r",seat="bob",problem="ahead"}', values: 1x5 }
+    alert_rule_test:
+      - { alertname: DateUnconfirmed, eval_time: 1m }
+      - alertname: DateUnconfirmed
+        eval_time: 3m
+        exp_alerts: [{ exp_labels: { swarm: b/q, severity: critical }, exp_annotations: { summary: Validators of b/q wait for a confirmation of the date, description: "By their clocks the newest block is older than maxTimeGap. Check the clocks before you confirm.", runbook_url: /d/swarm-runbooks#dateunconfirmed } }]
+      - { alertname: ChainAheadOfClocks, eval_time: 1m }
+      - alertname: ChainAheadOfClocks
+        eval_time: 3m
+        exp_alerts: [{ exp_labels: { swarm: b/r, severity: critical }, exp_annotations: { summary: Block time of b/r is ahead of validators' clocks, description: "Their clocks are slow, or the chain has taken a wrong date and payments expire early.", runbook_url: /d/swarm-runbooks#chainaheadofclocks } }]
+
   - name: one clock is slow, one is fast, and one validator is merely far away
     interval: 1m
     input_series:

@@ -44,6 +44,7 @@ export const consensus = z
     idleInterval: numericField("idleInterval"),
     settleInterval: numericField("settleInterval"),
     maxClockDrift: numericField("maxClockDrift"),
+    maxTimeGap: numericField("maxTimeGap"),
     maxBlockBatches: numericField("maxBlockBatches"),
     maxExecutionLag: numericField("maxExecutionLag"),
     aggregators: numericField("aggregators"),

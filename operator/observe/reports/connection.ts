@@ -61,10 +61,11 @@ export interface AuditedCommand {
 
 export interface Connection {
   readonly target: ReportTarget;
-  /** These four reject with `ConnectError`. */
+  /** These five reject with `ConnectError`. */
   readonly chainReport: (trustedEpoch: number, transactions: readonly Uint8Array[]) => Promise<GetChainReportResponse>;
   readonly provideGenesis: (document: Uint8Array, anchor: string) => Promise<void>;
   readonly submitGovernance: (transaction: Uint8Array) => Promise<void>;
+  readonly confirmDate: (date: string) => Promise<void>;
   readonly recordCommand: (order: AuditedCommand) => Promise<void>;
   /** Resolves when everything has ended. */
   readonly close: () => Promise<void>;
@@ -157,6 +158,7 @@ export function connect(target: ReportTarget, handlers: ConnectionHandlers, opti
     async submitGovernance(transaction) {
       await admin.submitGovernance({ transaction }, call);
     },
+    confirmDate: async (date) => void (await admin.confirmDate({ date }, call)),
     async recordCommand(order) {
       await admin.recordCommand(order, call);
     },

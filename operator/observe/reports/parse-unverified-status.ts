@@ -2,6 +2,7 @@
 
 import { sanitizeText } from "../../../client/sanitize-text.ts";
 import { type DialFailure, dialFailures } from "../../../lib/net/dial-failures.ts";
+import { dateProblems } from "../../../protocol/consensus/time-gap.ts";
 import { verifyPossession } from "../../../protocol/crypto/bls.ts";
 import { verifyChallenge } from "../../../protocol/crypto/peer-key-challenge.ts";
 import { dayMs, duplicateWindowDays } from "../../../protocol/ledger/executed-keys/duplicate-window.ts";
@@ -13,7 +14,7 @@ import type { PublicKeys } from "../../plan/governance-transaction-types.ts";
 import type { Claim, Report } from "../../plan/observed-state-types.ts";
 
 /** A validator's unproven statements about itself. */
-export interface ClaimedStatus extends Pick<Report, "archive" | "awaitsSeal" | "dialErrors"> {
+export interface ClaimedStatus extends Pick<Report, "archive" | "awaitsSeal" | "dateProblem" | "dialErrors"> {
   readonly role: Report["role"];
   readonly voting: boolean;
   readonly epoch: number;
@@ -48,6 +49,7 @@ const maxVersions = 64;
 export function readStatus(status: GetStatusResponse): ClaimedStatus {
   const role = roles.find((each) => each === status.role) ?? "unknown";
   const { archive } = status;
+  const dateProblem = dateProblems.find((each) => each === status.dateProblem);
   const days = Math.ceil(Number(status.duplicateWindow) / dayMs);
   const dialErrors = status.peers
     .values()
@@ -59,6 +61,7 @@ export function readStatus(status: GetStatusResponse): ClaimedStatus {
   return {
     ...(dialErrors.length > 0 && { dialErrors }),
     ...(status.awaitsSeal && { awaitsSeal: true }),
+    ...(dateProblem && { dateProblem }),
     role,
     ...(archive && {
       archive: {

@@ -75,6 +75,7 @@ export function digestOf(report: Report | undefined): string {
     report.duplicateWindowDays,
     archived,
     report.awaitsSeal,
+    report.dateProblem,
     report.dialErrors,
   ];
   // The counters are left out, because they grow with every block.

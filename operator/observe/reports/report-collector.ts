@@ -77,6 +77,8 @@ export interface ReportCollector {
   readonly submitGovernance: (transaction: Uint8Array) => Promise<SubmissionResult>;
   /** Records the command in the trail of every validator that responds; `done` when one of them did. */
   readonly recordCommand: (order: AuditedCommand) => Promise<CallResult>;
+  /** Confirms the date to every validator that waits for that; `done` when one of them accepted it. */
+  readonly confirmDate: (date: string) => Promise<CallResult>;
   readonly close: () => Promise<void>;
 }
 
@@ -223,6 +225,7 @@ export function createReportCollector(options: ReportCollectorOptions): ReportCo
     provideGenesis: (identity, genesis) => provide(identity, pods.get(identity), genesis, lightClient?.anchor()),
     submitGovernance: (transaction) => submitToAll(others.recipients() ?? recipientsOf(pods.values()), transaction),
     recordCommand: (order) => callAll(pods.values(), (each) => each.recordCommand(order)),
+    confirmDate: (date) => callAll(pods.values().filter(awaitsDate), (each) => each.confirmDate(date)),
     async close() {
       closed = true;
       poller.close();
@@ -233,6 +236,8 @@ export function createReportCollector(options: ReportCollectorOptions): ReportCo
     },
   };
 }
+
+const awaitsDate = ({ state }: Pod) => state.status?.dateProblem === "unconfirmed";
 
 /** Age of its newest block from which a validator may be cut off, so that other sites are asked too, ms. */
 const maxFollowingLagMs = 15_000;

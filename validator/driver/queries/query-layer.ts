@@ -5,6 +5,7 @@
  * needs them. Read-only: submissions and governance are delegated to the components that own them.
  */
 
+import { isCoveredBy } from "../../../protocol/consensus/time-gap.ts";
 import type { Height } from "../../../protocol/consensus/types.ts";
 import type { Execution } from "../execution/execution.ts";
 import type { Mempool } from "../mempool/mempool.ts";
@@ -75,6 +76,7 @@ export function createQueryLayer(context: DriverContext, options: QueryLayerOpti
     },
     status: status.current,
     watchStatus: status.watch,
+    confirmDate: (date) => confirmDate(context, date),
     submitGovernance: (transaction) =>
       Promise.resolve(withKnownOutcome(governance.submit(transaction), transaction, governanceOutcomes)),
     backup: createBackups({ clock, store, chain, guard, sealer, proofs, status }),
@@ -97,6 +99,14 @@ export function createQueryLayer(context: DriverContext, options: QueryLayerOpti
     settled: () => settlement.height,
   });
   return { proofs, status, queries, services, serve };
+}
+
+function confirmDate({ clock, feed }: DriverContext, date: number): string {
+  const { wall } = clock.now();
+  if (!isCoveredBy(date, wall))
+    return `this validator's clock shows ${new Date(wall).toISOString()}, more than a day from that date`;
+  feed({ kind: "date-confirmed", date });
+  return "";
 }
 
 /** Creates the validator's status from what each component knows. */

@@ -1,6 +1,7 @@
 /** The status of this validator: readiness with its reason, counters, peers. */
 
 import { roundOf, type State } from "../../../protocol/consensus/state.ts";
+import { type DateProblem, findDateProblem } from "../../../protocol/consensus/time-gap.ts";
 import type { Block, Digest, Height } from "../../../protocol/consensus/types.ts";
 import { zeroDigest } from "../../../protocol/consensus/types.ts";
 import { powerOf } from "../../../protocol/consensus/voting-power.ts";
@@ -88,7 +89,9 @@ export function createStatus(options: StatusOptions): Status {
       return `catching up: block ${finalized.height} of ${options.target()}`;
     const { height } = options.executed();
     if (finalized.height > height + maxReadyLagBlocks) return `executing: block ${height} of ${finalized.height}`;
-    return resumed ? "votes again, and no block has become final since" : stallDetector.reason;
+    return (
+      describeDate(options) || (resumed ? "votes again, and no block has become final since" : stallDetector.reason)
+    );
   }
 
   function changed(): void {
@@ -129,6 +132,8 @@ export function createStatus(options: StatusOptions): Status {
     cannotAccept() {
       if (options.fault() !== "") return options.fault();
       if (isQuarantined()) return "quarantined: a quorum certified another state root than this validator's";
+      // Messages would count as expired by a clock that may be wrong.
+      if (dateProblemOf(options) === "unconfirmed") return describeDate(options);
       return membership().self === undefined ? "a learner accepts no messages" : stallDetector.reason;
     },
     current() {
@@ -156,6 +161,7 @@ export function createStatus(options: StatusOptions): Status {
           options.fault() === "" &&
           !(options.isStaleCheckPending() && connectedPower() >= membership().totals.quorum),
         notReady: reason,
+        dateProblem: dateProblemOf(options),
         queuedPayments: submissions.payments,
         settledPayments: settlement.payments,
         degradedRegions: now.executed.at(-1)?.coverage.degraded ?? [],
@@ -175,6 +181,24 @@ export function createStatus(options: StatusOptions): Status {
       };
     },
   };
+}
+
+/** The newest block of a validator that is far behind says nothing about the chain's time. */
+const dateProblemOf = ({ state, clock, target }: StatusOptions) =>
+  target() > state().finalized.height + maxReadyLagBlocks ? undefined : findDateProblem(state(), clock.now().wall);
+
+const dateAdvice: Readonly<Record<DateProblem, string>> = {
+  unconfirmed: "correct the clock or, if it is right, confirm the date with `swarm confirm-date`",
+  confirmed: "the date is confirmed here, and the operators of a quorum must do the same",
+  ahead: "block time is ahead of the clock",
+};
+
+function describeDate(options: StatusOptions): string {
+  const problem = dateProblemOf(options);
+  if (!problem) return "";
+  const minuteOf = (time: number) => `${new Date(time).toISOString().slice(0, 16)}Z`;
+  const [now, newest] = [options.clock.now().wall, options.state().finalized.time].map(minuteOf);
+  return `its clock shows ${now}, and the newest block ${newest}: ${dateAdvice[problem]}`;
 }
 
 const describeLedger = ({ state, governanceHeight }: ReturnType<StatusOptions["ledger"]>) => ({

@@ -50,7 +50,10 @@ export async function startHistory(nodes: readonly number[], amount: number, opt
     /** Moves every clock ahead, until blocks have the new date. */
     async skip(milliseconds: number): Promise<void> {
       offset += milliseconds;
-      for (const { clock } of swarm.nodes) clock.wakeAfter(milliseconds);
+      for (const { clock, driver } of swarm.nodes) {
+        clock.wakeAfter(milliseconds);
+        driver?.services.confirmDate(clock.now().wall);
+      }
       await passBlocks();
     },
     /** Returns this history's newest set as an anchor, without verifying it. */

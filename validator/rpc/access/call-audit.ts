@@ -22,6 +22,7 @@ const textOf = (request: object, field: string): string =>
 const auditedMethods: Readonly<Record<string, AuditFields>> = {
   ProvideGenesis: (request) => ({ genesis: digestOf(request, "genesis") }),
   SubmitGovernance: (request) => ({ transaction: digestOf(request, "transaction") }),
+  ConfirmDate: (request) => ({ date: textOf(request, "date") }),
   RecordCommand: (request) => ({
     order: textOf(request, "order"),
     by: textOf(request, "by"),

@@ -306,6 +306,8 @@ describe("what a certificate may read", () => {
 });
 
 test("only operators record orders", async () => {
+  await expectDenied(as(bankA).admin.confirmDate({ date: "2027-03-01" }));
+  expect(await codeOf(as(operator).admin.confirmDate({ date: "2027-03-01" }))).toBe("ok");
   await expectDenied(as(bankA).admin.recordCommand({ order: "restart", by: "ann" }));
   expect(await codeOf(as(operator).admin.recordCommand({ order: "restart", by: "ann" }))).toBe("ok");
 });

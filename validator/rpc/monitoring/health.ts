@@ -2,6 +2,7 @@
 
 import { throttleByTime } from "../../../lib/net/endpoint-cpu-throttle.ts";
 import { type Probes, textAnswer } from "../../../lib/service/probes.ts";
+import { dateProblems } from "../../../protocol/consensus/time-gap.ts";
 import { finalityDocument } from "../../../protocol/ledger/proofs/finality-proof.ts";
 import { type Host, statusWithoutChain } from "../host-process-interface.ts";
 import { createFairSemaphore } from "../limits/concurrency.ts";
@@ -39,7 +40,9 @@ function publishStatusMetrics(metrics: Metrics, host: Host): void {
   /** Zones with a series. One that loses its last member must not stay at 1. */
   const published = new Set<string>();
   metrics.beforeScrape(() => {
-    const { degradedRegions = [], zones = [] } = host.services()?.status() ?? {};
+    const { degradedRegions = [], zones = [], dateProblem } = host.services()?.status() ?? {};
+    for (const problem of dateProblems)
+      metrics.set("consensus_date_problem", { problem }, Number(problem === dateProblem));
     // Events name a region only when its mode changes, so after a restart none reports one that is still degraded.
     for (const region of degradedRegions) metrics.set("coverage_degraded", { region }, 1);
     for (const { name } of zones) published.add(name);

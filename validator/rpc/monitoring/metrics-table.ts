@@ -71,6 +71,13 @@ export const metricTable = {
     owner: "consensus",
     help: "How far this validator's clock is ahead of the times in other leaders' blocks when they arrive, so including their delay. Negative if it is behind; NaN while unknown.",
   },
+  consensus_date_problem: {
+    type: "gauge",
+    labels: { problem: ["unconfirmed", "confirmed", "ahead"] },
+    unit: "",
+    owner: "consensus",
+    help: "1 while the clock is more than `maxTimeGap` after the newest block, before or after the date is confirmed here, or while block time is over two minutes ahead of the clock.",
+  },
   consensus_timeouts_total: {
     type: "counter",
     labels: {},

@@ -1,9 +1,14 @@
 /** The admin service for operators and tools (protocol/proto/validator/v1/validator.proto). */
 import { Code, ConnectError, type ConnectRouter, type HandlerContext } from "@connectrpc/connect";
+import { parseIsoTime } from "../../../lib/iso-time.ts";
 import { sha256 } from "../../../protocol/crypto/hash.ts";
 import { challengeLength } from "../../../protocol/crypto/peer-key-challenge.ts";
 import { ruleBook } from "../../../protocol/ledger/rules-by-version.ts";
-import { AdminService, type WatchStatusRequest } from "../../../protocol/proto/validator/v1/validator_pb.js";
+import {
+  AdminService,
+  type GetChainReportRequest,
+  type WatchStatusRequest,
+} from "../../../protocol/proto/validator/v1/validator_pb.js";
 import { callerKey, mayOperate, siteOf } from "../access/authorization.ts";
 import { forbidden, invalid, retryLater } from "../errors.ts";
 import { type Host, isStartupPhase, requireServices, statusWithoutChain } from "../host-process-interface.ts";
@@ -80,6 +85,14 @@ export function routeAdmin(router: ConnectRouter, options: AdminOptions): void {
     }),
   );
 
+  router.rpc(
+    AdminService.method.confirmDate,
+    unary(({ date }, context) => {
+      requireOperator(context, "confirm the date");
+      return confirmDate(host, date);
+    }),
+  );
+
   // The order is audit-logged like every administrative call (`call-audit.ts`).
   router.rpc(
     AdminService.method.recordCommand,
@@ -91,16 +104,26 @@ export function routeAdmin(router: ConnectRouter, options: AdminOptions): void {
 
   router.rpc(
     AdminService.method.getChainReport,
-    unary(async ({ trustedEpoch, transactions, knownGovernance }) => {
-      const services = requireServices(host);
-      if (trustedEpoch > Number.MAX_SAFE_INTEGER) throw invalid("trusted_epoch", "is above 2^53 − 1");
-      if (transactions.length > maxTransactions) throw invalid("transactions", `at most ${maxTransactions}`);
-      if (transactions.some(({ length }) => length !== 32)) throw invalid("transactions", "are 32 bytes each");
-      const report = chainReportMessage(await services.chainReport(Number(trustedEpoch), transactions));
-      const isKnown = report.governance && Buffer.compare(sha256(report.governance), knownGovernance) === 0;
-      return isKnown ? { ...report, governance: new Uint8Array(0) } : report;
-    }),
+    unary((request) => reportChain(host, request)),
   );
+}
+
+function confirmDate(host: Host, text: string) {
+  const date = parseIsoTime(text);
+  if (date === undefined) throw invalid("date", "is a date such as 2027-03-01, or an RFC 3339 time");
+  const refusal = requireServices(host).confirmDate(date);
+  if (refusal !== "") throw new ConnectError(refusal, Code.FailedPrecondition);
+  return {};
+}
+
+async function reportChain(host: Host, { trustedEpoch, transactions, knownGovernance }: GetChainReportRequest) {
+  const services = requireServices(host);
+  if (trustedEpoch > Number.MAX_SAFE_INTEGER) throw invalid("trusted_epoch", "is above 2^53 − 1");
+  if (transactions.length > maxTransactions) throw invalid("transactions", `at most ${maxTransactions}`);
+  if (transactions.some(({ length }) => length !== 32)) throw invalid("transactions", "are 32 bytes each");
+  const report = chainReportMessage(await services.chainReport(Number(trustedEpoch), transactions));
+  const isKnown = report.governance && Buffer.compare(sha256(report.governance), knownGovernance) === 0;
+  return isKnown ? { ...report, governance: new Uint8Array(0) } : report;
 }
 
 function createStatusReader({ host, release, settlementLatency }: AdminOptions): () => StatusMessage {

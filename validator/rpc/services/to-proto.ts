@@ -189,6 +189,7 @@ export function statusMessage(
     role: status.role,
     voting: status.voting,
     notReady: status.notReady,
+    dateProblem: status.dateProblem ?? "",
     awaitsSeal: status.awaitsSeal,
     queuedPayments: status.queuedPayments,
     settledPayments: BigInt(status.settledPayments),

@@ -275,6 +275,7 @@ export function scriptedServices(): Script {
         return () => listeners.delete(changed);
       },
       netting: () => ({ chainId: "00".repeat(32), groups: [], height: 0, time: 0 }),
+      confirmDate: () => "",
       submitGovernance: async (transaction) =>
         transaction.length > 2
           ? { kind: "overloaded", retryAfterMs: 1_000 }

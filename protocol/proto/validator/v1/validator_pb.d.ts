@@ -2539,6 +2539,36 @@ export declare type ProvideGenesisResponse = Message<"validator.v1.ProvideGenesi
 export declare const ProvideGenesisResponseSchema: GenMessage<ProvideGenesisResponse>;
 
 /**
+ * @generated from message validator.v1.ConfirmDateRequest
+ */
+export declare type ConfirmDateRequest = Message<"validator.v1.ConfirmDateRequest"> & {
+  /**
+   * Today's date in UTC, such as 2027-03-01, or an RFC 3339 time.
+   *
+   * @generated from field: string date = 1;
+   */
+  date: string;
+};
+
+/**
+ * Describes the message validator.v1.ConfirmDateRequest.
+ * Use `create(ConfirmDateRequestSchema)` to create a new message.
+ */
+export declare const ConfirmDateRequestSchema: GenMessage<ConfirmDateRequest>;
+
+/**
+ * @generated from message validator.v1.ConfirmDateResponse
+ */
+export declare type ConfirmDateResponse = Message<"validator.v1.ConfirmDateResponse"> & {
+};
+
+/**
+ * Describes the message validator.v1.ConfirmDateResponse.
+ * Use `create(ConfirmDateResponseSchema)` to create a new message.
+ */
+export declare const ConfirmDateResponseSchema: GenMessage<ConfirmDateResponse>;
+
+/**
  * @generated from message validator.v1.GetIdentityRequest
  */
 export declare type GetIdentityRequest = Message<"validator.v1.GetIdentityRequest"> & {
@@ -2830,6 +2860,14 @@ export declare type GetStatusResponse = Message<"validator.v1.GetStatusResponse"
    * @generated from field: uint64 governance_height = 32;
    */
   governanceHeight: bigint;
+
+  /**
+   * "unconfirmed": its clock is more than `maxTimeGap` after the newest block. "confirmed": the same after `ConfirmDate`.
+   * "ahead": block time is ahead of its clock. Otherwise empty.
+   *
+   * @generated from field: string date_problem = 33;
+   */
+  dateProblem: string;
 
   /**
    * Absent if there is no archiver.
@@ -3355,6 +3393,17 @@ export declare const AdminService: GenService<{
     methodKind: "unary";
     input: typeof SubmitGovernanceRequestSchema;
     output: typeof SubmitGovernanceResponseSchema;
+  },
+  /**
+   * Lets block time cross a gap above `maxTimeGap`, to within a day of this date, until the validator restarts.
+   * FAILED_PRECONDITION: its clock is more than a day from that date.
+   *
+   * @generated from rpc validator.v1.AdminService.ConfirmDate
+   */
+  confirmDate: {
+    methodKind: "unary";
+    input: typeof ConfirmDateRequestSchema;
+    output: typeof ConfirmDateResponseSchema;
   },
   /**
    * Records in the audit trail who gave the operator an order. Changes nothing else.

@@ -29,6 +29,7 @@ const correctable: readonly Action["kind"][] = [
   "set-governance",
   "change-netting-group",
   "close-netting-group",
+  "retire-netting-member",
 ];
 
 /** The first two refer to the blocks that were lost, and books learn of an IBAN only from a block. */

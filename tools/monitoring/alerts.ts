@@ -325,7 +325,7 @@ or max by (swarm) (${of("storage_executed_keys")} / ${of("capacity_executed_keys
   {
     alert: "DateUnconfirmed",
     severity: "critical",
-    expr: `count by (swarm) (${of("consensus_date_problem", 'problem!="ahead"')} == 1)`,
+    expr: `count by (swarm) (${of("consensus_date_problem", { problem: ["unconfirmed", "confirmed"] })} == 1)`,
     forMinutes: 2,
     summary: `Validators of ${swarm} wait for a confirmation of the date`,
     description: "By their clocks the newest block is older than maxTimeGap. Check the clocks before you confirm.",
@@ -333,7 +333,7 @@ or max by (swarm) (${of("storage_executed_keys")} / ${of("capacity_executed_keys
   {
     alert: "ChainAheadOfClocks",
     severity: "critical",
-    expr: `count by (swarm) (${of("consensus_date_problem", 'problem="ahead"')} == 1)`,
+    expr: `count by (swarm) (${of("consensus_date_problem", { problem: "ahead" })} == 1)`,
     forMinutes: 2,
     summary: `Block time of ${swarm} is ahead of validators' clocks`,
     description: "Their clocks are slow, or the chain has taken a wrong date and payments expire early.",

@@ -343,7 +343,7 @@ spec:
             description: One payment in a hundred takes {{ $value | humanizeDuration }} or longer from acceptance to settlement.
             runbook_url: /d/swarm-runbooks#settlementslow
         - alert: DateUnconfirmed
-          expr: count by (swarm) (consensus_date_problem{0="p",1="r",2="o",3="b",4="l",5="e",6="m",7="!",8="=",9=""",10="a",11="h",12="e",13="a",14="d",15="""} == 1)
+          expr: count by (swarm) (consensus_date_problem{problem=~"unconfirmed|confirmed"} == 1)
           for: 2m
           labels:
             severity: critical
@@ -352,7 +352,7 @@ spec:
             description: By their clocks the newest block is older than maxTimeGap. Check the clocks before you confirm.
             runbook_url: /d/swarm-runbooks#dateunconfirmed
         - alert: ChainAheadOfClocks
-          expr: count by (swarm) (consensus_date_problem{0="p",1="r",2="o",3="b",4="l",5="e",6="m",7="=",8=""",9="a",10="h",11="e",12="a",13="d",14="""} == 1)
+          expr: count by (swarm) (consensus_date_problem{problem="ahead"} == 1)
           for: 2m
           labels:
             severity: critical

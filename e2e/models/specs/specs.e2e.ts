@@ -20,6 +20,7 @@ import { renderTraceModule, type Step } from "./votes-to-tla-trace.ts";
 const configurations = {
   Simplex: "SYMMETRY Symmetry\nINIT Init\nNEXT Next\nINVARIANT Safety\n",
   BlockTime: "INIT Init\nNEXT Next\nINVARIANTS TimeIsBounded SomeCorrectLeaderIsAccepted\n",
+  TimeGap: "INIT Init\nNEXT Next\nINVARIANTS OnlyAQuorumMovesTime ConfirmersVote\n",
   Progress: "SPECIFICATION Spec\nPROPERTY PaymentBecomesFinal\n",
   Zones: "INIT Init\nNEXT Next\nINVARIANTS HeldByItsZone OthersNeverWait\n",
   FinalAnswers: "INIT Init\nNEXT Next\nINVARIANTS RejectionIsFinal UsedIdHasAnAnswer\n",

@@ -2,7 +2,15 @@
 import { enumerateBlocks, type ModelInstance } from "./tla-model-instances.ts";
 
 export interface Check {
-  readonly model: "Simplex" | "Progress" | "Coverage" | "BlockTime" | "Zones" | "Convictions" | "FinalAnswers";
+  readonly model:
+    | "Simplex"
+    | "Progress"
+    | "Coverage"
+    | "BlockTime"
+    | "TimeGap"
+    | "Zones"
+    | "Convictions"
+    | "FinalAnswers";
   readonly what: string;
   /** The rule that correct members break in this check. */
   readonly mutant?: string;
@@ -86,6 +94,8 @@ export const checks: readonly Check[] = [
     "one-leader-widens-the-bounds",
     "bounds-never-widen",
   ]),
+  { model: "TimeGap", what: "only a quorum's confirmations take block time across a long gap" },
+  ...mutantsOf("TimeGap", undefined, ["any-date-confirms", "only-the-step-is-bounded"]),
   { model: "Convictions", what: "evidence ends a member's turns, and its power where the set can bear it" },
   ...mutantsOf("Convictions", undefined, [
     "evidence-closes-no-epoch",

@@ -1964,7 +1964,7 @@ spec:
                   default: {}
                   properties:
                     paymentsPerDay:
-                      description: "Payments of a busy day, rejected ones included. It is no limit: more payments settle alike, but take more memory and space."
+                      description: Payments of a busy day, rejected ones included. A new chain divides it into the banks' shares. Later, raise it here before governance does with `set-capacity`.
                       type: integer
                       default: 100000
                       format: int32
@@ -3691,7 +3691,7 @@ spec:
                     - archiveGrowthPerDay
                   properties:
                     paymentsPerDay:
-                      description: Declared payments per day.
+                      description: Payments per day that the chain or the spec declares, whichever is more.
                       type: integer
                       format: int64
                       minimum: 0

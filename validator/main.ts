@@ -48,6 +48,7 @@ import { validatorProbes } from "./rpc/monitoring/health.ts";
 import { createLog, type Log } from "./rpc/monitoring/logging.ts";
 import { createMetrics, type Metrics } from "./rpc/monitoring/metrics.ts";
 import { noTelemetry, startTelemetry, type Telemetry } from "./rpc/monitoring/payment-tracing.ts";
+import { observeShares } from "./rpc/monitoring/share-metrics.ts";
 import { observeArchive } from "./rpc/services/archive.ts";
 import { startRpc } from "./rpc/start-services.ts";
 import { lockVolume } from "./rpc/volume-lock.ts";
@@ -351,6 +352,7 @@ async function startChain(options: StartChainOptions): Promise<ValidatorServices
     () => clearInterval(reloading),
   );
   observeArchive(options.metrics, store, driver.services.status);
+  observeShares(options.metrics, driver.services.shares);
   options.metrics.beforeScrape(() => {
     const { age, gaps } = driver.services.seals!.status();
     options.metrics.set("seal_age_seconds", {}, age / 1_000);

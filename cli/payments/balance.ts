@@ -10,12 +10,19 @@ import type { BalanceResult } from "./json-output-schemas.ts";
 
 const balanceTimeoutMs = 10_000;
 
-export const showBalance = (open: OpenAccess, bic: string | undefined, options: GatewayOptions, output: Output) =>
-  withGateway(open, options, output, (gateway) => fetchAndPrintBalances(gateway, bic, output));
+export interface BalanceOptions extends GatewayOptions {
+  readonly shares?: boolean;
+}
+
+export const showBalance = (open: OpenAccess, bic: string | undefined, options: BalanceOptions, output: Output) =>
+  withGateway(open, options, output, (gateway) =>
+    fetchAndPrintBalances(gateway, bic, options.shares ? formatShares : formatBalances, output),
+  );
 
 async function fetchAndPrintBalances(
   gateway: GatewayAddress,
   bic: string | undefined,
+  format: typeof formatBalances,
   output: Output,
 ): Promise<ExitCode> {
   let answer: GatewayResponse;
@@ -32,7 +39,7 @@ async function fetchAndPrintBalances(
     return answer.status === 503 ? exitCodes.unreachable : exitCodes.refused;
   }
   if (output.json) writeJson(output, balances.data);
-  else for (const line of formatBalances(balances.data)) output.line(line);
+  else for (const line of format(balances.data)) output.line(line);
   return exitCodes.ok;
 }
 
@@ -52,4 +59,13 @@ function formatBalances({ height, time, accounts }: BalanceResult): readonly str
     ),
     `as of block ${height}, ${time}`,
   ];
+}
+
+function formatShares({ height, time, shares }: BalanceResult): readonly string[] {
+  const columns = [{ title: "" }, ...["used", "share", "%"].map((title) => ({ title, right: true }))];
+  const rows = shares.map(({ resource, used, share }) => {
+    const percent = Math.floor((100 * used) / Math.max(1, share));
+    return [resource, ...[used, share, percent].map((count) => groupThousands(String(count)))];
+  });
+  return [...table(columns, rows), `as of block ${height}, ${time}`];
 }

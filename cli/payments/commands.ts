@@ -14,6 +14,7 @@ import {
 } from "../parsing/arguments.ts";
 import type { ClusterCommandOptions, CommandBuilder } from "../parsing/command-builder.ts";
 import { withProofToVerify } from "../parsing/command-builder.ts";
+import type { BalanceOptions } from "./balance.ts";
 import type { ProofOptions } from "./fetch-proof-command.ts";
 import type { DeskOptions } from "./holds.ts";
 import type { RefreshOptions } from "./refresh-proof.ts";
@@ -52,7 +53,8 @@ export function addPaymentCommands({ command, onGateway, withLazyCluster }: Comm
     );
   onGateway(command("balance", "Show a bank's balances and limits, and what is held, queued and paid today."))
     .argument("[bic]", "BIC of the bank; default: the only bank of the client certificate")
-    .action((bic: string | undefined, options: ClusterCommandOptions<GatewayOptions>) =>
+    .option("--shares", "show what the bank uses of its shares of the ledger instead", false)
+    .action((bic: string | undefined, options: ClusterCommandOptions<BalanceOptions>) =>
       withLazyCluster(options, async (open, output) =>
         (await import("./balance.ts")).showBalance(open, bic, options, output),
       ),

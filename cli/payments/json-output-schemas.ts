@@ -92,6 +92,16 @@ export const balanceResultSchema = z.object({
     )
     .readonly()
     .meta({ description: "Accounts, one for each currency." }),
+  shares: z
+    .array(
+      z.object({
+        resource: text("What the banks share, such as `keys`."),
+        used: count("What this bank uses of it."),
+        share: count("What no other bank can take from it."),
+      }),
+    )
+    .readonly()
+    .meta({ description: "The bank's shares of the ledger." }),
 });
 /** JSON output of `swarm balance`, and a gateway's answer at `/accounts`. */
 export type BalanceResult = Readonly<z.infer<typeof balanceResultSchema>>;

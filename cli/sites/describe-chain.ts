@@ -3,6 +3,7 @@ import { createInterface } from "node:readline/promises";
 import { describeLayout, faultPower, powerOf, regionPower } from "../../operator/plan/placement.ts";
 import type { OfferedChain } from "../../operator/sites/join.ts";
 import { defaultParameters, parameterTable } from "../../protocol/consensus/parameters.ts";
+import { defaultPaymentsPerDay } from "../../protocol/ledger/executed-keys/capacity.ts";
 import { dayMs } from "../../protocol/ledger/executed-keys/duplicate-window.ts";
 import type { Genesis } from "../../protocol/ledger/genesis.ts";
 import { summarizeAction } from "../../protocol/ledger/governance/proposal-summary.ts";
@@ -98,6 +99,8 @@ function ruleLines({
   parameters,
   protocolVersion,
   duplicateWindow,
+  paymentsPerDay = defaultPaymentsPerDay,
+  defaultShare = {},
   restored,
 }: Genesis): readonly string[] {
   const required = Object.entries(requiredRegions ?? Object.fromEntries(members.map(({ region }) => [region, 1])));
@@ -107,6 +110,8 @@ function ruleLines({
   const rules = [
     `Required regions: ${required.map((entry) => entry.join(" ")).join(", ") || "none"}`,
     ...(restored ? [] : [`protocol version ${protocolVersion}`, `duplicate window ${duplicateWindow / dayMs} days`]),
+    ...(paymentsPerDay === defaultPaymentsPerDay ? [] : [`capacity ${paymentsPerDay} payments a day`]),
+    ...Object.entries(defaultShare).map(([resource, limit]) => `share of ${resource} ${limit}`),
     ...parameterTable.flatMap(({ name }) =>
       parameters[name] === defaultParameters[name] ? [] : `${name} ${parameters[name]}`,
     ),

@@ -6,7 +6,8 @@ const it = harness();
 
 test("a bank sees its balances and limits as of a block, despite one Byzantine validator", async () => {
   const accounts = vi.fn(() => ({ height: 9n, accounts: [{ currency: "EUR", balance: 1_000_000n }] }));
-  it.swarm.scriptAll({ getAccounts: () => testAccounts() });
+  const shares = [{ resource: "keys", used: 7n, share: 100n }];
+  it.swarm.scriptAll({ getAccounts: () => ({ accounts: testAccounts().accounts ?? [], shares }) });
   it.swarm.scripts.set("a", { getAccounts: accounts });
   const answer = await it.get("/accounts");
   await expect.poll(() => accounts).toHaveBeenCalled();
@@ -14,6 +15,7 @@ test("a bank sees its balances and limits as of a block, despite one Byzantine v
   expect(await answer.json()).toEqual({
     height: 0,
     time: "1970-01-01T00:00:00.000Z",
+    shares: [{ resource: "keys", used: 7, share: 100 }],
     accounts: [
       {
         currency: "EUR",

@@ -1,4 +1,4 @@
-/** An institution's balances and limits, by quorum read. */
+/** An institution's balances, limits and shares, by quorum read. */
 
 import { currencyOf } from "../../protocol/ledger/accounts/currencies.ts";
 import type { GatewayContext } from "../api/handler-context.ts";
@@ -30,6 +30,11 @@ export async function getAccountsResponse(gateway: GatewayContext, institution: 
       paidToday: money(paidToday),
     };
   });
-  const body = { height: Number(states.height), time: new Date(Number(states.time)).toISOString(), accounts };
+  const shares = states.shares.map(({ resource, used, share }) => ({
+    resource,
+    used: Number(used),
+    share: Number(share),
+  }));
+  const body = { height: Number(states.height), time: new Date(Number(states.time)).toISOString(), accounts, shares };
   return { status: 200, type: "application/json", body: `${JSON.stringify(body)}\n` };
 }

@@ -1,5 +1,6 @@
 /** Parameters and responses of every operation. They validate requests and generate the OpenAPI document. */
 import { z } from "zod";
+import { resources } from "../../protocol/ledger/shares/allocation.ts";
 import { ENTRY_KINDS } from "../iso20022/message-table.ts";
 
 const text = (description: string) => z.string().describe(description);
@@ -124,6 +125,10 @@ const account = z
     paidToday: amount,
   })
   .meta({ id: "Account", description: "`available` is `balance` plus `debitCap` minus `held`" });
+
+const shareUse = z
+  .object({ resource: z.enum(resources), used: z.int(), share: z.int() })
+  .meta({ id: "ShareUse", description: "What the bank uses of the ledger. At its share, it is told to retry" });
 
 const institution = z
   .object({
@@ -292,7 +297,9 @@ export const listAccounts = {
   summary: "The caller's balances and limits after the newest block, and what was paid on the business day",
   response: {
     ...errors,
-    200: describeResponse("Accounts", { [JSON_TYPE]: z.object({ height: z.int(), time, accounts: z.array(account) }) }),
+    200: describeResponse("Accounts", {
+      [JSON_TYPE]: z.object({ height: z.int(), time, accounts: z.array(account), shares: z.array(shareUse) }),
+    }),
   },
 };
 

@@ -1,5 +1,11 @@
 /** Computes memory and volumes from the declared payments per day (docs/operations/sizing.md). */
-import { busyBlocksPerDay, keysInWindow, memoryForKeys } from "../../protocol/ledger/executed-keys/capacity.ts";
+import {
+  blockKeysInWindow,
+  busyBlocksPerDay,
+  keysInWindow,
+  memoryForKeys,
+} from "../../protocol/ledger/executed-keys/capacity.ts";
+import { sharedCapacity } from "../../protocol/ledger/shares/allocation.ts";
 import { compareQuantities } from "./rules/quantities.ts";
 import type { ValidatorSwarmSpec } from "./spec/spec.ts";
 import type { ValidatorSwarmStatus } from "./status.ts";
@@ -30,10 +36,15 @@ const inMi = (bytes: number) => `${64 * Math.ceil(bytes / mebibyte / 64)}Mi`;
 export const sizedWindowDays = ({ capacity, genesis }: ValidatorSwarmSpec): number =>
   capacity.duplicateWindowDays ?? genesis.duplicateWindowDays;
 
+/** Returns the keys that the ledger can have at any load, with every bank at its share. */
+const mostKeys = (paymentsPerDay: number, days: number) =>
+  sharedCapacity(paymentsPerDay, days).keys + blockKeysInWindow(days);
+
 /** Returns what the declared rate needs if it lasts for the whole window, and every payment is a message of its own. */
 export function computeSizing(spec: ValidatorSwarmSpec, duplicateWindowDays = sizedWindowDays(spec)): Sizing {
   const paymentsPerDay = spec.capacity.paymentsPerDay;
   const keys = keysInWindow(paymentsPerDay, duplicateWindowDays);
+  const keyBytes = mostKeys(paymentsPerDay, duplicateWindowDays) * bytesOf.key * keyFileOverhead;
   // An idle chain makes a block every second.
   const dayBytes = paymentsPerDay * bytesOf.payment + (busyBlocksPerDay(paymentsPerDay) + 86_400) * bytesOf.block;
   const openBytes = (paymentsPerDay / 86_400) * openSeconds * bytesOf.openPayment;
@@ -44,7 +55,7 @@ export function computeSizing(spec: ValidatorSwarmSpec, duplicateWindowDays = si
     duplicateWindowDays,
     validatorMemory: inMi(memoryForKeys(keys)),
     // The history takes half of the space that is left, and has to bridge a day without the archive.
-    validatorVolume: inGi(keys * bytesOf.key * keyFileOverhead + 2 * dayBytes + auditBytes + logBytes),
+    validatorVolume: inGi(keyBytes + 2 * dayBytes + auditBytes + logBytes),
     gatewayMemory: "512Mi",
     gatewayVolume: inMi(Math.max(256 * mebibyte, Math.min(openBytes, maxGatewayBytes))),
     archiveGrowthPerDay: inMi(paymentsPerDay * archivedPaymentBytes),
@@ -83,10 +94,11 @@ const memoryOf = ({ requests, limits }: ValidatorSwarmSpec["resources"]) => requ
 export function findShortfalls(spec: ValidatorSwarmSpec, needed: Sizing): readonly string[] {
   const volumes = volumeSizes(spec);
   const { validator, gateway } = podResources(spec);
+  const peakMemory = inMi(memoryForKeys(mostKeys(needed.paymentsPerDay, needed.duplicateWindowDays)));
   const fields = [
     ["storage.size", volumes.validator, needed.validatorVolume],
     ["resources.requests.memory", validator.requests.memory, needed.validatorMemory],
-    ["resources.limits.memory", validator.limits.memory, needed.validatorMemory],
+    ["resources.limits.memory", validator.limits.memory, peakMemory],
     ["gateway.storage.size", volumes.gateway, needed.gatewayVolume],
     ["gateway.resources.requests.memory", gateway.requests.memory, needed.gatewayMemory],
     ["gateway.resources.limits.memory", gateway.limits.memory, needed.gatewayMemory],

@@ -395,7 +395,9 @@ const operatorState = z.strictObject({
 });
 
 const capacity = z.strictObject({
-  paymentsPerDay: count().meta({ description: "Declared payments per day." }),
+  paymentsPerDay: count().meta({
+    description: "Payments per day that the chain or the spec declares, whichever is more.",
+  }),
   duplicateWindowDays: count().meta({
     description: "The chain's duplicate window, or a longer one of the spec, days.",
   }),

@@ -51,6 +51,15 @@ test("a window that governance has raised counts, also while no validator answer
   expect(conditionOf({ ...declared, capacity }, [10])?.status).toBe("True");
 });
 
+test("the condition says when the chain's capacity and the spec's disagree", () => {
+  const messageOf = (spec: ValidatorSwarmSpec, paymentsPerDay: number) => {
+    const input = { spec, reports: [{ paymentsPerDay }], before: undefined, now: 0 };
+    return withCapacity(statusSchema.parse({}), input).conditions[0]?.message;
+  };
+  expect(messageOf(quickstart, 86_400_000)).toMatch(/is 20Gi and needs 251Gi.*Raise capacity.paymentsPerDay/);
+  expect(messageOf(declared, 100_000)).toContain("the banks' shares are for 100,000 payments a day");
+});
+
 test("pods of the revision before a change of capacity get the new resources", () => {
   const planned = { ...quickstart, capacity: { paymentsPerDay: 5e6, duplicateWindowDays: 9 } };
   for (const [was, now] of [

@@ -1,5 +1,7 @@
 /** Reports whether the spec carries its declared capacity. No decision depends on it, so it never stops a swarm. */
-import { computeSizing, findShortfalls, sizedWindowDays } from "../api/capacity.ts";
+
+import { sharedCapacity } from "../../protocol/ledger/shares/allocation.ts";
+import { computeSizing, findShortfalls, type Sizing, sizedWindowDays } from "../api/capacity.ts";
 import type { ValidatorSwarmSpec } from "../api/spec/spec.ts";
 import type { ValidatorSwarmStatus } from "../api/status.ts";
 import { conditionOf } from "./checkpoints/status.ts";
@@ -7,28 +9,51 @@ import type { Report } from "./observed-state-types.ts";
 
 interface CapacityInput {
   readonly spec: ValidatorSwarmSpec;
-  readonly reports: readonly Pick<Report, "duplicateWindowDays">[];
+  readonly reports: readonly Pick<Report, "duplicateWindowDays" | "paymentsPerDay">[];
   readonly before: ValidatorSwarmStatus | undefined;
   readonly now: number;
 }
 
-/** Adds `capacity` and the condition CapacitySufficient, for the chain's window or a longer one that the spec plans. */
+/** The claims are not proven, so the median counts. */
+function medianOf(reports: CapacityInput["reports"], field: keyof CapacityInput["reports"][number]) {
+  const claims = reports.flatMap((report) => report[field] ?? []).sort((a, b) => a - b);
+  return claims[claims.length >> 1];
+}
+
+const perDay = (payments: number) => `${payments.toLocaleString("en-US")} payments a day`;
+
+/** `onChain`: the payments a day that the chain declares. */
+function judge(spec: ValidatorSwarmSpec, capacity: Sizing, onChain: number) {
+  const { paymentsPerDay, duplicateWindowDays: days } = capacity;
+  const load = `${perDay(paymentsPerDay)} with a duplicate window of ${days} days`;
+  const shortfalls = findShortfalls(spec, capacity);
+  if (shortfalls.length > 0) {
+    const sentences = [`For ${load}, ${shortfalls.join("; ")}.`];
+    if (days > sizedWindowDays(spec)) sentences.push(`Defaults follow once capacity.duplicateWindowDays is ${days}.`);
+    if (onChain > spec.capacity.paymentsPerDay)
+      sentences.push(`Raise capacity.paymentsPerDay to the chain's ${onChain}.`);
+    return { status: "False", reason: "TooSmall", message: sentences.join(" ") } as const;
+  }
+  if (sharedCapacity(onChain, days).keys < sharedCapacity(paymentsPerDay, days).keys) {
+    const message = `The spec carries ${load}, but the banks' shares are for ${perDay(onChain)}. Governance raises them with set-capacity.`;
+    return { status: "False", reason: "SharesTooSmall", message } as const;
+  }
+  return { status: "True", reason: "Sufficient", message: `The spec carries ${load}.` } as const;
+}
+
+/** Adds `capacity` and the condition CapacitySufficient, for the chain's load and window or larger ones of the spec. */
 export function withCapacity(
   status: ValidatorSwarmStatus,
   { spec, reports, before, now }: CapacityInput,
 ): ValidatorSwarmStatus {
-  // The claims are not proven, so the median counts.
-  const claims = reports.flatMap(({ duplicateWindowDays }) => duplicateWindowDays ?? []).sort((a, b) => a - b);
-  const onChain = claims[claims.length >> 1] ?? before?.capacity?.duplicateWindowDays ?? sizedWindowDays(spec);
-  const days = Math.max(onChain, spec.capacity.duplicateWindowDays ?? 0);
-  const capacity = computeSizing(spec, days);
-  const shortfalls = findShortfalls(spec, capacity);
-  const load = `${capacity.paymentsPerDay.toLocaleString("en-US")} payments a day with a duplicate window of ${days} days`;
-  const hint = days > sizedWindowDays(spec) ? ` Defaults follow once capacity.duplicateWindowDays is ${days}.` : "";
-  const finding =
-    shortfalls.length === 0
-      ? ({ status: "True", reason: "Sufficient", message: `The spec carries ${load}.` } as const)
-      : ({ status: "False", reason: "TooSmall", message: `For ${load}, ${shortfalls.join("; ")}.${hint}` } as const);
+  const window =
+    medianOf(reports, "duplicateWindowDays") ?? before?.capacity?.duplicateWindowDays ?? sizedWindowDays(spec);
+  const days = Math.max(window, spec.capacity.duplicateWindowDays ?? 0);
+  const onChain =
+    medianOf(reports, "paymentsPerDay") ?? before?.capacity?.paymentsPerDay ?? spec.capacity.paymentsPerDay;
+  const paymentsPerDay = Math.max(onChain, spec.capacity.paymentsPerDay);
+  const capacity = computeSizing({ ...spec, capacity: { paymentsPerDay } }, days);
+  const finding = judge(spec, capacity, onChain);
   const condition = conditionOf(
     before?.conditions ?? [],
     { type: "CapacitySufficient", ...finding },

@@ -189,6 +189,8 @@ export interface Report {
   readonly shadow?: Claim<Shadow>;
   /** The duplicate window that it says the chain has. */
   readonly duplicateWindowDays?: number;
+  /** The capacity that it says the chain declares. */
+  readonly paymentsPerDay?: number;
   /** Protocol versions that its software says it knows. */
   readonly protocolVersions?: readonly number[];
   /** Ids of the members whose votes it saw in its last views. */

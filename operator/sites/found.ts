@@ -89,6 +89,7 @@ export function found(
     zones: [...new Set(members.flatMap(({ zones }) => zones))].sort(),
     restored,
     ...(!restored && {
+      paymentsPerDay: terms.paymentsPerDay,
       institutions: [...institutions.values()].sort((a, b) => (a.bic < b.bic ? -1 : 1)),
       accounts: accounts.flatMap((account) => (account.kind === "ok" ? [account.account] : [])),
     }),

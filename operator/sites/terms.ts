@@ -14,6 +14,8 @@ const termsSchema = z.strictObject({
   chainName: site.shape.chainName,
   ...spec.pick({ faultModel: true, protocolVersion: true, consensus: true }).shape,
   ...genesis.pick({ accounts: true, expiryWindowSeconds: true, duplicateWindowDays: true }).shape,
+  /** The capacity from which the banks' shares follow. Every site must be sized for it. */
+  paymentsPerDay: spec.shape.capacity.unwrap().shape.paymentsPerDay,
   /** Default: the sites' owners, and two thirds of them. */
   governance: z.strictObject({ threshold: threshold.unwrap().optional(), keys: keys.unwrap().optional() }).prefault({}),
   surviveRegionLoss: z.boolean().default(false),
@@ -47,7 +49,7 @@ export function parseTerms(text: string): { readonly kind: "ok"; readonly terms:
 /** The terms of a single cluster. Admission has checked its placement. */
 export function termsOf(
   chainName: string,
-  { faultModel, protocolVersion, consensus, genesis }: ValidatorSwarmSpec,
+  { faultModel, protocolVersion, consensus, genesis, capacity }: ValidatorSwarmSpec,
 ): Terms {
   const { institutions: _, delegate: __, ...shared } = genesis;
   return {
@@ -56,6 +58,7 @@ export function termsOf(
     protocolVersion,
     consensus,
     ...shared,
+    paymentsPerDay: capacity.paymentsPerDay,
     surviveRegionLoss: false,
     surviveSiteLoss: false,
   };

@@ -259,6 +259,7 @@ const maxDoublings = 5;
 
 /** Returns the proposable batches that no block between the finalized one and `tip` orders, in order of arrival. */
 export function unorderedBatches(state: State, tip: Digest): readonly PayloadEntry[] {
+  if (state.reserveOnly) return [];
   const chain = ancestry(state, tip);
   if (chain.kind !== "whole") return [];
   const ordered = batchesOf(chain.blocks);

@@ -130,6 +130,7 @@ export function startEpoch(
     stall: { ...noStall, doublings: previous?.stall.doublings ?? 0 },
     confirmedDate: previous?.confirmedDate,
     diskHealthy: previous?.diskHealthy ?? true,
+    reserveOnly: previous?.reserveOnly ?? false,
     quarantined: previous?.quarantined ?? false,
     busyFrom: undefined,
     viewDeadline: undefined,
@@ -230,6 +231,7 @@ function handleInput(draft: Draft, input: Input): void {
     case "round-trip":
     case "write-delay":
     case "presence":
+    case "space":
     case "disk":
       return recordMeasurement(draft, input);
     default:
@@ -237,7 +239,7 @@ function handleInput(draft: Draft, input: Input): void {
   }
 }
 
-type Measurement = Extract<Input, { kind: "round-trip" | "write-delay" | "presence" | "disk" }>;
+type Measurement = Extract<Input, { kind: "round-trip" | "write-delay" | "presence" | "space" | "disk" }>;
 
 function recordMeasurement(draft: Draft, input: Measurement): void {
   const { state } = draft;
@@ -256,6 +258,9 @@ function recordMeasurement(draft: Draft, input: Measurement): void {
       state.gone = gone;
       return;
     }
+    case "space":
+      state.reserveOnly = input.reserveOnly;
+      return;
     case "disk":
       state.diskHealthy = input.healthy;
       return;

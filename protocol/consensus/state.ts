@@ -186,6 +186,8 @@ export interface State {
   /** The date that this member's operator confirmed last, ms since the Unix epoch. A restart forgets it. */
   readonly confirmedDate: number | undefined;
   readonly diskHealthy: boolean;
+  /** True while the volume has room only for blocks without payments. */
+  readonly reserveOnly: boolean;
   readonly quarantined: boolean;
   /** Monotonic time since when the view's leader has had reason to propose; undefined while the swarm may idle. */
   readonly busyFrom: number | undefined;

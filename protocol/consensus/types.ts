@@ -385,6 +385,8 @@ export type Input =
   | { readonly kind: "write-delay"; readonly milliseconds: number }
   /** This member's operator says what the date is, ms since the Unix epoch. */
   | { readonly kind: "date-confirmed"; readonly date: number }
+  /** The volume has reached or left its reserve. In between, this member neither proposes nor notarizes payments. */
+  | { readonly kind: "space"; readonly reserveOnly: boolean }
   /** The disk failed or recovered. Nothing is signed in between. */
   | { readonly kind: "disk"; readonly healthy: boolean };
 

@@ -56,6 +56,8 @@ export function notarizeCurrent(draft: Draft): void {
     if (validity.missing !== undefined) fetchBlock(draft, validity.missing, [round.leader]);
     return;
   }
+  // It does not give up on the view: if a quorum has room, this member follows, and still signs for its region.
+  if (state.reserveOnly && proposal.block.body.batches.length > 0) return;
   // Honest leaders order no batch twice, unless they forgot it in a restart. Only the leader may have the block's other
   // batches, and its next blocks repeat the old one too. So they are fetched, and other leaders can order them.
   const fresh = withoutRepeated(state, proposal.block);

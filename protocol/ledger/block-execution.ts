@@ -37,13 +37,15 @@ import type { Parties, PartiesProof, StateProof } from "./proofs/settlement-proo
 import { recordDeclaration, versionAt } from "./protocol-version.ts";
 import { createRecentStates } from "./recent-states.ts";
 import { type RuleBook, type Rules, ruleBook } from "./rules-by-version.ts";
+import { followRetention } from "./shares/key-counts.ts";
+import { createShareQueries, type ShareQueries } from "./shares/queries.ts";
 import { forfeitSlashedWeight } from "./sites/changes.ts";
 import { decodeSnapshot, encodeSnapshot, type SnapshotContent } from "./snapshot-codec.ts";
 import type { Position } from "./state-root.ts";
 import type { ExecutedBlock, ExecutedKeys, Ledger } from "./types.ts";
 
 /** The ledger's interface to drivers, services and proofs, in addition to executing. */
-export interface SettlementLedger extends Ledger, GovernanceAdmission {
+export interface SettlementLedger extends Ledger, GovernanceAdmission, ShareQueries {
   readonly state: ChainState;
   readonly accounts: Accounts;
   /** Changes while a block is executed. */
@@ -190,7 +192,7 @@ export function openLedger(
     if (sources.length + governance.length > 0) addReceiptsRoot(keys, receipts, header.height);
     ({ height, time } = header);
     if (governance.length > 0) governanceHeight = height;
-    times = advanceRetention(times, header, state);
+    ({ state, times } = retain(state, times, header));
     assert(history.count === height, "the history has one leaf for each block");
     checkInvariants(state, accounts);
     checkCounts(body.batches, payments.sources, payments.outcomes);
@@ -213,6 +215,7 @@ export function openLedger(
       state: () => state,
       position: () => ({ height, time, epochStart: anchor.time }),
     }),
+    ...createShareQueries(() => ({ state, accounts, table, keptIds, time, forgotten: times[0] })),
     get executed() {
       return executed;
     },
@@ -294,12 +297,23 @@ function finishPayments(
   previousTime: number,
 ) {
   let { queueRounds, settledPayments } = state;
-  if (isRoundDue(context.rules.table, block.header.time, previousTime)) rules.releaseQueued(context, queueRounds++);
+  const { shares } = context.meter;
+  if (isRoundDue(context.rules.table, shares, block.header.time, previousTime))
+    rules.releaseQueued(context, shares, queueRounds++);
   const positions = outcomes.reduce((sum, { payments }) => sum + payments, 0);
   const resolutions = commitResolutions(context, positions);
   for (const { settled } of outcomes) settledPayments += settled;
   for (const { code } of resolutions) if (code === 0) settledPayments += 1;
-  return { resolutions, counters: { queueRounds, settledPayments } };
+  const isIdle = outcomes.length + resolutions.length === 0;
+  const keyCounts = isIdle ? state.keyCounts : { ...state.keyCounts, now: context.meter.finish() };
+  return { resolutions, counters: { queueRounds, settledPayments, keyCounts } };
+}
+
+/** Returns the retention marks after this block, and the state with the banks' counts of keys at them. */
+function retain(state: ChainState, before: Position["times"], header: Block["header"]) {
+  const times = advanceRetention(before, header, state);
+  if (times === before) return { state, times };
+  return { state: { ...state, keyCounts: followRetention(state.keyCounts, times, header.height) }, times };
 }
 
 /** Executes all of a block but its payments. */

@@ -9,6 +9,8 @@ import type { Governance } from "./governance/transaction.ts";
 import { type BeaconState, firstBeacon } from "./membership/leader-election-beacon.ts";
 import { initialReputation, type Reputation, type Standing } from "./membership/leader-reputation.ts";
 import type { Calendar } from "./payments/business-days.ts";
+import { initialShareTerms, type ShareTerms } from "./shares/allocation.ts";
+import { type KeyCounts, noKeyCounts } from "./shares/key-counts.ts";
 import { cardId } from "./sites/card.ts";
 import { sortSites } from "./sites/site.ts";
 
@@ -134,6 +136,8 @@ export interface ChainState {
   readonly calendars: Readonly<Record<string, Calendar>>;
   /** Rounds in which queued payments were examined since genesis (`queue-release.ts`). */
   readonly queueRounds: number;
+  readonly shares: ShareTerms;
+  readonly keyCounts: KeyCounts;
   /** Absent until the first group opens. */
   readonly netting?: readonly NettingGroup[] | undefined;
   /** Until a restored chain's first block: the time of its checkpoint, ms, whose business days are still open. */
@@ -209,6 +213,8 @@ export function initialChainState(genesis: Genesis, chainId: Digest): ChainState
     accountLabels: labelsOf(genesis.accounts, 0),
     calendars: {},
     queueRounds: 0,
+    shares: initialShareTerms(genesis.paymentsPerDay, genesis.defaultShare),
+    keyCounts: noKeyCounts,
   };
 }
 

@@ -103,6 +103,8 @@ export function restoredState(
     settledPayments,
     accountLabels: state.accountLabels,
     calendars: state.calendars,
+    shares: state.shares,
+    keyCounts: state.keyCounts,
     ...(state.netting && { netting: state.netting.map(restoredGroup) }),
     restoredTime: state.restoredTime ?? content.time,
   };

@@ -13,6 +13,7 @@ import { checkSecondKeys } from "./accounts/second-keys.ts";
 import { dayMs, duplicateWindowDays } from "./executed-keys/duplicate-window.ts";
 import { maxLearners, maxMembers } from "./membership/seat-limits.ts";
 import { protocolSchema } from "./protocol-version.ts";
+import { shareSchema, shareTermsSchema } from "./shares/allocation.ts";
 import { checkSeatsAsGranted, checkSitesDisjoint, hasPrefixOf, maxSites, type Site, siteSchema } from "./sites/site.ts";
 
 const hex = (bytes: number) =>
@@ -202,8 +203,12 @@ export const genesisSchema = z
       .min(duplicateWindowDays.min * dayMs)
       .max(duplicateWindowDays.max * dayMs)
       .default(duplicateWindowDays.default * dayMs),
+    /** The declared capacity, from which the banks' shares follow. Absent: the smallest shares. */
+    paymentsPerDay: shareTermsSchema.shape.paymentsPerDay.optional(),
+    /** Limits for every bank. Absent: each has an equal part of the capacity. */
+    defaultShare: shareSchema.optional(),
     /**
-     * Present if the chain continues a restored state. Institutions, accounts, zones, governance and both windows
+     * Present if the chain continues a restored state. Institutions, accounts, zones, governance, shares and both windows
      * then come from that state.
      */
     restored: restorePointSchema.optional(),

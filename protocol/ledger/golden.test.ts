@@ -41,23 +41,23 @@ test("the bytes of docs/reference/formats.md and docs/internals/state-root.md st
     beacon: chain.ledger.epochConfig.beacon,
   }).toMatchInlineSnapshot(`
     {
-      "anchor": "218699588e76414421ac971a6cef832846f7c2f6a26e951ee3d3d37f457b4599",
-      "beacon": "e3162f0df0320c03cf5f05d7133a1d36cc2a097dac68bd91fa48bdf25dab4856",
-      "chainId": "cbff771ada1792469a41bf492a700444698b6dd6153152534887ebe9c86d4bc1",
-      "leaf": "5d1f693d8618a65105b8b74c829e010d2dec98f9cc48e9fddee4e6c4b7f131b9",
+      "anchor": "9efc5e2f28ffc314de2e2823766565374850cad42d34e01ee6676a88d26a7837",
+      "beacon": "92589cae03b6de99f2b0175400e48da54270f0dc12b2f655788e75a907eaf861",
+      "chainId": "74c29b6832a0055c2ca66485bb0d4f99aa6cbb14a6330c22ed59ca2e00da09dd",
+      "leaf": "6cc5f9993474dfb9094065d8821cd4fa3786013288275412aed19bbb581179a4",
       "receipts": [
-        "de9546e8ea4435388d73cd4f078f350dca369b18a4dbe6a1b16c3daaf63397b3",
-        "6e608a9b6ccea4dbd3067167c2f4c61cc722547197ede3e45fd6a6b99c28a481",
+        "9896fcfaf83b9d947359e6f2a7b91a5cdb188643593dee02014a08e3e0e0c3dd",
+        "3a1a0e9dd1ddaa977675bea693024f0e93469169728007c8473d6778b7dc2ab6",
       ],
       "roots": [
-        "a54d37f4beec67fc95b9b2e254b4024e91beb84b03e551df1d7ddbeb6b396541",
-        "d1c4fd50ce0fd421bef36d1aa4d726deaa2aee93c09a6899966b3a62f7acab31",
-        "e835adcd30c1f2d1b8818f2e1fe398bf529d78c95f2187081fd2150220677a78",
+        "73e4d5741319df87a1b59b8fcea2084708c09bd2076f97b764a43b11adc320e2",
+        "723a94c3a276f6780acae0e77de04edcd4a71b7ddd7ca251447d3de482905e6a",
+        "26f952be6625ee53b1606e27635fd2d6e55c3d95e3379cb07ab6b52531101819",
       ],
       "snapshot": [
-        "2ddb41996450a241385601b5a87fb636318be4e5366f8b6430b7d49ada4c164a",
+        "accd251230453c28d421b2985f02264046ca27c95b247f0e3150529e4a533489",
       ],
-      "transaction": "c0dca416fcfef0383519a8d8c5f4c22ff31be4ebe338fb79cbe0ee8ab7efa21c",
+      "transaction": "70c236ab380e5ceef67f40608444603a3c874dbe48425b7216c26c209b318b3f",
     }
   `);
 });

@@ -2,7 +2,7 @@
 import { concat } from "../codec/binary-reader-writer.ts";
 import { hashChunks } from "../codec/merkle.ts";
 
-const depth = 17;
+const depth = 20;
 export const maxSlots = 2 ** depth;
 
 /** Roots of empty subtrees by height. */

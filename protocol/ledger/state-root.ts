@@ -170,6 +170,11 @@ function memoryDigest(memory: Memory | undefined): Uint8Array {
   return cached.get(memory)!;
 }
 
+/** Returns three hashes, of which an ordinary block changes only the last. */
+function sharesDigests({ shares, keyCounts: { marks, now } }: ChainState): Uint8Array {
+  return concat(hashOf(shares), hashOf(marks), hashOf(now));
+}
+
 export function stateTree(
   state: ChainState,
   position: Position,
@@ -185,9 +190,15 @@ export function stateTree(
     validators: setLeaf(state.set),
     governance: hashOf(state.governance),
     coverage: coverageLeaf(state),
-    // No proof opens this component, so it also covers the set with its former keys, and governance's memory.
+    // No proof opens this component, so it also covers the set with its former keys, shares and governance's memory.
     beacon: sha256(
-      concat(hashOf(state.beacon), hashOf(state.reputation), hashOf(state.set), memoryDigest(state.memory)),
+      concat(
+        hashOf(state.beacon),
+        hashOf(state.reputation),
+        hashOf(state.set),
+        sharesDigests(state),
+        memoryDigest(state.memory),
+      ),
     ),
   };
   return buildMerkleTree(concat(...components.map((component) => leaves[component])));

@@ -27,6 +27,8 @@ import { maxScore } from "./membership/leader-reputation.ts";
 import { maxLearners, maxLearnersOfSeat, maxMembers } from "./membership/seat-limits.ts";
 import { calendarSchema } from "./payments/business-days.ts";
 import { protocolSchema } from "./protocol-version.ts";
+import { shareTermsSchema } from "./shares/allocation.ts";
+import { keyCountsSchema } from "./shares/key-counts.ts";
 import { maxSites, maxUsedCards } from "./sites/site.ts";
 
 const count = z.int().nonnegative();
@@ -153,6 +155,8 @@ const chainState = z.strictObject({
   accountLabels: z.record(z.string().regex(/^\d+$/), accountSchema.pick({ name: true, iban: true })),
   calendars: z.record(accountSchema.shape.currency, calendarSchema),
   queueRounds: count,
+  shares: shareTermsSchema,
+  keyCounts: keyCountsSchema,
   netting: groupsSchema.min(1).optional(),
   restoredTime: count.optional(),
 });

@@ -151,7 +151,8 @@ max by (swarm, seat) (${of("signing_record_outdated")}) > 0`,
     alert: "VolumeFillingUp",
     severity: "critical",
     // The log prunes settled blocks early once it uses a third of the capacity, so it reaches half only if that fails.
-    expr: `min by (swarm, seat) (${of("storage_available_bytes")} < ${of("storage_log_bytes")})`,
+    expr: `min by (swarm, seat) (${of("storage_available_bytes")} < ${of("storage_log_bytes")}
+or ${of("storage_available_bytes")} < 1.5 * ${of("storage_reserve_bytes")})`,
     forMinutes: 5,
     summary: `The volume of {{ $labels.seat }} of ${swarm} fills up`,
     description:
@@ -279,6 +280,15 @@ max by (swarm, seat) (${of("signing_record_outdated")}) > 0`,
     summary: `{{ $labels.seat }} of ${swarm} does not vote`,
     description:
       "The operator has not replaced it yet. Until then the swarm can lose {{ $value }} less voting power than planned.",
+  },
+  {
+    alert: "BankNearShare",
+    severity: "warning",
+    expr: `max by (swarm, bic, resource) (${of("ledger_share_used_ratio")}) > 0.8`,
+    forMinutes: 1,
+    summary: `{{ $labels.bic }} nears its share of {{ $labels.resource }} at ${swarm}`,
+    description:
+      "It uses {{ $value | humanizePercentage }}. At its share, it is told to send its messages again later.",
   },
   {
     alert: "SwarmNearCapacity",

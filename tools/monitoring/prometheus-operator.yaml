@@ -152,7 +152,9 @@ spec:
             description: Their certificate, for clients or for validators, or a revocation list is about to expire.
             runbook_url: /d/swarm-runbooks#gatewaycertificateoverdue
         - alert: VolumeFillingUp
-          expr: min by (swarm, seat) (storage_available_bytes < storage_log_bytes)
+          expr: |-
+            min by (swarm, seat) (storage_available_bytes < storage_log_bytes
+            or storage_available_bytes < 2 * storage_reserve_bytes)
           for: 5m
           labels:
             severity: critical
@@ -295,6 +297,15 @@ spec:
             summary: "{{ $labels.seat }} of {{ $labels.swarm }} does not vote"
             description: The operator has not replaced it yet. Until then the swarm can lose {{ $value }} less voting power than planned.
             runbook_url: /d/swarm-runbooks#swarmseatmissing
+        - alert: BankNearShare
+          expr: max by (swarm, bic, resource) (ledger_share_used_ratio) > 0.8
+          for: 1m
+          labels:
+            severity: warning
+          annotations:
+            summary: "{{ $labels.bic }} nears its share of {{ $labels.resource }} at {{ $labels.swarm }}"
+            description: It uses {{ $value | humanizePercentage }}. At its share, it is told to send its messages again later.
+            runbook_url: /d/swarm-runbooks#banknearshare
         - alert: SwarmNearCapacity
           expr: |-
             max by (swarm) (sum by (swarm, seat, pod) (increase(ledger_payments_total[1d])) / max by (swarm, seat, pod) (capacity_daily_payments)) > 0.8

@@ -7,7 +7,7 @@ import type { SettlementLedger } from "../../protocol/ledger/block-execution.ts"
 import { businessDayAt } from "../../protocol/ledger/payments/business-days.ts";
 import { calendarOf, dayOf } from "../../protocol/ledger/payments/open-days.ts";
 import { needsWriter } from "../../protocol/netting/group.ts";
-import type { AccountStates, Directory, DirectoryInstitution, Horizon } from "./service-interfaces.ts";
+import type { AccountStates, BankShare, Directory, DirectoryInstitution, Horizon } from "./service-interfaces.ts";
 
 export interface ChainView {
   /** Returns whether the institution exists and is not suspended. */
@@ -25,6 +25,8 @@ export interface ChainView {
   readonly expiryWindow: number;
   /** Time of the newest executed block, or the anchor's. */
   readonly time: number;
+  readonly checkShare: SettlementLedger["checkShare"];
+  shares(): readonly BankShare[];
   horizon(): Horizon;
   directory(): Directory;
   accounts(institution: number): AccountStates;
@@ -93,6 +95,8 @@ export function createChainView(
     get time() {
       return time();
     },
+    checkShare: (message) => ledger().checkShare(message),
+    shares: () => ledger().state.institutions.map(({ bic }, i) => ({ bic, ...ledger().shareUse(i)! })),
     horizon: () => ({ forgottenUntil: ledger().forgottenUntil, height: ledger().executed.height, time: time() }),
     directory() {
       const { height } = ledger().executed;
@@ -145,7 +149,7 @@ function labelOf({ accountLabels }: SettlementLedger["state"], index: number) {
 }
 
 function accountsOf(
-  { accounts, executed, state, pending }: SettlementLedger,
+  { accounts, executed, state, pending, shareUse }: SettlementLedger,
   institution: number,
   time: number,
 ): AccountStates {
@@ -154,6 +158,7 @@ function accountsOf(
   return {
     height: executed.height,
     time,
+    shareUse: shareUse(institution),
     accounts: own
       .filter((account) => account.institution === institution)
       .map(({ index, currency, balance, debitCap, perPaymentLimit, perDayLimit, day, dayTotal }) => ({

@@ -25,6 +25,7 @@ import type { CertifiedComponents } from "../../protocol/ledger/proofs/chain-rep
 import type { FinalityProof } from "../../protocol/ledger/proofs/finality-proof.ts";
 import type { DirectoryProof } from "../../protocol/ledger/proofs/proven-directory.ts";
 import type { Proof } from "../../protocol/ledger/proofs/settlement-proof-codec.ts";
+import type { ShareUse } from "../../protocol/ledger/shares/meter.ts";
 import type { Site } from "../../protocol/ledger/sites/site.ts";
 import type { MessageOutcome } from "../../protocol/ledger/types.ts";
 import type { NettingGroup } from "../../protocol/netting/group.ts";
@@ -246,6 +247,12 @@ export interface AccountStates {
   /** Time of that block, ms since the Unix epoch. */
   readonly time: number;
   readonly accounts: readonly AccountState[];
+  /** Absent for an unknown institution. */
+  readonly shareUse?: ShareUse | undefined;
+}
+
+export interface BankShare extends ShareUse {
+  readonly bic: string;
 }
 
 /** Institutions and accounts of the executed state, and the current validator set. */
@@ -301,6 +308,8 @@ export interface ValidatorStatus {
   readonly archive?: ArchiveStatus | undefined;
   /** The chain's duplicate window, ms. */
   readonly duplicateWindow: number;
+  /** The capacity that the chain declares. */
+  readonly paymentsPerDay: number;
   /** No executed block above this height has a governance transaction. */
   readonly governanceHeight: number;
   readonly executedHeight: number;
@@ -469,6 +478,8 @@ export interface ValidatorServices {
   /** Returns the same array until the sites change. */
   sites(): readonly Site[] | undefined;
   accounts(institution: number): AccountStates;
+  /** Returns every institution's share and use after the newest executed block. */
+  shares(): readonly BankShare[];
   /** Returns the groups after the newest settled block (time in ms); undefined if memory does not reach it. */
   netting(): { chainId: string; groups: readonly NettingGroup[]; height: number; time: number } | undefined;
   /** Returns counters without I/O. */

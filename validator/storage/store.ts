@@ -37,6 +37,7 @@ import { type Log, openLog } from "./log/segmented-log.ts";
 import { openVault } from "./private-payload-encryption.ts";
 import { asStorageFault, rethrowAsFault, type StorageFault, StorageFaultError } from "./storage-errors.ts";
 import type { Store } from "./types.ts";
+import { reserveBytes } from "./volume-reserve.ts";
 
 export interface StoreOptions extends Omit<ExecutedKeysOptions, "random"> {
   /** Size at which a log segment is closed, bytes. Default 64 MiB. */
@@ -140,6 +141,7 @@ async function open(disk: Disk, directory: string, options: StoreOptions): Promi
     archive,
     trail,
     grace: options.batchGrace ?? 1024,
+    minReserveBytes: minFreeBytes + 2 * segmentBytes,
   });
 }
 
@@ -158,6 +160,17 @@ interface Parts {
   readonly archive: ArchiveProgress;
   readonly trail: AuditTrail | undefined;
   readonly grace: number;
+  readonly minReserveBytes: number;
+}
+
+function spaceOf({ log, history, keys, minReserveBytes }: Parts): Store["space"] {
+  const use = {
+    historyCapacity: history.capacityBytes,
+    logBytes: log.bytes,
+    keys: keys.size,
+    minBytes: minReserveBytes,
+  };
+  return { log: log.bytes, left: history.capacityBytes - history.unarchivedBytes, reserve: reserveBytes(use) };
 }
 
 function createStore(parts: Parts): Store {
@@ -270,7 +283,7 @@ function createStore(parts: Parts): Store {
       return contents.lowestHeight || pendingWrites.lowest;
     },
     get space() {
-      return { log: log.bytes, left: history.capacityBytes - history.unarchivedBytes };
+      return spaceOf(parts);
     },
     history,
     retained: parts.retained,

@@ -118,9 +118,9 @@ export interface Store {
   backfill(past: BackfilledBlock): Promise<void>;
   /**
    * Size of the log, and the space that it could still use as of the last `history.reclaimSpace`: free space plus the
-   * archived history's.
+   * archived history's. With less than `reserve` left, the validator takes no payments. All in bytes.
    */
-  readonly space: { readonly log: number; readonly left: number };
+  readonly space: { readonly log: number; readonly left: number; readonly reserve: number };
   /** Older settled blocks. `finalBlock` and `outcome` also search here. */
   readonly history: History;
   readonly retained: RetainedPayloads;

@@ -10,7 +10,7 @@ export const capacity = z
   .strictObject({
     paymentsPerDay: integer(1, maxPaymentsPerDay).default(defaultPaymentsPerDay).meta({
       description:
-        "Payments of a busy day, rejected ones included. It is no limit: more payments settle alike, but take more memory and space.",
+        "Payments of a busy day, rejected ones included. A new chain divides it into the banks' shares. Later, raise it here before governance does with `set-capacity`.",
     }),
     duplicateWindowDays: integer(3, 30).optional().meta({
       description:

@@ -31,6 +31,7 @@ export interface ClaimedStatus extends Pick<Report, "archive" | "awaitsSeal" | "
   /** Protocol versions that its software knows. */
   readonly protocolVersions: readonly number[];
   readonly duplicateWindowDays?: number;
+  readonly paymentsPerDay?: number;
 }
 
 const roles: readonly Report["role"][] = [
@@ -81,6 +82,7 @@ export function readStatus(status: GetStatusResponse): ClaimedStatus {
     liveMembers: [...new Set(status.liveMembers.slice(0, maxMembers).filter((id) => memberName.test(id)))].sort(),
     protocolVersions: status.protocolVersions.slice(0, maxVersions),
     ...(days > 0 && days <= duplicateWindowDays.max && { duplicateWindowDays: days }),
+    ...(status.paymentsPerDay > 0 && { paymentsPerDay: status.paymentsPerDay }),
   };
 }
 

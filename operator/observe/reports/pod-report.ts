@@ -73,6 +73,7 @@ export function digestOf(report: Report | undefined): string {
     degradedRegions,
     protocol,
     report.duplicateWindowDays,
+    report.paymentsPerDay,
     archived,
     report.awaitsSeal,
     report.dateProblem,

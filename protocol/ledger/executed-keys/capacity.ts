@@ -9,11 +9,18 @@ const maxBlocksPerDay = 45 * 86_400;
 export const busyBlocksPerDay = (paymentsPerDay: number): number => Math.min(paymentsPerDay, maxBlocksPerDay);
 
 /**
- * Returns the keys of a window of so many days, in the worst case: each payment is a message of its own and uses up
- * its UETR, second reference and message id. A block with payments adds two keys.
+ * Returns the banks' keys in a window of so many days, in the worst case: each payment is a message of its own and uses
+ * up its UETR, second reference and message id.
  */
+export const paymentKeysInWindow = (paymentsPerDay: number, days: number): number =>
+  Math.ceil(3 * paymentsPerDay * days);
+
+/** Returns the keys that belong to no bank: two for each block with receipts. By default, the most at any load. */
+export const blockKeysInWindow = (days: number, blocksPerDay = maxBlocksPerDay): number =>
+  Math.ceil(2 * blocksPerDay * days);
+
 export const keysInWindow = (paymentsPerDay: number, days: number): number =>
-  Math.ceil((3 * paymentsPerDay + 2 * busyBlocksPerDay(paymentsPerDay)) * days);
+  paymentKeysInWindow(paymentsPerDay, days) + blockKeysInWindow(days, busyBlocksPerDay(paymentsPerDay));
 
 /** A validator needs 350 MB at its declared rate; the rest is for bursts. */
 const baseMemoryBytes = 512 * 2 ** 20;

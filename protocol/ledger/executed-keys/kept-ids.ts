@@ -25,6 +25,7 @@ export class KeptIds {
   private readonly days = new Map<number, Day>();
   private index = createMemoryKeys(16);
   private counts = new Map<number, number>();
+  private committedCounts = new Map<number, number>();
   private cachedRoot: Uint8Array | undefined;
 
   /** `entries`: as `encode` returns them. */
@@ -34,6 +35,11 @@ export class KeptIds {
 
   countOf(institution: number): number {
     return this.counts.get(institution) ?? 0;
+  }
+
+  /** Like `countOf`, as of the newest root. */
+  committedCountOf(institution: number): number {
+    return this.committedCounts.get(institution) ?? 0;
   }
 
   /** Finds the id that begins at byte `at` of `source`. The detail is that of its executed key. */
@@ -67,6 +73,7 @@ export class KeptIds {
 
   /** Returns the sha256 of the dates' digests, ascending by date. */
   root(): Uint8Array {
+    if (!this.cachedRoot) this.committedCounts = new Map(this.counts);
     this.cachedRoot ??= flatHash(concat(...this.sortedDays().map(({ digest }) => digest)));
     return this.cachedRoot;
   }

@@ -7,7 +7,6 @@ import { changeInstitutionKeys, type KeyChange } from "../accounts/institution-k
 import { findAccount, findInstitution } from "../accounts/lookup.ts";
 import { checkSecondKeys } from "../accounts/second-keys.ts";
 import { type ChainState, type InstitutionState, labelsOf, type ValidatorSet } from "../chain-state.ts";
-import { dayMs } from "../executed-keys/duplicate-window.ts";
 import { type Genesis, maxAccounts, maxInstitutions, maxReachableParties, parametersSchema } from "../genesis.ts";
 import {
   type ActionResult,
@@ -21,6 +20,7 @@ import { applyNettingAction, type NettingCrypto } from "../netting/execution.ts"
 import { planDays } from "../payments/business-days.ts";
 import { dayOf } from "../payments/open-days.ts";
 import { approveVersion } from "../protocol-version.ts";
+import { changeShares } from "../shares/changes.ts";
 import { admitSite } from "../sites/admission.ts";
 import { type CardCrypto, checkCard } from "../sites/card.ts";
 import { changeSite, expelSite, setMembersAndWeights, setSeats, updateSite } from "../sites/changes.ts";
@@ -76,7 +76,9 @@ export function applyGovernanceAction(
     case "set-calendar":
       return setCalendar(state, action, now.time);
     case "set-duplicate-window":
-      return grant({ ...state, duplicateWindow: action.days * dayMs });
+    case "set-capacity":
+    case "set-share":
+      return changeShares(state, action);
     case "set-members":
       return setMembersAndWeights(state, action, before, possesses);
     case "rotate-seat":

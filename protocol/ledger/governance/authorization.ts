@@ -75,7 +75,7 @@ export function requesterOf({ governance }: Authorities, transaction: ParsedTran
   const { authority, action } = transaction;
   if (action.kind === "settle-cycle") return `agent ${action.group}`;
   if (action.kind === "withdraw-approval") return action.key;
-  return authority === "institution" && "bic" in action ? action.bic : roleOf(transaction);
+  return authority === "institution" && "bic" in action ? (action.bic ?? "") : roleOf(transaction);
 }
 
 /** Returns the public keys that signed an authorized transaction. */

@@ -40,6 +40,12 @@ function summarizeNetting(action: NettingAction): string {
   }
 }
 
+function summarizeShare({ bic, share }: Extract<Action, { kind: "set-share" }>): string {
+  const whose = bic ? `the share of ${bic}` : "the default share";
+  const limits = Object.entries(share).map(([name, limit]) => `${name} ${limit}`);
+  return limits.length > 0 ? `Set ${whose}: ${limits.join(", ")}` : `Reset ${whose}`;
+}
+
 export function summarizeAction(action: Action): string {
   if (isNettingAction(action)) return summarizeNetting(action);
   switch (action.kind) {
@@ -71,6 +77,10 @@ export function summarizeAction(action: Action): string {
       return `Plan ${action.days.length} business days for ${action.currency}`;
     case "set-duplicate-window":
       return `Set the duplicate window to ${action.days} days`;
+    case "set-capacity":
+      return `Set the capacity to ${action.paymentsPerDay} payments a day`;
+    case "set-share":
+      return summarizeShare(action);
     case "set-members":
       return `Change the validator set: ${countSeats(action)}`;
     case "rotate-seat":

@@ -37,6 +37,7 @@ import { seatChangesSchema } from "../membership/seat-changes.ts";
 import { maxMembers } from "../membership/seat-limits.ts";
 import { plannedDaysSchema } from "../payments/business-days.ts";
 import type { Protocol } from "../protocol-version.ts";
+import { shareSchema, shareTermsSchema } from "../shares/allocation.ts";
 import { cardSchema } from "../sites/card.ts";
 import { maxKeysPerApproval, maxSites, type Site, siteProfileSchema, siteSchema } from "../sites/site.ts";
 import { isUrgentAction } from "./urgency.ts";
@@ -123,6 +124,10 @@ export const actionSchema = z.discriminatedUnion("kind", [
     kind: z.literal("set-duplicate-window"),
     days: z.int().min(duplicateWindowDays.min).max(duplicateWindowDays.max),
   }),
+  /** Declares the load for which all validators are sized. The banks' shares follow from it. */
+  z.strictObject({ kind: z.literal("set-capacity"), paymentsPerDay: shareTermsSchema.shape.paymentsPerDay }),
+  /** Replaces a bank's own limits or, without `bic`, the default ones. What a bank uses beyond them stays. */
+  z.strictObject({ kind: z.literal("set-share"), bic: bic.optional(), share: shareSchema }),
   z.strictObject({
     kind: z.literal("set-members"),
     ...seatChangesSchema.shape,

@@ -15,6 +15,8 @@ import type { KeptIds } from "../executed-keys/kept-ids.ts";
 import { messageKeyKind } from "../executed-keys/kinds.ts";
 import { openKeyColumn } from "../executed-keys/lookup.ts";
 import { admitPending, applyDecision } from "../pending/execution.ts";
+import { recordsOfEntry } from "../shares/demand.ts";
+import type { ShareMeter } from "../shares/meter.ts";
 import type { ColumnKeys, ExecutedKeys, MessageOutcome } from "../types.ts";
 import { beyondHorizon, keptDateOf } from "./id-lifetime.ts";
 import { openPaymentColumns, type PaymentColumns } from "./keys.ts";
@@ -38,6 +40,7 @@ const badSignature = receiptCode("bad-signature");
 const expired = receiptCode("expired");
 const delegateLimit = receiptCode("delegate-limit");
 const fenced = receiptCode("fenced");
+const shareFull = receiptCode("share-full");
 const held = receiptCode("held");
 const applied = receiptCode("applied");
 
@@ -76,6 +79,7 @@ export interface EntriesContext extends TransferContext {
   readonly expiryWindow: number;
   readonly delegations: Delegations;
   readonly keptIds: KeptIds;
+  readonly meter: ShareMeter;
   /** By the institution's index; undefined if it has no netting writer. */
   readonly fences: readonly (Fence | undefined)[];
 }
@@ -98,7 +102,7 @@ export function* transferEntries(
   position: number,
   codes: Uint8Array,
 ): Generator<void, void> {
-  const { keys, keptIds, height, rules } = context;
+  const { keys, keptIds, height, rules, meter } = context;
   const entry = recordWords(message);
   const signer = toHex(message.header.messageKey);
   // The delegations' own string, so that each entry compares a reference instead of 64 characters.
@@ -114,6 +118,8 @@ export function* transferEntries(
     const keptDate = keptDateOf(rules, entry, at, at + 1);
     let code = isRepeated ? repeatedMessage : validateEntry(context, rules, signed, entry, at);
     if (keptDate === beyondHorizon && consumesMessageId(code)) code = receiptCode("beyond-horizon");
+    const records = recordsOfEntry(sender, entry, at, keptDate);
+    if (consumesMessageId(code) && meter.findShortage(records)) code = shareFull;
     if (code === applied) code = applyDecision(context, sender, decodeAt(entry, at), true);
     // A payment that has settled is a duplicate before anything else, but only its institution is told so.
     else if (consumesMessageId(code)) code = findDuplicate(context, known.payments, sender, i) || code;
@@ -127,9 +133,12 @@ export function* transferEntries(
       const sum = (rules.columns.dayDelegated[debtor] as number) + amountAt(entry, at);
       rules.columns.dayDelegated[debtor] = Math.min(sum, Number.MAX_SAFE_INTEGER);
     }
-    if (consumesMessageId(code)) known.ids.insert(i, height, position + i, code === settled ? 0 : 1);
-    if (keptDate > 0 && consumesMessageId(code))
-      keptIds.keep(sender, message.records.subarray(idAt), keptDate, height, code === settled ? 0 : 1);
+    if (consumesMessageId(code)) {
+      known.ids.insert(i, height, position + i, code === settled ? 0 : 1);
+      if (keptDate > 0)
+        keptIds.keep(sender, message.records.subarray(idAt), keptDate, height, code === settled ? 0 : 1);
+      meter.executed(records);
+    }
     codes[i] = code;
   };
   for (let i = 0; i < codes.length; i++) {

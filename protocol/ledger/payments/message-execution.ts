@@ -6,7 +6,7 @@ import { creditBundle, entryHashesOf, messageIdOf, type PaymentMessage } from ".
 import type { Header } from "../../consensus/types.ts";
 import { isFenced, newestWriters } from "../../netting/fence.ts";
 import type { Accounts } from "../accounts/accounts.ts";
-import { hasCustomerTransfer, recordWords } from "../accounts/transfers.ts";
+import { hasCustomerTransfer } from "../accounts/transfers.ts";
 import { askedBy } from "../block-outcome.ts";
 import type { ChainState } from "../chain-state.ts";
 import { type BlockTime, openDates } from "../executed-keys/duplicate-window.ts";
@@ -16,14 +16,16 @@ import type { BlockContext } from "../pending/execution.ts";
 import type { PendingTable } from "../pending/table.ts";
 import { countUnsettled, type ReceiptSource, receiptSource } from "../proofs/receipt-tree.ts";
 import type { Rules } from "../rules-by-version.ts";
+import { type Records, recordsOf } from "../shares/demand.ts";
+import { ShareMeter } from "../shares/meter.ts";
 import type { ExecutedKeys, Ledger, MessageOutcome } from "../types.ts";
 import { type Delegations, delegationsOf, encodeEntryOutcomes } from "./bundle-execution.ts";
-import { beyondHorizon, keptDateOf } from "./id-lifetime.ts";
+import { beyondHorizon } from "./id-lifetime.ts";
 import { openDaysAt } from "./open-days.ts";
 import { receiptCode } from "./receipt-codes.ts";
 
 export interface Payments {
-  readonly context: BlockContext;
+  readonly context: BlockContext & { readonly meter: ShareMeter };
   readonly apply: Ledger["apply"];
   /** The messages executed so far, in order. */
   readonly sources: readonly ReceiptSource[];
@@ -62,15 +64,28 @@ function getInstitutionTables(institutions: ChainState["institutions"]): Institu
   return made;
 }
 
-function openContext({ header, state, accounts, table, keys, keptIds, forgotten, restoredHeight }: PaymentsOptions) {
-  const { height, time } = header;
-  const { institutions, expiryWindow } = state;
-  const { suspended, delegations } = getInstitutionTables(institutions);
+/** What the rules for payments read of a ledger. */
+export type Books = Pick<PaymentsOptions, "state" | "accounts" | "table" | "keptIds" | "forgotten">;
+
+/** `time`: the block's, ms. */
+export function validationInputs({ state, accounts, table, forgotten }: Books, time: number) {
+  const { suspended } = getInstitutionTables(state.institutions);
   const dates = openDates(time, state.duplicateWindow, forgotten.time);
   const days = openDaysAt(state.calendars, time);
-  const rules = { count: accounts.count, columns: accounts.columns, suspended, time, days, dates, table };
+  return { count: accounts.count, columns: accounts.columns, suspended, time, days, dates, table };
+}
+
+function openContext(options: PaymentsOptions) {
+  const { header, state, accounts, keptIds, restoredHeight } = options;
+  const { height, time } = header;
+  const { institutions, expiryWindow } = state;
+  const { delegations } = getInstitutionTables(institutions);
+  const rules = validationInputs(options, time);
   const writers = newestWriters(state.netting);
   const fences = writers.size > 0 ? institutions.map(({ bic }) => writers.get(bic)?.fence) : [];
+  const ended: BlockContext["ended"] = [];
+  const meter = new ShareMeter(options, rules, ended);
+  const keys = meter.charging(options.keys);
   return {
     rules,
     accounts,
@@ -79,19 +94,21 @@ function openContext({ header, state, accounts, table, keys, keptIds, forgotten,
     height,
     institutions,
     restoredHeight,
-    ended: [],
+    ended,
     expiryWindow,
     delegations,
     fences,
+    meter,
   };
 }
 
 export function openPayments(options: PaymentsOptions): Payments {
-  const { rules, state, accounts, keys, keptIds } = options;
+  const { rules, state, accounts, keptIds } = options;
   const { height, time } = options.header;
   const { institutions, zones, expiryWindow } = state;
   const chainId = hexToBytes(state.chainId);
   const common = openContext(options);
+  const { keys, meter } = common;
   const institutionOf = (account: number) => accounts.columns.institution[account] as number;
   const sources: ReceiptSource[] = [];
   const outcomes: MessageOutcome[] = [];
@@ -105,29 +122,30 @@ export function openPayments(options: PaymentsOptions): Payments {
     if (keptIds.find(institution, messageKey)) return;
     const codes = new Uint8Array(count);
     const credited = new Uint8Array(institutions.length);
-    const record = recordWords(message);
-    const keptDate = keptDateOf(common.rules, record);
-    const obstacle = findObstacle(message, authentic, keptDate);
+    const records = recordsOf(common.rules, message);
+    const { keptDate } = records;
+    const obstacle = findObstacle(message, records, authentic);
     if (obstacle !== undefined) codes.fill(obstacle);
     else {
       const transfer = atomic ? rules.transferAll : rules.transferEach;
-      transfer({ ...common, messageHash, credited }, message, record, nextPosition, codes);
+      transfer({ ...common, messageHash, credited }, message, records.words, nextPosition, codes);
       keys.add(kind | messageKeyKind, institution, messageKey, 0, height, nextPosition, countUnsettled(codes));
       if (keptDate > 0) keptIds.keep(institution, messageKey, keptDate, height, countUnsettled(codes));
+      meter.executed(records);
     }
     recordOutcome(message, messageHash, codes, credited);
   }
 
   /** Returns the code of a message that is not judged, and leaves its id free; undefined if it is to be executed. */
-  function findObstacle(message: PaymentMessage, authentic: () => boolean, keptDate: number): number | undefined {
+  function findObstacle(message: PaymentMessage, records: Records, authentic: () => boolean): number | undefined {
     const { institution, zone, expiry, fencingToken = 0 } = message.header;
     if (!institutions[institution] || zone > zones.length) return receiptCode("unknown-institution");
     if (!authentic() || !bytesEqual(message.header.chainId, chainId)) return receiptCode("bad-signature");
     if (expiry <= time || expiry > time + expiryWindow) return receiptCode("expired");
-    if (keptDate === beyondHorizon) return receiptCode("beyond-horizon");
+    if (records.keptDate === beyondHorizon) return receiptCode("beyond-horizon");
     if (isFenced(common.fences[institution], fencingToken, time) && hasCustomerTransfer(message))
       return receiptCode("fenced");
-    return undefined;
+    return meter.findShortage(records) ? receiptCode("share-full") : undefined;
   }
 
   function* executeBundle(message: PaymentMessage, messageHash: Uint8Array, authentic: () => boolean) {

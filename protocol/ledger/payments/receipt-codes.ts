@@ -64,7 +64,7 @@ export const receiptTable = [
   { code: 28, name: "cancelled", reason: "DS02", help: "The debtor's bank cancelled the payment while it waited." },
   { code: 29, name: "day-closed", reason: "AM04", help: "The payment was still queued when its business day closed." },
   { code: 30, name: "reject-time", reason: "TM01", help: "The payment had not settled by its reject time." },
-  { code: 31, name: "too-many-pending", reason: "AM18", help: "The sender has as many pending payments as it may." },
+  { code: 31, name: "beyond-horizon", reason: "", help: "A date is too far ahead for the ledger to judge it yet." },
   { code: 32, name: "not-pending", reason: "NOOR", help: "No such payment is pending: it may have ended already." },
   {
     code: 33,
@@ -96,7 +96,6 @@ export const receiptTable = [
   { code: 40, name: "fenced", reason: "", help: "The bank's current netting writer has not checked the payment." },
   { code: 41, name: "share-full", reason: "", help: "The bank has used up its share of the ledger for now." },
   { code: 42, name: "refused", reason: "NARR", help: "The sender's gateway refused the payment." },
-  { code: 43, name: "beyond-horizon", reason: "", help: "A date is too far ahead for the ledger to judge it yet." },
 ] as const satisfies readonly Receipt[];
 
 export type ReceiptName = (typeof receiptTable)[number]["name"];

@@ -8,7 +8,7 @@ import { type PaymentRecord, readRecord, recordLength } from "../../codec/paymen
 import { accountMask, recordFlag, recordTypes } from "../../codec/record-types.ts";
 import { type AccountColumns, maxBalance } from "../accounts/accounts.ts";
 import { dayMs, type OpenDates } from "../executed-keys/duplicate-window.ts";
-import type { PendingTable } from "../pending/table.ts";
+import type { Lane, PendingTable } from "../pending/table.ts";
 import { checkControls, countOn, noLimit, spentOn } from "./controls.ts";
 import { type OpenDays, openingOf } from "./open-days.ts";
 import { receiptCode } from "./receipt-codes.ts";
@@ -138,6 +138,24 @@ export function validatePayment(
   if (funds !== settled || !isAsked || columns.confirmInstant[creditor] === 0) return funds;
   if ((columns.held[debtor] as number) + amount > maxBalance) return amountTooLarge;
   return atomic ? notAllowed : held;
+}
+
+/**
+ * Returns the lane in which `validatePayment` may let the record wait; undefined if it cannot. `debited`: the most that
+ * leaves its account from now on, up to and including this record.
+ */
+export function possibleLane(
+  rules: ValidationInputs,
+  record: Uint32Array,
+  at: number,
+  debited: number,
+): Lane | undefined {
+  const flags = flagsAt(record, at);
+  const creditor = creditorAt(record, at);
+  if ((flags & recordFlag.type) >= liquidityTransfer) return undefined;
+  if (flags & recordFlag.instant) return rules.columns.confirmInstant[creditor] === 1 ? "holds" : undefined;
+  if (flags & recordFlag.review || validateTiming(rules, record, at, true) === scheduled) return "waiting";
+  return validateFunds(rules, debtorAt(record, at), creditor, debited, true) === queued ? "waiting" : undefined;
 }
 
 /** Returns `settled` if the record's date and times let it execute now. */

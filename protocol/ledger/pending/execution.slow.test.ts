@@ -18,6 +18,7 @@ import { receiptCode, receiptOf } from "../payments/receipt-codes.ts";
 import { verifyRange } from "../proofs/block-range.ts";
 import { encodeRange } from "../proofs/block-range-codec.ts";
 import { encodeProof, type Proof, verifyProof } from "../proofs/settlement-proof.ts";
+import { gridlockShare } from "../shares/allocation.ts";
 import { decodeSnapshot, encodeSnapshot } from "../snapshot-codec.ts";
 import { expectedResults, runBusinessDays } from "../testing/business-day-run.ts";
 import {
@@ -36,8 +37,8 @@ import { cardOf } from "../testing/consortium.ts";
 import { createDecidedChain, decisionOn, pendingAccounts } from "../testing/pending-samples.ts";
 import { createSignedChain, restorePoint } from "../testing/signed-chain.ts";
 import { maxDuePerBlock } from "./execution.ts";
-import { queueRoundLimits, queueWindow } from "./queue-release.ts";
-import { PendingTable, pendingLimits } from "./table.ts";
+import { isRoundDue, queueWindow, roundPace } from "./queue-release.ts";
+import { PendingTable } from "./table.ts";
 
 const bic = "QSWADEFFXXX";
 const account = { institution: bic, currency: "EUR" };
@@ -399,13 +400,13 @@ test("netting that would overfill an account rejects the payments to it", () => 
 test("a small payment deep in a queue that cannot be paid gets its turn", () => {
   const { run, sign } = start();
   run(
-    [sign([...many(queueRoundLimits.payments + 500, { amount: 1_000_000 }), { id: 1, amount: 1_001 }])],
+    [sign([...many(gridlockShare.default + 500, { amount: 1_000_000 }), { id: 1, amount: 1_001 }])],
     [{ kind: "fund", ...account, amount: 1, reference: newReference() }],
   );
   expect([...run([]).ended, ...run([]).ended]).toEqual(["settled"]);
 });
 
-/** Returns a table with queues of these lengths, and a function that makes further payments. */
+/** Returns a table with queues of these lengths. */
 function tableOf(lengths: readonly number[], urgent = false) {
   const { chain, run, sign } = start();
   run([sign([{ id: 1, amount: 5_000, urgent }])]);
@@ -414,31 +415,36 @@ function tableOf(lengths: readonly number[], urgent = false) {
   let position = 0;
   const paymentOf = (debtor: number) => ({ ...payment, position: position++, record: { ...payment.record, debtor } });
   for (const [debtor, length] of lengths.entries()) for (let i = 0; i < length; i++) table.add(paymentOf(debtor));
-  return { table, paymentOf };
+  return { table };
 }
 
 test.each([
-  ["one long queue beside short ones", [6_000, 1, 2, 3], 11],
-  ["more accounts than a round takes", Array(1_100).fill(6), 4],
-  ["one payment in each of very many accounts", Array(4_200).fill(1), 5],
-])("queue work per block is bounded, and reaches every payment: %s", (_, lengths: number[], rounds) => {
-  const { table } = tableOf(lengths);
-  const windows = Array.from({ length: rounds }, (_, round) => [...queueWindow(table, round).values()].flat());
-  expect(Math.max(...windows.map(({ length }) => length))).toBeLessThanOrEqual(queueRoundLimits.payments);
-  expect(new Set(windows.flat()).size).toBe(table.counts.queued);
-});
+  ["one long queue beside short ones", [600, 1, 2, 3], 20],
+  ["several long queues", [101, 250, 320], 10],
+  ["one payment in each of very many accounts", Array(4_200).fill(1), 1],
+])(
+  "a round takes its bank's share of each queue, and rounds reach every payment: %s",
+  (_, lengths: number[], rounds) => {
+    const { table } = tableOf(lengths);
+    const windows = Array.from({ length: rounds }, (_, round) => [
+      ...queueWindow(table, [{ gridlock: 100 }], round).values(),
+    ]).flat();
+    expect(Math.max(...windows.map(({ length }) => length))).toBeLessThanOrEqual(100);
+    expect(new Set(windows.flat()).size).toBe(table.counts.queued);
+  },
+);
 
 test("no round passes over an urgent payment", () => {
-  const positions = queueWindow(tableOf([4_200], true).table, 1)
+  const positions = queueWindow(tableOf([4_200], true).table, [{ gridlock: 100 }], 1)
     .get(0)!
     .map(({ position }) => position);
   expect(positions).toEqual([...positions.keys()]);
 });
 
-test("a bank that fills the table leaves the other banks their share, and holds their room", () => {
-  const { table, paymentOf } = tableOf([pendingLimits.perAccount, pendingLimits.perAccount - 1, 0]);
-  expect([0, 1].map((debtor) => table.hasRoom(paymentOf(debtor), 4))).toEqual([false, true]);
-  table.add(paymentOf(1));
-  const asked = [{}, { sender: 1 }, { reason: receiptCode("held") }];
-  expect(asked.map((changes) => table.hasRoom({ ...paymentOf(2), ...changes }, 4))).toEqual([false, true, true]);
+test("larger rounds are rarer, and a queue slows them only by its bank's share", () => {
+  const { table } = tableOf([roundPace.payments + 1]);
+  const times = Array.from({ length: 20 }, (_, i) => 50 * (i + 1));
+  const rounds = (gridlock: number) =>
+    times.filter((time) => isRoundDue(table, [{ gridlock }], time, time - 50)).length;
+  expect([gridlockShare.default, gridlockShare.max].map(rounds)).toEqual([10, 5]);
 });

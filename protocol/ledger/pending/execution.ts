@@ -86,7 +86,6 @@ export function admitPending(context: BlockContext, record: PaymentRecord, reaso
     day,
     delegated,
   };
-  if (!table.hasRoom(payment, rules.suspended.length)) return receiptCode("too-many-pending");
   // An id is too short to rule out that a sender finds two messages of its own with the same one.
   const id = idOf(payment);
   if (table.index.byId(id) || findResolution(context.keys, id)) return receiptCode("not-allowed");
@@ -124,14 +123,13 @@ function restoreLimits({ rules: { columns, days }, institutions }: BlockContext,
 export const isSuspended = ({ suspended }: ValidationInputs, { sender, receiver }: PendingEntry): boolean =>
   suspended[sender] === 1 || suspended[receiver] === 1;
 
-/** Executes an institution's accept, reject or cancel, and returns its receipt code. */
-export function applyDecision(
-  context: BlockContext,
+/** Returns the payment that a decision would end or release, or else the code with which the decision is rejected. */
+export function findDecided(
+  { table, columns, suspended }: ValidationInputs,
   institution: number,
   decision: PaymentRecord,
-  byDelegate = false,
-): number {
-  const { table, time, columns, suspended } = context.rules;
+  byDelegate: boolean,
+): PendingEntry | number {
   if (suspended[institution] === 1) return receiptCode("suspended");
   const entry = table.index.byId(decision.uetr);
   if (!entry || !table.has(entry)) return receiptCode("not-pending");
@@ -147,6 +145,21 @@ export function applyDecision(
   if (isCancel === awaitsAnswer) return receiptCode("not-allowed");
   // A release moves the bank's own money, past the limits of its delegate.
   if (isReview && byDelegate) return receiptCode("delegate-limit");
+  return entry;
+}
+
+/** Executes an institution's accept, reject or cancel, and returns its receipt code. */
+export function applyDecision(
+  context: BlockContext,
+  institution: number,
+  decision: PaymentRecord,
+  byDelegate = false,
+): number {
+  const entry = findDecided(context.rules, institution, decision, byDelegate);
+  if (typeof entry === "number") return entry;
+  const { time } = context.rules;
+  const isCancel = decision.type === "cancel";
+  const isReview = entry.reason === underReview;
   // More holds may be due than one block times out.
   if (!isCancel && entry.deadline <= time) {
     takeUpDue(context, entry);

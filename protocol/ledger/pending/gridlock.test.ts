@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { type QueuedPayment, resolveGridlock, selectQueued } from "./gridlock.ts";
+import { type QueuedPayment, resolveGridlock, selectAtMost, selectQueued } from "./gridlock.ts";
 
 test("settles what OR-Tools CP-SAT 9.15 found for the recorded queues, in either order of accounts", () => {
   for (const line of readFileSync(new URL("../cases/queues.jsonl", import.meta.url), "utf8")
@@ -56,4 +56,15 @@ test("a chain that unwinds against the order of accounts takes linear work", () 
   };
   expect(selectQueued(queues, () => 0)).toEqual([]);
   expect(lookups).toBe(2 * length);
+});
+
+test("a gridlock that is too large for a round does not keep a small one from settling", () => {
+  const queues = new Map([
+    [0, Array.from({ length: 100 }, () => ({ creditor: 1, amount: 1 }))],
+    [1, [{ creditor: 0, amount: 100 }]],
+    [2, [{ creditor: 3, amount: 7 }]],
+    [3, [{ creditor: 2, amount: 7 }]],
+  ]);
+  const sizes = Array.from({ length: 40 }, (_, round) => selectAtMost(50, queues, () => 0, round).length);
+  expect(Math.max(...sizes)).toBe(2);
 });

@@ -3,6 +3,9 @@
  * Source: Bech and Soramäki, "Gridlock Resolution in Interbank Payment Systems", Bank of Finland, 9/2001.
  */
 
+import { sha256 } from "@noble/hashes/sha2.js";
+import { utf8ToBytes } from "@noble/hashes/utils.js";
+
 export interface QueuedPayment {
   /** Index of the credited account. */
   readonly creditor: number;
@@ -76,4 +79,25 @@ export function selectQueued<Payment extends QueuedPayment>(queues: Queues<Payme
       } else if (payment.urgent) break;
     }
   return selected;
+}
+
+/**
+ * Like `selectQueued`, but returns at most `limit` payments. While more could settle, it halves the problem by lots drawn
+ * from `round`: it shortens the queues, or leaves accounts out. So a gridlock that is too large cannot block others.
+ */
+export function selectAtMost<Payment extends QueuedPayment>(
+  limit: number,
+  all: Queues<Payment>,
+  available: Available,
+  round: number,
+): Payment[] {
+  let queues = all;
+  for (let attempt = 0; ; attempt++) {
+    const selected = selectQueued(queues, available);
+    if (selected.length <= limit) return selected;
+    const draw = (lot: string | number) => sha256(utf8ToBytes(`${round} ${attempt} ${lot}`))[0]! < 128;
+    queues = draw("shorten")
+      ? new Map([...queues].map(([account, queue]) => [account, queue.slice(0, Math.floor(queue.length / 2))]))
+      : new Map([...queues].filter(([account]) => draw(account)));
+  }
 }

@@ -1,61 +1,89 @@
-/** Settles queued payments after a block's messages, in rounds whose work has a bound for any queues. */
+/**
+ * Settles queued payments after a block's messages, in rounds. A round examines every queue as deep as its bank's share
+ * allows, so what it finds in some queues never depends on the others. Larger rounds are rarer.
+ */
+import { maxBlockPayments } from "../../consensus/block-tree.ts";
 import { maxBalance } from "../accounts/accounts.ts";
 import { receiptCode } from "../payments/receipt-codes.ts";
-import { type BlockContext, isSuspended, resolve, takeUpDue } from "./execution.ts";
-import { selectQueued } from "./gridlock.ts";
+import type { Share } from "../shares/allocation.ts";
+import type { SortedList } from "../sorted-list.ts";
+import { type BlockContext, isSuspended, maxDuePerBlock, resolve, takeUpDue } from "./execution.ts";
+import { selectAtMost } from "./gridlock.ts";
 import type { PendingEntry, PendingTable } from "./table.ts";
 
-/** Payments and accounts that one round looks at. */
-export const queueRoundLimits = { payments: 4_096, accounts: 1_024 } as const;
-/** With more queued payments than this, a round runs once in `roundIntervalMs` of block time and not in every block. */
+/** With more queued payments than this, rounds follow block time and do not run in every block. */
 const fewPayments = 64;
-const roundIntervalMs = 100;
+/** Rounds examine at most so many payments in so much block time, on average. */
+export const roundPace = { payments: 8_192, ms: 100 } as const;
+/** Payments that one round settles, and that it rejects because they can no longer settle. */
+const maxPerRound = { settled: 32_768, rejected: 2_048 } as const;
+/** Bounds a block's outcome. It leaves a round some room even after a block full of decisions. */
+const maxResolutions = maxBlockPayments + maxDuePerBlock.holds + maxDuePerBlock.waiting + 2 * maxPerRound.rejected;
+
+/** By the institution's index. */
+type Shares = readonly Pick<Share, "gridlock">[];
+
+function listQueues(table: PendingTable, shares: Shares) {
+  return table.queueing.take(0, table.queueing.size).map((account) => {
+    const queue = table.queueOf(account)!;
+    return { account, queue, depth: Math.min(queue.size, shares[queue.first!.sender]!.gridlock) };
+  });
+}
 
 /** Times are those of this block and the one before, ms. */
-export function isRoundDue({ counts: { queued } }: PendingTable, time: number, previousTime: number): boolean {
+export function isRoundDue(table: PendingTable, shares: Shares, time: number, previousTime: number): boolean {
+  const { queued } = table.counts;
   if (queued <= fewPayments) return queued > 0;
-  return Math.floor(time / roundIntervalMs) !== Math.floor(previousTime / roundIntervalMs);
+  const begins = (intervalMs: number) => Math.floor(time / intervalMs) !== Math.floor(previousTime / intervalMs);
+  if (!begins(roundPace.ms)) return false;
+  const work = listQueues(table, shares).reduce((sum, { depth }) => sum + depth, 0);
+  // Each interval is a multiple of the shorter ones, so that no bank can put rounds off by varying its queue.
+  let slowdown = 1;
+  while (work > slowdown * roundPace.payments) slowdown *= 2;
+  return begins(slowdown * roundPace.ms);
 }
 
 /**
- * Returns the payments of a round by account: all, if they fit. Otherwise accounts take turns and get equal shares. Half
- * of a share is the queue's head, and half moves through the rest, so that every payment that may overtake gets its turn.
+ * Returns the head of the queue. In every other round, half of `depth` moves through the rest of a longer queue instead,
+ * so that each payment that may overtake gets its turn.
  */
-export function queueWindow(table: PendingTable, round: number): ReadonlyMap<number, readonly PendingEntry[]> {
-  const { payments, accounts: perRound } = queueRoundLimits;
-  const fits = table.counts.queued <= payments;
-  const pages = fits ? 1 : Math.ceil(table.queueing.size / perRound);
-  const accounts = table.queueing.take((round % pages) * perRound, fits ? payments : perRound);
-  const half = fits ? payments : Math.floor(payments / accounts.length / 2);
-  return new Map(
-    accounts.map((account) => {
-      const queue = table.queueOf(account)!;
-      const head = queue.take(0, 2 * half);
-      if (queue.size === head.length || head[half]?.urgent) return [account, head];
-      const turn = Math.floor(round / pages) % Math.ceil((queue.size - half) / half);
-      return [account, [...head.slice(0, half), ...queue.take(half * (1 + turn), half)]];
-    }),
-  );
+function windowOf(queue: SortedList<PendingEntry>, depth: number, round: number): readonly PendingEntry[] {
+  const head = queue.take(0, depth);
+  const half = Math.floor(depth / 2);
+  if (queue.size === depth || round % 2 === 0 || head[half]!.urgent) return head;
+  const turn = Math.floor(round / 2) % Math.ceil((queue.size - depth) / half);
+  return [...head.slice(0, half), ...queue.take(depth + half * turn, half)];
+}
+
+/** Returns the payments of a round by account. */
+export const queueWindow = (table: PendingTable, shares: Shares, round: number) =>
+  new Map(listQueues(table, shares).map(({ account, queue, depth }) => [account, windowOf(queue, depth, round)]));
+
+/** Returns the round's payments that may still settle, and rejects the first of the others. */
+function takeCandidates(context: BlockContext, shares: Shares, round: number) {
+  const { table, time } = context.rules;
+  const queues = queueWindow(table, shares, round);
+  const lapsed: PendingEntry[] = [];
+  for (const [account, entries] of queues) {
+    const candidates: PendingEntry[] = [];
+    for (const entry of entries)
+      (entry.deadline <= time || isSuspended(context.rules, entry) ? lapsed : candidates).push(entry);
+    queues.set(account, candidates);
+  }
+  for (const entry of lapsed.slice(0, maxPerRound.rejected)) {
+    if (entry.deadline <= time) takeUpDue(context, entry);
+    else resolve(context, entry, receiptCode("suspended"));
+  }
+  return queues;
 }
 
 /** `round`: the number of earlier rounds. */
-export function releaseQueued(context: BlockContext, round: number): void {
-  const { table, columns, time } = context.rules;
-  const queues = new Map<number, readonly PendingEntry[]>();
-  for (const [account, entries] of queueWindow(table, round)) {
-    for (const entry of entries) {
-      if (entry.deadline <= time) takeUpDue(context, entry);
-      else if (isSuspended(context.rules, entry)) resolve(context, entry, receiptCode("suspended"));
-    }
-    queues.set(
-      account,
-      entries.filter((entry) => table.has(entry)),
-    );
-  }
-  const selected = selectQueued(
-    queues,
-    (at) => BigInt(columns.balance[at]! - columns.held[at]!) + BigInt(columns.debitCap[at]!),
-  );
+export function releaseQueued(context: BlockContext, shares: Shares, round: number): void {
+  const { columns } = context.rules;
+  const queues = takeCandidates(context, shares, round);
+  const available = (at: number) => BigInt(columns.balance[at]! - columns.held[at]!) + BigInt(columns.debitCap[at]!);
+  const limit = Math.min(maxPerRound.settled, maxResolutions - context.ended.length);
+  const selected = selectAtMost(limit, queues, available, round);
   // Only the sums are sure to be safe integers, so the money does not move payment by payment.
   const balances = new Map<number, bigint>();
   const add = (at: number, amount: number) =>

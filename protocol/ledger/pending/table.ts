@@ -23,8 +23,6 @@ export type PendingFilter = "to-decide" | "under-review" | "all";
 export type Lane = "holds" | "waiting";
 const laneOf = (reason: number): Lane => (reason === held ? "holds" : "waiting");
 
-export const pendingLimits = { holds: 65_536, waiting: 65_536, perAccount: 16_384 } as const;
-
 export interface PendingSlot {
   readonly slot: number;
   /** Result of `encodePending`. */
@@ -61,7 +59,6 @@ const ascending = (a: number, b: number) => a - b;
 const createLane = () => ({
   deadlines: new SortedList<PendingEntry>(byDeadline),
   bySender: new Map<number, number>(),
-  byAccount: new Map<number, number>(),
 });
 
 const addTo = (counts: Map<number, number>, key: number, change: number) =>
@@ -86,6 +83,7 @@ export class PendingTable {
   private readonly asked: typeof this.sent = new Map();
   private readonly reviewed: typeof this.sent = new Map();
   private readonly committed = new Map<number, AccountTotals>();
+  private readonly committedSlots = new Map<number, Record<Lane, number>>();
   private readonly touched = new Set<number>();
   private queuedCount = 0;
   private reviewCount = 0;
@@ -109,14 +107,20 @@ export class PendingTable {
     };
   }
 
-  /** Half of a lane is open to all senders. The other half is reserved, in equal shares for each of `institutions`. */
-  hasRoom({ reason, sender, record }: PendingPayment, institutions: number): boolean {
-    const { deadlines, bySender, byAccount } = this.lanes[laneOf(reason)];
-    const limit = pendingLimits[laneOf(reason)];
-    if (deadlines.size >= limit || (byAccount.get(record.debtor) ?? 0) >= pendingLimits.perAccount) return false;
-    return (
-      deadlines.size < limit / 2 || (bySender.get(sender) ?? 0) < Math.max(1, Math.floor(limit / 2 / institutions))
-    );
+  /** Number of slots in use. */
+  get size(): number {
+    return this.slots.length - this.free.size;
+  }
+
+  /** Returns the number of the institution's payments in the lane. */
+  sentBy(institution: number, lane: Lane): number {
+    const { bySender } = lane === "holds" ? this.lanes.holds : this.lanes.waiting;
+    return bySender.get(institution) ?? 0;
+  }
+
+  /** Like `sentBy`, as of the newest root. */
+  committedBy(institution: number): Record<Lane, number> {
+    return this.committedSlots.get(institution) ?? { holds: 0, waiting: 0 };
   }
 
   /** Puts the payment into the lowest free slot. */
@@ -171,7 +175,6 @@ export class PendingTable {
     const lane = this.lanes[laneOf(reason)];
     lane.deadlines[change](entry);
     addTo(lane.bySender, sender, sign);
-    addTo(lane.byAccount, debtor, sign);
     listOf(this.sent, sender)[change](entry);
     if (reason === held) listOf(this.asked, receiver)[change](entry);
     if (reason === underReview) {
@@ -237,6 +240,8 @@ export class PendingTable {
       const { sum = 0n, entries } = this.queues.get(account) ?? {};
       const reserved = this.accounts.columns.held[account] as number;
       this.committed.set(account, { held: reserved, queued: sum, queuedPayments: entries?.size ?? 0 });
+      const owner = this.accounts.columns.institution[account] as number;
+      this.committedSlots.set(owner, { holds: this.sentBy(owner, "holds"), waiting: this.sentBy(owner, "waiting") });
     }
     this.touched.clear();
     return this.tree.root();

@@ -160,7 +160,7 @@ function findMissing({ neededPayloads, store, view, membership, chain }: Options
   );
 }
 
-/** As in the table of pending payments, half of the space is open to all senders and half is reserved in equal shares. */
+/** Half of the space is open to all senders and half is reserved in equal shares. */
 function measureSpace({ store, ledger }: Options) {
   const bySender = new Map<number, number>();
   let used = 0;

@@ -36,8 +36,8 @@ const earlyInterval = 16;
 /** Number of final headers kept because they may name a checkpoint's root before this member has executed that far. */
 const maxCachedHeaders = 256;
 
-/** Returns whether the log takes more than a third of the space that it and the history can have. */
-const isLowOnSpace = ({ space }: Pick<Store, "space">): boolean => space.log > space.left / 2;
+/** Returns whether the log is larger than the room for payments. That is at about a third of its space. */
+const isLowOnSpace = ({ space }: Pick<Store, "space">): boolean => space.log > space.left - space.reserve;
 
 export function createCheckpoints(options: CheckpointsOptions): Checkpoints {
   const { store, guard, ledger, state, observe } = options;

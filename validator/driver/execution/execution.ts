@@ -18,6 +18,7 @@ import { createExecutor } from "./executor.ts";
 import { createNeededPayloads } from "./needed-payloads.ts";
 import { createRehearsal } from "./protocol-upgrade-rehearsal.ts";
 import { createSettlement, storeOutcome } from "./settled-block-tracker.ts";
+import { createSpaceWatch } from "./space-watch.ts";
 
 export interface ExecutionOptions {
   readonly signing: Pick<Signing, "guard" | "voting" | "shadow" | "governance">;
@@ -91,6 +92,7 @@ export async function createExecution(context: DriverContext, options: Execution
     interval: () => membership().config.parameters.checkpointInterval,
     settled: () => settlement.height,
   });
+  const watchSpace = createSpaceWatch(context);
 
   async function executed(block: Block, result: ExecutedBlock): Promise<void> {
     context.passed(block);
@@ -110,6 +112,7 @@ export async function createExecution(context: DriverContext, options: Execution
       if (degraded !== before.includes(region)) observe({ kind: "region-mode", region, degraded, height });
     }
     store.keys.setWindow(ledger().state.duplicateWindow);
+    watchSpace();
     await checkpoints.executed(block, result);
     if (block.header.closing) await options.advanceEpoch(block, { height, root, coverage });
     options.onExecuted(block);

@@ -6,8 +6,8 @@ import type { PayloadOrigin } from "../../storage/history/retained-payload-store
 
 /** The blocks of a payment that ends sooner than this, ms, leave the history at about the same time. */
 export const longWaitMs = 10_000;
-/** Bound on the files and on the messages that lack one: twice the payments that can wait. */
-export const maxRetainedMessages = 131_072;
+/** Bound on the files and on the messages that lack one: about twice the payments that can wait. */
+export const maxRetainedMessages = 786_432;
 
 export interface NeededPayload extends PayloadOrigin {
   /** The latest block time, ms, at which one of its payments is known to have been pending. */

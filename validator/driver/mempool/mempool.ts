@@ -46,7 +46,7 @@ export function createMempool(context: DriverContext, { guard, catchUp, answers 
     observe({ kind: "queue", payments, bytes }),
   );
   const batches = createIndexedBatchStore(context, guard, index);
-  const quotas = createQuotas({ clock, membership, limits });
+  const quotas = createQuotas({ clock, membership, limits, isFull: () => context.state().reserveOnly });
   const storage = { guard, batches, index, quotas };
   const { batchReceiver, batchFetcher } = createPeerIntake(context, storage, catchUp);
   const { dissemination, zoneCertifier, zoneOutage } = createDistribution(context, storage, batchFetcher);

@@ -66,6 +66,7 @@ export function createQueryLayer(context: DriverContext, options: QueryLayerOpti
     directory: view.directory,
     sites: () => ledger().state.governance.sites,
     accounts: view.accounts,
+    shares: view.shares,
     netting() {
       const { height } = settlement;
       const { chainId, netting } = ledger().state;

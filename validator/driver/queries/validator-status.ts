@@ -203,6 +203,7 @@ function describeDate(options: StatusOptions): string {
 
 const describeLedger = ({ state, governanceHeight }: ReturnType<StatusOptions["ledger"]>) => ({
   duplicateWindow: state.duplicateWindow,
+  paymentsPerDay: state.shares.paymentsPerDay,
   governanceHeight,
   standings: currentStandings(state),
 });

@@ -286,7 +286,7 @@ describe("health", () => {
 
   test("a volume that was enlarged counts from the next scrape on, also while nothing is written", async () => {
     const metrics = createMetrics("one");
-    const space = { log: 2, left: 1 };
+    const space = { log: 2, left: 1, reserve: 1 };
     const reclaimSpace = async () => {
       space.left = 9;
       return 9;

@@ -292,6 +292,7 @@ export function observeStore(
     store.history.reclaimSpace(0).catch(() => {});
     metrics.set("storage_log_bytes", {}, store.space.log);
     metrics.set("storage_available_bytes", {}, store.space.left);
+    metrics.set("storage_reserve_bytes", {}, store.space.reserve);
   });
 }
 

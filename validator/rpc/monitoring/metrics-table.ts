@@ -3,6 +3,7 @@
  * made. Default process metrics (`process_*`, `nodejs_*`) come from prom-client.
  */
 import { describeLabels, type MetricDefinition } from "../../../lib/service/metrics.ts";
+import { resources } from "../../../protocol/ledger/shares/allocation.ts";
 
 /** The folder whose work a metric shows. */
 type MetricOwner = "consensus" | "driver" | "ledger" | "storage" | "network" | "rpc";
@@ -236,6 +237,13 @@ export const metricTable = {
     owner: "ledger",
     help: "Payments executed in final blocks. A pending payment counts when it ends.",
   },
+  ledger_share_used_ratio: {
+    type: "gauge",
+    labels: { bic: "open", resource: resources },
+    unit: "",
+    owner: "ledger",
+    help: "Part of its share that a bank uses. Shown from 0.5 on, and for the bank with the largest part.",
+  },
   ledger_pending_payments: {
     type: "gauge",
     labels: { reason: ["held", "queued", "scheduled", "under-review"] },
@@ -354,6 +362,13 @@ export const metricTable = {
     unit: "bytes",
     owner: "storage",
     help: "Bytes of the storage log: blocks, their payments, and what this validator signed.",
+  },
+  storage_reserve_bytes: {
+    type: "gauge",
+    labels: {},
+    unit: "bytes",
+    owner: "storage",
+    help: "Bytes kept for blocks without payments. With fewer available, the validator takes no payments.",
   },
   storage_available_bytes: {
     type: "gauge",

@@ -6,6 +6,7 @@ import { encodeCertificate } from "../../../protocol/codec/certificate.ts";
 import { idOf, type PendingPayment } from "../../../protocol/codec/pending-payment.ts";
 import type { Digest } from "../../../protocol/consensus/types.ts";
 import { countRejected } from "../../../protocol/ledger/proofs/receipt-tree.ts";
+import { resources } from "../../../protocol/ledger/shares/allocation.ts";
 import type { MessageOutcome } from "../../../protocol/ledger/types.ts";
 import {
   type GetAccountsResponseSchema,
@@ -130,8 +131,12 @@ export function directoryMessage(directory: Directory): MessageInitShape<typeof 
 }
 
 export function accountsMessage(states: AccountStates): MessageInitShape<typeof GetAccountsResponseSchema> {
-  const { height, time, accounts } = states;
+  const { height, time, accounts, shareUse } = states;
+  const shares = resources.flatMap((resource) =>
+    shareUse ? { resource, used: BigInt(shareUse.used[resource]), share: BigInt(shareUse.share[resource]) } : [],
+  );
   return {
+    shares,
     height: BigInt(height),
     time: BigInt(time),
     accounts: accounts.map(({ paymentLimit, dayLimit, ...account }) => ({
@@ -211,6 +216,7 @@ export function statusMessage(
       archive: { ...status.archive, height: BigInt(status.archive.height), time: BigInt(status.archive.time) },
     }),
     duplicateWindow: BigInt(status.duplicateWindow),
+    paymentsPerDay: status.paymentsPerDay,
     governanceHeight: BigInt(status.governanceHeight),
   };
 }

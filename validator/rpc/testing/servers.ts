@@ -82,6 +82,7 @@ export const status: ValidatorStatus = {
   settledHeight: 4,
   historyFrom: 1,
   duplicateWindow: 432_000_000,
+  paymentsPerDay: 100_000,
   governanceHeight: 0,
   executedHeight: 5,
   stateRoot: zeroDigest,
@@ -268,6 +269,7 @@ export function scriptedServices(): Script {
           : { kind: "none", reason: "no private payload of this message for this caller" },
       directory: () => directory,
       sites: () => undefined,
+      shares: () => [],
       accounts: (institution) => ({ height: 5, time: 1_000, accounts: institution === 0 ? [account] : [] }),
       status: () => script.status,
       watchStatus: (changed) => {

@@ -14,6 +14,7 @@ import { peerMutants } from "./catalog/peer.ts";
 import { pendingMutants } from "./catalog/pending.ts";
 import { reputationMutants } from "./catalog/reputation.ts";
 import { schemeMutants } from "./catalog/scheme.ts";
+import { shareMutants } from "./catalog/share.ts";
 import { singleMemberMutants } from "./catalog/single-member.ts";
 import { strategyMutants } from "./catalog/strategy.ts";
 import { trustMutants } from "./catalog/trust.ts";
@@ -108,6 +109,7 @@ export const mutants: readonly Mutant[] = [
   ...gatewayMutants,
   ...duplicateMutants,
   ...pendingMutants,
+  ...shareMutants,
   ...peerMutants,
   ...trustMutants,
   ...leaderMutants,

@@ -1698,6 +1698,11 @@ export declare type GetAccountsResponse = Message<"validator.v1.GetAccountsRespo
    * @generated from field: repeated validator.v1.AccountState accounts = 3;
    */
   accounts: AccountState[];
+
+  /**
+   * @generated from field: repeated validator.v1.ShareUse shares = 4;
+   */
+  shares: ShareUse[];
 };
 
 /**
@@ -1705,6 +1710,34 @@ export declare type GetAccountsResponse = Message<"validator.v1.GetAccountsRespo
  * Use `create(GetAccountsResponseSchema)` to create a new message.
  */
 export declare const GetAccountsResponseSchema: GenMessage<GetAccountsResponse>;
+
+/**
+ * What an institution uses of one resource that all share (docs/operations/sizing.md).
+ *
+ * @generated from message validator.v1.ShareUse
+ */
+export declare type ShareUse = Message<"validator.v1.ShareUse"> & {
+  /**
+   * @generated from field: string resource = 1;
+   */
+  resource: string;
+
+  /**
+   * @generated from field: uint64 used = 2;
+   */
+  used: bigint;
+
+  /**
+   * @generated from field: uint64 share = 3;
+   */
+  share: bigint;
+};
+
+/**
+ * Describes the message validator.v1.ShareUse.
+ * Use `create(ShareUseSchema)` to create a new message.
+ */
+export declare const ShareUseSchema: GenMessage<ShareUse>;
 
 /**
  * Amounts in minor units.
@@ -2853,6 +2886,13 @@ export declare type GetStatusResponse = Message<"validator.v1.GetStatusResponse"
    * @generated from field: uint64 duplicate_window = 31;
    */
   duplicateWindow: bigint;
+
+  /**
+   * The capacity that the chain declares.
+   *
+   * @generated from field: uint32 payments_per_day = 35;
+   */
+  paymentsPerDay: number;
 
   /**
    * No executed block above this height has a governance transaction. A reader with an older report asks again.

@@ -46,6 +46,8 @@ export interface QuotasOptions {
   readonly clock: Pick<Clock, "now" | "after">;
   readonly membership: () => { readonly seats: readonly Pick<Membership["seats"][number], "peer" | "member">[] };
   readonly limits: Pick<Limits, "pendingBytesPerPeer">;
+  /** Returns whether the volume takes only batches that a block needs. */
+  readonly isFull?: () => boolean;
 }
 
 interface Charge {
@@ -93,7 +95,7 @@ function createAllowances(maxBytes: number, clock: Pick<Clock, "now">) {
   };
 }
 
-export function createQuotas({ clock, membership, limits }: QuotasOptions): Quotas {
+export function createQuotas({ clock, membership, limits, isFull }: QuotasOptions): Quotas {
   const charged = new Map<Digest, Charge>();
   const payers = createCache<Digest, Charge>(maxPayers);
   const used = new Map<string, { readonly count: number; readonly bytes: number }>();
@@ -134,7 +136,7 @@ export function createQuotas({ clock, membership, limits }: QuotasOptions): Quot
   }
 
   return {
-    hasCapacity: (member, bytes) => accountHasCapacity(accountOf(member), bytes),
+    hasCapacity: (member, bytes) => !isFull?.() && accountHasCapacity(accountOf(member), bytes),
     chargeLeader(leader, digest, bytes) {
       const before = charged.get(digest);
       if (before && (before.member !== undefined || before.bytes >= bytes)) return;

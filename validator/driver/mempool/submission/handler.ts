@@ -205,6 +205,8 @@ export function createSubmitHandler(options: SubmitHandlerOptions): SubmitHandle
       const known = await checkDuplicate(checked.submission);
       if (known) return known;
       if (archiveHeadroom(options.store.history) < 0) return refuseUntilArchived(options);
+      const shortage = checkRoom(options, checked.submission);
+      if (shortage !== "") return { kind: "not-ready", reason: shortage };
       // Another call with the same id may have arrived during the lookup in the log.
       const { message, hash } = checked.submission;
       if (submissions.find(message.header.institution, messageIdOf(message.header, hash)))
@@ -217,6 +219,12 @@ export function createSubmitHandler(options: SubmitHandlerOptions): SubmitHandle
       return whenAccepted(entry);
     },
   };
+}
+
+/** Returns why the volume or its bank's share has no room for the message now; "" if both have. */
+function checkRoom({ store, chain }: SubmitHandlerOptions, { message }: Submission): string {
+  const { left, reserve } = store.space;
+  return left < reserve ? "the volume is full, except for its reserve for governance" : chain().checkShare(message);
 }
 
 /** Measures the free space again for the client's next attempt, because the volume may have been expanded. */

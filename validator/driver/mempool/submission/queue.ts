@@ -136,9 +136,10 @@ export function createSubmissionQueue(
       release(sender, message.header.count, sizeOf(entry.submission), zone);
     },
     chargeWaste({ submission: { message, sender, key } }, part) {
-      // A gateway signs bundles of several banks. They must not pay for one of them.
-      if (part === 0 || sender.startsWith(toHex(key))) return;
-      withhold(sender, part * message.bytes.length);
+      // A gateway signs bundles of several banks, which must not pay for one of them. So a delegate pays only for what
+      // it wastes beyond what it decides: the other members allow this one no more than that.
+      const charged = sender.startsWith(toHex(key)) ? part - (1 - part) : part;
+      if (charged > 0) withhold(sender, charged * message.bytes.length);
     },
     all: () => pending.values(),
   };

@@ -1,0 +1,97 @@
+/**
+ * One bank, and then one delegate, floods the validators with each kind of record for two minutes. The payments of all
+ * banks that it does not sign for settle, and a suspension executes within 5 s.
+ */
+import { setTimeout } from "node:timers/promises";
+import { expect } from "vitest";
+import { ed25519Signer } from "../../../lib/keys/ed25519.ts";
+import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
+import { type Digest, digest } from "../../../protocol/consensus/types.ts";
+import type { ActionDocument } from "../../../protocol/ledger/governance/transaction.ts";
+import { decisionOf } from "../../../protocol/ledger/testing/chain.ts";
+import { scenario } from "../../../testkit/scenario.ts";
+import { govern, governorSeed, oneGovernor, publicKeyOf } from "../../../testkit/swarm/governance.ts";
+import { frankfurt, newYork, singapore, stockholm } from "../../../testkit/swarm/manifests.ts";
+import { type Swarm, startSwarm } from "../../../testkit/swarm.ts";
+import { eventually } from "../../../testkit/wait.ts";
+import { startFlood } from "./record-flood.ts";
+
+const floodMs = 120_000;
+const suspensionMs = 5_000;
+/** Time in which the others' last payments settle, while the flood goes on. */
+const settleMs = 10_000;
+/** The flooded banks' keys together. Two cores do not reach the default share in two minutes. */
+const floodKeys = 1_200_000;
+const delegateSeed = "0d".repeat(32);
+
+/** In the order of their indexes. */
+const bics = [frankfurt, newYork, singapore, stockholm];
+const account = { currency: "EUR", balance: "1000000.00", confirmInstant: true, queue: true };
+const spec = {
+  genesis: { governance: oneGovernor, accounts: bics.map((institution) => ({ institution, ...account })) },
+};
+
+const signerOf = (seed: string) => ed25519Signer(Buffer.from(seed, "hex"));
+
+async function useOf(swarm: Swarm, bic: string, resource: string): Promise<number> {
+  const { shares } = await swarm.bank(bic).get("/accounts");
+  return shares.find((each: { resource: string }) => each.resource === resource).used;
+}
+
+/** Returns the milliseconds, by the wall clock, from the submission until every validator has executed it. */
+async function suspend(swarm: Swarm, chainId: Digest, bic: string): Promise<number> {
+  const action: ActionDocument = { kind: "suspend-institution", bic };
+  const governor = { key: publicKeyOf(governorSeed), sign: signerOf(governorSeed).sign };
+  const began = Date.now();
+  await swarm
+    .validator(0)
+    .admin.submitGovernance({ transaction: decisionOf(chainId, began, action, 0, [governor]).bytes });
+  for (const { settlement } of swarm.validators())
+    await eventually(async () =>
+      expect((await settlement.getDirectory({})).institutions[bics.indexOf(bic)]?.suspended).toBe(true),
+    );
+  return Date.now() - began;
+}
+
+/** Floods in the name of `flooded`, of which Frankfurt is one, with the key of this seed. Returns the figures. */
+async function expectOthersUnharmed(swarm: Swarm, seed: string, flooded: readonly string[]): Promise<string> {
+  const keys = floodKeys / flooded.length;
+  for (const bic of flooded) await govern(swarm, { kind: "set-share", bic, share: { keys } });
+  const chainId = digest(toHex((await swarm.validator(0).settlement.getDirectory({})).chainId));
+  const banks = flooded.map((bic) => bics.indexOf(bic));
+  const others = bics.filter((bic) => !flooded.includes(bic));
+  const runs = others.map((bic) =>
+    swarm
+      .bank(bic)
+      .pay(bic === stockholm ? frankfurt : stockholm, { count: Number.POSITIVE_INFINITY, intervalMs: 200 }),
+  );
+  await using flood = startFlood(swarm, { chainId, signer: signerOf(seed), banks, victim: bics.indexOf(singapore) });
+  await setTimeout(floodMs);
+  await Promise.all(runs.map((run) => run.expectSettledOnce({ balances: false, ms: settleMs })));
+
+  const answers = JSON.stringify(Object.fromEntries(flood.answers));
+  expect(answers).toContain("share of executed keys");
+  expect(answers).toContain("share of waiting payments");
+  for (const bic of flooded) expect(await useOf(swarm, bic, "keys")).toBeLessThanOrEqual(keys);
+  for (const [i, bic] of others.entries())
+    expect(await useOf(swarm, bic, "keys")).toBeLessThanOrEqual(3 * runs[i]!.uetrs.length);
+  expect((await swarm.cli("balance", frankfurt, "--shares")).stdout).toMatch(/^ *keys .* (9\d|100)$/m);
+
+  const tookMs = await suspend(swarm, chainId, frankfurt);
+  expect(tookMs).toBeLessThanOrEqual(suspensionMs);
+  await eventually(async () => expect(await useOf(swarm, frankfurt, "waiting")).toBe(0));
+  return `${runs.map(({ uetrs }) => uetrs.length).join(" + ")} payments settled; suspended in ${tookMs} ms; ${answers}`;
+}
+
+scenario("a bank floods with each kind of record", async () => {
+  await using swarm = await startSwarm("quickstart", spec);
+  return await expectOthersUnharmed(swarm, (await swarm.seeds()).get(frankfurt)!, [frankfurt]);
+});
+
+scenario("a delegate floods with each kind of record", async () => {
+  await using swarm = await startSwarm("quickstart", spec);
+  const limits = [{ currency: "EUR", perPaymentLimit: "100000000.00" }];
+  const delegate = { key: publicKeyOf(delegateSeed), limits, decides: true };
+  for (const bic of [frankfurt, newYork]) await govern(swarm, { kind: "delegate-institution", bic, delegate });
+  return await expectOthersUnharmed(swarm, delegateSeed, [frankfurt, newYork]);
+});

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { healAll } from "./fault-injection.ts";
+import { only } from "./features/all.ts";
 import type { Fact } from "./run-history-types.ts";
 import { createTrace } from "./run-log.ts";
 import { drawScenario } from "./scenario-generator.ts";
@@ -8,7 +9,7 @@ import { createWorld } from "./world.ts";
 test.each([false, true])(
   "a power cut armed for the next send happens unless everything has healed: %s",
   async (heals) => {
-    const world = createWorld(drawScenario(7, { strategies: [], members: 4 }), createTrace(), onFact);
+    const world = createWorld(drawScenario(7, { ...only("zones"), strategies: [], members: 4 }), createTrace(), onFact);
     let speaker: number | undefined;
     function onFact(fact: Fact): void {
       if (speaker !== undefined || fact.kind !== "sent-vote" || !world.correct.every(world.isUp)) return;

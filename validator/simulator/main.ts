@@ -2,8 +2,11 @@
 import { availableParallelism } from "node:os";
 import { exitWithUsage, parseScriptArguments } from "../../lib/script-arguments.ts";
 import { createAttackTally } from "./attack-tally.ts";
+import { featureNames, features } from "./features/all.ts";
 import { runMutants, selectMutants } from "./mutants/run.ts";
+import { createPairTally, minMeetings, minSeeds } from "./pair-tally.ts";
 import { type RunOptions, runSeed, type SeedResult } from "./run-seed.ts";
+import { probabilityOf } from "./scenario-generator.ts";
 import { allStrategies } from "./strategies/all.ts";
 import { runInWorkers, serveSeeds } from "./workers.ts";
 
@@ -20,11 +23,15 @@ npm run simulate -- --mutants [--only TEXT]… [--workers N]
   --everything     with --seed: the log has every message and every block
   --strategy NAME  faulty members play these, in this order, instead of what the seed draws:
                    ${allStrategies.map(({ name }) => name).join(", ")}
-  --members N      with this many members, instead of 4, 5 or 7 as the seed draws
+  --with A,B       with these features, besides those that the seed draws:
+                   ${featureNames.join(", ")}
+  --without A,B    without these; "all" leaves only those of --with
+  --members N      with this many members, instead of 4, 5, 7 or 17 as the seed draws
   --large          with 17 to 50 members, among them lying and silent aggregators
   --mutants        break the protocol on purpose in copies of the source: each mutant has to be caught
   --only TEXT      with --mutants: those whose name, scenario or test file contains TEXT
 
+A search of ${minSeeds} seeds or more fails if two features took effect together in fewer than ${minMeetings}.
 A failing seed prints the command that replays it. Exit code: 0 all passed, 1 some failed, 2 wrong arguments.
 `;
 
@@ -36,6 +43,8 @@ const { values } = parseScriptArguments(help, {
     seed: { type: "string" },
     workers: { type: "string", default: String(availableParallelism()) },
     strategy: { type: "string", multiple: true },
+    with: { type: "string" },
+    without: { type: "string" },
     members: { type: "string" },
     large: { type: "boolean", default: false },
     mutants: { type: "boolean", default: false },
@@ -51,11 +60,19 @@ function parseInteger(name: string, text: string, min: number): number {
   return value;
 }
 
+function parseFeatures(list: string | undefined): readonly string[] {
+  const names = list === "all" ? featureNames : (list?.split(",") ?? []);
+  for (const name of names) if (!featureNames.includes(name)) exitWithUsage(`there is no feature ${name}`);
+  return names;
+}
+
 for (const name of values.strategy ?? [])
   if (!allStrategies.some((known) => known.name === name)) exitWithUsage(`there is no strategy ${name}`);
 const options: RunOptions = {
   ...(values.strategy ? { strategies: values.strategy } : {}),
   ...(values.members === undefined ? {} : { members: parseInteger("members", values.members, 4) }),
+  with: parseFeatures(values.with),
+  without: parseFeatures(values.without),
   large: values.large,
   everything: values.everything,
 };
@@ -63,8 +80,10 @@ const options: RunOptions = {
 /** Returns the command that runs this world again. */
 function replayCommand(seed: number): string {
   const chosen = (values.strategy ?? []).map((name) => ` --strategy ${name}`).join("");
-  const members = values.members === undefined ? "" : ` --members ${values.members}`;
-  return `npm run simulate -- --seed ${seed}${chosen}${members}${values.large ? " --large" : ""}`;
+  const fixed = (["members", "with", "without"] as const).map((name) =>
+    values[name] ? ` --${name} ${values[name]}` : "",
+  );
+  return `npm run simulate -- --seed ${seed}${chosen}${fixed.join("")}${values.large ? " --large" : ""}`;
 }
 
 async function runOne(seed: number): Promise<never> {
@@ -104,6 +123,7 @@ async function runMany({ first, count, limit, workers }: Search): Promise<never>
   const started = performance.now();
   const elapsed = () => performance.now() - started;
   const tally = createAttackTally();
+  const pairs = createPairTally(features.filter((each) => probabilityOf(each, options) > 0).map(({ name }) => name));
   const healing: number[] = [];
   const failed: number[] = [];
   let [begun, done, blocks] = [0, 0, 0];
@@ -113,6 +133,7 @@ async function runMany({ first, count, limit, workers }: Search): Promise<never>
     done += 1;
     blocks += verdict.blocks;
     tally.add(verdict);
+    pairs.add(verdict.features);
     if (verdict.kind === "passed") healing.push(verdict.healedIn);
     else {
       failed.push(verdict.seed);
@@ -126,14 +147,15 @@ async function runMany({ first, count, limit, workers }: Search): Promise<never>
   await runInWorkers(next, Math.min(workers, count), process.argv.slice(2), recordResult);
   healing.sort((a, b) => a - b);
   const at = (share: number) => ((healing[Math.floor(share * (healing.length - 1))] ?? 0) / 1000).toFixed(1);
+  console.log(`worlds in which two features both took effect:\n${pairs.describe()}`);
   console.log(`worlds in which a strategy attacked/played: ${tally.describe() || "none"}`);
   console.log(`settled blocks ${blocks}; virtual time to heal: p50 ${at(0.5)} s, p99 ${at(0.99)} s, max ${at(1)} s`);
   for (const seed of failed) console.log(`failed: ${replayCommand(seed)}`);
-  const idle = tally.idle();
-  for (const name of idle) console.log(`failed: the strategy ${name} never attacked`);
+  const gaps = [...tally.idle().map((name) => `the strategy ${name} never attacked`), ...pairs.rare()];
+  for (const gap of gaps) console.log(`failed: ${gap}`);
   console.log(`continue with: --from ${first + begun}`);
-  console.log(`${done - failed.length} passed, ${failed.length + idle.length} failed`);
-  process.exit(failed.length + idle.length === 0 ? 0 : 1);
+  console.log(`${done - failed.length} passed, ${failed.length + gaps.length} failed`);
+  process.exit(failed.length + gaps.length === 0 ? 0 : 1);
 }
 
 if (values.worker) {

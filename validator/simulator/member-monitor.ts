@@ -8,8 +8,9 @@ import type { SettledBlock } from "../driver/service-interfaces.ts";
 import { type Swarm, watchProcess } from "../driver/testing/swarm.ts";
 import type { SigningGuard } from "../signing/double-sign-guard.ts";
 import { type DurabilityTracker, listPrivateMessages } from "./durability-tracker.ts";
+import { nodeOfSeat } from "./parties.ts";
 import type { Recorder } from "./run-history-recorder.ts";
-import { zoneName } from "./scenario-generator.ts";
+import { zoneName } from "./scenario.ts";
 
 /** Shortest time without all payments until votes may lack them, ms: the core's second, less the steps between. */
 const minPayloadWaitMs = 900;
@@ -108,7 +109,7 @@ function createSigningWatch(
       if (kind === "finalize") onFinalize(node, block);
       if (kind === "notarize" && recorder.blocks.get(block)?.body.batches.some(({ zone }) => zone !== "")) {
         const zone = config.members.map(({ power, zones }) => (zones.includes(zoneName) ? power : 0));
-        recorder.record({ kind: "notarized-in-zone", node, block, zone });
+        recorder.record({ kind: "notarized-in-zone", node, block, zone, nodes: recorder.nodesIn(config.epoch) });
       }
       return guard.vote(config, seat, ballot);
     },
@@ -134,7 +135,9 @@ export function checkPushStored(swarm: Swarm, recorder: Recorder, node: number, 
 
 /** Returns whether the node is a member of the zone, as far as it knows. */
 export const isInZone = (swarm: Swarm, node: number): boolean =>
-  swarm.nodes[node]?.driver?.services.directory().members[node]?.zones.includes(zoneName) === true;
+  swarm.nodes[node]?.driver?.services
+    .directory()
+    .members.some(({ seat, zones }) => nodeOfSeat(seat) === node && zones.includes(zoneName)) === true;
 
 /** Checks a disk that was just opened for the batches of all blocks with a vote that are not final. */
 export function checkPayloadStored(swarm: Swarm, recorder: Recorder, node: number): void {

@@ -1,11 +1,15 @@
 import { expect, test } from "vitest";
 import { evidenceAgainst } from "../driver/testing/governance-transactions.ts";
+import { only } from "./features/all.ts";
 import { createTrace } from "./run-log.ts";
 import { drawScenario } from "./scenario-generator.ts";
 import { createWorld } from "./world.ts";
 
 async function startedWorld() {
-  const world = createWorld(drawScenario(7, { strategies: ["stale-volume"], members: 4 }), createTrace(), () => {});
+  const world = createWorld(
+    drawScenario(7, { ...only("zones"), strategies: ["stale-volume"], members: 4 }),
+    createTrace(),
+  );
   for (const node of world.swarm.nodes.keys()) await world.start(node);
   return world;
 }
@@ -37,10 +41,10 @@ test("every settled block is recorded, also one in which no message has an outco
 });
 
 test("a member's settled blocks are still recorded after it restarted itself for a later epoch", async () => {
-  const drawn = drawScenario(7, { strategies: ["stale-volume"], members: 4 });
+  const drawn = drawScenario(7, { ...only("zones"), strategies: ["stale-volume"], members: 4 });
   const parameters = { epochBlocks: 12, checkpointInterval: 5, idleInterval: 50 };
   const scenario = { ...drawn, parameters, newcomer: 0, segmentBytes: 1 << 12 };
-  const world = createWorld(scenario, createTrace(), () => {});
+  const world = createWorld(scenario, createTrace());
   const { swarm, recorder, newcomer = -1 } = world;
   for (const node of scenario.powers.keys()) await world.start(node);
   const isOld = () => swarm.nodes.every(({ store }) => !store || store.lowestHeight > 15);

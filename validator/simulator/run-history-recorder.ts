@@ -9,9 +9,10 @@ import type { Network, PeerName } from "../driver/io-interfaces.ts";
 import type { DriverEvent } from "../driver/service-interfaces.ts";
 import { type Electorate, electorateOf, hasQuorum } from "./epoch-voting-power.ts";
 import { memoizeByBytes } from "./memoize.ts";
+import { nodeOfSeat } from "./parties.ts";
 import type { SimNetworkPort } from "./ports/sim-network.ts";
 import type { Fact } from "./run-history-types.ts";
-import type { Scenario } from "./scenario-generator.ts";
+import type { Scenario } from "./scenario.ts";
 
 /** A fact without its time. */
 export type UntimedFact = Fact extends infer F ? (F extends Fact ? Omit<F, "at"> : never) : never;
@@ -21,6 +22,10 @@ export interface Recorder {
   readonly blocks: ReadonlyMap<Digest, Block>;
   readonly electorates: ReadonlyMap<number, Electorate>;
   record(fact: UntimedFact): void;
+  /** Notes the nodes of an epoch's seats, in order. */
+  seat(epoch: number, nodes: readonly number[]): void;
+  /** Returns them. An epoch that has not begun is taken to be like the newest. */
+  nodesIn(epoch: number): readonly number[];
   /** Wraps a member's keys and remembers what it signed. Anything else in its name is forged. */
   signers(seat: SeatIndex, signers: Signers): Signers;
   /** Wraps a correct member's port, and records what leaves and arrives while `alive` returns true. */
@@ -46,6 +51,12 @@ export function createRecorder(
   /** Seats by their BLS keys, hexadecimal. */
   const holders = new Map<string, SeatIndex>();
 
+  const seating: (readonly number[])[] = [[...powers.keys()]];
+  /** The epoch that each node has entered last. */
+  const epochs = new Map<number, number>();
+  const nodesIn = (epoch: number) => seating[epoch] ?? seating.at(-1) ?? [];
+  const nodeAt = (epoch: number, seat: number) => (nodesIn(epoch)[seat] ?? -1) as SeatIndex;
+
   function record(fact: UntimedFact): void {
     const whole: Fact = { at: now(), ...fact };
     facts.push(whole);
@@ -53,13 +64,14 @@ export function createRecorder(
   }
 
   function recordVote(node: number, from: SeatIndex, { signer, signature, ...ballot }: Vote): void {
-    if (from !== signer) return;
-    if (genuine.get(ballotKey(ballot))?.get(signer) !== toHex(signature)) return;
-    record({ kind: "reached", node, ballot: plain(ballot), signers: [signer] });
+    if (from !== nodeAt(ballot.epoch, signer)) return;
+    if (genuine.get(ballotKey(ballot))?.get(from) !== toHex(signature)) return;
+    record({ kind: "reached", node, ballot: plain(ballot), signers: [from] });
   }
 
   /** An aggregate counts as genuine if each of its signers signed. Otherwise it could not have been built. */
-  function recordCertificate(node: number, { signers, ...rest }: Certificate): void {
+  function recordCertificate(node: number, { signers: seats, ...rest }: Certificate): void {
+    const signers = seats.map((seat) => nodeAt(rest.epoch, seat));
     const signed = genuine.get(ballotKey(rest));
     if (hasQuorum(electorates.get(rest.epoch), signers) && signers.every((seat) => signed?.has(seat)))
       record({ kind: "reached", node, ballot: plain(rest), signers });
@@ -131,6 +143,10 @@ export function createRecorder(
     blocks,
     electorates,
     record,
+    nodesIn,
+    seat(epoch, nodes) {
+      seating[epoch] ??= nodes;
+    },
     signers(seat, signers) {
       holders.set(toHex(signers.bls.publicKey), seat);
       return {
@@ -173,11 +189,13 @@ export function createRecorder(
       else if (event.kind === "consensus" && event.event.kind === "entered-view")
         recordBlocksHeld(node, event.event.blocks);
       else if (event.kind === "consensus" && event.event.kind === "bad-vote")
-        accuse(event.event.signer, `its ${event.event.voteKind} has a bad signature`);
-      else if (event.kind === "equivocation") accuse(seatNamed(event.offender), event.evidence);
+        accuse(nodeAt(epochs.get(node) ?? 0, event.event.signer), `its ${event.event.voteKind} has a bad signature`);
+      else if (event.kind === "equivocation") accuse(nodeOfSeat(event.offender), event.evidence);
       else if (event.kind === "peer-penalized") accuse(seatOf(event.peer), event.reason);
       else if (event.kind === "epoch") {
-        const { epoch, powers } = event;
+        const { epoch } = event;
+        const powers = powersByNode(event.powers, nodesIn(epoch));
+        epochs.set(node, epoch);
         if (!electorates.has(epoch)) electorates.set(epoch, electorateOf(powers, faultModel));
         record({ kind: "epoch", node, epoch, powers });
       } else if (event.kind === "quarantined") record({ kind: "quarantined", node, height: event.height });
@@ -185,6 +203,10 @@ export function createRecorder(
   };
 }
 
-/** Returns the seat's number. Simulated swarms name their seats `seat-0` and so on. */
-const seatNamed = (name: string) => Number(name.replace("seat-", ""));
+function powersByNode(bySeat: readonly number[], nodes: readonly number[]): readonly number[] {
+  const powers = new Array<number>(Math.max(...nodes) + 1).fill(0);
+  for (const [seat, node] of nodes.entries()) powers[node]! += bySeat[seat] ?? 0;
+  return powers;
+}
+
 const plain = ({ kind, epoch, view, block }: Ballot): Ballot => ({ kind, epoch, view, block });

@@ -3,6 +3,8 @@
  * evidence is recorded: a vote that its signer never signed is no fact.
  */
 import type { Ballot, Block, Digest, SeatIndex } from "../../protocol/consensus/types.ts";
+import type { Action, Authority } from "../../protocol/ledger/governance/transaction.ts";
+import type { ReceiptName } from "../../protocol/ledger/payments/receipt-codes.ts";
 import type { Electorate } from "./epoch-voting-power.ts";
 import type { SimClockOptions } from "./ports/sim-clock.ts";
 
@@ -13,7 +15,7 @@ export interface SettledMessage {
   readonly codes: readonly number[];
 }
 
-/** `node` is a seat, because a correct member runs one process. `at`: virtual milliseconds. */
+/** Members, signers and powers go by node, whichever seat it has in an epoch. `at`: virtual milliseconds. */
 export type Fact = { readonly at: number } & (
   | { readonly kind: "started"; readonly node: number }
   | { readonly kind: "sent-vote"; readonly node: number; readonly ballot: Ballot }
@@ -54,12 +56,13 @@ export type Fact = { readonly at: number } & (
   | { readonly kind: "private-dropped"; readonly node: number; readonly message: string }
   /** The member attested a zone's batch. `isHeld`: its disk had the batch with all private payloads. */
   | { readonly kind: "attested"; readonly node: number; readonly batch: Digest; readonly isHeld: boolean }
-  /** The member signed notarize for the block. `zone`: each seat's power in the zone in that epoch, 0 outside it. */
+  /** The member signed notarize for the block. By seat in that epoch: its power in the zone, and its node. */
   | {
       readonly kind: "notarized-in-zone";
       readonly node: number;
       readonly block: Digest;
       readonly zone: readonly number[];
+      readonly nodes: readonly number[];
     }
   /** The world has healed, and the member lacks the private payload of a new message of its zone. */
   | { readonly kind: "private-missing"; readonly node: number; readonly message: string }
@@ -68,16 +71,43 @@ export type Fact = { readonly at: number } & (
    * is "evidence" when it relayed or committed a proof, regardless of which member found it.
    */
   | { readonly kind: "accused"; readonly node: number; readonly of: number; readonly why: string }
-  /** The member began an epoch with this set: power by seat. */
+  /** The member began an epoch with this set: power by node. */
   | { readonly kind: "epoch"; readonly node: number; readonly epoch: number; readonly powers: readonly number[] }
   | { readonly kind: "quarantined"; readonly node: number; readonly height: number }
-  /** Governance signed a transaction that revokes a stolen key. `account`: the one that only the thief pays from. */
+  /** An authorized transaction was executed. `refusal` is "" if it was granted. Only proposals have `id` and `nonce`. */
+  | {
+      readonly kind: "governed";
+      readonly height: number;
+      readonly authority: Authority;
+      readonly action: Action;
+      readonly signers: readonly string[];
+      readonly refusal: string;
+      readonly id?: string;
+      readonly nonce?: number;
+    }
+  /** Enough governors want the proposal with this nonce, and nothing justifies refusing it. */
+  | { readonly kind: "demanded"; readonly nonce: number; readonly action: Action["kind"] }
+  /** From now on, what these keys sign for the institution may be void when a block has it. */
+  | { readonly kind: "stolen"; readonly keys: readonly string[]; readonly institution: number }
+  /** The proposal with this nonce revokes the keys, of a site or else of this institution. */
   | {
       readonly kind: "revocation";
-      readonly of: "institution" | "owner" | "operator";
       readonly nonce: number;
-      readonly account?: number;
+      readonly keys: readonly string[];
+      readonly institution?: number | undefined;
     }
+  /** What the netting members had in force after this block. */
+  | {
+      readonly kind: "netting-orders";
+      readonly height: number;
+      readonly members: readonly { readonly bic: string; readonly hasWriter: boolean; readonly hasNotice: boolean }[];
+    }
+  /** A block had the message, and left it to be sent again. */
+  | { readonly kind: "deferred"; readonly message: string; readonly code: number }
+  /** A bank that has sent little begins to send the message of this id, whose payments must all get the receipt. */
+  | { readonly kind: "owed"; readonly id: string; readonly receipt: ReceiptName }
+  /** All machines slept for so long. `at` does not count that time. */
+  | { readonly kind: "time-passed"; readonly milliseconds: number }
   /** One clock or all jumped ahead by so much, or back. */
   | { readonly kind: "clock-step"; readonly milliseconds: number }
   /** Links, clocks and disks work from now on. The message was submitted afterwards. */
@@ -96,6 +126,8 @@ export type Fact = { readonly at: number } & (
   | { readonly kind: "balances"; readonly node: number; readonly height: number; readonly accounts: readonly bigint[] }
 );
 
+export type FactOf<Kind extends Fact["kind"]> = Extract<Fact, { readonly kind: Kind }>;
+
 /** One payment as submitted: positions in the account table, and minor units. */
 export interface SubmittedPayment {
   readonly debtor: number;
@@ -108,7 +140,12 @@ export interface SubmittedPayment {
 export interface SubmittedMessage {
   /** Its institution and message id. */
   readonly id: string;
-  /** Virtual time at which it expires, ms. */
+  readonly institution: number;
+  /** Equal for copies: messages with one id and the same payments. */
+  readonly attempt: string;
+  /** Public key, hexadecimal. */
+  readonly signer: string;
+  /** When it expires: ms since the world began, with the time that machines slept. */
   readonly deadline: number;
   readonly payments: readonly SubmittedPayment[];
 }
@@ -119,6 +156,8 @@ export interface History {
   /** Hash of the block from which epoch 0 starts. */
   readonly anchor: Digest;
   readonly correct: readonly number[];
+  /** Those of them that were expelled, or lost for good. */
+  readonly departed: readonly number[];
   /** Errors of the members' clocks, apart from steps. */
   readonly clocks: readonly SimClockOptions[];
   readonly openings: readonly bigint[];
@@ -141,5 +180,21 @@ export function settledBlocks(facts: readonly Fact[]) {
   const blocks = new Map(facts.filter((fact) => fact.kind === "settled").map((fact) => [fact.height, fact]));
   return [...blocks.values()].sort((a, b) => a.height - b.height);
 }
+
+/** Returns every receipt in the settled blocks, in order. `index`: the payment's number in its message. */
+export function listReceipts(facts: readonly Fact[]) {
+  return settledBlocks(facts).flatMap(({ height, at, messages, resolutions = [] }) => [
+    ...messages.flatMap(({ hash, codes }) =>
+      codes.map((code, index) => ({ hash, index, code, height, at, isResolution: false })),
+    ),
+    ...resolutions.map((resolution) => ({ ...resolution, height, at, isResolution: true })),
+  ]);
+}
+
+/** Returns the actions that took effect, in order. An approval has none. */
+export const grantedActions = (facts: readonly Fact[]) =>
+  facts
+    .filter((fact) => fact.kind === "governed")
+    .filter(({ refusal, authority }) => refusal === "" && authority !== "approval");
 
 export const shortHash = (hash: string): string => hash.slice(0, 8);

@@ -1,6 +1,6 @@
 /** The log of a run, line by line, with a digest of all of it. Equal digests mean equal runs of a seed. */
 import { createHash } from "node:crypto";
-import { type Fact, shortHash } from "./run-history-types.ts";
+import { type Fact, type FactOf, shortHash } from "./run-history-types.ts";
 
 export interface Trace {
   /** Adds a line for human readers: the scenario, faults, epochs, violations. */
@@ -39,7 +39,9 @@ export function createTrace(everything = false): Trace {
 }
 
 function isNotable({ kind }: Fact): boolean {
-  return ["started", "quarantined", "payload-missing", "not-durable", "healed"].includes(kind);
+  return ["started", "quarantined", "payload-missing", "not-durable", "healed", "governed", "time-passed"].includes(
+    kind,
+  );
 }
 
 function describeFact(fact: Fact): string {
@@ -86,8 +88,6 @@ function describeFact(fact: Fact): string {
       return `${fact.node} enters epoch ${fact.epoch}, powers ${fact.powers.join(" ")}`;
     case "quarantined":
       return `${fact.node} quarantined itself at ${fact.height}`;
-    case "revocation":
-      return `governance revokes the stolen ${fact.of} key`;
     case "clock-step":
       return `clocks step by ${fact.milliseconds} ms`;
     case "healed":
@@ -102,5 +102,28 @@ function describeFact(fact: Fact): string {
       return `${fact.node} has ${fact.blocks} blocks in memory`;
     case "balances":
       return `${fact.node} holds ${fact.accounts.join(" ")}`;
+    default:
+      return describePartyFact(fact);
+  }
+}
+
+function describePartyFact(fact: Exclude<Fact, { node: number } | FactOf<"clock-step" | "healed">>): string {
+  switch (fact.kind) {
+    case "governed":
+      return `block ${fact.height} has ${fact.action.kind} (${fact.authority}): ${fact.refusal || "granted"}`;
+    case "demanded":
+      return `governance demands ${fact.action} in proposal ${fact.nonce}`;
+    case "stolen":
+      return `the key of bank ${fact.institution} is stolen`;
+    case "revocation":
+      return `proposal ${fact.nonce} revokes ${fact.keys.map(shortHash).join(" ")}`;
+    case "netting-orders":
+      return `netting members after block ${fact.height}: ${JSON.stringify(fact.members)}`;
+    case "deferred":
+      return `message ${shortHash(fact.message)} has to be sent again: ${fact.code}`;
+    case "owed":
+      return `message "${fact.id}" has to be ${fact.receipt}`;
+    case "time-passed":
+      return `${(fact.milliseconds / 3_600_000).toFixed(1)} hours pass`;
   }
 }

@@ -5,26 +5,27 @@
  * bound of virtual time.
  */
 
-import { activationDelayBlocks } from "../../protocol/ledger/protocol-version.ts";
-import { scheduleNextVersion } from "../driver/testing/governance-transactions.ts";
 import { checkTrails } from "./audit-trail-check.ts";
+import { checkAgreement } from "./checkers/agreement.ts";
 import { checkAll, checkSafety } from "./checkers/all.ts";
+import { checkGovernanceCanAct } from "./checkers/governance-can-act.ts";
+import { checkLiveness } from "./checkers/liveness.ts";
 import { healAll, injectFault, makeDiskFlaky } from "./fault-injection.ts";
-import { createKeyTheft, type KeyTheft } from "./key-theft-workload.ts";
-import { passDays, resendOf } from "./passing-days.ts";
-import { createPendingWorkload } from "./pending-workload.ts";
-import { checkPrivateDelivery, createZoneMoves } from "./residency-zone-changes.ts";
+import { features } from "./features/all.ts";
+import type { Workload } from "./features/feature.ts";
+import { submitLoad } from "./ordinary-load.ts";
+import { bicOf } from "./parties.ts";
 import type { History, Violation } from "./run-history-types.ts";
 import { createTrace } from "./run-log.ts";
-import { describeScenario, drawScenario, type ScenarioOptions } from "./scenario-generator.ts";
-import { createOwnerWorkload } from "./seat-owner-workload.ts";
-import { createProgress, type Progress } from "./settlement-progress.ts";
-import { createWorld, type HostileWorld } from "./world.ts";
+import { describeScenario } from "./scenario.ts";
+import { diceFor, drawScenario, type ScenarioOptions } from "./scenario-generator.ts";
+import { epochEnding } from "./strategies/epoch-change-replay.ts";
+import { createWorld, type HostileWorld, livenessBoundMs } from "./world.ts";
 
 export interface RunOptions extends ScenarioOptions {
   /** True to include every fact in the log. */
   readonly everything?: boolean;
-  /** Called with the world's history at its end. */
+  /** Called with the history of the world's first chain. */
   readonly onHistory?: (history: History) => void;
 }
 
@@ -34,6 +35,8 @@ export type SeedResult = {
   readonly strategies: readonly string[];
   /** Those of them that really attacked. */
   readonly attacked: readonly string[];
+  /** Names of the features that took effect. */
+  readonly features: readonly string[];
   /** Height of the highest settled block. */
   readonly blocks: number;
   /** Virtual milliseconds from healing until everything had settled. */
@@ -43,45 +46,80 @@ export type SeedResult = {
   readonly logLines: readonly string[];
 } & ({ readonly kind: "passed" } | { readonly kind: "failed"; readonly reason: string });
 
-/** Virtual time in which a healed world must settle everything, ms. */
-export const livenessBoundMs = 60_000;
-
 export async function runSeed(seed: number, options: RunOptions = {}): Promise<SeedResult> {
   const scenario = drawScenario(seed, options);
   const trace = createTrace(options.everything);
-  const progress = createProgress();
-  const world = createWorld(scenario, trace, progress.onFact);
-  world.log(`seed ${seed}: ${describeScenario(scenario)}`);
+  const workloads = features
+    .filter(({ name }) => scenario.features.includes(name))
+    .map(({ name, create }) => ({ name, ...create(diceFor(seed, `workload ${name}`)) }));
+  const run: Run = { workloads, rounds: 0, healedIn: 0, effective: new Set() };
+  const first = createWorld(scenario, trace);
+  first.log(`seed ${seed}: ${describeScenario(scenario)}`);
+  let world = first;
   let violation: Violation | undefined;
   try {
-    const theft = scenario.theft ? createKeyTheft(world) : undefined;
-    await runFaultPhase(world, theft);
-    violation = world.violation() ?? checkSafety(world.history())[0];
-    if (!violation) {
-      await runRecoveryPhase(world, progress, theft);
-      violation = world.violation() ?? checkAll(world.history(), livenessBoundMs)[0];
-      if (!violation && scenario.trails) violation = await checkTrails(world.swarm, world.correct.filter(world.isUp));
-      if (!violation && scenario.days) violation = await passDays(world, livenessBoundMs);
+    violation = await runChain(world, run);
+    for (const { successor } of workloads) {
+      const next = !violation && (await successor?.(world));
+      if (!next) continue;
+      world = next;
+      violation = await runChain(world, run);
     }
+    violation ??= await runFinale(world, run);
   } catch (error) {
     // This is a bug of the validator that surfaced as an exception, or one of the simulator. Both fail the seed.
     const detail = error instanceof Error ? (error.stack ?? error.message) : String(error);
     violation = { rule: "exception", detail, at: world.swarm.world.now() };
   }
-  options.onHistory?.(world.history());
+  options.onHistory?.(first.history());
   if (violation) trace.log(violation.at, `violates ${violation.rule}: ${violation.detail}`);
   const verdict = {
     seed,
     strategies: [...scenario.faulty.values()].map(({ name }) => name),
-    attacked: [...world.attackers].flatMap((seat) => scenario.faulty.get(seat)?.name ?? []),
-    blocks: progress.height(),
-    healedIn: progress.doneAt() - progress.healedAt(),
+    attacked: [...first.attackers.union(world.attackers)].flatMap((seat) => scenario.faulty.get(seat)?.name ?? []),
+    features: [...run.effective],
+    blocks: world.progress.height(),
+    healedIn: run.healedIn,
     digest: trace.digest(),
     logLines: trace.logLines,
   };
   return violation
     ? { ...verdict, kind: "failed", reason: `${violation.rule}: ${violation.detail}` }
     : { ...verdict, kind: "passed" };
+}
+
+/** What the chains of one seed share. */
+interface Run {
+  readonly workloads: readonly (Workload & { readonly name: string })[];
+  readonly effective: Set<string>;
+  /** Rounds played so far. */
+  rounds: number;
+  healedIn: number;
+}
+
+/** Runs a chain from its start, through faults and recovery. Returns the first violation. */
+async function runChain(world: HostileWorld, run: Run): Promise<Violation | undefined> {
+  const { swarm, scenario, history } = world;
+  for (const node of swarm.nodes.keys()) if (node !== world.newcomer) await world.start(node);
+  for (const { prepare } of run.workloads) await prepare?.(world);
+  if (scenario.aged) await ageChain(world);
+  await runFaultPhase(world, run);
+  const unsafe = world.violation() ?? checkSafety(history())[0];
+  if (unsafe) return unsafe;
+  run.healedIn = Math.max(run.healedIn, await runRecoveryPhase(world));
+  if (checkLiveness(history(), livenessBoundMs).length === 0) {
+    for (const { finish } of run.workloads) if (!world.violation()) await finish?.(world, () => playRound(world, run));
+    await closeBooks(world);
+  }
+  for (const { name, tookEffect } of run.workloads) if (tookEffect(world)) run.effective.add(name);
+  const violation = world.violation() ?? checkAll(history(), livenessBoundMs)[0];
+  return violation ?? (scenario.trails ? checkTrails(swarm, world.correct.filter(world.isUp)) : undefined);
+}
+
+async function playRound(world: HostileWorld, run: Run): Promise<void> {
+  const number = run.rounds++;
+  submitLoad(world, number);
+  for (const { round } of run.workloads) await round?.(world, number);
 }
 
 /** Time in which members must become ready, ms. A corrected clock is trusted again after 10 s. */
@@ -91,26 +129,18 @@ const readinessBoundMs = 15_000;
 const [maxRoundMs, maxOutageMs] = [300, 30_000];
 
 /** Runs the rounds of load and faults. */
-async function runFaultPhase(world: HostileWorld, theft: KeyTheft | undefined): Promise<void> {
+async function runFaultPhase(world: HostileWorld, run: Run): Promise<void> {
   const { swarm, scenario } = world;
   const { random } = swarm.world;
-  for (const node of swarm.nodes.keys()) if (node !== world.newcomer) await world.start(node);
-  if (scenario.upgrades) await scheduleUpgrade(world);
-  if (scenario.aged) await ageChain(world);
   if (scenario.flakyDisk) makeDiskFlaky(world);
-  const moveZone = createZoneMoves(world);
-  const submitPending = createPendingWorkload(world);
-  const ownersWork = createOwnerWorkload(world);
+  // That strategy needs a transaction that ends an epoch.
+  if (scenario.faulty.values().some((strategy) => strategy === epochEnding))
+    world.council.propose({ kind: "set-parameters", parameters: { idleInterval: 200 } });
   for (const [index, node] of swarm.nodes.entries()) node.syncDelay = scenario.syncDelays[index] ?? 0;
   for (let round = 0; round < scenario.rounds && !world.violation(); round++) {
-    submitLoad(world, round);
-    if (scenario.pending) submitPending(round);
+    await playRound(world, run);
     for (const { store } of swarm.nodes) store?.trail?.publish().catch(() => {});
     if (random() < 0.8) injectFault(world);
-    // The checker finds the revocations by their nonces, which zone moves use too.
-    if (theft) await theft.round();
-    else if (random() < 0.3) await moveZone();
-    if (scenario.owned && random() < 0.5) await ownersWork();
     const isOutage = ![...swarm.nodes.keys()].some(world.isUp);
     await world.until(() => false, (isOutage ? maxOutageMs : maxRoundMs) * random());
     const down = [...swarm.nodes.keys()].filter(
@@ -120,23 +150,13 @@ async function runFaultPhase(world: HostileWorld, theft: KeyTheft | undefined): 
   }
 }
 
-/** Activates the invented protocol version, and grows the chain until that is a few blocks away. */
-async function scheduleUpgrade(world: HostileWorld): Promise<void> {
-  const { swarm } = world;
-  const [node = 0] = world.correct;
-  const height = await scheduleNextVersion(swarm, node);
-  const isNear = () => (swarm.nodes[node]?.driver?.services.status().executedHeight ?? 0) >= height - 4;
-  await world.until(isNear, 2_000 * activationDelayBlocks);
-  if (height > 0) world.log(`protocol version 2 is granted from block ${height} on`);
-}
-
 /** Settles messages until no correct member has the blocks of the first epoch any more. */
 async function ageChain(world: HostileWorld): Promise<void> {
   const { swarm, correct, newcomer } = world;
   const members = correct.filter((node) => node !== newcomer);
   const isOld = () => members.every((node) => (swarm.nodes[node]?.store?.lowestHeight ?? 0) > 15);
   for (let i = 0; i < maxAgingMessages && !isOld() && !world.violation(); i++) {
-    world.submit(members[i % members.length] ?? 0, { id: `old${i}`, institution: i % 4 });
+    world.submit(members[i % members.length] ?? 0, { id: `old ${world.generation} ${i}`, institution: i % 4 });
     await world.until(isOld, 200);
   }
   world.log(`the chain is ${isOld() ? "old" : "as old as it gets"}`);
@@ -145,83 +165,52 @@ async function ageChain(world: HostileWorld): Promise<void> {
 /** Maximum messages for aging. If faulty members slow the chain down, it counts as old enough by then. */
 const maxAgingMessages = 60;
 
-/** Submits one or two messages. Some cannot be paid, and some were submitted before at another member. */
-function submitLoad(world: HostileWorld, round: number): void {
-  const { random } = world.swarm.world;
-  if (random() < 0.2) return submitConflictingLoad(world, round);
-  const at = Math.floor(random() * world.scenario.powers.length);
-  const institution = Math.floor(random() * 4);
-  const amount = random() < 0.1 ? 2_000_000_000 : 1 + Math.floor(random() * 1_000);
-  const payments = 1 + Math.floor(random() * 4);
-  // Members outside the zone refuse the zone's messages.
-  const residency = random() < 0.5 ? { zone: 1, private: "Erika Mustermann" } : {};
-  const message = { id: `m${round}`, institution, payments, amount, ...residency };
-  world.submit(at, message);
-  const again = random() < 0.5 ? message : resendOf(message, `r${round}`, random);
-  if (random() < 0.3) world.submit(Math.floor(random() * world.scenario.powers.length), again);
-  submitBundles(world, round);
-}
-
-/**
- * Submits a hostile bank's messages: different ones under one id, for several members at once. They may expire on their
- * way, or while the swarm is down.
- */
-function submitConflictingLoad({ swarm, scenario, submit }: HostileWorld, round: number): void {
-  const { random } = swarm.world;
-  const life = 1 + Math.floor(3_000 * random());
-  for (let amount = 1; amount <= 3; amount++)
-    submit(Math.floor(random() * scenario.powers.length), { id: `vain${round}`, institution: 3, amount, life });
-}
-
-/** Submits one or two bundles with payments of any institutions. Some cannot be paid, and some are repeated. */
-function submitBundles(world: HostileWorld, round: number): void {
-  const { random } = world.swarm.world;
-  const drawEntries = (from: number) =>
-    Array.from({ length: 1 + Math.floor(random() * 6) }, () => {
-      const number = Math.floor(random() * 8);
-      const amount = number === 7 ? 2_000_000_000 : 1 + number;
-      const residency = from % 2 === 0 ? { zone: 1, private: "Erika Mustermann" } : {};
-      return { id: `s${from}.${number}`, institution: number % 4, amount, ...residency };
-    });
-  for (const from of [round, Math.max(0, round - 2 * Math.floor(random() * 3))])
-    if (random() < 0.5) world.submitBundle(Math.floor(random() * world.scenario.powers.length), drawEntries(from));
-}
-
-/** Heals everything but the Byzantine members, and waits until everything has settled. */
-async function runRecoveryPhase(world: HostileWorld, progress: Progress, theft: KeyTheft | undefined): Promise<void> {
-  if (world.violation()) return;
+/** Heals everything but the Byzantine members. Returns the virtual ms until everything has settled everywhere. */
+async function runRecoveryPhase(world: HostileWorld): Promise<number> {
   await healAll(world);
-  await theft?.finish();
-  const { swarm, correct } = world;
-  const options = { id: "after", payments: 2 };
-  const first = correct.find((node) => world.isUp(node)) ?? 0;
-  const message = world.submit(first, options) ?? "";
-  world.recorder.record({ kind: "healed", message });
-  // The client tries again until the message is acknowledged.
-  const again = () => {
-    if (progress.isAcknowledged(message)) return;
-    world.submit(first, options);
-    swarm.world.schedule(500, again);
-  };
-  swarm.world.schedule(500, again);
-  const status = (node: number) => swarm.nodes[node]?.driver?.services.status();
-  const height = (node: number) => status(node)?.settledHeight ?? -1;
-  await checkPrivateDelivery(world);
-  await world.until(() => progress.isSettledEverywhere(correct, height), livenessBoundMs);
-  for (const node of correct) world.recorder.record({ kind: "caught-up", node, height: height(node) });
-  const members = correct.filter((node) => status(node)?.role !== "learner");
-  await world.until(() => members.every((node) => status(node)?.notReady === ""), readinessBoundMs);
-  for (const node of members)
-    world.recorder.record({ kind: "readiness", node, reason: status(node)?.notReady ?? "it is down" });
+  const { swarm, recorder, present } = world;
+  const healedAt = swarm.world.now();
+  const fresh = { id: `after ${world.generation}`, payments: 2 };
+  recorder.record({ kind: "healed", message: world.submit(world.running()[0] ?? 0, fresh) ?? "" });
+  await world.decide([fresh]);
+  await world.until(() => isSettledEverywhere(world), healedAt + livenessBoundMs - swarm.world.now());
+  for (const node of present()) recorder.record({ kind: "caught-up", node, height: settledHeight(world, node) });
+  return swarm.world.now() - healedAt;
+}
+
+const statusOf = ({ swarm }: HostileWorld, node: number) => swarm.nodes[node]?.driver?.services.status();
+const settledHeight = (world: HostileWorld, node: number) => statusOf(world, node)?.settledHeight ?? -1;
+const isSettledEverywhere = (world: HostileWorld) =>
+  world.progress.isAnswered() && world.present().every((node) => settledHeight(world, node) >= world.progress.height());
+
+/** Waits until nothing is on its way any more, and records the members' readiness and balances. */
+async function closeBooks(world: HostileWorld): Promise<void> {
+  const { swarm, recorder, present, progress, council } = world;
+  await world.until(() => council.isIdle() && isSettledEverywhere(world));
+  const members = () => present().filter((node) => statusOf(world, node)?.role !== "learner");
+  await world.until(() => members().every((node) => statusOf(world, node)?.notReady === ""), readinessBoundMs);
+  for (const node of members())
+    recorder.record({ kind: "readiness", node, reason: statusOf(world, node)?.notReady ?? "it is down" });
   // Balances are those of executed blocks, so they are compared once all of these are settled. A faulty member's payments
   // may come at any time. A stream may wait for the disk, and deliver a block later than the status shows it.
   const isExplained = (node: number) =>
-    status(node)?.executedHeight === height(node) && height(node) <= progress.streamed();
-  await world.until(() => correct.every(isExplained), 10_000);
-  for (const node of correct) {
-    const services = swarm.nodes[node]?.driver?.services;
-    if (!services) continue;
-    const accounts = services.directory().accounts.map(({ balance }) => balance);
-    world.recorder.record({ kind: "balances", node, height: services.status().executedHeight, accounts });
+    statusOf(world, node)?.executedHeight === settledHeight(world, node) &&
+    settledHeight(world, node) <= progress.streamed();
+  await world.until(() => present().every(isExplained), 10_000);
+  for (const node of present().filter(world.isUp)) {
+    const accounts = swarm
+      .driver(node)
+      .services.directory()
+      .accounts.map(({ balance }) => balance);
+    recorder.record({ kind: "balances", node, height: swarm.status(node).executedHeight, accounts });
   }
+}
+
+/** Lets the features do their worst to the last chain, after which the governors must still be able to stop a bank. */
+async function runFinale(world: HostileWorld, { workloads }: Run): Promise<Violation | undefined> {
+  for (const { finale } of workloads) await finale?.(world);
+  world.council.demand({ kind: "suspend-institution", bic: bicOf(1) });
+  await world.until(world.council.isIdle);
+  const history = world.history();
+  return world.violation() ?? checkAgreement(history)[0] ?? checkGovernanceCanAct(history, livenessBoundMs)[0];
 }

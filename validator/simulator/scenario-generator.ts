@@ -1,97 +1,75 @@
 /**
  * The scenario of a seed, drawn before anything runs: the validator set, the faulty members and their strategies,
- * clocks, disks, parameters.
+ * clocks, disks, parameters and features.
  */
 
 import { createRandom } from "../../lib/random.ts";
+import { maxAllToAllMembers } from "../../protocol/consensus/aggregation/aggregators.ts";
 import type { FaultModel } from "../../protocol/consensus/types.ts";
-import { coversResidency } from "../../protocol/consensus/voting-power.ts";
+import { seeded } from "../driver/testing/payment-messages.ts";
+import { createDice, type Dice } from "./dice.ts";
 import { faultPower } from "./epoch-voting-power.ts";
+import { aggregators } from "./features/aggregators.ts";
+import { features } from "./features/all.ts";
+import type { Feature } from "./features/feature.ts";
 import type { SimClockOptions } from "./ports/sim-clock.ts";
+import type { Scenario } from "./scenario.ts";
 import { allStrategies, strategies, votingStrategies } from "./strategies/all.ts";
 import { aggregatorStrategies } from "./strategies/faulty-aggregators.ts";
 import { payloadWithholding } from "./strategies/payload-withholding.ts";
 import type { Strategy } from "./strategies/strategy.ts";
-import { zoneBlocking } from "./strategies/zone-blocking.ts";
-
-export interface Scenario {
-  readonly seed: number;
-  readonly powers: readonly number[];
-  /** `Crash`: no Byzantine members, and a quorum is a majority. */
-  readonly faultModel: FaultModel;
-  /** True if governance activates an invented next protocol version, which comes into force during the faults. */
-  readonly upgrades: boolean;
-  /** Strategies of the faulty members, by seat. Their power is at most F. */
-  readonly faulty: ReadonlyMap<number, Strategy>;
-  /** Region of each member. */
-  readonly regions: readonly string[];
-  /** Members of the residency zone at the chain's beginning. */
-  readonly zone: readonly number[];
-  /** True if each process of a twin reaches only its own side, false if both reach everyone. */
-  readonly divided: boolean;
-  readonly clocks: readonly SimClockOptions[];
-  /** Longest sync of each member's disk during the hostile phase, virtual ms. */
-  readonly syncDelays: readonly number[];
-  readonly parameters: Record<string, number | string>;
-  readonly segmentBytes: number;
-  /** True if days pass after the healing. Such a world has fewer rounds to make up for the time. */
-  readonly days: boolean;
-  /** Number of rounds of load and faults. */
-  readonly rounds: number;
-  /** Round in which a learner named in genesis starts with an empty volume; undefined if there is none. */
-  readonly newcomer: number | undefined;
-  /** True if the chain grows before the first round until members have dropped the blocks of its first epochs. */
-  readonly aged: boolean;
-  /** True if seats have owners, which submit transactions. */
-  readonly owned: boolean;
-  /** True if keys are stolen, and revoked during the faults (`key-theft-workload.ts`). */
-  readonly theft: boolean;
-  /** True if payments are also held, queued and scheduled (`pending-workload.ts`). */
-  readonly pending: boolean;
-  /** True if members keep audit trails. */
-  readonly trails: boolean;
-  /** True if a disk fails for moments at random writes during the hostile phase: the newcomer's, if there is one. */
-  readonly flakyDisk: boolean;
-}
 
 /** Values fixed by the caller. The rest is drawn. */
 export interface ScenarioOptions {
   /** Names of the faulty members' strategies, as many as fit into F power. Absent: they are drawn. */
   readonly strategies?: readonly string[];
   readonly members?: number;
-  /** True for 17 to 50 members, most of whose faulty ones misbehave as aggregators. */
+  /** True for aggregators among up to 50 members, instead of the 17 that they need. */
   readonly large?: boolean;
   readonly rounds?: number;
-  readonly days?: boolean;
-  readonly upgrades?: boolean;
-  readonly theft?: boolean;
+  /** Names of features that the world has, and of others that it lacks. */
+  readonly with?: readonly string[];
+  readonly without?: readonly string[];
+}
+
+/** Returns dice of their own for one purpose, so that forcing or adding a feature changes no other draw of a seed. */
+export const diceFor = (seed: number, purpose: string): Dice =>
+  createDice(createRandom(Buffer.from(seeded(`${seed} ${purpose}`)).readUInt32LE()));
+
+/** Returns the share of the seeds that have the feature under these options. */
+export function probabilityOf(feature: Feature, options: ScenarioOptions): number {
+  if (feature === aggregators && options.members !== undefined) return Number(options.members > maxAllToAllMembers);
+  if (options.with?.includes(feature.name) || (feature === aggregators && options.large)) return 1;
+  return options.without?.includes(feature.name) ? 0 : feature.probability;
 }
 
 export function drawScenario(seed: number, options: ScenarioOptions = {}): Scenario {
-  if (options.large) return drawLargeScenario(seed, options);
+  const drawn = features.filter((feature) => diceFor(seed, feature.name).chance(probabilityOf(feature, options)));
+  let scenario = drawn.includes(aggregators) ? drawLargeSwarm(seed, options) : drawSwarm(seed, options);
+  for (const { name, shape } of drawn) scenario = { ...scenario, ...shape?.(scenario, diceFor(seed, `shape ${name}`)) };
+  return { ...scenario, features: drawn.map(({ name }) => name) };
+}
+
+/** Draws a scenario without features. */
+function drawSwarm(seed: number, options: ScenarioOptions): Scenario {
   const random = createRandom(seed ^ 0x5eed);
   const draw = <T>(from: readonly T[]): T => from[Math.floor(random() * from.length)] as T;
   const count = options.members ?? draw([4, 4, 5, 7]);
-  // This draw has its own generator, like `owned` below, so that it does not change the other draws of a seed.
+  // This draw has its own generator, so that it does not change the other draws of a seed.
   const isHonest = options.strategies === undefined && createRandom(seed ^ 0xc4a5)() < 0.1;
   const faultModel: FaultModel = isHonest ? "Crash" : "Byzantine";
   const powers = drawPowers(count, faultModel, random);
   const drawn = drawFaulty(powers, isHonest ? [] : options.strategies, random);
   const faulty = options.strategies === undefined ? withWithholding(drawn, createRandom(seed ^ 0x2e0)) : drawn;
-  const upgrades = options.upgrades ?? createRandom(seed ^ 0x4e5)() < 0.05;
-  const theft = !upgrades && (options.theft ?? createRandom(seed ^ 0x7ef7)() < 0.15);
-  const isPlain = !theft && !upgrades && options.strategies === undefined;
-  const days = options.days ?? (isPlain && createRandom(seed ^ 0xda75)() < 1 / 12);
-  const rounds = options.rounds ?? (days ? 2 : 12);
+  const { rounds = 12 } = options;
   const scenario = {
     seed,
     powers,
     faultModel,
-    upgrades,
-    theft,
+    features: [],
     faulty,
     regions: drawRegions(count, createRandom(seed ^ 0x4e61)),
-    zone: drawZone({ powers, faulty }, createRandom(seed ^ 0x20e5)),
+    zone: [],
     divided: random() < 0.5,
     clocks: drawClocks(count, createRandom(seed ^ 0xc10c)() < 0.2, random),
     syncDelays: powers.map(() => draw([0, 0, 2, 10, 40])),
@@ -105,10 +83,7 @@ export function drawScenario(seed: number, options: ScenarioOptions = {}): Scena
       suspectBlocks: draw([4, 8]),
     },
     segmentBytes: draw([1 << 14, 1 << 16, 1 << 18]),
-    days,
     rounds,
-    owned: !theft && createRandom(seed ^ 0x0e4)() < 0.25,
-    pending: isPlain && !days && createRandom(seed ^ 0x401d)() < 0.4,
     trails: createRandom(seed ^ 0x7a11)() < 0.1,
     flakyDisk: createRandom(seed ^ 0xf1a4)() < 0.2,
   };
@@ -119,23 +94,19 @@ export function drawScenario(seed: number, options: ScenarioOptions = {}): Scena
   return { ...scenario, parameters, segmentBytes: 1 << 14, newcomer, aged: true };
 }
 
-/**
- * Draws a world with aggregators, often so few that all of a view are faulty. Its cost grows with the square of its size,
- * so smaller ones are likelier, and the long workloads are left to small worlds.
- */
-function drawLargeScenario(seed: number, options: ScenarioOptions): Scenario {
+/** Most of its faulty members misbehave as aggregators. Its cost grows with the square of its size, so smaller ones are likelier. */
+function drawLargeSwarm(seed: number, options: ScenarioOptions): Scenario {
   const random = createRandom(seed ^ 0x1a46e);
   const draw = <T>(from: readonly T[]): T => from[Math.floor(random() * from.length)] as T;
-  const members = 17 + Math.floor(34 * random() ** 4);
+  const members = maxAllToAllMembers + 1 + (options.large ? Math.floor(34 * random() ** 4) : 0);
   const played = Array.from(
     { length: members },
     (_, i) => draw(i % 4 === 2 ? votingStrategies : aggregatorStrategies).name,
   );
-  const defaults = { members, strategies: played, rounds: 6, upgrades: false, theft: false };
-  const scenario = drawScenario(seed, { ...defaults, ...options, large: false });
+  const scenario = drawSwarm(seed, { members, strategies: played, rounds: 6, ...options });
   // Members learn of wrong clocks from blocks, so a set in which all are wrong would spend the run on that.
   const clocks = [...scenario.clocks.slice(0, 2), ...drawClocks(scenario.clocks.length - 2, false, random)];
-  return { ...scenario, clocks, aged: false, parameters: { ...scenario.parameters, aggregators: draw([1, 2, 4, 4]) } };
+  return { ...scenario, clocks, aged: false };
 }
 
 /** Draws clocks as the documentation demands them or, if `areWrong`, up to 1 s and 1 % off. */
@@ -194,46 +165,3 @@ function withWithholding(faulty: ReadonlyMap<number, Strategy>, random: () => nu
   const [first] = faulty.keys();
   return first === undefined || random() > 1 / 3 ? faulty : new Map([...faulty, [first, payloadWithholding]]);
 }
-
-/** Returns one line that names the faulty members and their strategies. */
-export function describeScenario(scenario: Scenario): string {
-  const { powers, faultModel, faulty, zone, parameters, divided, newcomer, aged } = scenario;
-  const mix = [...faulty].map(
-    ([seat, { name, twin }]) => `${seat} ${name}${twin ? (divided ? " (divided)" : " (heard by all)") : ""}`,
-  );
-  const words = Object.entries(parameters).map(([name, value]) => `${name} ${value}`);
-  return `powers ${powers.join(" ")}; ${faultModel === "Crash" ? "majorities decide; " : ""}faulty: ${mix.join(", ") || "none"}; zone of ${zone.join(" ")}; ${newcomer === undefined ? "" : `a learner comes ${aged ? "late, " : ""}in round ${newcomer}; `}${words.join(", ")}`;
-}
-
-/** Name of the zone, which has index 1 in messages. */
-export const zoneName = "EU";
-
-/**
- * Draws the smallest zone that tolerates a faulty member: its batches are certified by the signatures of more
- * than two thirds of its power, so correct members have more than that. Without the faulty member, all other members of
- * the zone are needed. Usually no quorum needs any of them. A member that blocks its zone gets one that needs it.
- */
-export function drawZone(
-  { powers, faulty }: Pick<Scenario, "powers" | "faulty">,
-  random: () => number,
-): readonly number[] {
-  const inOrder = powers.map((_, seat) => ({ seat, key: random() })).sort((a, b) => a.key - b.key);
-  const seats = inOrder.map(({ seat }) => seat);
-  const total = (zone: readonly number[]) => zone.reduce((sum, seat) => sum + (powers[seat] ?? 0), 0);
-  const blocker = seats.find((seat) => faulty.get(seat) === zoneBlocking);
-  if (blocker !== undefined) {
-    const needsBlocker = (seat: number) => !faulty.has(seat) && !coversResidency(total([seat]), total([seat, blocker]));
-    return [blocker, ...seats.filter(needsBlocker).slice(0, 1)].sort((a, b) => a - b);
-  }
-  const byzantineSeats = seats.filter((seat) => faulty.has(seat));
-  const byzantine = byzantineSeats
-    .filter((seat) => faulty.get(seat) === payloadWithholding)
-    .concat(byzantineSeats)
-    .slice(0, 1);
-  const zone: number[] = [];
-  for (const seat of seats)
-    if (!faulty.has(seat) && !coversResidency(total(zone), total([...byzantine, ...zone]))) zone.push(seat);
-  return [...byzantine, ...zone].sort((a, b) => a - b);
-}
-
-export const isZoneBlocked = ({ faulty }: Scenario): boolean => faulty.values().some((each) => each === zoneBlocking);

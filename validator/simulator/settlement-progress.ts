@@ -1,56 +1,45 @@
-/** Tracks what has settled as facts arrive, and determines when a healed world is done. */
-import type { Fact } from "./run-history-types.ts";
+/** Tracks what has settled as facts arrive, so that a run can ask often without reading its whole history. */
+import { listUnanswered } from "./checkers/exactly-once-settlement.ts";
+import type { Fact, History } from "./run-history-types.ts";
 
-export interface Progress {
-  onFact(fact: Fact): void;
-  isAcknowledged(message: string): boolean;
-  /** Returns whether everything acknowledged is settled, at a height that all these members have settled. */
-  isSettledEverywhere(members: readonly number[], settledHeight: (node: number) => number): boolean;
-  /** Returns the height of the newest settled block with payments. */
-  height(): number;
-  /** Returns the newest height that any member's settlement stream has delivered. */
-  streamed(): number;
-  healedAt(): number;
-  /** Returns when all members had caught up. */
-  doneAt(): number;
+/** The copy of a message that a block has judged, and the receipt code of its first payment. */
+export interface Answer {
+  readonly hash: string;
+  readonly code: number;
 }
 
-export function createProgress(): Progress {
-  const acknowledged = new Set<string>();
-  const settled = new Map<string, number>();
-  /** Messages acknowledged and not settled yet. */
-  const open = new Set<string>();
+export type Progress = ReturnType<typeof createProgress>;
+
+export function createProgress(submitted: History["submitted"]) {
+  /** Those that `listUnanswered` reads. */
+  const facts: Fact[] = [];
+  const answers = new Map<string | undefined, Answer>();
+  const heights = new Set<number>();
   let newest = 0;
   let streamed = 0;
-  let healedAt = 0;
-  let doneAt = 0;
-  let fresh: string | undefined;
+  let known = { facts: 0, isAnswered: true };
   return {
-    onFact(fact) {
-      if (fact.kind === "settled") streamed = Math.max(streamed, fact.height);
-      if (fact.kind === "acknowledged") {
-        acknowledged.add(fact.message);
-        if (!settled.has(fact.message)) open.add(fact.message);
-      } else if (fact.kind === "settled" && fact.messages.length > 0) {
-        newest = Math.max(newest, fact.height);
-        for (const { hash } of fact.messages) {
-          settled.set(hash, fact.height);
-          open.delete(hash);
-        }
-      } else if (fact.kind === "healed") {
-        healedAt = fact.at;
-        fresh = fact.message;
-      } else if (fact.kind === "caught-up") doneAt = fact.at;
+    onFact(fact: Fact): void {
+      if (["acknowledged", "deferred", "stolen", "time-passed"].includes(fact.kind)) facts.push(fact);
+      if (fact.kind !== "settled" || heights.has(fact.height)) return;
+      heights.add(fact.height);
+      streamed = Math.max(streamed, fact.height);
+      if (fact.messages.length === 0) return;
+      facts.push(fact);
+      newest = Math.max(newest, fact.height);
+      for (const { hash, codes } of fact.messages) answers.set(submitted.get(hash)?.id, { hash, code: codes[0]! });
     },
-    isAcknowledged: (message) => acknowledged.has(message),
-    isSettledEverywhere: (members, settledHeight) =>
-      open.size === 0 &&
-      fresh !== undefined &&
-      settled.has(fresh) &&
-      members.every((node) => settledHeight(node) >= newest),
+    /** `id`: as in `SubmittedMessage`. */
+    answerTo: (id: string) => answers.get(id),
+    /** Returns whether every acknowledged message has the answer that it is owed. */
+    isAnswered(): boolean {
+      if (known.facts < facts.length)
+        known = { facts: facts.length, isAnswered: listUnanswered({ facts, submitted }).length === 0 };
+      return known.isAnswered;
+    },
+    /** Returns the height of the newest settled block with payments. */
     height: () => newest,
+    /** Returns the newest height that any member's settlement stream has delivered. */
     streamed: () => streamed,
-    healedAt: () => healedAt,
-    doneAt: () => doneAt,
   };
 }

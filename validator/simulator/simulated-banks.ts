@@ -2,16 +2,31 @@
 
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { hashEntry } from "../../protocol/codec/payment-bundle.ts";
-import { entryLength, messageHash, messageHeaderLength, parseMessage } from "../../protocol/codec/payment-message.ts";
-import { unwrap } from "../../protocol/codec/testing/unwrap.ts";
+import { entryLength, messageHash, messageHeaderLength } from "../../protocol/codec/payment-message.ts";
+import { dateAt } from "../../protocol/ledger/executed-keys/duplicate-window.ts";
+import { newestWriters, tokenOf } from "../../protocol/netting/fence.ts";
 import { defaultLifetimeMs, type MessageOptions } from "../driver/testing/payment-messages.ts";
-import { type Swarm, watchProcess } from "../driver/testing/swarm.ts";
+import { type Swarm, trueTime, watchProcess } from "../driver/testing/swarm.ts";
+import type { ChainTip } from "./chain-observer.ts";
+import { bicOf, type Keyring } from "./parties.ts";
+import { simEpochMs } from "./ports/sim-clock.ts";
 import type { Recorder } from "./run-history-recorder.ts";
 import type { SubmittedMessage } from "./run-history-types.ts";
+
+/** What the banks know of their own messages. It outlasts a restore. */
+export interface BankRecords {
+  /** By the hash of a message or bundle entry. */
+  readonly submitted: Map<string, SubmittedMessage & { readonly options: MessageOptions }>;
+  /** Settlement dates by message id. A bank keeps the date when it sends a payment again. */
+  readonly dates: Map<string, number>;
+}
 
 export interface ClientsOptions {
   readonly swarm: Swarm;
   readonly recorder: Recorder;
+  readonly tip: ChainTip;
+  readonly keys: Keyring;
+  readonly records: BankRecords;
   readonly correct: readonly number[];
   /**
    * A faulty member can keep the residency zone from signing. Its messages may then wait for ever, even those that were
@@ -20,82 +35,108 @@ export interface ClientsOptions {
   readonly isZoneBlocked: boolean;
 }
 
-export function createClients({ swarm, recorder, correct, isZoneBlocked }: ClientsOptions) {
-  const made = new Map<string, Uint8Array>();
-  const submitted = new Map<string, SubmittedMessage>();
+/** Returns the payments under a new message id, with their UETRs, their second references, or both. */
+export function resendOf(first: MessageOptions, id: string, random: () => number): MessageOptions {
+  const draw = random();
+  return { ...first, id, uetrsOf: draw < 2 / 3 ? first.id : id, referencesOf: draw > 1 / 3 ? first.id : id };
+}
 
-  /** Returns the same bytes for the same options, as a client that retries sends them. */
-  function messageOf(options: MessageOptions): Uint8Array {
-    const name = `${options.institution ?? 0} ${options.id} ${options.amount}`;
-    const message = made.get(name) ?? swarm.message(options);
-    made.set(name, message);
-    return message;
-  }
+export type Clients = ReturnType<typeof createClients>;
 
-  /** Submits at a running member. If it is accepted, the messages with these names count as acknowledged. */
-  function submitTo(
-    node: number,
-    message: Uint8Array,
-    content: Uint8Array | undefined,
-    names: readonly string[],
-  ): void {
+export function createClients(options: ClientsOptions) {
+  const { swarm, recorder, keys, records, correct, isZoneBlocked } = options;
+  const sign = createMessageSigner(options);
+
+  /** If the member accepts, the messages with these names count as acknowledged. */
+  function send(node: number, message: Uint8Array, content: Uint8Array | undefined, names: readonly string[]): void {
     const alive = watchProcess(swarm, node);
     void swarm.nodes[node]?.driver?.services.submit(message, content, "").then((result) => {
       if (!alive() || result.kind !== "accepted" || !correct.includes(node)) return;
-      if (isZoneBlocked && unwrap(parseMessage(message)).header.zone !== 0) return;
       for (const name of names) recorder.record({ kind: "acknowledged", node, message: name });
     });
   }
 
-  /** Records the payments of a message or bundle entry by hash. Repeated ones keep their first deadline. */
-  function recordSubmission(
-    name: string,
-    {
-      id,
-      institution = 0,
-      debtor = institution,
-      creditor = (institution + 1) % 4,
-      amount = 1,
-      payments = 1,
-      life = defaultLifetimeMs,
-      uetrsOf = id,
-      referencesOf = id,
-    }: MessageOptions,
-  ): void {
-    if (submitted.has(name)) return;
-    const payment = { debtor, creditor, amount };
-    submitted.set(name, {
-      id: `${institution} ${id}`,
-      deadline: swarm.world.now() + life,
-      payments: Array.from({ length: payments }, (_, i) => ({
-        ...payment,
-        keys: [`UETR ${institution} ${uetrsOf} ${i}`, `reference ${institution} ${referencesOf} ${i}`],
-      })),
-    });
-  }
+  /** One with a life of its own may expire before a block has it, or share its id with one that is executed first. */
+  const mustExecute = ({ life, zone }: MessageOptions) => life === undefined && !(isZoneBlocked && zone);
 
   return {
-    submitted,
-    submit(node: number, options: MessageOptions): string | undefined {
+    /** Signs a message now, for a later `submit` with the same options. */
+    sign: (message: MessageOptions): void => void sign(message),
+    /** Submits at a member and records its answer. Returns the message's hash; undefined if the member is down. */
+    submit(node: number, message: MessageOptions): string | undefined {
       if (!swarm.nodes[node]?.driver) return undefined;
-      const message = messageOf(options);
-      const hash = toHex(messageHash(message));
-      recordSubmission(hash, options);
-      // One with a life of its own may expire before a block has it, or share its id with one that is executed first.
-      submitTo(node, message, swarm.privateOf(options), options.life === undefined ? [hash] : []);
+      const { bytes, described } = sign(message);
+      const hash = toHex(messageHash(bytes));
+      records.submitted.set(hash, described);
+      send(node, bytes, swarm.privateOf(message), mustExecute(message) ? [hash] : []);
       return hash;
     },
+    /** Submits messages of one payment, in one zone, as a bundle under their institutions' delegate. */
     submitBundle(node: number, entries: readonly MessageOptions[]): void {
       if (!swarm.nodes[node]?.driver) return;
-      const bundle = swarm.bundle(entries, entries.map(messageOf));
-      const names = entries.map((entry, i) => {
+      const signed = entries.map(sign);
+      const bundle = swarm.bundle(
+        entries,
+        signed.map(({ bytes }) => bytes),
+      );
+      const signer = toHex((entries[0]?.delegate ?? keys.named("delegate")).publicKey);
+      const names = signed.flatMap(({ described }, i) => {
         const start = messageHeaderLength + i * entryLength;
         const name = toHex(hashEntry(bundle.message.subarray(start, start + entryLength)));
-        recordSubmission(name, entry);
-        return name;
+        records.submitted.set(name, { ...described, signer });
+        return mustExecute(described.options) ? [name] : [];
       });
-      // Another delegate may be revoked before a block has the bundle.
-      submitTo(node, bundle.message, bundle.private, entries[0]?.delegate ? [] : names);
+      send(node, bundle.message, bundle.private, names);
     },
   };
+}
+
+/**
+ * Returns a function that signs with the bank's registered key and its netting writer's token. It gives the same bytes
+ * for the same options, as a client that retries sends them.
+ */
+function createMessageSigner({ swarm, tip, keys, records: { dates } }: ClientsOptions) {
+  function sign(options: MessageOptions) {
+    const { id, institution = 0, uetrsOf = id, referencesOf = id, life = defaultLifetimeMs } = options;
+    const now = trueTime(swarm.world);
+    const valueDate = options.valueDate ?? dates.get(uetrsOf) ?? dates.get(referencesOf) ?? dateAt(now);
+    dates.set(id, valueDate);
+    const signer = options.signer ?? keys.holderOf(tip.state.institutions[institution]?.key);
+    const fencingToken = tokenOf(newestWriters(tip.state.netting).get(bicOf(institution))?.fence);
+    const described = {
+      options,
+      institution,
+      id: idOf(options),
+      attempt: attemptOf(options),
+      signer: toHex(signer.publicKey),
+      deadline: now - simEpochMs + life,
+      payments: paymentsOf(options),
+    };
+    return { bytes: swarm.message({ fencingToken, ...options, valueDate, signer }), described };
+  }
+
+  const made = new Map<string, ReturnType<typeof sign>>();
+  return (options: MessageOptions) => {
+    const name = `${attemptOf(options)} ${options.life}`;
+    const message = made.get(name) ?? sign(options);
+    made.set(name, message);
+    return message;
+  };
+}
+
+/** Returns `SubmittedMessage.id`. */
+export const idOf = ({ institution = 0, id }: MessageOptions): string => `${institution} ${id}`;
+
+/** Where workloads send different payments under one id, the amounts differ. */
+const attemptOf = ({ institution = 0, id, amount = 1 }: MessageOptions) => `${institution} ${id} ${amount}`;
+
+function paymentsOf(options: MessageOptions): SubmittedMessage["payments"] {
+  const { id, institution = 0, amount = 1, payments = 1, uetrsOf = id, referencesOf = id } = options;
+  const { debtor = institution, creditor = (institution + 1) % 4 } = options;
+  return Array.from({ length: payments }, (_, i) => ({
+    debtor,
+    creditor,
+    amount,
+    keys: [`UETR ${institution} ${uetrsOf} ${i}`, `reference ${institution} ${referencesOf} ${i}`],
+  }));
 }

@@ -1,29 +1,42 @@
 /** Builds the world of a scenario: drivers on simulated ports, strategies around the faulty ones, all recorded. */
 
-import { seatIndex } from "../../protocol/consensus/types.ts";
+import { type GovernanceTransaction, seatIndex } from "../../protocol/consensus/types.ts";
+import type { GenesisDocument } from "../../protocol/ledger/genesis.ts";
 import { rulesOfTwo } from "../../protocol/ledger/testing/chain.ts";
 import type { Network } from "../driver/io-interfaces.ts";
 import type { DriverEvent } from "../driver/service-interfaces.ts";
-import { separateSites } from "../driver/testing/named-keys.ts";
 import type { MessageOptions } from "../driver/testing/payment-messages.ts";
-import { createSwarm, isDiskFailure, type Swarm, watchProcess } from "../driver/testing/swarm.ts";
+import { createSwarm, isDiskFailure, type Swarm, type SwarmOptions, watchProcess } from "../driver/testing/swarm.ts";
 import { describeStatement } from "../signing/signing-record.ts";
 import { createByzantineNetwork } from "./byzantine-network.ts";
+import { type ChainTip, createChainObserver } from "./chain-observer.ts";
+import { type Council, createCouncil } from "./council.ts";
+import { createDice, type Dice } from "./dice.ts";
 import { createDiskFaults } from "./disk-faults.ts";
 import { createDurabilityTracker } from "./durability-tracker.ts";
 import { checkPayloadStored, checkPushStored, createMemberMonitor } from "./member-monitor.ts";
+import { createKeyring, type Keyring, siteOf } from "./parties.ts";
 import { createRecorder, type Recorder } from "./run-history-recorder.ts";
 import type { Fact, History, Violation } from "./run-history-types.ts";
 import type { Trace } from "./run-log.ts";
-import { isZoneBlocked, type Scenario, zoneName } from "./scenario-generator.ts";
-import { createClients } from "./simulated-banks.ts";
+import { isZoneBlocked, type Scenario, zoneName } from "./scenario.ts";
+import { type Answer, createProgress, type Progress } from "./settlement-progress.ts";
+import { type BankRecords, type Clients, createClients, idOf } from "./simulated-banks.ts";
 import { withSlowJoins } from "./slow-joins.ts";
 
 /** A world to which faults and clients are applied. Nodes are seats, followed by the second processes of twins. */
-export interface HostileWorld {
+export interface HostileWorld extends Clients {
   readonly swarm: Swarm;
   readonly scenario: Scenario;
   readonly recorder: Recorder;
+  /** Number of restores before this chain. */
+  readonly generation: number;
+  readonly tip: ChainTip;
+  readonly keys: Keyring;
+  readonly dice: Dice;
+  readonly council: Council;
+  readonly records: BankRecords;
+  readonly progress: Progress;
   readonly correct: readonly number[];
   /** Node of the learner that starts late; undefined if there is none. It is correct. */
   readonly newcomer: number | undefined;
@@ -42,23 +55,73 @@ export interface HostileWorld {
   crashAfterSend(node: number): void;
   /** Cancels all pending power cuts, and ends the faults of joins. */
   cancelPendingCrashes(): void;
-  /** Submits at a running member and records its answer. Returns the message's hash; undefined if it is down. */
-  submit(node: number, options: MessageOptions): string | undefined;
-  /** Submits messages of one payment, in one zone, as a bundle under their institutions' delegate. */
-  submitBundle(node: number, entries: readonly MessageOptions[]): void;
-  /** Runs until the condition holds. Returns false if time runs out or something was broken. */
-  until(condition: () => boolean, limitMs: number): Promise<boolean>;
+  /** Returns the correct nodes that were neither expelled nor lost. */
+  present(): readonly number[];
+  /** Returns those of them that are up and have a seat. */
+  running(): readonly number[];
+  /** Draws a member of genesis, which may be faulty, down or expelled. */
+  anyMember(): number;
+  /** Ends a member's processes for good. */
+  lose(node: number): void;
+  /** Lets all machines sleep, ms. */
+  passTime(milliseconds: number): void;
+  /** Submits once at a running member, if there is a transaction. Returns whether it was accepted. */
+  request(transaction: GovernanceTransaction | undefined): Promise<boolean>;
+  /** Resends like a client until blocks have judged the messages. An answer is undefined if time runs out. */
+  decide(messages: readonly MessageOptions[]): Promise<readonly (Answer | undefined)[]>;
+  /** Runs until the condition holds, by default for `livenessBoundMs`. False if time runs out or something was broken. */
+  until(condition: () => boolean, limitMs?: number): Promise<boolean>;
+  /** Loses all nodes, and returns a world with new ones, these fields of genesis, and these facts as its past. */
+  replace(genesis: Partial<GenesisDocument>, past: readonly Fact[]): HostileWorld;
+  report(rule: string, detail: string): void;
   /** Returns a violation that needs no checker; undefined if there is none. */
   violation(): Violation | undefined;
   log(line: string): void;
   history(): History;
 }
 
-/** A theft gets a fifth bank as its victim, so that the other four's accepted payments still have to settle. */
-function partiesOf({ owned, theft, upgrades, pending }: Scenario) {
-  if (theft) return { sites: separateSites, institutions: 5 };
-  const profile = { protocolVersion: upgrades ? 2 : 1 };
-  return { pendingAccounts: pending, ...(owned && { sites: (seat: number) => ({ ...separateSites(seat), profile }) }) };
+/** What a restored chain's world takes over. */
+interface Succession {
+  readonly from: HostileWorld;
+  readonly genesis: Partial<GenesisDocument>;
+  readonly past: readonly Fact[];
+}
+
+/** Virtual time in which a healed world must do what it is asked, ms. */
+export const livenessBoundMs = 60_000;
+
+/** Returns the options that describe the chain and its parties. Validators and sites have new keys in each generation. */
+function chainOptions(scenario: Scenario, keys: Keyring, generation: number): SwarmOptions {
+  const { seed, powers, parameters, faultModel, trails, segmentBytes, regions, knowsNextVersion } = scenario;
+  const { governors = { threshold: 1, keys: 1 }, seals = false } = scenario;
+  const siteKey = (name: string) => keys.named(generation === 0 ? name : `${name} of chain ${generation}`).key;
+  const sites = (seat: number) => ({
+    name: siteOf(seat),
+    owner: siteKey(`owner ${seat}`),
+    operator: siteKey(`operator ${seat}`),
+    profile: { protocolVersion: knowsNextVersion ? 2 : 1 },
+  });
+  return {
+    seed,
+    powers,
+    parameters,
+    faultModel,
+    trails,
+    segmentBytes,
+    regions,
+    seals,
+    members: powers.length,
+    firstKey: 100 * generation,
+    signerNamed: keys.named,
+    governors: {
+      ...governors,
+      keys: Array.from({ length: governors.keys }, (_, i) => keys.named(`governor ${i}`).key),
+    },
+    pendingAccounts: true,
+    rules: () => (knowsNextVersion ? rulesOfTwo : undefined),
+    zones: powers.map((_, seat) => (scenario.zone.includes(seat) ? [zoneName] : [])),
+    ...(scenario.sites && { sites }),
+  };
 }
 
 /** Interval at which conditions are checked, virtual ms, because asking for a status costs more than most events. */
@@ -67,11 +130,23 @@ const pollIntervalMs = 5;
 /** Maximum events in one run. A usual one has some thousands; more indicates an endless message loop. */
 const maxEvents = 500_000;
 
-export function createWorld(scenario: Scenario, trace: Trace, onFact: (fact: Fact) => void): HostileWorld {
-  const { seed, powers, faulty, segmentBytes, parameters } = scenario;
+export function createWorld(
+  scenario: Scenario,
+  trace: Trace,
+  onFact?: (fact: Fact) => void,
+  succession?: Succession,
+): HostileWorld {
+  const { powers, faulty } = scenario;
+  const { from, genesis = {}, past = [] } = succession ?? {};
+  const generation = from ? from.generation + 1 : 0;
+  const keys = from?.keys ?? createKeyring(scenario.secondKeys === true);
+  const records = from?.records ?? { submitted: new Map(), dates: new Map() };
+  const progress = createProgress(records.submitted);
+  past.forEach(progress.onFact);
+  const lost = new Set<number>();
   const twinned = [...faulty].filter(([, { twin }]) => twin).map(([seat]) => seat);
   const newcomer = scenario.newcomer === undefined ? undefined : powers.length + twinned.length;
-  // The newcomer's node belongs to no seat.
+  // A twin's second process counts as its first.
   const seatOf = (node: number) => seatIndex(node < powers.length ? node : (twinned[node - powers.length] ?? node));
   const members = powers.map((_, seat) => seat).filter((seat) => !faulty.has(seat));
   const correct = newcomer === undefined ? members : [...members, newcomer];
@@ -90,19 +165,12 @@ export function createWorld(scenario: Scenario, trace: Trace, onFact: (fact: Fac
   };
 
   const swarm: Swarm = createSwarm({
-    seed,
-    members: powers.length,
-    powers,
+    ...chainOptions(scenario, keys, generation),
+    world: from?.swarm.world,
+    genesis,
     twins: twinned,
     learners: newcomer === undefined ? 0 : 1,
-    parameters,
-    faultModel: scenario.faultModel,
-    rules: () => (scenario.upgrades ? rulesOfTwo : undefined),
-    trails: scenario.trails,
-    segmentBytes,
-    ...partiesOf(scenario),
-    regions: scenario.regions,
-    zones: powers.map((_, seat) => (scenario.zone.includes(seat) ? [zoneName] : [])),
+    wrapContext: (context, node) => observer.wrap(context, correct.includes(node)),
     // The second process of a twin runs on another machine, whose clock distinguishes the two.
     clock: (node) => scenario.clocks[node] ?? { offset: 300 },
     signers: (node, signers) => recorder.signers(seatOf(node), signers),
@@ -140,6 +208,7 @@ export function createWorld(scenario: Scenario, trace: Trace, onFact: (fact: Fac
       const seats = powers.map((_, seat) => seatIndex(seat));
       return createByzantineNetwork(port, strategy, {
         seat: seatOf(node),
+        seatIn: (epoch) => seatIndex(Math.max(0, recorder.nodesIn(epoch).indexOf(seatOf(node)))),
         seats,
         faulty: seats.filter((seat) => faulty.has(seat)),
         names,
@@ -170,24 +239,42 @@ export function createWorld(scenario: Scenario, trace: Trace, onFact: (fact: Fac
       }
     },
   });
-  const names = powers.map((_, seat) => swarm.nodes[seat]?.name ?? "");
+  const names = swarm.nodes.map(({ name }) => name);
   const recorder = createRecorder(
     swarm.world.now,
     scenario,
     (peer) => seatIndex(Math.max(0, names.indexOf(peer))),
     (fact) => {
       trace.fact(fact);
-      onFact(fact);
+      progress.onFact(fact);
+      council.onFact(fact);
+      onFact?.(fact);
       written.check(fact);
     },
   );
-  const clients = createClients({ swarm, recorder, correct, isZoneBlocked: isZoneBlocked(scenario) });
+  const observer = createChainObserver(swarm.chain, recorder);
+  const { tip } = observer;
+  const dice = createDice(swarm.world.random);
+  const hasSeat = (node: number) => recorder.nodesIn(tip.state.set.epoch).includes(node);
+  const present = () => correct.filter((node) => !lost.has(node) && (node === newcomer || hasSeat(node)));
+  const running = () => present().filter((node) => isUp(node) && hasSeat(node));
+  const firstNonce = from?.council.nextNonce() ?? 0;
+  const council = createCouncil({ swarm, tip, keys, dice, recorder, log, running, firstNonce });
+  const clients = createClients({
+    swarm,
+    recorder,
+    tip,
+    keys,
+    records,
+    correct,
+    isZoneBlocked: isZoneBlocked(scenario),
+  });
   const monitor = createMemberMonitor({ swarm, recorder, written });
   const diskFaults = createDiskFaults(swarm, log, (node) => attackers.add(node));
   if (scenario.divided) divideTwins(swarm, powers.length, twinned, newcomer);
 
   async function start(node: number): Promise<void> {
-    if (isUp(node)) return;
+    if (isUp(node) || lost.has(node)) return;
     if (correct.includes(node)) recorder.record({ kind: "started", node });
     try {
       await swarm.start(node);
@@ -226,7 +313,25 @@ export function createWorld(scenario: Scenario, trace: Trace, onFact: (fact: Fac
     return broken;
   }
 
-  return {
+  function lose(member: number): void {
+    for (const node of swarm.nodes.keys().filter((each) => seatOf(each) === member)) {
+      lost.add(node);
+      swarm.kill(node);
+    }
+  }
+
+  const world: HostileWorld = {
+    ...clients,
+    generation,
+    tip,
+    keys,
+    dice,
+    council,
+    records,
+    progress,
+    present,
+    running,
+    lose,
     swarm,
     scenario,
     recorder,
@@ -243,9 +348,19 @@ export function createWorld(scenario: Scenario, trace: Trace, onFact: (fact: Fac
       pendingCrashes.clear();
       slowJoiners.clear();
     },
-    submit: clients.submit,
-    submitBundle: clients.submitBundle,
-    async until(condition, limitMs) {
+    anyMember: () => dice.below(powers.length),
+    passTime(milliseconds) {
+      swarm.world.suspend(milliseconds);
+      recorder.record({ kind: "time-passed", milliseconds });
+    },
+    request: (transaction) => request(world, transaction),
+    decide: (messages) => decide(world, messages),
+    replace(genesis, past) {
+      swarm.nodes.keys().forEach(lose);
+      return createWorld(scenario, trace, onFact, { from: world, genesis, past });
+    },
+    report: reportViolation,
+    async until(condition, limitMs = livenessBoundMs) {
       let next = 0;
       const holds = () => {
         if (swarm.world.now() < next) return false;
@@ -262,12 +377,31 @@ export function createWorld(scenario: Scenario, trace: Trace, onFact: (fact: Fac
       anchor: swarm.genesisConfig.anchor.hash,
       correct,
       clocks: scenario.clocks,
-      openings: swarm.openings,
+      departed: correct.filter((node) => !present().includes(node)),
+      openings: from?.swarm.openings ?? swarm.openings,
       blocks: recorder.blocks,
-      submitted: clients.submitted,
-      facts: recorder.facts,
+      submitted: records.submitted,
+      facts: past.length > 0 ? [...past, ...recorder.facts] : recorder.facts,
     }),
   };
+  return world;
+}
+
+async function request({ swarm, dice, running }: HostileWorld, transaction: GovernanceTransaction | undefined) {
+  if (!transaction || running().length === 0) return false;
+  const result = await swarm.driver(dice.pick(running())).services.submitGovernance(transaction.bytes);
+  return result.kind === "accepted";
+}
+
+async function decide(world: HostileWorld, messages: readonly MessageOptions[]) {
+  const resendMs = 1_000;
+  const answerTo = (message: MessageOptions) => world.progress.answerTo(idOf(message));
+  for (let waited = 0; waited < livenessBoundMs && !world.violation(); waited += resendMs) {
+    const node = world.dice.pick(world.running());
+    for (const message of messages) if (!answerTo(message)) world.submit(node, message);
+    if (await world.until(() => messages.every(answerTo), resendMs)) break;
+  }
+  return messages.map(answerTo);
 }
 
 function afterEachSend(network: Network, then: () => void): Network {

@@ -46,6 +46,11 @@ export interface MessageOptions {
   readonly zone?: number;
   /** Content of each payment's private part; absent: there is none. */
   readonly private?: string;
+  /** True if all payments settle or none. */
+  readonly atomic?: boolean;
+  readonly fencingToken?: number;
+  /** Absent: the institution's key of genesis. */
+  readonly signer?: Ed25519Signer;
   /** Signs a bundle that begins with this message; absent: the institutions' delegate. */
   readonly delegate?: Ed25519Signer;
 }
@@ -93,12 +98,14 @@ export function createMessages({ chainId, institutions, delegate, wall }: Messag
     const fields = {
       institution,
       zone,
+      atomic: of.atomic ?? false,
+      fencingToken: of.fencingToken ?? 0,
       messageKey: messageKey(id),
       chainId,
       expiry: wall() + life,
       privateRoot: items.length > 0 ? privateRoot(items) : new Uint8Array(32),
     };
-    const signer = institutions[institution] as Ed25519Signer;
+    const signer = of.signer ?? (institutions[institution] as Ed25519Signer);
     return messageWith(fields, records, (bytes) => signer.sign(bytes));
   }
 

@@ -34,7 +34,7 @@ import { type Driver, startDriver } from "../driver.ts";
 import { type Chain, ledgerFromGenesis } from "../execution/open-ledger.ts";
 import type { Network } from "../io-interfaces.ts";
 import type { Limits } from "../limits.ts";
-import type { DriverOptions } from "../options.ts";
+import type { DriverContext } from "../options.ts";
 import type { DriverEvent, SettledBlock, SubmitResult, ValidatorStatus } from "../service-interfaces.ts";
 import { createMessages, type MessageOptions, seeded, signerNamed } from "./payment-messages.ts";
 import { trailOptions } from "./trail-options.ts";
@@ -48,7 +48,13 @@ export const pendingAccountOf = (institution: number): number => 4 + institution
 
 export interface SwarmOptions {
   readonly seed: number;
+  /** Virtual time that has begun already; absent: a new one from the seed. */
+  readonly world?: SimWorld | undefined;
   readonly members?: number;
+  /** Returns the key of "institution 0", "delegate", "governance" and so on; absent: `signerNamed`. */
+  readonly signerNamed?: (name: string) => Ed25519Signer;
+  /** Absent: the key "governance" alone, with which `Swarm.governance` signs. */
+  readonly governors?: GenesisDocument["governance"];
   /** True to give every node a seal key. */
   readonly seals?: boolean;
   readonly parameters?: Record<string, number | string>;
@@ -80,7 +86,7 @@ export interface SwarmOptions {
   readonly keys?: (node: number, keys: Store["keys"]) => Store["keys"];
   /** Wraps the volume of a node's driver. */
   readonly store?: (node: number, store: Store) => Store;
-  readonly wrapContext?: DriverOptions["wrapContext"];
+  readonly wrapContext?: (context: DriverContext, node: number) => DriverContext;
   /** Replaces fields of the genesis document. */
   readonly genesis?: Partial<GenesisDocument>;
   /** Number from which the nodes' keys are derived; absent: 0. */
@@ -134,6 +140,8 @@ export interface Swarm {
   readonly nodes: readonly Node[];
   start(index: number): Promise<void>;
   startAll(): Promise<void>;
+  /** Opens the volume of a node that is down, for as long as the work takes. */
+  prepareVolume(index: number, work: (store: Store) => Promise<void>): Promise<void>;
   /** Cuts the node's power: unsynced writes to its disk may be lost. */
   crash(index: number): void;
   /** Kills only the process. The next one reads what this one wrote, on the disk or not. */
@@ -190,15 +198,15 @@ export function watchProcess({ nodes }: Swarm, index: number): () => boolean {
 }
 
 export function createSwarm(options: SwarmOptions): Swarm {
-  const world = createSimWorld(options.seed);
+  const { world = createSimWorld(options.seed), signerNamed: named = signerNamed } = options;
   const network = createSimNetwork(world);
   const count = options.members ?? 4;
   const keys = Array.from({ length: count + (options.learners ?? 0) }, (_, i) => seededSigners(i, options));
-  const institutions = Array.from({ length: options.institutions ?? 4 }, (_, i) => signerNamed(`institution ${i}`));
-  const governor = ed25519Signer(seeded("governance"));
-  const delegate = ed25519Signer(seeded("delegate"));
+  const institutions = Array.from({ length: options.institutions ?? 4 }, (_, i) => named(`institution ${i}`));
+  const governor = named("governance");
+  const delegate = named("delegate");
   const genesisKeys = { members: keys.slice(0, count), learners: keys.slice(count), institutions, governor, delegate };
-  const parsed = parseGenesis(genesisOf(options, genesisKeys, world.now() + simEpochMs - 1_000));
+  const parsed = parseGenesis(genesisOf(options, genesisKeys, trueTime(world) - 1_000));
   if (parsed.kind === "refused") throw new Error(parsed.reasons.join("\n"));
   const chain = { genesis: parsed.genesis, chainId: parsed.chainId };
 
@@ -256,14 +264,9 @@ export function createSwarm(options: SwarmOptions): Swarm {
     nodeAt(index).disk.crash(world.random);
   }
 
-  async function startNode(index: number): Promise<void> {
+  async function openVolume(index: number, alive: () => boolean): Promise<Store> {
     const node = nodeAt(index);
-    const signers = signersOf(index);
-    node.clock = createSimClock(world, options.clock?.(index));
-    node.port = network.join(node.name, addressOf(index));
     const random = (bytes: number) => Uint8Array.from({ length: bytes }, () => Math.floor(world.random() * 256));
-    const life = ++node.life;
-    const alive = () => node.life === life;
     const disk = processDisk(node.disk, world, () => node.syncDelay, alive);
     const opening = await openStore(disk, "/volume", {
       random,
@@ -271,20 +274,31 @@ export function createSwarm(options: SwarmOptions): Swarm {
       minFreeBytes: 1 << 12,
       // Small tables for hundreds of small worlds: a real one has 17 MiB.
       keysInMemory: 1 << 12,
-      trail: options.trails ? trailOptions(chain, index, signers.peer, node.clock) : undefined,
+      trail: options.trails ? trailOptions(chain, index, signersOf(index).peer, node.clock) : undefined,
     });
     if (opening.kind === "fault")
       throw new Error(`${opening.fault.kind} ${opening.fault.path}: ${opening.fault.message}`);
+    return opening.store;
+  }
+
+  async function startNode(index: number): Promise<void> {
+    const node = nodeAt(index);
+    const signers = signersOf(index);
+    node.clock = createSimClock(world, options.clock?.(index));
+    node.port = network.join(node.name, addressOf(index));
+    const life = ++node.life;
+    const alive = () => node.life === life;
+    const volume = await openVolume(index, alive);
     const { clock } = node;
-    node.store = opening.store;
-    const store = options.store?.(index, opening.store) ?? opening.store;
+    node.store = volume;
+    const store = options.store?.(index, volume) ?? volume;
     const live = await startDriver({
       clock,
       network: options.port?.(index, node.port) ?? node.port,
-      store: options.keys ? Object.create(store, { keys: { value: options.keys(index, opening.store.keys) } }) : store,
+      store: options.keys ? Object.create(store, { keys: { value: options.keys(index, volume.keys) } }) : store,
       chain: { ...chain, rules: options.rules?.(index), anchor: options.anchor?.(index) },
       rehearseProtocol: options.rehearseProtocol,
-      wrapContext: options.wrapContext,
+      wrapContext: (context) => options.wrapContext?.(context, index) ?? context,
       signers: options.signers?.(index, signers) ?? signers,
       createSigningGuard(...made) {
         const signingGuard = createSigningGuard(...made);
@@ -329,6 +343,11 @@ export function createSwarm(options: SwarmOptions): Swarm {
     nodes,
     driver,
     start: (index) => runUntilDone(world, startNode(index)),
+    prepareVolume: (index, work) =>
+      runUntilDone(
+        world,
+        openVolume(index, () => true).then((store) => work(store).finally(() => store.close())),
+      ),
     async startAll() {
       for (const i of nodes.keys()) await swarm.start(i);
     },
@@ -444,7 +463,7 @@ function genesisOf(options: SwarmOptions, keys: Keys, start: number): GenesisDoc
         peerKey: bytesToHex(peer.publicKey),
         proofOfPossession: bytesToHex(possessionOf({ bls, peer, seal })),
       })),
-      { threshold: 1, keys: [bytesToHex(governor.publicKey)] },
+      options.governors ?? { threshold: 1, keys: [bytesToHex(governor.publicKey)] },
       options.sites,
     ),
     zones: [...new Set(options.zones?.flat() ?? [])],

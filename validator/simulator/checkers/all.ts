@@ -3,14 +3,18 @@
 import type { History, Violation } from "../run-history-types.ts";
 import { checkAgreement } from "./agreement.ts";
 import { checkDeadlines } from "./deadlines.ts";
+import { checkControls, checkUndoing } from "./decisions-hold.ts";
 import { checkDurability } from "./durability.ts";
 import { checkConvictions } from "./equivocator-conviction.ts";
 import { checkPayments } from "./exactly-once-settlement.ts";
+import { checkFinalRejections } from "./final-rejections.ts";
+import { checkGovernanceCanAct } from "./governance-can-act.ts";
 import { checkLiveness } from "./liveness.ts";
 import { checkMemory } from "./memory.ts";
 import { checkConservation } from "./money-conservation.ts";
 import { checkAccusations } from "./no-false-accusations.ts";
 import { checkCheckpoints } from "./no-needless-checkpoint-sync.ts";
+import { checkStarvation } from "./no-starvation.ts";
 import { checkPaidOnce } from "./paid-once.ts";
 import { checkPendingPayments } from "./pending-payments.ts";
 import { checkReadiness } from "./readiness.ts";
@@ -40,6 +44,9 @@ export function checkAll(history: History, livenessBoundMs: number): readonly Vi
   return [
     ...checkSafety(history),
     ...checkLiveness(history, livenessBoundMs),
+    ...checkFinalRejections(history),
+    ...checkStarvation(history, livenessBoundMs),
+    ...checkGovernanceCanAct(history, livenessBoundMs),
     ...checkCoverage(history),
     ...checkPrivates(history),
     ...checkReadiness(history),
@@ -49,5 +56,7 @@ export function checkAll(history: History, livenessBoundMs: number): readonly Vi
     ...checkConservation(history),
     ...checkConvictions(history),
     ...checkRevokedKeys(history),
+    ...checkUndoing(history),
+    ...checkControls(history),
   ];
 }

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { simEpochMs } from "../ports/sim-clock.ts";
 import { checkDeadlines } from "./deadlines.ts";
-import { type Event, first, history } from "./testing/histories.ts";
+import { type Event, first, history, sent } from "./testing/histories.ts";
 
 const made: Event = { kind: "made-block", node: 0, block: first.hash };
 const final: Event = { kind: "final", node: 1, height: 1, block: first.hash };
@@ -13,7 +13,7 @@ const stepped = (milliseconds: number): Event => ({ kind: "clock-step", millisec
 /** Returns the broken rules if the payment expired so long before the history begins, ms. */
 const broken = (late: number, ...events: readonly Event[]) => {
   const payments = [{ debtor: 0, creditor: 1, amount: 7 }];
-  const submitted = new Map([["paid", { id: "0 paid", deadline: -late, payments }]]);
+  const submitted = new Map([["paid", sent("paid", { deadline: -late, payments })]]);
   return checkDeadlines(history(events, { submitted })).map(({ rule }) => rule);
 };
 

@@ -17,6 +17,7 @@ export function checkDeadlines({ facts, submitted, blocks, clocks }: History): r
   const final = new Map<number, Digest>();
   const violations: Violation[] = [];
   let steps = 0;
+  let slept = 0;
   const errorAt = (at: number) =>
     steps + Math.max(0, ...clocks.map(({ offset = 0, rate = 1 }) => Math.abs(offset) + Math.abs(rate - 1) * at));
   for (const fact of facts) {
@@ -25,14 +26,15 @@ export function checkDeadlines({ facts, submitted, blocks, clocks }: History): r
         violations.push({ rule, detail: `${what} by ${ms.toFixed(0)} ms`, at: fact.at });
     };
     if (fact.kind === "clock-step") steps += Math.abs(fact.milliseconds);
+    else if (fact.kind === "time-passed") slept += fact.milliseconds;
     else if (fact.kind === "made-block" || fact.kind === "saw-block")
-      made.set(fact.block, made.get(fact.block) ?? fact.at);
+      made.set(fact.block, made.get(fact.block) ?? fact.at + slept);
     else if (fact.kind === "final" && !final.has(fact.height)) {
       final.set(fact.height, fact.block);
       const block = blocks.get(fact.block);
       if (!block) continue;
       const dated = block.header.time - simEpochMs;
-      check("block time", dated - fact.at, maxAheadMs, `block ${fact.height} is ahead`);
+      check("block time", dated - fact.at - slept, maxAheadMs, `block ${fact.height} is ahead`);
       if (block.body.batches.length > 0)
         check("block time", (made.get(fact.block) ?? dated) - dated, maxBehindMs, `block ${fact.height} is backdated`);
     } else if (fact.kind === "settled") {

@@ -4,7 +4,7 @@ import { checkPayments } from "./exactly-once-settlement.ts";
 import { checkLiveness } from "./liveness.ts";
 import { checkConservation } from "./money-conservation.ts";
 import { checkAccusations } from "./no-false-accusations.ts";
-import { type Event, first, history, named, settled } from "./testing/histories.ts";
+import { type Event, first, history, named, sent, settled } from "./testing/histories.ts";
 
 const acknowledged: Event = { kind: "acknowledged", node: 1, message: "paid" };
 const balances = (height: number, ...accounts: readonly bigint[]): Event => ({
@@ -30,7 +30,7 @@ test("a message that settles in two blocks, or was never submitted, or has other
 });
 
 test("of different messages under one id one settles, and two are refused", () => {
-  const message = (amount: number) => ({ id: "0 a", deadline: 1_000, payments: [{ debtor: 0, creditor: 1, amount }] });
+  const message = (amount: number) => sent("a", { payments: [{ debtor: 0, creditor: 1, amount }] });
   const submitted = new Map([
     ["one", message(1)],
     ["other", message(2)],

@@ -1,6 +1,6 @@
 /** Checks a client's view: every accepted payment settles, exactly once. */
 import { isRejection } from "../../../protocol/ledger/payments/receipt-codes.ts";
-import { type History, shortHash, type Violation } from "../run-history-types.ts";
+import { type History, type SubmittedMessage, shortHash, type Violation } from "../run-history-types.ts";
 
 /**
  * Every acknowledged message is in exactly one settled block. None is in two, none appears from nowhere, and no two
@@ -29,13 +29,35 @@ export function checkPayments({ facts, submitted }: History): readonly Violation
       if (first !== hash) report(`messages ${shortHash(first)} and ${shortHash(hash)} settled under one id`);
     }
   }
-  for (const fact of facts) {
-    if (fact.kind === "acknowledged" && !heights.has(fact.message))
-      violations.push({
-        rule: "accepted is never lost",
-        detail: `message ${shortHash(fact.message)} was accepted by ${fact.node} and never settled`,
-        at: fact.at,
-      });
+  for (const { message, node, at } of listUnanswered({ facts, submitted })) {
+    const detail = `message ${shortHash(message)} was accepted by ${node} and never settled`;
+    violations.push({ rule: "accepted is never lost", detail, at });
   }
   return violations;
+}
+
+/**
+ * Returns the acknowledgements after which no block has judged a copy of the message, or deferred it. None is owed to a
+ * stolen key, or to a message that expired while all machines slept.
+ */
+export function listUnanswered({ facts, submitted }: Pick<History, "facts" | "submitted">) {
+  const attemptOf = (hash: string) => submitted.get(hash)?.attempt ?? hash;
+  const answered = new Set<string>();
+  let slept = 0;
+  let wokenAt = 0;
+  for (const fact of facts) {
+    if (fact.kind === "settled") for (const { hash } of fact.messages) answered.add(attemptOf(hash));
+    if (fact.kind === "deferred") answered.add(attemptOf(fact.message));
+    if (fact.kind !== "time-passed") continue;
+    slept += fact.milliseconds;
+    wokenAt = fact.at + slept;
+  }
+  const thefts = facts.filter((fact) => fact.kind === "stolen");
+  const isVoid = (sent: SubmittedMessage | undefined) =>
+    sent !== undefined &&
+    (sent.deadline < wokenAt ||
+      thefts.some(({ keys, institution }) => institution === sent.institution && keys.includes(sent.signer)));
+  return facts
+    .filter((fact) => fact.kind === "acknowledged")
+    .filter(({ message }) => !answered.has(attemptOf(message)) && !isVoid(submitted.get(message)));
 }

@@ -2,7 +2,7 @@
 import { type History, shortHash, type Violation } from "../run-history-types.ts";
 
 /** Every correct member settles the message submitted after healing within the bound (virtual milliseconds). */
-export function checkLiveness({ facts, correct }: History, boundMs: number): readonly Violation[] {
+export function checkLiveness({ facts, correct, departed }: History, boundMs: number): readonly Violation[] {
   const healed = facts.find((fact) => fact.kind === "healed");
   if (!healed) return [{ rule: "liveness", detail: "the world never healed", at: facts.at(-1)?.at ?? 0 }];
   const settled = facts.find(
@@ -17,6 +17,8 @@ export function checkLiveness({ facts, correct }: History, boundMs: number): rea
     const hasCaughtUp = facts.some(
       (fact) => fact.kind === "caught-up" && fact.node === node && fact.height >= settled.height && fact.at <= deadline,
     );
-    return hasCaughtUp ? [] : [violation(`${node} is not at block ${settled.height} ${boundMs} ms after healing`)];
+    return hasCaughtUp || departed.includes(node)
+      ? []
+      : [violation(`${node} is not at block ${settled.height} ${boundMs} ms after healing`)];
   });
 }

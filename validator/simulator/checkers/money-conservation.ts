@@ -1,5 +1,7 @@
-/** Checks that no money appears or disappears, and that the settled payments explain every balance. */
+/** Checks that no money appears or disappears, and that payments, funding and netting explain every balance. */
+
 import type { History, Violation } from "../run-history-types.ts";
+import { listGovernedBookings } from "./governed-money.ts";
 
 /** Each member's balances follow from the openings and the payments settled up to their height. */
 export function checkConservation(history: History): readonly Violation[] {
@@ -7,11 +9,17 @@ export function checkConservation(history: History): readonly Violation[] {
   return facts.flatMap((fact) => {
     if (fact.kind !== "balances") return [];
     const { at, node, accounts } = fact;
-    if (sum(accounts) !== sum(openings)) {
-      const detail = `${node} holds ${sum(accounts)}, the openings were ${sum(openings)}`;
+    const bookings = listGovernedBookings(facts).filter(({ height }) => height <= fact.height);
+    const issued = sum([
+      ...openings,
+      ...bookings.flatMap(({ amount, isIssued }) => (isIssued ? [BigInt(amount)] : [])),
+    ]);
+    if (sum(accounts) !== issued) {
+      const detail = `${node} holds ${sum(accounts)}, the openings and fundings were ${issued}`;
       return [{ rule: "conservation", detail, at }];
     }
     const expected = balancesAt(history, fact.height);
+    for (const { account, amount } of bookings) expected[account]! += BigInt(amount);
     const wrong = accounts.findIndex((balance, account) => balance !== expected[account]);
     if (wrong < 0) return [];
     const detail = `account ${wrong} has ${accounts[wrong]} on ${node} at ${fact.height}, its settled payments make ${expected[wrong]}`;
@@ -20,7 +28,7 @@ export function checkConservation(history: History): readonly Violation[] {
 }
 
 /** Returns the balances that follow from the openings and all payments settled up to the height. */
-function balancesAt({ facts, openings, submitted }: History, height: number): readonly bigint[] {
+function balancesAt({ facts, openings, submitted }: History, height: number): bigint[] {
   const balances = [...openings];
   const counted = new Set<string>();
   for (const fact of facts) {

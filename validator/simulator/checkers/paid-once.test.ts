@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { type ReceiptName, receiptCode } from "../../../protocol/ledger/payments/receipt-codes.ts";
 import { checkPaidOnce } from "./paid-once.ts";
-import { type Event, history } from "./testing/histories.ts";
+import { type Event, history, sent as message } from "./testing/histories.ts";
 
 test.each<[ReceiptName, ReceiptName, string[]]>([
   ["settled", "duplicate-payment", []],
@@ -12,7 +12,7 @@ test.each<[ReceiptName, ReceiptName, string[]]>([
   ["insufficient-funds", "duplicate-payment", ["true answer"]],
 ])("%s and then %s under one reference violates %j", (first, second, rules) => {
   const sent = (id: string) =>
-    [id, { id, deadline: 0, payments: [{ debtor: 0, creditor: 1, amount: 1, keys: [id, "reference"] }] }] as const;
+    [id, { ...message(id), payments: [{ debtor: 0, creditor: 1, amount: 1, keys: [id, "reference"] }] }] as const;
   const block = (height: number, hash: string, name: ReceiptName): Event => {
     return { kind: "settled", node: 0, height, receipts: "", messages: [{ hash, codes: [receiptCode(name)] }] };
   };

@@ -3,6 +3,7 @@ import { type ReceiptName, receiptCode } from "../../../protocol/ledger/payments
 import { simEpochMs } from "../ports/sim-clock.ts";
 import type { Fact } from "../run-history-types.ts";
 import { checkPendingPayments } from "./pending-payments.ts";
+import { sent } from "./testing/histories.ts";
 
 test.each<[number, ReceiptName[], number, string[]]>([
   [99, ["settled"], 10, []],
@@ -19,6 +20,6 @@ test.each<[number, ReceiptName[], number, string[]]>([
     { ...block, height: 1, messages: [{ hash: "a", codes: [receiptCode("held")] }] },
     { ...block, height: 2, time: simEpochMs + time, messages: [], resolutions },
   ];
-  const submitted = new Map([["a", { id: "a", deadline: 100, payments: [{ debtor: 0, creditor: 1, amount }] }]]);
+  const submitted = new Map([["a", { ...sent("a"), deadline: 100, payments: [{ debtor: 0, creditor: 1, amount }] }]]);
   expect(checkPendingPayments({ facts, submitted, openings: [10n, 0n] }).map(({ rule }) => rule)).toEqual(rules);
 });

@@ -2,8 +2,11 @@
 import { isPending, receiptCode } from "../../../protocol/ledger/payments/receipt-codes.ts";
 import { simEpochMs } from "../ports/sim-clock.ts";
 import { type History, settledBlocks, shortHash, type Violation } from "../run-history-types.ts";
+import { listGovernedBookings } from "./governed-money.ts";
 
 const held = receiptCode("held");
+/** These end a hold before anything else in a block, even if its deadline has come too. */
+const voiding = [receiptCode("key-revoked"), receiptCode("chain-restored"), receiptCode("suspended")];
 
 /**
  * Only a pending payment is resolved, and only once. A hold times out in the first block that is dated at or after its
@@ -18,6 +21,7 @@ export function checkPendingPayments({
   /** The deadline of a hold; infinite for other payments. */
   const open = new Map<string, number>();
   const free = openings.map(Number);
+  const bookings = Map.groupBy(listGovernedBookings(facts), ({ height }) => height);
   function apply(hash: string, index: number, debit: number, credit: number): void {
     const { debtor = 0, creditor = 0, amount = 0 } = submitted.get(hash)?.payments[index] ?? {};
     if (debtor === creditor) return;
@@ -38,11 +42,12 @@ export function checkPendingPayments({
       const name = `${shortHash(hash)}/${index}`;
       const deadline = open.get(name) ?? Number.POSITIVE_INFINITY;
       if (!open.delete(name)) report("resolved once", `${name} was not pending, and ends`);
-      if (deadline <= time !== (code === receiptCode("timed-out")))
+      if (!voiding.includes(code) && deadline <= time !== (code === receiptCode("timed-out")))
         report("hold deadline", `${name} ends with ${code}`);
       apply(hash, index, Number(code === 0) - Number(Number.isFinite(deadline)), Number(code === 0));
     }
     for (const [name, deadline] of open) if (deadline <= time) report("hold deadline", `${name} is still held`);
+    for (const { account, amount } of bookings.get(height) ?? []) free[account]! += amount;
     if (free.some((amount) => amount < 0)) report("holds are covered", `the accounts have ${free} to spend`);
   }
   return violations;

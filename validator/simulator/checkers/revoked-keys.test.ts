@@ -1,29 +1,25 @@
 import { expect, test } from "vitest";
-import type { Block, GovernanceTransaction } from "../../../protocol/consensus/types.ts";
-import { decisionOf } from "../../../protocol/ledger/testing/chain.ts";
-import { newOperator } from "../../driver/testing/named-keys.ts";
+import { receiptCode } from "../../../protocol/ledger/payments/receipt-codes.ts";
+import { bicOf } from "../parties.ts";
 import { checkRevokedKeys } from "./revoked-keys.ts";
-import { type Event, first, history, second, settled } from "./testing/histories.ts";
+import { type Event, governed, history, resolved, settled } from "./testing/histories.ts";
 
-const { chainId } = first.header;
-const carrying = (block: Block, transaction: GovernanceTransaction) =>
-  [block.hash, { ...block, body: { ...block.body, governance: [transaction] } }] as const;
-const blocks = new Map([
-  carrying(first, decisionOf(chainId, 0, { kind: "suspend-institution", bic: "QSWADEFFXXX" })),
-  carrying(second, newOperator(chainId, 0, 0)),
-]);
-const final = ({ hash, header }: Block): Event => ({ kind: "final", node: 0, height: header.height, block: hash });
-const paid = (height: number) => settled(height, "paid");
-const check = (...events: Event[]) =>
-  checkRevokedKeys(history(events, { blocks }))
-    .map(({ detail }) => detail)
-    .join();
+const bic = bicOf(0);
+const revoked = governed(2, { kind: "rotate-institution", bic, key: "next", overlapSeconds: 0 }, { nonce: 7 });
+const order = { kind: "give-netting-notice", group: "retail", bic, sequence: 0, expiresAt: 1 } as const;
+const notice = (height: number, key: string) => governed(height, order, { authority: "institution", signers: [key] });
+const runs: Event = { kind: "netting-orders", height: 3, members: [{ bic, hasWriter: false, hasNotice: true }] };
 
-test("a stolen key may act up to the block that revokes it, which has to come", () => {
-  const bank: Event = { kind: "revocation", of: "institution", nonce: 0, account: 0 };
-  const seat: Event = { kind: "revocation", of: "owner", nonce: 0 };
-  expect(check(bank, seat, final(first), paid(1))).toBe("");
-  expect(check(bank, final(first), paid(2))).toContain("an effect in block 2");
-  expect(check(seat, final(first), final(second))).toContain("an effect in block 2");
-  expect(check(bank)).toContain("never revoked");
+test.each<[string, readonly Event[], RegExp]>([
+  ["pays in the revoking block", [settled(2, "paid"), revoked], /^$/],
+  ["pays later", [revoked, settled(3, "paid")], /executes in block 3/],
+  ["has a waiting payment that settles", [revoked, resolved(3, "paid", 0)], /executes in block 3/],
+  ["has one that ends unpaid", [revoked, resolved(3, "paid", receiptCode("key-revoked"))], /^$/],
+  ["gives an order later", [revoked, notice(3, "key")], /granted in block 3/],
+  ["leaves an order in force", [notice(1, "key"), revoked, runs], /notice runs/],
+  ["is followed by its successor's order", [notice(1, "key"), revoked, notice(3, "next"), runs], /^$/],
+  ["stays", [], /never revoked/],
+])("a stolen key that %s", (_, events, expected) => {
+  const found = checkRevokedKeys(history([{ kind: "revocation", nonce: 7, keys: ["key"], institution: 0 }, ...events]));
+  expect(found.map(({ detail }) => detail).join()).toMatch(expected);
 });

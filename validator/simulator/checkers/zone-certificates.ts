@@ -17,9 +17,8 @@ export function checkZoneCertificates({ facts, blocks, correct }: History): read
     if (fact.kind !== "notarized-in-zone") continue;
     const powerOf = (seats: Iterable<number>) => [...seats].reduce((sum, seat) => sum + (fact.zone[seat] ?? 0), 0);
     for (const { digest, zone, certificate } of blocks.get(fact.block)?.body.batches ?? []) {
-      const holders = certificate?.signers.filter(
-        (seat) => !correct.includes(seat) || attested.has(`${seat} ${digest}`),
-      );
+      const holds = (node = -1) => !correct.includes(node) || attested.has(`${node} ${digest}`);
+      const holders = certificate?.signers.filter((seat) => holds(fact.nodes[seat]));
       if (zone !== "" && 3 * powerOf(holders ?? []) <= 2 * powerOf(fact.zone.keys()))
         report(`${fact.node} notarized ${shortHash(digest)}, which too little of its zone has attested`);
     }

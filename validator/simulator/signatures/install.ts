@@ -6,10 +6,12 @@ import { registerHooks } from "node:module";
 
 const model = new URL("model.ts", import.meta.url).href;
 const sha2 = new URL("sha2.ts", import.meta.url).href;
-const ed25519 = new URL("../../../lib/keys/ed25519.ts", import.meta.url).href;
-const ed25519Model = new URL("ed25519.ts", import.meta.url).href;
-const eras = new URL("../../../protocol/ledger/proofs/era-length.ts", import.meta.url).href;
-const shortEras = new URL("../short-eras.ts", import.meta.url).href;
+const urlOf = (path: string) => new URL(path, import.meta.url).href;
+const replacements = new Map([
+  [urlOf("../../../lib/keys/ed25519.ts"), urlOf("ed25519.ts")],
+  [urlOf("../../../lib/keys/ml-dsa.ts"), urlOf("ml-dsa.ts")],
+  [urlOf("../../../protocol/ledger/proofs/era-length.ts"), urlOf("../short-eras.ts")],
+]);
 
 registerHooks({
   resolve(specifier, context, next) {
@@ -18,7 +20,6 @@ registerHooks({
     const isOwn = !context.parentURL?.includes("/node_modules/");
     if (specifier === "@noble/hashes/sha2.js" && isOwn) return { url: sha2, shortCircuit: true };
     const found = next(specifier, context);
-    if (found.url === eras) return { ...found, url: shortEras };
-    return found.url === ed25519 ? { ...found, url: ed25519Model } : found;
+    return { ...found, url: replacements.get(found.url) ?? found.url };
   },
 });

@@ -3,7 +3,7 @@ import { blockWith } from "../../../../protocol/codec/testing/builders.ts";
 import type { Block, Digest, SeatIndex, VoteKind } from "../../../../protocol/consensus/types.ts";
 import { digest, epoch, height, view, zeroDigest } from "../../../../protocol/consensus/types.ts";
 import { electorateOf } from "../../epoch-voting-power.ts";
-import type { Fact, History } from "../../run-history-types.ts";
+import type { Fact, FactOf, History, SubmittedMessage } from "../../run-history-types.ts";
 
 export const named = (name: string): Digest => digest(Buffer.from(name.padEnd(32, ".")).toString("hex"));
 
@@ -57,18 +57,30 @@ export const rival = block({ view: 2, height: 2, parent: first.hash, parentView:
 /** A block on the first one, past a nullified view 2. */
 export const skipping = block({ view: 3, height: 2, parent: first.hash, parentView: 1 });
 
+/** A message of bank 0, by default with one small payment. */
+export const sent = (id: string, more: Partial<SubmittedMessage> = {}): SubmittedMessage => ({
+  id: `0 ${id}`,
+  institution: 0,
+  attempt: id,
+  signer: "key",
+  deadline: 3_600_000,
+  payments: [{ debtor: 0, creditor: 1, amount: 1 }],
+  ...more,
+});
+
 /** Builds a history of four members of power 1, the first three correct, and two payments from account 0 to 1. */
 export function history(events: readonly Event[], more: Partial<History> = {}): History {
   return {
     electorates: new Map([[0, electorateOf([1, 1, 1, 1])]]),
     anchor,
     correct: [0, 1, 2],
+    departed: [],
     clocks: [],
     openings: [100n, 100n],
     blocks: new Map([first, second, rival, skipping].map((made) => [made.hash, made])),
     submitted: new Map([
-      ["paid", { id: "0 paid", deadline: 3_600_000, payments: [{ debtor: 0, creditor: 1, amount: 7 }] }],
-      ["fresh", { id: "0 fresh", deadline: 3_600_000, payments: [{ debtor: 0, creditor: 1, amount: 1 }] }],
+      ["paid", sent("paid", { payments: [{ debtor: 0, creditor: 1, amount: 7 }] })],
+      ["fresh", sent("fresh")],
     ]),
     facts: events.map((event, at) => ({ at, ...event })),
     ...more,
@@ -97,4 +109,28 @@ export const settled = (height: number, hash: string, codes: readonly number[] =
   height,
   receipts: "",
   messages: [{ hash, codes }],
+});
+
+/** A settled block that ends the first payment of a message. */
+export const resolved = (height: number, hash: string, code: number): Event => ({
+  kind: "settled",
+  node: 0,
+  height,
+  receipts: "",
+  messages: [],
+  resolutions: [{ hash, index: 0, code }],
+});
+
+type Governed = FactOf<"governed">;
+
+/** A granted decision. */
+export const governed = (height: number, action: Governed["action"], more: Partial<Governed> = {}): Event => ({
+  kind: "governed",
+  height,
+  action,
+  authority: "governance",
+  signers: [],
+  refusal: "",
+  nonce: 0,
+  ...more,
 });

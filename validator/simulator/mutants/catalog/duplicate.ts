@@ -55,7 +55,7 @@ export const duplicateMutants: readonly Mutant[] = [
     name: "forgotten dates accepted",
     breaks: "no date is accepted whose keys may be forgotten",
     edits: [{ file: "protocol/ledger/payments/rules.ts", search: "if (date < dates.first)", replace: "if (false)" }],
-    test: { file: "validator/simulator/passing-days.slow.test.ts", title: "days pass" },
+    test: { file: "validator/simulator/features/days.slow.test.ts", title: "days pass" },
     failsWith: "paid once",
   },
   {

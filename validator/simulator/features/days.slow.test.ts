@@ -3,14 +3,15 @@ import { promisify } from "node:util";
 import { expect, test } from "vitest";
 
 const script = `
-import { runSeed } from "./run-seed.ts";
-const { logLines } = await runSeed(1, { days: true, rounds: 0, members: 4, strategies: [], upgrades: false, theft: false });
+import { only } from "./all.ts";
+import { runSeed } from "../run-seed.ts";
+const { logLines } = await runSeed(1, { ...only("days"), rounds: 0, members: 4, strategies: [] });
 console.log(logLines.join("\\n"));
 `;
 
 test("days pass, keys are forgotten, and no resend is paid", async () => {
   // Only a process of the simulator has eras short enough to be forgotten.
-  const flags = ["--import", "./signatures/install.ts", "--input-type=module", "--eval", script];
+  const flags = ["--import", "../signatures/install.ts", "--input-type=module", "--eval", script];
   const { stdout } = await promisify(execFile)(process.execPath, flags, { cwd: import.meta.dirname });
   expect(/violates .*/.exec(stdout)?.[0]).toBeUndefined();
   expect(stdout).toMatch(/resends end as \[forgotten-date,.*duplicate-payment\]/);

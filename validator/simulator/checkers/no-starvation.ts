@@ -1,0 +1,17 @@
+/** Checks that no party can use up what the others need. */
+import { receiptOf } from "../../../protocol/ledger/payments/receipt-codes.ts";
+import { type History, listReceipts, type Violation } from "../run-history-types.ts";
+
+/** Whatever the others have sent, a bystander's messages get the receipts that they are owed within the bound (virtual ms). */
+export function checkStarvation({ facts, submitted }: History, boundMs: number): readonly Violation[] {
+  const receipts = Map.groupBy(listReceipts(facts), ({ hash }) => submitted.get(hash)?.id);
+  return facts.flatMap((fact) => {
+    if (fact.kind !== "owed") return [];
+    const deadline = fact.at + boundMs;
+    const given = receipts.get(fact.id)?.filter(({ at, isResolution }) => at <= deadline && !isResolution) ?? [];
+    const names = [...new Set(given.map(({ code }) => receiptOf(code)?.name))].join(" and ");
+    if (names === fact.receipt) return [];
+    const detail = `"${fact.id}" should be ${fact.receipt}, and is ${names || `not executed in ${boundMs} ms`}`;
+    return [{ rule: "no starvation", detail, at: given[0]?.at ?? deadline }];
+  });
+}

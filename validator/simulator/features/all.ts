@@ -1,0 +1,46 @@
+import { admission } from "./admission.ts";
+import { aggregators } from "./aggregators.ts";
+import { copies } from "./copies.ts";
+import { days } from "./days.ts";
+import { expulsion } from "./expulsion.ts";
+import type { Feature } from "./feature.ts";
+import { funding } from "./funding.ts";
+import { limits } from "./limits.ts";
+import { netting } from "./netting.ts";
+import { owners } from "./owners.ts";
+import { pending } from "./pending.ts";
+import { proposals } from "./proposals.ts";
+import { restore } from "./restore.ts";
+import { seals } from "./seals.ts";
+import { secondKeys } from "./second-keys.ts";
+import { suspension } from "./suspension.ts";
+import { theft } from "./theft.ts";
+import { upgrade } from "./upgrade.ts";
+import { zones } from "./zones.ts";
+
+/** In the order in which they shape a scenario and take their steps. */
+export const features: readonly Feature[] = [
+  aggregators,
+  seals,
+  secondKeys,
+  proposals,
+  owners,
+  admission,
+  expulsion,
+  zones,
+  pending,
+  netting,
+  funding,
+  limits,
+  theft,
+  suspension,
+  copies,
+  upgrade,
+  days,
+  restore,
+];
+
+export const featureNames = features.map(({ name }) => name);
+
+/** Returns the options for a world with exactly these features. */
+export const only = (...names: readonly string[]) => ({ with: names, without: featureNames });

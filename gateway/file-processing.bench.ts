@@ -67,6 +67,7 @@ export async function benchmarkRun(
   const options = {
     institution: 0,
     directory,
+    bank: { bic: BANKS[0], secondReference: "TxId" } as const,
     zone: undefined,
     atomic: false,
     expiry: 1_800_000_000_000,
@@ -84,9 +85,7 @@ export async function benchmarkRun(
     throw new Error(`refused: ${JSON.stringify(checked).slice(0, 500)}`);
   const afterValidate = cpu();
   let payments = 0;
-  for (const message of runToCompletion(
-    buildMessages(parsed.transfer, parsed.transfer.group.messageId ?? "", checked.payments, options),
-  )) {
+  for (const message of runToCompletion(buildMessages(parsed.transfer, checked, options))) {
     await signMessage(message, signer);
     payments += message.count;
   }

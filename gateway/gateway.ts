@@ -190,7 +190,7 @@ function createSubmission(parts: SubmissionParts, keys: GatewayKeys, includedUpT
   );
   const resubmitter = createResubmitter({ directory, metrics, submitTimeoutMs, now, signal, outbox, includedUpTo });
   const bundles = createBundles({ keys: keys.delegate, directory, resubmitter, now });
-  const files = createFileSubmitter({
+  const options = {
     validators,
     archives,
     directory,
@@ -203,8 +203,8 @@ function createSubmission(parts: SubmissionParts, keys: GatewayKeys, includedUpT
     resubmitter,
     submitTimeoutMs,
     messageLifetimeMs,
-  });
-  return { files, sentEntries: resubmitter.entries };
+  };
+  return { files: createFileSubmitter(options, institutions), sentEntries: resubmitter.entries };
 }
 
 /** Rejects when one of the tasks fails before the signal aborts. */
@@ -258,7 +258,7 @@ async function followChain(gateway: Running): Promise<void> {
   for (const bic of institutions.keys())
     for (const result of metricTable.gateway_holds_total.labels.result)
       metrics.gateway_holds_total.inc({ bic, result }, 0);
-  await files.resume(institutions);
+  await files.resume();
   const directory = () => gateway.scopeOf(0).directory;
   const [only = ""] = institutions.size === 1 ? institutions.keys() : [];
   const options = { ...gateway, files: () => files };

@@ -28,13 +28,12 @@ export function timelineInFile(
   // Only the gateway that got the file knows when it came.
   const steps: TimelineStep[] =
     record.receivedAfter === undefined ? [] : [{ event: "received", time: formatTime(record.received) }];
-  let position = record.payments.slice(0, at).filter(({ refused }) => !refused).length;
+  let position = at;
   let part = 0;
   while (position >= (record.messages[part]?.count ?? Number.POSITIVE_INFINITY))
     position -= record.messages[part++]!.count;
   const state = parts[part];
-  if (record.payments[at]?.refused || state?.kind === "refused" || state?.kind === "expired")
-    steps.push({ event: "rejected" });
+  if (state?.kind === "refused" || state?.kind === "expired") steps.push({ event: "rejected" });
   else if (state?.kind === "settled")
     steps.push(
       stepOf(receiptAt(state, position), state.height, later?.payment?.time ?? (state.adopted ? 0 : state.time)),

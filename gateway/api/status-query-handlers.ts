@@ -38,7 +38,7 @@ import {
 import { buildNettedReport } from "../submission/netted-report.ts";
 import { type ResolvedReport, resolveReport } from "../submission/pending-status.ts";
 import { type RebuiltFile, rebuildFile, rebuildSettledMessage } from "../submission/rebuild-file-from-chain.ts";
-import { reconcileUnpaid } from "../submission/reconciliation.ts";
+import { reconcileIndeterminate } from "../submission/reconciliation.ts";
 import {
   buildStatusReport,
   groupStatus,
@@ -115,14 +115,24 @@ export async function getFileStatus(query: StatusQuery, messageId: string): Prom
   const file = await rebuildFile(query, messageId, reserveCapacity);
   if (file === "full") return TOO_MANY_UNREAD;
   if (file === "missing") return TRY_AGAIN;
+  if (file === undefined) store.reopen(institution, messageId);
   // Validators may hold some messages of a file whose others they have not accepted.
   const isUndecided = file === undefined || file.parts.some(({ kind }) => kind === "pending");
   if (own === undefined && isUndecided && store.isOpen(institution, messageId)) return NOT_ACCEPTED_YET;
-  if (file !== undefined) return respondFromChain(query, file);
-  if (netted === undefined) return TRY_AGAIN;
-  if (own !== undefined) return respond(query, own);
-  const refused = (await store.search(institution, { messageId })).find(({ file }) => file.messages.length === 0);
-  return refused ? getRefusalStatus(query, refused.file) : notFound(query, {}, "file of yours with this message id");
+  if (file === undefined && netted === undefined) return TRY_AGAIN;
+  if (own && (file === undefined || file.refused?.reason)) return respond(query, own);
+  const refused = await findRefusal(query, messageId, file);
+  if (refused) return getRefusalStatus(query, refused);
+  return file ? respondFromChain(query, file) : notFound(query, {}, "file of yours with this message id");
+}
+
+/** Finds this gateway's record of a refused file, which lists the payments that the chain's refusal does not. */
+async function findRefusal({ store, institution }: StatusQuery, messageId: string, onChain: RebuiltFile | undefined) {
+  const [first] = onChain?.parts ?? [];
+  if (onChain && (onChain.record.payments.length > 0 || first?.kind !== "settled")) return undefined;
+  const isWanted = ({ messages, refusedIn }: FileRecord) =>
+    messages.length === 0 && (first?.kind !== "settled" || first.height === refusedIn);
+  return (await store.search(institution, { messageId })).find(({ file }) => isWanted(file))?.file;
 }
 
 /** Resolves with undefined if the bank's netting writer cannot answer. */
@@ -139,13 +149,10 @@ async function respondNetted(query: StatusQuery, netted: NettedPayments, more = 
   return respond(query, { ...(await runCooperatively(buildNettedReport(netted, query))), parts: [] }, more);
 }
 
-/** A file is not rejected as a whole while another gateway may still submit the rest of it. */
 async function respondFromChain(query: StatusQuery, file: RebuiltFile): Promise<HttpResponse> {
   const found = await resolve(query, await withReport(query, file));
   if (found === undefined) return TRY_AGAIN;
-  const report = withUnlisted(file, found.report);
-  const mayContinue = file.record.payments.length !== file.total && Date.now() < file.record.expiry;
-  return mayContinue && report.status === "RJCT" ? TRY_AGAIN : respond(query, { ...found, report });
+  return respond(query, { ...found, report: withUnlisted(file, found.report) });
 }
 
 /**
@@ -207,6 +214,7 @@ async function getOrdinaryStatus(
   if (onChain) return respondAboutPayment(query, onChain, uetr);
   if (sent && (sent.pending || !isRejection(sent.reason))) return agreedStatus(query, wanted, sent);
 
+  if (place) store.reopen(institution, place.file.messageId);
   if (place && store.isOpen(institution, place.file.messageId)) return NOT_ACCEPTED_YET;
   const refused = attempts.find((one) => one.file.messages.length === 0);
   if (refused) return getRefusalStatus(query, refused.file, refused.at);
@@ -255,7 +263,7 @@ async function respondAboutPayment(query: StatusQuery, found: Found, uetr: strin
 
 const PAYMENT = "payment from or to you with this reference";
 
-/** Reports on a file that was refused before it reached the ledger, or on one refused payment. */
+/** Reports on a file that was refused as a whole, or on one refused payment. */
 export async function getRefusalStatus(query: StatusQuery, file: FileRecord, at?: number): Promise<HttpResponse> {
   const record = at === undefined ? file : { ...file, digest: `${file.digest}/${at}`, payments: [file.payments[at]!] };
   if (!query.reserveCapacity(record.payments.length)) return TOO_MANY_UNREAD;
@@ -296,9 +304,9 @@ async function reportOnStored(
   query: StatusQuery,
   state: FileState | undefined,
 ): Promise<Found | HttpResponse | undefined> {
-  if (state === undefined) return undefined;
+  if (state === undefined || state.parts[0]?.kind === "lapsed") return undefined;
   const options = { ...query, directory: () => query.directory, submitTimeoutMs: query.timeoutMs };
-  if (!(await reconcileUnpaid(options, state, Date.now()))) return TRY_AGAIN;
+  if (!(await reconcileIndeterminate(options, state, Date.now()))) return TRY_AGAIN;
   // A sender that sees "accepted" does not retry. Only the chain shows whether another gateway submitted the file.
   if (!state.answered && state.parts.every(({ kind }) => kind === "pending")) return undefined;
   if (!query.reserveCapacity(state.payments.length)) return TOO_MANY_UNREAD;
@@ -344,14 +352,16 @@ async function withReport({ directory }: StatusQuery, { record, parts }: Rebuilt
 }
 
 /** Extends a report's status to the payments that it does not list. */
-function withUnlisted({ record, unlisted, total }: RebuiltFile, report: StatusReport): StatusReport {
-  const isComplete = record.payments.length === total;
-  const others = isComplete || unlisted.length > 0 ? unlisted : (["RJCT"] as const);
-  const onChain = groupStatus([...report.transactions, ...others.map((each) => ({ status: each }))]);
-  // Only a message's content shows whether its gateway refused other payments of the file.
-  const status = onChain === "ACSC" && !isComplete ? "ACSP" : onChain;
-  const note = isComplete ? undefined : "payments that are not listed may not have reached the ledger: ask for each";
-  return { ...report, status, note };
+function withUnlisted({ record, unlisted, total, refused }: RebuiltFile, report: StatusReport): StatusReport {
+  if (refused?.reason) return { ...report, reasons: [refused.reason] };
+  if (record.payments.length === total) return report;
+  // A part that the chain lacks is not rejected: a resend may still bring it.
+  const mayLackParts = record.payments.length + (refused?.count ?? 0) < (total ?? 0);
+  const isOpen = mayLackParts && unlisted.every((each) => each === "RJCT");
+  const others = isOpen ? [...unlisted, "PDNG" as const] : unlisted;
+  const onChain = groupStatus([...report.transactions, ...others.map((status) => ({ status }))]);
+  const note = "payments that are not listed may not have reached the ledger: ask for each, or resend the file";
+  return { ...report, status: onChain === "ACSC" ? "ACSP" : onChain, note };
 }
 
 /** Narrows a file to one payment. The report gets its own id, or banks would discard such reports as duplicates. */

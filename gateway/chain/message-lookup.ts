@@ -2,16 +2,19 @@
 
 import { oncePerValidator, quorumRead } from "../../client/quorum-read.ts";
 import type { Validator } from "../../client/validator-pool.ts";
-import { bytesEqual, toHex } from "../../protocol/codec/binary-reader-writer.ts";
+import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { readRecord } from "../../protocol/codec/payment-message.ts";
 import {
   type MessageOutcome,
   GetMessageResponse_State as State,
 } from "../../protocol/proto/validator/v1/validator_pb.js";
-import { leavesIdFree } from "./message-outcome.ts";
+import { readPrivateFields } from "../iso20022/private-fields.ts";
+import type { StatusReason } from "../iso20022/writers/pacs002-status.ts";
+import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
+import { REFUSED } from "./message-outcome.ts";
 import type { Directory } from "./participant-directory.ts";
-import { fetchMessage } from "./private-payload-fetcher.ts";
-import { paymentsDigest, type UnsignedMessage } from "./signed-message-builder.ts";
+import { fetchMessage, type MessageWithPayload } from "./private-payload-fetcher.ts";
+import { isOfSameFile, type MessageSummary } from "./signed-message-builder.ts";
 import type { Archive } from "./validator-client.ts";
 
 /** The validators to query, and the institution whose messages are looked up. */
@@ -37,45 +40,59 @@ export const payloadSources = ({ validators, archives = [] }: Pick<LookupScope, 
   ...archives,
 ];
 
-/**
- * True if the archive has this message's payments under its id. Ids and references may be used again after the
- * duplicate window, so the settlement date must be the same too.
- */
-export async function isArchived(scope: LookupScope, { key, paid, records }: UnsignedMessage): Promise<boolean> {
-  const archive = archiveScope(scope);
-  const prior = archive && (await findPriorSubmission(archive, { key, paid }));
-  return prior?.kind === "settled" && prior.valueDate === readRecord(records, 0).valueDate;
-}
-
-/** State of a message id on the chain. */
-type PriorSubmission =
-  /** The same payments. */
-  | { readonly kind: "settled"; readonly height: number; readonly outcome: MessageOutcome; readonly valueDate: number }
-  | { readonly kind: "other" }
+/** What the chain has under a message's id. `lastDate`: yyyymmdd, a date until whose close the id is remembered. */
+export type PriorSubmission =
+  /** A copy with the same payments. `refusals`: the reasons of its refused records, by position. */
+  | {
+      readonly kind: "settled";
+      readonly height: number;
+      readonly outcome: MessageOutcome;
+      readonly refusals: Readonly<Record<number, StatusReason>>;
+      readonly lastDate: number;
+    }
+  /** A gateway's refusal of all these payments. */
+  | ({ readonly kind: "refused" } & StatusReason)
+  /** Another file, or a part of this one that was cut differently. */
+  | { readonly kind: "other"; readonly isSameFile: boolean; readonly lastDate: number }
   /** Something settled under the id, and validators no longer serve it. */
   | { readonly kind: "forgotten" }
   /** The message has not settled yet, or too few validators agree on it. */
   | { readonly kind: "unknown" };
 
-/**
- * Looks up a message that validators refuse as a duplicate id. `acceptedHash`: the message's hash, if a validator
- * accepted it as new.
- */
 export async function findPriorSubmission(
   scope: LookupScope,
-  { key, paid }: Pick<UnsignedMessage, "key" | "paid">,
-  acceptedHash?: Uint8Array,
+  { key, fingerprint }: Pick<MessageSummary, "key" | "fingerprint">,
 ): Promise<PriorSubmission> {
   const agreed = await readSettledMessage(scope, key);
   if (agreed === undefined || !("outcome" in agreed)) return { kind: agreed ? "forgotten" : "unknown" };
-  const { height, outcome } = agreed;
-  // A fully rejected message leaves its id free for another, which may still settle.
-  if (acceptedHash && leavesIdFree(outcome) && !bytesEqual(outcome.message, acceptedHash)) return { kind: "unknown" };
-  const opened = await fetchMessage(payloadSources(scope), outcome, height, scope.timeoutMs);
-  if (opened === undefined) return { kind: leavesIdFree(outcome) ? "unknown" : "forgotten" };
-  const isSame = paymentsDigest(opened.message.records, opened.items) === paid;
-  const { valueDate } = readRecord(opened.message.records, 0);
-  return isSame ? { kind: "settled", height: Number(height), outcome, valueDate } : { kind: "other" };
+  return compareExecuted(scope, agreed, fingerprint);
+}
+
+/** Fetches an executed message, and compares it with the one of this fingerprint. */
+export async function compareExecuted(
+  scope: Pick<LookupScope, "validators" | "archives" | "timeoutMs">,
+  executed: SettledOutcome,
+  fingerprint: string,
+): Promise<Exclude<PriorSubmission, { kind: "unknown" }>> {
+  const opened = await fetchMessage(payloadSources(scope), executed.outcome, executed.height, scope.timeoutMs);
+  return opened ? runCooperatively(compare(executed, opened, fingerprint)) : { kind: "forgotten" };
+}
+
+function* compare({ height, outcome }: SettledOutcome, { message, items }: MessageWithPayload, fingerprint: string) {
+  const fieldsAt = (at: number) => items?.[at] && readPrivateFields(items[at].content);
+  const { fingerprint: executed = "", reason, standsFor } = fieldsAt(0) ?? {};
+  const isSameFile = isOfSameFile(executed, fingerprint);
+  if (isSameFile && reason && standsFor !== undefined) return { kind: "refused", ...reason } as const;
+  const refusals: Record<number, StatusReason> = {};
+  let lastDate = 0;
+  for (let at = 0; at < message.header.count; at++) {
+    lastDate = Math.max(lastDate, readRecord(message.records, at).valueDate);
+    const refusal = outcome.reasons[at] === REFUSED && fieldsAt(at)?.reason;
+    if (refusal) refusals[at] = refusal;
+    yield;
+  }
+  if (executed !== fingerprint) return { kind: "other", isSameFile, lastDate } as const;
+  return { kind: "settled", height: Number(height), outcome, refusals, lastDate } as const;
 }
 
 /** Reads a settled message that validators know. If its block is gone, only the archive has its outcome. */

@@ -1,10 +1,11 @@
 /** Reads the receipts in a message's outcome. */
-import { consumesMessageId, isRejection, receiptCode } from "../../protocol/ledger/payments/receipt-codes.ts";
+import { isRejection, receiptCode } from "../../protocol/ledger/payments/receipt-codes.ts";
 import type { MessageOutcome } from "../../protocol/proto/validator/v1/validator_pb.js";
 
 type Receipts = Pick<MessageOutcome, "reasons">;
 
 export const HELD = receiptCode("held");
+export const REFUSED = receiptCode("refused");
 export const UNDER_REVIEW = receiptCode("under-review");
 /** Stands for a receipt that moved no money, and is not known otherwise. */
 export const NO_RECEIPT = 255;
@@ -17,5 +18,5 @@ export const recordCount = ({ reasons, settled }: MessageOutcome): number => rea
 /** True if every record was rejected. */
 export const isAllRejected = ({ reasons }: Receipts): boolean => reasons.length > 0 && reasons.every(isRejection);
 
-/** True if every record was rejected in a way that leaves the message's id free. */
-export const leavesIdFree = ({ reasons }: Receipts): boolean => reasons.length > 0 && !reasons.some(consumesMessageId);
+/** True for a message of one refused record, which may stand for a whole file. */
+export const isRefusal = ({ reasons }: Receipts): boolean => reasons.length === 1 && reasons[0] === REFUSED;

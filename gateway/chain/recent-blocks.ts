@@ -2,7 +2,7 @@
 
 import { EventEmitter, once } from "node:events";
 import { createCache } from "../../lib/cache.ts";
-import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
+import { bytesEqual, toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import type { PendingPayment, SettledBlock } from "../../protocol/proto/validator/v1/validator_pb.js";
 
 /** Outcomes kept for readers of feeds, at about 600 bytes each. */
@@ -32,6 +32,8 @@ export class RecentBlocks {
   /** Every block with messages from `first` to `height` is here. */
   first = 1;
   height = 0;
+  /** Of the newest block, ms since the Unix epoch; 0 before the first. */
+  time = 0;
   /** Open holds whose requests were built here, by pending id, so that deciding them needs no lookup. */
   readonly requested = createCache<string, Pick<PendingPayment, "record" | "receiver" | "reason">>(MAX_OUTCOMES);
   private readonly resolved = new Map<string, Resolved>();
@@ -55,8 +57,9 @@ export class RecentBlocks {
     this.olderKeys.since = now;
   }
 
-  /** Notes a block's message keys, before its outcomes are applied. */
+  /** Notes a block's time and message keys, before its outcomes are applied. */
   noteKeys({ messages, time }: SettledBlock): void {
+    this.time = Number(time);
     for (const { institution, messageKey } of messages) this.keys.all.add(fingerprintOf(institution, messageKey));
     if (this.keys.all.size > MAX_KEYS) {
       this.olderKeys = this.keys;
@@ -122,6 +125,16 @@ export class RecentBlocks {
 
   from(height: number): readonly SettledBlock[] {
     return this.blocks.slice(this.blocks.findLastIndex((block) => block.height < height) + 1);
+  }
+
+  /** Returns the hash and height of the message with this key in the blocks from `first` on. */
+  findMessage(institution: number, key: Uint8Array, first: number) {
+    if (!this.mayHave(institution, key, Number.POSITIVE_INFINITY)) return undefined;
+    for (const { messages, height } of this.from(first)) {
+      const found = messages.find((one) => one.institution === institution && bytesEqual(one.messageKey, key));
+      if (found) return { message: found.message, height: Number(height) };
+    }
+    return undefined;
   }
 
   /** Resolves when the block at this height is published, or the signal aborts. */

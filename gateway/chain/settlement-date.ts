@@ -1,5 +1,6 @@
 /** The business date on which a block booked a payment. */
 
+import { openDates } from "../../protocol/ledger/executed-keys/duplicate-window.ts";
 import { businessDayAt, maxClosedDays } from "../../protocol/ledger/payments/business-days.ts";
 import { formatDate } from "../iso20022/field-validation.ts";
 import type { Directory } from "./participant-directory.ts";
@@ -25,3 +26,7 @@ export function settlementDateOf(
   const day = days[before + 1] ?? businessDayAt(days, days[before]?.closesAt ?? now - FIRST_CLOSE_MS);
   return day.height !== undefined || now < day.closesAt ? formatDate(day.date) : undefined;
 }
+
+/** True if no block after this time, ms, accepts the date, yyyymmdd. An unknown date has not closed. */
+export const hasClosed = ({ duplicateWindow }: Directory, date: number | undefined, time: number): boolean =>
+  date !== undefined && date < openDates(time, duplicateWindow, 0).first;

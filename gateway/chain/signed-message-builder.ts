@@ -11,8 +11,8 @@ import {
   messageHash,
   messageKey,
   messageSignedBytes,
+  type PaymentRecord,
   recordLength,
-  recordOffset,
   withSignature,
   writeRecord,
 } from "../../protocol/codec/payment-message.ts";
@@ -22,15 +22,20 @@ import {
   type PrivateItem,
   privateLeaf,
 } from "../../protocol/codec/private-payload.ts";
-import { accountMask, termsOffset } from "../../protocol/codec/record-types.ts";
+import { accountMask } from "../../protocol/codec/record-types.ts";
 import type { Digest } from "../../protocol/consensus/types.ts";
 import { sha256 } from "../../protocol/crypto/hash.ts";
 import { endOfDate } from "../iso20022/field-validation.ts";
 import type { CreditTransfer } from "../iso20022/message-type.ts";
+import { keysAt, referencesAt } from "../iso20022/message-type.ts";
 import type { Transaction } from "../iso20022/pacs008/types.ts";
-import type { Payment } from "../iso20022/pacs008/validation.ts";
-import { writePrivateFields } from "../iso20022/private-fields.ts";
+import type { Payment, RefusedPayment, ValidationResult } from "../iso20022/pacs008/validation.ts";
+import type { KeyProfile, RecordedReferences } from "../iso20022/payment-keys.ts";
+import { type FirstItemFields, writePrivateFields, writeRefusedFields } from "../iso20022/private-fields.ts";
+import { reasonOfFinding } from "../iso20022/reason-codes.ts";
+import { lastDateOf, statedExpiry } from "../iso20022/settlement-times.ts";
 import { uuidToBytes } from "../iso20022/uetr.ts";
+import type { StatusReason } from "../iso20022/writers/pacs002-status.ts";
 import type { Salts } from "./institution-keys.ts";
 import type { Directory } from "./participant-directory.ts";
 
@@ -39,8 +44,8 @@ export interface MessageSummary {
   /** SHA-256 of MsgId and part number: identifies the message within its institution. */
   readonly key: Uint8Array;
   readonly count: number;
-  /** `paymentsDigest` of the message. */
-  readonly paid: string;
+  /** The `fileFingerprint` and, if the file is split, a digest of where. No verdict changes it. */
+  readonly fingerprint: string;
   /** ms since the Unix epoch: later blocks do not settle the message. */
   readonly expiry: number;
 }
@@ -61,7 +66,7 @@ export interface SignedMessage extends MessageSummary, Pick<UnsignedMessage, "le
   readonly hash: Uint8Array;
 }
 
-export interface BuildOptions {
+interface HeaderOptions {
   readonly institution: number;
   readonly directory: Directory;
   readonly zone: string | undefined;
@@ -70,8 +75,10 @@ export interface BuildOptions {
   /** ms since the Unix epoch. */
   readonly expiry: number;
   readonly salts: Salts;
-  /** See `PrivateFields.creationTime`. */
-  readonly withCreationTime?: boolean;
+}
+
+export interface BuildOptions extends HeaderOptions {
+  readonly bank: KeyProfile;
 }
 
 /** Maximum private bytes per message: the message and its private payload reach the zone's members in one push. */
@@ -82,95 +89,195 @@ export function fitsPrivateContent(transfer: CreditTransfer, transaction: Transa
   const { paymentType, terms, parties } = transaction;
   // Shortcut: a UTF-16 unit takes at most three bytes, or two as an escaped quote, and all else is short.
   if (paymentType.length + terms.length + parties.length < maxPrivateContentBytes / 4) return true;
-  const content = writePrivateFields(transfer, transaction, true, Number.MAX_SAFE_INTEGER);
+  const content = writePrivateFields(transfer, transaction, true, {
+    filePayments: Number.MAX_SAFE_INTEGER,
+    fingerprint: "0".repeat(64),
+  });
   return Buffer.byteLength(content) <= maxPrivateContentBytes;
 }
 
-/** Builds the messages of a file, payment by payment. The same input gives the same bytes. */
+const FINGERPRINT_LENGTH = 16;
+
+/** Identifies a file among those with its MsgId: by its payments, or by its bytes if they cannot be read. */
+export const fileFingerprint = ({ content, digest = "" }: { content?: string | undefined; digest?: string }): string =>
+  (content ?? digest).slice(0, FINGERPRINT_LENGTH);
+
+export const isOfSameFile = (one: string, other: string): boolean =>
+  one.slice(0, FINGERPRINT_LENGTH) === other.slice(0, FINGERPRINT_LENGTH);
+
+type Checked = ValidationResult & { readonly kind: "checked" };
+
+/** A transaction with its verdict and its private content. */
+interface Judged {
+  readonly payment: Payment | RefusedPayment;
+  readonly content: Uint8Array;
+}
+
+type UncommittedRecord = Omit<PaymentRecord, "commitment">;
+
+/** Builds the messages of a file, with a record for every transaction. The same input gives the same bytes. */
 export function* buildMessages(
   transfer: CreditTransfer,
-  messageId: string,
-  payments: readonly Payment[],
+  checked: Checked,
   options: BuildOptions,
 ): Generator<void, readonly UnsignedMessage[]> {
+  const { group, transactions } = transfer;
+  const parts = yield* cutFile(transfer, checked, options);
+  const cut = parts.length > 1 ? hash("sha256", parts.map(({ length }) => length).join()) : "";
+  const fingerprint = fileFingerprint(transfer) + cut.slice(0, FINGERPRINT_LENGTH);
+  const lastDate = lastDateOf(group, transactions) ?? 0;
   const messages: UnsignedMessage[] = [];
-  let chunk: Payment[] = [];
-  let contents: Uint8Array[] = [];
-  let bytes = 0;
-  for (const payment of payments) {
-    const content = contentOf(transfer, options, payment);
-    // A message expires as a whole, so payments with different deadlines go into different messages.
-    const hasOtherExpiry = !options.atomic && payment.expiry !== chunk[0]?.expiry;
-    const isFull = chunk.length === maxMessagePayments || bytes + content.length > maxPrivateBytes;
-    if (chunk.length > 0 && (isFull || hasOtherExpiry)) {
-      messages.push(yield* buildPart(transfer, messageId, messages.length + 1, chunk, contents, options));
-      chunk = [];
-      contents = [];
-      bytes = 0;
-    }
-    chunk.push(payment);
-    contents.push(content);
-    bytes += content.length + 20;
-    yield;
+  for (const part of parts) {
+    const contents = part.map(({ content }) => content);
+    // Other gateways know the file only from the chain, and must not take a part for the whole.
+    const filePayments = cut ? transactions.length : undefined;
+    contents[0] = contentOf(transfer, options, part[0]!.payment, { fingerprint, filePayments });
+    const valid = part.flatMap(({ payment }) => ("finding" in payment ? [] : payment));
+    // The ledger sees only this part's dates, and must not forget it while another part is valid.
+    const keep = valid.length === part.length && valid.every(({ valueDate }) => valueDate < lastDate);
+    const recordAt = (at: number) => {
+      const { payment } = part[at]!;
+      if (!("finding" in payment)) return recordOf(payment, keep && at === 0);
+      return refusedRecord(keysAt(options.bank, transfer, payment.index), transfer.type.recordType, lastDate);
+    };
+    const key = messageKey(group.messageId ?? "", messages.length + 1, sha256);
+    messages.push(yield* assemble({ key, fingerprint, expiry: expiryOf(valid, options) }, contents, recordAt, options));
   }
-  if (chunk.length > 0)
-    messages.push(yield* buildPart(transfer, messageId, messages.length + 1, chunk, contents, options));
   return messages;
 }
 
-function contentOf(
-  transfer: CreditTransfer,
-  { withCreationTime = false }: BuildOptions,
-  payment: Payment,
-  filePayments?: number,
-) {
-  return Buffer.from(writePrivateFields(transfer, payment.transaction, withCreationTime, filePayments));
-}
-
-function* buildPart(
-  transfer: CreditTransfer,
-  messageId: string,
-  part: number,
-  payments: readonly Payment[],
-  contents: Uint8Array[],
-  options: BuildOptions,
-): Generator<void, UnsignedMessage> {
-  const total = transfer.transactions.length;
-  // Other gateways know the file only from the chain, and must not take a part for the whole.
-  if (payments.length < total) contents[0] = contentOf(transfer, options, payments[0]!, total);
-  const key = messageKey(messageId, part, sha256);
-  const salts = options.salts.for(options.institution, key, payments.length);
-  // Every byte is written below. Node's pool saves a single payment an allocation.
-  const records = Buffer.allocUnsafe(recordLength * payments.length);
-  const leaves = new Uint8Array(32 * payments.length);
-  const items: PrivateItem[] = [];
-  for (const [at, payment] of payments.entries()) {
-    const item = { salt: salts.subarray(16 * at, 16 * at + 16), content: contents[at]! };
-    // Hashing the private content is most of the work here.
-    const leaf = privateLeaf(item, sha256);
-    leaves.set(leaf, 32 * at);
-    items.push(item);
-    writeRecord(records, at, {
-      uetr: uuidToBytes(payment.uetr),
-      reference: payment.reference === undefined ? undefined : uuidToBytes(payment.reference),
-      type: payment.type,
-      instant: payment.instant,
-      urgent: payment.urgent,
-      review: payment.review,
-      notBefore: payment.notBefore,
-      rejectAt: payment.rejectAt,
-      debtor: payment.debtorAccount,
-      creditor: payment.creditorAccount,
-      amount: Number(payment.amount),
-      currency: payment.currency,
-      valueDate: payment.valueDate,
-      commitment: leaf,
-    });
+/** Cuts by the document alone, so that gateways with different verdicts put each payment into the same part. */
+function* cutFile(transfer: CreditTransfer, { payments, refused }: Checked, options: BuildOptions) {
+  // A first item is written once the cut is known.
+  if (transfer.transactions.length === 1) return [[{ payment: payments[0] ?? refused[0]!, content: NO_CONTENT }]];
+  const parts: Judged[][] = [];
+  let bytes = 0;
+  let valid = 0;
+  let lastExpiry: number | undefined;
+  for (const [index, transaction] of transfer.transactions.entries()) {
+    const payment = payments[valid]?.index === index ? payments[valid++]! : refused[index - valid]!;
+    const isRefused = "finding" in payment;
+    const whole = Buffer.from(writePrivateFields(transfer, transaction, options.bank.profile !== undefined));
+    const expiry = isRefused ? statedExpiry(transfer, transaction) : payment.expiry;
+    // A message expires as a whole, so payments with different deadlines go into different messages.
+    const hasOtherExpiry = !options.atomic && expiry !== lastExpiry;
+    const isFull = parts.at(-1)?.length === maxMessagePayments || bytes + whole.length > maxPrivateBytes;
+    if (index === 0 || isFull || hasOtherExpiry) {
+      parts.push([]);
+      bytes = 0;
+    }
+    parts.at(-1)!.push({ payment, content: isRefused ? contentOf(transfer, options, payment) : whole });
+    bytes += whole.length + 20;
+    lastExpiry = expiry;
     yield;
   }
+  return parts;
+}
+
+const NO_CONTENT: Uint8Array = new Uint8Array(0);
+
+function contentOf(
+  transfer: CreditTransfer,
+  { bank }: BuildOptions,
+  payment: Judged["payment"],
+  more?: FirstItemFields,
+) {
+  const withCreationTime = bank.profile !== undefined;
+  if (!("finding" in payment))
+    return Buffer.from(writePrivateFields(transfer, payment.transaction, withCreationTime, more));
+  const { version, group } = transfer;
+  const fields = {
+    version,
+    messageId: group.messageId ?? "",
+    creationTime: withCreationTime ? group.creationTime : undefined,
+    reason: reasonOfFinding(payment.finding),
+    ...more,
+  };
+  return Buffer.from(writeRefusedFields(referencesAt(transfer, payment.index, {}), fields));
+}
+
+function expiryOf(payments: readonly Payment[], { expiry: ofFile }: BuildOptions): number {
   // A payment that is refused for its date must not settle afterwards through an earlier attempt.
-  const firstDate = payments.reduce((first, { valueDate }) => Math.min(first, valueDate), Number.POSITIVE_INFINITY);
-  const latest = Math.min(options.expiry, endOfDate(firstDate));
+  const firstDate = payments.reduce((first, { valueDate }) => Math.min(first, valueDate), 9999_12_31);
+  return payments.reduce(
+    (first, { expiry = first }) => Math.min(first, expiry),
+    Math.min(ofFile, endOfDate(firstDate)),
+  );
+}
+
+const recordOf = (payment: Payment, keep: boolean): UncommittedRecord => ({
+  uetr: uuidToBytes(payment.uetr),
+  reference: payment.reference === undefined ? undefined : uuidToBytes(payment.reference),
+  type: payment.type,
+  instant: payment.instant,
+  urgent: payment.urgent,
+  review: payment.review,
+  keep,
+  notBefore: payment.notBefore,
+  rejectAt: payment.rejectAt,
+  debtor: payment.debtorAccount,
+  creditor: payment.creditorAccount,
+  amount: Number(payment.amount),
+  currency: payment.currency,
+  valueDate: payment.valueDate,
+});
+
+/** Names no account and no amount, so that the intended creditor cannot find it. */
+const refusedRecord = (
+  { uetr, reference }: RecordedReferences,
+  type: PaymentRecord["type"],
+  valueDate: number,
+): UncommittedRecord => ({
+  uetr: uetr === undefined ? new Uint8Array(16) : uuidToBytes(uetr),
+  reference: reference === undefined ? undefined : uuidToBytes(reference),
+  type,
+  refused: true,
+  debtor: accountMask,
+  creditor: accountMask,
+  amount: 0,
+  currency: 0,
+  valueDate,
+});
+
+/** The refusal of all payments of the message with this key. */
+interface Refusal extends Pick<PaymentRecord, "type" | "valueDate" | "keep"> {
+  readonly key: Uint8Array;
+  readonly payments: readonly RecordedReferences[];
+  readonly fields: Record<"version" | "messageId" | "fingerprint", string> & FirstItemFields & { reason: StatusReason };
+}
+
+/** Builds a message of one refused record. That of a single payment can be found by the payment's keys. */
+export function buildRefusal(
+  { key, type, valueDate, keep, payments, fields }: Refusal,
+  options: HeaderOptions,
+): Generator<void, UnsignedMessage> {
+  const references = payments.length === 1 ? payments[0]! : {};
+  const content = Buffer.from(writeRefusedFields(references, { ...fields, standsFor: payments.length }));
+  const record = { ...refusedRecord(references, type, valueDate), keep };
+  return assemble({ key, fingerprint: fields.fingerprint, expiry: options.expiry }, [content], () => record, options);
+}
+
+function* assemble(
+  { key, fingerprint, expiry }: Omit<MessageSummary, "count">,
+  contents: readonly Uint8Array[],
+  recordAt: (at: number) => UncommittedRecord,
+  options: HeaderOptions,
+): Generator<void, UnsignedMessage> {
+  const count = contents.length;
+  const salts = options.salts.for(options.institution, key, count);
+  // Every byte is written below. Node's pool saves a single payment an allocation.
+  const records = Buffer.allocUnsafe(recordLength * count);
+  const leaves = new Uint8Array(32 * count);
+  const items: PrivateItem[] = [];
+  for (const [at, content] of contents.entries()) {
+    const item = { salt: salts.subarray(16 * at, 16 * at + 16), content };
+    // Hashing the private content is most of the work here.
+    const commitment = privateLeaf(item, sha256);
+    leaves.set(commitment, 32 * at);
+    items.push(item);
+    writeRecord(records, at, Object.assign(recordAt(at), { commitment }));
+    yield;
+  }
   const fields = {
     kind: creditTransfer,
     institution: options.institution,
@@ -179,38 +286,9 @@ function* buildPart(
     fencingToken: options.fencingToken,
     messageKey: key,
     chainId: toHex(options.directory.chainId) as Digest,
-    expiry: payments.reduce((first, { expiry = first }) => Math.min(first, expiry), latest),
+    expiry,
   };
-  const paid = paymentsDigest(records, items);
-  const privatePayload = encodePrivatePayload(items);
-  return { key, count: payments.length, paid, expiry: fields.expiry, fields, records, leaves, privatePayload };
-}
-
-/** A record up to its flags, without the times that share the words of its accounts and amount. */
-const DIGESTED_BITS = Buffer.alloc(recordOffset.flags, 0xff);
-DIGESTED_BITS.writeUInt32LE(accountMask, recordOffset.debtor);
-DIGESTED_BITS.writeUInt32LE(accountMask, recordOffset.creditor);
-DIGESTED_BITS[termsOffset.notBefore.low] = 0;
-
-/**
- * Returns two digests, hexadecimal: of debtors, creditors, amounts and references, and of the creditors' accounts.
- * Dates and other private content are excluded, because they may differ in a retried file.
- */
-export function paymentsDigest(records: Uint8Array, items: readonly Pick<PrivateItem, "content">[] = []): string {
-  const heads = Buffer.allocUnsafe((records.length / recordLength) * DIGESTED_BITS.length);
-  for (let at = 0, to = 0; at < records.length; at += recordLength)
-    for (let i = 0; i < DIGESTED_BITS.length; i++) heads[to++] = records[at + i]! & DIGESTED_BITS[i]!;
-  const payments = hash("sha256", heads);
-  // The references are hashed first, so that equal digests do not reveal payments to the same account.
-  let accounts = payments;
-  for (const { content } of items) {
-    const xml = Buffer.from(content.buffer, content.byteOffset, content.length);
-    const from = xml.indexOf("<CdtrAcct>");
-    const account = xml.subarray(from, xml.indexOf("</CdtrAcct>", from));
-    // Only its number, or the name that stands for it: a resent file may describe the account differently.
-    if (from >= 0) accounts += account.toString("latin1", 0, Math.max(0, account.indexOf("</Id>")));
-  }
-  return payments + hash("sha256", accounts);
+  return { key, count, fingerprint, expiry, fields, records, leaves, privatePayload: encodePrivatePayload(items) };
 }
 
 /** Returns a message's canonical bytes, with zeros in place of its signature. */
@@ -219,8 +297,8 @@ export const encodeUnsigned = ({ fields, records, leaves }: UnsignedMessage): Ui
 
 /** Gives a message the bytes and the hash under which it is submitted. */
 export function toSigned(unsigned: UnsignedMessage, message: Uint8Array, hash: Uint8Array): SignedMessage {
-  const { key, count, paid, expiry, leaves, privatePayload } = unsigned;
-  return { key, count, paid, expiry, leaves, privatePayload, message, hash };
+  const { key, count, fingerprint, expiry, leaves, privatePayload } = unsigned;
+  return { key, count, fingerprint, expiry, leaves, privatePayload, message, hash };
 }
 
 /** Signs all payments at once, because a device makes few signatures per second. Undefined if signing fails. */

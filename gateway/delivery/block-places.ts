@@ -1,7 +1,7 @@
 /** Selects what a block contributes to a feed, and numbers it. The block has only the institution's part. */
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import type { MessageOutcome, Resolution, SettledBlock } from "../../protocol/proto/validator/v1/validator_pb.js";
-import { HELD, NO_RECEIPT } from "../chain/message-outcome.ts";
+import { HELD, isRefusal, NO_RECEIPT } from "../chain/message-outcome.ts";
 import { isDecisionKey } from "../submission/decisions.ts";
 import type { ChainPosition } from "./feed-entry-builder.ts";
 
@@ -56,10 +56,14 @@ export function* placeBlock(block: SettledBlock, institution: number, name: Feed
   }
 }
 
-/** A hold ends within seconds, so its sender gets only the final report. */
+/**
+ * A hold ends within seconds, so its sender gets only the final report. A refusal does not list its payments, so the
+ * gateways that have the file report it.
+ */
 const isReported = ({ institution, messageKey, reasons }: MessageOutcome, reader: number): boolean =>
   institution === reader &&
-  (reasons.length === 0 || !(isDecisionKey(messageKey) || reasons.every((code) => code === HELD)));
+  (reasons.length === 0 ||
+    !(isDecisionKey(messageKey) || isRefusal({ reasons }) || reasons.every((code) => code === HELD)));
 
 function outcomeOf(resolutions: readonly Resolution[]): MessageOutcome {
   const { sender: institution, messageKey, message } = resolutions[0]!.payment!;

@@ -357,9 +357,8 @@ function* buildFinalReport(
   to: Recipient | undefined,
 ): Generator<void, FeedEntry | undefined> {
   const { outcome, height, time } = place;
-  const file = yield* "file" in source
-    ? sliceRecord(source.file, source.part)
-    : rebuildRecord(source, toHex(outcome.message));
+  const file =
+    "file" in source ? sliceRecord(source.file, source.part) : yield* rebuildRecord(source, toHex(outcome.message));
   if (place.resolutions) return yield* buildResolutionEntry(file, place, directory, to);
   const parts = [{ kind: "settled", height, time, reasons: outcome.reasons }] as const;
   return (
@@ -373,7 +372,7 @@ async function buildLocalReport(reader: Reader, report: LocalReport) {
   const part = await store.part(institution, report.key);
   // Another file may have the message id by now.
   if (part === undefined || (part.file.receivedAfter ?? 0) > report.height) return [];
-  const file = await runCooperatively(sliceRecord(part.file, part.part));
+  const file = sliceRecord(part.file, part.part);
   const built = await runCooperatively(buildStatusReport(file, { parts: [report.state] }, "now"));
   for (; !signal.aborted; await sleep(RETRY_MS, signal)) {
     const scope = { ...scopeOf(institution), store, netting: reader.netting };

@@ -6,7 +6,7 @@
 import { hash } from "node:crypto";
 import { z } from "zod";
 import type { ReadDocument, Transaction } from "./pacs008/types.ts";
-import { withoutPlaceholder } from "./payment-keys.ts";
+import { type RecordedReferences, withoutPlaceholder } from "./payment-keys.ts";
 
 const schema = z.object({
   /** The message that the XML belongs to, e.g. `pacs.008.001.08`. */
@@ -31,16 +31,23 @@ const schema = z.object({
   creationTime: z.string().optional(),
   /** Number of payments in the file. Only in the first item of a message that does not have them all. */
   filePayments: z.int().optional(),
+  /** See `MessageSummary.fingerprint`. Only in a message's first item. */
+  fingerprint: z.string().max(64).optional(),
+  /** Why the record is refused. */
+  reason: z.object({ code: z.string().regex(/^[A-Z0-9]{4}$/), message: z.string() }).optional(),
+  /** For a refused record that replaces a whole message or file: the number of payments that it stands for. */
+  standsFor: z.int().nonnegative().optional(),
 });
 
 export type PrivateFields = z.infer<typeof schema>;
+export type FirstItemFields = Pick<PrivateFields, "filePayments" | "fingerprint">;
 
 /** Writes the private fields of one payment. */
 export function writePrivateFields(
   { type, version, group }: ReadDocument & { readonly type: { readonly kind: string } },
   transaction: Transaction,
   withCreationTime: boolean,
-  filePayments?: number,
+  { filePayments, fingerprint }: FirstItemFields = {},
 ): string {
   const { paymentType } = transaction;
   return JSON.stringify({
@@ -59,7 +66,17 @@ export function writePrivateFields(
     groupDetails: group.details,
     creationTime: withCreationTime ? group.creationTime : undefined,
     filePayments,
+    fingerprint,
   });
+}
+
+/** Writes the private fields of a refused record: its references and the reason, without names or accounts. */
+export function writeRefusedFields(
+  { instructionId, endToEndId, transactionId, statedUetr }: RecordedReferences,
+  fields: Omit<PrivateFields, "paymentType" | "terms" | "parties">,
+): string {
+  const references = { instructionId, endToEndId, transactionId, statedUetr };
+  return JSON.stringify({ ...fields, ...references, paymentType: "", terms: "", parties: "" });
 }
 
 const utf8 = new TextDecoder("utf-8", { fatal: true });

@@ -66,3 +66,8 @@ export interface Finding {
 export function isReasonCode(code: string): code is ReasonCode {
   return Object.hasOwn(REASONS, code);
 }
+
+/** Puts the element first, which is what a reader searches for. */
+export function reasonOfFinding({ code, element, message }: Finding): { code: ReasonCode; message: string } {
+  return { code, message: element === "" ? message : `${element}: ${message}` };
+}

@@ -1,7 +1,7 @@
 /** When a transaction may settle: its date, its earliest and latest times, and the time limit of an instant payment. */
 import { type RecordTerms, recordTimeRange } from "../../protocol/codec/record-types.ts";
 import { dateAt } from "../../protocol/ledger/executed-keys/duplicate-window.ts";
-import { daysOf, endOfDate, formatDate, parseDateTime } from "./field-validation.ts";
+import { daysOf, endOfDate, formatDate, parseDate, parseDateTime } from "./field-validation.ts";
 import type { TimeLimit } from "./market-profiles.ts";
 import type { CreditTransfer } from "./message-type.ts";
 import type { GroupHeader, Transaction } from "./pacs008/types.ts";
@@ -20,20 +20,39 @@ export interface TimeContext {
   readonly latest: number;
   /** The days that are today somewhere. */
   readonly days: readonly [first: number, last: number];
-  /** The last day for which a payment may be scheduled. */
-  readonly horizon: number;
 }
 
 /** Without `now`, no date or time is too early or too late. */
 export function timeContextAt(now: number | undefined): TimeContext {
   const never = Number.POSITIVE_INFINITY;
-  if (now === undefined) return { now: 0, latest: never, days: [0, never], horizon: never };
+  if (now === undefined) return { now: 0, latest: never, days: [0, never] };
   return {
     now,
     latest: now + MAX_CLOCK_SKEW_MS,
     days: daysOf(now),
-    horizon: dateAt(now + MAX_DAYS_AHEAD * 86_400_000),
   };
+}
+
+/** Returns a document's latest settlement date, yyyymmdd; undefined if none is readable. */
+export function lastDateOf(group: GroupHeader, transactions: readonly Transaction[]): number | undefined {
+  let last = transactions.length === 0 ? (group.settlementDate ?? "") : "";
+  for (const { settlementDate: date = group.settlementDate ?? "" } of transactions)
+    if (date > last && parseDate(date) !== undefined) last = date;
+  return parseDate(last);
+}
+
+/** Returns why a document with this date gets no verdict at `now`, ms: the ledger would forget it too early. */
+export function checkHorizon(lastDate: number | undefined, now: number) {
+  if (lastDate === undefined || lastDate <= dateAt(now + MAX_DAYS_AHEAD * 86_400_000)) return undefined;
+  const description = `nothing was executed: the date ${formatDate(lastDate)} is more than ${MAX_DAYS_AHEAD} days ahead`;
+  return { reason: "DT04", description };
+}
+
+/** Returns the `expiry` that `checkTimes` gives a transaction, also if that is late or invalid. */
+export function statedExpiry({ type, group }: CreditTransfer, transaction: Transaction): number | undefined {
+  const limit = type.market?.(group, transaction)?.timeLimit;
+  const date = transaction.rejectionTime && parseDate(transaction.settlementDate ?? group.settlementDate ?? "");
+  return deadlineOf(transaction, limit && timerOf(limit, group, transaction), date || 0)?.time;
 }
 
 export interface SettlementTimes extends Pick<RecordTerms, "notBefore" | "rejectAt"> {
@@ -58,8 +77,6 @@ export function checkTimes(
     return { code: "DT05", element, message: "the date has passed", deadline: endOfDate(valueDate) };
   if (!mayWait && valueDate > context.days[1])
     return { code: "DT04", element, message: "the date is in the future, and such a transaction never waits" };
-  if (valueDate > context.horizon)
-    return { code: "DT04", element, message: `the date is more than ${MAX_DAYS_AHEAD} days ahead` };
   const earliest = transaction.earliestTime === undefined ? 0 : timeOn(valueDate, transaction.earliestTime);
   if (!mayWait && earliest > context.latest)
     return {

@@ -19,7 +19,9 @@ export interface FilePayment extends RecordedReferences {
   readonly note?: string | undefined;
   /** ISO 4217 numeric code, which selects its calendar. */
   readonly currency?: number | undefined;
-  /** Why the payment was refused; such a payment is in no message. */
+  /** yyyymmdd. */
+  readonly valueDate?: number | undefined;
+  /** Why this gateway refused it. In a message, that counts only if the receipt is `refused` too. */
   readonly refused?: StatusReason | undefined;
 }
 
@@ -28,8 +30,8 @@ interface FileMessage {
   readonly key: string;
   readonly hash: string;
   readonly count: number;
-  /** `paymentsDigest` of the message. */
-  readonly paid?: string | undefined;
+  /** See `MessageSummary`. */
+  readonly fingerprint?: string | undefined;
   readonly expiry?: number | undefined;
 }
 
@@ -48,11 +50,15 @@ export interface FileRecord {
   /** The newest block that the gateway had applied by then. */
   readonly receivedAfter?: number;
   readonly expiry: number;
+  /** The latest settlement date, yyyymmdd; absent if none is known. */
+  readonly lastDate?: number | undefined;
+  /** For a file that was refused as a whole: the block that executed this gateway's refusal. */
+  readonly refusedIn?: number | undefined;
   readonly original: Omit<StatusReport["original"], "messageId">;
   readonly payments: readonly FilePayment[];
   /** In the record of one message: the number of payments in its file. */
   readonly total?: number;
-  /** They hold the payments that were not refused, in order. A file without any does not use up its message id. */
+  /** They hold all payments, in order. A file that was refused as a whole has none. */
   readonly messages: readonly FileMessage[];
 }
 
@@ -77,18 +83,30 @@ export interface FilePart extends FileMessage, Pick<FileRecord, "institution" | 
   readonly part: number;
 }
 
-export interface Refusal extends StatusReason {
-  readonly part: number;
-}
-
 /** Scopes the id of a file, message or payment to its institution. */
 export const keyOf = (institution: number, name: string): string => `${institution}/${name}`;
 
 export const stateOf = ({ file, part }: FilePart): MessageState => file.parts[part]!;
 
 export function partOf(file: FileState, part: number): FilePart {
-  const { key, hash, count, paid, expiry } = file.messages[part]!;
-  return { file, institution: file.institution, messageId: file.messageId, part, key, hash, count, paid, expiry };
+  const { key, hash, count, fingerprint, expiry } = file.messages[part]!;
+  return {
+    file,
+    institution: file.institution,
+    messageId: file.messageId,
+    part,
+    key,
+    hash,
+    count,
+    fingerprint,
+    expiry,
+  };
+}
+
+/** Returns the payments of one of a file's messages. */
+export function paymentsOf({ payments, messages }: FileRecord, part: number): readonly FilePayment[] {
+  const from = messages.slice(0, part).reduce((sum, { count }) => sum + count, 0);
+  return payments.slice(from, from + messages[part]!.count);
 }
 
 export const REFERENCES = ["uetr", "transactionId", "endToEndId", "instructionId"] as const;
@@ -111,8 +129,8 @@ export function* unpaidPayments({ payments, messages, parts }: FileState): Gener
   let position = 0;
   for (const payment of payments) {
     const state = parts[part];
-    if (payment.refused || state?.kind !== "settled" || (state.reasons[position] || HELD) !== HELD) yield payment;
-    if (!payment.refused && ++position === messages[part]?.count) [part, position] = [part + 1, 0];
+    if (state?.kind !== "settled" || (state.reasons[position] || HELD) !== HELD) yield payment;
+    if (++position === messages[part]?.count) [part, position] = [part + 1, 0];
   }
 }
 
@@ -121,7 +139,19 @@ const ITEMS_PER_LINE = 256;
 /** Encodes a file as lines of JSON, each short enough to parse in one time slice. */
 export function* encodeFile(record: FileRecord, receivedAfter: number): Generator<void, readonly Buffer[]> {
   const { institution, messageId, digest, content, version, received, expiry, original, payments, messages } = record;
-  const head = [institution, messageId, digest, content ?? "", version, received, receivedAfter, expiry, original];
+  const more = { lastDate: record.lastDate, refusedIn: record.refusedIn };
+  const head = [
+    institution,
+    messageId,
+    digest,
+    content ?? "",
+    version,
+    received,
+    receivedAfter,
+    expiry,
+    original,
+    more,
+  ];
   const lines: Buffer[] = [];
   for (let at = 0; at === 0 || at < payments.length; at += ITEMS_PER_LINE) {
     const items = [payments, messages].map((all) => all.slice(at, at + ITEMS_PER_LINE));
@@ -138,7 +168,7 @@ export function* decodeFiles(bytes: Buffer): Generator<void, readonly FileState[
     const [head, payments, messages] = JSON.parse(bytes.toString("utf8", at, end));
     const parts = messages.map(() => ({ kind: "pending" }));
     if (head) {
-      const [institution, messageId, digest, content, version, received, receivedAfter, expiry, original] = head;
+      const [institution, messageId, digest, content, version, received, receivedAfter, expiry, original, more] = head;
       files.push({
         institution,
         messageId,
@@ -148,6 +178,8 @@ export function* decodeFiles(bytes: Buffer): Generator<void, readonly FileState[
         received,
         receivedAfter,
         expiry,
+        lastDate: more.lastDate,
+        refusedIn: more.refusedIn,
         original,
         payments,
         messages,

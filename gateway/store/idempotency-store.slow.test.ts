@@ -61,7 +61,7 @@ const rowsOf = async (table: string) => (await store.tables.run([`SELECT 1 FROM 
 async function finish(i: number, state = outcome()): Promise<void> {
   const file = (await store.find(0, `M-${i}`))!;
   for (const at of file.parts.keys()) store.apply(partOf(file, at), state);
-  await store.recordResponse(file, []);
+  await store.recordResponse(file);
 }
 
 test("files that arrive together share one record, and are the same after a restart", async () => {

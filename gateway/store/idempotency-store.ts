@@ -23,7 +23,6 @@ import {
   type PaymentQuery,
   partOf,
   REFERENCES,
-  type Refusal,
   restoreStates,
   type StoredRecord,
   stateOf,
@@ -32,7 +31,7 @@ import { isDone, type MessageState, nextMessageState } from "./message-state.ts"
 import { isOpenRecord, RecordCache } from "./record-cache.ts";
 import { indexKey, insertKeys, RETENTION_MS, referenceKeys, type Tables, unpaidKeys } from "./tables.ts";
 
-/** A final state that the chain has no trace of, with its place in the sender's reports feed. */
+/** The end of a message that no block has executed, with its place in the sender's reports feed. */
 export interface LocalReport {
   readonly institution: number;
   readonly key: string;
@@ -42,6 +41,8 @@ export interface LocalReport {
   readonly time: number;
   readonly state: MessageState & { readonly kind: "expired" | "refused" };
 }
+
+export type AdoptedOutcome = Pick<MessageState & { kind: "settled" }, "reasons" | "adopted" | "refusals">;
 
 /** A payment by its position in its file. */
 export interface FoundPayment {
@@ -230,6 +231,12 @@ export class Store {
     return !isDone(this.cachedPart(institution, toHex(messageKey(messageId)))?.file.parts ?? []);
   }
 
+  /** Follows a lapsed file again, so that its sender gets a verdict. */
+  reopen(institution: number, messageId: string): void {
+    const part = this.cachedPart(institution, toHex(messageKey(messageId)));
+    if (part && stateOf(part).kind === "lapsed") this.apply(part, { kind: "pending", isAwaited: true });
+  }
+
   isPending(institution: number, key: string): boolean {
     const part = this.cachedPart(institution, key);
     return part !== undefined && stateOf(part).kind === "pending";
@@ -265,6 +272,8 @@ export class Store {
     if (nextMessageState(before, event) === before) return false;
     // A view of the reasons would retain their whole block.
     part.file.parts[part.part] = event.kind === "settled" ? { ...event, reasons: copyReasons(event.reasons) } : event;
+    // The other parts are submitted only after the first has been executed.
+    if (part.part === 0 && event.kind !== "settled" && event.kind !== before.kind) part.file.parts.fill(event);
     this.markChanged(part.file);
     return before.kind === "pending" && isDone(part.file.parts);
   }
@@ -276,16 +285,16 @@ export class Store {
   }
 
   /** Fixes the answer to a file. Never rejects: validators have its messages, so a failed write is retried later. */
-  recordResponse(file: FileState, refusals: readonly Refusal[]): Promise<void> {
+  recordResponse(file: FileState): Promise<void> {
     file.answered = true;
-    for (const { part, ...reason } of refusals) this.apply(partOf(file, part), { kind: "refused", ...reason });
     this.markChanged(file);
     return this.saves.add();
   }
 
   /** Adopts the outcome of a message in an applied block. Later blocks bring their outcomes themselves. */
-  adoptOutcome(part: FilePart, height: number, time: number, reasons: Uint8Array, adopted = part.hash): void {
-    if (height <= this.appliedHeight) this.apply(part, { kind: "settled", height, time, reasons, adopted });
+  adoptOutcome(part: FilePart, height: number, time: number, outcome: AdoptedOutcome): void {
+    if (height <= this.appliedHeight)
+      this.apply(part, { kind: "settled", height, time, adopted: part.hash, ...outcome });
   }
 
   /** Indexes the references of a file with a hold that ended unpaid. After a failure it is found by its message id. */
@@ -303,8 +312,9 @@ export class Store {
     for (const { files } of this.cache.pinned)
       for (const file of files)
         file.parts.forEach((state, part) => {
-          const isExpired = (file.messages[part]?.expiry ?? file.expiry) < time;
-          if (isExpired && state.kind === "pending" && (state.until ?? 0) <= height) expired.push(partOf(file, part));
+          if (state.kind !== "pending" || (part > 0 && file.parts[0]?.kind === "pending")) return;
+          const isExpired = (state.retryAt ?? file.messages[part]?.expiry ?? file.expiry) < time;
+          if (isExpired && (state.until ?? 0) <= height) expired.push(partOf(file, part));
         });
     return expired;
   }

@@ -4,10 +4,16 @@ import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { receiptCode } from "../../protocol/ledger/payments/receipt-codes.ts";
 import type { SettledBlock } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { HELD } from "../chain/message-outcome.ts";
-import { REASONS } from "../iso20022/reason-codes.ts";
+import { hasClosed } from "../chain/settlement-date.ts";
 import type { Metrics } from "../runtime/metrics.ts";
 import { type FilePart, stateOf } from "../store/file-record.ts";
-import { type ExpiryOptions, forEachConcurrently, reconcileExpired, reconcileMessage } from "./reconciliation.ts";
+import {
+  type ExpiredMessages,
+  type ExpiryOptions,
+  forEachConcurrently,
+  reconcileExpired,
+  reconcileMessage,
+} from "./reconciliation.ts";
 
 interface ApplyOptions extends ExpiryOptions {
   readonly metrics: Metrics;
@@ -26,7 +32,7 @@ export async function applyBlock(options: ApplyOptions, block: SettledBlock, mis
   const { store, recent, metrics, signal } = options;
   const height = Number(block.height);
   const time = Number(block.time);
-  const { indeterminate, abandoned } = await reconcileExpired(options, block, missedUpTo);
+  const expired = await reconcileExpired(options, block, missedUpTo);
   if (signal.aborted) return 0;
   recent.noteKeys(block);
   store.appliedHeight = height;
@@ -35,17 +41,15 @@ export async function applyBlock(options: ApplyOptions, block: SettledBlock, mis
   for (const [at, { institution, messageKey, message, reasons }] of store.hasOpen() ? block.messages.entries() : []) {
     const part = store.cachedPart(institution, toHex(messageKey));
     if (part === undefined) continue;
-    if (part.hash !== toHex(message)) conflicting.push([part, POSITIONS.conflicting + at]);
+    const state = stateOf(part);
+    const position = POSITIONS.conflicting + at;
+    if (state.kind === "pending" && state.refusal && state.refusal === toHex(message))
+      store.report(part, { height, time, position, state: { kind: "expired", height, time } });
+    else if (part.hash !== toHex(message)) conflicting.push([part, position]);
     else if (store.apply(part, { kind: "settled", height, time, reasons })) {
       metrics.gateway_settlement_seconds.observe(Math.max(0, (Date.now() - part.file.received) / 1000));
       includedUpTo = Math.max(includedUpTo, part.file.received);
     }
-  }
-  for (const [at, part] of store.findExpired(time, height).entries()) {
-    const state = { kind: "expired", height, time } as const;
-    if (indeterminate.has(part.hash)) store.apply(part, { kind: "indeterminate" });
-    else if (abandoned.has(part.hash)) store.apply(part, state);
-    else store.report(part, { height, time, position: POSITIONS.expired + at, state });
   }
   for (const [at, part] of [...store.disputed].entries()) conflicting.push([part, POSITIONS.disputed + at]);
   store.disputed.clear();
@@ -53,15 +57,43 @@ export async function applyBlock(options: ApplyOptions, block: SettledBlock, mis
   await forEachConcurrently(conflicting, async ([part, position]) => {
     const isPending = () => stateOf(part).kind === "pending";
     const result = isPending() && (await reconcileMessage(options, part, block));
-    if (result !== "id-conflict" || !isPending()) return;
-    store.report(part, { height, time, position, state: { kind: "refused", code: "DU01", message: REASONS.DU01 } });
-    await store.recordResponse(part.file, []);
+    if (typeof result !== "object" || !isPending()) return;
+    // A request that is still open gets the result in its response.
+    const isAwaited = !part.file.answered && options.files().isInFlight(part.institution, part.messageId);
+    if (result.kind === "lapsed" || isAwaited) store.apply(part, result);
+    else store.report(part, { height, time, position, state: result });
   });
+  followExpired(options, height, time, expired);
   noteEndedHolds(options, block);
   store.completeBlock(time);
   recent.publish(block);
   metrics.gateway_settled_height.set(height);
   return includedUpTo || time;
+}
+
+/** Bounds of the time between two refusals of an expired message, ms. In between, it doubles. */
+const REFUSAL_BACKOFF_MS = { first: 2_000, last: 600_000 };
+
+/** A copy with a later expiry may still settle, so an expired message ends only by its refusal, or with its dates. */
+function followExpired(
+  { store, directory, files }: ApplyOptions,
+  height: number,
+  time: number,
+  { indeterminate, abandoned }: ExpiredMessages,
+): void {
+  const known = directory();
+  for (const [at, part] of store.findExpired(time, height).entries()) {
+    if (indeterminate.has(part.hash)) store.apply(part, { kind: "indeterminate" });
+    else if (abandoned.has(part.hash)) store.apply(part, { kind: "lapsed" });
+    else if (known && hasClosed(known, part.file.lastDate, time))
+      store.report(part, { height, time, position: POSITIONS.expired + at, state: { kind: "expired", height, time } });
+    else {
+      const overdueMs = time - (part.expiry ?? part.file.expiry);
+      const retryAt = time + Math.min(Math.max(overdueMs, REFUSAL_BACKOFF_MS.first), REFUSAL_BACKOFF_MS.last);
+      store.apply(part, { ...stateOf(part), kind: "pending", retryAt });
+      files().refuseExpired(part);
+    }
+  }
 }
 
 function noteEndedHolds(

@@ -5,6 +5,7 @@ import { currencyByNumber, currencyOf } from "../../protocol/ledger/accounts/cur
 import { createDryRun, dayOf } from "../../protocol/ledger/dry-run.ts";
 import { receiptCode } from "../../protocol/ledger/payments/receipt-codes.ts";
 import { readAccounts } from "../chain/account-lookup.ts";
+import { isMessageKnown } from "../chain/message-lookup.ts";
 import { encodeUnsigned, type UnsignedMessage } from "../chain/signed-message-builder.ts";
 import { runCooperatively, yieldToEventLoop } from "../runtime/fair-cpu-scheduler.ts";
 import type { MessageState } from "../store/message-state.ts";
@@ -14,35 +15,35 @@ import {
   buildUnsignedMessages,
   lookupScopeOf,
   prepareFile,
-  replayFromChain,
+  replayExecuted,
   type SubmissionAttempt,
   signingKeysOf,
   UNDECIDED,
 } from "./pre-signing-checks.ts";
 import { buildStatusReport } from "./status-report-builder.ts";
-import { type FileResult, rejectAtomicFile, rejectDuplicate, toFileResult } from "./submission-results.ts";
+import { type FileResult, rejectAtomicFile, toFileResult } from "./submission-results.ts";
 
 export async function runDryRun(attempt: SubmissionAttempt): Promise<FileResult> {
   const { options, messageId, transfer, file } = attempt;
   const prepared = await prepareFile(attempt);
   if (prepared.kind !== "prepared") return prepared;
-  const { checked } = prepared;
   const [key] = signingKeysOf(attempt);
   if (key === undefined) return { kind: "unavailable", reason: "the institution's key cannot be used now" };
   const messages = await runCooperatively(buildUnsignedMessages(attempt, prepared, key));
   if (file.atomic && messages.length > 1) return rejectAtomicFile(options.now(), transfer);
 
-  const replayed = await replayFromChain(attempt, checked, messages);
-  if (replayed !== undefined) return replayed === "other" ? rejectDuplicate(options.now(), transfer) : replayed;
+  const isKnown = await isMessageKnown(lookupScopeOf(attempt), messages[0]!.key);
+  const replayed = isKnown && (await replayExecuted(attempt));
+  if (replayed) return replayed;
   const time = options.now();
-  const questions = checked.payments.map(({ uetr, reference }) => ({ uetr, reference, since: time }));
+  const record = await runCooperatively(buildFileRecord(attempt, prepared, messages));
+  const questions = record.payments.map(({ uetr, reference }) => ({ uetr, reference, since: time }));
   const verdicts = await wasSettled(lookupScopeOf(attempt), questions);
   if (verdicts === undefined) return UNDECIDED;
   const codes = await predictReceipts(attempt, messages, verdicts);
   if (codes === undefined)
     return { kind: "unavailable", reason: "too few validators agree on the balance of your accounts" };
 
-  const record = await runCooperatively(buildFileRecord(attempt, prepared, messages));
   const parts = codes.map((reasons): MessageState => ({ kind: "settled", height: 0, time, reasons }));
   return toFileResult(messageId, await runCooperatively(buildStatusReport(record, { parts }, "dry-run")));
 }

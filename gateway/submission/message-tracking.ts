@@ -1,31 +1,38 @@
 import type { Validator } from "../../client/validator-pool.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
-import { hashEntry, readEntryFields } from "../../protocol/codec/payment-bundle.ts";
+import { readEntryFields } from "../../protocol/codec/payment-bundle.ts";
 import {
+  buildUnsigned,
   creditBundle,
   creditTransfer,
   entryLength,
-  messageHash,
+  messageSignedBytes,
   parseMessage,
+  readRecord,
   recordLength,
+  withSignature,
 } from "../../protocol/codec/payment-message.ts";
-import { decodePrivatePayload, encodePrivatePayload, privateLeaf } from "../../protocol/codec/private-payload.ts";
+import {
+  decodePrivatePayload,
+  encodePrivatePayload,
+  type PrivateItem,
+  privateLeaf,
+} from "../../protocol/codec/private-payload.ts";
 import type { Digest } from "../../protocol/consensus/types.ts";
 import { sha256 } from "../../protocol/crypto/hash.ts";
-import { findPriorSubmission } from "../chain/message-lookup.ts";
+import type { InstitutionKey } from "../chain/institution-keys.ts";
+import { findPriorSubmission, type PriorSubmission } from "../chain/message-lookup.ts";
 import type { Directory } from "../chain/participant-directory.ts";
-import {
-  paymentsDigest,
-  type SignedMessage,
-  signMessage,
-  type UnsignedMessage,
-  zoneIndex,
-} from "../chain/signed-message-builder.ts";
+import { type SignedMessage, signMessage, type UnsignedMessage, zoneIndex } from "../chain/signed-message-builder.ts";
 import type { SubmitOptions, SubmitResult } from "../chain/validator-client.ts";
+import { readPrivateFields } from "../iso20022/private-fields.ts";
+import { orUnknown } from "../netting/writer-api.ts";
+import { paymentsOf } from "../store/file-record.ts";
 import type { SentMessage } from "../store/outbox.ts";
+import { claimToken } from "./fencing.ts";
 import { type BundledPayment, splitBundle } from "./payment-bundler.ts";
 import { type ClientInstitution, type Sender, type SubmissionOptions, signingKeysOf } from "./pre-signing-checks.ts";
-import { reconcileMessage } from "./reconciliation.ts";
+import { adoptedFrom, reconcileMessage } from "./reconciliation.ts";
 import type { SentEntry, TrackedMessage } from "./resubmission.ts";
 
 /** True if a block that this gateway has applied contains a message with this id. */
@@ -42,11 +49,16 @@ const mayBeExecuted = (outcome: SubmitResult): boolean =>
   outcome.kind === "accepted" ? outcome.isDisputed : outcome.kind === "refused" && outcome.code === "DU03";
 
 /** What identifies a message and its payments on the chain. */
-type MessageIdentity = Pick<SignedMessage, "key" | "paid" | "hash">;
+type MessageIdentity = Pick<SignedMessage, "key" | "fingerprint">;
+
+const fingerprintIn = (first: PrivateItem | undefined) =>
+  (first && readPrivateFields(first.content)?.fingerprint) ?? "";
+
+type Adoption = Exclude<PriorSubmission, { kind: "settled" }> | { readonly kind: "settled" };
 
 /**
- * Adopts a message's on-chain outcome if the submission result indicates that it has one. `isRetry`: this gateway
- * submitted it before.
+ * Returns what has used a message's id, if the submission's result hints at that, and adopts the outcome of a copy.
+ * `isRetry`: this gateway submitted it before.
  */
 export async function adoptIfExecuted(
   sender: Sender,
@@ -54,55 +66,65 @@ export async function adoptIfExecuted(
   message: MessageIdentity,
   outcome: SubmitResult,
   isRetry: boolean,
-): Promise<"new" | "unknown" | "other" | "forgotten" | "settled"> {
-  if (mayBeExecuted(outcome)) {
-    const adopted = await adoptPriorOutcome(sender, validators, message, isRetry, message.hash);
-    return adopted === "unknown" ? "new" : adopted;
-  }
-  return isExecuted(outcome, sender.options.store.appliedHeight)
-    ? adoptPriorOutcome(sender, validators, message, isRetry)
-    : "new";
+): Promise<Adoption | undefined> {
+  const isHint = mayBeExecuted(outcome);
+  if (!isHint && !isExecuted(outcome, sender.options.store.appliedHeight)) return undefined;
+  const prior = await adoptPriorOutcome(sender, validators, message, isRetry);
+  return isHint && prior.kind === "unknown" ? undefined : prior;
 }
 
-/** `acceptedHash`: the message's hash, if a validator accepted it as new. */
 async function adoptPriorOutcome(
   { options, institution, directory }: Sender,
   validators: readonly Validator[],
   message: MessageIdentity,
   isRetry: boolean,
-  acceptedHash?: Uint8Array,
-): Promise<"unknown" | "other" | "forgotten" | "settled"> {
+): Promise<Adoption> {
   const scope = { validators, archives: options.archives, directory, institution, timeoutMs: options.submitTimeoutMs };
-  const prior = await findPriorSubmission(scope, message, acceptedHash);
+  const prior = await findPriorSubmission(scope, message);
   const part = await options.store.part(institution, toHex(message.key));
-  if (prior.kind === "forgotten") {
-    // Another file's payments may differ from these, so its outcome must not be reported for them.
-    if (!isRetry || part === undefined) return "forgotten";
-    const newest = { height: BigInt(options.store.appliedHeight), time: BigInt(options.now()) };
-    return (await reconcileMessage(options, part, newest)) === "matched" ? "settled" : "unknown";
-  }
-  if (prior.kind !== "settled") return prior.kind;
-  if (part)
-    options.store.adoptOutcome(part, prior.height, options.now(), prior.outcome.reasons, toHex(prior.outcome.message));
-  return "settled";
+  if (part && prior.kind === "settled")
+    options.store.adoptOutcome(part, prior.height, options.now(), adoptedFrom(prior));
+  // Another file's payments may differ from these, so its outcome must not be reported for them.
+  if (prior.kind !== "forgotten" || !isRetry || part === undefined) return prior;
+  const newest = { height: BigInt(options.store.appliedHeight), time: BigInt(options.now()) };
+  const result = await reconcileMessage(options, part, newest);
+  return typeof result === "object" ? prior : { kind: result === "matched" ? "settled" : "unknown" };
 }
 
-/** Submits a signed message, or queues a bundle entry. */
-export function submitMessage(sender: Sender, one: SignedMessage, submitOptions: SubmitOptions): Promise<SubmitResult> {
+/** Makes a bundle entry where possible, and otherwise signs. Undefined if the key is unusable. */
+export async function signOrBundle(
+  { options, client, directory }: Sender,
+  unsigned: UnsignedMessage,
+  key: InstitutionKey,
+) {
+  const entry = options.bundles.entryFor(unsigned, directory);
+  // Validators accept a bundle for the sake of its other banks, so only its own message tells this one to retry.
+  if (entry && !options.resubmitter.isAtShare(client.bic)) return entry;
+  return (await signMessage(unsigned, key.signer)) ?? entry;
+}
+
+/** Submits a signed message, or queues a bundle entry. `isTracked`: again, until its part has an outcome. */
+export function submitMessage(
+  sender: Sender,
+  one: SignedMessage,
+  submitOptions: SubmitOptions,
+  isTracked = true,
+): Promise<SubmitResult> {
   const { options, client, directory, institution } = sender;
   const { message: entry, leaves: leaf, privatePayload } = one;
+  const key = isTracked ? toHex(one.key) : "";
   if (entry.length !== entryLength)
-    return options.resubmitter.submit(one, [new TrackedSignedMessage(sender, one)], submitOptions);
+    return options.resubmitter.submit(one, [new TrackedSignedMessage(sender, key, one.fingerprint)], submitOptions);
   const zone = zoneIndex({ zone: client.zone, directory });
-  const track = (sent: SentEntry) => new TrackedEntry(sender, toHex(one.key), sent);
+  const track = (sent: SentEntry) => new TrackedEntry(sender, key, sent);
   return options.bundles.submit({ institution, zone, entry, leaf, privatePayload, submitOptions, track });
 }
 
 /** A class, because there is one for each open payment. It keeps no reference to the message's file. */
 abstract class Tracked implements TrackedMessage {
   protected readonly sender: Sender;
-  /** The message's key, hexadecimal. */
-  private readonly key: string;
+  /** The message's key, hexadecimal; "" if it is submitted only once. */
+  protected readonly key: string;
 
   constructor({ options, client, directory, institution }: Sender, key: string) {
     // A copy, because the argument may be an attempt, which holds its whole document.
@@ -110,7 +132,7 @@ abstract class Tracked implements TrackedMessage {
     this.key = key;
   }
 
-  protected abstract readonly identity: MessageIdentity;
+  protected abstract readonly fingerprint: string;
 
   get bic(): string {
     return this.sender.client.bic;
@@ -126,24 +148,51 @@ abstract class Tracked implements TrackedMessage {
   }
 
   async adopt(answer: SubmitResult): Promise<boolean> {
-    const { options, directory, institution } = this.sender;
-    const sender = { ...this.sender, directory: options.directory() ?? directory };
+    const { options, institution } = this.sender;
+    const identity = { key: Buffer.from(this.key, "hex"), fingerprint: this.fingerprint };
     // The store may have closed meanwhile. Tracking resumes after the restart.
-    const adopted = await adoptIfExecuted(sender, this.validators, this.identity, answer, true).catch(() => "unknown");
+    const prior = await adoptIfExecuted(this.currentSender, this.validators, identity, answer, true).catch(() => ({
+      kind: "unknown",
+    }));
+    if (prior === undefined) return answer.kind === "accepted" || answer.kind === "refused";
+    if (prior.kind === "unknown") return false;
     // The file was acknowledged, and no block will ever report on it.
-    const part = adopted === "other" && options.store.cachedPart(institution, this.key);
+    const part = prior.kind !== "settled" && options.store.cachedPart(institution, this.key);
     if (part) options.store.disputed.add(part);
-    return adopted === "new" ? answer.kind === "accepted" || answer.kind === "refused" : adopted !== "unknown";
+    return true;
+  }
+
+  protected get currentSender(): Sender {
+    return { ...this.sender, directory: this.sender.options.directory() ?? this.sender.directory };
   }
 }
 
 class TrackedSignedMessage extends Tracked {
-  protected readonly identity: MessageIdentity;
+  protected readonly fingerprint: string;
 
-  constructor(sender: Sender, { key, paid, hash }: MessageIdentity) {
-    super(sender, toHex(key));
-    // Views would each retain a slab of Node's pool, with other payments' private data.
-    this.identity = { key: new Uint8Array(key), paid, hash: new Uint8Array(hash) };
+  constructor(sender: Sender, key: string, fingerprint: string) {
+    super(sender, key);
+    this.fingerprint = fingerprint;
+  }
+
+  async renew(message: Uint8Array, round: number): Promise<Uint8Array | undefined> {
+    const sender = this.currentSender;
+    const part = sender.options.store.cachedPart(sender.institution, this.key);
+    const parsed = parseMessage(message);
+    if (part === undefined || parsed.kind === "refused") return undefined;
+    const { header, records } = parsed.value;
+    // The same bytes would make the same batch, which is not ordered twice.
+    const expiry = header.expiry - round;
+    if (expiry <= sender.options.recent.time) return undefined;
+    const { messageId, version } = part.file;
+    const payments = paymentsOf(part.file, part.part).filter(
+      (_, at) => at < header.count && !readRecord(records, at).refused,
+    );
+    const fencingToken = await orUnknown(claimToken(sender, { messageId, version, payments, expiry }));
+    if (fencingToken === undefined) return undefined;
+    const copy = buildUnsigned({ ...header, chainId: toHex(header.chainId) as Digest, expiry, fencingToken }, records);
+    const signed = await signingKeysOf(sender)[0]?.signer.sign(messageSignedBytes(copy, sha256));
+    return signed?.kind === "signed" ? withSignature(copy, signed.signature) : undefined;
   }
 }
 
@@ -156,9 +205,8 @@ class TrackedEntry extends Tracked implements BundledPayment {
     this.sent = sent;
   }
 
-  protected get identity(): MessageIdentity {
-    const { key, paid } = this.toMessage();
-    return { key, paid, hash: hashEntry(this.sent.entry) };
+  protected get fingerprint(): string {
+    return fingerprintIn(this.sent.item);
   }
 
   private toMessage(): UnsignedMessage {
@@ -169,7 +217,7 @@ class TrackedEntry extends Tracked implements BundledPayment {
     return {
       key: own.messageKey,
       count: 1,
-      paid: paymentsDigest(records, [item]),
+      fingerprint: this.fingerprint,
       expiry: own.expiry,
       fields: { ...own, kind: creditTransfer, atomic: false, zone, chainId },
       records,
@@ -182,7 +230,7 @@ class TrackedEntry extends Tracked implements BundledPayment {
     const [own] = signingKeysOf(this.sender);
     const signed = own && (await signMessage(this.toMessage(), own.signer));
     if (signed === undefined) return { kind: "unavailable", reason: "the institution's key cannot be used now" };
-    return submitMessage(this.sender, signed, submitOptions);
+    return submitMessage(this.sender, signed, submitOptions, this.key !== "");
   }
 
   async resubmitUnbundled(): Promise<boolean> {
@@ -215,12 +263,7 @@ export function restoreTracking(
   };
   if (header.kind !== creditBundle) {
     const sender = senderFor(header.institution);
-    const identity = {
-      key: header.messageKey,
-      paid: paymentsDigest(records, items.value),
-      hash: messageHash(sent.message),
-    };
-    return [sender && new TrackedSignedMessage(sender, identity)];
+    return [sender && new TrackedSignedMessage(sender, toHex(header.messageKey), fingerprintIn(items.value[0]))];
   }
   return splitBundle(records, items.value, header.zone).map((one) => {
     const { institution, messageKey } = readEntryFields(one.entry);

@@ -31,7 +31,7 @@ export async function checkOffline(content: Uint8Array, sender: string | undefin
   }
   const order = extractPaymentOrder(parsed, time);
   if (order.kind !== "order") return order;
-  const { transfer } = order;
+  const { transfer, lastDate } = order;
   const { group, transactions, version } = transfer;
   const named = sender ?? group.instructingAgent ?? transactions[0]?.instructingAgent ?? transactions[0]?.debtorAgent;
   const messageId = group.messageId ?? "";
@@ -40,7 +40,15 @@ export async function checkOffline(content: Uint8Array, sender: string | undefin
   const checked = validateTransfer(transfer, client.bic, anyParticipant, fits, time);
   if (checked.kind === "refused") return rejectFile(time, group, version, checked.findings);
   if (checked.payments.length === 0) return rejectAllPayments(time, transfer, checked.refused);
-  const file = { options: { now: () => time }, client, institution: 0, messageId, transfer, file: { digest: "" } };
+  const file = {
+    options: { now: () => time },
+    client,
+    institution: 0,
+    messageId,
+    transfer,
+    lastDate,
+    file: { digest: "" },
+  };
   const record = runToCompletion(buildFileRecord(file, { checked, expiry: 0 }, []));
   return toFileResult(messageId, runToCompletion(buildStatusReport(record, { parts: [] }, "dry-run")));
 }

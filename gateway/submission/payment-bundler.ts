@@ -129,8 +129,9 @@ export function createBundles({ keys, directory, resubmitter, now }: BundlesOpti
       const { count, fields, records } = unsigned;
       const delegate = institutions.get(fields.institution)?.delegate;
       if (count > 1 || !delegate || !signerOf(delegate.key)) return undefined;
-      const { currency, amount } = readRecord(records, 0);
-      if (BigInt(amount) > (delegate.limits.get(currencyByNumber(currency)?.code ?? "") ?? -1n)) return undefined;
+      const { currency, amount, refused } = readRecord(records, 0);
+      if (!refused && BigInt(amount) > (delegate.limits.get(currencyByNumber(currency)?.code ?? "") ?? -1n))
+        return undefined;
       const entry = recordToEntry(fields, records, Buffer.allocUnsafe(entryLength).fill(0));
       return toSigned(unsigned, entry, hashEntries(entry, Buffer.allocUnsafe(32)));
     },

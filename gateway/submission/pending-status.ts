@@ -1,11 +1,13 @@
 /** Brings the pending payments of a report up to date. A message's receipts never change: later blocks resolve them. */
 import { createHash } from "node:crypto";
+import { isRemembered } from "../../protocol/ledger/executed-keys/duplicate-window.ts";
 import type { LookupScope } from "../chain/message-lookup.ts";
+import { readExecutedHeights } from "../chain/payment-lookup.ts";
 import { type PendingState, readPendingStates } from "../chain/pending-lookup.ts";
 import type { RecentBlocks } from "../chain/recent-blocks.ts";
 import type { StatusReport } from "../iso20022/writers/pacs002-status.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
-import type { FileRecord } from "../store/file-record.ts";
+import type { FilePayment, FileRecord } from "../store/file-record.ts";
 import {
   groupStatus,
   INDETERMINATE,
@@ -18,6 +20,22 @@ export interface ResolvedReport {
   readonly report: StatusReport;
   /** The ledger's state of each payment that was pending, by pending id. */
   readonly states: ReadonlyMap<string, PendingState>;
+}
+
+const ENDED_UNPAID: Outcome = {
+  status: "RJCT",
+  reason: { code: "NARR", message: "it was cancelled or rejected while it waited, and the reason is no longer known" },
+};
+
+/** A payment for a later date outlives its resolution. Returns those whose keys would show it if they had settled. */
+async function findUnpaid(scope: LookupScope & { readonly recent: RecentBlocks }, payments: readonly FilePayment[]) {
+  if (payments.length === 0) return new Set();
+  const { height: known } = scope.recent;
+  const verdicts = await readExecutedHeights(scope, payments, ({ valueDate = 0 }, height, ledger) => {
+    if (ledger.settledHeight < known) return undefined;
+    return height === 0 && isRemembered(valueDate, ledger.forgottenUntil) ? "unpaid" : "unknown";
+  });
+  return verdicts && new Set(payments.filter((_, at) => verdicts[at] === "unpaid"));
 }
 
 /** Returns undefined without a quorum. `file.payments` are those of the report, in its order. */
@@ -33,10 +51,16 @@ export async function resolveReport(
   const ids = places.map((at) => transactions[at]!.pendingId!);
   const found = await readPendingStates(scope, ids);
   if (found.includes(undefined)) return undefined;
+  const forgotten = places.filter((_, i) => found[i]?.kind === "unknown");
+  const unpaid = await findUnpaid(
+    scope,
+    forgotten.map((at) => payments[at]!),
+  );
+  if (unpaid === undefined) return undefined;
 
   function outcomeOf(state: PendingState, at: number): Outcome {
     if (state.kind === "resolved") return outcomeOfResolution(scope.directory, state, payments[at]!.currency);
-    if (state.kind === "unknown") return INDETERMINATE;
+    if (state.kind === "unknown") return unpaid?.has(payments[at]!) ? ENDED_UNPAID : INDETERMINATE;
     return state.payment ? outcomeOfPending(state.payment) : transactions[at]!;
   }
   // Banks discard a report whose id they have seen.

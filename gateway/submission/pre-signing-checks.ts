@@ -2,8 +2,9 @@
 
 import type { Validator } from "../../client/validator-pool.ts";
 import { bytesEqual, toHex } from "../../protocol/codec/binary-reader-writer.ts";
+import { currencyOf } from "../../protocol/ledger/accounts/currencies.ts";
 import type { InstitutionKey, Keys } from "../chain/institution-keys.ts";
-import { findPriorSubmission, isArchived } from "../chain/message-lookup.ts";
+import { archiveScope, findPriorSubmission } from "../chain/message-lookup.ts";
 import { type Directory, missingZoneError } from "../chain/participant-directory.ts";
 import type { RecentBlocks } from "../chain/recent-blocks.ts";
 import {
@@ -13,9 +14,10 @@ import {
   type UnsignedMessage,
 } from "../chain/signed-message-builder.ts";
 import type { Archive } from "../chain/validator-client.ts";
-import { DATE_SPAN_MS, endOfDate, parseDate, parseDateTime } from "../iso20022/field-validation.ts";
+import { DATE_SPAN_MS, endOfDate, formatDate, parseDate, parseDateTime } from "../iso20022/field-validation.ts";
 import type { ParseResult } from "../iso20022/message-from-xml-events.ts";
 import { type CreditTransfer, keysAt, referencesAt } from "../iso20022/message-type.ts";
+import type { GroupHeader } from "../iso20022/pacs008/types.ts";
 import {
   pathOf,
   type RefusedPayment,
@@ -23,7 +25,8 @@ import {
   validateIncrementally,
 } from "../iso20022/pacs008/validation.ts";
 import type { KeyProfile } from "../iso20022/payment-keys.ts";
-import { REASONS } from "../iso20022/reason-codes.ts";
+import { type Finding, REASONS, reasonOfFinding } from "../iso20022/reason-codes.ts";
+import { checkHorizon, lastDateOf, statedExpiry } from "../iso20022/settlement-times.ts";
 import type { VerifySignature } from "../iso20022/signature/forms.ts";
 import type { Netting } from "../netting/netting.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
@@ -42,16 +45,18 @@ import {
   wasSettled,
 } from "./idempotency.ts";
 import type { Bundles } from "./payment-bundler.ts";
-import { reconcileUnpaid } from "./reconciliation.ts";
+import { reconcileIndeterminate } from "./reconciliation.ts";
 import type { Resubmitter } from "./resubmission.ts";
 import { checkReturns } from "./return-originals.ts";
 import { buildStatusReport, type ReportTime } from "./status-report-builder.ts";
 import {
+  answerOtherFile,
+  asFinal,
   declineFile,
+  declineUsedId,
   type FileResult,
-  reasonOfFinding,
+  ID_IN_USE,
   rejectAllPayments,
-  rejectDuplicate,
   rejectFile,
   toFileResult,
 } from "./submission-results.ts";
@@ -108,46 +113,90 @@ export interface SubmissionAttempt extends Sender {
   readonly messageId: string;
   readonly transfer: CreditTransfer;
   readonly file: ReceivedFile;
+  /** The latest settlement date, yyyymmdd; undefined if none is readable. */
+  readonly lastDate: number | undefined;
   /** The group that the file names as its clearing system, `NG/` and the name. */
   readonly nettingGroup: string | undefined;
   /** By position in the file, once it has been screened. */
   screened?: readonly (ScreeningResult | undefined)[];
 }
 
-/** Starts an attempt, or returns the result for a file that cannot be submitted. */
-export function beginAttempt(
-  options: SubmissionOptions,
-  client: ClientInstitution,
-  file: ReceivedFile,
-): SubmissionAttempt | FileResult {
+/** Returns the client as the chain knows it, or the result that asks for a retry. */
+export function senderOf(options: SubmissionOptions, client: ClientInstitution): Sender | FileResult {
   const directory = options.directory();
   const institution = directory?.institution(client.bic);
   if (directory === undefined) return { kind: "unavailable", reason: "the chain's directory is not known yet" };
   if (institution === undefined)
     return { kind: "unavailable", reason: "the institution is not in the chain's directory yet" };
+  return { options, client, directory, institution };
+}
+
+/** Resolves with the first truthy answer, asking after each block; with the last one after a submission's timeout. */
+export async function awaitBlocks<Found>(
+  { recent, submitTimeoutMs }: SubmissionOptions,
+  find: () => Found,
+): Promise<Found> {
+  const signal = AbortSignal.timeout(submitTimeoutMs);
+  for (;;) {
+    const found = find();
+    if (found || signal.aborted) return found;
+    await recent.waitFor(recent.height + 1, signal);
+  }
+}
+
+/** Starts an attempt, or returns the result for a file that cannot be submitted. */
+export function beginAttempt(
+  { options, client, directory, institution }: Sender,
+  file: ReceivedFile,
+): SubmissionAttempt | FileResult {
   const order = extractPaymentOrder(file.parsed, options.now());
   if (order.kind !== "order") return order;
-  const { transfer } = order;
+  const { transfer, lastDate } = order;
   const messageId = transfer.group.messageId ?? "";
   const nettingGroup = /^\s*NG\/(.*)/is
     .exec(transfer.group.clearingSystem ?? "")?.[1]
     ?.trim()
     .toLowerCase();
-  return { kind: "attempt", options, client, directory, institution, messageId, transfer, file, nettingGroup };
+  return {
+    kind: "attempt",
+    options,
+    client,
+    directory,
+    institution,
+    messageId,
+    transfer,
+    file,
+    lastDate,
+    nettingGroup,
+  };
 }
 
 /** Returns the payment order in a file, or the rejection (dated `now`) of a file without one. */
 export function extractPaymentOrder(
   parsed: ParseResult,
   now: number,
-): { readonly kind: "order"; readonly transfer: CreditTransfer } | FileResult {
-  if (parsed.kind === "parsed") return { kind: "order", transfer: parsed.transfer };
-  if (parsed.kind === "refused") return rejectFile(now, parsed.group, parsed.version, [parsed.finding]);
+): { readonly kind: "order"; readonly transfer: CreditTransfer; readonly lastDate: number | undefined } | FileResult {
   if (parsed.kind === "declined") return declineFile(now, parsed.reference, parsed);
-  return declineFile(now, parsed.messageId, {
-    reason: "NOTSUPPORTED",
-    description: "the document is valid, but no order",
-  });
+  if (parsed.kind !== "parsed" && parsed.kind !== "refused")
+    return declineFile(now, parsed.messageId, {
+      reason: "NOTSUPPORTED",
+      description: "the document is valid, but no order",
+    });
+  const { group, transactions, findings } =
+    parsed.kind === "parsed" ? parsed.transfer : { group: parsed.group, transactions: [], findings: [parsed.finding] };
+  // The ledger remembers a rejection by the message id.
+  if (!group.messageId?.trim() || group.messageId === "NONREF") {
+    const { code, message } = reasonOfFinding(findings[0] ?? { code: "CH16", element: "", message: "it is blank" });
+    return declineFile(now, undefined, {
+      reason: code,
+      description: `nothing was executed, and no message id can be read: ${message}`,
+    });
+  }
+  const lastDate = lastDateOf(group, transactions);
+  const tooEarly = checkHorizon(lastDate, now);
+  if (tooEarly) return declineFile(now, group.messageId, tooEarly);
+  if (parsed.kind === "refused") return rejectFile(now, group, parsed.version, findings);
+  return { kind: "order", transfer: parsed.transfer, lastDate };
 }
 
 /** Idempotency fingerprint: digests of a file's bytes and of its payments. */
@@ -174,15 +223,14 @@ export interface PreparedFile {
   /** Of the netting writer that has reserved the payments' keys. */
   readonly fencingToken?: number;
   /** Record of an earlier attempt that got no answer. */
-  readonly record: FileRecord | undefined;
+  readonly record: FileState | undefined;
 }
 
 /** Runs the idempotency check against earlier attempts, then validates the file. */
 export async function prepareFile(attempt: SubmissionAttempt): Promise<PreparedFile | FileResult> {
-  const { options, client, directory, institution, messageId, transfer } = attempt;
-  const existing = await options.store.find(institution, messageId);
-  if (existing !== undefined && !isSameFile(existing, fingerprintOf(attempt)))
-    return rejectDuplicate(options.now(), transfer);
+  const { options, client, directory, transfer } = attempt;
+  const existing = await findRecord(attempt);
+  if (existing !== undefined && !isSameFile(existing, fingerprintOf(attempt))) return answerAfter(attempt, existing);
   // A part may have settled although the rest was never submitted.
   if (existing !== undefined && (existing.answered || isDone(existing.parts))) return replayResult(attempt, existing);
   // Its messages would have no zone, and recording them would block the file after the configuration is fixed.
@@ -190,17 +238,41 @@ export async function prepareFile(attempt: SubmissionAttempt): Promise<PreparedF
   if (zoneError !== undefined) return { kind: "unavailable", reason: zoneError };
 
   // Dates are validated as of the first attempt.
-  const valid = limitDeadlines(attempt, await validateFile(attempt, existing?.received ?? options.now()));
+  const isTooSplit =
+    transfer.transactions.length > MAX_DEADLINE_RUNS && (await runCooperatively(hasTooManyDeadlines(attempt)));
+  const valid = isTooSplit ? TOO_MANY_DEADLINES : await validateFile(attempt, existing?.received ?? options.now());
   const isReturn = transfer.type.recordType === "return";
   const checked = isReturn ? await checkReturns(lookupScopeOf(attempt), transfer, valid, existing) : valid;
   if (checked === undefined) return { kind: "unavailable", reason: "the original payment cannot be looked up now" };
   const isValid = checked.kind === "checked" && checked.refused.length === 0 && checked.payments.length > 0;
   const reviewed = isValid ? checked : await reviewRefusals(attempt, checked);
   if (reviewed.kind !== "checked") return reviewed;
-  const lifetime = Math.min(options.messageLifetimeMs, Math.floor(directory.expiryWindow * 0.9));
-  const expiry = existing?.expiry ?? expiryOf(transfer, lifetime, options.now());
+  const expiry = existing?.expiry ?? expiryOf(attempt, transfer.group);
   return { kind: "prepared", checked: reviewed, expiry, record: existing };
 }
+
+/** Returns this gateway's record of an earlier file with the attempt's id. */
+export async function findRecord({ options, institution, messageId }: SubmissionAttempt) {
+  const found = await options.store.find(institution, messageId);
+  return found?.parts[0]?.kind === "lapsed" ? undefined : found;
+}
+
+/** Answers a file whose id a recorded one has. Until that is executed, another gateway may get this one in first. */
+async function answerAfter(attempt: SubmissionAttempt, { parts, answered, lastDate }: FileState): Promise<FileResult> {
+  const { options } = attempt;
+  if (answered) await awaitBlocks(options, () => parts[0]?.kind !== "pending");
+  if (parts[0]?.kind === "pending") return ID_IN_USE;
+  if (parts[0]?.kind === "settled") return answerOtherFile(attempt, lastDate);
+  // The recorded file has lost its id, perhaps to a copy of this one.
+  return (await replayExecuted(attempt)) ?? declineUsedId(options.now(), attempt.messageId);
+}
+
+/** Gives every payment of a file the same fault. */
+export const refuseAll = ({ transactions }: CreditTransfer, finding: Finding): PreparedFile["checked"] => ({
+  kind: "checked",
+  payments: [],
+  refused: transactions.map((_, index) => ({ index, finding })),
+});
 
 /** Asks the ledger about the payments that validation refused. Returns the file's result if none is left to sign. */
 export async function reviewRefusals(
@@ -215,10 +287,8 @@ export async function reviewRefusals(
   if (verdicts === undefined) return UNDECIDED;
   // A file that another gateway settled in time gets its first response, although its dates have passed.
   const pending = refusals[verdicts.indexOf("pending")];
-  const replayed =
-    (pending !== undefined || verdicts.includes("settled")) &&
-    (await replayFromChain(attempt, await validateFile(attempt)));
-  if (typeof replayed === "object") return replayed;
+  const replayed = (pending !== undefined || verdicts.includes("settled")) && (await replayExecuted(attempt));
+  if (replayed && replayed.kind === "accepted") return replayed;
   // A rejection would read as "unpaid". The hold of a late payment is about to end; a queue may take days.
   if (pending?.deadline !== undefined) return UNDECIDED;
   if (pending) {
@@ -237,12 +307,27 @@ export async function reviewRefusals(
 /** Each run of payments with one deadline becomes a message, which the gateway signs, stores and tracks by itself. */
 export const MAX_DEADLINE_RUNS = 8_000;
 
-function limitDeadlines({ file }: SubmissionAttempt, checked: ValidationResult): ValidationResult {
-  if (checked.kind === "refused" || file.atomic) return checked;
-  const runs = checked.payments.filter(({ expiry }, at, all) => at === 0 || expiry !== all[at - 1]!.expiry).length;
-  if (runs <= MAX_DEADLINE_RUNS) return checked;
-  const message = `deadlines split the file into over ${MAX_DEADLINE_RUNS} messages: sort it by deadline, or send smaller files`;
-  return { kind: "refused", findings: [{ code: "AM18", element: "GrpHdr/NbOfTxs", message }] };
+const TOO_MANY_DEADLINES: ValidationResult = {
+  kind: "refused",
+  findings: [
+    {
+      code: "AM18",
+      element: "GrpHdr/NbOfTxs",
+      message: `deadlines split the file into over ${MAX_DEADLINE_RUNS} messages: sort it by deadline, or send smaller files`,
+    },
+  ],
+};
+
+export function* hasTooManyDeadlines({ file, transfer }: SubmissionAttempt): Generator<void, boolean> {
+  let runs = 0;
+  let last: number | undefined = Number.NaN;
+  for (const transaction of file.atomic ? [] : transfer.transactions) {
+    const expiry = statedExpiry(transfer, transaction);
+    if (expiry !== last) runs += 1;
+    last = expiry;
+    yield;
+  }
+  return runs > MAX_DEADLINE_RUNS;
 }
 
 export const UNDECIDED: FileResult = { kind: "unavailable", reason: NO_VERDICT };
@@ -289,28 +374,44 @@ function* applyVerdicts(
 }
 
 /**
- * Returns the response to a file whose messages the chain has all executed, with these payments; `other` if it has
- * different ones under the message id. Nothing is recorded: the file's status comes from the chain.
+ * Returns the response to a file whose ids the chain has all used up, whatever this gateway would make of it now.
+ * Nothing is recorded: the file's status comes from the chain.
  */
-export async function replayFromChain(
-  attempt: SubmissionAttempt,
-  checked: ValidationResult,
-  built?: readonly UnsignedMessage[],
-): Promise<FileResult | "other" | undefined> {
+export async function replayExecuted(attempt: SubmissionAttempt): Promise<FileResult | undefined> {
+  const { options, messageId, transfer } = attempt;
   const [key] = signingKeysOf(attempt);
-  if (key === undefined || checked.kind === "refused" || checked.payments.length === 0) return undefined;
-  const messages = built ?? (await runCooperatively(buildUnsignedMessages(attempt, { checked, expiry: 0 }, key)));
+  if (!key || transfer.transactions.length === 0 || (await runCooperatively(hasTooManyDeadlines(attempt))))
+    return undefined;
+  // Only the cut is needed, which no verdict changes.
+  const unjudged = { checked: refuseAll(transfer, { code: "NARR", element: "", message: "" }), expiry: 0 };
+  const messages = await runCooperatively(buildUnsignedMessages(attempt, unjudged, key));
+  const parts: MessageState[] = [];
   for (const message of messages) {
-    const { kind } = await findPriorSubmission(lookupScopeOf(attempt), message);
-    // A file whose messages were built has open dates, so it cannot be from before the duplicate window.
-    if (kind === "unknown" && !built && (await isArchived(lookupScopeOf(attempt), message))) continue;
-    if (kind !== "settled") return kind === "other" ? kind : undefined;
+    const prior = parts[0]?.kind === "refused" ? parts[0] : await findExecuted(attempt, message);
+    if (prior.kind === "unknown" || prior.kind === "forgotten") return undefined;
+    if (prior.kind === "other")
+      return prior.isSameFile || parts.length > 0
+        ? declineUsedId(options.now(), messageId)
+        : answerOtherFile(attempt, prior.lastDate);
+    parts.push(prior.kind === "refused" ? prior : { ...prior, time: 0, reasons: prior.outcome.reasons });
   }
-  const record = await runCooperatively(buildFileRecord(attempt, { checked, expiry: 0 }, messages));
-  return reviewedResult(attempt, record, [], "accepted", true);
+  const record = await runCooperatively(buildFileRecord(attempt, unjudged, messages));
+  return reviewedResult(attempt, record, parts, "accepted", true);
 }
 
-/** Reports on a file, after asking the ledger about its rejected payments. */
+/** Ids and references may be used again after the duplicate window, so an archived copy must have one of the dates. */
+async function findExecuted(attempt: SubmissionAttempt, message: MessageSummary) {
+  const { group, transactions } = attempt.transfer;
+  const scope = lookupScopeOf(attempt);
+  const prior = await findPriorSubmission(scope, message);
+  const archive = prior.kind === "unknown" && archiveScope(scope);
+  const archived = archive ? await findPriorSubmission(archive, message) : undefined;
+  if (archived?.kind !== "settled") return prior;
+  const date = formatDate(archived.lastDate);
+  return transactions.some((one) => (one.settlementDate ?? group.settlementDate)?.startsWith(date)) ? archived : prior;
+}
+
+/** Reports on a file by the states of its messages, after asking the ledger about its rejected payments. */
 export async function reviewedResult(
   sender: Sender,
   record: FileRecord,
@@ -320,11 +421,11 @@ export async function reviewedResult(
 ): Promise<FileResult> {
   const report = await runCooperatively(buildStatusReport(record, { parts }, moment));
   const reviewed = await reviewReport(lookupScopeOf(sender), record, report);
-  return reviewed ? toFileResult(record.messageId, reviewed, isRepeated) : UNDECIDED;
+  return reviewed ? asFinal(toFileResult(record.messageId, reviewed, isRepeated)) : UNDECIDED;
 }
 
-/** Validates the file. Dates are checked against `now` (ms since the Unix epoch), or not at all without it. */
-function validateFile(attempt: SubmissionAttempt, now?: number): Promise<ValidationResult> {
+/** Validates the file. Dates are checked against `now` (ms since the Unix epoch). */
+function validateFile(attempt: SubmissionAttempt, now: number): Promise<ValidationResult> {
   const { client, directory, transfer } = attempt;
   const fits = (transaction: CreditTransfer["transactions"][number]): boolean =>
     fitsPrivateContent(transfer, transaction);
@@ -335,10 +436,10 @@ function validateFile(attempt: SubmissionAttempt, now?: number): Promise<Validat
  * Idempotent replay: returns the first response. A file that expired before acceptance is reported as expired.
  */
 async function replayResult(attempt: SubmissionAttempt, state: FileState): Promise<FileResult> {
-  const { options, transfer, file } = attempt;
-  if (!(await reconcileUnpaid(options, state, options.now()))) return UNDECIDED;
+  const { options, file } = attempt;
+  if (!(await reconcileIndeterminate(options, state, options.now()))) return UNDECIDED;
   if (state.digest !== file.digest && (await isCorrected(attempt, state)))
-    return rejectDuplicate(options.now(), transfer);
+    return declineUsedId(options.now(), attempt.messageId);
   const moment = state.answered || state.parts.every(({ kind }) => kind === "settled") ? "accepted" : "now";
   return reviewedResult(attempt, state, state.parts, moment, true);
 }
@@ -358,7 +459,9 @@ async function isCorrected(attempt: SubmissionAttempt, { payments, received }: F
  * The lifetime counts from the file's creation time, so that a retry at another gateway makes the same messages. It
  * counts from now when the creation time is older than half a lifetime or too far in the future.
  */
-function expiryOf({ group }: CreditTransfer, lifetime: number, now: number): number {
+export function expiryOf({ options, directory }: Sender, group: Partial<GroupHeader>): number {
+  const lifetime = Math.min(options.messageLifetimeMs, Math.floor(directory.expiryWindow * 0.9));
+  const now = options.now();
   const created = Date.parse(group.creationTime ?? "");
   const isRecent = created >= now - lifetime / 2 && created <= now + lifetime / 20;
   const deadline = group.expiry === undefined ? undefined : parseDateTime(group.expiry);
@@ -375,15 +478,15 @@ export function signingKeysOf({ client, directory, institution }: Omit<Sender, "
 
 /** Builds a file's messages deterministically: every gateway of the institution gets the same bytes. */
 export function buildUnsignedMessages(
-  { client: { zone, profile }, directory, institution, messageId, transfer, file: { atomic } }: SubmissionAttempt,
+  { client: bank, directory, institution, transfer, file: { atomic } }: SubmissionAttempt,
   { checked, expiry, fencingToken }: Pick<PreparedFile, "checked" | "expiry" | "fencingToken">,
   { salts }: InstitutionKey,
 ): Generator<void, readonly UnsignedMessage[]> {
-  const options = { institution, directory, zone, atomic, expiry, salts, withCreationTime: profile !== undefined };
-  return buildMessages(transfer, messageId, checked.payments, { ...options, fencingToken });
+  const options = { institution, directory, bank, zone: bank.zone, atomic, expiry, salts, fencingToken };
+  return buildMessages(transfer, checked, options);
 }
 
-type RecordInput = Pick<SubmissionAttempt, "institution" | "messageId" | "transfer" | "screened"> & {
+type RecordInput = Pick<SubmissionAttempt, "institution" | "messageId" | "transfer" | "lastDate" | "screened"> & {
   readonly options: Pick<SubmissionOptions, "now">;
   readonly client: KeyProfile;
   readonly file: Pick<ReceivedFile, "digest">;
@@ -391,7 +494,7 @@ type RecordInput = Pick<SubmissionAttempt, "institution" | "messageId" | "transf
 
 /** Builds a file's record for the store. */
 export function* buildFileRecord(
-  { options, client, institution, messageId, transfer, file, screened }: RecordInput,
+  { options, client, institution, messageId, transfer, file, lastDate, screened }: RecordInput,
   { checked, expiry }: Pick<PreparedFile, "checked" | "expiry">,
   messages: readonly (MessageSummary & { readonly hash?: Uint8Array })[],
 ): Generator<void, FileRecord> {
@@ -406,13 +509,15 @@ export function* buildFileRecord(
     const payment = finding === undefined ? checked.payments[valid++]! : undefined;
     const references = referencesAt(transfer, index, payment ?? keysAt(client, transfer, index));
     if (screened) Object.assign(references, { screening: screened[index] });
-    if (finding !== undefined) payments.push({ ...references, refused: reasonOfFinding(finding) });
-    else payments.push(Object.assign(references, { note: payment?.note, currency: payment?.currency }));
+    // A copy may make a payment that is refused here.
+    const currency = payment?.currency ?? currencyOf(transactions[index]!.currency ?? "")?.numeric;
+    if (finding !== undefined) payments.push({ ...references, currency, refused: reasonOfFinding(finding) });
+    else payments.push(Object.assign(references, { note: payment?.note, currency, valueDate: payment?.valueDate }));
     yield;
   }
   const hashed: FileRecord["messages"][number][] = [];
-  for (const { key, hash = new Uint8Array(0), count, paid, expiry } of messages) {
-    hashed.push({ key: toHex(key), hash: toHex(hash), count, paid, expiry });
+  for (const { key, hash = new Uint8Array(0), count, fingerprint, expiry } of messages) {
+    hashed.push({ key: toHex(key), hash: toHex(hash), count, fingerprint, expiry });
     yield;
   }
   return {
@@ -423,6 +528,7 @@ export function* buildFileRecord(
     version,
     received: options.now(),
     expiry,
+    lastDate,
     original: { creationTime, numberOfTransactions, controlSum },
     payments,
     messages: hashed,

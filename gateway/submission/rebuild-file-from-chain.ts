@@ -14,10 +14,11 @@ import { HELD, recordCount } from "../chain/message-outcome.ts";
 import { fetchMessage, type MessageWithPayload } from "../chain/private-payload-fetcher.ts";
 import { debtorAgentIn, readPrivateFields } from "../iso20022/private-fields.ts";
 import { uuidFromBytes } from "../iso20022/uetr.ts";
-import type { TransactionStatus } from "../iso20022/writers/pacs002-status.ts";
+import type { StatusReason, TransactionStatus } from "../iso20022/writers/pacs002-status.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import type { ReserveCapacity } from "../runtime/http-responses.ts";
 import type { FilePayment, FileRecord } from "../store/file-record.ts";
+import { paymentsOf } from "../store/file-record.ts";
 import type { MessageState } from "../store/message-state.ts";
 
 /** Returns a settled message as a single-message file record; undefined if no gateway built it. */
@@ -34,7 +35,7 @@ export function* rebuildRecord(
     first ??= fields;
     const { instructionId, endToEndId, transactionId } = fields;
     const record = readRecord(message.records, at);
-    const uetr = uuidFromBytes(record.uetr);
+    const uetr = record.refused && !record.uetr.some(Boolean) ? undefined : uuidFromBytes(record.uetr);
     const reference = record.reference?.some(Boolean) ? uuidFromBytes(record.reference) : undefined;
     const payment = {
       instructionId,
@@ -44,6 +45,8 @@ export function* rebuildRecord(
       uetr,
       reference,
       currency: record.currency,
+      valueDate: record.valueDate,
+      refused: fields.reason,
     };
     payments.push(
       record.type ? { ...payment, kind: fields.version.slice(0, 8), statedUetr: fields.statedUetr } : payment,
@@ -69,17 +72,9 @@ export function* rebuildRecord(
 }
 
 /** Returns the same kind of record for one message of a file that this gateway accepted. */
-export function* sliceRecord(record: FileRecord, part: number): Generator<void, FileRecord> {
+export function sliceRecord(record: FileRecord, part: number): FileRecord {
   const message = record.messages[part]!;
-  const from = record.messages.slice(0, part).reduce((sum, { count }) => sum + count, 0);
-  const payments: FilePayment[] = [];
-  let position = 0;
-  for (const payment of record.payments) {
-    if (payment.refused !== undefined || position++ < from) continue;
-    payments.push(payment);
-    if (payments.length === message.count) break;
-    yield;
-  }
+  const payments = paymentsOf(record, part);
   const { institution, messageId, version, expiry } = record;
   return {
     ...EMPTY_RECORD,
@@ -111,6 +106,8 @@ export interface RebuiltFile {
   readonly unlisted: readonly TransactionStatus["status"][];
   /** Number of the file's payments, also those in no message; undefined if validators serve none of its messages. */
   readonly total?: number | undefined;
+  /** Payments that refusals stand for without listing them, and why the whole file was refused, if it was. */
+  readonly refused?: { readonly count: number; readonly reason: StatusReason | undefined };
 }
 
 /** Returns a settled message as a file; undefined if it has not settled, `full` without capacity for its payments. */
@@ -127,15 +124,21 @@ export async function rebuildSettledMessage(
   const opened = agreed && (await fetchMessage(payloadSources(scope), agreed.outcome, agreed.height, scope.timeoutMs));
   const record = opened && (await runCooperatively(rebuildRecord(opened, toHex(agreed.outcome.message))));
   const parts = [{ kind: "settled", height: Number(known.height), time: 0, reasons }] as const;
+  const { standsFor = 1, reason } = (opened?.items?.[0] && readPrivateFields(opened.items[0].content)) ?? {};
+  if (record && standsFor !== 1) {
+    const empty = { ...record, payments: [], messages: [{ ...record.messages[0]!, count: 0 }] };
+    const refused = { count: standsFor, reason: standsFor === record.total ? reason : undefined };
+    return { record: empty, parts, unlisted: ["RJCT"], total: record.total, refused };
+  }
   if (record) return { record, parts, unlisted: [], total: record.total };
   // Without the receipts, what moved no money in the block may have been pending, and may have settled since.
   const codes = new Set(reasons.length > 0 ? reasons : ["rejected" in known && known.rejected > 0 ? HELD : 0]);
   const isOpen = (code: number) => isPending(code) || code === receiptCode("duplicate-pending");
-  const unlisted = Array.from(codes, (code) => (isOpen(code) ? "ACSP" : isRejection(code) ? "RJCT" : "ACSC"));
+  const unlisted = Array.from(codes, (code) => (isOpen(code) ? "PDNG" : isRejection(code) ? "RJCT" : "ACSC"));
   return { record: { ...EMPTY_RECORD, digest: toHex(key) }, parts, unlisted };
 }
 
-/** Consecutive unknown messages that end the search. One that expired or was rejected leaves no id on the chain. */
+/** Consecutive unknown messages that end the search. One that was never executed leaves no id on the chain. */
 const MAX_GAP = 8;
 
 /** Returns the number of the file's next message that validators know; `missing` without a quorum. */
@@ -181,7 +184,7 @@ async function collectMessages(
     if (settled === "full") return settled;
     found.push(settled ?? { record: EMPTY_RECORD, parts: [{ kind: "pending" }], unlisted: ["ACTC"] });
     total ??= settled?.total;
-    listed += settled?.record.payments.length ?? 0;
+    listed += settled?.refused?.count ?? settled?.record.payments.length ?? 0;
   }
   const [first] = found;
   if (first === undefined) return undefined;
@@ -193,6 +196,7 @@ async function collectMessages(
   return {
     record,
     total,
+    refused: { count: found.reduce((sum, one) => sum + (one.refused?.count ?? 0), 0), reason: first.refused?.reason },
     parts: found.flatMap(({ parts }) => parts),
     unlisted: found.flatMap(({ unlisted }) => unlisted),
   };

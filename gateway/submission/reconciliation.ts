@@ -11,20 +11,23 @@ import {
   type SettledBlock,
   GetMessageResponse_State as State,
 } from "../../protocol/proto/validator/v1/validator_pb.js";
-import { archiveScope, payloadSources, readMessageOutcome, type SettledOutcome } from "../chain/message-lookup.ts";
-import { HELD, leavesIdFree, NO_RECEIPT } from "../chain/message-outcome.ts";
+import {
+  archiveScope,
+  compareExecuted,
+  type PriorSubmission,
+  readMessageOutcome,
+  type SettledOutcome,
+} from "../chain/message-lookup.ts";
+import { HELD, isRefusal, NO_RECEIPT } from "../chain/message-outcome.ts";
 import type { Directory } from "../chain/participant-directory.ts";
 import { PENDING_HEIGHT, readExecutedHeights } from "../chain/payment-lookup.ts";
 import { readPendingStates } from "../chain/pending-lookup.ts";
-import { fetchMessage } from "../chain/private-payload-fetcher.ts";
 import type { RecentBlocks } from "../chain/recent-blocks.ts";
-import { paymentsDigest } from "../chain/signed-message-builder.ts";
 import type { Archive } from "../chain/validator-client.ts";
-import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
-import { type FilePart, type FileState, partOf, stateOf } from "../store/file-record.ts";
-import type { Store } from "../store/idempotency-store.ts";
-import { isPaid } from "../store/message-state.ts";
-import { sliceRecord } from "./rebuild-file-from-chain.ts";
+import { REASONS } from "../iso20022/reason-codes.ts";
+import { type FilePart, type FileState, partOf, paymentsOf, stateOf } from "../store/file-record.ts";
+import type { AdoptedOutcome, Store } from "../store/idempotency-store.ts";
+import type { MessageState } from "../store/message-state.ts";
 
 /** Pending messages that are looked up concurrently. */
 const LOOKUP_CONCURRENCY = 16;
@@ -46,14 +49,43 @@ export interface ExpiryOptions extends ReconciliationOptions {
   readonly log: Logger;
   readonly signal: AbortSignal;
   /** This gateway's file submitter. */
-  readonly files: () => { isInFlight(institution: number, messageId: string): boolean };
+  readonly files: () => {
+    isInFlight(institution: number, messageId: string): boolean;
+    refuseExpired(part: FilePart): void;
+  };
 }
+
+type Displaced = MessageState & { readonly kind: "refused" | "lapsed" };
+
+/** `DU01` would claim that the first file's content differs. */
+const FORGOTTEN_ID = "this message id was used before, by a file whose content is no longer known";
+
+/** Returns the state of a message whose id something else has used up. It lapses if a copy may yet pay. */
+export function endedBy(
+  prior: Exclude<PriorSubmission, { kind: "settled" | "unknown" }>,
+  { file, part }: FilePart,
+): Displaced {
+  if (prior.kind === "refused") return prior;
+  const mayLapse = part === 0 && !file.answered;
+  if (prior.kind === "forgotten")
+    return mayLapse && file.parts.length > 1
+      ? { kind: "lapsed" }
+      : { kind: "refused", code: "NARR", message: FORGOTTEN_ID };
+  const outlivesId = mayLapse && (file.lastDate ?? 0) > prior.lastDate;
+  return prior.isSameFile || outlivesId ? { kind: "lapsed" } : { kind: "refused", code: "DU01", message: REASONS.DU01 };
+}
+
+export const adoptedFrom = ({ outcome, refusals }: PriorSubmission & { kind: "settled" }): AdoptedOutcome => ({
+  reasons: outcome.reasons,
+  adopted: toHex(outcome.message),
+  refusals,
+});
 
 type ReconciliationResult =
   /** This message, or an equivalent one with the same payments, has an outcome, which is now in the store. */
   | "matched"
-  /** Other payments settled under the message's id. */
-  | "id-conflict"
+  /** Something else has used up the message's id. The caller applies this state. */
+  | Displaced
   /** Nothing settled under the message's id. */
   | "unsettled"
   /** A message with this id settled in a later block, which the store now waits for. */
@@ -61,10 +93,10 @@ type ReconciliationResult =
   /** Too few validators gave matching replies. */
   | "no-quorum";
 
-interface ExpiredMessages {
+export interface ExpiredMessages {
   /** Hashes of messages that may have settled so long ago that validators have pruned the result. */
   readonly indeterminate: ReadonlySet<string>;
-  /** Hashes of single payments that their senders abandoned. */
+  /** Hashes of messages that their senders abandoned. */
   readonly abandoned: ReadonlySet<string>;
 }
 
@@ -98,6 +130,7 @@ export async function reconcileExpired(
     await forEachConcurrently(parts, async (part) => {
       const result = await reconcileMessage(options, part, block);
       if (result !== "no-quorum") resolved.add(part.hash);
+      if (typeof result === "object") store.disputed.add(part);
       if (result === "unsettled" && spansGap(part) && mayBePruned(options, part, block)) pruned.add(part.hash);
     });
     if (parts.some(({ hash }) => !resolved.has(hash))) await sleep(RETRY_DELAY_MS, signal);
@@ -116,41 +149,41 @@ export async function forEachConcurrently<Item>(items: readonly Item[], work: (i
 }
 
 /**
- * True for a single payment that was never acknowledged and is not in flight. While a swarm is overloaded or stalled,
- * thousands of them expire, and reconciling each would delay all banks' outcomes. They are reconciled on demand
- * (`reconcileUnpaid`), and not reported until then.
+ * True for a file that was never acknowledged, and whose outcome no one waits for. Its sender was told to retry, so it
+ * is not rejected. While a swarm is overloaded, thousands of them expire, and reconciling each would delay all banks.
  */
-const isAbandoned = ({ file, institution, messageId }: FilePart, { files }: ExpiryOptions): boolean =>
-  !file.answered && file.parts.length === 1 && !files().isInFlight(institution, messageId);
+function isAbandoned({ file, institution, messageId }: FilePart, { files }: ExpiryOptions): boolean {
+  const [first] = file.parts;
+  return !file.answered && first?.kind === "pending" && !first.isAwaited && !files().isInFlight(institution, messageId);
+}
 
 /** True if validators may have forgotten the message: they remember it for the chain's duplicate window. */
 function mayBePruned({ directory }: ReconciliationOptions, { file }: FilePart, { time }: SettledBlock): boolean {
   return Math.max(Date.now(), Number(time)) - file.received > 0.9 * (directory()?.duplicateWindow ?? 0);
 }
 
-/** Reads a message's outcome up to this block from the chain, and adopts it if its height is above `after`. */
+/** Reads a message's outcome up to this block from the chain, and adopts it. */
 export async function reconcileMessage(
   options: ReconciliationOptions,
   part: FilePart,
   block: Pick<SettledBlock, "height" | "time">,
-  after = 0,
 ): Promise<ReconciliationResult> {
   const { store } = options;
   const directory = options.directory();
   const known = directory && (await readSettlementUpTo(options, directory, part, block.height));
   if (directory === undefined || known === undefined) return "no-quorum";
   const found = await completeFromArchive(options, directory, part, known);
-  if (found === "unsettled" || found.height <= after) return "unsettled";
+  if (found === "unsettled") return "unsettled";
   if (found.height > block.height) {
-    store.apply(part, { kind: "pending", until: Number(found.height) });
+    store.apply(part, { ...stateOf(part), kind: "pending", until: Number(found.height) });
     return "settled-later";
   }
   const time = Number(block.time);
-  const reasons = await resolveReasons(options, directory, part, found);
-  if (typeof reasons === "string") return reasons;
+  const outcome = await resolveOutcome(options, directory, part, found);
+  if (outcome === "no-quorum" || "kind" in outcome) return outcome;
   // An outcome in a block that this gateway never received is recorded at its newest applied height.
   const height = Math.min(Number(found.height), store.appliedHeight);
-  store.adoptOutcome(part, height, time, reasons, found.outcome && toHex(found.outcome.message));
+  store.adoptOutcome(part, height, time, outcome);
   return "matched";
 }
 
@@ -175,18 +208,16 @@ async function completeFromArchive(
     : known;
 }
 
-/**
- * Updates a file's first unpaid messages, which another gateway may have made since; `reviewReport` covers the rest.
- * An abandoned payment may also have been made before it came here. Returns false if that cannot be determined yet.
- */
-export async function reconcileUnpaid(options: ReconciliationOptions, file: FileState, now: number): Promise<boolean> {
+/** Seeks the outcomes of a file's first indeterminate messages again. Returns false if that is not possible yet. */
+export async function reconcileIndeterminate(
+  options: ReconciliationOptions,
+  file: FileState,
+  now: number,
+): Promise<boolean> {
   const newest = { height: BigInt(options.store.appliedHeight), time: BigInt(now) };
-  const unpaid = file.parts.entries().filter(([, state]) => state.kind !== "pending" && !isPaid(state));
+  const unknown = file.parts.keys().filter((at) => file.parts[at]?.kind === "indeterminate");
   const results = await Promise.all(
-    unpaid.take(LOOKUP_CONCURRENCY).map(([at, state]) => {
-      const after = state.kind === "settled" ? state.height : state.kind === "refused" ? file.receivedAfter : 0;
-      return reconcileMessage(options, partOf(file, at), newest, after);
-    }),
+    unknown.take(LOOKUP_CONCURRENCY).map((at) => reconcileMessage(options, partOf(file, at), newest)),
   );
   return !results.includes("no-quorum") && !results.includes("settled-later");
 }
@@ -219,25 +250,23 @@ function readSettlementUpTo(
   });
 }
 
-/** Returns one reason byte for each payment of the message; empty when all settled. */
-async function resolveReasons(
+async function resolveOutcome(
   options: ReconciliationOptions,
   directory: Directory,
   part: FilePart,
   { height, outcome }: FoundSettlement,
-): Promise<Uint8Array | Exclude<ReconciliationResult, "matched">> {
-  if (outcome === undefined) return readReasonsPerPayment(options, directory, part, height);
-  if (toHex(outcome.message) === part.hash) return outcome.reasons;
-  const opened = await fetchMessage(payloadSources(options), outcome, height, options.submitTimeoutMs);
-  if (opened === undefined)
-    return leavesIdFree(outcome) ? "unsettled" : readReasonsPerPayment(options, directory, part, height);
-  const { header, records } = opened.message;
-  const { paid, expiry } = part;
-  const isSame = paymentsDigest(records, opened.items) === paid;
-  // The id stays free as long as no payment has settled under it, so a message of another gateway that was rejected
-  // decides nothing. One with the same expiry is this one, signed by the bank's own key instead of its delegate's.
-  if (leavesIdFree(outcome) && (!isSame || header.expiry !== expiry)) return "unsettled";
-  return paid === undefined || isSame ? outcome.reasons : "id-conflict";
+): Promise<AdoptedOutcome | Displaced | "no-quorum"> {
+  const hash = outcome ? toHex(outcome.message) : part.hash;
+  if (outcome && hash === part.hash) return { reasons: outcome.reasons };
+  const scope = { ...options, timeoutMs: options.submitTimeoutMs };
+  const prior = outcome && (await compareExecuted(scope, { height, outcome }, part.fingerprint ?? ""));
+  if (prior?.kind === "settled") return adoptedFrom(prior);
+  if (prior && prior.kind !== "forgotten") return endedBy(prior, part);
+  // Without its content, a first part does not show where the file was cut.
+  const ended = endedBy({ kind: "forgotten" }, part);
+  if (ended.kind === "lapsed" || (outcome && isRefusal(outcome))) return ended;
+  const reasons = await readReasonsPerPayment(options, directory, { ...part, hash }, height);
+  return reasons === "no-quorum" ? reasons : { reasons, adopted: hash };
 }
 
 /** Looks up each payment individually: validators may retain its settled status for longer than its block. */
@@ -246,8 +275,8 @@ async function readReasonsPerPayment(
   directory: Directory,
   { institution, file: record, part, hash }: FilePart,
   height: bigint,
-): Promise<Uint8Array | "unsettled" | "no-quorum"> {
-  const { payments } = await runCooperatively(sliceRecord(record, part));
+): Promise<Uint8Array | "no-quorum"> {
+  const payments = paymentsOf(record, part);
   // Another file used the id before this one came. Equal UETRs do not show that it had these amounts and creditors.
   const isOtherFile = height <= (record.receivedAfter ?? 0);
   const scope = { validators, directory, institution, timeoutMs, recent };
@@ -273,5 +302,5 @@ async function readReasonsPerPayment(
   // What an ended payment waited for is not known. Any pending receipt makes reports look up its resolution.
   for (const [i, state] of states.entries())
     if (state?.kind !== "unknown") reasons[unpaid[i]!] = state?.payment?.reason ?? HELD;
-  return leavesIdFree({ reasons }) ? "unsettled" : reasons;
+  return reasons;
 }

@@ -2,7 +2,7 @@
  * Resubmits accepted messages until a block includes them. Acceptance is one validator's claim: it may be Byzantine, or
  * lose the message. A message missing from later blocks goes to another validator byte for byte, and still executes
  * once. Payments that a bundle could not make are resubmitted under their banks' own keys: a bank may have changed its
- * delegate, or the daily limit was reached. Tracking ends when every payment has an outcome, at the latest on expiry.
+ * delegate, or the daily limit was reached. Tracking ends when every payment has an outcome.
  */
 import { setTimeout as delay } from "node:timers/promises";
 import { ALL_INSTITUTIONS } from "../../client/block-follower.ts";
@@ -61,6 +61,11 @@ export interface TrackedMessage {
    * accept it now. Absent for an unbundled message.
    */
   readonly resubmitUnbundled?: () => Promise<boolean>;
+  /**
+   * Signs a copy of an unbundled message with the current key and fencing token, and other bytes in each round: a block
+   * may have asked for a retry. Undefined if that is not possible now.
+   */
+  readonly renew?: (message: Uint8Array, round: number) => Promise<Uint8Array | undefined>;
 }
 
 /** The contents of a sent message, in order; undefined for those that need no tracking. */
@@ -73,6 +78,8 @@ export interface Resubmitter {
   resume(contentsOf: (sent: SentMessage) => Contents): Promise<void>;
   /** Returns true while a payment in an accepted message has no outcome. */
   hasOpen(): boolean;
+  /** True if a bundle entry found the bank's share full, and validators have accepted no message of its own since. */
+  isAtShare(bic: string): boolean;
   /** Entries of tracked bundles by name. They stay until the first check after their outcome. */
   readonly entries: ReadonlyMap<string, SentEntry>;
 }
@@ -94,6 +101,7 @@ export function createResubmitter(options: ResubmitterOptions, backoffMs = CHECK
   /** Tracked messages, by hash in hexadecimal. */
   const tracked = new Map<string, Contents>();
   const entries = new Map<string, SentEntry>();
+  const atShare = new Set<string>();
 
   /** Tracks a message, unless already tracked. `seat`: the validator that accepted it; undefined after a restart. */
   async function track(hash: Uint8Array, contents: Contents, seat?: string): Promise<void> {
@@ -109,7 +117,7 @@ export function createResubmitter(options: ResubmitterOptions, backoffMs = CHECK
       if (signal.aborted) return;
       const pending = contents.find((one) => one?.isPending());
       if (pending === undefined) break;
-      const remaining = await retryFailedEntries(options, hash, contents, pending);
+      const remaining = await retryFailedEntries(options, hash, contents, pending, atShare);
       if (remaining === "none") break;
       // The message is not missing while the chain is stalled or still includes earlier messages.
       const waitedMs = includedUpTo() - since;
@@ -134,6 +142,7 @@ export function createResubmitter(options: ResubmitterOptions, backoffMs = CHECK
 
   return {
     entries,
+    isAtShare: (bic) => atShare.has(bic),
     async submit(sent, contents, submitOptions) {
       const { validators = [], bic = "" } = contents[0] ?? {};
       const { message, privatePayload } = sent;
@@ -141,6 +150,7 @@ export function createResubmitter(options: ResubmitterOptions, backoffMs = CHECK
       const answer = await submitWithFailover(validators, message, privatePayload, routing);
       if (answer.kind !== "accepted") return answer;
       countSigned(options.metrics, contents);
+      if (!contents[0]?.sent) atShare.delete(bic);
       const hash = messageHash(message);
       // Commits are in order, so this one is durable before the file's response. If it fails, nothing is resubmitted.
       outbox.add(hash, bic, sent).catch(() => {});
@@ -184,12 +194,15 @@ async function retryFailedEntries(
   hash: Uint8Array,
   contents: Contents,
   { validators, resubmitUnbundled }: TrackedMessage,
+  atShare: Set<string>,
 ): Promise<"some" | "none" | undefined> {
   const known = directory();
   if (resubmitUnbundled === undefined || known === undefined) return undefined;
   const scope = { validators, directory: known, institution: ALL_INSTITUTIONS, timeoutMs: submitTimeoutMs };
   const settled = await readMessageOutcome(scope, hash);
   if (settled === undefined) return undefined;
+  for (const [i, one] of contents.entries())
+    if (settled.outcome.reasons[i] === receiptCode("share-full") && one?.isPending()) atShare.add(one.bic);
   const left = contents.filter((_, i) => retryUnbundledReceipts.has(settled.outcome.reasons[i] ?? 0));
   return (await resubmitEntries(left)) ? "none" : "some";
 }
@@ -207,17 +220,19 @@ async function resubmitEntries(entries: Contents): Promise<boolean> {
 async function resubmitMessage(
   options: ResubmitterOptions,
   { message, privatePayload }: SentMessage,
-  { validators }: TrackedMessage,
+  tracked: TrackedMessage,
   acceptedBy: string[],
   waitedMs: number,
 ): Promise<SubmitResult | undefined> {
   const { metrics, submitTimeoutMs: timeoutMs, signal } = options;
+  const { validators } = tracked;
   const isHeld = await isHeldByQuorum(validators, message, options);
   if (isHeld && waitedMs < INCLUSION_DEADLINE_MS.known) return undefined;
   const others = validators.filter(({ seat }) => !acceptedBy.includes(seat));
   const submitOptions = { traceparent: "", timeoutMs, first: messageHash(message)[0] ?? 0, signal };
   const candidates = others.length > 0 ? others : validators;
-  const answer = await submitWithFailover(candidates, message, privatePayload, submitOptions);
+  const copy = !isHeld && acceptedBy.length > 1 ? await tracked.renew?.(message, acceptedBy.length) : undefined;
+  const answer = await submitWithFailover(candidates, copy ?? message, privatePayload, submitOptions);
   if (answer.kind !== "accepted") return answer;
   const last = acceptedBy.at(-1);
   if (last !== undefined && !isHeld && answer.height === 0) metrics.gateway_missing_messages_total.inc({ seat: last });

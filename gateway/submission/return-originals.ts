@@ -57,7 +57,7 @@ export async function checkReturns(
     const original = originals.get(index);
     const before = earlier?.payments[index]?.refused;
     if (original === "unpaid" || before?.code === "AG09") return "AG09";
-    if (typeof original !== "object") return before && "AM09";
+    if (typeof original !== "object") return before?.code === "AM09" ? "AM09" : undefined;
     const key = `${original.debtor}/${toHex(original.uetr)}`;
     const sum = (returned.get(key) ?? 0n) + amount;
     if (currency !== original.currency || sum > original.amount) return "AM09";

@@ -100,5 +100,7 @@ function signDecision(
   const fields = { kind: creditTransfer, atomic: false, messageKey: key, institution, zone, chainId, expiry };
   const privatePayload = encodePrivatePayload([item]);
   const [own] = signingKeysOf({ client, directory, institution });
-  return own && signMessage({ key, count: 1, paid: "", expiry, fields, records, leaves, privatePayload }, own.signer);
+  return (
+    own && signMessage({ key, count: 1, fingerprint: "", expiry, fields, records, leaves, privatePayload }, own.signer)
+  );
 }

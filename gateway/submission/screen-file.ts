@@ -1,26 +1,12 @@
-/**
- * Screens a validated file before it is signed. Verdicts select its messages' payments, so a retry follows the first
- * attempt: by this gateway's record, or else by the chain (docs/decisions/gateway.md).
- */
+/** Screens a validated file before it is signed. If gateways get different verdicts, the first executed copy counts. */
 import { runToCompletion } from "../../lib/async/cooperative-scheduler.ts";
-import { messageKey } from "../../protocol/codec/payment-message.ts";
-import { sha256 } from "../../protocol/crypto/hash.ts";
-import { isMessageKnown } from "../chain/message-lookup.ts";
 import type { Payment } from "../iso20022/pacs008/validation.ts";
 import { REASONS } from "../iso20022/reason-codes.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import { paymentSubject } from "../screening/payment-subject.ts";
 import type { Subject } from "../screening/schema.ts";
-import type { FileRecord, ScreeningResult } from "../store/file-record.ts";
-import {
-  lookupScopeOf,
-  type PreparedFile,
-  replayFromChain,
-  reviewRefusals,
-  type SubmissionAttempt,
-  UNDECIDED,
-} from "./pre-signing-checks.ts";
-import { rebuildFile } from "./rebuild-file-from-chain.ts";
+import type { ScreeningResult } from "../store/file-record.ts";
+import { type PreparedFile, replayExecuted, reviewRefusals, type SubmissionAttempt } from "./pre-signing-checks.ts";
 import type { FileResult } from "./submission-results.ts";
 
 type Checked = PreparedFile["checked"];
@@ -31,57 +17,32 @@ const NO_SERVICE: FileResult = {
   kind: "unavailable",
   reason: "your screening service gives no verdict: send the document again",
 };
-const NO_LONGER_CLEAR: FileResult = {
-  kind: "unavailable",
-  reason: "your screening service does not clear it now, but the first attempt may settle until it expires",
-};
-/** Only the first gateway knows whether the reason may be given. */
-const REFUSED_EARLIER: ScreeningResult = { verdict: "refuse", reasonCode: "MS03" };
 
 const mayWait = ({ file, nettingGroup }: SubmissionAttempt, { instant }: Payment) =>
   !instant && !file.atomic && nettingGroup === undefined;
 
-/** Returns the file without its refused payments and with its held ones flagged, or its result if nothing is to be signed. */
+/** Returns the file with its refused and held payments marked, or its result if nothing is to be paid. */
 export async function screenFile(
   attempt: SubmissionAttempt,
   prepared: PreparedFile,
 ): Promise<PreparedFile | FileResult> {
   const { checked, record } = prepared;
-  if (record) return screenAgain(attempt, prepared, record);
-  const service = attempt.client.screening!;
-  const fresh = await askService(attempt, checked);
-  if (fresh.length === 0) return prepared;
-  attempt.screened = fresh;
-  // Any earlier attempt at a single payment has made an equivalent message, or none.
-  if (checked.payments.length === 1 && fresh.at(-1)?.verdict === "clear") return prepared;
+  // The refusals and holds of an attempt without an answer stand, but no `clear` does: a retry may have other names.
+  const recorded = record?.payments.map(({ screening }) => screening);
+  const open = recorded ? await runCooperatively(applyResults(attempt, checked, recorded)) : checked;
+  const results = await askService(attempt, open);
+  if (results.length > 0) attempt.screened = results;
+  if (!record && results.every((one) => one?.verdict === "clear")) return prepared;
 
-  const results = await followEarlierAttempt(attempt, checked, fresh);
-  if ("kind" in results) return results;
-  attempt.screened = results;
-  const canHold = (payment: Payment) => service.config.onOutage === "Hold" && mayWait(attempt, payment);
-  if (checked.payments.some((one) => results[one.index]?.verdict === "outage" && !canHold(one))) return NO_SERVICE;
-  const screened = await runCooperatively(applyResults(attempt, checked, results));
+  const canHold = (payment: Payment) =>
+    attempt.client.screening?.config.onOutage === "Hold" && mayWait(attempt, payment);
+  if (open.payments.some((one) => results[one.index]?.verdict === "outage" && !canHold(one)))
+    return (await replayExecuted(attempt)) ?? NO_SERVICE;
+  const screened = await runCooperatively(applyResults(attempt, open, results));
   const reviewed =
     screened.refused.length > checked.refused.length ? await reviewRefusals(attempt, screened) : screened;
   return reviewed.kind === "checked" ? { ...prepared, checked: reviewed } : reviewed;
 }
-
-/**
- * Screens the retry of a recorded file that got no answer. Its refusals and holds stand, but no `clear` does: a retry
- * may have other names, and another gateway may have refused it since. The first attempt may still settle, so a new
- * hit is held instead of refused.
- */
-async function screenAgain(attempt: SubmissionAttempt, prepared: PreparedFile, { payments }: FileRecord) {
-  const recorded = payments.map(({ screening }) => screening);
-  const checked = await runCooperatively(applyResults(attempt, prepared.checked, recorded));
-  const fresh = await askService(attempt, checked);
-  if (fresh.some((one) => one?.verdict === "outage")) return NO_SERVICE;
-  const screened = await runCooperatively(applyResults(attempt, checked, fresh.map(holdIfRefused)));
-  return screened.refused.length > checked.refused.length ? NO_LONGER_CLEAR : { ...prepared, checked: screened };
-}
-
-const holdIfRefused = (result: Results[number]): Results[number] =>
-  result?.verdict === "refuse" ? { ...result, verdict: "hold" } : result;
 
 /** The results are empty if nothing needs a verdict. */
 async function askService(attempt: SubmissionAttempt, checked: Checked): Promise<Results> {
@@ -125,46 +86,4 @@ function* applyResults(attempt: SubmissionAttempt, checked: Checked, results: Re
     yield;
   }
   return { kind: "checked", payments, refused: refused.sort((a, b) => a.index - b.index) };
-}
-
-/**
- * Returns the first response if the chain has executed the file. Otherwise returns the results to sign with, which
- * keep the payments of any executed messages together, and clear nothing that the service has not cleared now.
- */
-async function followEarlierAttempt(
-  attempt: SubmissionAttempt,
-  checked: Checked,
-  fresh: Results,
-): Promise<Results | FileResult> {
-  const { messageId, transfer } = attempt;
-  const scope = lookupScopeOf(attempt);
-  if ((await isMessageKnown(scope, messageKey(messageId, 1, sha256))) === false) return fresh;
-  const earlier = await rebuildFile(scope, messageId, () => true);
-  if (typeof earlier !== "object" || earlier.parts.some(({ kind }) => kind === "pending")) return UNDECIDED;
-  if (earlier.total !== transfer.transactions.length) return fresh;
-
-  const sent = new Set(earlier.record.payments.map(({ uetr }) => uetr));
-  const last = checked.payments.findLast(({ uetr }) => sent.has(uetr))?.index ?? -1;
-  /** The results if the first attempt has dealt with the payments up to `end`. */
-  function upTo(end: number, ofSent: (now: Results[number]) => Results[number]): Results {
-    const results = [...fresh];
-    for (const { index, uetr } of checked.payments)
-      if (sent.has(uetr)) results[index] = ofSent(fresh[index]);
-      else if (index <= end && fresh[index]?.verdict !== "refuse") results[index] = REFUSED_EARLIER;
-    return results;
-  }
-  // The payments after the last one on the chain are in messages that were never submitted, or else were refused.
-  for (const end of [last, Number.POSITIVE_INFINITY]) {
-    const asFirst = await runCooperatively(
-      applyResults(
-        attempt,
-        checked,
-        upTo(end, () => undefined),
-      ),
-    );
-    const replayed = await replayFromChain(attempt, asFirst);
-    if (replayed === undefined) return upTo(end, holdIfRefused);
-    if (replayed !== "other") return replayed;
-  }
-  return fresh;
 }

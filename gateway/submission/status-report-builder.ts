@@ -5,7 +5,7 @@ import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { pendingId } from "../../protocol/codec/pending-payment.ts";
 import { isPending, isRejection, receiptCode } from "../../protocol/ledger/payments/receipt-codes.ts";
 import type { PendingPayment, Resolution } from "../../protocol/proto/validator/v1/validator_pb.js";
-import { HELD, receiptAt, UNDER_REVIEW } from "../chain/message-outcome.ts";
+import { HELD, NO_RECEIPT, REFUSED, receiptAt, UNDER_REVIEW } from "../chain/message-outcome.ts";
 import type { Directory } from "../chain/participant-directory.ts";
 import { reasonOf } from "../chain/receipt-reason-codes.ts";
 import type { Resolved } from "../chain/recent-blocks.ts";
@@ -13,7 +13,7 @@ import { settlementDateOf } from "../chain/settlement-date.ts";
 import { formatTime } from "../iso20022/field-validation.ts";
 import { REASONS } from "../iso20022/reason-codes.ts";
 import type { Status, StatusReason, StatusReport, TransactionStatus } from "../iso20022/writers/pacs002-status.ts";
-import type { FileRecord } from "../store/file-record.ts";
+import type { FilePayment, FileRecord } from "../store/file-record.ts";
 import type { MessageState } from "../store/message-state.ts";
 
 /** The time that a report describes: the file's acceptance, now, or its execution as predicted by a dry run. */
@@ -64,24 +64,31 @@ function* transactionsOf(
   let position = 0;
   for (const payment of record.payments) {
     const { instructionId, endToEndId, transactionId, uetr, statedUetr } = payment;
-    if (payment.refused !== undefined) {
-      yield { instructionId, endToEndId, transactionId, uetr, statedUetr, status: "RJCT", reason: payment.refused };
-      continue;
-    }
     while (position >= (record.messages[part]?.count ?? Number.POSITIVE_INFINITY)) {
       part += 1;
       position = 0;
     }
     const own = state.parts[part];
-    const outcome =
-      own?.kind === "settled" && moment === "now"
+    const reason = refusalOf(payment, own, position);
+    const outcome = reason
+      ? ({ status: "RJCT", reason } as const)
+      : own?.kind === "settled" && moment === "now"
         ? outcomeInBlock(own, record.messages[part]?.hash ?? "", position, payment.currency, state.directory)
         : outcomeOf(own, position, moment, () => isOrdered(part));
     // Later reports are the same at every gateway, and only this one has the note.
-    const note = moment === "now" ? undefined : payment.note;
+    const note = moment === "now" || reason ? undefined : payment.note;
     yield { instructionId, endToEndId, transactionId, uetr, statedUetr, ...outcome, note };
     position += 1;
   }
+}
+
+/** Returns why the copy that was executed refused a payment. Without a message, the record's own reason stands. */
+function refusalOf({ refused }: FilePayment, state: MessageState | undefined, position: number) {
+  if (state === undefined) return refused;
+  if (state.kind !== "settled") return state.kind === "expired" ? refused : undefined;
+  const code = receiptAt(state, position);
+  if (code === REFUSED) return state.refusals?.[position] ?? refused ?? reasonOf(code);
+  return code === NO_RECEIPT ? refused : undefined;
 }
 
 export type Outcome = Pick<TransactionStatus, "status" | "reason" | "settlementDate" | "pendingId" | "pending">;
@@ -157,6 +164,7 @@ function outcomeOf(
   if (part?.kind === "refused") return { status: "RJCT", reason: { code: part.code, message: part.message } };
   if (part === undefined || moment === "accepted") return { status: "ACTC", reason: undefined };
   switch (part.kind) {
+    case "lapsed":
     case "pending":
       return { status: ordered() ? "ACSP" : "ACTC", reason: undefined };
     case "indeterminate":

@@ -1,8 +1,9 @@
-/** Results of submitting a file, and the rejections that are issued before anything is signed. */
+/** Results of submitting a file, and the rejections that a gateway proposes. */
 
 import type { CreditTransfer } from "../iso20022/message-type.ts";
 import type { RefusedPayment } from "../iso20022/pacs008/validation.ts";
-import type { Finding, ReasonCode } from "../iso20022/reason-codes.ts";
+import type { Finding } from "../iso20022/reason-codes.ts";
+import { reasonOfFinding } from "../iso20022/reason-codes.ts";
 import type { MessageReject } from "../iso20022/writers/admi002-reject.ts";
 import type { StatusReport, TransactionStatus } from "../iso20022/writers/pacs002-status.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
@@ -10,13 +11,26 @@ import type { Metrics } from "../runtime/metrics.ts";
 import { buildRejectionReport } from "./status-report-builder.ts";
 
 export type FileResult =
-  /** Every message of the file was accepted, or was refused by a validator and has its payments rejected. */
+  /** Every message of the file was accepted, or has an outcome. */
   | { readonly kind: "accepted"; readonly messageId: string; readonly report: StatusReport; readonly repeated?: true }
-  | { readonly kind: "rejected"; readonly report: StatusReport; readonly repeated?: true }
+  /** Without `isFinal`, no message has used up the id yet, and the bank must not be told. */
+  | { readonly kind: "rejected"; readonly report: StatusReport; readonly repeated?: true; readonly isFinal?: true }
   /** The file is not a payment order: nothing was executed, and the response has no status for its payments. */
   | { readonly kind: "declined"; readonly reject: MessageReject }
   | { readonly kind: "busy"; readonly retryAfterMs: number }
   | { readonly kind: "unavailable"; readonly reason: string };
+
+export const unavailable = (reason: string) => ({ kind: "unavailable", reason }) as const;
+export const NO_KEY = unavailable("the institution's key cannot be used now");
+export const ID_IN_USE = unavailable(
+  "another file with this message id has no outcome yet: send that one again, or use a new id",
+);
+export const NOT_EXECUTED_YET = unavailable(
+  "the answer needs a block, and none has come yet: send it again, unchanged",
+);
+
+export const asFinal = (result: FileResult): FileResult =>
+  result.kind === "rejected" ? { ...result, isFinal: true } : result;
 
 /** Wraps a report as a result; `repeated` marks an idempotent replay. */
 export function toFileResult(messageId: string, report: StatusReport, repeated = false): FileResult {
@@ -37,10 +51,30 @@ export function declineFile(
 }
 
 export function rejectDuplicate(time: number, { type, group, version }: CreditTransfer): FileResult {
-  return rejectFile(time, group, version, [
-    { code: "DU01", element: type.paths.messageId, message: "this message id was used before with other content" },
-  ]);
+  const message = "this message id was used before with other content";
+  return asFinal(rejectFile(time, group, version, [{ code: "DU01", element: type.paths.messageId, message }]));
 }
+
+/** Gives no verdict on a document whose id is taken, since its payments may still settle under that id. */
+export function declineUsedId(time: number, messageId: string): FileResult {
+  const description =
+    "this document was not executed, because an earlier one has its message id: ask for that one's status, and use a new id for a new attempt";
+  return declineFile(time, messageId, { reason: "DU01", description });
+}
+
+interface DatedFile {
+  readonly options: { readonly now: () => number };
+  readonly messageId: string;
+  readonly transfer: CreditTransfer;
+  readonly lastDate: number | undefined;
+}
+
+/** Answers a file whose id another has used. That id is free again once the other's last date, yyyymmdd, has closed. */
+export const answerOtherFile = (
+  { options, messageId, transfer, lastDate = 0 }: DatedFile,
+  otherDate = 0,
+): FileResult =>
+  lastDate <= otherDate ? rejectDuplicate(options.now(), transfer) : declineUsedId(options.now(), messageId);
 
 export function rejectAtomicFile(time: number, { group, version }: CreditTransfer): FileResult {
   const message = "settling all payments or none is only possible if the file fits into one message";
@@ -105,9 +139,4 @@ export function* recordFileMetrics(metrics: Metrics, answer: FileResult): Genera
     if (reason !== undefined) metrics.gateway_refusals_total.inc({ code: reason.code });
     yield;
   }
-}
-
-/** Puts the element first, which is what a reader searches for. */
-export function reasonOfFinding({ code, element, message }: Finding): { code: ReasonCode; message: string } {
-  return { code, message: element === "" ? message : `${element}: ${message}` };
 }

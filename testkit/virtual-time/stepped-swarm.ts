@@ -5,11 +5,14 @@
 
 import assert from "node:assert";
 import { onTestFinished } from "vitest";
+import { readPrivateFields } from "../../gateway/iso20022/private-fields.ts";
 import { BANKS, bankSeed, delegateSeed, testDirectory } from "../../gateway/testing/directory-fixture.ts";
 import { ed25519Signer } from "../../lib/keys/ed25519.ts";
 import { temporaryFolder } from "../../lib/testing/temporary-folder.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
+import { messageKey } from "../../protocol/codec/payment-message.ts";
 import { idOf, type PendingPayment } from "../../protocol/codec/pending-payment.ts";
+import { decodePrivatePayload } from "../../protocol/codec/private-payload.ts";
 import type { GenesisDocument } from "../../protocol/ledger/genesis.ts";
 import { newReference } from "../../protocol/ledger/testing/chain.ts";
 import { runArchiver, settingsFor } from "../../validator/archive/testing/archive-fixture.ts";
@@ -65,6 +68,13 @@ function genesisOf({ time = Date.now(), euro, delegateDayLimit, otherBanks = 0 }
   };
 }
 
+function isAwaited(message: Uint8Array, payload: Uint8Array): boolean {
+  if (Buffer.from(payload).includes('"reason":{"code"')) return true;
+  const items = decodePrivatePayload(payload);
+  const first = items.kind === "ok" && items.value[0] ? readPrivateFields(items.value[0].content) : undefined;
+  return first?.filePayments !== undefined && Buffer.from(message).includes(Buffer.from(messageKey(first.messageId)));
+}
+
 export class SteppedSwarm {
   readonly validators: { readonly seat: string; readonly url: string }[] = [];
   /** Lies by seat. */
@@ -73,6 +83,8 @@ export class SteppedSwarm {
   readonly submissions: { seat: string; message: Uint8Array; private: Uint8Array }[] = [];
   /** Forges, delays or withholds each private payload that a seat serves. */
   forgePrivate: ((content: Uint8Array, seat: string) => Uint8Array | Promise<Uint8Array>) | undefined;
+  /** Gives a block of its own to each message that a gateway's answer waits for: a refusal, or a first part. */
+  settlesAwaited = true;
   validator: SteppedValidator;
   readonly #proxies: Served[] = [];
 
@@ -80,7 +92,13 @@ export class SteppedSwarm {
     const swarm = new SteppedSwarm(await SteppedValidator.start(genesisOf(options)));
     const handlers = handlersOf(() => swarm.validator.services);
     const { members, faultPower } = testDirectory(options.seats);
-    const asSwarm: Script = { getDirectory: async (_, truth) => ({ ...(await truth()), members, faultPower }) };
+    const asSwarm: Script = {
+      getDirectory: async (_, truth) => ({ ...(await truth()), members, faultPower }),
+      submit: (request, truth) =>
+        swarm.settlesAwaited && isAwaited(request.message, request.private)
+          ? swarm.validator.settleAlone(truth)
+          : undefined,
+    };
     for (const { seat } of members) {
       const proxy = await startProxy(handlers, () => [swarm.#tap(seat), swarm.scripts.get(seat) ?? {}, asSwarm]);
       swarm.#proxies.push(proxy);

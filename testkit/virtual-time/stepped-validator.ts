@@ -97,7 +97,7 @@ export class SteppedValidator {
    * Settles one block, with all waiting decisions of governance. `time`: ms since the Unix epoch; if the chain has
    * reached it, the block is 1 ms after its parent.
    */
-  addBlock(time: number, messages: "all" | "none"): Promise<SettledBlock> {
+  addBlock(time: number, messages: "all" | "none" | ReadonlySet<Input>): Promise<SettledBlock> {
     return this.#oneAtATime(async () => {
       const { feed, store } = this.#context;
       const { world } = this.#swarm;
@@ -108,7 +108,8 @@ export class SteppedValidator {
       setWallClock(world, Math.max(time, parent.time));
       feed({ kind: "date-confirmed", date: time });
       for (const input of this.#withheld.splice(0)) {
-        if (messages === "all" || input.kind === "governance") feed(input);
+        const isWanted = typeof messages === "string" ? messages === "all" : messages.has(input);
+        if (isWanted || input.kind === "governance") feed(input);
         else this.#withheld.push(input);
       }
       feed({ kind: "disk", healthy: true });
@@ -118,6 +119,15 @@ export class SteppedValidator {
       }
       throw new Error("the validator has stopped");
     });
+  }
+
+  /** Runs a submission, and settles what it has added in a block that takes none of the earlier messages. */
+  async settleAlone<Result>(submit: () => Promise<Result>): Promise<Result> {
+    const earlier = new Set(this.#withheld);
+    const result = await submit();
+    const added = new Set(this.#withheld).difference(earlier);
+    if (added.size > 0) await this.addBlock(0, added);
+    return result;
   }
 
   /** Submits a decision, which the next block executes after its payments. */

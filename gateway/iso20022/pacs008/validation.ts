@@ -125,8 +125,6 @@ function checkGroup(context: Context): Finding[] {
   };
 
   const { paths } = transfer.type;
-  if (group.messageId?.trim() === "")
-    findings.push({ code: "CH16", element: paths.messageId, message: "the message id is empty" });
   if (transfer.transactions.length === 0)
     return [{ code: "CH21", element: paths.transaction, message: "the element is missing" }];
   // The other rules are about the group header of a pacs message, whose schema demands this element.

@@ -1,0 +1,31 @@
+/** Fencing tokens for messages that are signed outside a file's submission (docs/decisions/netting.md). */
+import type { PaymentKeys } from "../iso20022/payment-keys.ts";
+import { CLAIM_MARGIN_MS } from "../netting/writer-api.ts";
+import { checkNettedKeys } from "./idempotency.ts";
+import type { Sender } from "./pre-signing-checks.ts";
+
+interface FencedMessage {
+  readonly messageId: string;
+  /** E.g. `pacs.008.001.08`. */
+  readonly version: string;
+  /** Those that it may pay; none for a refusal. */
+  readonly payments: readonly PaymentKeys[];
+  /** ms since the Unix epoch. */
+  readonly expiry: number;
+}
+
+/**
+ * Returns the message's token, 0 if it needs none; undefined if it must not be signed, because of a netted payment.
+ * Rejects with a `StorageError` while the bank's writer cannot answer.
+ */
+export async function claimToken(
+  { options, institution }: Sender,
+  { messageId, version, payments, expiry }: FencedMessage,
+): Promise<number | undefined> {
+  const writer = version.startsWith("pacs.008") && options.netting.ofMember(institution);
+  if (!writer) return 0;
+  const { fence, payments: netted } = await writer.findFile({ messageId });
+  if (netted.some(({ state }) => payments.length > 0 || state === "open" || state === "settled")) return undefined;
+  const verdicts = await checkNettedKeys(writer, payments, { until: expiry + CLAIM_MARGIN_MS, token: fence.token });
+  return verdicts.every((verdict) => verdict === "not-settled") ? fence.token : undefined;
+}

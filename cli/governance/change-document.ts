@@ -27,15 +27,17 @@ export interface ChangeOptions {
 
 const usageError = (reason: string) => failed(exitCodes.usage, reason);
 
-/** Reads the change that a command line names: `admit CARD`, `expel SITE`, or a file. */
+/** Reads the change that a command line names: `admit CARD`, `expel SITE`, `cancel ID`, or a file. */
 export function readProposedChange(words: readonly string[], { filename, account, threshold }: ChangeOptions): Change {
   const [verb, subject = ""] = words;
   if (filename !== undefined && !verb && !account && threshold === undefined) return withYaml(filename, readChange);
   const isShort = filename === undefined && words.length === 2;
   if (isShort && verb === "expel" && !account) return readChange({ kind: "expel-site", site: subject, threshold });
+  if (isShort && verb === "cancel" && !account && threshold === undefined)
+    return readChange({ kind: "cancel-proposal", proposal: subject });
   if (!isShort || verb !== "admit")
     return usageError(
-      "Name one change: admit CARD [--account …] [--threshold N], expel SITE [--threshold N], or -f FILE.",
+      "Name one change: admit CARD [--account …] [--threshold N], expel SITE [--threshold N], cancel ID, or -f FILE.",
     );
   const accounts = account?.map((each) => {
     const [institution, currency, ...balance] = each.split(":");

@@ -7,16 +7,19 @@ import type { CalendarOptions } from "./calendar.ts";
 import { calendars } from "./holidays.ts";
 import type { OrderOptions } from "./orders.ts";
 import type { ApproveOptions, ProposeOptions } from "./proposals.ts";
+import type { WithdrawOptions } from "./withdraw-approval.ts";
 
 const keysHelp =
   "governance keys: key files, or what a key file can contain (docs/operations/hardware-keys.md); without any, the proposal is only shown";
 const changeHelp = "YAML file with the change (docs/operations/governance.md), - for standard input";
 const exportHelp = "print the proposal as a file for `swarm approve -f`, which works offline";
+const proposalUsage = "Name either a swarm and a proposal's ID, or an exported proposal with -f.";
 const timeout = () =>
   new Option("--timeout <seconds>", "how long to wait for the chain's answer").argParser(parseSeconds).default(60);
 
 export function addGovernanceCommands(builder: CommandBuilder): void {
   addProposalCommands(builder);
+  addWithdrawCommand(builder);
   addOrderCommands(builder);
   addCalendarCommand(builder);
   addKeygenCommand(builder);
@@ -49,7 +52,7 @@ function addCalendarCommand({ command, run }: CommandBuilder): void {
 function addProposalCommands({ command, onCluster, inCluster, run }: CommandBuilder): void {
   onCluster(command("propose", "Propose a change of the chain's sites, institutions, money or keys, and approve it."))
     .argument("<name>", "name of the swarm", parseName)
-    .argument("[change...]", "`admit CARD` or `expel SITE`; any other change is given with -f")
+    .argument("[change...]", "`admit CARD`, `expel SITE` or `cancel ID`; any other change is given with -f")
     .option("-f, --filename <file>", changeHelp)
     .option("--sign <file...>", keysHelp)
     .option("--account <account...>", "with admit: accounts to open, as BIC:CURRENCY or BIC:CURRENCY:BALANCE")
@@ -92,9 +95,31 @@ function addProposalCommands({ command, onCluster, inCluster, run }: CommandBuil
         if (name && id && !filename)
           return inCluster(options, (cluster, output) => approve(cluster, name, id, options, output));
         return run(options, async (output) =>
-          filename && !name
-            ? approveOffline(filename, options, output)
-            : output.fail(exitCodes.usage, "Name either a swarm and a proposal's ID, or an exported proposal with -f."),
+          filename && !name ? approveOffline(filename, options, output) : output.fail(exitCodes.usage, proposalUsage),
+        );
+      },
+    );
+}
+
+function addWithdrawCommand({ command, onCluster, inCluster, run }: CommandBuilder): void {
+  onCluster(command("withdraw-approval", "Take back your approval of a proposal, for good."))
+    .argument("[name]", "name of the swarm", parseName)
+    .argument("[id]", "ID of the proposal, at least 40 characters")
+    .option("-f, --filename <file>", "exported proposal: sign offline, and print the withdrawal for `swarm relay`")
+    .requiredOption("--sign <file>", "the governance key that approved: a key file, or what one can contain")
+    .addOption(timeout())
+    .action(
+      async (
+        name: string | undefined,
+        id: string | undefined,
+        options: ClusterCommandOptions<WithdrawOptions & { filename?: string }>,
+      ) => {
+        const { withdrawApproval, withdrawOffline } = await import("./withdraw-approval.ts");
+        const { filename } = options;
+        if (name && id && !filename)
+          return inCluster(options, (cluster, output) => withdrawApproval(cluster, name, id, options, output));
+        return run(options, async (output) =>
+          filename && !name ? withdrawOffline(filename, options, output) : output.fail(exitCodes.usage, proposalUsage),
         );
       },
     );

@@ -1,5 +1,6 @@
 /** Shows a proposal to those who sign it: every field, and its effect on voting power and on the governance set. */
 
+import { sanitizeText } from "../../client/sanitize-text.ts";
 import type { GovernanceStatus } from "../../operator/api/status.ts";
 import type { Digest } from "../../protocol/consensus/types.ts";
 import { computeThresholds, countTolerableFailures } from "../../protocol/consensus/voting-power.ts";
@@ -11,6 +12,7 @@ import {
   proposalId,
   shortId,
 } from "../../protocol/ledger/governance/transaction.ts";
+import { waivesLiveQuorum } from "../../protocol/ledger/membership/live-quorum.ts";
 import { keysWithOwner, resizeGovernance } from "../../protocol/ledger/sites/changes.ts";
 import { type Site, weightOf } from "../../protocol/ledger/sites/site.ts";
 import { bold, table } from "../client/terminal-formatting.ts";
@@ -141,6 +143,16 @@ function describeEffect(
   ];
 }
 
+/** Says which proposal a cancellation or withdrawal names. The chain accepts an unknown ID, and so a mistyped one. */
+export function describeTarget(id: string, { proposals = [] }: GovernanceStatus): string {
+  const open = proposals.find((each) => shortId(each.id) === shortId(id));
+  return open
+    ? `Proposal ${shortId(id)} is listed as: ${sanitizeText(open.summary)}`
+    : `Warning: proposal ${shortId(id)} is not known to be open. Check its ID.`;
+}
+
+const waiverWarning = "Warning: if the new or silent seats do not vote afterwards, the chain stops until they do.";
+
 /** The ID is computed from the fields that are shown. `brief`: without the fields, for a list. */
 export function describeProposal(
   chainId: Digest,
@@ -154,5 +166,7 @@ export function describeProposal(
     `On chain ${chainId.slice(0, 16)}, until ${new Date(expiresAt).toISOString()}`,
     ...(brief ? [] : [formatChange(action)]),
     ...describeEffect(governance, action),
+    ...(action.kind === "cancel-proposal" ? [describeTarget(action.proposal, governance)] : []),
+    ...(waivesLiveQuorum(action) ? [waiverWarning] : []),
   ].join("\n");
 }

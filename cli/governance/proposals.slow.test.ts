@@ -3,8 +3,9 @@ import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { parse } from "yaml";
 import { ed25519Signer, verifyEd25519 } from "../../lib/keys/ed25519.ts";
-import { parseSubmissions } from "../../operator/api/governance-status.ts";
+import { maxSubmissions, parseSubmissions } from "../../operator/api/governance-status.ts";
 import { describeGovernance } from "../../operator/reconcile/governance-status.ts";
+import { unwrap } from "../../protocol/codec/testing/unwrap.ts";
 import { digest } from "../../protocol/consensus/types.ts";
 import { checkAuthorization } from "../../protocol/ledger/governance/authorization.ts";
 import {
@@ -95,6 +96,41 @@ test("one key of one: signed, submitted, answered", async () => {
   expect(
     checkAuthorization({ governance, set: testChain().ledger.state.set }, chainId, parsed.value, verifyEd25519),
   ).toBe("");
+});
+
+test("an approval is withdrawn through a swarm or offline", async () => {
+  const exported = await propose("-f", file("fund.yaml"), "--export");
+  writeFileSync(file("proposal.json"), exported.out);
+  const id = proposalId(chainId, JSON.parse(exported.out).proposal);
+  const offline = await cluster.run(["withdraw-approval", "-f", file("proposal.json"), "--sign", file("1.hex")]);
+  const submitted = respondAsOperator("Granted", "");
+  expect(await swarm("withdraw-approval", id, "--sign", file("1.hex"))).toMatchObject({
+    code: 0,
+    err: expect.stringContaining("Check its ID"),
+  });
+  const now = { governance: { threshold: 1, keys }, set: testChain().ledger.state.set };
+  for (const bytes of [await submitted, Buffer.from(offline.out, "base64")]) {
+    const parsed = unwrap(parseTransaction(bytes));
+    expect(parsed.action).toMatchObject({ kind: "withdraw-approval", proposal: id, key: keys[1] });
+    expect(checkAuthorization(now, chainId, parsed, verifyEd25519)).toBe("");
+  }
+});
+
+test("a cancellation shows what it cancels, and passes a queue that is full of routine transactions", async () => {
+  const { id, status } = proposedByBank({ kind: "expel-site", site: "d" });
+  const annotations = { [annotation]: Array.from({ length: maxSubmissions }, (_, n) => `${n}:AA==`).join(" ") };
+  const governance = { ...(status as object), threshold: 1, keys };
+  cluster.put(swarmResource, "quickstart", {
+    ...quickstart(),
+    metadata: { annotations },
+    status: healthyStatus({ governance }),
+  });
+  expect((await propose("-f", file("fund.yaml"), "--sign", file("1.hex"))).err).toContain("still wait");
+  void respondAsOperator("Granted", "", maxSubmissions);
+  expect(await propose("cancel", id, "--sign", file("1.hex"))).toMatchObject({
+    code: 0,
+    err: expect.stringContaining("is listed as: Expel site d"),
+  });
 });
 
 test("a site that has left does not wait for a proof from the chain", async () => {

@@ -5,6 +5,7 @@ import { z } from "zod";
 import { tryParseJson } from "../../lib/json.ts";
 import { governance as governanceSchema } from "../../operator/api/governance-status.ts";
 import { digest } from "../../protocol/consensus/types.ts";
+import { maxProposalLifetimeMs } from "../../protocol/ledger/governance/memory.ts";
 import {
   buildProposalTransaction,
   type Proposal,
@@ -86,10 +87,22 @@ export async function approve(
   );
 }
 
+export function readExport(file: string): (Signable & { readonly kind: "export" }) | Failed {
+  const exported = exportSchema.safeParse(tryParseJson(readInput(file)?.toString("utf8") ?? "")).data;
+  if (!exported) return failed(exitCodes.usage, `${file} cannot be read, or was not written by --export.`);
+  return { kind: "export", ...exported };
+}
+
+export const notAGovernor = (key: string, keys: readonly string[]): Failed =>
+  failed(exitCodes.usage, `The key ${key} is not one of the ${keys.length} that govern this chain.`);
+
 /** Needs no cluster, and prints the transaction for `swarm relay`. */
 export async function approveOffline(file: string, options: ApproveOptions, output: Output): Promise<ExitCode> {
-  const exported = exportSchema.safeParse(tryParseJson(readInput(file)?.toString("utf8") ?? "")).data;
-  if (!exported) return output.fail(exitCodes.usage, `${file} cannot be read, or was not written by --export.`);
+  const exported = readExport(file);
+  if (exported.kind === "failed") return output.fail(exported.code, exported.reason);
+  // A withdrawal holds for a week, so it could not take back the approval of a proposal that is dated ahead.
+  if (exported.proposal.expiresAt > Date.now() + maxProposalLifetimeMs)
+    return output.fail(exitCodes.refused, "By this machine's clock, the proposal would be open for more than a week.");
   output.error("The present power and keys come from the file, unverified. Only the proposal's own fields are signed.");
   return signAndSend(exported, options, output, async (bytes) => {
     output.line(Buffer.from(bytes).toString("base64"));
@@ -132,7 +145,8 @@ function findProposal(chain: Chain, id: string): (Chain & { readonly proposal: P
     return failed(exitCodes.usage, "Name the proposal by at least 40 characters of its ID.");
   const [listed, other] = chain.governance.proposals?.filter((each) => each.id.startsWith(id)) ?? [];
   const refuse = (reason: string) => failed(exitCodes.refused, `Proposal ${shortId(id)} ${reason}.`);
-  if (!listed) return refuse("is not open: it was executed, has expired, or has not reached this swarm yet");
+  if (!listed)
+    return refuse("is not open: it was executed or cancelled, has expired, or has not reached this swarm yet");
   if (other) return refuse("is ambiguous. Use the whole ID");
   if (listed.document === undefined) return refuse("does not fit into the status beside the other open proposals");
   const proposal = proposalSchema.safeParse(tryParseJson(listed.document ?? "")).data;
@@ -159,9 +173,7 @@ async function signAndSend(
   output.error(describeProposal(chainId, proposal, governance));
   if (!sign) return output.fail(exitCodes.usage, "Nothing was signed. To approve this, add --sign KEY.");
   const signed = await signWithKeys(sign, (key) =>
-    keys.includes(key)
-      ? hexToBytes(proposalId(chainId, proposal))
-      : failed(exitCodes.usage, `The key ${key} is not one of the ${keys.length} that govern this chain.`),
+    keys.includes(key) ? hexToBytes(proposalId(chainId, proposal)) : notAGovernor(key, keys),
   );
   if (signed.kind === "failed") return output.fail(signed.code, signed.reason);
   const authority = signed.signers.length >= threshold ? "governance" : "approval";

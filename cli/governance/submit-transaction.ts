@@ -10,6 +10,7 @@ import {
 import { type GovernanceStatus, readStatus } from "../../operator/api/status.ts";
 import { arrayAt, type StoredObject, textAt } from "../../operator/kube/object-types-and-accessors.ts";
 import { governanceAnnotation } from "../../operator/objects/names.ts";
+import { isUrgent } from "../../protocol/consensus/governance/transaction-header.ts";
 import { type Digest, digest } from "../../protocol/consensus/types.ts";
 import { parseTransaction, shortId, transactionHash } from "../../protocol/ledger/governance/transaction.ts";
 import { bold, green, red } from "../client/terminal-formatting.ts";
@@ -70,6 +71,9 @@ function answerIfExpelled(name: string, bytes: Uint8Array, swarm: StoredObject |
 function enqueue(cluster: ClusterAccess, name: string, submission: Submission) {
   return sendOrder(cluster, swarmReader(cluster, name), (swarm) => {
     const waiting = queueOf(swarm).filter(({ id }) => answerTo(id, swarm).outcome === "Pending");
+    // A suspension or revocation takes the place of the newest routine transaction, whose submitter is told.
+    const routine = waiting.findLastIndex(({ bytes }) => !isUrgent(bytes));
+    if (waiting.length >= maxSubmissions && isUrgent(submission.bytes) && routine >= 0) waiting.splice(routine, 1);
     if (waiting.length >= maxSubmissions)
       return failed(
         exitCodes.refused,

@@ -451,6 +451,7 @@ export const outputSchemas = {
   propose: governResultSchema,
   proposals: governance.pick({ threshold: true, proposals: true }),
   approve: governResultSchema,
+  "withdraw-approval": governResultSchema,
   order: governResultSchema,
   relay: governResultSchema,
   keygen: publicKeyResultSchema,

@@ -140,7 +140,11 @@ function evaluateTransaction(transaction: Uint8Array, known: LightClient | undef
     if (decision) return statusOf("Refused", decision.reason || receipt?.reason || unknownReasonMessage);
     const withdrawn = checkNotWithdrawn(governance, parsed.value);
     if (withdrawn !== "") return statusOf("Refused", withdrawn);
-    if (isDue(governance, id)) return statusOf("Pending", "The proposal has enough approvals, and waits for a block.");
+    if (isDue(governance, id))
+      return statusOf(
+        "Pending",
+        "The proposal has enough approvals, and waits for a block. A change of seats also waits until it leaves a live quorum.",
+      );
     if (newApprovals(governance, parsed.value).length === 0)
       return statusOf("Recorded", `${findOpen(governance, id)?.approvals.length} of ${governance.threshold} approvals`);
   } else if (receipt) return statusOf(receipt.outcome === "granted" ? "Granted" : "Refused", receipt.reason);

@@ -41,9 +41,20 @@ describe("founding", () => {
   });
 
   test("refuses a site that could stop the chain alone, unless the terms accept that", () => {
-    const few = { ...terms, accounts: [] };
+    const few = { ...terms, accounts: [], requireNeutralKey: false };
     expect(found(few, unsigned.slice(1), now)).toEqual(refused("new-york holds 12 of 36 power, more than F = 11"));
     expect(found({ ...few, surviveSiteLoss: false }, unsigned.slice(1), now).kind).toBe("ok");
+  });
+
+  test.each([2, 3])("refuses %i sites without a neutral key that can decide, unless the terms accept that", (count) => {
+    const few = unsigned.slice(0, count);
+    const owners = few.map(({ site }) => site.owner);
+    const keys = [...owners, keyOf("central bank")];
+    const under = (more: object) =>
+      found({ ...terms, accounts: [], surviveSiteLoss: false, governance: {}, ...more }, few, now);
+    for (const governance of [{}, { keys, threshold: keys.length }, { keys: [...owners, frankfurt.site.operator] }])
+      expect(under({ governance })).toEqual(refused("Add a neutral party's key"));
+    expect([under({ governance: { keys } }).kind, under({ requireNeutralKey: false }).kind]).toEqual(["ok", "ok"]);
   });
 
   test("refuses settings in the wrong file instead of ignoring them", () => {

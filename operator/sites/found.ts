@@ -76,6 +76,11 @@ export function found(
   if (keys.length > maxGovernanceKeys)
     return invalid(`At most ${maxGovernanceKeys} keys govern a chain. Name them in governance.keys of the terms.`);
   const { threshold = Math.ceil((2 * keys.length) / 3) } = terms.governance;
+  // A restored chain keeps the governors of its checkpoint.
+  if (terms.requireNeutralKey && !restored && cards.length < 4 && !hasNeutralKey(cards, keys, threshold))
+    return invalid(
+      "Fewer than four sites may be unable to expel one of them. Add a neutral party's key to governance.keys, with a threshold that is reached without any one site, or set requireNeutralKey to false in the terms.",
+    );
   const { coverage, gossip: _, ...parameters } = terms.consensus;
   const parsed = parseGenesis({
     chainName: terms.chainName,
@@ -99,6 +104,17 @@ export function found(
   if (parsed.kind === "refused") return invalid(parsed.reasons.join(" "));
   const { genesis, chainId } = parsed;
   return { kind: "ok", genesis, bytes: encodeGenesis(genesis), chainId };
+}
+
+/** Returns whether a governance key belongs to no site, and no site's keys are needed for the threshold. */
+function hasNeutralKey(cards: readonly UnsignedCard[], keys: readonly string[], threshold: number): boolean {
+  const held = cards.map(({ site, institutions }) => [
+    site.owner,
+    site.operator,
+    ...institutions.map(({ key }) => key),
+  ]);
+  const without = (own: readonly (string | undefined)[]) => keys.filter((key) => !own.includes(key)).length;
+  return without(held.flat()) > 0 && held.every((own) => without(own) >= threshold);
 }
 
 function checkCards(cards: readonly UnsignedCard[]): string {

@@ -20,6 +20,7 @@ const termsSchema = z.strictObject({
   governance: z.strictObject({ threshold: threshold.unwrap().optional(), keys: keys.unwrap().optional() }).prefault({}),
   surviveRegionLoss: z.boolean().default(false),
   surviveSiteLoss: z.boolean().default(true),
+  requireNeutralKey: z.boolean().default(true),
 });
 
 export type Terms = z.output<typeof termsSchema>;
@@ -61,5 +62,6 @@ export function termsOf(
     paymentsPerDay: capacity.paymentsPerDay,
     surviveRegionLoss: false,
     surviveSiteLoss: false,
+    requireNeutralKey: false,
   };
 }

@@ -9,6 +9,7 @@ import type {
   Digest,
   GovernanceTransaction,
   Header,
+  SeatIndex,
 } from "../consensus/types.ts";
 import { digest, epoch, height, seatIndex, view, zeroDigest } from "../consensus/types.ts";
 import {
@@ -25,6 +26,7 @@ import { type Decoded, decoded, refused } from "./decode-result.ts";
 
 export const headerLength = 392;
 const revealLength = 96;
+const seatBitmapLength = 32;
 /** Maximum body size in bytes, which keeps a block far below the gossip message limit. */
 export const maxBodyLength = 288 * 1024;
 const version = 1;
@@ -62,7 +64,8 @@ export function encodeHeader(header: Header): Uint8Array {
   out.digest(header.trail?.root ?? zeroDigest);
   out.u32(header.protocol ?? 0);
   out.u32(header.turnDelay ?? 0);
-  out.zeros(headerLength - 344);
+  out.bytes(encodeSeats(header.silent));
+  out.zeros(headerLength - 376);
   return out.finish();
 }
 
@@ -88,7 +91,8 @@ export function decodeHeader(bytes: Uint8Array): Decoded<Header> {
   const trail = { trail: input.u64(), size: input.u64(), root: input.digest() };
   const protocol = input.u32();
   const turnDelay = input.u32();
-  input.zeros(headerLength - 344);
+  const silent = input.bytes(seatBitmapLength);
+  input.zeros(headerLength - 376);
   if (input.failed || input.remaining > 0) return refused("header: invalid layout");
   const hasReveal = (flags & 2) !== 0;
   const hasTrail = (flags & 4) !== 0;
@@ -102,7 +106,19 @@ export function decodeHeader(bytes: Uint8Array): Decoded<Header> {
     ...(hasTrail ? { trail } : {}),
     ...(protocol > 0 && { protocol }),
     ...(turnDelay > 0 && { turnDelay }),
+    ...(!isZero(silent) && { silent: decodeSeats(silent) }),
   });
+}
+
+function encodeSeats(seats: readonly SeatIndex[] = []): Uint8Array {
+  const bitmap = new Uint8Array(seatBitmapLength);
+  for (const seat of seats) bitmap[seat >> 3]! |= 1 << (seat & 7);
+  return bitmap;
+}
+
+function decodeSeats(bitmap: Uint8Array): readonly SeatIndex[] {
+  const all = Array.from({ length: 8 * bitmap.length }, (_, seat) => seatIndex(seat));
+  return all.filter((seat) => bitmap[seat >> 3]! & (1 << (seat & 7)));
 }
 
 export function encodeBody(body: Body): Uint8Array {

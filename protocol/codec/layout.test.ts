@@ -67,7 +67,8 @@ test("block header", () => {
     treeRoot: trail.root,
     protocol: "02000000",
     turnDelay: "00000000",
-    zero: "00".repeat(48),
+    silent: "00".repeat(32),
+    zero: "00".repeat(16),
   };
   expect(rows.map(({ field }) => field)).toEqual(Object.keys(fields));
   const bytes = Buffer.from(encodeHeader(header));

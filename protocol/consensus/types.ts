@@ -198,6 +198,8 @@ export interface Header {
   readonly protocol?: number | undefined;
   /** Delay of the previous view as the proposer measured it, ms, at least 1 (`turn-timing.ts`); absent: no report. */
   readonly turnDelay?: number | undefined;
+  /** In a closing block: the seats that the proposer does not see voting, ascending; absent if there are none. */
+  readonly silent?: readonly SeatIndex[] | undefined;
 }
 
 export interface Body {

@@ -340,7 +340,7 @@ function findUnknownRules({ governance }: ChainState, book: RuleBook) {
 
 function closeEpoch(state: ChainState, before: ValidatorSet, header: Block["header"]): ChainState {
   const beacon = advanceBeacon(state.beacon, header, state.set.parameters.minReveals);
-  const next = pruneFormerKeys(slashOffenders(dropExpiredLiabilities(state.set, header.time), before));
+  const next = pruneFormerKeys(slashOffenders(dropExpiredLiabilities(state.set, header.time), before, header));
   const scored = applyStandings({ ...state, set: { ...next, epoch: before.epoch + 1 } }, header.time);
   return { ...state, ...scored, beacon, governance: forfeitSlashedWeight(state, next) };
 }

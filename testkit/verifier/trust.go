@@ -83,7 +83,7 @@ func readHandover(r *reader) (h handover) {
 	document, path := r.sized(4), r.take(96)
 	h.header = r.take(392)
 	require(string(h.header[:4]) == "VSH1" && uintAt(h.header, 4, 2) == 1, "not a header of version 1")
-	same(h.header[344:], zeros(48), "a reserved field is not zero")
+	same(h.header[376:], zeros(16), "a reserved field is not zero")
 	h.requireComponent(4, hash(document), path)
 	require(json.Unmarshal(document, &h.set) == nil && len(h.set.Possession) == len(h.set.Members), "malformed set")
 	seen := map[string]bool{}

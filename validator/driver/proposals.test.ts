@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
+import { lateViews } from "../../protocol/consensus/parameters.ts";
 import { signatureChecks } from "../../protocol/crypto/set-signature-checks.ts";
-import { buildProposalTransaction } from "../../protocol/ledger/governance/transaction.ts";
+import { type ActionDocument, buildProposalTransaction } from "../../protocol/ledger/governance/transaction.ts";
 import { genesisAnchor } from "../../protocol/ledger/membership/validator-set-handover.ts";
 import { followReport } from "../../protocol/ledger/proofs/chain-report-verification.ts";
 import { chainReportMessage } from "../rpc/services/to-proto.ts";
@@ -8,6 +9,21 @@ import { keyNamed, separateSites } from "./testing/named-keys.ts";
 import { signerNamed } from "./testing/payment-messages.ts";
 import { startSwarm } from "./testing/swarm.ts";
 import { allSettled, submitUntilAccepted } from "./testing/swarm-helpers.ts";
+
+test("on an idle chain, decisions beyond the leaders' quotas hold up neither a suspension nor each other", async () => {
+  const swarm = await startSwarm({ seed: 1 });
+  const { services } = swarm.driver(0);
+  const bic = "QSWADEFFXXX";
+  const isSuspended = () => services.directory().institutions[0]?.suspended === true;
+  const large: ActionDocument = { kind: "route-parties", parties: Array(600).fill("KLNBDE33XXX"), through: bic };
+  for (let nonce = 0; nonce < 5; nonce++) await services.submitGovernance(swarm.governance(nonce, large).bytes);
+  await swarm.until(() => swarm.status(0).executedHeight > 12, 2_000);
+  await services.submitGovernance(swarm.governance(0, { kind: "suspend-institution", bic }).bytes);
+  await swarm.until(isSuspended, 200);
+  await services.submitGovernance(swarm.governance(0, { kind: "resume-institution", bic }).bytes);
+  await swarm.until(() => !isSuspended(), 5_000);
+  expect(swarm.status(0).view).toBeGreaterThan(lateViews);
+});
 
 test("three banks expel the fourth, each through its own validator; payments and readers of proofs go on", async () => {
   const swarm = await startSwarm({ seed: 1, sites: separateSites, parameters: { idleInterval: 200 } });

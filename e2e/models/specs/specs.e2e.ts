@@ -24,6 +24,8 @@ const configurations = {
   Progress: "SPECIFICATION Spec\nPROPERTY PaymentBecomesFinal\n",
   Zones: "INIT Init\nNEXT Next\nINVARIANTS HeldByItsZone OthersNeverWait\n",
   FinalAnswers: "INIT Init\nNEXT Next\nINVARIANTS RejectionIsFinal UsedIdHasAnAnswer\n",
+  Proposals:
+    "INIT Init\nNEXT Next\nINVARIANTS AnEndIsFinal AWithdrawalIsFinal AReferenceFundsOnce DueProposalsCanExecute\n",
   Convictions:
     "INIT Init\nNEXT Next\nINVARIANTS ConvictedLeadNoView SetBearsTheChange PowerIsKeptOnlyIfNeeded OneEpochPerOffender\n",
   Coverage:

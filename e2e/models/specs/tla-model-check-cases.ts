@@ -10,6 +10,7 @@ export interface Check {
     | "TimeGap"
     | "Zones"
     | "Convictions"
+    | "Proposals"
     | "FinalAnswers";
   readonly what: string;
   /** The rule that correct members break in this check. */
@@ -117,6 +118,17 @@ export const checks: readonly Check[] = [
     "parts-are-independent",
     "the-writer-rejects",
     "refusals-claim-no-id",
+  ]),
+  { model: "Proposals", what: "no replay revives a withdrawn approval or an ended proposal" },
+  ...mutantsOf("Proposals", undefined, [
+    "approvals-can-be-replayed",
+    "decisions-carry-withdrawn-signatures",
+    "withdrawals-leave-with-their-key",
+    "only-open-proposals-are-cancelled",
+    "lapsed-proposals-are-only-dropped",
+    "refused-proposals-go-on",
+    "references-expire-with-proposals",
+    "expiry-is-ignored",
   ]),
   { model: "Progress", what: "a payment becomes final" },
   ...mutantsOf("Progress", undefined, [

@@ -141,6 +141,13 @@ function planReplacement(facts: Facts, chain: Chain, seat: Seat, successor: Iden
   const { member } = seat;
   const { keys } = successor;
   if (!member || !keys) return [];
+  if (member.power > chain.fault && chain.available >= chain.quorum) {
+    // A learner has proven its peer key already, and a condition's message is short.
+    const { peerProof: _, ...next } = keys;
+    const change = { kind: "rotate-seat", seat: seat.id, currentKey: member.blsKey, ...next, withoutLiveQuorum: true };
+    const message = `${successor.name} has caught up, but only governance replaces a seat above F = ${chain.fault}. Propose: ${JSON.stringify(change)}`;
+    return [wait("Repair", "PowerChangeTooLarge", message)];
+  }
   return [
     membershipClaim({
       topic: "Repair",

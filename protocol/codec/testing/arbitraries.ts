@@ -81,6 +81,7 @@ export const headers: fc.Arbitrary<Header> = fc.record({
   bodyHash: someDigest,
   reveal: fc.option(bytesOf(96), { nil: undefined }),
   protocol: fc.option(fc.integer({ min: 1 }), { nil: undefined }),
+  silent: fc.option(fc.subarray([0, 7, 8, 100, 255].map(seatIndex), { minLength: 1 }), { nil: undefined }),
   turnDelay: fc.option(fc.integer({ min: 1 }), { nil: undefined }),
   trail: fc.option(fc.record({ trail: u64, size: u64, root: someDigest }), { nil: undefined }),
 });

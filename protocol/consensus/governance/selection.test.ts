@@ -9,7 +9,8 @@ import {
   startMember,
   block as toBlock,
 } from "../testing/single-member-harness.ts";
-import type { Effect, GovernanceTransaction } from "../types.ts";
+import { type Effect, type GovernanceTransaction, view } from "../types.ts";
+import { selectGovernance } from "./selection.ts";
 import { evidenceMagic } from "./transaction-header.ts";
 
 const actions = {
@@ -42,6 +43,16 @@ test("a leader proposes evidence first, then decisions, and nothing after one th
   expect(proposals(one.feed({ kind: "disk", healthy: true }))).toEqual([[evidence, first, second]]);
   one.feed({ kind: "governance-void", transactions: [first, second] });
   expect(one.state().governance.map(({ transaction }) => transaction)).toEqual([ofSeat, third, evidence]);
+});
+
+test("after a view that failed with a change of the epoch, the next leader leaves changes out", () => {
+  const one = startMember();
+  const [funding, change] = [decision(0, "fund"), decision(1, "close")];
+  for (const transaction of [funding, change]) one.feed({ kind: "governance", transaction, chargedTo: "" });
+  const inNextView = () => selectGovernance({ ...one.state(), view: view(2) }, config.anchor.hash, []);
+  expect(inNextView()).toEqual([funding, change]);
+  one.feed(propose(toBlock(1, { body: { governance: [change] } })));
+  expect(inNextView()).toEqual([funding]);
 });
 
 /** Returns a request of a bank: its number, then as many bytes as it takes. */

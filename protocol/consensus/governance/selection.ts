@@ -6,7 +6,7 @@
 import { interleaveRoundRobin } from "../fair-interleaving.ts";
 import { lateViews } from "../parameters.ts";
 import { type Draft, ignoreInput, roundOf, type State } from "../state.ts";
-import type { Block, Digest, GovernanceTransaction } from "../types.ts";
+import { type Block, type Digest, type GovernanceTransaction, view } from "../types.ts";
 import { addToPool, type PendingTransaction } from "./pool.ts";
 import { authorityOf, isByGovernors, isEvidence, isUrgent, laneOf, sameBytes } from "./transaction-header.ts";
 
@@ -84,7 +84,12 @@ export function selectGovernance(
   const ordered = chain.flatMap((block) => block.body.governance);
   let bytes = 0;
   const selected: GovernanceTransaction[] = [];
-  const waiting = sortByPriority(state.governance.filter(({ transaction }) => !contains(ordered, transaction)));
+  const mayChange = !wasChangeRefused(state);
+  const waiting = sortByPriority(
+    state.governance.filter(
+      ({ transaction }) => !contains(ordered, transaction) && (mayChange || !isChange(transaction)),
+    ),
+  );
   for (const transaction of withinOrderQuota(state, parent, waiting)) {
     // One that is too large for the rest of this block does not hold up those behind it.
     if (bytes + transaction.bytes.length > maxGovernanceBytes) continue;
@@ -93,6 +98,18 @@ export function selectGovernance(
     if (transaction.closesEpoch || selected.length === maxGovernance) break;
   }
   return selected;
+}
+
+const isChange = ({ bytes, closesEpoch }: GovernanceTransaction) => closesEpoch && !isEvidence(bytes);
+
+/**
+ * Returns whether the last view failed with a block that changes the epoch, or with one that this member refused.
+ * Members may disagree on whether a change leaves a live quorum, and payments must go on meanwhile.
+ */
+function wasChangeRefused(state: State): boolean {
+  const last = state.rounds.get(view(state.view - 1));
+  if (!last || last.notarization) return false;
+  return last.proposal ? last.proposal.block.body.governance.some(isChange) : last.giveUp === "invalid-proposal";
 }
 
 function rankOf({ transaction: { bytes, closesEpoch } }: PendingTransaction) {

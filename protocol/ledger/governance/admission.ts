@@ -15,6 +15,7 @@ import type { ChainState } from "../chain-state.ts";
 import { canonicalJson } from "../genesis.ts";
 import { checkStillAccountable, seatsLiableFor } from "../membership/accountability.ts";
 import { checkEvidence, type EvidenceCrypto, parseEvidence } from "../membership/equivocation-evidence.ts";
+import { checkLiveQuorum, waivesLiveQuorum } from "../membership/live-quorum.ts";
 import { type ActionResult, grant, refuse } from "../membership/validator-set-changes.ts";
 import { earliestNettingTime, isSupersededNetting } from "../netting/execution.ts";
 import { versionAt } from "../protocol-version.ts";
@@ -44,8 +45,8 @@ import { withdrawApproval } from "./undo.ts";
 
 /** `chargedTo`: whose quota the transaction uses in a pool (`consensus/governance/pool.ts`). */
 export type AdmissionStatus =
-  /** A block may grant it. `next`: the set that it leads to, if it ends the epoch. */
-  | { readonly kind: "waits"; readonly chargedTo: string; readonly next?: ChainState["set"] | undefined }
+  /** A block may grant it. */
+  | { readonly kind: "waits"; readonly chargedTo: string }
   /** Its signer's rate limit holds it back until this block time, ms; infinite if it is for a later epoch. */
   | { readonly kind: "early"; readonly chargedTo: string; readonly notBefore: number }
   | { readonly kind: "void"; readonly reason: string };
@@ -64,6 +65,8 @@ export interface GovernanceAdmission {
   isAdmissibleInBlock(transaction: GovernanceTransaction, block?: Position): boolean;
   /** Returns whether a block can still grant the transaction, as far as this member has executed. */
   admissionStatus(transaction: GovernanceTransaction): AdmissionStatus;
+  /** Returns why an admissible transaction would leave no quorum among these BLS keys; "" if that does not stop it. */
+  checkNextQuorum(transaction: GovernanceTransaction, live: readonly string[], block?: Position): string;
 }
 
 export interface GovernanceAdmissionOptions {
@@ -86,7 +89,26 @@ export function createGovernanceAdmission(options: GovernanceAdmissionOptions): 
       return checkAdmissible(options, transaction, version, block?.time ?? time + 1, "block").kind === "granted";
     },
     admissionStatus: (transaction) => admissionStatus(options, transaction),
+    checkNextQuorum: (transaction, live, block) => checkNextQuorum(options, transaction, live, block),
   };
+}
+
+function checkNextQuorum(
+  { chainName, book, accounts, crypto, state, position }: GovernanceAdmissionOptions,
+  { bytes }: GovernanceTransaction,
+  live: readonly string[],
+  { height, time }: Position = { ...position(), height: position().height + 1 },
+): string {
+  const parsed = parseTransaction(bytes);
+  if (parsed.kind === "refused") return "";
+  const { action, authority } = parsed.value;
+  if (!closesEpoch(action, authority) || waivesLiveQuorum(action)) return "";
+  const now = state();
+  const block = { chainName, height, time, authority };
+  const rules = book.get(versionAt(now.governance.protocol, block.height));
+  // Only the next set matters here, and proofs of possession are slow.
+  const result = rules?.govern(now, accounts, action, now.set, { ...crypto, provesPossession: () => true }, block);
+  return result?.kind === "granted" ? checkLiveQuorum(now.set, result.state.set, live) : "";
 }
 
 /**
@@ -191,7 +213,7 @@ function admissionStatus(options: GovernanceAdmissionOptions, transaction: Gover
     result = checkAdmissible(options, transaction, next.version, Math.max(time, notBefore), "pool");
   if (result.kind === "refused") return { kind: "void", reason: result.reason };
   if (notBefore > time) return { kind: "early", chargedTo, notBefore };
-  return { kind: "waits", chargedTo, next: transaction.closesEpoch ? result.state.set : undefined };
+  return { kind: "waits", chargedTo };
 }
 
 /**

@@ -8,7 +8,9 @@ import type { ChainState, ValidatorSet } from "../chain-state.ts";
 import { convict } from "../membership/accountability.ts";
 import type { EvidenceCrypto } from "../membership/equivocation-evidence.ts";
 import { checkEvidence, parseEvidence } from "../membership/equivocation-evidence.ts";
+import { checkLiveQuorum, liveKeysOf, waivesLiveQuorum } from "../membership/live-quorum.ts";
 import type { ProvesPossession } from "../membership/validator-set-changes.ts";
+import { type ActionResult, refuse } from "../membership/validator-set-changes.ts";
 import type { NettingCrypto } from "../netting/execution.ts";
 import type { GovernanceReceipt } from "../proofs/receipt-tree.ts";
 import type { Rules } from "../rules-by-version.ts";
@@ -90,7 +92,8 @@ function applyTransaction(state: ChainState, transaction: GovernanceTransaction,
   const closedEpoch = closesEpoch(action);
   if (closedEpoch && !header.closing) return toResult("only a block that closes its epoch may carry it");
   const role = signed.authority === "site" ? signed.role : undefined;
-  const result = rules.govern(state, accounts, action, before, crypto, { chainName, height, time, authority, role });
+  const applied = rules.govern(state, accounts, action, before, crypto, { chainName, height, time, authority, role });
+  const result = closedEpoch && !waivesLiveQuorum(action) ? requireLiveQuorum(applied, context) : applied;
   if (result.kind === "granted") for (const account of result.opened ?? []) accounts.open(account);
   const [reason, changed] = result.kind === "refused" ? [result.reason, state] : ["", result.state];
   const next = closedEpoch ? updateRoles(state, changed, signed, time) : changed;
@@ -103,6 +106,12 @@ function applyTransaction(state: ChainState, transaction: GovernanceTransaction,
     transaction: bytesToHex(hash),
   };
   return authorized(reason, recordDecision(next, state.governance, decision, time));
+}
+
+function requireLiveQuorum(result: ActionResult, { before, header }: GovernanceContext): ActionResult {
+  if (result.kind === "refused") return result;
+  const fault = checkLiveQuorum(before, result.state.set, liveKeysOf(before.members, header));
+  return fault === "" ? result : refuse(fault);
 }
 
 /** Records a proven offender, for the epoch that follows this block. Returns the reason if it is refused. */

@@ -51,6 +51,8 @@ const learnerFields = { seat, learner: memberSchema.shape.id };
 const requiredRegions = z.record(memberSchema.shape.region, z.int().min(1)).optional();
 /** The governance set's next threshold. Absent: see `resizeGovernance`. */
 const threshold = z.int().min(1).optional();
+/** Permits a change after which the keys that vote now are no quorum (`live-quorum.ts`). */
+const withoutLiveQuorum = z.boolean().optional();
 const currency = accountSchema.shape.currency;
 /** Without the default of 0, which would also fill in the optional limits that an action leaves alone. */
 const amount = accountSchema.shape.debitCap.unwrap();
@@ -132,6 +134,7 @@ export const actionSchema = z.discriminatedUnion("kind", [
     kind: z.literal("set-members"),
     ...seatChangesSchema.shape,
     requiredRegions,
+    withoutLiveQuorum,
   }),
   z.strictObject({
     kind: z.literal("rotate-seat"),
@@ -143,6 +146,7 @@ export const actionSchema = z.discriminatedUnion("kind", [
     proofOfPossession: memberSchema.shape.proofOfPossession,
     /** Name under which the seat's previous holder continues as a learner. Absent: it does not. */
     keepAs: memberSchema.shape.id.optional(),
+    withoutLiveQuorum,
   }),
   /** Like `set-members`, for the seats of one site. */
   z.strictObject({
@@ -150,6 +154,7 @@ export const actionSchema = z.discriminatedUnion("kind", [
     site,
     ...seatChangesSchema.shape,
     requiredRegions,
+    withoutLiveQuorum,
   }),
   z.strictObject({ kind: z.literal("set-site-profile"), site, profile: siteProfileSchema }),
   /** Names the site's operator. Absent: none. */
@@ -168,7 +173,7 @@ export const actionSchema = z.discriminatedUnion("kind", [
     /** Added once the site has taken its weight. Absent: its regions, if the chain requires all of its own. */
     requiredRegions,
   }),
-  z.strictObject({ kind: z.literal("expel-site"), site, threshold }),
+  z.strictObject({ kind: z.literal("expel-site"), site, threshold, withoutLiveQuorum }),
   /** Absent fields stay, except that replacing an owner ends its operator. It names nothing that the site can change. */
   z.strictObject({
     kind: z.literal("change-site"),

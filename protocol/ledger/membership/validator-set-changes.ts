@@ -1,6 +1,6 @@
 /** Changes the validator set: at most F power moves, required regions keep their power, no key is used twice. */
 import { hexToBytes } from "@noble/hashes/utils.js";
-import { type Member, power } from "../../consensus/types.ts";
+import { type Header, type Member, power } from "../../consensus/types.ts";
 import { computeThresholds, isRotatable } from "../../consensus/voting-power.ts";
 import type { AccountFields } from "../accounts/accounts.ts";
 import {
@@ -13,6 +13,8 @@ import {
 } from "../chain-state.ts";
 import type { Action, ActionOf, Authority } from "../governance/transaction.ts";
 import { powerIn, siteOfSeat } from "../sites/site.ts";
+import { canReadersFollow, withFollowablePower } from "./large-changes.ts";
+import { checkLiveQuorum, liveKeysOf } from "./live-quorum.ts";
 import { applySeatChanges, seatDocuments } from "./seat-changes.ts";
 import { maxLearners, maxLearnersOfSeat, maxMembers } from "./seat-limits.ts";
 
@@ -74,7 +76,7 @@ export function setMembers(
   }
   const unknownZone = members.flatMap((member) => member.zones).find((zone) => !state.zones.includes(zone));
   if (unknownZone !== undefined) return refuse(`the chain has no zone ${unknownZone}`);
-  return changeSet(state, before, {
+  const next = {
     ...set,
     members,
     possession: seats.map((member) => known.get(member.blsKey)?.proof ?? member.proofOfPossession),
@@ -83,7 +85,8 @@ export function setMembers(
     usedKeys: [...set.usedKeys, ...fresh.flatMap((member) => [member.blsKey, member.peerKey])],
     // New keys end a conviction. One of several sites may not ask for that (`sites/limits.ts`).
     offenders: set.offenders.filter((id) => !fresh.some((member) => member.id === id)),
-  });
+  };
+  return changeSet(state, before, next, action.withoutLiveQuorum);
 }
 
 /**
@@ -117,14 +120,18 @@ export function rotateSeat(
   const { [action.seat]: _, ...others } = set.predecessors;
   const isRevocation = authority === "governance" && action.keepAs === undefined;
   const former = { [action.seat]: { blsKey: seat.blsKey, peerKey: seat.peerKey } };
-  return changeSet(state, before, {
+  const next = {
     ...set,
     learners,
     members: set.members.with(index, rotated),
     possession: set.possession.with(index, action.proofOfPossession),
     usedKeys: reused ? set.usedKeys : [...set.usedKeys, action.blsKey, action.peerKey],
     predecessors: isRevocation ? others : { ...others, ...former },
-  });
+  };
+  // The limit of F must not keep a stolen key in the set.
+  if (isRevocation && !isRotatable(before.members, set.faultModel))
+    return grant(withSet(state, { ...next, members: withFollowablePower(before, next.members, index) }));
+  return changeSet(state, before, next);
 }
 
 /** Admits learners for seats and dismisses others. All changes are granted or none. */
@@ -177,16 +184,18 @@ const hasSeat = (members: readonly Member[], seat: string): boolean => members.s
 
 /**
  * Returns the next epoch's set, in which proven offenders have no power. An offender keeps its power for another epoch
- * if one change would move more than F, or if the rest could not lose a seat: three of four have F = 0. `before`: the
- * set of the ending epoch. An offender keeps its seat, and only `set-members` ends the conviction.
+ * if one change would move more than F, or if the rest would have no live quorum or could not lose a seat: three of
+ * four have F = 0. `before`: the set of the ending epoch.
+ * An offender keeps its seat, and only `set-members` ends the conviction.
  */
-export function slashOffenders(set: LedgerSet, before: ValidatorSet): LedgerSet {
+export function slashOffenders(set: LedgerSet, before: ValidatorSet, closing: Pick<Header, "silent"> = {}): LedgerSet {
   let { members } = set;
   const waiting: string[] = [];
   const { fault } = computeThresholds(before.members, before.faultModel);
   for (const offender of set.offenders) {
     const without = members.map((member) => (member.id === offender ? { ...member, power: power(0) } : member));
-    const isNeeded = !isRotatable(without, set.faultModel);
+    const isLive = checkLiveQuorum(before, { ...set, members: without }, liveKeysOf(before.members, closing)) === "";
+    const isNeeded = !isLive || !isRotatable(without, set.faultModel);
     if (isNeeded || movedPower(before.members, without) > Math.max(fault, movedPower(before.members, members)))
       waiting.push(offender);
     else members = without;
@@ -221,7 +230,7 @@ function restoredPower(from: readonly Member[], to: readonly Member[]): number {
 }
 
 /** Checks the rules for every new set, whatever action asked for it. `before`: the set of the current epoch. */
-function changeSet(state: ChainState, before: ValidatorSet, set: LedgerSet): ActionResult {
+function changeSet(state: ChainState, before: ValidatorSet, set: LedgerSet, withoutLiveQuorum = false): ActionResult {
   const { members, faultModel, requiredRegions } = set;
   const was = computeThresholds(before.members, faultModel);
   const will = computeThresholds(members, faultModel);
@@ -232,7 +241,9 @@ function changeSet(state: ChainState, before: ValidatorSet, set: LedgerSet): Act
   // To a reader that knows only the old set, restored power is new. The next quorum must contain more than F of the old
   // set's power.
   if (restored >= will.quorum - was.fault) return refuse(`the change would restore ${restored} power at once`);
-  if (moved > fault) return refuse(`the change would move ${moved} power, above F = ${fault}`);
+  // Where the next F is 0 too, a set can only grow by seats that its next quorum needs.
+  const mayExceed = withoutLiveQuorum && !isRotatable(before.members, faultModel) && canReadersFollow(before, members);
+  if (moved > fault && !mayExceed) return refuse(`the change would move ${moved} power, above F = ${fault}`);
   if (isRotatable(before.members, faultModel) && !isRotatable(members, faultModel))
     return refuse("a member would hold more than F power: no member could be replaced any more");
   for (const [region, minPower] of Object.entries(requiredRegions)) {

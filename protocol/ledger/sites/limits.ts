@@ -1,9 +1,11 @@
 /** What a site's keys may ask for. They sign alone, so they must gain no power and leave the chain governable. */
 import { operatorRanges } from "../../consensus/parameters.ts";
 import type { Member, Parameters } from "../../consensus/types.ts";
+import { computeThresholds } from "../../consensus/voting-power.ts";
 import type { ValidatorSet } from "../chain-state.ts";
 import { canonicalJson } from "../genesis.ts";
 import type { Action, ActionOf, SiteRole } from "../governance/transaction.ts";
+import { waivesLiveQuorum } from "../membership/live-quorum.ts";
 import { maxLearnersOfSeat, maxMembers } from "../membership/seat-limits.ts";
 import { seatsAfter } from "./changes.ts";
 import {
@@ -36,6 +38,8 @@ export function checkSiteLimits(
   };
   const reserved = `${action.kind} is the governance set's to ask for`;
   if ("site" in action && action.site !== site.name) return `${site.name} cannot act for ${action.site}`;
+  if (waivesLiveQuorum(action) && !mayWaiveLiveQuorum(set, site, role, action))
+    return "withoutLiveQuorum needs the governance set, or for rotate-seat the owner of a site with at most F power";
   switch (action.kind) {
     case "rotate-seat":
       return checkOwn([action.seat]);
@@ -73,6 +77,12 @@ export function checkSiteLimits(
     default:
       return reserved;
   }
+}
+
+/** The chain tolerates the loss of such a site anyway, and a silent member must not keep it from revoking a key. */
+function mayWaiveLiveQuorum(set: ValidatorSet, site: Site, role: SiteRole, action: Action): boolean {
+  const { fault } = computeThresholds(set.members, set.faultModel);
+  return role === "owner" && action.kind === "rotate-seat" && powerIn(seatsOfSite(set, site.name)) <= fault;
 }
 
 /** Lowering power is limited like raising it: it would raise the others' shares, and lower F. */

@@ -13,6 +13,7 @@ import { createEvidenceStore } from "./evidence-store.ts";
 import { createGossipRouter, type GossipRouterOptions } from "./gossip-router.ts";
 import { createGovernancePool } from "./governance-pool.ts";
 import { createInboundQueue, type InboundQueue } from "./inbound-queue.ts";
+import { createNextQuorumCheck, type NextQuorumCheck } from "./next-quorum-check.ts";
 import { createVerifier } from "./signature-verifier.ts";
 import { createStaleStateCheck } from "./stale-signing-record-check.ts";
 import { createOutbox } from "./vote-signing-queue.ts";
@@ -29,10 +30,20 @@ export function createSigning(context: DriverContext, { announced, attested, ahe
   const voting = createVotingEligibility({ clock, store, observe, onEnd, onVoting });
   const { guard, shadow } = voting;
   const evidence = createEvidenceStore(store, guard);
-  const governance = createGovernancePool({ network, auditLogger, feed, state, ledger, evidence, penalize });
+  const nextQuorum = createNextQuorumCheck({ ledger, state });
+  const governance = createGovernancePool({
+    network,
+    auditLogger,
+    feed,
+    state,
+    ledger,
+    evidence,
+    nextQuorum,
+    penalize,
+  });
   const evidenceReporter = createEvidenceReporter({ membership, observe, governance });
   const { isAccused, charge } = evidenceReporter;
-  const { outbox, staleStateCheck } = createOwnVotes(context, voting);
+  const { outbox, staleStateCheck } = createOwnVotes(context, voting, nextQuorum);
   const equivocationDetector = createEquivocationDetector({
     clock,
     keys,
@@ -57,6 +68,7 @@ export function createSigning(context: DriverContext, { announced, attested, ahe
     feed: (input, onAccepted) => feed(staleStateCheck.recordVotes(input), onAccepted),
     penalize,
     governance: governance.receive,
+    nextQuorum,
     equivocationDetector,
     postpone: (from, bytes) => inbound.postpone(from, bytes),
   });
@@ -89,7 +101,11 @@ export function createSigning(context: DriverContext, { announced, attested, ahe
 }
 
 /** Creates the users of the signing guard: one sends what it signs, the other checks that its record is current. */
-function createOwnVotes(context: DriverContext, voting: ReturnType<typeof createVotingEligibility>) {
+function createOwnVotes(
+  context: DriverContext,
+  voting: ReturnType<typeof createVotingEligibility>,
+  nextQuorum: NextQuorumCheck,
+) {
   const { clock, network, store, limits, observe, auditLogger, signingGuard, onFatal, onRetired } = context;
   const { chain, keys, membership, ledger, state, feed } = context;
   const { guard } = voting;
@@ -109,6 +125,7 @@ function createOwnVotes(context: DriverContext, voting: ReturnType<typeof create
       state,
       feed,
       guard,
+      nextQuorum,
     }),
     staleStateCheck: createStaleStateCheck({
       clock,

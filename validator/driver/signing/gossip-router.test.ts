@@ -41,6 +41,7 @@ function createReceiver(runCooperatively = createCooperativeScheduler(clock)) {
       state = step(state, input, time).state;
     },
     runCooperatively,
+    nextQuorum: { checkBlock: () => "" },
     governance: () => inputs.push("governance"),
     auditLogger: { logReceived: () => undefined },
     equivocationDetector: { receiveDirect() {}, receiveRelayed() {} },

@@ -9,6 +9,7 @@ import type { AuditLogger } from "../audit-logger.ts";
 import type { PeerName } from "../io-interfaces.ts";
 import type { DriverContext } from "../options.ts";
 import type { EquivocationDetector } from "./equivocation-detector.ts";
+import type { NextQuorumCheck } from "./next-quorum-check.ts";
 import { measureSteps } from "./stage-timing.ts";
 
 export interface GossipRouterOptions
@@ -18,6 +19,7 @@ export interface GossipRouterOptions
   > {
   readonly penalize: (peer: PeerName, reason: string) => void;
   readonly governance: (from: PeerName, transaction: Uint8Array) => void;
+  readonly nextQuorum: Pick<NextQuorumCheck, "checkBlock">;
   readonly auditLogger: Pick<AuditLogger, "logReceived">;
   readonly equivocationDetector: Pick<EquivocationDetector, "receiveDirect" | "receiveRelayed">;
   readonly announced: (by: SeatIndex, digest: Digest, holders: readonly SeatIndex[]) => void;
@@ -161,10 +163,11 @@ async function handleProposal(
   // The epoch may have ended meanwhile.
   if (header.epoch !== membership().config.epoch) return;
   auditLogger.logReceived(from, message, bytes);
-  if (check.kind === "invalid") {
+  const reason = check.kind === "invalid" ? check.reason : options.nextQuorum.checkBlock(received.block);
+  if (check.kind === "invalid" || reason !== "") {
     equivocationDetector.receiveDirect(from, received);
     const { proposer, view } = header;
-    return feed({ kind: "invalid-proposal", from: proposer, view, reason: check.reason });
+    return feed({ kind: "invalid-proposal", from: proposer, view, reason });
   }
   equivocationDetector.receiveDirect(from, check.proposal);
   feed({ kind: "proposal", from: seat, proposal: check.proposal });

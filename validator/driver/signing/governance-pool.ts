@@ -22,12 +22,12 @@ import type { Network, PeerName } from "../io-interfaces.ts";
 import type { DriverContext } from "../options.ts";
 import type { GovernanceResult } from "../service-interfaces.ts";
 import type { EvidenceStore } from "./evidence-store.ts";
-import { createLivenessTracker } from "./liveness-tracker.ts";
-import { checkNextQuorum } from "./next-quorum-check.ts";
+import type { NextQuorumCheck } from "./next-quorum-check.ts";
 
 export interface GovernancePoolOptions extends Pick<DriverContext, "ledger" | "state" | "feed"> {
   readonly network: Pick<Network, "broadcast">;
   readonly auditLogger: Pick<AuditLogger, "logGovernance">;
+  readonly nextQuorum: NextQuorumCheck;
   readonly evidence: EvidenceStore;
   readonly penalize: (peer: PeerName, reason: string) => void;
 }
@@ -60,7 +60,7 @@ type AddResult = Exclude<GovernanceResult, { kind: "accepted" }> | { readonly ki
 export function createGovernancePool(options: GovernancePoolOptions): GovernancePool {
   const { ledger, state, network, feed, auditLogger, evidence, penalize } = options;
   const deferred = createDeferred();
-  const { statusOf, epochEnds } = createStatusCheck(options);
+  const isReviewDue = createReviewSchedule();
   const relay = createRelay(network);
 
   const isWaiting = (bytes: Uint8Array) =>
@@ -71,7 +71,7 @@ export function createGovernancePool(options: GovernancePoolOptions): Governance
     // One proof is enough, whatever else the offender signed.
     const offender = offenderOf(transaction.bytes);
     if (offender !== "" && hasEvidenceAgainst(offender)) return { kind: "added" };
-    const status = statusOf(transaction);
+    const status = statusOf(options, transaction);
     if (status.kind === "void") return { kind: "refused", reason: status.reason };
     const waiting = { transaction, chargedTo: status.chargedTo };
     const fits = status.kind === "early" ? deferred.add(transaction, status) : addToPool(state().governance, waiting);
@@ -83,7 +83,7 @@ export function createGovernancePool(options: GovernancePoolOptions): Governance
 
   /** Returns whether a pooled transaction stays in the pool. An early one is deferred. */
   function stays({ transaction }: PendingTransaction): boolean {
-    const status = statusOf(transaction);
+    const status = statusOf(options, transaction);
     if (status.kind === "early") deferred.add(transaction, status);
     return status.kind === "waits";
   }
@@ -109,15 +109,16 @@ export function createGovernancePool(options: GovernancePoolOptions): Governance
     isAccused: ({ blsKey }) => isSlashedOrRemoved(blsKey, ledger().state) || hasEvidenceAgainst(blsKey),
     executed(block, result) {
       auditLogger.logGovernance(block, result);
-      // A new epoch checks them all anyway.
-      if (block.header.closing) return;
-      const leaving = block.body.governance.length > 0 ? state().governance.filter((each) => !stays(each)) : [];
-      if (leaving.length > 0) feed({ kind: "governance-void", transactions: leaving.map((each) => each.transaction) });
-      [...deferred.takeDue(block.header.time), ...dueDecisions(ledger().state)].forEach(addTransaction);
+      if (isReviewDue(block)) {
+        const leaving = state().governance.flatMap((each) => (stays(each) ? [] : each.transaction));
+        if (leaving.length > 0) feed({ kind: "governance-void", transactions: leaving });
+        dueDecisions(ledger().state).forEach(addTransaction);
+      }
+      if (!block.header.closing) deferred.takeDue(block.header.time).forEach(addTransaction);
     },
     carriedOver(pool) {
       const kept = pool.filter(stays);
-      epochEnds();
+      options.nextQuorum.epochEnds();
       return kept;
     },
     epochChanged: () => deferred.takeDue(Number.POSITIVE_INFINITY).forEach(addTransaction),
@@ -143,18 +144,28 @@ function createRelay(network: GovernancePoolOptions["network"]) {
   };
 }
 
-/** Judges transactions by the ledger, and by the members that this validator sees voting. */
-function createStatusCheck({ ledger, state }: GovernancePoolOptions) {
-  const liveness = createLivenessTracker("blsKey");
-  return {
-    statusOf(transaction: GovernanceTransaction): AdmissionStatus {
-      const status = ledger().admissionStatus(transaction);
-      // Before the first block no member has had to vote.
-      if (status.kind !== "waits" || !status.next || ledger().executed.height === 0) return status;
-      const reason = checkNextQuorum(ledger().state, transaction.bytes, status.next, liveness.liveMembers(state()));
-      return reason === "" ? status : { kind: "void", reason };
-    },
-    epochEnds: () => liveness.epochChanged(state()),
+/** Judges a transaction by the ledger, and by the members that this validator sees voting. */
+function statusOf({ ledger, nextQuorum }: GovernancePoolOptions, transaction: GovernanceTransaction): AdmissionStatus {
+  const status = ledger().admissionStatus(transaction);
+  const reason = status.kind === "waits" ? nextQuorum.checkTransaction(transaction) : "";
+  return reason === "" ? status : { kind: "void", reason };
+}
+
+/** Interval in block time at which a pool is checked again without a new transaction on the chain, ms. */
+const reviewIntervalMs = 1_000;
+
+/**
+ * Returns a function that says whether to check pooled and due transactions after a block. Members fall silent and
+ * return at any time, but a decision may wait for them for days, and its signatures are too costly for every block.
+ */
+function createReviewSchedule() {
+  let dueAt = 0;
+  return ({ header, body }: Block): boolean => {
+    // A new epoch checks the pool anyway, and its first block what is due.
+    if (header.closing) dueAt = 0;
+    const isDue = !header.closing && (body.governance.length > 0 || header.time >= dueAt);
+    if (isDue) dueAt = header.time + reviewIntervalMs;
+    return isDue;
   };
 }
 

@@ -1,35 +1,66 @@
 /**
- * Keeps one key from ending the chain by giving seats, F power at a time, to keys that do not vote. Who votes is each
- * validator's own observation, so this is a rule of pools and not of blocks.
+ * This validator's part in the rule that a change of the set leaves a live quorum (`live-quorum.ts` in the ledger): it
+ * reports who is silent when it proposes, and checks other leaders' reports before it votes.
  */
-import type { Member } from "../../../protocol/consensus/types.ts";
-import { computeThresholds } from "../../../protocol/consensus/voting-power.ts";
-import type { ChainState, ValidatorSet } from "../../../protocol/ledger/chain-state.ts";
-import { parseTransaction } from "../../../protocol/ledger/governance/transaction.ts";
-import { movedPower } from "../../../protocol/ledger/membership/validator-set-changes.ts";
-import { seatsOfSite } from "../../../protocol/ledger/sites/site.ts";
+import { usesAggregators } from "../../../protocol/consensus/aggregation/aggregators.ts";
+import type { State } from "../../../protocol/consensus/state.ts";
+import {
+  type Block,
+  type GovernanceTransaction,
+  type Header,
+  type SeatIndex,
+  seatIndex,
+} from "../../../protocol/consensus/types.ts";
+import { liveKeysOf } from "../../../protocol/ledger/membership/live-quorum.ts";
+import type { DriverContext } from "../options.ts";
+import { createLivenessTracker } from "./liveness-tracker.ts";
 
-const powerOf = (members: readonly Member[]) => members.reduce((sum, { power }) => sum + power, 0);
+export interface NextQuorumCheck {
+  /** Returns the seats that this validator does not see voting, ascending. */
+  silentSeats(): readonly SeatIndex[];
+  /** Returns why the transaction would leave no quorum that this validator sees voting; "" if it would leave one. */
+  checkTransaction(transaction: GovernanceTransaction): string;
+  /** Returns why this validator does not vote for a verified block; "" if it may. */
+  checkBlock(block: Block): string;
+  epochEnds(): void;
+}
 
-/**
- * Returns why an authorized transaction, which leads to the set `next`, has to be refused; "" if it does not. `voting`:
- * BLS keys whose votes arrived lately.
- */
-export function checkNextQuorum(
-  now: ChainState,
-  transaction: Uint8Array,
-  next: ValidatorSet,
-  voting: readonly string[],
-): string {
-  const parsed = parseTransaction(transaction);
-  const { members, faultModel } = now.set;
-  if (parsed.kind === "refused" || parsed.value.authority !== "site" || movedPower(members, next.members) === 0)
-    return "";
-  const held = powerOf(seatsOfSite(now.set, parsed.value.site));
-  const { total, fault } = computeThresholds(members, faultModel);
-  // Losing that much is tolerated anyway, and a silent member must not keep others from rotating their seats.
-  if (held <= fault && powerOf(next.members) === total) return "";
-  const live = powerOf(next.members.filter(({ blsKey }) => voting.includes(blsKey)));
-  const { quorum } = computeThresholds(next.members, faultModel);
-  return live >= quorum ? "" : `members that vote now would hold ${live} power, a quorum would be ${quorum}`;
+/** How long a member may be late, ms. On an idle chain the tracker's window of views would be much longer. */
+const maxSilenceMs = 2_000;
+
+function hasFallenSilent({ config, gone, activity, enteredAt }: State, seat: SeatIndex): boolean {
+  if (gone.has(seat)) return true;
+  // Signs of life that come through aggregators are some views old.
+  if (usesAggregators(config)) return false;
+  return enteredAt - (activity.get(seat)?.at ?? enteredAt) > config.parameters.idleInterval + maxSilenceMs;
+}
+
+export function createNextQuorumCheck({ ledger, state }: Pick<DriverContext, "ledger" | "state">): NextQuorumCheck {
+  const liveness = createLivenessTracker("blsKey");
+
+  function silentSeats(): readonly SeatIndex[] {
+    const now = state();
+    const voted = new Set(liveness.liveMembers(now));
+    // Before the first block no member has had to vote.
+    const hasVoted = (key: string) => ledger().executed.height === 0 || voted.has(key);
+    return now.config.members.flatMap(({ blsKey }, at) => {
+      const seat = seatIndex(at);
+      return hasVoted(blsKey) && !hasFallenSilent(now, seat) ? [] : [seat];
+    });
+  }
+
+  const check = (transaction: GovernanceTransaction, silent: readonly SeatIndex[] | undefined, block?: Header) =>
+    ledger().checkNextQuorum(transaction, liveKeysOf(state().config.members, { silent }), block);
+
+  return {
+    silentSeats,
+    checkTransaction: (transaction) => (transaction.closesEpoch ? check(transaction, silentSeats()) : ""),
+    checkBlock({ header, body }) {
+      const closing = body.governance.at(-1);
+      if (!closing?.closesEpoch) return "";
+      // A leader could report live members as silent, to have execution refuse its own expulsion.
+      return check(closing, header.silent, header) || check(closing, silentSeats(), header);
+    },
+    epochEnds: () => liveness.epochChanged(state()),
+  };
 }

@@ -13,6 +13,7 @@ import type { AuditLogger } from "../audit-logger.ts";
 import type { Network } from "../io-interfaces.ts";
 import type { DriverContext } from "../options.ts";
 import type { DiskGuard } from "./disk-fault-guard.ts";
+import type { NextQuorumCheck } from "./next-quorum-check.ts";
 import { measureStage } from "./stage-timing.ts";
 
 export interface OutboxOptions
@@ -21,6 +22,7 @@ export interface OutboxOptions
     "clock" | "signingGuard" | "observe" | "keys" | "membership" | "state" | "feed" | "onFatal" | "ledger" | "chain"
   > {
   readonly network: Pick<Network, "broadcast" | "send">;
+  readonly nextQuorum: Pick<NextQuorumCheck, "silentSeats">;
   readonly guard: DiskGuard;
   readonly auditLogger: Pick<AuditLogger, "logSent">;
   readonly store: Pick<Store, "trail">;
@@ -149,11 +151,17 @@ function createTimedPersist({ clock, guard, feed, onFatal }: OutboxOptions) {
   };
 }
 
-/** Adds what a proposer says about itself: the head of its audit trail, and the protocol version that it knows. */
-function withOwnFields(header: Parameters<typeof sealBlock>[0], { store, ledger, chain }: OutboxOptions) {
+/** Adds what a proposer reports: the head of its audit trail, the protocol version that it knows, and who is silent. */
+function withOwnFields(header: Parameters<typeof sealBlock>[0], { store, ledger, chain, nextQuorum }: OutboxOptions) {
   const trail = store.trail?.head;
   const protocol = versionToDeclare(ledger().state.governance.protocol.version, chain.rules);
-  return { ...header, ...(trail && { trail }), ...(protocol !== undefined && { protocol }) };
+  const silent = header.closing ? nextQuorum.silentSeats() : [];
+  return {
+    ...header,
+    ...(silent.length > 0 && { silent }),
+    ...(trail && { trail }),
+    ...(protocol !== undefined && { protocol }),
+  };
 }
 
 /** Reports a refusal by the signing guard: a bug in the core, which continues with what is allowed. */

@@ -441,8 +441,8 @@ export const mutants: readonly Mutant[] = [
     edits: [
       {
         file: "protocol/consensus/governance/pool.ts",
-        search: 'if (kind === "evidence" || same.length < maxPerKind) return [...pool, next];',
-        replace: "return pool.length < maxPerKind ? [...pool, next] : undefined;",
+        search: 'if (lane === "evidence" || same.length < maxPerLane) return [...pool, next];',
+        replace: "return pool.length < maxPerLane ? [...pool, next] : undefined;",
       },
     ],
     scenario: "full-pool",

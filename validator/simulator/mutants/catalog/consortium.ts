@@ -119,6 +119,30 @@ export const consortiumMutants: readonly Mutant[] = [
     test: proposals("full rooms"),
   },
   {
+    name: "execution ignores silent seats",
+    breaks: "a change of the set leaves a live quorum",
+    edits: edit("governance/execution", "!waivesLiveQuorum(action)"),
+    test: { file: "protocol/ledger/membership/live-quorum.test.ts", title: "while a site is silent" },
+  },
+  {
+    name: "leader's report believed",
+    breaks: "voters compare a closing block with the members that they see",
+    edits: [
+      {
+        file: "validator/driver/signing/next-quorum-check.ts",
+        search: " || check(closing, silentSeats(), header)",
+        replace: "",
+      },
+    ],
+    test: { file: "validator/driver/signing/next-quorum-check.slow.test.ts", title: "gets no votes for an expulsion" },
+  },
+  {
+    name: "revocation limited to F",
+    breaks: "governance can revoke any validator's key",
+    edits: edit("membership/validator-set-changes", "if (isRevocation &&", "if (false &&"),
+    test: { file: "protocol/ledger/membership/live-quorum.test.ts", title: "three sites revoke" },
+  },
+  {
     name: "proposal room unlimited",
     breaks: "a key has eight open proposals",
     edits: edit("governance/proposals", "own.length > maxOpenPerKey"),

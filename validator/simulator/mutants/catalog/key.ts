@@ -63,7 +63,7 @@ export const keyMutants: readonly Mutant[] = [
   {
     name: "seats given to dead keys",
     breaks: "one key rotates seats until those that vote are no quorum",
-    edits: [{ file: "validator/driver/signing/next-quorum-check.ts", search: "live >= quorum", replace: "true" }],
+    edits: [{ file: "protocol/ledger/membership/live-quorum.ts", search: "voting >= quorum", replace: "true" }],
     scenario: "stolen-operator-key",
     seeds: 1,
     violates: ["no key ends the chain"],

@@ -154,7 +154,7 @@ spec:
         - alert: VolumeFillingUp
           expr: |-
             min by (swarm, seat) (storage_available_bytes < storage_log_bytes
-            or storage_available_bytes < 2 * storage_reserve_bytes)
+            or storage_available_bytes < 1.5 * storage_reserve_bytes)
           for: 5m
           labels:
             severity: critical

@@ -21,7 +21,9 @@ async function replaceKeys(swarm: Swarm, seats: readonly number[]): Promise<void
   for (const seat of seats) {
     await submitUntilAccepted(swarm, seat, `last of ${seat}`);
     const next = swarm.signersOf(4 + seat);
-    const { bytes } = swarm.governance(seat, seatRotation(swarm, seat, next));
+    // One member is away, so the next quorum needs the new keys.
+    const rotation = { ...seatRotation(swarm, seat, next), withoutLiveQuorum: true };
+    const { bytes } = swarm.governance(seat, rotation);
     expect(await swarm.driver(4).services.submitGovernance(bytes)).toMatchObject({ kind: "accepted" });
     await swarm.until(() => successors.every((i) => swarm.status(i).epoch === seat + 1), 20_000);
   }

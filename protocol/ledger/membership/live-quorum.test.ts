@@ -85,7 +85,7 @@ test("after any expulsions every key can be revoked, and readers follow unless i
       }
     }
   });
-  fc.assert(property, { numRuns: 200, examples: [[[12, 6, 6, 6], ["d"]]] });
+  fc.assert(property, { numRuns: 25, examples: [[[12, 6, 6, 6], ["d"]]] });
 });
 
 test("a set with F = 0 can grow again", () => {

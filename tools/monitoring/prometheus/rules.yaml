@@ -111,7 +111,7 @@ groups:
       - alert: VolumeFillingUp
         expr: |-
           min by (swarm, seat) (storage_available_bytes < storage_log_bytes
-          or storage_available_bytes < 2 * storage_reserve_bytes)
+          or storage_available_bytes < 1.5 * storage_reserve_bytes)
         for: 5m
         labels:
           severity: critical

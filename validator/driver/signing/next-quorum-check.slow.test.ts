@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { seatIndex } from "../../../protocol/consensus/types.ts";
 import { signatureChecks } from "../../../protocol/crypto/set-signature-checks.ts";
-import { type ActionDocument, buildProposalTransaction } from "../../../protocol/ledger/governance/transaction.ts";
+import { buildProposalTransaction } from "../../../protocol/ledger/governance/transaction.ts";
 import { genesisAnchor } from "../../../protocol/ledger/membership/validator-set-handover.ts";
 import { followReport } from "../../../protocol/ledger/proofs/chain-report-verification.ts";
 import { chainReportMessage } from "../../rpc/services/to-proto.ts";
@@ -84,7 +84,7 @@ test("three sites revoke a validator's key; payments and readers of proofs go on
   await submit(swarm, swarm.governance(0, expulsion));
   await untilEpoch(swarm, 1);
   await swarm.world.runFor(2_000);
-  const revocation = { ...seatRotation(swarm, 2, swarm.signersOf(4)), withoutLiveQuorum: true } as ActionDocument;
+  const revocation = { ...seatRotation(swarm, 2, swarm.signersOf(4)), withoutLiveQuorum: true };
   await submit(swarm, swarm.governance(1, revocation));
   await untilEpoch(swarm, 2);
   await expectPayment(swarm, [0, 1, 4]);

@@ -51,6 +51,16 @@ test("a distant leader is waited for by its round trip longer, at most twice the
   expect(timeoutAt(5_000)).toBe(2 * config.parameters.minTimeout);
 });
 
+test("a member that has voted does not wait out a view that more than F power has given up", () => {
+  const one = startMember();
+  one.feed(propose(block(1)));
+  const timeouts = others.slice(0, 2).map((seat) => {
+    one.feed(voteInput(seat, vote("nullify", 1, seat, undefined)));
+    return currentTimeout(one.state());
+  });
+  expect(timeouts).toEqual([1_000, config.parameters.minTimeout]);
+});
+
 const proposals = (effects: readonly Effect[]) => effects.filter((effect) => effect.kind === "propose").length;
 
 describe("a leader's block", () => {

@@ -8,6 +8,7 @@ import { selectGovernance } from "./governance/selection.ts";
 import { isLeaderSilent } from "./member-activity.ts";
 import { viewTimeout } from "./pacemaker.ts";
 import { type Draft, maySign, roundOf, type State } from "./state.ts";
+import { capTimeout } from "./timeout-cap.ts";
 import type { Broadcast, View } from "./types.ts";
 import { view as toView } from "./types.ts";
 import { powerOf } from "./voting-power.ts";
@@ -16,17 +17,20 @@ import { abandonView } from "./voting-rules.ts";
 /**
  * Returns the current view's timeout in milliseconds. It doubles with each view since the last finalization, nullified
  * or not, and begins anew when a member comes back. Once members with more than F power have given up on the view or
- * are gone, it cannot become final, and the timeout is only that of a first view.
+ * are gone, it cannot become final, and the timeout is only that of a first view. A member that has voted for
+ * its block has nothing left to wait for.
  */
 export function currentTimeout(state: State): number {
   const { pacemaker, config, self, totals, view, finalized, pacedFrom } = state;
-  const { nullify } = roundOf(state, view).votes;
+  const { minTimeout, maxTimeout } = config.parameters;
+  const { votes, own } = roundOf(state, view);
+  const { nullify } = votes;
   const isLost = nullify.size > 0 && powerOf(config, state.gone.union(nullify)) > totals.fault;
+  if (isLost && own.notarize !== undefined) return minTimeout;
   const timeout = viewTimeout(pacemaker, config, self, isLost ? 0 : view - Math.max(finalized.view, pacedFrom));
   // A distant leader hears of the view later, and its block comes later. It could feign that, so this has a limit.
   const distance = pacemaker.roundTrips.get(roundOf(state, view).leader)?.mean ?? 0;
-  const { minTimeout, maxTimeout } = config.parameters;
-  return Math.min(maxTimeout, timeout + Math.min(distance, 2 * minTimeout));
+  return Math.min(maxTimeout, capTimeout(state, timeout) + Math.min(distance, 2 * minTimeout));
 }
 
 /**

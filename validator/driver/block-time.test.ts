@@ -1,8 +1,9 @@
 /** One leader cannot move a deadline, and the rule that prevents it stops no payment of a slow or ill-timed swarm. */
 import { expect, test } from "vitest";
 import { electLeader } from "../../protocol/consensus/leader-election.ts";
-import { type BatchReference, view } from "../../protocol/consensus/types.ts";
+import { type BatchReference, seatIndex, view, zeroDigest } from "../../protocol/consensus/types.ts";
 import { alterProposal, substituteProposals } from "../simulator/strategies/strategy.ts";
+import type { DriverContext } from "./options.ts";
 import { startWithAttacker } from "./testing/byzantine.ts";
 import { type Swarm, startSwarm } from "./testing/swarm.ts";
 import { allSettled, submitUntilSettled } from "./testing/swarm-helpers.ts";
@@ -99,3 +100,65 @@ test.each<[string, number, (swarm: Swarm) => void]>([
     expect(await swarm.world.until(allSettled(swarm, sent, [0, 1, 2]), limitMs)).toBe(true);
   }
 });
+
+const jitterMs = 1_500;
+
+function addJitter({ network, nodes }: Swarm): void {
+  for (const from of nodes) for (const to of nodes) network.link(from.name, to.name, { delay: [1, jitterMs] });
+}
+
+test("timeouts that a slow period has stretched do not let a leader hold a timely block", async () => {
+  let isArmed = false;
+  let heldView: number | undefined;
+  const withheld = { digest: zeroDigest, payments: 1, bytes: 500, zone: "" };
+  const swarm = await startWithAttacker(
+    (member) => ({
+      onSend: substituteProposals(member, (proposal) => {
+        if (!isArmed) return undefined;
+        heldView ??= proposal.block.header.view;
+        return alterProposal(member, proposal, {}, { batches: [withheld] });
+      }),
+    }),
+    { seed: 1 },
+  );
+  addJitter(swarm);
+  for (const node of [0, 1, 2]) swarm.submit(node, swarm.message({ id: `slow ${node}` }));
+  await swarm.until(allSettled(swarm, 3, [0]), 60_000);
+  swarm.network.heal();
+  await swarm.world.runFor(12_000);
+  isArmed = true;
+  await swarm.until(() => heldView !== undefined, 60_000);
+  const since = swarm.world.now();
+  await swarm.until(() => swarm.status(0).view > heldView!, 20_000);
+  expect(swarm.world.now() - since).toBeGreaterThan(1_000);
+  expect(swarm.world.now() - since).toBeLessThan(1_500);
+});
+
+test.each([1, 2, 3])(
+  "with a member down, the first payment under sudden jitter settles in 12 s (seed %i)",
+  async (seed) => {
+    const contexts: DriverContext[] = [];
+    const wrapContext = (context: DriverContext) => {
+      contexts.push(context);
+      return context;
+    };
+    const swarm = await startSwarm({ seed, regions: ["one", "one", "one", "one"], wrapContext });
+    const { world } = swarm;
+    await submitUntilSettled(swarm, 0, "before", 1);
+    swarm.crash(3);
+    await world.runFor(500);
+    addJitter(swarm);
+    // The simulated network lacks the real one's pings.
+    function ping(): void {
+      world.schedule(1_000, ping);
+      for (const { feed, state } of contexts.slice(0, 3))
+        for (const seat of [0, 1, 2].map(seatIndex).filter((each) => each !== state().self)) {
+          const milliseconds = jitterMs * (world.random() + world.random());
+          world.schedule(milliseconds, () => feed({ kind: "round-trip", seat, milliseconds }));
+        }
+    }
+    ping();
+    swarm.submit(0, swarm.message({ id: "first" }));
+    expect(await world.until(allSettled(swarm, 2, [0]), 12_000)).toBe(true);
+  },
+);

@@ -4,14 +4,16 @@ import { maxUnseenViews } from "../member-activity.ts";
 import { viewTimeout } from "../pacemaker.ts";
 import { isRegionPresent } from "../regions/coverage.ts";
 import { type Draft, roundOf, type State, updateRound } from "../state.ts";
+import { capTimeout } from "../timeout-cap.ts";
 import { type Ballot, type SeatIndex, seatIndex, type Vote } from "../types.ts";
 import { aggregatorsOf, isAggregator, usesAggregators } from "./aggregators.ts";
 import { setDeadline, takeDueDeadlines } from "./deadlines.ts";
 import { gatherFinalizeVotes, gatherMs, lackedBy } from "./finalize-votes.ts";
 
 /** Returns how long a vote waits for its aggregators, ms. It does not double: the fallback must precede any timeout. */
-export function fallbackMs({ pacemaker, config, self }: State): number {
-  return usesAggregators(config) ? 0.75 * viewTimeout(pacemaker, config, self, 0) : 0;
+export function fallbackMs(state: State): number {
+  const { pacemaker, config, self } = state;
+  return usesAggregators(config) ? 0.75 * capTimeout(state, viewTimeout(pacemaker, config, self, 0)) : 0;
 }
 
 /** Returns the recipients of a vote that is being cast; undefined for all members. */

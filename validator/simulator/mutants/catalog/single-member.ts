@@ -23,6 +23,42 @@ export const singleMemberMutants: readonly Mutant[] = [
     test: { file: "validator/driver/block-time.test.ts", title: "dates its blocks ahead" },
   },
   {
+    name: "any date believed",
+    breaks: "Long gaps: no confirmation is needed",
+    edits: [{ file: "protocol/consensus/time-gap.ts", search: "to - from >", replace: "false && to - from >" }],
+    test: { file: "validator/driver/time-gap.test.ts", title: "all start a year ahead" },
+  },
+  {
+    name: "gap crossed in steps",
+    breaks: "Long gaps: only each block's step is bounded",
+    edits: [
+      {
+        file: "protocol/consensus/time-gap.ts",
+        search: "if (mayReach(state, parent, time.wall)) return true;",
+        replace: "return true;",
+      },
+    ],
+    test: { file: "protocol/consensus/clock-skew.test.ts", title: "at once or in steps" },
+  },
+  {
+    name: "standing confirmation",
+    breaks: "Long gaps: one confirmation covers every date",
+    edits: [{ file: "protocol/consensus/time-gap.ts", search: "Math.abs(time - confirmed) <= dayMs", replace: "true" }],
+    test: { file: "validator/driver/time-gap.test.ts", title: "across no later one" },
+  },
+  {
+    name: "timeouts never capped",
+    breaks: "Pacemaker: a leader holds its block for a stretched timeout",
+    edits: [{ file: "protocol/consensus/timeout-cap.ts", search: "timeout <= floor ||", replace: "true ||" }],
+    test: { file: "validator/driver/block-time.test.ts", title: "hold a timely block" },
+  },
+  {
+    name: "timeouts always capped",
+    breaks: "Pacemaker: a network that becomes slow stops payments",
+    edits: [{ file: "protocol/consensus/timeout-cap.ts", search: " || mayBeTooShort(state)", replace: "" }],
+    test: { file: "validator/driver/block-time.test.ts", title: "while a member is down" },
+  },
+  {
     name: "one late leader believed",
     breaks: "Block time: one leader widens the lower bound",
     edits: [{ file: "protocol/consensus/clock-skew.ts", search: "(ages, state.totals.fault)", replace: "(ages, 0)" }],

@@ -1,5 +1,6 @@
 /** Shows a person what they agree to by joining a chain, and asks them. */
 import { createInterface } from "node:readline/promises";
+import { utcDayOf } from "../../lib/utc-day.ts";
 import { describeLayout, faultPower, powerOf, regionPower } from "../../operator/plan/placement.ts";
 import type { OfferedChain } from "../../operator/sites/join.ts";
 import { defaultParameters, parameterTable } from "../../protocol/consensus/parameters.ts";
@@ -7,6 +8,7 @@ import { defaultPaymentsPerDay } from "../../protocol/ledger/executed-keys/capac
 import { dayMs } from "../../protocol/ledger/executed-keys/duplicate-window.ts";
 import type { Genesis } from "../../protocol/ledger/genesis.ts";
 import { summarizeAction } from "../../protocol/ledger/governance/proposal-summary.ts";
+import { siteRoles } from "../../protocol/ledger/governance/transaction.ts";
 import { defaultMaxSeats } from "../../protocol/ledger/sites/site.ts";
 import { bold, table, yellow } from "../client/terminal-formatting.ts";
 import { formatChange } from "../governance/change-document.ts";
@@ -23,10 +25,11 @@ export function describeChain(chain: OfferedChain): string {
     "",
     ...powerLines(chain),
     "",
-    ...(restored && !fingerprint ? [] : [...governanceLines(chain), ""]),
+    ...(restored && !fingerprint ? siteKeyLines(chain) : governanceLines(chain)),
+    "",
     ...(restored
       ? [
-          `It continues chain ${restored.chainId} from height ${restored.height}, root ${restored.stateRoot}, with the money, institutions and governance keys of that checkpoint. Last settled height: ${restored.settledHeight}.`,
+          `It continues chain ${restored.chainId} from height ${restored.height}, root ${restored.stateRoot}, with the money, institutions and governance keys of that checkpoint. Last settled height: ${restored.settledHeight}. It starts on ${utcDayOf(genesis.time)}.`,
           ...correctionLines(chain),
         ]
       : moneyLines(genesis)),
@@ -74,6 +77,10 @@ function governanceLines({ directory: { governors, sites } }: OfferedChain): rea
     ...governors.keys.map((key) => `  ${key}  owner of ${owned(key) || "no site"}`),
   ];
 }
+
+/** A restore takes these from the new cards, where an old manifest or Secret may have put a revoked key. */
+const siteKeyLines = ({ directory: { sites } }: OfferedChain): readonly string[] =>
+  sites.flatMap((site) => siteRoles.flatMap((role) => (site[role] ? `${site[role]}  ${role} of ${site.name}` : [])));
 
 function moneyLines({ accounts, institutions }: Genesis): readonly string[] {
   const rows = accounts.map(

@@ -88,7 +88,12 @@ scenario("a swarm is restored from a locked checkpoint, and resent payments sett
   const backup = await backUpUnderLoad(server);
   await spoilChunks(server, backup.checkpoint.manifest!);
 
-  const swarm = await restoreSwarm(spec, backup, { prepare: storeCredentials(server) });
+  const { bic } = JSON.parse(backup.genesis).institutions.at(-1);
+  const key = "ab".repeat(32);
+  const corrections = [{ kind: "rotate-institution", bic, key, overlapSeconds: 0 }];
+  const swarm = await restoreSwarm(spec, { ...backup, corrections }, { prepare: storeCredentials(server) });
+  const { institutions } = await swarm.validator(0).settlement.getDirectory({});
+  expect(Buffer.from(institutions.at(-1)!.key).toString("hex")).toBe(key);
   const restored = swarm
     .validators()
     .flatMap((each) => each.logs())

@@ -5,8 +5,7 @@
  */
 
 import type { DialFailure } from "../../lib/net/dial-failures.ts";
-import type { DateProblem } from "../../protocol/consensus/time-gap.ts";
-import type { FaultModel } from "../../protocol/consensus/types.ts";
+import type { DateProblem, FaultModel } from "../../protocol/consensus/types.ts";
 import type { Site, SiteProfile } from "../../protocol/ledger/sites/site.ts";
 import type { Window } from "../analysis/measurement-window-types.ts";
 import type { PublicKeys, Transaction } from "./governance-transaction-types.ts";

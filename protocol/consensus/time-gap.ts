@@ -6,7 +6,7 @@
 import { justifiedParent } from "./block-tree.ts";
 import { peersBehindMs } from "./clock-skew.ts";
 import type { State } from "./state.ts";
-import type { Header, Time } from "./types.ts";
+import type { DateProblem, Header, Time } from "./types.ts";
 import type { Round } from "./view-state.ts";
 import { powerOf } from "./voting-power.ts";
 
@@ -45,13 +45,6 @@ export function staysForConfirmation(state: State, round: Round, time: Time): bo
   if (justified.kind === "justified" && mayReach(state, justified.parent, time.wall)) return false;
   return powerOf(state.config, round.votes.nullify.keys()) <= state.totals.fault;
 }
-
-/**
- * `unconfirmed`: a gap lies between the chain and the clock. `confirmed`: the same, but the date is confirmed here.
- * `ahead`: block time is ahead of the clock.
- */
-export const dateProblems = ["unconfirmed", "confirmed", "ahead"] as const;
-export type DateProblem = (typeof dateProblems)[number];
 
 /** Twice as far as members follow each other's clocks. */
 const maxChainLeadMs = 120_000;

@@ -518,3 +518,10 @@ export interface DurableRecord {
   /** Newest executed states, ascending, at least one. They hold roots and coverage. */
   readonly executed: readonly ExecutedState[];
 }
+
+/**
+ * `unconfirmed`: a gap lies between the chain and the clock. `confirmed`: the same, but the date is confirmed here.
+ * `ahead`: block time is ahead of the clock.
+ */
+export const dateProblems = ["unconfirmed", "confirmed", "ahead"] as const;
+export type DateProblem = (typeof dateProblems)[number];

@@ -17,6 +17,7 @@ interface Backup {
   readonly s3: object;
   readonly seeds: ReadonlyMap<string, string>;
   readonly settledHeight: bigint;
+  readonly corrections?: readonly object[];
 }
 
 const credentialsSecret = "store-keys";
@@ -43,7 +44,7 @@ export async function takeCheckpoint(swarm: Swarm, name: string, destination: ob
 
 /** Restores a patched quickstart with the three documented commands. `oneGovernor` signs, or else the operator. */
 export function restoreSwarm(spec: object, backup: Backup, options: SwarmOptions): Promise<Swarm> {
-  const { checkpoint, s3, seeds, settledHeight } = backup;
+  const { checkpoint, s3, seeds, settledHeight, corrections = [] } = backup;
   const restoreFrom = { s3: { ...s3, manifest: checkpoint.manifest } };
   const manifest = deriveManifest("quickstart", { ...spec, restoreFrom });
   async function prepare(cluster: EmbeddedCluster): Promise<void> {
@@ -55,8 +56,11 @@ export function restoreSwarm(spec: object, backup: Backup, options: SwarmOptions
     const { save, run } = commandLine(cluster);
     save("next.yaml", manifest);
     save("checkpoint.json", checkpoint);
+    save("since.yaml", corrections);
     save("signer.hex", manifest.spec.genesis.governance.keys ? governorSeed : seeds.get("")!);
-    await run(`swarm found next.yaml --from checkpoint.json --settled-height ${settledHeight} > genesis.json`);
+    await run(
+      `swarm found next.yaml --from checkpoint.json --settled-height ${settledHeight} --corrections since.yaml > genesis.json`,
+    );
     await run("swarm sign-recovery genesis.json --sign signer.hex > recovery.json");
     await run("swarm join quickstart genesis.json --recovery recovery.json --yes");
   }

@@ -5,10 +5,10 @@
  */
 
 import type { PendingPayment, Resolution } from "../../protocol/codec/pending-payment.ts";
-import type { DateProblem } from "../../protocol/consensus/time-gap.ts";
 import type {
   Block,
   Certificate,
+  DateProblem,
   Digest,
   Header,
   Height,

@@ -2,7 +2,7 @@
 
 import { sanitizeText } from "../../../client/sanitize-text.ts";
 import { type DialFailure, dialFailures } from "../../../lib/net/dial-failures.ts";
-import { dateProblems } from "../../../protocol/consensus/time-gap.ts";
+import { dateProblems } from "../../../protocol/consensus/types.ts";
 import { verifyPossession } from "../../../protocol/crypto/bls.ts";
 import { verifyChallenge } from "../../../protocol/crypto/peer-key-challenge.ts";
 import { dayMs, duplicateWindowDays } from "../../../protocol/ledger/executed-keys/duplicate-window.ts";

@@ -1,8 +1,8 @@
 /** The status of this validator: readiness with its reason, counters, peers. */
 
 import { roundOf, type State } from "../../../protocol/consensus/state.ts";
-import { type DateProblem, findDateProblem } from "../../../protocol/consensus/time-gap.ts";
-import type { Block, Digest, Height } from "../../../protocol/consensus/types.ts";
+import { findDateProblem } from "../../../protocol/consensus/time-gap.ts";
+import type { Block, DateProblem, Digest, Height } from "../../../protocol/consensus/types.ts";
 import { zeroDigest } from "../../../protocol/consensus/types.ts";
 import { powerOf } from "../../../protocol/consensus/voting-power.ts";
 import { currentStandings } from "../../../protocol/ledger/membership/leader-reputation.ts";

@@ -2,7 +2,7 @@
 
 import { throttleByTime } from "../../../lib/net/endpoint-cpu-throttle.ts";
 import { type Probes, textAnswer } from "../../../lib/service/probes.ts";
-import { dateProblems } from "../../../protocol/consensus/time-gap.ts";
+import { dateProblems } from "../../../protocol/consensus/types.ts";
 import { finalityDocument } from "../../../protocol/ledger/proofs/finality-proof.ts";
 import { type Host, statusWithoutChain } from "../host-process-interface.ts";
 import { createFairSemaphore } from "../limits/concurrency.ts";

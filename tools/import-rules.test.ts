@@ -195,7 +195,7 @@ describe("pure cores", () => {
   );
 
   test("the API types that the planner reads import only pure modules", () => {
-    const ledger = ["accounts/currencies", "executed-keys/capacity", "accounts/lei"].map(
+    const ledger = ["accounts/currencies", "executed-keys/capacity", "accounts/lei", "shares/allocation"].map(
       (name) => `protocol/ledger/${name}.ts`,
     );
     const own = [

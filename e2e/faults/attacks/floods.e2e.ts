@@ -4,7 +4,9 @@
  */
 import { setTimeout } from "node:timers/promises";
 import { expect } from "vitest";
+import { connectValidator } from "../../../client/connect.ts";
 import { ed25519Signer } from "../../../lib/keys/ed25519.ts";
+import { operatorSubject } from "../../../operator/objects/names.ts";
 import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import { type Digest, digest } from "../../../protocol/consensus/types.ts";
 import type { ActionDocument } from "../../../protocol/ledger/governance/transaction.ts";
@@ -17,6 +19,8 @@ import { eventually } from "../../../testkit/wait.ts";
 import { startFlood } from "./record-flood.ts";
 
 const floodMs = 120_000;
+/** Time between two payments of each other bank. */
+const intervalMs = 200;
 const suspensionMs = 5_000;
 /** Time in which the others' last payments settle, while the flood goes on. */
 const settleMs = 10_000;
@@ -42,10 +46,10 @@ async function useOf(swarm: Swarm, bic: string, resource: string): Promise<numbe
 async function suspend(swarm: Swarm, chainId: Digest, bic: string): Promise<number> {
   const action: ActionDocument = { kind: "suspend-institution", bic };
   const governor = { key: publicKeyOf(governorSeed), sign: signerOf(governorSeed).sign };
+  const tls = await swarm.issue(operatorSubject);
+  using operator = connectValidator(swarm.validator(0).url, { tls: () => tls });
   const began = Date.now();
-  await swarm
-    .validator(0)
-    .admin.submitGovernance({ transaction: decisionOf(chainId, began, action, 0, [governor]).bytes });
+  await operator.admin.submitGovernance({ transaction: decisionOf(chainId, began, action, 0, [governor]).bytes });
   for (const { settlement } of swarm.validators())
     await eventually(async () =>
       expect((await settlement.getDirectory({})).institutions[bics.indexOf(bic)]?.suspended).toBe(true),
@@ -61,9 +65,7 @@ async function expectOthersUnharmed(swarm: Swarm, seed: string, flooded: readonl
   const banks = flooded.map((bic) => bics.indexOf(bic));
   const others = bics.filter((bic) => !flooded.includes(bic));
   const runs = others.map((bic) =>
-    swarm
-      .bank(bic)
-      .pay(bic === stockholm ? frankfurt : stockholm, { count: Number.POSITIVE_INFINITY, intervalMs: 200 }),
+    swarm.bank(bic).pay(bic === stockholm ? frankfurt : stockholm, { count: Number.POSITIVE_INFINITY, intervalMs }),
   );
   await using flood = startFlood(swarm, { chainId, signer: signerOf(seed), banks, victim: bics.indexOf(singapore) });
   await setTimeout(floodMs);
@@ -78,9 +80,13 @@ async function expectOthersUnharmed(swarm: Swarm, seed: string, flooded: readonl
   expect((await swarm.cli("balance", frankfurt, "--shares")).stdout).toMatch(/^ *keys .* (9\d|100)$/m);
 
   const tookMs = await suspend(swarm, chainId, frankfurt);
-  expect(tookMs).toBeLessThanOrEqual(suspensionMs);
   await eventually(async () => expect(await useOf(swarm, frankfurt, "waiting")).toBe(0));
-  return `${runs.map(({ uetrs }) => uetrs.length).join(" + ")} payments settled; suspended in ${tookMs} ms; ${answers}`;
+  const paid = runs.map(({ uetrs }) => uetrs.length);
+  const figures = `${paid.join(" + ")} payments settled; suspended in ${tookMs} ms; ${answers}`;
+  expect(tookMs, figures).toBeLessThanOrEqual(suspensionMs);
+  // A bank that is kept waiting sends fewer.
+  expect(Math.min(...paid), figures).toBeGreaterThan((0.75 * floodMs) / intervalMs);
+  return figures;
 }
 
 scenario("a bank floods with each kind of record", async () => {

@@ -63,6 +63,21 @@ test.each(ways)("a bank that %s uses up its own quota, and none of the quotas be
   await expectCapacity(swarm);
 });
 
+test("a delegate whose bundles are mostly useless uses up its own quota, and none between validators", async () => {
+  const swarm = await startFixture();
+  let answers: unknown[] = [];
+  for (let round = 0; round < 40; round++) {
+    const bundles = [1, 2, 3].map((i) => {
+      const expired = Array.from({ length: 15 }, (_, n) => ({ id: `${round} ${i} ${n}`, life: -1 }));
+      return [i, swarm.bundle([...expired, { id: `${round} ${i}`, institution: 2 }]).message] as const;
+    });
+    answers = await submitAll(swarm, bundles);
+    if (!answers.includes("accepted")) break;
+  }
+  expect(answers).toEqual(["overloaded", "overloaded", "overloaded"]);
+  await expectCapacity(swarm);
+});
+
 test("a bank that sends each message to every validator loses no quota", async () => {
   const swarm = await startFixture();
   for (let round = 0; round < 20; round++) {

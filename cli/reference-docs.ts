@@ -22,7 +22,7 @@ function renderPage(program: Command): string {
 
 **Payments and proofs.** \`submit\`, \`check\`, \`balance\` and \`proof\` connect directly to the gateway and the validators of a swarm on this machine. In a cluster they reach the gateway through the API server, with the swarm's own certificate. Use \`--gateway\` for a gateway with certificates of your own (\`spec.gateway.tls\`), and \`--validator\` for a cluster's validators. \`verify-proof\` trusts the anchor of \`--anchor\` or \`--genesis\`, or else the one that the API server has, for 14 days. Fetch a proof within the duplicate window of its payment: validators find it only for so long. [Prove a payment](../integration/proofs.md) shows how to keep anchors and proofs current.
 
-**Has the chain forked?** \`verify-chain\` asks every validator of the swarm for its newest final block, and validators that are ahead for their blocks at the others' heights; in a fork it finds the first blocks that differ. It verifies each certificate against the validator set that handovers from genesis lead to; blocks without proof do not count. In a cluster it asks validators through the API server, like \`status\`. With \`--genesis\` and \`--checkpoint\`, and without a name, it works offline.
+**Has the chain forked?** \`verify-chain\` asks every validator of the swarm for its newest final block, and validators that are ahead for their blocks at the others' heights; in a fork it finds the first blocks that differ. It verifies each certificate against the validator set that handovers lead to, from the swarm's published anchor or from genesis; blocks without proof do not count. In a cluster it asks validators through the API server, like \`status\`. With \`--genesis\` and \`--checkpoint\`, and without a name, it works offline.
 
 **Rollouts.** \`promote\`, \`pause\`, \`resume\` and \`rollback\` write an order into the annotation \`validatorswarm.io/rollout\`: \`<word> <revision> <moment>\`. Only the last order counts, and only for the current rollout.
 
@@ -43,7 +43,7 @@ function renderPage(program: Command): string {
 | \`join\` | \`get\` on \`validatorswarms\`; \`get\`, \`create\`, \`patch\` on \`configmaps\` |
 | \`found\` | none for cards; for manifests those of \`card\` and \`join\`; \`--from\`: \`get\` on \`swarmcheckpoints\` |
 | \`proposals\` | \`get\` on \`validatorswarms\` |
-| \`propose\`, \`approve\`, \`relay\`, \`order\` | \`get\`, \`list\`, \`watch\`, \`patch\` on \`validatorswarms\` |
+| \`propose\`, \`approve\`, \`approve-keys\`, \`relay\`, \`order\` | \`get\`, \`list\`, \`watch\`, \`patch\` on \`validatorswarms\` |
 | \`submit\`, \`check\`, \`balance\`, \`proof\` | \`get\` (without \`--swarm\`: \`list\`) on \`validatorswarms\`, \`list\` on \`pods\`; the first three in a cluster \`get\` on \`secrets\`, \`get\` and \`create\` on \`pods/portforward\`; none with \`--gateway\`, \`--validator\`, \`--offline\` |
 | \`holds\` | those of \`balance\`; none with \`--gateway\` |
 | \`verify-proof\` | \`get\` on \`configmaps\`, without \`--swarm\` \`list\` on \`validatorswarms\`; none with \`--anchor\` or \`--genesis\`, which work offline |

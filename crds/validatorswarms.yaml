@@ -470,6 +470,19 @@ spec:
                               - rule: self.matches('^[0-9a-f]{64}$')
                                 message: Must be an ed25519 public key, 64 lower-case hexadecimal digits.
                           x-kubernetes-list-type: set
+                    keyApproval:
+                      description: Makes the chain refuse to give more than F power in a day to validator keys that the owner has not approved with `swarm approve-keys` (docs/operations/stolen-keys.md). If unset, the operator's key alone can replace every validator.
+                      type: object
+                      required:
+                        - owner
+                      properties:
+                        owner:
+                          description: Ed25519 or hybrid public key that approves, and may name another operator. Keep its private key outside the cluster. With `site`, it must be `site.owner`.
+                          type: string
+                          maxLength: 64
+                          x-kubernetes-validations:
+                            - rule: self.matches('^[0-9a-f]{64}$')
+                              message: Must be an ed25519 public key, 64 lower-case hexadecimal digits.
                     expiryWindowSeconds:
                       description: Longest validity of a payment message, seconds of block time.
                       type: integer
@@ -3556,7 +3569,48 @@ spec:
                         format: int64
                         minimum: 0
                         maximum: 9007199254740991
+                      aboveFault:
+                        description: True if it holds more than F power, and so can stop the chain alone.
+                        type: boolean
+                      needsKeyApproval:
+                        description: True if its operator needs the owner to give more than F power to new keys in a day.
+                        type: boolean
                   x-kubernetes-list-type: atomic
+                keyApproval:
+                  description: Approval of validator keys. Unset if the site needs none.
+                  type: object
+                  required:
+                    - owner
+                    - unapproved
+                  properties:
+                    owner:
+                      description: Public key that approves, hexadecimal.
+                      type: string
+                      maxLength: 64
+                    unapproved:
+                      description: Members and learners here whose keys `swarm approve-keys` would approve.
+                      type: array
+                      maxItems: 256
+                      items:
+                        type: object
+                        required:
+                          - identity
+                          - blsKey
+                          - peerKey
+                        properties:
+                          identity:
+                            description: Name of the validator's pod and volume.
+                            type: string
+                            maxLength: 63
+                          blsKey:
+                            description: Its BLS key, hexadecimal.
+                            type: string
+                            maxLength: 96
+                          peerKey:
+                            description: Its peer key, hexadecimal.
+                            type: string
+                            maxLength: 64
+                      x-kubernetes-list-type: atomic
                 requiredRegions:
                   description: Regions that settlement waits for. Unset before genesis.
                   type: array
@@ -4983,7 +5037,7 @@ spec:
               message: "This cannot change: the quorum of every signed block depends on it. Set it back, or start a new swarm."
               reason: FieldValueForbidden
               fieldPath: .spec.faultModel
-            - rule: "!(has(oldSelf.status) && has(oldSelf.status.chainId) && oldSelf.status.chainId != '' && !(has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.type == 'GenesisMatches' && c.status == 'False'))) || (self.spec.genesis == oldSelf.spec.genesis || (self.spec.genesis.governance == oldSelf.spec.genesis.governance && self.spec.genesis.expiryWindowSeconds == oldSelf.spec.genesis.expiryWindowSeconds && self.spec.genesis.duplicateWindowDays == oldSelf.spec.genesis.duplicateWindowDays && has(self.spec.genesis.delegate) == has(oldSelf.spec.genesis.delegate) && (!has(self.spec.genesis.delegate) || self.spec.genesis.delegate == oldSelf.spec.genesis.delegate) && self.spec.genesis.institutions.map(i, [i.bic, has(i.name) ? i.name : '', has(i.zone) ? i.zone : '', has(i.key) ? i.key : '', has(i.lei) ? i.lei : '', has(i.certificateSubject) ? i.certificateSubject : '', has(i.certificateSubject) ? 'own' : '', has(i.reachableParties) ? i.reachableParties.join(' ') : '']) == oldSelf.spec.genesis.institutions.map(i, [i.bic, has(i.name) ? i.name : '', has(i.zone) ? i.zone : '', has(i.key) ? i.key : '', has(i.lei) ? i.lei : '', has(i.certificateSubject) ? i.certificateSubject : '', has(i.certificateSubject) ? 'own' : '', has(i.reachableParties) ? i.reachableParties.join(' ') : '']) && self.spec.genesis.accounts.map(a, [a.institution, a.currency, has(a.balance) ? a.balance : '0', has(a.debitCap) ? a.debitCap : '0', has(a.paymentLimit) ? a.paymentLimit : '', has(a.dayLimit) ? a.dayLimit : '', has(a.name) ? a.name : '', has(a.iban) ? a.iban : '', has(a.confirmInstant) && a.confirmInstant ? 'on' : '', has(a.queue) && a.queue ? 'on' : '']) == oldSelf.spec.genesis.accounts.map(a, [a.institution, a.currency, has(a.balance) ? a.balance : '0', has(a.debitCap) ? a.debitCap : '0', has(a.paymentLimit) ? a.paymentLimit : '', has(a.dayLimit) ? a.dayLimit : '', has(a.name) ? a.name : '', has(a.iban) ? a.iban : '', has(a.confirmInstant) && a.confirmInstant ? 'on' : '', has(a.queue) && a.queue ? 'on' : ''])))"
+            - rule: "!(has(oldSelf.status) && has(oldSelf.status.chainId) && oldSelf.status.chainId != '' && !(has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.type == 'GenesisMatches' && c.status == 'False'))) || (self.spec.genesis == oldSelf.spec.genesis || (self.spec.genesis.governance == oldSelf.spec.genesis.governance && self.spec.genesis.expiryWindowSeconds == oldSelf.spec.genesis.expiryWindowSeconds && self.spec.genesis.duplicateWindowDays == oldSelf.spec.genesis.duplicateWindowDays && has(self.spec.genesis.delegate) == has(oldSelf.spec.genesis.delegate) && (!has(self.spec.genesis.delegate) || self.spec.genesis.delegate == oldSelf.spec.genesis.delegate) && has(self.spec.genesis.keyApproval) == has(oldSelf.spec.genesis.keyApproval) && (!has(self.spec.genesis.keyApproval) || self.spec.genesis.keyApproval == oldSelf.spec.genesis.keyApproval) && self.spec.genesis.institutions.map(i, [i.bic, has(i.name) ? i.name : '', has(i.zone) ? i.zone : '', has(i.key) ? i.key : '', has(i.lei) ? i.lei : '', has(i.certificateSubject) ? i.certificateSubject : '', has(i.certificateSubject) ? 'own' : '', has(i.reachableParties) ? i.reachableParties.join(' ') : '']) == oldSelf.spec.genesis.institutions.map(i, [i.bic, has(i.name) ? i.name : '', has(i.zone) ? i.zone : '', has(i.key) ? i.key : '', has(i.lei) ? i.lei : '', has(i.certificateSubject) ? i.certificateSubject : '', has(i.certificateSubject) ? 'own' : '', has(i.reachableParties) ? i.reachableParties.join(' ') : '']) && self.spec.genesis.accounts.map(a, [a.institution, a.currency, has(a.balance) ? a.balance : '0', has(a.debitCap) ? a.debitCap : '0', has(a.paymentLimit) ? a.paymentLimit : '', has(a.dayLimit) ? a.dayLimit : '', has(a.name) ? a.name : '', has(a.iban) ? a.iban : '', has(a.confirmInstant) && a.confirmInstant ? 'on' : '', has(a.queue) && a.queue ? 'on' : '']) == oldSelf.spec.genesis.accounts.map(a, [a.institution, a.currency, has(a.balance) ? a.balance : '0', has(a.debitCap) ? a.debitCap : '0', has(a.paymentLimit) ? a.paymentLimit : '', has(a.dayLimit) ? a.dayLimit : '', has(a.name) ? a.name : '', has(a.iban) ? a.iban : '', has(a.confirmInstant) && a.confirmInstant ? 'on' : '', has(a.queue) && a.queue ? 'on' : ''])))"
               message: "This cannot change: the chain has started from it. Set it back and change institutions, accounts or governance keys by a governance transaction."
               reason: FieldValueForbidden
               fieldPath: .spec.genesis

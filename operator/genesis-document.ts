@@ -41,6 +41,7 @@ export function diffGenesis(document: Uint8Array, spec: ValidatorSwarmSpec): rea
     const made = convertAccount(wanted);
     return made.kind === "ok" && isDeepStrictEqual(accountSchema.safeParse(made.account).data, was);
   });
+  const approver = original.governance.sites?.find(({ keyApproval }) => keyApproval)?.owner;
   return [
     ...(faultModel === original.faultModel ? [] : ["faultModel"]),
     ...(restoreFrom === undefined ? [] : ["restoreFrom"]),
@@ -48,6 +49,7 @@ export function diffGenesis(document: Uint8Array, spec: ValidatorSwarmSpec): rea
     ...accounts.map((account) => `account ${account}`),
     ...(isDelegate(genesis.delegate, original) ? [] : ["delegate"]),
     ...(threshold === original.governance.threshold && governs ? [] : ["governance"]),
+    ...(genesis.keyApproval?.owner === approver ? [] : ["keyApproval"]),
     ...(genesis.expiryWindowSeconds * 1_000 === original.expiryWindow ? [] : ["expiryWindowSeconds"]),
     ...(genesis.duplicateWindowDays * dayMs === original.duplicateWindow ? [] : ["duplicateWindowDays"]),
   ];

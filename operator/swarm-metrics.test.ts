@@ -4,6 +4,7 @@ import type { ObjectCache } from "./kube/informers.ts";
 import { swarmCheckpoints, validatorSwarms } from "./kube/kinds.ts";
 import { createMetrics } from "./kube/metrics.ts";
 import type { Kind, StoredObject } from "./kube/object-types-and-accessors.ts";
+import type { ForkCheck } from "./observe/validator-client-interface.ts";
 import type { Report } from "./plan/observed-state-types.ts";
 import { updateSwarmMetrics } from "./swarm-metrics.ts";
 
@@ -70,16 +71,18 @@ const proving = (epoch: number, zones: Readonly<Record<string, readonly string[]
 
 async function scrapeMetrics(
   objects: ObjectCache | undefined,
-  forkedAt?: number,
+  check: ForkCheck = {},
   reports: readonly Report[] = [],
 ): Promise<readonly string[]> {
   const metrics = createMetrics();
-  updateSwarmMetrics(metrics, objectsWith({}), { forkedAt: () => 7, reports: () => [] });
-  updateSwarmMetrics(metrics, objects, { forkedAt: () => forkedAt, reports: () => reports });
+  updateSwarmMetrics(metrics, objectsWith({}), { forkCheck: () => ({ forkedAt: 7, compared: 4 }), reports: () => [] });
+  updateSwarmMetrics(metrics, objects, { forkCheck: () => check, reports: () => reports });
   const { text } = await metrics.scrape();
   return text
     .split("\n")
-    .filter((line) => /^operator_(swarm_|seat_|site_|open_|proposal_|rollout|canary|disruption|checkpoint)/.test(line));
+    .filter((line) =>
+      /^operator_(swarm_|fork_|seat_|site_|open_|proposal_|rollout|canary|disruption|checkpoint)/.test(line),
+    );
 }
 
 describe("metrics of swarms", () => {
@@ -145,7 +148,12 @@ describe("metrics of swarms", () => {
   });
 
   test("report the height of a fork", async () => {
-    expect(await scrapeMetrics(objectsWith({}), 812)).toContain('operator_swarm_forked_height{swarm="bank/one"} 812');
+    const unchecked = 'operator_fork_check_compared{swarm="bank/one"} 1';
+    expect(await scrapeMetrics(objectsWith({}), { compared: 1 })).toContain(unchecked);
+    expect(await scrapeMetrics(objectsWith({ hibernate: true }), { compared: 1 })).not.toContain(unchecked);
+    expect(await scrapeMetrics(objectsWith({}), { forkedAt: 812 })).toContain(
+      'operator_swarm_forked_height{swarm="bank/one"} 812',
+    );
   });
 
   test("are exported only by the leader", async () => {

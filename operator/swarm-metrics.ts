@@ -21,6 +21,7 @@ const swarmMetricNames = [
   "operator_swarm_spare_seats",
   "operator_swarm_condition",
   "operator_swarm_forked_height",
+  "operator_fork_check_compared",
   "operator_rollout_stage",
   "operator_rollout_updated_power",
   "operator_canary_stage",
@@ -37,23 +38,24 @@ const secondsOf = (time: string) => Date.parse(time) / 1_000;
 export function updateSwarmMetrics(
   metrics: Metrics,
   objects: ObjectCache | undefined,
-  { forkedAt, reports }: Pick<Validators, "forkedAt" | "reports">,
+  { forkCheck, reports }: Pick<Validators, "forkCheck" | "reports">,
 ): void {
   for (const name of swarmMetricNames) metrics.clear(name);
   for (const object of objects?.list(validatorSwarms) ?? []) {
     const swarm = keyOf(object);
+    const { forkedAt, compared } = forkCheck(swarm);
     const read = readStatus(object["status"]);
     if (read.kind === "ok" && read.status) {
       const inactive =
         isInactive(object) || read.status.conditions.some(({ reason }) => reason === "AwaitingAdmission");
       updateStatusMetrics(metrics, swarm, read.status, inactive);
+      if (!inactive && compared !== undefined) metrics.set("operator_fork_check_compared", { swarm }, compared);
       if (!inactive) updateSiteMetrics(metrics, swarm, read.status);
       if (!inactive)
         for (const group of agentGroupsOf(object)) metrics.set("operator_netting_agent", { swarm, group }, 1);
       if (!inactive) updateZoneMetrics(metrics, swarm, reports(swarm), read.status.seats);
     }
-    const forked = forkedAt(swarm);
-    if (forked !== undefined) metrics.set("operator_swarm_forked_height", { swarm }, forked);
+    if (forkedAt !== undefined) metrics.set("operator_swarm_forked_height", { swarm }, forkedAt);
     const written = (objects?.childrenOf(swarmCheckpoints, swarm) ?? []).flatMap(verifiedAt);
     if (written.length > 0) metrics.set("operator_checkpoint_timestamp_seconds", { swarm }, Math.max(...written));
   }

@@ -3,6 +3,7 @@ import { Option } from "commander";
 import { exitCodes } from "../output/exit-codes.ts";
 import { parseCount, parseDay, parseName, parseSeconds, parseTimeOfDay, parseTimeZone } from "../parsing/arguments.ts";
 import type { ClusterCommandOptions, CommandBuilder } from "../parsing/command-builder.ts";
+import type { ApproveKeysOptions } from "./approve-keys.ts";
 import type { CalendarOptions } from "./calendar.ts";
 import { calendars } from "./holidays.ts";
 import type { OrderOptions } from "./orders.ts";
@@ -21,6 +22,7 @@ export function addGovernanceCommands(builder: CommandBuilder): void {
   addProposalCommands(builder);
   addWithdrawCommand(builder);
   addOrderCommands(builder);
+  addApproveKeysCommand(builder);
   addCalendarCommand(builder);
   addKeygenCommand(builder);
 }
@@ -147,4 +149,27 @@ function addOrderCommands({ command, onCluster, inCluster }: CommandBuilder): vo
         (await import("./orders.ts")).relay(cluster, name, file, options.timeout, output),
       ),
     );
+}
+
+function addApproveKeysCommand({ command, onCluster, inCluster, run }: CommandBuilder): void {
+  onCluster(command("approve-keys", "Approve the swarm's new validator keys, as its owner."))
+    .argument("[name]", "name of the swarm", parseName)
+    .option(
+      "--sign <file>",
+      "the owner's key: a key file, or what one can contain; without it, the keys are only shown",
+    )
+    .addOption(new Option("--export", "print the keys as a file for -f").default(false).conflicts(["sign", "filename"]))
+    .option("-f, --filename <file>", "exported keys: sign them offline, and print the approval for `swarm relay`")
+    .addOption(timeout())
+    .action(async (name: string | undefined, options: ClusterCommandOptions<ApproveKeysOptions>) => {
+      const { approveKeys, approveKeysOffline } = await import("./approve-keys.ts");
+      const { filename } = options;
+      if (name && !filename)
+        return inCluster(options, (cluster, output) => approveKeys(cluster, name, options, output));
+      return run(options, async (output) =>
+        filename && !name
+          ? approveKeysOffline(filename, options, output)
+          : output.fail(exitCodes.usage, "Name either a swarm, or exported keys with -f."),
+      );
+    });
 }

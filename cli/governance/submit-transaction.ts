@@ -7,7 +7,7 @@ import {
   parseSubmissions,
   type Submission,
 } from "../../operator/api/governance-status.ts";
-import { type GovernanceStatus, readStatus } from "../../operator/api/status.ts";
+import { type GovernanceStatus, readStatus, type ValidatorSwarmStatus } from "../../operator/api/status.ts";
 import { arrayAt, type StoredObject, textAt } from "../../operator/kube/object-types-and-accessors.ts";
 import { governanceAnnotation } from "../../operator/objects/names.ts";
 import { isUrgent } from "../../protocol/consensus/governance/transaction-header.ts";
@@ -28,6 +28,7 @@ export interface Chain {
   readonly chainId: Digest;
   readonly epoch: number;
   readonly governance: GovernanceStatus;
+  readonly keyApproval?: ValidatorSwarmStatus["keyApproval"];
 }
 
 function statusOf(swarm: StoredObject | undefined) {
@@ -43,8 +44,8 @@ export async function readChain(
 ): Promise<Chain | Failed> {
   const found = await swarmReader(cluster, name)();
   if (isFailed(found)) return found;
-  const { chainId, epoch = 0, governance = fallback } = statusOf(found) ?? {};
-  if (chainId && governance) return { kind: "chain", chainId: digest(chainId), epoch, governance };
+  const { chainId, epoch = 0, governance = fallback, keyApproval } = statusOf(found) ?? {};
+  if (chainId && governance) return { kind: "chain", chainId: digest(chainId), epoch, governance, keyApproval };
   return failed(exitCodes.refused, `The operator has not found out yet which keys govern swarm ${name}.`);
 }
 

@@ -141,6 +141,14 @@ const site = z.object({
   seats: count("Number of its seats in that set."),
   voting: text("`yes`, `partly`, `no` or `unknown`: whether its seats vote, as seen from here."),
   protocolVersion: count("Newest protocol version that the site has published as known."),
+  aboveFault: z
+    .boolean()
+    .optional()
+    .meta({ description: "True if it holds more than F power, and so can stop the chain alone." }),
+  needsKeyApproval: z
+    .boolean()
+    .optional()
+    .meta({ description: "True if its operator needs the owner to give more than F power to new keys in a day." }),
 });
 const membershipChange = z.object({
   id: text("Identifies the transaction."),
@@ -452,6 +460,7 @@ export const outputSchemas = {
   proposals: governance.pick({ threshold: true, proposals: true }),
   approve: governResultSchema,
   "withdraw-approval": governResultSchema,
+  "approve-keys": governResultSchema,
   order: governResultSchema,
   relay: governResultSchema,
   keygen: publicKeyResultSchema,

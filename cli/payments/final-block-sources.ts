@@ -44,12 +44,12 @@ export async function findMembers(
 
 const memberOf = ({ api, namespace }: ClusterAccess, pod: string): Member => ({
   name: pod,
-  async show(height) {
+  async show(height, trustedEpoch) {
     const path = `${pathOf(pods, namespace, `${pod}:${metricsPort}`)}/proxy/final-block`;
     const answer = await api.request({
       method: "GET",
       path,
-      query: { height },
+      query: { height, trustedEpoch },
       signal: noSignal,
       deadlineMs: finalBlockTimeoutMs,
     });

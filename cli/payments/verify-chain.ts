@@ -6,7 +6,7 @@ import { finalityDocument } from "../../protocol/ledger/proofs/finality-proof.ts
 import { bold, dim, green, red, yellow } from "../client/terminal-formatting.ts";
 import { noSignal } from "../cluster/api-reads.ts";
 import { inCluster, type OpenAccess } from "../cluster/find-swarm-endpoints.ts";
-import { loadTrustedGenesis } from "../cluster/trusted-chain.ts";
+import { loadTrust, loadTrustedGenesis } from "../cluster/trusted-chain.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
 import type { ChainResult } from "../output/schemas.ts";
@@ -27,11 +27,14 @@ export async function verifyChain(
   const trusted = await loadTrustedGenesis(open, named, genesis);
   if (trusted.kind === "failed") return output.fail(trusted.code, trusted.reason);
   const { anchor } = trusted.genesis;
+  // The published anchor keeps proofs short on an old chain. Whoever names a genesis trusts nothing else.
+  const current = genesis === undefined ? await loadTrust(open, named === undefined ? {} : { swarm: named }) : trusted;
+  const anchors = current.kind === "trusted" ? [current.genesis.anchor, anchor] : [anchor];
   const checkpoints = await Promise.all(checkpoint.map((location) => readCheckpoints(location, anchor)));
   const compare = async (members: readonly Member[]) => {
     const others = member.map((url) => createHttpMember(url, url, noSignal));
     const holders = checkpoints.flatMap((each) => each.holders);
-    return { kind: "compared", ...(await compareChains([...members, ...others], holders, anchor)) } as const;
+    return { kind: "compared", ...(await compareChains([...members, ...others], holders, anchors)) } as const;
   };
   const offline = named === undefined && member.length + checkpoint.length > 0;
   const compared = offline

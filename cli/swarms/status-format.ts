@@ -27,6 +27,7 @@ function swarmLines(swarm: SwarmReport): readonly string[] {
           `power   ${power.available} of ${power.total} votes available, F = ${power.fault}, spare votes: ${power.faultBudgetLeft}`,
         ]
       : []),
+    ...heavySiteLines(swarm),
     ...activityLines(swarm),
     ...siteLines(swarm.sites),
     ...regionLines(swarm.regions),
@@ -127,6 +128,17 @@ const findingColours: Readonly<Record<string, (text: string) => string>> = {
   Worse: red,
   Unclear: dim,
 };
+
+function heavySiteLines({ sites, power }: SwarmReport): readonly string[] {
+  return sites
+    .filter(({ aboveFault }) => aboveFault)
+    .map((site) => {
+      const keys = site.needsKeyApproval
+        ? "its owner approves new keys"
+        : "its operator's key alone can replace its validators";
+      return `site    ${site.name} holds ${site.power} power, above F = ${power?.fault}; ${keys}`;
+    });
+}
 
 /** A single cluster has nothing to compare. */
 function siteLines(sites: SwarmReport["sites"]): readonly string[] {

@@ -98,6 +98,28 @@ const site = z.strictObject({
     description: "Whether its seats vote, as seen from here. While one does not, other sites may postpone maintenance.",
   }),
   protocolVersion: count().meta({ description: "Newest protocol version that the site has published as known." }),
+  aboveFault: z
+    .boolean()
+    .optional()
+    .meta({ description: "True if it holds more than F power, and so can stop the chain alone." }),
+  needsKeyApproval: z
+    .boolean()
+    .optional()
+    .meta({ description: "True if its operator needs the owner to give more than F power to new keys in a day." }),
+});
+
+const keyApproval = z.strictObject({
+  owner: anyText(64).meta({ description: "Public key that approves, hexadecimal." }),
+  unapproved: z
+    .array(
+      z.strictObject({
+        identity: name().meta({ description: "Name of the validator's pod and volume." }),
+        blsKey: anyText(96).meta({ description: "Its BLS key, hexadecimal." }),
+        peerKey: anyText(64).meta({ description: "Its peer key, hexadecimal." }),
+      }),
+    )
+    .max(maxMembers)
+    .meta({ description: "Members and learners here whose keys `swarm approve-keys` would approve." }),
 });
 
 const transactionKind = () =>
@@ -426,6 +448,9 @@ export const status = z.strictObject({
     description: "All seats that the spec or the chain names.",
   }),
   sites: z.array(site).max(maxMembers).optional().meta({ description: "Sites of the chain. Unset before genesis." }),
+  keyApproval: keyApproval
+    .optional()
+    .meta({ description: "Approval of validator keys. Unset if the site needs none." }),
   requiredRegions: z
     .array(
       z.strictObject({

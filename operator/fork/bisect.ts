@@ -101,10 +101,27 @@ function sidesAt(holders: readonly Holder[], height: number): readonly Side[] {
  */
 function planHeadRequests(holders: readonly Holder[]): readonly BlockRequest[] {
   const ahead = holders.toSorted((a, b) => newestOf(b) - newestOf(a));
-  return [...new Set(holders.map(newestOf))].flatMap((height) => {
+  const heads = [...new Set(holders.map(newestOf))].flatMap((height) => {
     const shows = ahead.find(({ blocks, lost }) => blocks.has(height) || height > lost);
     return shows && !shows.blocks.has(height) ? [{ name: shows.name, height }] : [];
   });
+  return heads.length > 0 ? heads : planDirectRequests(holders);
+}
+
+/**
+ * Compares the first member with every other holder directly. In a fork the one that is furthest ahead may hold both
+ * branches, and show each holder its own.
+ */
+function planDirectRequests(holders: readonly Holder[]): readonly BlockRequest[] {
+  const first = holders.find(({ lost }) => lost !== Number.POSITIVE_INFINITY);
+  if (!first) return [];
+  const requests = new Map<string, BlockRequest>();
+  for (const other of holders) {
+    const height = Math.min(newestOf(first), newestOf(other));
+    for (const { name, blocks, lost } of [first, other])
+      if (!blocks.has(height) && height > lost) requests.set(`${name} ${height}`, { name, height });
+  }
+  return [...requests.values()];
 }
 
 /**

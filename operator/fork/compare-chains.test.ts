@@ -36,7 +36,7 @@ const forkOf = (verdict: Verdict) => {
 describe("one chain", () => {
   test("is reported for members at the same height or lagging", async () => {
     const members = [member("a", main), member("b", main), member("c", upTo(40)), member("d", upTo(97))];
-    const { verdict, uncounted } = await compareChains(members, [], anchor);
+    const { verdict, uncounted } = await compareChains(members, [], [anchor]);
     expect(verdict).toEqual({ kind: "one-chain", height: 100, holders: expect.arrayContaining(["a", "b", "c", "d"]) });
     expect(uncounted).toEqual([]);
   });
@@ -45,7 +45,7 @@ describe("one chain", () => {
     const byzantine = { show: (height: number) => forged(other().show(height)!, main.show(1)!) };
     const silent = { show: () => undefined };
     const members = [member("a", main), member("b", main), member("byzantine", byzantine), member("silent", silent)];
-    const { verdict, uncounted } = await compareChains(members, [], anchor);
+    const { verdict, uncounted } = await compareChains(members, [], [anchor]);
     expect(verdict).toMatchObject({ kind: "one-chain", height: 100, holders: ["a", "b"] });
     expect(uncounted).toEqual([
       { name: "byzantine", reason: "shows a block that is not proven final: it is not signed by a quorum of epoch 0" },
@@ -68,12 +68,12 @@ describe("one chain", () => {
       member("carried", shows([...closing.blocks.slice(3), carrier.blocks[4]!])),
       member("alone", shows([carrier.blocks[4]!])),
     ];
-    const { verdict } = await compareChains(members, [], anchor);
+    const { verdict } = await compareChains(members, [], [anchor]);
     expect(verdict).toMatchObject({ kind: "one-chain", height: 5, holders: ["closed", "carried"] });
   });
 
   test("a single member gives nothing to compare", async () => {
-    const { verdict, uncounted } = await compareChains([member("a", main)], [], anchor);
+    const { verdict, uncounted } = await compareChains([member("a", main)], [], [anchor]);
     expect(verdict).toEqual({ kind: "one-chain", height: 0, holders: [] });
     expect(uncounted).toEqual([{ name: "a", reason: "shows no block of a height that another shows" }]);
   });
@@ -83,7 +83,7 @@ describe("a fork", () => {
   test("is found at the first differing blocks, with their holders and signers", async () => {
     asked.length = 0;
     const members = [member("a", main), member("b", upTo(95)), member("c", other()), member("behind", upTo(60))];
-    const { verdict, uncounted } = await compareChains(members, [], anchor);
+    const { verdict, uncounted } = await compareChains(members, [], [anchor]);
     const fork = forkOf(verdict);
     expect(fork).toMatchObject({ height: 71, first: true, holders: [["a", "b"], ["c"]] });
     expect(fork.sides.map(({ block }) => block.hash)).toEqual([main.blocks[70]!.hash, other().blocks[70]!.hash]);
@@ -95,14 +95,20 @@ describe("a fork", () => {
     expect(doubleSigners.members.map(({ id }) => id)).toEqual(["seat-1", "seat-2"]);
   });
 
+  test("is not hidden by a member that is ahead and shows each of the others their own branch", async () => {
+    const both = { show: (height: number) => (height === 90 ? other() : main).show(height) };
+    const members = [member("a", upTo(95)), member("both", both), member("c", other())];
+    expect(forkOf((await compareChains(members, [], [anchor])).verdict).height).toBeLessThanOrEqual(90);
+  });
+
   test("of different views proves nothing against a single member", async () => {
-    const { verdict } = await compareChains([member("a", main), member("c", other({ later: 5 }))], [], anchor);
+    const { verdict } = await compareChains([member("a", main), member("c", other({ later: 5 }))], [], [anchor]);
     expect(findDoubleSigners(forkOf(verdict).sides)).toMatchObject({ power: 2, proven: false });
   });
 
   test("is found past members that no longer have old blocks, or hide them", async () => {
     const members = [member("a", pruned(main, 80)), member("b", pruned(main, 99)), member("c", other())];
-    const { verdict } = await compareChains(members, [], anchor);
+    const { verdict } = await compareChains(members, [], [anchor]);
     expect(forkOf(verdict)).toMatchObject({ height: 81, first: false, holders: [["a"], ["c"]] });
   });
 
@@ -110,9 +116,9 @@ describe("a fork", () => {
     const ours = checkpoint("ours", main.blocks.slice(72, 80));
     const theirs = checkpoint("theirs", other().blocks.slice(68, 76), [1, 2, 3]);
     const early = checkpoint("early", main.blocks.slice(60, 68));
-    const offline = await compareChains([], [ours, theirs, early], anchor);
+    const offline = await compareChains([], [ours, theirs, early], [anchor]);
     expect(forkOf(offline.verdict)).toMatchObject({ height: 73, first: false, holders: [["ours"], ["theirs"]] });
-    const online = await compareChains([member("a", main)], [theirs, early], anchor);
+    const online = await compareChains([member("a", main)], [theirs, early], [anchor]);
     expect(forkOf(online.verdict)).toMatchObject({ height: 71, first: true, holders: [["theirs"], ["a"]] });
   });
 });

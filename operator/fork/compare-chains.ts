@@ -3,6 +3,7 @@
 import { tryParseJson } from "../../lib/json.ts";
 import { type Finality, verifyFinality } from "../../protocol/ledger/proofs/finality-proof.ts";
 import type { TrustAnchor } from "../../protocol/ledger/proofs/settlement-proof.ts";
+import type { RemoteCalls } from "../observe/reports/connection.ts";
 import { fetchText } from "../observe/samples/metrics-source-interface.ts";
 import { blocksOf, evaluateChains, type Holder, type Verdict } from "./bisect.ts";
 
@@ -15,8 +16,8 @@ type BlockResponse =
 
 export interface Member {
   readonly name: string;
-  /** Asks for the final block at a height; 0 means the newest. */
-  readonly show: (height: number) => Promise<BlockResponse>;
+  /** Asks for the final block at a height; 0 means the newest. Its proof begins at the trusted epoch. */
+  readonly show: (height: number, trustedEpoch: number) => Promise<BlockResponse>;
 }
 
 export interface Comparison {
@@ -25,20 +26,27 @@ export interface Comparison {
   readonly uncounted: readonly { readonly name: string; readonly reason: string }[];
 }
 
-/** Compares the chains; `anchor` is the trusted genesis. */
+/** Compares the chains. `anchors`: trusted sets, the newest first; a block counts if it follows from one of them. */
 export async function compareChains(
   members: readonly Member[],
   checkpoints: readonly Holder[],
-  anchor: TrustAnchor,
+  anchors: readonly TrustAnchor[],
 ): Promise<Comparison> {
   const uncounted: { readonly name: string; readonly reason: string }[] = [];
   const holders = new Map(checkpoints.map((holder) => [holder.name, holder]));
 
+  const distinct = anchors.filter(({ config }, i) => config.epoch !== anchors[i - 1]?.config.epoch);
+
   async function fetchProof({ show }: Member, height: number): Promise<Finality | string> {
-    const shown = await show(height);
-    if (shown.kind === "failed") return shown.reason;
-    const proof = verifyFinality(shown.document, anchor);
-    return proof.kind === "final" ? proof : `shows a block that is not proven final: ${proof.reason}`;
+    let reason = "";
+    for (const anchor of distinct) {
+      const shown = await show(height, anchor.config.epoch);
+      if (shown.kind === "failed") return reason || shown.reason;
+      const proof = verifyFinality(shown.document, anchor);
+      if (proof.kind === "final") return proof;
+      reason ||= `shows a block that is not proven final: ${proof.reason}`;
+    }
+    return reason;
   }
 
   const newest = await Promise.all(members.map((member) => fetchProof(member, 0)));
@@ -56,7 +64,9 @@ export async function compareChains(
         const member = members.find((each) => each.name === name);
         const proof = member ? await fetchProof(member, height) : "";
         const holder = holders.get(name) as Holder;
-        const blocks = new Map([...holder.blocks, ...(typeof proof === "string" ? [] : blocksOf(proof))]);
+        // Only the block that was asked for: ever newer ones would keep the comparison from ending.
+        const block = typeof proof === "string" ? undefined : blocksOf(proof).get(height);
+        const blocks = block ? new Map(holder.blocks).set(height, block) : holder.blocks;
         // A member that does not show a block has neither this one nor any older one.
         const lost = blocks.has(height) ? holder.lost : Math.max(holder.lost, height);
         holders.set(name, { name, blocks, lost });
@@ -77,16 +87,32 @@ function findUncovered(verdict: Verdict, holders: readonly Holder[]): Comparison
     .map(({ name }) => ({ name, reason }));
 }
 
+function parseResponse(text: string): BlockResponse {
+  const document = tryParseJson(text);
+  if (document === undefined) return { kind: "failed", reason: "answers with something else than a final block" };
+  return { kind: "shown", document };
+}
+
 /** A member that is asked through its metrics port. */
 export function createHttpMember(name: string, url: string, signal: AbortSignal): Member {
   return {
     name,
-    async show(height) {
-      const fetched = await fetchText(`${url}/final-block?height=${height}`, {}, signal);
-      if (fetched.kind === "failed") return fetched;
-      const document = tryParseJson(fetched.text);
-      if (document === undefined) return { kind: "failed", reason: "answers with something else than a final block" };
-      return { kind: "shown", document };
+    async show(height, trustedEpoch) {
+      const fetched = await fetchText(`${url}/final-block?height=${height}&trustedEpoch=${trustedEpoch}`, {}, signal);
+      return fetched.kind === "failed" ? fetched : parseResponse(fetched.text);
     },
+  };
+}
+
+export interface OtherSite extends Pick<RemoteCalls, "finalBlock"> {
+  readonly site: string;
+}
+
+/** Another site, which is asked through the RPC port of one of its seats. */
+export function createSiteMember({ site, finalBlock }: OtherSite, signal: AbortSignal): Member {
+  const silent = (): BlockResponse => ({ kind: "failed", reason: "does not answer" });
+  return {
+    name: `site ${site}`,
+    show: (height, trustedEpoch) => finalBlock(height, trustedEpoch, signal).then(parseResponse, silent),
   };
 }

@@ -1,29 +1,50 @@
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { systemClock } from "../kube/clock.ts";
 import { createForkWatch } from "./periodic-fork-check.ts";
-import { branch, genesisDocument, serveBlocks } from "./testing/branches.ts";
+import { anchor, type Branch, branch, serveBlocks } from "./testing/branches.ts";
+
+const main = branch("main", { length: 30 });
+const other = branch("other", { length: 28, after: main.blocks.slice(0, 20), by: [1, 2, 3] });
+
+/** Watches as site "here", with a validator for each of `own`, and the site "there" if `remote` is given. */
+async function watching(own: readonly Branch["show"][], remote?: Branch["show"], isExpired = () => false) {
+  const servers = await Promise.all(own.map(serveBlocks));
+  const newest = { ...anchor, set: { ...anchor.set, siteOf: { "seat-3": remote ? "there" : "here" } } };
+  const clock = { ...systemClock, after: (_: number, call: () => void) => systemClock.after(5, call) };
+  const watch = createForkWatch(clock, "here", () => ({ newest, isExpired }));
+  onTestFinished(async () => {
+    await watch.close();
+    await Promise.all(servers.map(({ close }) => close()));
+  });
+  watch.follow({
+    targets: servers.map(({ port }, i) => ({ identity: `seat-${i}`, metrics: `127.0.0.1:${port}` })),
+    others: remote ? [{ site: "there", finalBlock: async (height) => JSON.stringify(remote(height) ?? "") }] : [],
+  });
+  return { watch, shows: (result: object) => expect.poll(watch.result, { timeout: 60_000 }).toEqual(result) };
+}
 
 test("the operator sees a fork as soon as validators show it, and does not forget it", async () => {
-  const main = branch("main", { length: 30 });
-  const other = branch("other", { length: 28, after: main.blocks.slice(0, 20), by: [1, 2, 3] });
-  let rounds = 0;
   let shown = main;
-  const servers = [
-    await serveBlocks(main.show),
-    await serveBlocks((height) => {
-      rounds += height === 0 ? 1 : 0;
-      return shown.show(height);
-    }),
-  ];
-  const watch = createForkWatch({ ...systemClock, after: (_, call) => systemClock.after(1, call) });
-  const targets = servers.map(({ port }, i) => ({ identity: `seat-${i}`, metrics: `127.0.0.1:${port}` }));
-  watch.follow(genesisDocument, targets);
-  await expect.poll(() => rounds, { timeout: 60_000 }).toBeGreaterThan(2);
-  expect(watch.forkedAt()).toBeUndefined();
+  const { watch, shows } = await watching([main.show, (height) => shown.show(height)]);
+  await shows({ compared: 2 });
   shown = other;
-  await expect.poll(watch.forkedAt, { timeout: 60_000 }).toBe(21);
-  watch.follow(genesisDocument, []);
+  await shows({ forkedAt: 21 });
+  watch.follow({ targets: [], others: [] });
   await watch.close();
-  expect(watch.forkedAt()).toBe(21);
-  await Promise.all(servers.map(({ close }) => close()));
+  expect(watch.result()).toEqual({ forkedAt: 21 });
+});
+
+test("a site's validators count as one, and are compared with another site", async () => {
+  let shown: Branch | undefined;
+  const { shows } = await watching([main.show, main.show], (height) => shown?.show(height));
+  await shows({ compared: 1 });
+  shown = main;
+  await shows({ compared: 2 });
+  shown = other;
+  await shows({ forkedAt: 21 });
+});
+
+test("under an expired anchor nothing counts as compared", async () => {
+  const { shows } = await watching([main.show, main.show], undefined, () => true);
+  await shows({ compared: 0 });
 });

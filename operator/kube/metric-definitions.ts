@@ -162,6 +162,12 @@ export const metricTable = {
     unit: "",
     help: "Height of the first block of which validators hold two versions, each proven final. No series unless the chain has forked; then it stays until the operator restarts.",
   },
+  operator_fork_check_compared: {
+    type: "gauge",
+    labels: { swarm: "open" },
+    unit: "",
+    help: "Sites whose final blocks the last fork check compared, this one included; on a chain of one site, validators. No series for a single seat, during hibernation or after a fork.",
+  },
   operator_rollout_stage: {
     type: "gauge",
     labels: { swarm: "open", stage: "open" },

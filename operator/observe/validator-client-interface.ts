@@ -60,6 +60,14 @@ export interface GovernanceResult {
   readonly transactions: Readonly<NonNullable<GovernanceStatus["transactions"]>>;
 }
 
+/** The last comparison of final blocks. Empty before the first, and for a chain of one seat. */
+export interface ForkCheck {
+  /** Height of the first block of which validators hold two final versions. */
+  readonly forkedAt?: number | undefined;
+  /** Sites that had the same blocks as this one, itself included. On a chain of one site: validators. */
+  readonly compared?: number | undefined;
+}
+
 export interface Validators {
   /** Keeps a connection to each target, and closes those to other validators of the swarm. */
   readonly follow: (swarm: ObjectKey, subscription: Subscription) => void;
@@ -84,7 +92,6 @@ export interface Validators {
   readonly directory?: (swarm: ObjectKey) => Directory | undefined;
   /** What other sites have proven; undefined if there are none, or a validator here follows the chain. */
   readonly remote?: (swarm: ObjectKey) => RemoteView | undefined;
-  /** Height of the first block at which validators hold two different final ones; undefined when none was seen. */
-  readonly forkedAt: (swarm: ObjectKey) => number | undefined;
+  readonly forkCheck: (swarm: ObjectKey) => ForkCheck;
   readonly forget: (swarm: ObjectKey) => void;
 }

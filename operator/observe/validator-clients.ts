@@ -11,6 +11,7 @@ import type { ObjectKey } from "../kube/object-types-and-accessors.ts";
 import { directoryOf } from "../sites/directory.ts";
 import { createGovernanceClient, type GovernanceClient } from "./governance-client.ts";
 import type { Credentials, ReportTarget } from "./reports/connection.ts";
+import { seatsOfOthers } from "./reports/other-sites.ts";
 import {
   createReportCollector,
   type ReportCollector,
@@ -53,6 +54,7 @@ interface SwarmClients {
 export function createValidatorClients(options: ValidatorClientsOptions): ValidatorClients {
   const { onChange, clock = systemClock, credentials, ...shared } = options;
   const swarms = new Map<ObjectKey, SwarmClients>();
+  const credentialsOf = (swarm: ObjectKey) => credentials && (() => credentials(swarm));
   const closings = new Set<Promise<void>>();
 
   function forget(swarm: ObjectKey): void {
@@ -73,13 +75,13 @@ export function createValidatorClients(options: ValidatorClientsOptions): Valida
     const collector = createReportCollector({
       ...shared,
       clock,
-      credentials: credentials && (() => credentials(swarm)),
+      credentials: credentialsOf(swarm),
       site: nameOf(swarm),
       onChange: () => onChange(swarm),
     });
     const governor = createGovernanceClient(nameOf(swarm), hybridSigner(key.seed, key.secondSeed), collector, clock);
     const sampler = createSampler(clock, () => onChange(swarm));
-    const forks = createForkWatch(clock);
+    const forks = createForkWatch(clock, nameOf(swarm), collector.lightClient);
     const followed = { key: key.publicKey, collector, governor, sampler, forks, provided: new Map<string, number>() };
     swarms.set(swarm, followed);
     return followed;
@@ -89,13 +91,10 @@ export function createValidatorClients(options: ValidatorClientsOptions): Valida
     follow(swarm, subscription) {
       const { collector, governor, sampler, forks } = getOrCreateClients(swarm, subscription);
       const { genesis, targets, transaction, watch } = subscription;
-      if (genesis) {
-        const document = Buffer.from(genesis).toString("utf8");
-        collector.setGenesis(document, subscription.anchor);
-        forks.follow(document, targets);
-      }
+      if (genesis) collector.setGenesis(Buffer.from(genesis).toString("utf8"), subscription.anchor);
       collector.setTargets(targets.map((target) => reportTarget(target, credentials !== undefined)));
       collector.setDirectory(subscription.directory);
+      forks.follow({ targets, others: seatsOfOthers(nameOf(swarm), subscription.directory, credentialsOf(swarm)) });
       governor.follow(transaction);
       sampler.measure(watch && { every: watch.every, targets, ...sourceOf(watch) });
     },
@@ -103,7 +102,7 @@ export function createValidatorClients(options: ValidatorClientsOptions): Valida
     anchor: (swarm) => swarms.get(swarm)?.collector.lightClient()?.anchor() ?? "",
     directory: (swarm) => provenDirectory(swarms.get(swarm)?.collector),
     remote: (swarm) => swarms.get(swarm)?.collector.remote(),
-    forkedAt: (swarm) => swarms.get(swarm)?.forks.forkedAt(),
+    forkCheck: (swarm) => swarms.get(swarm)?.forks.result() ?? {},
     reports: (swarm) => reportsOf(swarms.get(swarm)),
     lastError: (swarm, identity) => lastErrorOf(swarms.get(swarm)?.collector, identity),
     async provideGenesis(swarm, identity, document) {

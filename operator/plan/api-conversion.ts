@@ -86,6 +86,7 @@ export function memoryOf(
   const { revision, rollout, failedRollout } = memory;
   return {
     ...memory,
+    ...(status.keyApproval && { keyApproval: status.keyApproval }),
     ...(status.turn && { turnAt: parseTime(status.turn.nextAt) }),
     ...(revision === undefined ? {} : { revision: nameOf(revision) }),
     ...(rollout && { rollout: renamed(rollout, nameOf) }),

@@ -14,6 +14,7 @@ import { turnOf } from "./disruption/turns.ts";
 import type { MemberChange } from "./governance-transaction-types.ts";
 import { planConvictions } from "./membership/equivocator-key-replacement.ts";
 import { planDismissals, planParameters } from "./membership/governed-changes.ts";
+import { holdUnapproved } from "./membership/key-approval.ts";
 import { planPods, planReplacements, planRetirement } from "./membership/repair.ts";
 import { planScale } from "./membership/scale.ts";
 import type { Snapshot } from "./observed-state-types.ts";
@@ -73,6 +74,7 @@ export function plan(desired: Desired, snapshot: Snapshot, now: number): Plan {
   const facts = deriveFacts(desired, snapshot, now);
   const decided = selectPlanners(facts)
     .flatMap((concern) => concern(facts))
+    .map((decision) => holdUnapproved(facts, decision))
     .filter(({ kind }) => kind !== "claim" || facts.standing === "member");
   const inactive = desired.hibernate || snapshot.swarm.deleting || desired.paused || facts.standing === "expelled";
   const claims = decided.filter((each): each is Claim => each.kind === "claim");

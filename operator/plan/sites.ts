@@ -4,6 +4,7 @@ import { type Chain, freshReports, provesKey } from "./chain-state.ts";
 import type { Desired, DesiredRegion } from "./desired-state.ts";
 import type { Snapshot } from "./observed-state-types.ts";
 import { powerOf } from "./placement.ts";
+import type { ApiStatus } from "./status-form.ts";
 
 export const ownSite = ({ name }: Desired, chain: Chain | undefined): Site | undefined =>
   chain?.current.sites?.find((site) => site.name === name);
@@ -105,11 +106,11 @@ export function findUngranted(spec: Desired, chain: Chain, { genesis }: Snapshot
     .map(([field, , actual]) => `spec.${field} (granted: ${actual})`);
 }
 
-export type SiteStatus = ReturnType<typeof describeSites>[number];
+export type SiteStatus = NonNullable<ApiStatus["sites"]>[number];
 
 /** Returns `status.sites`. */
-export function describeSites({ name: own }: Desired, chain: Chain | undefined) {
-  return (chain?.current.sites ?? []).map(({ name, regions, profile }) => {
+export function describeSites({ name: own }: Desired, chain: Chain | undefined): readonly SiteStatus[] {
+  return (chain?.current.sites ?? []).map(({ name, regions, profile, keyApproval }) => {
     const members = chain?.current.members.filter(({ site }) => site === name) ?? [];
     const votes = members.map(({ id }) => chain?.voting.get(id));
     return {
@@ -117,6 +118,8 @@ export function describeSites({ name: own }: Desired, chain: Chain | undefined) 
       own: name === own,
       weight: weightOf(regions),
       power: powerOf(members),
+      ...(powerOf(members) > (chain?.fault ?? 0) && { aboveFault: true }),
+      ...(keyApproval && { needsKeyApproval: true }),
       seats: members.length,
       voting: summarizeVotes(votes),
       protocolVersion: profile.protocolVersion,

@@ -14,6 +14,7 @@ import { evictionsOf } from "./disruption/budgets.ts";
 import { refusalOf } from "./disruption/lock.ts";
 import { type Turn, turnOf } from "./disruption/turns.ts";
 import { describeConviction, seatConvicted } from "./membership/equivocator-key-replacement.ts";
+import { describeKeyApproval } from "./membership/key-approval.ts";
 import { waitForOtherSites } from "./membership/repair.ts";
 import type { Condition, ConditionType, PlannerState, SeatMemory } from "./observed-state-types.ts";
 import { byZone, faultPower, powerOf, regionPowers } from "./placement.ts";
@@ -43,6 +44,7 @@ export interface SwarmStatus {
   };
   readonly seats: readonly SeatStatus[];
   readonly sites: readonly SiteStatus[];
+  readonly keyApproval: ReturnType<typeof describeKeyApproval>;
   readonly requiredRegions: readonly { readonly name: string; readonly power: number }[];
   /** What the disruption lock is held for; "" when it is free. */
   readonly disruption: string;
@@ -75,6 +77,7 @@ export function computeStatus(facts: Facts, decisions: readonly Decision[], now:
     },
     seats: [...here.map((seat) => seatStatus(facts, seat)), ...(chain ? externalSeats(chain, here) : [])],
     sites: describeSites(facts.desired, chain),
+    keyApproval: describeKeyApproval(facts),
     requiredRegions: Object.entries(chain?.current.requiredRegions ?? {}).map(([name, power]) => ({ name, power })),
     disruption: snapshot.lock?.id ?? "",
     turn,

@@ -1,7 +1,10 @@
 /** A site's card: made by its operator, and signed by its owner outside the cluster. */
+
+import { verifyEd25519 } from "../../lib/keys/ed25519.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
+import { checkPeerProof } from "../../protocol/ledger/membership/peer-proof.ts";
 import { type Card, type CardContent, cardBytes, cardContentSchema } from "../../protocol/ledger/sites/card.ts";
-import { defaultMaxSeats, regionsOf, type SiteProfile } from "../../protocol/ledger/sites/site.ts";
+import { approvalOf, defaultMaxSeats, regionsOf, type SiteProfile } from "../../protocol/ledger/sites/site.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { delegateOf, type Invalid, invalid } from "../genesis-document.ts";
 import type { MemberChange } from "../plan/governance-transaction-types.ts";
@@ -32,14 +35,24 @@ export function buildCard(input: CardInput): { readonly kind: "ok"; readonly car
   const { site, genesis, restoreFrom, protocolVersion } = spec;
   if (site && !restoreFrom && genesis.accounts.length + genesis.governance.keys.length > 0)
     return invalid("Sites agree on accounts and governance keys in the terms. Remove them from spec.genesis.");
+  const owner = genesis.keyApproval?.owner ?? site?.owner;
+  if (site && owner !== site.owner)
+    return invalid("spec.genesis.keyApproval.owner must be the same as spec.site.owner.");
+  const chainName = site?.chainName ?? name;
+  for (const { id, keys, peerProof } of members)
+    if (checkPeerProof({ ...keys, peerProof }, { chainName, site: name, seat: id }, verifyEd25519) !== "")
+      return invalid(
+        `The keys of ${id} were not made for this seat of chain ${chainName}. If you changed spec.site.chainName, delete the swarm with its volumes and apply it again.`,
+      );
   const delegate = delegateOf(genesis.delegate, institutionKeys);
   if (delegate?.kind === "invalid") return delegate;
   const maxSeats = Math.max(spec.replicas, spec.autoscaling?.maxSeats ?? 0);
   const { data, error } = unsignedCardSchema.safeParse({
-    chainName: site?.chainName ?? name,
+    chainName,
     site: {
       name,
-      ...(site && { owner: site.owner }),
+      ...(owner && { owner }),
+      ...(genesis.keyApproval && { keyApproval: approvalOf(members.map(({ keys }) => keys)) }),
       ...(maxSeats > defaultMaxSeats && { maxSeats }),
       operator: operatorKey,
       regions: regionsOf(members),

@@ -13,7 +13,6 @@ import {
   parseGenesis,
   type RestorePoint,
 } from "../../protocol/ledger/genesis.ts";
-import { checkPeerProof } from "../../protocol/ledger/membership/peer-proof.ts";
 import { type Card, checkCard } from "../../protocol/ledger/sites/card.ts";
 import { sortAccounts } from "../api/spec/genesis.ts";
 import { convertAccount, type Invalid, invalid } from "../genesis-document.ts";
@@ -119,14 +118,11 @@ function hasNeutralKey(cards: readonly UnsignedCard[], keys: readonly string[], 
 
 function checkCards(cards: readonly UnsignedCard[]): string {
   const registered = new Map<string, { readonly site: string; readonly text: string }>();
-  for (const [i, { chainName, site, seats, institutions }] of cards.entries()) {
+  for (const [i, { site, seats, institutions }] of cards.entries()) {
     if (cards[i - 1]?.site.name === site.name) return `There are two cards of site ${site.name}.`;
-    for (const { id, blsKey, peerKey, proofOfPossession, peerProof } of seats) {
+    for (const { id, blsKey, peerKey, proofOfPossession } of seats)
       if (!verifyPossession(hexToBytes(blsKey), hexToBytes(peerKey), hexToBytes(proofOfPossession)))
         return `${id} does not prove that it holds its key.`;
-      const unproven = checkPeerProof({ peerKey, peerProof }, { chainName, site: site.name, seat: id }, verifyEd25519);
-      if (unproven !== "") return `${unproven}.`;
-    }
     for (const institution of institutions) {
       const text = canonicalJson(institution);
       const first = registered.get(institution.bic) ?? { site: site.name, text };

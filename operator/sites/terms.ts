@@ -52,7 +52,7 @@ export function termsOf(
   chainName: string,
   { faultModel, protocolVersion, consensus, genesis, capacity }: ValidatorSwarmSpec,
 ): Terms {
-  const { institutions: _, delegate: __, ...shared } = genesis;
+  const { institutions: _, delegate: __, keyApproval: ___, ...shared } = genesis;
   return {
     chainName,
     faultModel,

@@ -91,7 +91,7 @@ export function createModelValidators(
       swarmAt(key).silent.add(identity);
       queueMicrotask(() => wake(key));
     },
-    forkedAt: () => undefined,
+    forkCheck: () => ({}),
     anchor: () => "",
     forget: (key) => void swarms.delete(key),
     follow(key, { targets }) {

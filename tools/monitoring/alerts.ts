@@ -256,6 +256,14 @@ or ${of("storage_available_bytes")} < 1.5 * ${of("storage_reserve_bytes")})`,
     description: "No run has succeeded for six hours, or since the gateways started.",
   },
   {
+    alert: "ForkCheckBlind",
+    severity: "warning",
+    expr: `max by (swarm) (${of("operator_fork_check_compared")}) < 2`,
+    forMinutes: 15,
+    summary: `A fork of ${swarm} would go unnoticed`,
+    description: "The operator can compare the blocks of fewer than two sites or validators.",
+  },
+  {
     alert: "SiteAbsent",
     severity: "warning",
     // Without a site that votes, other alerts say more.

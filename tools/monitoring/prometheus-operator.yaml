@@ -270,6 +270,15 @@ spec:
             summary: The service of {{ $labels.bic }} at {{ $labels.swarm }} has not screened the participants
             description: No run has succeeded for six hours, or since the gateways started.
             runbook_url: /d/swarm-runbooks#participantscreeningoverdue
+        - alert: ForkCheckBlind
+          expr: max by (swarm) (operator_fork_check_compared) < 2
+          for: 15m
+          labels:
+            severity: warning
+          annotations:
+            summary: A fork of {{ $labels.swarm }} would go unnoticed
+            description: The operator can compare the blocks of fewer than two sites or validators.
+            runbook_url: /d/swarm-runbooks#forkcheckblind
         - alert: SiteAbsent
           expr: max by (swarm, site) (operator_site_power{voting=~"no|unknown"}) > 0 and on (swarm) operator_site_power{voting="yes"}
           for: 30m

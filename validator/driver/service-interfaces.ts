@@ -499,9 +499,9 @@ export interface ValidatorServices {
   chainReport(from: number, transactions: readonly Uint8Array[]): Promise<ChainReport>;
   /**
    * Returns the proof that the block at a height (0: the newest) is final; undefined if the block is not kept here, or
-   * if there is none yet.
+   * if there is none yet. `trustedEpoch`: that of the reader's validator set; by default 0.
    */
-  finality(height: number): Promise<FinalityProof | undefined>;
+  finality(height: number, trustedEpoch?: number): Promise<FinalityProof | undefined>;
   /** Copies a checkpoint for storage elsewhere. What `parts` needs stays on the volume until the reader ends it. */
   backup(options: BackupOptions, signal: AbortSignal): Promise<BackupResult>;
 }

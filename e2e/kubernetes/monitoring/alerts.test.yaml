@@ -143,6 +143,17 @@ tests:
         eval_time: 3m
         exp_alerts: [{ exp_labels: { swarm: b/r, severity: critical }, exp_annotations: { summary: Block time of b/r is ahead of validators' clocks, description: "Their clocks are slow, or the chain has taken a wrong date and payments expire early.", runbook_url: /d/swarm-runbooks#chainaheadofclocks } }]
 
+  - name: the fork check has nothing to compare
+    interval: 30s
+    input_series:
+      - { series: 'operator_fork_check_compared{swarm="b/q"}', values: 1x60 }
+      - { series: 'operator_fork_check_compared{swarm="b/r"}', values: 2x60 }
+    alert_rule_test:
+      - { alertname: ForkCheckBlind, eval_time: 14m }
+      - alertname: ForkCheckBlind
+        eval_time: 16m
+        exp_alerts: [{ exp_labels: { swarm: b/q, severity: warning }, exp_annotations: { summary: A fork of b/q would go unnoticed, description: The operator can compare the blocks of fewer than two sites or validators., runbook_url: /d/swarm-runbooks#forkcheckblind } }]
+
   - name: one clock is slow, one is fast, and one validator is merely far away
     interval: 1m
     input_series:

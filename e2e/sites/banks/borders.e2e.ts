@@ -41,6 +41,14 @@ async function moveSeat({ site, validator, patchSpec }: Site, p2pHeader = ""): P
   await withScaledTimeout(120_000, () => `a call at the new address of ${seat}`, rpc.used);
 }
 
+scenario("every operator compares its only seat's blocks with the three other sites", async () => {
+  const { sites } = await consortium();
+  for (const { cluster } of sites)
+    await eventually(async () => {
+      expect((await cluster.metrics.scrape()).text).toMatch(/^operator_fork_check_compared\{.*\} 4$/m);
+    }, 150_000);
+});
+
 scenario("status names a PROXY header, and a new address reconnects without a restart", async () => {
   const { sites, newYork, singapore } = await consortium();
   for (const site of [newYork, singapore]) await moveSeat(site, "PROXY TCP4 127.0.0.1 127.0.0.1 1 2\r\n");

@@ -104,6 +104,7 @@ function celSameGenesis(now: string, before: string): string {
       (field) => `${now}.${field} == ${before}.${field}`,
     ),
     celSame(`${now}.delegate`, `${before}.delegate`),
+    celSame(`${now}.keyApproval`, `${before}.keyApproval`),
     ...celEntries(now).map((entries, i) => `${entries} == ${former[i]}`),
   ];
   return `${now} == ${before} || (${parts.join(" && ")})`;

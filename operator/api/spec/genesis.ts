@@ -144,6 +144,19 @@ const governance = z
   .prefault({})
   .meta({ description: "Who may change money, institutions and governance later." });
 
+const keyApproval = z
+  .strictObject({
+    owner: publicKey().meta({
+      description:
+        "Ed25519 or hybrid public key that approves, and may name another operator. Keep its private key outside the cluster. With `site`, it must be `site.owner`.",
+    }),
+  })
+  .optional()
+  .meta({
+    description:
+      "Makes the chain refuse to give more than F power in a day to validator keys that the owner has not approved with `swarm approve-keys` (docs/operations/stolen-keys.md). If unset, the operator's key alone can replace every validator.",
+  });
+
 /** A settlement account of one institution in one currency. */
 export type Account = z.infer<typeof accountSchema>;
 
@@ -172,6 +185,7 @@ export const genesis = z.strictObject({
     .meta({ description: "Settlement accounts with their opening balances. Governance can open more later." }),
   delegate,
   governance,
+  keyApproval,
   expiryWindowSeconds: integer(60, 604_800)
     .default(86_400)
     .meta({ description: "Longest validity of a payment message, seconds of block time." }),

@@ -17,6 +17,7 @@ const written = withEdits(quickstart, {
   "spec.genesis.delegate": { key: "ab".repeat(32), limits: [{ currency: "EUR", payment: "1", day: "2" }] },
   "spec.genesis.governance.keys": ["ab".repeat(32)],
   "spec.authority": { keySecretName: "key" },
+  "spec.genesis.keyApproval": { owner: site.owner },
   "spec.site": site,
   "spec.regions.0.affinity": { nodeAffinity: {} },
   "spec.regions.0.nodeSelector": { disk: "ssd" },

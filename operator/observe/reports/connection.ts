@@ -170,16 +170,23 @@ export function connect(target: ReportTarget, handlers: ConnectionHandlers, opti
   };
 }
 
+export interface RemoteCalls extends Pick<Connection, "chainReport" | "submitGovernance"> {
+  /** Resolves with the unverified proof as JSON, or "". `height` 0: the newest. Rejects with `ConnectError`. */
+  readonly finalBlock: (height: number, trustedEpoch: number, signal: AbortSignal) => Promise<string>;
+}
+
 /** Calls a seat of another site, over a new connection each time: this is rare, and nothing is left to close. */
-export function remoteCalls(
-  url: string,
-  { tls, pinnedTo }: ConnectOptions,
-): Pick<Connection, "chainReport" | "submitGovernance"> {
+export function remoteCalls(url: string, { tls, pinnedTo }: ConnectOptions): RemoteCalls {
   const call = { timeoutMs: callTimeoutMs };
   return {
     async chainReport(epoch, transactions) {
       using link = connectValidator(url, { tls, pinnedTo, maxBytes: maxReportBytes });
       return await link.admin.getChainReport({ trustedEpoch: BigInt(epoch), transactions: [...transactions] }, call);
+    },
+    async finalBlock(height, epoch, signal) {
+      using link = connectValidator(url, { tls, pinnedTo, maxBytes: maxReportBytes });
+      const request = { height: BigInt(height), trustedEpoch: BigInt(epoch) };
+      return (await link.admin.getFinalBlock(request, { ...call, signal })).proof;
     },
     async submitGovernance(transaction) {
       using link = connectValidator(url, { tls, pinnedTo, maxBytes: maxStatusBytes });

@@ -10,7 +10,7 @@ import type { Clock } from "../../kube/clock.ts";
 import { remoteSeats } from "../../objects/seat-endpoints.ts";
 import type { RemoteView } from "../../plan/observed-state-types.ts";
 import type { Directory } from "../../sites/directory.ts";
-import { type Connection, type Credentials, remoteCalls } from "./connection.ts";
+import { type Connection, type Credentials, type RemoteCalls, remoteCalls } from "./connection.ts";
 import { certifiedSets } from "./validator-set-for-planner.ts";
 
 export interface RemoteSeat extends Pick<Connection, "chainReport" | "submitGovernance"> {
@@ -22,7 +22,7 @@ export function seatsOfOthers(
   own: string,
   directory: Directory | undefined,
   credentials?: Credentials,
-): readonly RemoteSeat[] {
+): readonly (RemoteSeat & RemoteCalls)[] {
   return remoteSeats(own, directory).map(({ rpc, site }) => ({
     site: site.name,
     ...remoteCalls(rpc, { tls: credentials, pinnedTo: site.profile }),
@@ -71,7 +71,7 @@ export function createOtherSites(options: OtherSitesOptions) {
     const known = lightClient();
     if (!known || !isNeeded()) return answers.clear();
     // A site that stalls delays only its own answers.
-    for (const seat of pickSeats(seats, rounds++)) if (!asking.has(seat.site)) void ask(seat, known);
+    for (const seat of pickSeats(seats, rounds++, maxSitesPerRound)) if (!asking.has(seat.site)) void ask(seat, known);
   }
 
   return {
@@ -99,9 +99,13 @@ export function createOtherSites(options: OtherSitesOptions) {
 }
 
 /** Takes turns among the sites, and within each among its seats. */
-function pickSeats(seats: readonly RemoteSeat[], round: number): readonly RemoteSeat[] {
+export function pickSeats<Seat extends Pick<RemoteSeat, "site">>(
+  seats: readonly Seat[],
+  round: number,
+  maxSites: number,
+): readonly Seat[] {
   const sites = [...Map.groupBy(seats, ({ site }) => site).values()];
-  const count = Math.min(maxSitesPerRound, sites.length);
+  const count = Math.min(maxSites, sites.length);
   return Array.from({ length: count }, (_, i) => round * count + i).flatMap((turn) => {
     const own = sites[turn % sites.length] ?? [];
     return own[Math.floor(turn / sites.length) % own.length] ?? [];

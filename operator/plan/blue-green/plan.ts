@@ -7,6 +7,7 @@ import type { Chain } from "../chain-state.ts";
 import { byName, type Facts, type Identity, isConvicted, isGivenUp } from "../derived-facts.ts";
 import { seatConvicted } from "../membership/equivocator-key-replacement.ts";
 import { claimAdmission, membershipClaim, waitForCatchUp, waitIfChainBusy } from "../membership/governed-changes.ts";
+import { waitForFleetApproval } from "../membership/key-approval.ts";
 import { waitForSeal } from "../seals.ts";
 import { act, type Decision, wait } from "../sub-planner-decision-types.ts";
 import { formatTime } from "../time.ts";
@@ -84,6 +85,8 @@ function awaitPromotion(facts: Facts, rollout: GreenRollout): Decision {
   const proven = describeEvidence(rollout);
   if (isPaused(facts, rollout))
     return wait("BlueGreen", "Paused", `${proven} The rollout is paused; continue it with swarm resume.`);
+  const unapproved = waitForFleetApproval(facts);
+  if (unapproved) return unapproved;
   if (!rollout.approved)
     return wait("BlueGreen", "AwaitingPromotion", `${proven} The rollout waits for swarm promote.`);
   const window = promotionWindow(facts, rollout);

@@ -8,6 +8,7 @@ import type { Facts } from "../derived-facts.ts";
 import type { RolloutCommand } from "../desired-state.ts";
 import { describeWindowWait } from "../disruption/maintenance-windows.ts";
 import { waitForCatchUp } from "../membership/governed-changes.ts";
+import { waitForFleetApproval } from "../membership/key-approval.ts";
 import type { PlannerState, SeatMemory } from "../observed-state-types.ts";
 import { areAllSeatsUpdated, describeGatewayWait, gatewayFault } from "./gateways.ts";
 import {
@@ -293,6 +294,7 @@ function stageAfter(facts: Facts, chain: Chain, rollout: GreenRollout): RolloutS
     case "Shadowing":
       return isProven(facts, rollout) && !describeGatewayWait(facts, rollout) ? "AwaitingPromotion" : stage;
     case "AwaitingPromotion":
+      if (waitForFleetApproval(facts)) return stage;
       return rollout.approved && !promotionWindow(facts, rollout) && isSaved(facts, rollout) ? "Promoting" : stage;
     case "Promoting":
       return seats.every(({ moved, seat }) => moved && chain.voting.get(seat.id) === "yes") &&

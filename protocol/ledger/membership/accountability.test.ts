@@ -92,6 +92,14 @@ describe("one of several sites", () => {
     expect(freePower(sites, "d")).toBe(8);
   });
 
+  test("no longer answers for a removed seat's key once governance has revoked one of its seats", () => {
+    const sites = foundConsortium();
+    expect([sites.split("d", 11, 1), sites.split("d", 12)]).toEqual(["", ""]);
+    expect(sites.ledger.isAdmissibleInBlock(evidence(sites, "d-1"))).toBe(true);
+    expect(sites.govern(rotation("d-0", "d-0", "clean"))).toBe("");
+    expect(sites.ledger.state.set.liabilities).toBeUndefined();
+  });
+
   test("cannot push a misused key off the record, which is bounded for each site", () => {
     const sites = foundConsortium([16, 16, 16, 16]);
     const replaceAll = (round: number) => sites.split("d", ...Array(1 + 16 * round).fill(0), ...Array(16).fill(1));

@@ -52,7 +52,7 @@ export function trackLiabilities(
     // The only site may end a conviction itself, as governance does on other chains.
     const isRevoked = !holder && (bySite ? !isShared && isConvicted(from, seat) : !keepsHolder);
     const hasLostPower = (holder?.power ?? 0) < seat.power;
-    if (isRevoked) liabilities = liabilities.filter(({ id, blsKey }) => id !== seat.id && blsKey !== seat.blsKey);
+    if (isRevoked) liabilities = liabilities.filter((each) => !isRevokedWith(seat, from, each));
     else if (hasLostPower && (bySite || keepsHolder) && !isConvicted(from, seat))
       liabilities = record(liabilities, seat, from.siteOf[seat.id], time);
     const successor = set.members.some(({ id }) => id === seat.id) ? undefined : successorOf(seat, from, set);
@@ -69,6 +69,12 @@ export function trackLiabilities(
     kept.push(...own.slice(-most).map((each) => ({ ...each, id: successors.get(each.id) ?? each.id })));
   }
   return withLiabilities({ ...set, offenders: renamedOffenders(from, set) }, kept);
+}
+
+/** A revocation covers the seat's earlier keys, and those of its site that have no seat left through which to revoke them. */
+function isRevokedWith(seat: Member, { members, siteOf }: LedgerSet, { id, blsKey, site }: Liability): boolean {
+  const isSeatless = site === siteOf[seat.id] && members.every((member) => member.id !== id);
+  return id === seat.id || blsKey === seat.blsKey || isSeatless;
 }
 
 function record(known: readonly Liability[], seat: Member, site: string | undefined, time: number): Liability[] {

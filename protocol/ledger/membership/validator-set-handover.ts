@@ -209,6 +209,13 @@ export function verifyFromAnchor(
   return verifySigners(anchor, trusted, last);
 }
 
+/** Verifies a header by its own set, even if the anchor has another set for that epoch, as happens in a fork. */
+export function verifyOtherSet(anchor: TrustAnchor, signed: SignedHeader): Trusted | Refused {
+  const { config } = trustedSetOf(signed.set, signed.header);
+  const verifyCertificate = (certificate: Certificate) => anchor.verifyCertificate(certificate, config);
+  return verifySigners({ ...anchor, verifyCertificate }, anchor.config, signed);
+}
+
 /** Verifies that a quorum of the header's set finalized it, with a correct member of the trusted set among them. */
 function verifySigners(
   checks: SignatureChecks,

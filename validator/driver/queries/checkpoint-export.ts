@@ -14,7 +14,7 @@ import type { Proofs } from "./settlement-proofs.ts";
 import type { Status } from "./validator-status.ts";
 
 export interface BackupsOptions extends Pick<DriverContext, "clock" | "chain" | "store"> {
-  readonly proofs: Pick<Proofs, "handoversFromGenesis">;
+  readonly proofs: Pick<Proofs, "handoversBetween">;
   readonly sealer?: Sealer | undefined;
   readonly status: Pick<Status, "watch">;
   readonly guard: Pick<DiskGuard, "persist">;
@@ -84,7 +84,7 @@ export function createBackups(options: BackupsOptions) {
       return none(`this validator has ${which}`);
     }
     try {
-      const handovers = proofs.handoversFromGenesis(held.checkpoint.proof.block.header.epoch);
+      const handovers = proofs.handoversBetween(0, held.checkpoint.proof.block.header.epoch);
       const tail = handovers ? await collectTail(held, Math.max(1, replay), signal) : undefined;
       if (handovers && tail?.kind === "tail")
         return { kind: "parts", parts: streamParts(options, held, tail, handovers) };

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { blockHash } from "../../../protocol/codec/block.ts";
-import { finalityDocument, verifyFinality } from "../../../protocol/ledger/proofs/finality-proof.ts";
+import { type Finality, finalityDocument, verifyFinality } from "../../../protocol/ledger/proofs/finality-proof.ts";
 import { startSwarm } from "../testing/swarm.ts";
 import { anchorOf } from "../testing/trust-anchor.ts";
 
@@ -25,5 +25,16 @@ test("every final block is shown with its proof, through the ends of epochs too,
     expect(first?.height).toBe(one?.closing ? height - 1 : height);
   }
   expect((await shown(0, 0)).at(-1)?.height).toBeGreaterThan(8);
+  // A reader with a later anchor gets only the handover of the block's own epoch, also of an earlier one.
+  const { config } = verifyFinality(
+    finalityDocument((await swarm.driver(0).services.finality(10))!),
+    anchor,
+  ) as Finality;
+  expect(config.epoch).toBe(2);
+  for (const height of [6, 10]) {
+    const proof = (await swarm.driver(1).services.finality(height, config.epoch))!;
+    expect(proof.handovers).toHaveLength(1);
+    expect(verifyFinality(finalityDocument(proof), { ...anchor, config }).kind).toBe("final");
+  }
   expect(await swarm.driver(0).services.finality(newest() + 1)).toBeUndefined();
 });

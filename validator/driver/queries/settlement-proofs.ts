@@ -53,8 +53,11 @@ export interface Proofs {
    * `to` is included. If there are many, only the first of them; empty if some are no longer kept here.
    */
   handoverPath(from: number, to?: number): readonly Uint8Array[];
-  /** Returns the handovers from genesis to the set of this epoch, included; undefined if some are not kept here. */
-  handoversFromGenesis(epoch: number): readonly Uint8Array[] | undefined;
+  /**
+   * Returns all handovers from the set of epoch `from` to that of `to`, whose own is included even if it is the older;
+   * undefined if some are not kept here.
+   */
+  handoversBetween(from: number, to: number): readonly Uint8Array[] | undefined;
   /**
    * Returns the data from which a final block's receipts are made; undefined if the block is not executed or its
    * batches are no longer kept here. It may have more than a hundred megabytes, so one block is read at a time: drop it
@@ -193,7 +196,7 @@ export function createProofs(options: ProofsOptions): Proofs {
       }
       return included;
     },
-    handoversFromGenesis: (epoch) => (epoch === 0 ? [] : encodePath(0, epoch)),
+    handoversBetween: (from, to) => (to === 0 ? [] : encodePath(from, to)),
     finalized(block, finalization) {
       storeHandover(block, finalization);
       const known = headers.get(block.hash);

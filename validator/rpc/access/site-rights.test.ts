@@ -81,6 +81,7 @@ const open = [
   "watchStatus",
   "getIdentity",
   "getChainReport",
+  "getFinalBlock",
   "submitGovernance",
   "getNetting",
   "submitNetting",

@@ -34,6 +34,7 @@ const siteMethods: ReadonlySet<string> = new Set([
   "WatchStatus",
   "GetIdentity",
   "GetChainReport",
+  "GetFinalBlock",
   "SubmitGovernance",
 ]);
 

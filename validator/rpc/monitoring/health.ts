@@ -11,8 +11,8 @@ import { publishReputation } from "./reputation-metrics.ts";
 
 export function validatorProbes(metrics: Metrics, host: Host): Probes {
   publishStatusMetrics(metrics, host);
-  const finalBlock = throttleByTime(async (height: number) => {
-    const proof = await host.services()?.finality(height);
+  const finalBlock = throttleByTime(async ({ height, epoch }: { height: number; epoch: number }) => {
+    const proof = await host.services()?.finality(height, epoch);
     return proof && JSON.stringify(finalityDocument(proof));
   });
   // One request per address at a time, so that a flooding client leaves a slot for another.
@@ -25,9 +25,11 @@ export function validatorProbes(metrics: Metrics, host: Host): Probes {
     routes: {
       "/final-block": async (query, response) => {
         const height = query.get("height") ?? "0";
-        if (!/^\d{1,15}$/.test(height)) return textAnswer(400, "height is a whole number");
+        const epoch = query.get("trustedEpoch") ?? "0";
+        if (![height, epoch].every((text) => /^\d{1,15}$/.test(text)))
+          return textAnswer(400, "height and trustedEpoch are whole numbers");
         const release = await semaphore.acquire(response.socket?.remoteAddress ?? "", response);
-        const body = await finalBlock(Number(height)).finally(release);
+        const body = await finalBlock({ height: Number(height), epoch: Number(epoch) }).finally(release);
         if (body === undefined) return textAnswer(404, "no such final block is here");
         return { status: 200, type: "application/json", body };
       },

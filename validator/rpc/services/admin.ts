@@ -1,15 +1,18 @@
 /** The admin service for operators and tools (protocol/proto/validator/v1/validator.proto). */
 import { Code, ConnectError, type ConnectRouter, type HandlerContext } from "@connectrpc/connect";
 import { parseIsoTime } from "../../../lib/iso-time.ts";
+import { throttleByTime } from "../../../lib/net/endpoint-cpu-throttle.ts";
 import { sha256 } from "../../../protocol/crypto/hash.ts";
 import { challengeLength } from "../../../protocol/crypto/peer-key-challenge.ts";
+import { finalityDocument } from "../../../protocol/ledger/proofs/finality-proof.ts";
 import { ruleBook } from "../../../protocol/ledger/rules-by-version.ts";
 import {
   AdminService,
   type GetChainReportRequest,
+  type GetFinalBlockRequest,
   type WatchStatusRequest,
 } from "../../../protocol/proto/validator/v1/validator_pb.js";
-import { callerKey, mayOperate, siteOf } from "../access/authorization.ts";
+import { callerKey, mayOperate, partyOf, siteOf } from "../access/authorization.ts";
 import { forbidden, invalid, retryLater } from "../errors.ts";
 import { type Host, isStartupPhase, requireServices, statusWithoutChain } from "../host-process-interface.ts";
 import type { Watchers } from "../limits/streams.ts";
@@ -99,6 +102,27 @@ export function routeAdmin(router: ConnectRouter, options: AdminOptions): void {
     unary((_, context) => {
       requireOperator(context, "record orders");
       return {};
+    }),
+  );
+
+  routeProofs(router, options);
+}
+
+function routeProofs(router: ConnectRouter, { host, calls: { unary } }: AdminOptions): void {
+  const finalBlock = async ({ height, trustedEpoch }: GetFinalBlockRequest) => {
+    if (height > Number.MAX_SAFE_INTEGER) throw invalid("height", "is above 2^53 − 1");
+    const proof = await requireServices(host).finality(Number(height), Number(trustedEpoch));
+    return { proof: proof ? JSON.stringify(finalityDocument(proof)) : "" };
+  };
+  // Each party has a budget of its own, so that one site cannot blind the others' fork checks.
+  const throttled = new Map<string, typeof finalBlock>();
+  router.rpc(
+    AdminService.method.getFinalBlock,
+    unary((request, { values }) => {
+      const party = partyOf(values.get(callerKey));
+      const answer = throttled.get(party) ?? throttleByTime(finalBlock);
+      throttled.set(party, answer);
+      return answer(request);
     }),
   );
 

@@ -2662,6 +2662,49 @@ export declare type GetIdentityResponse = Message<"validator.v1.GetIdentityRespo
 export declare const GetIdentityResponseSchema: GenMessage<GetIdentityResponse>;
 
 /**
+ * @generated from message validator.v1.GetFinalBlockRequest
+ */
+export declare type GetFinalBlockRequest = Message<"validator.v1.GetFinalBlockRequest"> & {
+  /**
+   * 0: the newest.
+   *
+   * @generated from field: uint64 height = 1;
+   */
+  height: bigint;
+
+  /**
+   * Epoch of the validator set that the reader trusts.
+   *
+   * @generated from field: uint64 trusted_epoch = 2;
+   */
+  trustedEpoch: bigint;
+};
+
+/**
+ * Describes the message validator.v1.GetFinalBlockRequest.
+ * Use `create(GetFinalBlockRequestSchema)` to create a new message.
+ */
+export declare const GetFinalBlockRequestSchema: GenMessage<GetFinalBlockRequest>;
+
+/**
+ * @generated from message validator.v1.GetFinalBlockResponse
+ */
+export declare type GetFinalBlockResponse = Message<"validator.v1.GetFinalBlockResponse"> & {
+  /**
+   * JSON (docs/reference/formats.md, Final block); empty if the block is not kept here.
+   *
+   * @generated from field: string proof = 1;
+   */
+  proof: string;
+};
+
+/**
+ * Describes the message validator.v1.GetFinalBlockResponse.
+ * Use `create(GetFinalBlockResponseSchema)` to create a new message.
+ */
+export declare const GetFinalBlockResponseSchema: GenMessage<GetFinalBlockResponse>;
+
+/**
  * @generated from message validator.v1.GetStatusRequest
  */
 export declare type GetStatusRequest = Message<"validator.v1.GetStatusRequest"> & {
@@ -3465,6 +3508,16 @@ export declare const AdminService: GenService<{
     methodKind: "unary";
     input: typeof GetChainReportRequestSchema;
     output: typeof GetChainReportResponseSchema;
+  },
+  /**
+   * Proves that a block is final, so that other sites can compare their chains with this one.
+   *
+   * @generated from rpc validator.v1.AdminService.GetFinalBlock
+   */
+  getFinalBlock: {
+    methodKind: "unary";
+    input: typeof GetFinalBlockRequestSchema;
+    output: typeof GetFinalBlockResponseSchema;
   },
   /**
    * Streams a checkpoint of this validator, to be stored elsewhere: proof, final blocks above it with their batches,

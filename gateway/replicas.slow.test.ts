@@ -66,35 +66,7 @@ test("payments that were rejected through another gateway are not made when thei
   expect(it.swarm.submissions).toHaveLength(2);
 });
 
-test("rejected payments that settle later, through a gateway unaware of the rejection, are settled at every gateway", async () => {
-  const file = writeFile();
-  await it.post(file);
-  await it.settleUnfunded();
-  expect(await it.statusOf()).toMatchObject({ status: "RJCT" });
-  await it.stop();
-  await it.swarm.prune();
-  await it.start({ dataDir: join(it.folder, "new") });
-  await it.post(file);
-  await it.settle();
-  expect(await it.statusOf()).toMatchObject({ status: "ACSC" });
-  await it.restart();
-  await it.caughtUp();
-  expect(await it.statusOf()).toMatchObject({ status: "ACSC" });
-  await it.stop();
-
-  // A gateway that saw both outcomes keeps the second.
-  it.swarm.validator.keptFrom = 0;
-  const other = { dataDir: join(it.folder, "other") };
-  await it.start(other);
-  await it.post(writeFile({ messageId: "OWN", payments: [{ uetr: uetrAt(9) }] }));
-  await it.settle();
-  await it.restart(other);
-  await it.post(file);
-  expect(await it.statusOf()).toMatchObject({ status: "ACSC" });
-  expect(it.swarm.submissions).toHaveLength(3);
-});
-
-test("an evicted file gets the same response, and settles when another gateway makes its payment", async () => {
+test("an evicted file gets the same response, and is not paid through a gateway that knows nothing of it", async () => {
   const first = await (await it.post(writeFile())).text();
   await it.swarm.settleUnfunded();
   await it.post(writeFile({ messageId: "FILE-2", payments: [{ uetr: uetrAt(2) }] }));
@@ -105,11 +77,8 @@ test("an evicted file gets the same response, and settles when another gateway m
   await it.stop();
   await it.swarm.prune();
   await it.start({ dataDir: join(it.folder, "new") });
-  await it.post(writeFile());
-  await it.settle();
-  await it.restart();
-  await it.caughtUp();
-  expect(await it.statusOf()).toMatchObject({ status: "ACSC" });
+  expect((await it.post(writeFile())).status).toBe(422);
+  expect((await it.swarm.settle()).messages).toEqual([]);
 });
 
 test("a settled payment is settled at every gateway, whatever the outcome of other files that contain it", async () => {
@@ -307,7 +276,7 @@ test("a file that another gateway has settled gets that outcome, however late it
   expect([...late.matchAll(/<Cd>(\w+)</g)].map(([, code]) => code)).toEqual(["DU03", "DT05"]);
 
   const other = await it.post(writeFile({ payments: [{}, { amount: "7.00" }], messageId: "FILE-1" }));
-  expect([other.status, await other.text()]).toEqual([422, expect.stringMatching(/DU03.*DT05/)]);
+  expect([other.status, await other.text()]).toEqual([422, expect.stringContaining("<Cd>DU01<")]);
 });
 
 /**

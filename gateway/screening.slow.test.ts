@@ -59,11 +59,13 @@ const send = async (...args: Parameters<typeof it.post>) => {
   const response = await it.post(...args);
   return (await statusesIn(response)) || response.status;
 };
-/** For each record that a validator has got: whether it waits for the desk. */
+/** For each record that a validator has got: `refused`, or whether it waits for the desk. */
 const submitted = () =>
   [...new Map(it.swarm.submissions.map(({ message }) => [message.join(), message])).values()].flatMap((message) => {
     const { header, records } = unwrap(parseMessage(message));
-    return Array.from({ length: header.count }, (_, at) => readRecord(records, at).review === true);
+    return Array.from({ length: header.count }, (_, at) => readRecord(records, at)).map(
+      ({ refused, review = false }) => (refused ? "refused" : review),
+    );
   });
 
 const faults = fc.oneof(
@@ -126,10 +128,11 @@ test.each([
   expect(await send(three.replace("T09:00", "T09:01"))).toBe(first);
   const signed = submitted();
   const later = [answering(), answering("refuse", "refuse", "refuse"), answering("hold", "refuse"), failing];
-  await start(failing, {}, "empty");
-  for (behave of later) expect(await send(three)).toBe(503);
   await it.settle();
-  for (behave of later) expect(String(await send(three)).replace("MS03", "RR04")).toBe(first);
+  for (const [at, behaviour] of later.entries()) {
+    await start(behaviour, {}, `empty ${at}`);
+    expect(await send(three)).toBe(first);
+  }
   expect(submitted()).toEqual(signed);
 });
 
@@ -137,7 +140,7 @@ test("a retry of a recorded file keeps its verdicts, even after the hook is remo
   await start(answering("hold", "refuse"));
   await sendInVain(three);
   await it.restart();
-  expect([await send(three), submitted()]).toEqual(["ACTC RR04 ACTC", [true, false]]);
+  expect([await send(three), submitted()]).toEqual(["ACTC RR04 ACTC", [true, "refused", false]]);
 });
 
 /** Leaves the gateway with a record of the document, which no validator has got. */
@@ -155,7 +158,7 @@ test("a retry with another name is not signed on the first attempt's verdict", a
   behave = failing;
   expect([await send(renamed), submitted()]).toEqual([503, []]);
   behave = answering("refuse");
-  expect([await send(renamed), submitted()]).toEqual(["ACTC ACTC ACTC", [true, false, false]]);
+  expect([await send(renamed), submitted()]).toEqual(["RR04 ACTC ACTC", ["refused", false, false]]);
   expect(JSON.stringify(requests.at(-1))).toContain("Zorvath");
   await it.settle();
   expect((await it.gateway.store.find(0, "FILE-1"))?.parts).toMatchObject([{ kind: "settled" }]);
@@ -167,8 +170,8 @@ test("a payment that one gateway has refused is not paid on another's earlier ve
   await sendInVain(three, atomic);
   await start(answering("refuse"), {}, "other");
   expect(await send(three, atomic)).toBe("RR04 ED05 ED05");
-  await start(answering("refuse"));
-  expect([await send(three, atomic), submitted()]).toEqual([503, []]);
+  await start(answering());
+  expect([await send(three, atomic), submitted()]).toEqual(["NARR NARR NARR", ["refused"]]);
 });
 
 test("a file that was recorded before the hook was added is screened at its retry", async () => {
@@ -204,14 +207,15 @@ test("one document at a time waits for a silent service, until it answers again"
 });
 
 test("what cannot wait is refused instead of held, and SCT Inst is screened only on request", async () => {
+  const instant = (id: string) => writeInstant({}).replace("</MsgId>", `${id}$&`);
   await start(answering("hold"), { instant: true, onOutage: "Hold" });
   expect(await send(three, { ...asSender, "x-atomicity": "message" })).toBe("RR04 ED05 ED05");
-  expect(await send(writeInstant({}))).toBe("RR04");
+  expect(await send(instant("A"))).toBe("RR04");
   behave = failing;
-  expect(await send(writeInstant({}))).toBe(503);
+  expect(await send(instant("B"))).toBe(503);
   await start(answering("refuse"));
-  expect(await send(writeInstant({}).replace(/<SvcLvl>.*?<\/SvcLvl>/, ""))).toBe("RR04");
-  expect([await send(writeInstant({})), requests.length]).toEqual(["ACTC", 1]);
+  expect(await send(instant("C").replace(/<SvcLvl>.*?<\/SvcLvl>/, ""))).toBe("RR04");
+  expect([await send(instant("D")), requests.length]).toEqual(["ACTC", 1]);
 });
 
 test("returns and transfers between banks are screened", async () => {

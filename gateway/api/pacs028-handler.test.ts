@@ -76,9 +76,9 @@ test("a refused payment is reported with its reason, after a restart too, until 
   for (const references of [...first, by("UETR", uetrAt(2))]) expect(await ask(references), references).toBe("AGNT");
   expect([await ask(inFile("HEADER")), await ask(by("EndToEndId", "E-9"))]).toEqual(["AM18", "CH21"]);
   expect(await ask(by("UETR", uetrAt(1)), "QSWDSESSXXX")).toBe("NOTFOUND");
-  await it.post(writeFile());
+  await it.post(writeFile({ messageId: "CORRECTED" }));
   await it.settle();
-  for (const references of first) expect(await ask(references), references).toBe("ACSC");
+  expect(await Promise.all(first.map((references) => ask(references)))).toEqual(["ACSC", "DU03", "ACSC", "ACSC"]);
 });
 
 test("a gateway that knows only a rejected copy of a payment reports the attempt that settled", async () => {
@@ -108,7 +108,8 @@ test("a received payment does not answer for the one that passes it on under the
   const [bank, uetr] = ["QSWDSESSXXX", by("UETR", uetrAt(1))];
   await it.post(writeFile());
   await it.settle();
-  const onward = { messageId: "ONWARD", instructingAgent: bank, payments: [{ creditorAgent: "FARBMXMMXXX" }] };
+  const unroutable = { creditorAgent: "FARBMXMMXXX" };
+  const onward = { messageId: "ONWARD", instructingAgent: bank, payments: [unroutable, unroutable] };
   await it.post(writeFile(onward), { "x-institution": bank });
   expect(await ask(uetr, bank)).toBe("AGNT");
   const [, delivery = ""] = /<MsgId>(\w+)/.exec((await it.feedOf(bank))[0]?.xml ?? "") ?? [];

@@ -353,7 +353,8 @@ async function withReport({ directory }: StatusQuery, { record, parts }: Rebuilt
 
 /** Extends a report's status to the payments that it does not list. */
 function withUnlisted({ record, unlisted, total, refused }: RebuiltFile, report: StatusReport): StatusReport {
-  if (refused?.reason) return { ...report, reasons: [refused.reason] };
+  if (refused?.reason)
+    return { ...report, reasons: [refused.reason], note: "another attempt may have made its payments: ask for each" };
   if (record.payments.length === total) return report;
   // A part that the chain lacks is not rejected: a resend may still bring it.
   const mayLackParts = record.payments.length + (refused?.count ?? 0) < (total ?? 0);

@@ -4,6 +4,7 @@ import { oncePerValidator, quorumRead } from "../../client/quorum-read.ts";
 import type { Validator } from "../../client/validator-pool.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { readRecord } from "../../protocol/codec/payment-message.ts";
+import { isReceived } from "../../protocol/ledger/payments/receipt-codes.ts";
 import {
   type MessageOutcome,
   GetMessageResponse_State as State,
@@ -52,37 +53,41 @@ export type PriorSubmission =
     }
   /** A gateway's refusal of all these payments. */
   | ({ readonly kind: "refused" } & StatusReason)
-  /** Another file, or a part of this one that was cut differently. */
+  /** Another file, or this one with another cut or earlier dates. */
   | { readonly kind: "other"; readonly isSameFile: boolean; readonly lastDate: number }
   /** Something settled under the id, and validators no longer serve it. */
   | { readonly kind: "forgotten" }
   /** The message has not settled yet, or too few validators agree on it. */
   | { readonly kind: "unknown" };
 
-export async function findPriorSubmission(
-  scope: LookupScope,
-  { key, fingerprint }: Pick<MessageSummary, "key" | "fingerprint">,
-): Promise<PriorSubmission> {
-  const agreed = await readSettledMessage(scope, key);
-  if (agreed === undefined || !("outcome" in agreed)) return { kind: agreed ? "forgotten" : "unknown" };
-  return compareExecuted(scope, agreed, fingerprint);
+interface Copy extends Pick<MessageSummary, "fingerprint"> {
+  /** Of its whole file, yyyymmdd. */
+  readonly lastDate: number | undefined;
 }
 
-/** Fetches an executed message, and compares it with the one of this fingerprint. */
+export async function findPriorSubmission(
+  scope: LookupScope,
+  copy: Copy & Pick<MessageSummary, "key">,
+): Promise<PriorSubmission> {
+  const agreed = await readSettledMessage(scope, copy.key);
+  if (agreed === undefined || !("outcome" in agreed)) return { kind: agreed ? "forgotten" : "unknown" };
+  return compareExecuted(scope, agreed, copy);
+}
+
+/** Fetches an executed message, and compares it with a copy. */
 export async function compareExecuted(
   scope: Pick<LookupScope, "validators" | "archives" | "timeoutMs">,
   executed: SettledOutcome,
-  fingerprint: string,
+  copy: Copy,
 ): Promise<Exclude<PriorSubmission, { kind: "unknown" }>> {
   const opened = await fetchMessage(payloadSources(scope), executed.outcome, executed.height, scope.timeoutMs);
-  return opened ? runCooperatively(compare(executed, opened, fingerprint)) : { kind: "forgotten" };
+  return opened ? runCooperatively(compare(executed, opened, copy)) : { kind: "forgotten" };
 }
 
-function* compare({ height, outcome }: SettledOutcome, { message, items }: MessageWithPayload, fingerprint: string) {
+function* compare({ height, outcome }: SettledOutcome, { message, items }: MessageWithPayload, copy: Copy) {
   const fieldsAt = (at: number) => items?.[at] && readPrivateFields(items[at].content);
   const { fingerprint: executed = "", reason, standsFor } = fieldsAt(0) ?? {};
-  const isSameFile = isOfSameFile(executed, fingerprint);
-  if (isSameFile && reason && standsFor !== undefined) return { kind: "refused", ...reason } as const;
+  const isSameFile = isOfSameFile(executed, copy.fingerprint);
   const refusals: Record<number, StatusReason> = {};
   let lastDate = 0;
   for (let at = 0; at < message.header.count; at++) {
@@ -91,7 +96,11 @@ function* compare({ height, outcome }: SettledOutcome, { message, items }: Messa
     if (refusal) refusals[at] = refusal;
     yield;
   }
-  if (executed !== fingerprint) return { kind: "other", isSameFile, lastDate } as const;
+  // A copy with a later date would still be valid when the id is forgotten, so it must not inherit a rejection.
+  const outlivesId = (copy.lastDate ?? 0) > lastDate && !readRecord(message.records, 0).keep;
+  if (outlivesId && !outcome.reasons.every(isReceived)) return { kind: "other", isSameFile, lastDate } as const;
+  if (isSameFile && reason && standsFor !== undefined) return { kind: "refused", ...reason } as const;
+  if (executed !== copy.fingerprint) return { kind: "other", isSameFile, lastDate } as const;
   return { kind: "settled", height: Number(height), outcome, refusals, lastDate } as const;
 }
 

@@ -165,14 +165,13 @@ test("a message that no block includes in time is reported as expired", async ()
   await it.settle();
   expect(await it.statusOf()).toMatchObject({ status: "ACTC" });
   // A block without messages carries a time, too.
-  await it.swarm.pass(Date.now() + 2 * 60 * 60 * 1000);
-  await until(() => it.settledHeight() === 2);
+  await it.expire(Date.now() + 2 * 60 * 60 * 1000);
   expect(await it.statusOf()).toMatchObject({ status: "RJCT", payments: [{ reason: { code: "AB03" } }] });
   const reports = await it.feedOf("QSWADEFFXXX", "", "reports");
   expect(reports.map(({ xml }) => /<GrpSts>(\w+)</.exec(xml)?.[1])).toEqual(["ACSC", "RJCT"]);
 });
 
-test("an unaccepted payment delays no other when it expires, and a retry learns of the expiry", async () => {
+test("an unaccepted payment delays no other when it expires, and is rejected only once its sender asks", async () => {
   const submit = failWith("full", Code.ResourceExhausted);
   const message = vi.fn(() => ({ state: State.UNKNOWN }));
   it.swarm.scriptAll({ submit, getMessage: message });
@@ -180,6 +179,9 @@ test("an unaccepted payment delays no other when it expires, and a retry learns 
   await it.swarm.pass(Date.now() + 2 * 60 * 60 * 1000);
   await until(() => it.settledHeight() === 1);
   expect([message.mock.calls.length, await it.feedOf("QSWADEFFXXX", "", "reports")]).toEqual([0, []]);
+  it.swarm.scripts.clear();
+  expect((await it.get("/messages/FILE-1")).status).toBe(503);
+  await it.expire(0);
   expect(await (await it.post(writeFile())).text()).toContain("<Cd>AB03</Cd>");
 });
 
@@ -188,8 +190,7 @@ test("a payment that is accepted while it expires is reported", async () => {
   it.swarm.scriptAll({ submit: (_, truth) => truth().finally(() => held.promise) });
   const answer = it.post(writeFile());
   await until(() => it.swarm.validator.services.status().queuedPayments === 1);
-  await it.swarm.pass(Date.now() + 2 * 60 * 60 * 1000);
-  await until(() => it.settledHeight() === 1);
+  await it.expire(Date.now() + 2 * 60 * 60 * 1000);
   held.resolve(undefined);
   expect((await answer).status).toBe(202);
   const [report] = await it.feedOf("QSWADEFFXXX", "", "reports");

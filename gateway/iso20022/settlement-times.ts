@@ -44,7 +44,7 @@ export function lastDateOf(group: GroupHeader, transactions: readonly Transactio
 /** Returns why a document with this date gets no verdict at `now`, ms: the ledger would forget it too early. */
 export function checkHorizon(lastDate: number | undefined, now: number) {
   if (lastDate === undefined || lastDate <= dateAt(now + MAX_DAYS_AHEAD * 86_400_000)) return undefined;
-  const description = `nothing was executed: the date ${formatDate(lastDate)} is more than ${MAX_DAYS_AHEAD} days ahead`;
+  const description = `DT04 the date ${formatDate(lastDate)} is more than ${MAX_DAYS_AHEAD} days ahead, so nothing was executed`;
   return { reason: "DT04", description };
 }
 

@@ -6,8 +6,10 @@ export type MessageState =
       readonly kind: "pending";
       /** Height of the block to which its expiry is deferred. */
       readonly until?: number;
-      /** After its expiry: the block time at which its refusal is proposed again, ms, and the last one's hash. */
+      /** After its expiry: the block time at which its refusal is proposed again, and the wait until then, ms. */
       readonly retryAt?: number;
+      readonly backoffMs?: number;
+      /** Hash of the last such refusal, hexadecimal. */
       readonly refusal?: string;
       /** Its sender got no acceptance, but has asked for the outcome. */
       readonly isAwaited?: true;

@@ -88,9 +88,10 @@ function followExpired(
     else if (known && hasClosed(known, part.file.lastDate, time))
       store.report(part, { height, time, position: POSITIONS.expired + at, state: { kind: "expired", height, time } });
     else {
-      const overdueMs = time - (part.expiry ?? part.file.expiry);
-      const retryAt = time + Math.min(Math.max(overdueMs, REFUSAL_BACKOFF_MS.first), REFUSAL_BACKOFF_MS.last);
-      store.apply(part, { ...stateOf(part), kind: "pending", retryAt });
+      const state = stateOf(part);
+      const last = (state.kind === "pending" && state.backoffMs) || 0;
+      const backoffMs = Math.min(Math.max(2 * last, REFUSAL_BACKOFF_MS.first), REFUSAL_BACKOFF_MS.last);
+      store.apply(part, { ...state, kind: "pending", retryAt: time + backoffMs, backoffMs });
       files().refuseExpired(part);
     }
   }

@@ -85,10 +85,10 @@ test("a previously submitted file gets its first response, also from another gat
   const first = await (await it.post(writeFile())).text();
   const again = await postDryRun({}, asSender);
   expect([again.status, again.headers.get("x-repeated"), await again.text()]).toEqual([200, "true", first]);
+  await it.settle();
   const other = await postDryRun({ payments: [{ amount: "1.00" }] });
   expect(await other.json()).toMatchObject({ reasons: [{ code: "DU01" }] });
 
-  await it.swarm.settle();
   await it.restart({ dataDir: join(it.folder, "other") });
   const elsewhere = await postDryRun({});
   expect([elsewhere.headers.get("x-repeated"), await elsewhere.json()]).toMatchObject(["true", { status: "ACTC" }]);

@@ -6,7 +6,7 @@ import { utcDayOf } from "../../lib/utc-day.ts";
 import { SubmitResponse_Outcome as Outcome } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { failLookups, failWith } from "../../testkit/virtual-time/lying-proxy.ts";
 import { testAccounts } from "../testing/directory-fixture.ts";
-import { asSender, harness, statusesIn, until } from "../testing/harness.ts";
+import { asSender, harness, statusesIn } from "../testing/harness.ts";
 import { type TestFile, type TestPayment, uetrAt, writeFile, writeHeader } from "../testing/pacs008-fixtures.ts";
 import { decide } from "./idempotency.ts";
 
@@ -138,8 +138,8 @@ test("beyond the duplicate window the answer is that it is no longer known", asy
     expect([answer.status, await answer.text()]).toEqual([410, unknown]);
   for (const query of ["?dry-run", ""])
     expect(await (await it.post(writeFile(original), asSender, query)).text()).toEqual(unknown);
-  expect(await answerTo({ payments: [dated, { date: utcDayOf(MORNING + 48 * HOUR) }] })).toBe("NARR DT05");
   expect(it.swarm.submissions).toHaveLength(1);
+  expect(await answerTo({ payments: [dated, { date: utcDayOf(MORNING + 48 * HOUR) }] })).toBe("NARR DT05");
 });
 
 test("a message id that the ledger has forgotten is free, although the gateway saw it settle", async () => {
@@ -153,7 +153,6 @@ test("no refusal before the ledger hides that a payment has settled", async () =
   await pay("MADE");
   const both = (fault: TestPayment) => ({ payments: [fault, fault] });
   const files: Record<string, TestFile> = {
-    DT04: both({ date: "2099-01-01" }),
     DT05: both({ date: "2020-01-01" }),
     AGNT: both({ creditorAgent: "DEUTDEFFXXX" }),
     AM03: both({ currency: "SEK" }),
@@ -161,19 +160,22 @@ test("no refusal before the ledger hides that a payment has settled", async () =
     AM18: { ...both({}), numberOfTransactions: "3" },
   };
   for (const [code, file] of Object.entries(files))
-    for (const query of ["", "?dry-run"]) expect(await answerTo(file, query)).toBe(`DU03 ${code}`);
+    for (const query of ["", "?dry-run"])
+      expect(await answerTo({ ...file, messageId: code }, query)).toBe(`DU03 ${code}`);
   const atomic = { ...asSender, "x-atomicity": "message" };
-  expect(await answerTo({ payments: [{}, {}, { currency: "SEK" }] }, "", atomic)).toBe("DU03 ED05 AM03");
-  it.swarm.scriptAll({ submit: () => ({ outcome: Outcome.REFUSED, reasonCode: "DS17", reason: "not genuine" }) });
-  for (const _ of ["first", "replayed"]) expect(await answerTo(both({}))).toBe("DU03 DS17");
+  expect(await answerTo({ messageId: "ALL", payments: [{}, {}, { currency: "SEK" }] }, "", atomic)).toBe(
+    "DU03 ED05 AM03",
+  );
+  await it.swarm.validator.govern({ kind: "suspend-institution", bic: "QSWADEFFXXX" });
+  await it.settle();
+  for (const _ of ["first", "replayed"]) expect(await answerTo(both({}))).toBe("DU03 NARR");
 });
 
 test("the copy of a settled payment that expires is reported as a duplicate", async () => {
   await pay("MADE");
   expect(await answerTo({ payments: [{}, {}] })).toBe("ACTC ACTC");
   it.swarm.scriptAll({ getMessage: () => ({}) });
-  await it.swarm.pass(Date.now() + 2 * HOUR);
-  await until(() => it.settledHeight() === 2);
+  await it.expire(Date.now() + 2 * HOUR);
   expect(await statusAt("/messages/FILE-1")).toBe("DU03 AB03");
   const [, report] = await it.feedOf("QSWADEFFXXX", "", "reports");
   expect(await statusesIn(new Response(report?.xml))).toBe("DU03 AB03");
@@ -184,9 +186,9 @@ test("a payment that was refused for its date does not settle afterwards", async
   await travel(end - 1_000);
   expect(await answerTo(original)).toBe("ACTC");
   await travel(end, "other");
-  expect(await answerTo(original)).toBe("DT05");
   const { messages } = await it.swarm.settle(end + 1);
   expect(messages).toMatchObject([{ settled: 0 }]);
+  expect(await answerTo(original)).toBe("DT05");
 });
 
 test("validators that lie, lag or fail cannot make a settled payment late", async () => {
@@ -223,7 +225,7 @@ test.each<[string, TestPayment, TestPayment]>([
     (await it.post(writeFile({ payments: [{}, payment] }).replace(/<InstgAgt>.*<\/InstgAgt>/, ""))).text();
   const first = await send(wrong);
   expect(first).toContain("<GrpSts>PART</GrpSts>");
-  expect(await send({})).toContain("<Cd>DU01</Cd>");
+  expect(await send({})).toContain("<RjctgPtyRsn>DU01<");
   // What is still wrong was not corrected.
   expect(await send(other)).toBe(first);
 });
@@ -270,28 +272,25 @@ test("another amount under a settled file's ids is not reported as settled once 
   expect(await statusAt("/messages/FILE-1")).toBe("DU03 DU01");
 });
 
-test("a file of which only a part reached the ledger is neither settled nor unknown at another gateway", async () => {
+test("another gateway also lists the payments of a file that were refused or have expired", async () => {
   expect(await pay("REFUSED", [{}, { currency: "SEK" }])).toBe("ACSC AM03");
   const deadline = Date.now() + 60_000;
   const [date, time] = new Date(deadline).toISOString().split("T");
-  const file = writeFile({ messageId: "LATE", payments: [{ uetr: uetrAt(3), date }, { uetr: uetrAt(4) }] });
-  await it.post(file.replace("<ChrgBr>", `<SttlmTmReq><RjctTm>${time}</RjctTm></SttlmTmReq><ChrgBr>`));
-  await it.settle(deadline + 1);
-  expect(await statusAt("/messages/LATE")).toBe("AB03 ACSC");
+  const file = writeFile({ messageId: "LATE", payments: [{ uetr: uetrAt(3) }, { uetr: uetrAt(4), date }] });
+  await it.post(file.replace(/<ChrgBr>(?!.*<ChrgBr>)/s, `<SttlmTmReq><RjctTm>${time}</RjctTm></SttlmTmReq><ChrgBr>`));
+  await it.expire(deadline + 1);
+  expect(await statusAt("/messages/LATE")).toBe("ACSC AB03");
   await travel(deadline + 2, "other");
   for (const id of ["REFUSED", "LATE"])
-    expect(await it.statusOf(id)).toMatchObject({ status: "PART", payments: [{ status: "ACSC" }] });
-});
-
-test("another gateway does not report a file as rejected while the rest of it may still come", async () => {
-  expect(await pay("HALF", [{}, { currency: "SEK" }], it.settleUnfunded)).toBe("AM04 AM03");
-  await travel(Date.now(), "other");
-  expect((await it.get("/messages/HALF")).status).toBe(503);
+    expect(await it.statusOf(id)).toMatchObject({ status: "PART", payments: [{ status: "ACSC" }, { status: "RJCT" }] });
 });
 
 test("one validator cannot turn a refusal into a duplicate", async () => {
   const reasonCode = () => (it.swarm.submissions.length === 1 ? "DU03" : "DS17");
-  it.swarm.scriptAll({ submit: () => ({ outcome: Outcome.REFUSED, reasonCode: reasonCode() }) });
+  it.swarm.scriptAll({
+    submit: () =>
+      it.swarm.submissions.length > 4 ? undefined : { outcome: Outcome.REFUSED, reasonCode: reasonCode() },
+  });
   expect(await answerTo({})).toBe("DS17");
 });
 

@@ -31,16 +31,13 @@ test.each(["its bank's key", "a delegate's"])(
     await it.swarm.pass(deadline - 1);
     await until(() => it.settledHeight() === 1);
     expect(await it.statusOf()).toMatchObject({ status: "ACTC" });
-    await it.swarm.pass(deadline + 1);
-    await until(() => it.settledHeight() === 2);
+    await it.expire(deadline + 1);
     expect(await it.statusOf()).toMatchObject({ status: "RJCT", payments: [{ reason: { code: "AB03" } }] });
     const [report] = await it.feedOf("QSWADEFFXXX", "", "reports");
     expect(statusesIn(report?.xml ?? "")).toEqual(["RJCT", "AB03"]);
 
-    // Messages still in flight move no money, and each is reported once.
-    const { messages } = await it.swarm.settle(deadline + 2);
-    expect(messages.every(({ settled }) => settled === 0)).toBe(true);
-    await until(() => it.settledHeight() === 3);
+    await it.settle(deadline + 2);
+    expect(await it.feedOf("QSWDSESSXXX")).toEqual([]);
     expect(await it.feedOf("QSWADEFFXXX", "", "reports")).toHaveLength(1);
   },
 );
@@ -51,7 +48,7 @@ test("retried at another gateway after its deadline, it is late only once the ch
   await startOther(deadline + 1);
   expect((await it.post(file())).status).toBe(503);
   expect((await it.post(file("OTHER"))).status).toBe(503);
-  await it.swarm.pass(deadline);
+  await it.settle(deadline);
   expect(statusesIn(await (await it.post(file())).text())).toEqual(["RJCT", "TM01"]);
 });
 

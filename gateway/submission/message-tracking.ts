@@ -80,8 +80,8 @@ async function adoptPriorOutcome(
   isRetry: boolean,
 ): Promise<Adoption> {
   const scope = { validators, archives: options.archives, directory, institution, timeoutMs: options.submitTimeoutMs };
-  const prior = await findPriorSubmission(scope, message);
   const part = await options.store.part(institution, toHex(message.key));
+  const prior = await findPriorSubmission(scope, { ...message, lastDate: part?.file.lastDate });
   if (part && prior.kind === "settled")
     options.store.adoptOutcome(part, prior.height, options.now(), adoptedFrom(prior));
   // Another file's payments may differ from these, so its outcome must not be reported for them.

@@ -3,6 +3,7 @@
 import type { Validator } from "../../client/validator-pool.ts";
 import { bytesEqual, toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { currencyOf } from "../../protocol/ledger/accounts/currencies.ts";
+import { isReceived } from "../../protocol/ledger/payments/receipt-codes.ts";
 import type { InstitutionKey, Keys } from "../chain/institution-keys.ts";
 import { archiveScope, findPriorSubmission } from "../chain/message-lookup.ts";
 import { type Directory, missingZoneError } from "../chain/participant-directory.ts";
@@ -186,10 +187,12 @@ export function extractPaymentOrder(
     parsed.kind === "parsed" ? parsed.transfer : { group: parsed.group, transactions: [], findings: [parsed.finding] };
   // The ledger remembers a rejection by the message id.
   if (!group.messageId?.trim() || group.messageId === "NONREF") {
-    const { code, message } = reasonOfFinding(findings[0] ?? { code: "CH16", element: "", message: "it is blank" });
+    const { code, message } = reasonOfFinding(
+      findings[0] ?? { code: "CH16", element: "GrpHdr/MsgId", message: "it is blank" },
+    );
     return declineFile(now, undefined, {
       reason: code,
-      description: `nothing was executed, and no message id can be read: ${message}`,
+      description: `${code} ${message}; no message id can be read, so nothing was executed`,
     });
   }
   const lastDate = lastDateOf(group, transactions);
@@ -231,6 +234,8 @@ export async function prepareFile(attempt: SubmissionAttempt): Promise<PreparedF
   const { options, client, directory, transfer } = attempt;
   const existing = await findRecord(attempt);
   if (existing !== undefined && !isSameFile(existing, fingerprintOf(attempt))) return answerAfter(attempt, existing);
+  if (existing !== undefined && outlivesRejection(attempt, existing))
+    return declineUsedId(options.now(), attempt.messageId);
   // A part may have settled although the rest was never submitted.
   if (existing !== undefined && (existing.answered || isDone(existing.parts))) return replayResult(attempt, existing);
   // Its messages would have no zone, and recording them would block the file after the configuration is fixed.
@@ -256,6 +261,11 @@ export async function findRecord({ options, institution, messageId }: Submission
   const found = await options.store.find(institution, messageId);
   return found?.parts[0]?.kind === "lapsed" ? undefined : found;
 }
+
+/** True if the copy has a later date, which is still open when the ledger forgets a rejection of the recorded file. */
+const outlivesRejection = ({ lastDate = 0 }: SubmissionAttempt, first: FileState): boolean =>
+  lastDate > (first.lastDate ?? 0) &&
+  !first.parts.every((part) => part.kind === "settled" && part.reasons.every(isReceived));
 
 /** Answers a file whose id a recorded one has. Until that is executed, another gateway may get this one in first. */
 async function answerAfter(attempt: SubmissionAttempt, { parts, answered, lastDate }: FileState): Promise<FileResult> {
@@ -400,7 +410,8 @@ export async function replayExecuted(attempt: SubmissionAttempt): Promise<FileRe
 }
 
 /** Ids and references may be used again after the duplicate window, so an archived copy must have one of the dates. */
-async function findExecuted(attempt: SubmissionAttempt, message: MessageSummary) {
+async function findExecuted(attempt: SubmissionAttempt, { key, fingerprint }: MessageSummary) {
+  const message = { key, fingerprint, lastDate: attempt.lastDate };
   const { group, transactions } = attempt.transfer;
   const scope = lookupScopeOf(attempt);
   const prior = await findPriorSubmission(scope, message);

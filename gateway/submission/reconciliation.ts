@@ -259,7 +259,8 @@ async function resolveOutcome(
   const hash = outcome ? toHex(outcome.message) : part.hash;
   if (outcome && hash === part.hash) return { reasons: outcome.reasons };
   const scope = { ...options, timeoutMs: options.submitTimeoutMs };
-  const prior = outcome && (await compareExecuted(scope, { height, outcome }, part.fingerprint ?? ""));
+  const copy = { fingerprint: part.fingerprint ?? "", lastDate: part.file.lastDate };
+  const prior = outcome && (await compareExecuted(scope, { height, outcome }, copy));
   if (prior?.kind === "settled") return adoptedFrom(prior);
   if (prior && prior.kind !== "forgotten") return endedBy(prior, part);
   // Without its content, a first part does not show where the file was cut.

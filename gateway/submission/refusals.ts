@@ -78,9 +78,13 @@ export async function proposeRefusal(
 > {
   const { options, directory, institution } = sender;
   // The refusal would also hide what the archive knows under this id.
-  if (hasClosed(directory, file.lastDate, options.recent.time)) return { kind: "final" };
+  if (hasClosed(directory, file.lastDate, options.recent.time || options.now())) return { kind: "final" };
   const scope = lookupScopeOf(sender);
-  const sought = { key: messageKey(file.messageId, 1, sha256), fingerprint: fileFingerprint(file) };
+  const sought = {
+    key: messageKey(file.messageId, 1, sha256),
+    fingerprint: fileFingerprint(file),
+    lastDate: file.lastDate,
+  };
   const from = options.recent.height + 1;
   const earlier = (await isMessageKnown(scope, sought.key)) && (await findPriorSubmission(scope, sought));
   if (earlier && earlier.kind !== "unknown") return earlier;

@@ -26,7 +26,8 @@ function summarize({ reasons: [ofFile], transactions }: StatusReport): StatusRea
   const first = transactions[0]?.reason;
   const isShared = transactions.every(({ reason }) => reason?.code === first?.code);
   return (
-    ofFile ?? (first && isShared ? first : { code: "NARR", message: "each payment was refused for its own reason" })
+    ofFile ??
+    (first && isShared ? first : { code: "NARR", message: `every payment was refused, the first with ${first?.code}` })
   );
 }
 

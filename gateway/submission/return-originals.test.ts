@@ -25,5 +25,6 @@ test.for([
   const xml = sample.replaceAll("2026-12-21", new Date().toISOString().slice(0, 10));
   for (const copy of [xml, `${xml}\n`])
     expect(await statusesIn(await it.post(copy, { "x-institution": "QSWDSESSXXX" }))).toBe(status);
-  expect(it.swarm.submissions.length > 0).toBe(status === "ACTC");
+  await it.settle();
+  expect(await it.feedOf("QSWADEFFXXX")).toHaveLength(status === "ACTC" ? 1 : 0);
 });

@@ -48,6 +48,8 @@ export interface Harness {
   settle(time?: number): Promise<void>;
   /** The same in two blocks, of which the first leaves the sender without funds. */
   settleUnfunded(time?: number): Promise<void>;
+  /** Settles a block at a time past every expiry, and waits until the refusals have ended all open files. */
+  expire(time: number): Promise<void>;
   /** Waits until the gateway has processed the newest block. */
   caughtUp(): Promise<void>;
   /** Replaces the chain by a new one, and starts the gateway again with these settings. */
@@ -170,6 +172,7 @@ export function harness(options: SteppedOptions & { readonly startsGateway?: fal
     settledHeight: () => it.gateway.store.height,
     caughtUp: () => until(() => it.settledHeight() === swarm.height),
     settle: (time) => swarm.settle(time).then(it.caughtUp),
+    expire: (time) => it.settle(time).then(() => until(() => !it.gateway.store.hasOpen())),
     settleUnfunded: (time) => swarm.settleUnfunded(time).then(it.caughtUp),
     async startOver(changes, more) {
       await it.stop();

@@ -22,6 +22,7 @@ import {
   consumesNoKey,
   isPending,
   isReceived,
+  receiptCode,
 } from "../../protocol/ledger/payments/receipt-codes.ts";
 import type { RangeBlock, RangeMessage } from "../../protocol/ledger/proofs/block-range-codec.ts";
 import type { ProvenDirectory } from "../../protocol/ledger/proofs/proven-directory.ts";
@@ -126,7 +127,10 @@ export function indexEntriesOf(block: RangeBlock): Buffer {
     const reference = paymentKeyOf(payment, "reference");
     // A decision has no keys: its reference is a reason code, which thousands share.
     if (isVerdict(recordTypes[payment.record[recordOffset.flags]! & recordFlag.type])) continue;
-    add("uetr", paymentKeyOf(payment, "uetr"), sender, isReceived(code));
+    const uetr = paymentKeyOf(payment, "uetr");
+    // Nor has the refusal of a whole file.
+    if (code === receiptCode("refused") && isZero(uetr)) continue;
+    add("uetr", uetr, sender, isReceived(code));
     if (!isZero(reference)) add("reference", reference, sender, isReceived(code));
     if (id) add("pending", id, sender, !isPending(code));
   }

@@ -107,6 +107,7 @@ function verdictOf({ status, body }: BankResponse, { id }: Payment): string {
   if (status === 404) return "not found";
   if (status === 410) return "no longer known";
   const report = JSON.parse(body);
+  if (report.detail?.startsWith("DU01")) return "DU01";
   const payments: { endToEndId?: string }[] = report.payments ?? [];
   const own = payments.find(({ endToEndId = id }) => endToEndId === id) ?? (payments.length === 0 ? report : {});
   if (own.status !== "RJCT") return String(own.status);

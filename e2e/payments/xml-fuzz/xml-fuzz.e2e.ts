@@ -77,7 +77,8 @@ scenario("valid documents settle", () => {
     `${valid.length} valid documents: all settled but ${others.length}, which other rules than the schemas' refuse`,
     others
       .filter(
-        (one) => one.changed.length === 0 || !lastOf(one).includes("RJCT") || schemaErrorPattern.test(lastOf(one)),
+        (one) =>
+          one.changed.length === 0 || !/RJCT|<RjctgPtyRsn>/.test(lastOf(one)) || schemaErrorPattern.test(lastOf(one)),
       )
       .map((one) => `${lastOf(one)}\n${one.xml}`),
   );
@@ -152,9 +153,9 @@ function originalMessageIdOf(report: string): string {
 
 /** Whether one of the last two elements of a path in the answer was changed. */
 function namesChangedElement({ response, changed, fault = "" }: TestDocument): boolean {
-  if (!/<(Tx|Grp)Sts>RJCT</.test(response)) return false;
-  if (/^(parser|namespace) error/.test(fault)) return response.includes("<Cd>FF01<");
-  const paths = [...response.matchAll(/<AddtlInf>([^:]+):/g)].map(([, path = ""]) =>
+  if (!/<(Tx|Grp)Sts>RJCT<|<RjctgPtyRsn>/.test(response)) return false;
+  if (/^(parser|namespace) error/.test(fault)) return response.includes(">FF01<");
+  const paths = [...response.matchAll(/(?:<AddtlInf>|<RsnDesc>\w{4} )([^:]+):/g)].map(([, path = ""]) =>
     path.replace(/\/@.*|\[\d+\]/g, ""),
   );
   return paths.some((path) =>

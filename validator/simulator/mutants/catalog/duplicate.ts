@@ -22,22 +22,42 @@ export const duplicateMutants: readonly Mutant[] = [
     test: { file: "protocol/ledger/executed-keys/duplicate-window.test.ts", title: "a duplicate before funds" },
   },
   {
-    name: "expiry before duplicates",
-    breaks: "a settled payment is never reported as late",
+    name: "rejected entry leaves its id free",
+    breaks: "every judged entry uses up its id",
     edits: [
       {
-        file: "protocol/ledger/accounts/transfers.ts",
-        search: "if (!codes.includes(duplicatePayment) && !codes.includes(duplicatePending)) codes",
-        replace: "codes",
+        file: "protocol/ledger/payments/bundle-execution.ts",
+        search: "if (consumesMessageId(code)) known.ids",
+        replace: "if (isReceived(code)) known.ids",
       },
     ],
-    test: { file: "protocol/ledger/executed-keys/duplicate-window.test.ts", title: "a duplicate before funds" },
+    test: { file: "protocol/ledger/payments/final-answers.test.ts", title: "no copy of a rejected" },
   },
   {
-    name: "an entry's expiry before duplicates",
-    breaks: "a settled payment is never reported as late",
-    edits: [{ file: "protocol/ledger/payments/bundle-execution.ts", search: "code === expired || ", replace: "" }],
-    test: { file: "protocol/ledger/executed-keys/duplicate-window.test.ts", title: "a duplicate before funds" },
+    name: "keep flag ignored",
+    breaks: "an id is kept for all dates of its file",
+    edits: [
+      { file: "protocol/ledger/payments/id-lifetime.ts", search: "(flags & recordFlag.keep) !== 0", replace: "false" },
+    ],
+    test: { file: "gateway/submission/final-answers.slow.test.ts", title: "a truncated file" },
+  },
+  {
+    name: "gateway refuses alone",
+    breaks: "only the ledger rejects",
+    edits: [
+      {
+        file: "gateway/submission/refusals.ts",
+        search: "if (hasClosed(directory, file.lastDate, options.recent.time || options.now()))",
+        replace: "if (true)",
+      },
+    ],
+    test: { file: "gateway/submission/final-answers.slow.test.ts", title: "that one gateway has refused" },
+  },
+  {
+    name: "parts sent together",
+    breaks: "later parts wait for the first",
+    edits: [{ file: "gateway/submission/send-file.ts", search: "return hasOutcome ?", replace: "return true ?" }],
+    test: { file: "gateway/submission/final-answers.slow.test.ts", title: "split at the same places" },
   },
   {
     name: "admission before duplicates",

@@ -90,8 +90,8 @@ export const peerMutants: readonly Mutant[] = [
     edits: [
       {
         file: "protocol/ledger/payments/message-execution.ts",
-        search: "!authentic() || !bytesEqual(message.chainId",
-        replace: "!bytesEqual(message.chainId",
+        search: "!authentic() || !bytesEqual(message.header.chainId, chainId)) return",
+        replace: "!bytesEqual(message.header.chainId, chainId)) return",
       },
     ],
     test: { file: "validator/driver/forged-copy.test.ts", title: "ordering a forged copy" },

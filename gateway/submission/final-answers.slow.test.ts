@@ -1,0 +1,204 @@
+/** After a rejection that a bank has seen, no copy of the attempt settles. */
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { utcDayOf } from "../../lib/utc-day.ts";
+import { parseMessage } from "../../protocol/codec/payment-message.ts";
+import { unwrap } from "../../protocol/codec/testing/unwrap.ts";
+import { dayMs } from "../../protocol/ledger/executed-keys/duplicate-window.ts";
+import { acceptAndDrop } from "../../testkit/virtual-time/lying-proxy.ts";
+import { asSender, harness, statusesIn, until } from "../testing/harness.ts";
+import { uetrAt, writeFile } from "../testing/pacs008-fixtures.ts";
+
+const it = harness();
+const [bic, creditor] = ["QSWADEFFXXX", "QSWDSESSXXX"];
+const send = async (...request: Parameters<typeof it.post>) => {
+  const response = await it.post(...request);
+  return `${response.status} ${await statusesIn(response)}`.trim();
+};
+const statuses = async () => statusesIn(await it.get("/messages/FILE-1", bic, { accept: "application/xml" }));
+const delivered = async () => (await it.feedOf(creditor)).flatMap(({ uetrs }) => uetrs);
+const delegated = () => ({ delegateKeyFile: join(it.folder, "delegate") });
+
+async function switchTo(volume: string, more = {}, now = Date.now) {
+  await it.restart({ dataDir: join(it.folder, volume), ...more }, undefined, now);
+  await it.caughtUp();
+}
+
+/** Only a gateway with this setting refuses a payment without a UETR. */
+const strict = () => ({ institutions: [{ bic, keyFile: join(it.folder, bic), secondReference: "none" }] });
+const disputed = { uetr: undefined };
+
+/** A faulty validator accepts the file. Returns the function by which it puts the message into a block. */
+async function withhold(file: string) {
+  it.swarm.scriptAll(acceptAndDrop);
+  expect((await it.post(file)).status).toBe(202);
+  it.swarm.scripts.clear();
+  const { message, private: content } = it.swarm.submissions.at(-1)!;
+  return async (time?: number) => {
+    await it.swarm.validator.services.submit(message, content, "");
+    await it.settle(time);
+  };
+}
+
+test.each([
+  ["a file", [disputed, disputed], "422 CH21 CH21", "CH21 CH21", []],
+  ["a bundled payment", [disputed], "422 CH21", "CH21", []],
+  ["one payment of a file", [disputed, {}], "202 CH21 ACTC", "CH21 ACSC", [uetrAt(2)]],
+])("%s that one gateway has refused is not paid by another's copy", async (_, payments, answer, final, paid) => {
+  const file = writeFile({ payments });
+  await switchTo("lenient", delegated());
+  const release = await withhold(file);
+  await switchTo("strict", strict());
+  expect(await send(file)).toBe(answer);
+  await release();
+  await switchTo("lenient");
+  const reports = await it.feedOf(bic, "", "reports");
+  expect(await Promise.all(reports.map(({ xml }) => statusesIn(new Response(xml))))).toEqual([final]);
+  await switchTo("new");
+  expect([await send(file), await statuses(), await delivered()]).toEqual([answer, final, paid]);
+  await it.post(writeFile({ messageId: "NEW", payments }));
+  await it.settle();
+  expect(await delivered()).toHaveLength(payments.length);
+});
+
+test.each([[[disputed]], [[disputed, {}]]])(
+  "a refusal of %j yields to a copy that is executed first",
+  async (payments) => {
+    const file = writeFile({ payments });
+    const release = await withhold(file);
+    await switchTo("strict", { ...strict(), submitTimeoutMs: 60_000 });
+    it.swarm.scriptAll(acceptAndDrop);
+    const answer = send(file);
+    await until(() => it.swarm.submissions.length === 2);
+    await release();
+    expect(await answer).toMatch(/^202( ACTC)+$/);
+    expect(await statuses()).toMatch(/^(ACSC ?)+$/);
+  },
+);
+
+test("without a block nothing is rejected, and no refusal has a name or reaches the creditor", async () => {
+  await switchTo("data", { submitTimeoutMs: 500 });
+  it.swarm.settlesAwaited = false;
+  const wrong = { debtorIban: "DE00370400440532013000", debtorName: "Zorvath" };
+  const files = [
+    writeFile({ payments: [wrong, {}] }),
+    writeFile({ messageId: "WHOLE", payments: [{ ...wrong, uetr: uetrAt(3) }] }),
+  ];
+  expect(await Promise.all(files.map((file) => send(file)))).toEqual(["503", "503"]);
+  expect(await statuses()).toBe("");
+  await it.settle();
+  expect(await Promise.all(files.map((file) => send(file)))).toEqual(["202 AC01 ACTC", "422 AC01"]);
+  expect(it.swarm.submissions.some((one) => Buffer.from(one.private).includes("Zorvath"))).toBe(false);
+  for (const at of [1, 3]) expect((await it.get(`/payments/${uetrAt(at)}`, creditor)).status).toBe(404);
+});
+
+test("a copy with a later expiry does not settle after the first was reported as expired", async () => {
+  const later = Date.now() + 2 * 3_600_000;
+  await withhold(writeFile());
+  await switchTo("other", {}, () => later);
+  const release = await withhold(writeFile());
+  await switchTo("data");
+  await it.expire(later);
+  expect(await statuses()).toBe("AB03");
+  await release(later);
+  await switchTo("other");
+  expect([await statuses(), await delivered()]).toEqual(["AB03", []]);
+});
+
+test("a cancelled payment for day 9 whose file is resent on day 6 is not paid", async () => {
+  const day = (offset: number) => Date.now() + offset * dayMs;
+  const file = writeFile({ payments: [{ date: utcDayOf(day(9)) }] });
+  await it.post(file);
+  await it.settle();
+  await it.swarm.decide(it.swarm.pending()[0]!, "cancel");
+  await it.settle();
+  it.swarm.validator.forgetUpTo(it.swarm.validator.services.horizon());
+  await it.swarm.pass(day(6));
+  await switchTo("other", delegated(), () => day(6));
+  expect(await send(file, asSender, "?wait=1")).toBe("200 NARR");
+  await it.swarm.prune(day(6));
+  await switchTo("without the block", delegated(), () => day(6));
+  expect(await send(file)).toBe("422 NARR");
+  await it.settle(day(6));
+  expect([it.swarm.pending(), it.swarm.submissions.length]).toEqual([[], 1]);
+});
+
+test("a file is split at the same places whatever is refused, and a copy with another cut pays nothing", async () => {
+  const date = utcDayOf(Date.now() + dayMs);
+  const plain = writeFile({ payments: [{ ...disputed, date }, {}, {}] });
+  const split = plain.replace("<ChrgBr>", "<SttlmTmReq><RjctTm>23:00:00Z</RjctTm></SttlmTmReq>$&");
+  const counts = () => it.swarm.submissions.map(({ message }) => unwrap(parseMessage(message)).header.count);
+  it.swarm.settlesAwaited = false;
+  await switchTo("strict", { ...strict(), submitTimeoutMs: 500 });
+  expect([await send(split), new Set(counts())]).toEqual(["503", new Set([1])]);
+  await it.settle();
+  await switchTo("other");
+  expect(await it.statusOf()).toMatchObject({ status: "PART", payments: [{ status: "RJCT" }] });
+  expect(await (await it.post(plain)).text()).toContain("<RjctgPtyRsn>DU01<");
+  expect([await send(split), counts().at(-1)]).toEqual(["202 CH21 ACTC ACTC", 2]);
+  await it.settle();
+  expect(await delivered()).toEqual([uetrAt(2), uetrAt(3)]);
+});
+
+test("a document whose rejection the ledger could not remember gets no verdict", async () => {
+  const dated = (days: number) => ({ date: utcDayOf(Date.now() + days * dayMs) });
+  await it.post(writeFile());
+  await it.settle();
+  for (const [reason, document] of [
+    ["FF01", "<"],
+    ["CH16", writeFile({ messageId: " " })],
+    ["DT04", writeFile({ messageId: "FAR", payments: [{ currency: "XXX" }, dated(12)] })],
+    ["DU01", writeFile({ payments: [{ ...dated(9), uetr: uetrAt(9) }] })],
+    ["DU01", writeFile().slice(0, -100)],
+  ] as const)
+    expect(await (await it.post(document)).text()).toContain(`<RjctgPtyRsn>${reason}<`);
+  expect(it.swarm.submissions).toHaveLength(1);
+});
+
+test("a copy with a later date inherits no rejection, which would be forgotten before that date", async () => {
+  await it.post(writeFile());
+  await it.settleUnfunded();
+  const redated = writeFile({ payments: [{ date: utcDayOf(Date.now() + 9 * dayMs) }] });
+  for (const volume of ["data", "other"]) {
+    await switchTo(volume);
+    expect(await (await it.post(redated)).text()).toContain("<RjctgPtyRsn>DU01<");
+  }
+});
+
+test("a truncated file uses up its id for every date that it may have", async () => {
+  const file = writeFile({ payments: [{ date: utcDayOf(Date.now() + 9 * dayMs) }] });
+  for (const _ of ["first", "again"]) expect(await send(file.slice(0, -100))).toBe("422 FF01");
+  expect(await it.statusOf()).toMatchObject({ status: "RJCT", reasons: [{ code: "FF01" }] });
+  await it.swarm.forget();
+  expect(await send(file)).toBe("422 NARR");
+});
+
+test("a file that was rejected during a suspension is not paid after it", async () => {
+  const file = writeFile({ payments: [{}, {}] });
+  for (const kind of ["suspend-institution", "resume-institution"] as const) {
+    await it.swarm.validator.govern({ kind, bic });
+    await it.settle();
+    await switchTo(kind);
+    expect(await send(file)).toBe("422 RC01 RC01");
+  }
+});
+
+test("at its share a bank is told to retry, and what a block has turned away settles later", async () => {
+  const setShare = async (keys: number) => {
+    await it.swarm.validator.govern({ kind: "set-share", bic, share: { keys } });
+    await it.swarm.pass();
+  };
+  await it.post(writeFile({ messageId: "EARLIER", payments: [{ uetr: uetrAt(9) }] }));
+  await it.settle();
+  await it.post(writeFile());
+  await setShare(1);
+  await it.settle();
+  for (const currency of ["EUR", "XXX"]) {
+    const answer = await it.post(writeFile({ messageId: currency, payments: [{ uetr: uetrAt(2), currency }] }));
+    expect([answer.status, answer.headers.has("retry-after")]).toEqual([503, true]);
+    expect(await answer.text()).toContain("share");
+  }
+  expect(await statuses()).toBe("ACTC");
+  await setShare(1_000);
+  await expect.poll(() => it.settle(Date.now() + 20_000).then(statuses), { interval: 500 }).toBe("ACSC");
+});

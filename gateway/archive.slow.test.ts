@@ -44,7 +44,7 @@ async function pay(): Promise<void> {
 async function age(hours: number, more = {}) {
   const archived = it.swarm.validator.services.horizon();
   const archive = await it.swarm.startArchive();
-  it.swarm.validator.keptFrom = 2;
+  it.swarm.validator.keptFrom = archived.height + 1;
   if (hours > 120) it.swarm.validator.forgetUpTo(archived);
   const now = Date.now() + hours * HOUR;
   await it.swarm.pass(now);
@@ -75,7 +75,7 @@ test("after the duplicate window, the same ids with a new date are a new payment
   await it.post(writeFile({ payments: [{ date }, { date }] }));
   expect(await it.statusOf()).toMatchObject({ status: "ACTC" });
   await it.settle(now);
-  expect(await it.statusOf()).toMatchObject({ status: "ACSC", heights: [4] });
+  expect(await it.statusOf()).toMatchObject({ status: "ACSC", heights: [5] });
 });
 
 test.each([Code.Unavailable, Code.DataLoss])("an archive that fails with code %i denies nothing", async (code) => {
@@ -103,7 +103,7 @@ test("after an erasure a payment is still settled, its entry is a notice, and no
   (await age(30 * 24)).script = { getPrivate: failWith("erased", Code.FailedPrecondition) };
   expect(await it.feedOf(receiver)).toMatchObject([{ kind: "erased", cursor: entry?.cursor, xml: "" }]);
   expect(await (await it.get(...queries[1])).json()).toMatchObject({ status: "ACSC" });
-  expect(await it.statusOf("PART")).toMatchObject({ status: "ACSP", note: expect.stringContaining("ask for each") });
+  expect(await it.statusOf("PART")).toMatchObject({ status: "PART", note: expect.stringContaining("ask for each") });
 });
 
 test("a file that was open while its gateway was down for six days gets its outcome from the archive", async () => {

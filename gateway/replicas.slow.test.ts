@@ -271,6 +271,7 @@ test("a file that another gateway has settled gets that outcome, however late it
   await until(() => it.settledHeight() === 2);
   expect((await it.post(writeFile(file))).status).toBe(202);
   expect(await it.statusOf()).toMatchObject({ payments: [{ status: "ACSC" }, { status: "RJCT", reason }] });
+  it.swarm.scripts.clear();
   // The first payment was made, the second was not.
   const late = await (await it.post(writeFile({ ...file, messageId: "FILE-2" }))).text();
   expect([...late.matchAll(/<Cd>(\w+)</g)].map(([, code]) => code)).toEqual(["DU03", "DT05"]);

@@ -171,7 +171,8 @@ test("a payment that one gateway has refused is not paid on another's earlier ve
   await start(answering("refuse"), {}, "other");
   expect(await send(three, atomic)).toBe("RR04 ED05 ED05");
   await start(answering());
-  expect([await send(three, atomic), submitted()]).toEqual(["NARR NARR NARR", ["refused"]]);
+  expect(await send(three, atomic)).toBe("NARR NARR NARR");
+  expect((await it.swarm.settle()).messages).toEqual([]);
 });
 
 test("a file that was recorded before the hook was added is screened at its retry", async () => {

@@ -39,13 +39,10 @@ async function sendDroppedFile(): Promise<void> {
   const payments = [{ uetr: uetrAt(0), debtorAgent: newcomer, creditorAgent: "QSWCSGSGXXX" }];
   const file = writeFile({ messageId: "IN-VAIN", instructingAgent: newcomer, payments });
   expect((await it.post(file, { "x-institution": newcomer })).status).toBe(202);
+  it.swarm.scripts.clear();
 }
 
-/** Adds a block without messages in which everything that was sent before has expired. */
-async function expire(height: number): Promise<void> {
-  await it.swarm.pass(Date.now() + 2 * 60 * 60 * 1000);
-  await until(() => it.settledHeight() === height);
-}
+const afterExpiry = () => Date.now() + 2 * 60 * 60 * 1000;
 
 test("a new bank gets earlier payments once and in order, and the others get no duplicates", async () => {
   await serve(others);
@@ -67,15 +64,15 @@ test("a stalled feed blocks no other bank, and later delivers payments and gatew
   await serve(BANKS);
   await pay(2);
   await sendDroppedFile();
-  await expire(3);
+  await it.expire(afterExpiry());
   expect(await heights("QSWADEFFXXX", "reports")).toEqual([1, 2]);
   it.swarm.forgePrivate = undefined;
   await it.restart({ dataDir: join(it.folder, "other") }, undefined, () => it.swarm.validator.services.horizon().time);
-  await pay(4);
-  await expect.poll(() => heights(newcomer)).toEqual([1, 2, 4]);
   await pay(5);
-  await expect.poll(() => heights(newcomer)).toEqual([1, 2, 4, 5]);
-  expect(await heights(newcomer, "reports")).toEqual([3]);
+  await expect.poll(() => heights(newcomer)).toEqual([1, 2, 5]);
+  await pay(6);
+  await expect.poll(() => heights(newcomer)).toEqual([1, 2, 5, 6]);
+  expect(await heights(newcomer, "reports")).toEqual([4]);
 });
 
 test("a returning bank is notified of a gap if no validator has all the blocks since", async () => {
@@ -100,9 +97,10 @@ test("a returning bank gets reports for files that expired meanwhile", async () 
   await serve(BANKS);
   await sendDroppedFile();
   await serve(others);
-  await expire(1);
+  await it.settle(afterExpiry());
   await serve(BANKS);
-  await expect.poll(() => heights(newcomer, "reports")).toEqual([1]);
+  await it.expire(afterExpiry() + 5_000);
+  expect(await heights(newcomer, "reports")).toEqual([3]);
 });
 
 test("entries of one block keep their own cursors at any height", () => {

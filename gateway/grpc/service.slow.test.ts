@@ -46,15 +46,15 @@ function usedQuotas() {
 test("a bad document gets its own result, and the stream goes on", async () => {
   const { ask, opened, stream, status } = openSubmission(open(), asSender);
   await opened;
-  expect(await ask({ id: "a", xml: "<" })).toMatchObject({ id: "a", outcome: Outcome.REJECTED });
-  expect(await ask({ xml: "" })).toMatchObject({ outcome: Outcome.REJECTED });
+  expect(await ask({ id: "a", xml: "<" })).toMatchObject({ id: "a", outcome: Outcome.DECLINED });
+  expect(await ask({ xml: "" })).toMatchObject({ outcome: Outcome.DECLINED });
   expect(await ask({ ...payment(1), id: "x".repeat(129) })).toMatchObject({ outcome: Outcome.INVALID });
   vi.spyOn(it.gateway.files, "receive").mockRejectedValueOnce(new Error("a bug"));
   expect(await ask(payment(1))).toMatchObject({ outcome: Outcome.UNAVAILABLE, retryAfterMs: 1_000, xml: "" });
   const halfValid = writeFile({ payments: [{}, { creditorAgent: "NONEDEFFXXX" }] });
   expect(await ask({ xml: halfValid, atomic: true })).toMatchObject({ outcome: Outcome.REJECTED });
   expect((await ask({ ...payment(1), dryRun: true })).outcome).not.toBe(Outcome.ACCEPTED);
-  expect(it.swarm.submissions).toEqual([]);
+  expect(it.swarm.submissions, "the refusal").toHaveLength(1);
   expect(await ask(payment(1))).toMatchObject({ outcome: Outcome.ACCEPTED, repeated: false });
   await it.settle();
   expect(await ask(statusRequest(1))).toMatchObject({

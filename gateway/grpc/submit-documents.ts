@@ -162,11 +162,14 @@ export class DocumentStream {
 
 const NO_XML = new Uint8Array();
 
-function resultOf(id: string, { status, body, detail, repeated, retryAfterMs }: HttpResponse): DocumentResult {
+function resultOf(
+  id: string,
+  { status, body, detail, repeated, isDeclined, retryAfterMs }: HttpResponse,
+): DocumentResult {
   return {
     $typeName: "gateway.v1.DocumentResult",
     id,
-    outcome: OUTCOMES[status] ?? Outcome.UNAVAILABLE,
+    outcome: isDeclined && status === 422 ? Outcome.DECLINED : (OUTCOMES[status] ?? Outcome.UNAVAILABLE),
     xml: detail !== undefined ? NO_XML : typeof body === "string" ? Buffer.from(body) : Buffer.concat(body),
     detail: detail ?? "",
     repeated: repeated === true,

@@ -9,6 +9,8 @@ import type { StatusReport } from "../iso20022/writers/pacs002-status.ts";
 import { encodeChunks, runCooperatively, stringifyChunks } from "./fair-cpu-scheduler.ts";
 
 export interface HttpResponse {
+  /** The body is an admi.002. */
+  readonly isDeclined?: true;
   readonly status: number;
   readonly type: string;
   /** A string, or pieces of UTF-8 when it is long. */
@@ -110,7 +112,7 @@ export function wantsJson(request: IncomingMessage): boolean {
 /** Responds to a file that is not a payment order: with admi.002, or with a problem if the client wants only JSON. */
 export function rejectResponse(status: number, reject: MessageReject, xml: boolean, to?: Recipient): HttpResponse {
   if (!xml) return problem(status, reject.description);
-  return { status, type: "application/xml; charset=utf-8", body: writeMessageReject(reject, to) };
+  return { status, type: "application/xml; charset=utf-8", body: writeMessageReject(reject, to), isDeclined: true };
 }
 
 export async function xmlReport(status: number, report: StatusReport, to?: Recipient): Promise<HttpResponse> {

@@ -80,7 +80,17 @@ export const metricTable = {
     type: "counter",
     help: "Documents answered over gRPC, by outcome",
     labels: {
-      outcome: ["accepted", "rejected", "reported", "invalid", "not_found", "no_longer_known", "busy", "unavailable"],
+      outcome: [
+        "accepted",
+        "rejected",
+        "declined",
+        "reported",
+        "invalid",
+        "not_found",
+        "no_longer_known",
+        "busy",
+        "unavailable",
+      ],
     },
   },
   gateway_key_usable: {

@@ -23,11 +23,13 @@ type Rejection = FileResult & { readonly kind: "rejected" };
 
 /** The ledger gets one reason for the whole file. That of a single payment may be untrue of the others. */
 function summarize({ reasons: [ofFile], transactions }: StatusReport): StatusReason {
-  const first = transactions[0]?.reason;
+  const first = (transactions.find(({ reason }) => reason?.code !== "ED05") ?? transactions[0])?.reason;
   const isShared = transactions.every(({ reason }) => reason?.code === first?.code);
   return (
     ofFile ??
-    (first && isShared ? first : { code: "NARR", message: `every payment was refused, the first with ${first?.code}` })
+    (first && isShared
+      ? first
+      : { code: "NARR", message: `every payment was refused, one of them with ${first?.code}` })
   );
 }
 

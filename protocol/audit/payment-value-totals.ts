@@ -55,6 +55,8 @@ export function createValuation(payments: ReadonlyMap<string, readonly string[]>
       const at = i * strideOf(header.kind);
       const uetr = toHex(records.subarray(at, at + 16));
       if (!uetrs.delete(uetr)) continue;
+      // It has neither amount nor currency.
+      if (view.getUint8(at + recordOffset.flags) & recordFlag.refused) continue;
       const currency = view.getUint16(at + recordOffset.currency, true);
       const type = recordTypes[view.getUint8(at + recordOffset.flags) & recordFlag.type];
       const id = header.kind === creditBundle ? pendingId(hashes.subarray(32 * i), 0) : pendingId(hashes, i);

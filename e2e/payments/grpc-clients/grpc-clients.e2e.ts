@@ -73,7 +73,7 @@ scenario("grpcurl settles a payment after a bad document, and gets UNAVAILABLE w
     JSON.stringify({ documents: [{ xml: Buffer.from(one).toString("base64") }] }),
   );
   const results = await run(grpcurl, call("SubmitDocuments", "@"), requests.join("\n"));
-  expect(results.match(/OUTCOME_\w+/g)).toEqual(["OUTCOME_REJECTED", "OUTCOME_ACCEPTED"]);
+  expect(results.match(/OUTCOME_\w+/g)).toEqual(["OUTCOME_DECLINED", "OUTCOME_ACCEPTED"]);
 
   const watch = spawn(grpcurl, call("WatchFeed", '{"feed":"FEED_REPORTS"}'), { cwd: directory, timeout: 120_000 });
   const errors = text(watch.stderr);

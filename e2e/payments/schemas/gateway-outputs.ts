@@ -43,7 +43,11 @@ export async function collectGatewayOutputs(
   };
   for (const [at, file] of buildInputFiles(random, mutated).entries()) {
     const headers = { "x-institution": BANKS[0], "content-type": "application/xml" };
-    collect(await (await fetchChecked(`${base}/iso20022`, { method: "POST", headers, body: file })).text());
+    const post = () => fetchChecked(`${base}/iso20022`, { method: "POST", headers, body: file });
+    const first = await post();
+    // An earlier file with its id may still wait for a block.
+    const answer = first.status === 503 ? await swarm.settle(NOW).then(post) : first;
+    collect(await answer.text());
     if (at % 100 === 50) await swarm.settle(NOW);
     if (at % 100 === 60) await swarm.settleUnfunded(NOW);
   }

@@ -315,7 +315,7 @@ export enum Outcome {
   ACCEPTED = 1,
 
   /**
-   * pacs.002 RJCT, or admi.002 for a document that is not a payment order or a supported status request.
+   * pacs.002 RJCT. It is final: no copy of the document settles.
    *
    * @generated from enum value: OUTCOME_REJECTED = 2;
    */
@@ -362,6 +362,13 @@ export enum Outcome {
    * @generated from enum value: OUTCOME_UNAVAILABLE = 8;
    */
   UNAVAILABLE = 8,
+
+  /**
+   * admi.002: the document was not executed. That is no verdict on its payments.
+   *
+   * @generated from enum value: OUTCOME_DECLINED = 9;
+   */
+  DECLINED = 9,
 }
 
 /**

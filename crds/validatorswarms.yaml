@@ -1155,7 +1155,7 @@ spec:
                                   minimum: 1
                                   maximum: 36500
                     keys:
-                      description: Bucket for the keys of personal data, required with s3. Erasure deletes from it, so it must have no default retention. With pvc the keys are on the volume by default.
+                      description: Bucket for the keys of personal data and the signing key, required with s3. Give it credentials of its own. Erasure deletes from it, so it must have no default retention. With pvc the keys are on the volume by default.
                       type: object
                       required:
                         - bucket
@@ -1192,6 +1192,108 @@ spec:
                           x-kubernetes-validations:
                             - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
                               message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
+                    second:
+                      description: "Second destination, which keeps payments going while the first is away, and fills it afterwards. It gets the same personal data, so a zone's must be inside the zone. Default: none."
+                      type: object
+                      required:
+                        - s3
+                        - keys
+                      properties:
+                        s3:
+                          description: Bucket for a second complete archive.
+                          type: object
+                          required:
+                            - bucket
+                            - credentialsSecret
+                          properties:
+                            bucket:
+                              description: Name of the bucket.
+                              type: string
+                              maxLength: 63
+                              x-kubernetes-validations:
+                                - rule: self.matches('^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$')
+                                  message: Must be the name of a bucket.
+                            prefix:
+                              description: Prefix of every object's key.
+                              type: string
+                              default: ""
+                              maxLength: 512
+                            endpoint:
+                              description: "URL of a store other than AWS that is compatible with S3. Default: the AWS endpoint of `region`."
+                              type: string
+                              maxLength: 512
+                              x-kubernetes-validations:
+                                - rule: self.matches('^(https:\\/\\/[!-~]+|http:\\/\\/(127\\.0\\.0\\.1|localhost)(:[0-9]{1,5})?\\/?)$')
+                                  message: Must be an https URL, or http on the loopback address.
+                            region:
+                              description: Region of the store.
+                              type: string
+                              default: ""
+                              maxLength: 63
+                            credentialsSecret:
+                              description: Secret in the swarm's namespace, with `accessKeyId` and `secretAccessKey`.
+                              type: string
+                              maxLength: 253
+                              x-kubernetes-validations:
+                                - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
+                                  message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
+                            objectLock:
+                              description: "Object Lock of the written objects. Default: none."
+                              type: object
+                              required:
+                                - days
+                              properties:
+                                mode:
+                                  description: Object Lock mode.
+                                  type: string
+                                  enum:
+                                    - Governance
+                                    - Compliance
+                                  default: Compliance
+                                days:
+                                  description: How long a written object is protected from deletion, days.
+                                  type: integer
+                                  format: int32
+                                  minimum: 1
+                                  maximum: 36500
+                        keys:
+                          description: Bucket for its keys.
+                          type: object
+                          required:
+                            - bucket
+                            - credentialsSecret
+                          properties:
+                            bucket:
+                              description: Name of the bucket.
+                              type: string
+                              maxLength: 63
+                              x-kubernetes-validations:
+                                - rule: self.matches('^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$')
+                                  message: Must be the name of a bucket.
+                            prefix:
+                              description: Prefix of every object's key.
+                              type: string
+                              default: ""
+                              maxLength: 512
+                            endpoint:
+                              description: "URL of a store other than AWS that is compatible with S3. Default: the AWS endpoint of `region`."
+                              type: string
+                              maxLength: 512
+                              x-kubernetes-validations:
+                                - rule: self.matches('^(https:\\/\\/[!-~]+|http:\\/\\/(127\\.0\\.0\\.1|localhost)(:[0-9]{1,5})?\\/?)$')
+                                  message: Must be an https URL, or http on the loopback address.
+                            region:
+                              description: Region of the store.
+                              type: string
+                              default: ""
+                              maxLength: 63
+                            credentialsSecret:
+                              description: Secret in the swarm's namespace, with `accessKeyId` and `secretAccessKey`.
+                              type: string
+                              maxLength: 253
+                              x-kubernetes-validations:
+                                - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
+                                  message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
                     zones:
                       description: Stores inside residency zones, for their private payloads. Each gets an archiver in the zone's regions. With s3, every zone of an institution needs an entry; with pvc, it gets a volume by default.
                       type: array
@@ -1287,7 +1389,7 @@ spec:
                                         minimum: 1
                                         maximum: 36500
                           keys:
-                            description: Bucket for the keys of personal data, required with s3. Erasure deletes from it, so it must have no default retention. With pvc the keys are on the volume by default.
+                            description: Bucket for the keys of personal data and the signing key, required with s3. Give it credentials of its own. Erasure deletes from it, so it must have no default retention. With pvc the keys are on the volume by default.
                             type: object
                             required:
                               - bucket
@@ -1322,6 +1424,103 @@ spec:
                                 x-kubernetes-validations:
                                   - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
                                     message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
+                          second:
+                            description: "Second destination, which keeps payments going while the first is away, and fills it afterwards. It gets the same personal data, so a zone's must be inside the zone. Default: none."
+                            type: object
+                            required:
+                              - s3
+                              - keys
+                            properties:
+                              s3:
+                                description: Bucket for a second complete archive.
+                                type: object
+                                required:
+                                  - bucket
+                                  - credentialsSecret
+                                properties:
+                                  bucket:
+                                    description: Name of the bucket.
+                                    type: string
+                                    maxLength: 63
+                                    x-kubernetes-validations:
+                                      - rule: self.matches('^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$')
+                                        message: Must be the name of a bucket.
+                                  prefix:
+                                    description: Prefix of every object's key.
+                                    type: string
+                                    maxLength: 512
+                                  endpoint:
+                                    description: "URL of a store other than AWS that is compatible with S3. Default: the AWS endpoint of `region`."
+                                    type: string
+                                    maxLength: 512
+                                    x-kubernetes-validations:
+                                      - rule: self.matches('^(https:\\/\\/[!-~]+|http:\\/\\/(127\\.0\\.0\\.1|localhost)(:[0-9]{1,5})?\\/?)$')
+                                        message: Must be an https URL, or http on the loopback address.
+                                  region:
+                                    description: Region of the store.
+                                    type: string
+                                    maxLength: 63
+                                  credentialsSecret:
+                                    description: Secret in the swarm's namespace, with `accessKeyId` and `secretAccessKey`.
+                                    type: string
+                                    maxLength: 253
+                                    x-kubernetes-validations:
+                                      - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
+                                        message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
+                                  objectLock:
+                                    description: "Object Lock of the written objects. Default: none."
+                                    type: object
+                                    required:
+                                      - days
+                                    properties:
+                                      mode:
+                                        description: "Object Lock mode. Default: Compliance."
+                                        type: string
+                                        enum:
+                                          - Governance
+                                          - Compliance
+                                      days:
+                                        description: How long a written object is protected from deletion, days.
+                                        type: integer
+                                        format: int32
+                                        minimum: 1
+                                        maximum: 36500
+                              keys:
+                                description: Bucket for its keys.
+                                type: object
+                                required:
+                                  - bucket
+                                  - credentialsSecret
+                                properties:
+                                  bucket:
+                                    description: Name of the bucket.
+                                    type: string
+                                    maxLength: 63
+                                    x-kubernetes-validations:
+                                      - rule: self.matches('^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$')
+                                        message: Must be the name of a bucket.
+                                  prefix:
+                                    description: Prefix of every object's key.
+                                    type: string
+                                    maxLength: 512
+                                  endpoint:
+                                    description: "URL of a store other than AWS that is compatible with S3. Default: the AWS endpoint of `region`."
+                                    type: string
+                                    maxLength: 512
+                                    x-kubernetes-validations:
+                                      - rule: self.matches('^(https:\\/\\/[!-~]+|http:\\/\\/(127\\.0\\.0\\.1|localhost)(:[0-9]{1,5})?\\/?)$')
+                                        message: Must be an https URL, or http on the loopback address.
+                                  region:
+                                    description: Region of the store.
+                                    type: string
+                                    maxLength: 63
+                                  credentialsSecret:
+                                    description: Secret in the swarm's namespace, with `accessKeyId` and `secretAccessKey`.
+                                    type: string
+                                    maxLength: 253
+                                    x-kubernetes-validations:
+                                      - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
+                                        message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - name
@@ -3208,6 +3407,9 @@ spec:
                   fieldPath: .exports
                 - rule: "!has(self.archive) || ((has(self.archive.destination.pvc) ? !has(self.archive.destination.s3) : has(self.archive.destination.s3) && has(self.archive.keys)) && (!has(self.archive.destination.s3) || has(self.archive.destination.s3.endpoint) || self.archive.destination.s3.region != '') && (!has(self.archive.keys) || has(self.archive.keys.endpoint) || self.archive.keys.region != '') && self.archive.zones.all(z, (has(z.destination.pvc) ? !has(z.destination.s3) : has(z.destination.s3) && has(z.keys)) && (!has(z.destination.s3) || has(z.destination.s3.endpoint) || z.destination.s3.region != '') && (!has(z.keys) || has(z.keys.endpoint) || z.keys.region != '')))"
                   message: Set either pvc, or s3 together with keys. Each bucket needs a region or an endpoint.
+                  fieldPath: .archive
+                - rule: "!has(self.archive) || ((!has(self.archive.second) || ((!has(self.archive.destination.s3) || self.archive.destination.s3.bucket != self.archive.second.s3.bucket) && (has(self.archive.second.s3.endpoint) || self.archive.second.s3.region != '') && (has(self.archive.second.keys.endpoint) || self.archive.second.keys.region != ''))) && self.archive.zones.all(z, (!has(z.second) || ((!has(z.destination.s3) || z.destination.s3.bucket != z.second.s3.bucket) && (has(z.second.s3.endpoint) || z.second.s3.region != '') && (has(z.second.keys.endpoint) || z.second.keys.region != '')))))"
+                  message: Give second a bucket with another name than that of destination, and each of its buckets a region or an endpoint.
                   fieldPath: .archive
                 - rule: "!has(self.restoreFrom) || has(self.restoreFrom.checkpoint) != has(self.restoreFrom.s3)"
                   message: Set exactly one of checkpoint and s3.

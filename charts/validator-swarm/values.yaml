@@ -48,8 +48,12 @@ imagePolicy:
   repositories: []
 # Restricts what else people who may edit a swarm can choose; `*` allows everything. Swarms keep what they already have.
 editorPolicy:
-  # Origins that a URL outside `spec.monitoring` may name, such as `https://s3.bank.example`: webhooks, object stores other than AWS, and receivers of traces that need a Secret. Also `HOST:PORT` of Kafka brokers and Fabric peers. They receive personal data and balances.
+  # `HOST:PORT` of Kafka brokers and Fabric peers, which receive all bookings, and origins of receivers of traces that need a Secret.
   endpoints: []
+  # Buckets for checkpoints, archives and restores: `NAME` at AWS, otherwise `ENDPOINT/NAME`. The archive of a residency zone may use only those that begin with its name, such as `EU:NAME`.
+  buckets: []
+  # Each bank's webhooks and screening service, such as `QSWADEFFXXX:https://hooks.bank.example`. Where banks share a host, give whole URLs: an entry with a path allows only itself.
+  bankEndpoints: []
   # Origins that `spec.monitoring` may name: Prometheus, and receivers of traces.
   monitoringEndpoints:
     - http://prometheus.monitoring.svc:9090

@@ -22,6 +22,7 @@ import type { StatementOptions } from "./statement.ts";
 import type { SubmitOptions } from "./submit.ts";
 import type { AnchorOptions } from "./trust-anchor-commands.ts";
 import type { CheckOptions } from "./validate-payment-files.ts";
+import type { VerifyArchiveOptions } from "./verify-archive.ts";
 import type { VerifyChainOptions } from "./verify-chain.ts";
 
 /** Adds the commands that use a gateway. */
@@ -221,10 +222,14 @@ export function addProofCommands({ command, onCluster, onSwarm, withLazyCluster 
 export function addArchiveCommands(program: Command, { command, onSwarm, withLazyCluster }: CommandBuilder): void {
   const archive = program.command("archive").description("Check the archive of settled payments.");
   withTrust(
-    onSwarm(command("verify", "Read a whole archive, and name every changed, missing or truncated object.", archive)),
+    onValidators(
+      onSwarm(command("verify", "Read a whole archive, and name every changed, missing or truncated object.", archive)),
+    ),
   )
     .argument("<location>", "folder with the archive, or a JSON file with its `destination`")
-    .action((location: string, options: ClusterCommandOptions<TrustOptions>) =>
+    .option("--signer <key>", "public key that must have signed the newest head; default: as validators report")
+    .addOption(new Option("--offline", "do not compare with validators, as for an old copy").conflicts("validator"))
+    .action((location: string, options: ClusterCommandOptions<VerifyArchiveOptions>) =>
       withLazyCluster(options, async (open, output) =>
         (await import("./verify-archive.ts")).showArchiveVerdict(open, location, options, output),
       ),

@@ -200,6 +200,13 @@ export const archiveResultSchema = z.object({
   from: count("First archived height."),
   height: count("Last archived height."),
   payments: count("Settled payments in the blocks that verified."),
+  signer: z.string().meta({ description: "Public key that signed the newest head." }),
+  missingPayloads: count("Payments whose details no validator has supplied."),
+  missing: z
+    .array(z.object({ height: count("Its block."), position: count("Its position there, from 0.") }))
+    .readonly()
+    .meta({ description: "The first 1,000 of them." }),
+  unchecked: z.array(z.string()).readonly().meta({ description: "What could not be checked without validators." }),
   faults: z
     .array(z.string())
     .readonly()

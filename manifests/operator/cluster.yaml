@@ -354,6 +354,10 @@ spec:
       expression: '["validator-swarm"]'
     - name: endpoints
       expression: "[]"
+    - name: buckets
+      expression: "[]"
+    - name: bankEndpoints
+      expression: "[]"
     - name: monitoringEndpoints
       expression: '["http://prometheus.monitoring.svc:9090","http://otel-collector.monitoring.svc:4318"]'
     - name: clusterIssuers
@@ -369,60 +373,102 @@ spec:
       expression: variables.chosen_repositories[0].filter(it, it != '' && !(it in variables.chosen_repositories[1]) &&
         !variables.repositories.exists(one, one == '*' || it == one || ((it.startsWith(one + ':') || it.startsWith(one +
         '@')) && !it.substring(size(one)).contains('/'))))
-    - name: chosen_checkpoints_destination_s3_endpoint
-      expression: variables.specs.map(spec, [spec.?checkpoints.?destination.?s3.?endpoint.orValue('')])
-    - name: refused_checkpoints_destination_s3_endpoint
-      expression: variables.chosen_checkpoints_destination_s3_endpoint[0].filter(it, it != '' && !(it in
-        variables.chosen_checkpoints_destination_s3_endpoint[1]) && !variables.endpoints.exists(one, one == '*' || it ==
-        one || it.startsWith(one + '/')))
-    - name: chosen_archive_destination_s3_endpoint
-      expression: variables.specs.map(spec, [spec.?archive.?destination.?s3.?endpoint.orValue('')])
-    - name: refused_archive_destination_s3_endpoint
-      expression: variables.chosen_archive_destination_s3_endpoint[0].filter(it, it != '' && !(it in
-        variables.chosen_archive_destination_s3_endpoint[1]) && !variables.endpoints.exists(one, one == '*' || it == one
-        || it.startsWith(one + '/')))
-    - name: chosen_archive_keys_endpoint
-      expression: variables.specs.map(spec, [spec.?archive.?keys.?endpoint.orValue('')])
-    - name: refused_archive_keys_endpoint
-      expression: variables.chosen_archive_keys_endpoint[0].filter(it, it != '' && !(it in
-        variables.chosen_archive_keys_endpoint[1]) && !variables.endpoints.exists(one, one == '*' || it == one ||
-        it.startsWith(one + '/')))
-    - name: chosen_archive_zones_destination_s3_endpoint
-      expression: variables.specs.map(spec, spec.?archive.?zones.orValue([]).map(it, it.?destination.?s3.?endpoint.orValue('')))
-    - name: refused_archive_zones_destination_s3_endpoint
-      expression: variables.chosen_archive_zones_destination_s3_endpoint[0].filter(it, it != '' && !(it in
-        variables.chosen_archive_zones_destination_s3_endpoint[1]) && !variables.endpoints.exists(one, one == '*' || it
-        == one || it.startsWith(one + '/')))
-    - name: chosen_archive_zones_keys_endpoint
-      expression: variables.specs.map(spec, spec.?archive.?zones.orValue([]).map(it, it.?keys.?endpoint.orValue('')))
-    - name: refused_archive_zones_keys_endpoint
-      expression: variables.chosen_archive_zones_keys_endpoint[0].filter(it, it != '' && !(it in
-        variables.chosen_archive_zones_keys_endpoint[1]) && !variables.endpoints.exists(one, one == '*' || it == one ||
-        it.startsWith(one + '/')))
-    - name: chosen_restoreFrom_s3_endpoint
-      expression: variables.specs.map(spec, [spec.?restoreFrom.?s3.?endpoint.orValue('')])
-    - name: refused_restoreFrom_s3_endpoint
-      expression: variables.chosen_restoreFrom_s3_endpoint[0].filter(it, it != '' && !(it in
-        variables.chosen_restoreFrom_s3_endpoint[1]) && !variables.endpoints.exists(one, one == '*' || it == one ||
-        it.startsWith(one + '/')))
+    - name: chosen_checkpoints_destination_s3
+      expression: "variables.specs.map(spec, [spec.?checkpoints.?destination.?s3.hasValue() ?
+        (spec.?checkpoints.?destination.?s3.?endpoint.hasValue() ?
+        spec.?checkpoints.?destination.?s3.?endpoint.orValue('') + '/' : '') +
+        spec.?checkpoints.?destination.?s3.?bucket.orValue('') : ''])"
+    - name: refused_checkpoints_destination_s3
+      expression: variables.chosen_checkpoints_destination_s3[0].filter(it, it != '' && !(it in
+        variables.chosen_checkpoints_destination_s3[1]) && !variables.buckets.exists(one, one == '*' || it == one))
+    - name: chosen_archive_destination_s3
+      expression: "variables.specs.map(spec, [spec.?archive.?destination.?s3.hasValue() ?
+        (spec.?archive.?destination.?s3.?endpoint.hasValue() ? spec.?archive.?destination.?s3.?endpoint.orValue('') +
+        '/' : '') + spec.?archive.?destination.?s3.?bucket.orValue('') : ''])"
+    - name: refused_archive_destination_s3
+      expression: variables.chosen_archive_destination_s3[0].filter(it, it != '' && !(it in
+        variables.chosen_archive_destination_s3[1]) && !variables.buckets.exists(one, one == '*' || it == one))
+    - name: chosen_archive_keys
+      expression: "variables.specs.map(spec, [spec.?archive.?keys.hasValue() ? (spec.?archive.?keys.?endpoint.hasValue() ?
+        spec.?archive.?keys.?endpoint.orValue('') + '/' : '') + spec.?archive.?keys.?bucket.orValue('') : ''])"
+    - name: refused_archive_keys
+      expression: variables.chosen_archive_keys[0].filter(it, it != '' && !(it in variables.chosen_archive_keys[1]) &&
+        !variables.buckets.exists(one, one == '*' || it == one))
+    - name: chosen_archive_second_s3
+      expression: "variables.specs.map(spec, [spec.?archive.?second.?s3.hasValue() ?
+        (spec.?archive.?second.?s3.?endpoint.hasValue() ? spec.?archive.?second.?s3.?endpoint.orValue('') + '/' : '') +
+        spec.?archive.?second.?s3.?bucket.orValue('') : ''])"
+    - name: refused_archive_second_s3
+      expression: variables.chosen_archive_second_s3[0].filter(it, it != '' && !(it in variables.chosen_archive_second_s3[1])
+        && !variables.buckets.exists(one, one == '*' || it == one))
+    - name: chosen_archive_second_keys
+      expression: "variables.specs.map(spec, [spec.?archive.?second.?keys.hasValue() ?
+        (spec.?archive.?second.?keys.?endpoint.hasValue() ? spec.?archive.?second.?keys.?endpoint.orValue('') + '/' :
+        '') + spec.?archive.?second.?keys.?bucket.orValue('') : ''])"
+    - name: refused_archive_second_keys
+      expression: variables.chosen_archive_second_keys[0].filter(it, it != '' && !(it in
+        variables.chosen_archive_second_keys[1]) && !variables.buckets.exists(one, one == '*' || it == one))
+    - name: chosen_archive_zones_destination_s3
+      expression: "variables.specs.map(spec, spec.?archive.?zones.orValue([]).map(it, it.?destination.?s3.hasValue() ? it.name
+        + ':' + (it.?destination.?s3.?endpoint.hasValue() ? it.?destination.?s3.?endpoint.orValue('') + '/' : '') +
+        it.?destination.?s3.?bucket.orValue('') : ''))"
+    - name: refused_archive_zones_destination_s3
+      expression: variables.chosen_archive_zones_destination_s3[0].filter(it, it != '' && !(it in
+        variables.chosen_archive_zones_destination_s3[1]) && !variables.buckets.exists(one, one == '*' || it == one))
+    - name: chosen_archive_zones_keys
+      expression: "variables.specs.map(spec, spec.?archive.?zones.orValue([]).map(it, it.?keys.hasValue() ? it.name + ':' +
+        (it.?keys.?endpoint.hasValue() ? it.?keys.?endpoint.orValue('') + '/' : '') + it.?keys.?bucket.orValue('') :
+        ''))"
+    - name: refused_archive_zones_keys
+      expression: variables.chosen_archive_zones_keys[0].filter(it, it != '' && !(it in
+        variables.chosen_archive_zones_keys[1]) && !variables.buckets.exists(one, one == '*' || it == one))
+    - name: chosen_archive_zones_second_s3
+      expression: "variables.specs.map(spec, spec.?archive.?zones.orValue([]).map(it, it.?second.?s3.hasValue() ? it.name +
+        ':' + (it.?second.?s3.?endpoint.hasValue() ? it.?second.?s3.?endpoint.orValue('') + '/' : '') +
+        it.?second.?s3.?bucket.orValue('') : ''))"
+    - name: refused_archive_zones_second_s3
+      expression: variables.chosen_archive_zones_second_s3[0].filter(it, it != '' && !(it in
+        variables.chosen_archive_zones_second_s3[1]) && !variables.buckets.exists(one, one == '*' || it == one))
+    - name: chosen_archive_zones_second_keys
+      expression: "variables.specs.map(spec, spec.?archive.?zones.orValue([]).map(it, it.?second.?keys.hasValue() ? it.name +
+        ':' + (it.?second.?keys.?endpoint.hasValue() ? it.?second.?keys.?endpoint.orValue('') + '/' : '') +
+        it.?second.?keys.?bucket.orValue('') : ''))"
+    - name: refused_archive_zones_second_keys
+      expression: variables.chosen_archive_zones_second_keys[0].filter(it, it != '' && !(it in
+        variables.chosen_archive_zones_second_keys[1]) && !variables.buckets.exists(one, one == '*' || it == one))
+    - name: chosen_restoreFrom_s3
+      expression: "variables.specs.map(spec, [spec.?restoreFrom.?s3.hasValue() ? (spec.?restoreFrom.?s3.?endpoint.hasValue() ?
+        spec.?restoreFrom.?s3.?endpoint.orValue('') + '/' : '') + spec.?restoreFrom.?s3.?bucket.orValue('') : ''])"
+    - name: refused_restoreFrom_s3
+      expression: variables.chosen_restoreFrom_s3[0].filter(it, it != '' && !(it in variables.chosen_restoreFrom_s3[1]) &&
+        !variables.buckets.exists(one, one == '*' || it == one))
+    - name: chosen_destination_s3
+      expression: "variables.specs.map(spec, [spec.?destination.?s3.hasValue() ? (spec.?destination.?s3.?endpoint.hasValue() ?
+        spec.?destination.?s3.?endpoint.orValue('') + '/' : '') + spec.?destination.?s3.?bucket.orValue('') : ''])"
+    - name: refused_destination_s3
+      expression: variables.chosen_destination_s3[0].filter(it, it != '' && !(it in variables.chosen_destination_s3[1]) &&
+        !variables.buckets.exists(one, one == '*' || it == one))
     - name: chosen_gateway_institutions_screening_url
-      expression: variables.specs.map(spec, spec.?gateway.?institutions.orValue([]).map(it, it.?screening.?url.orValue('')))
+      expression: "variables.specs.map(spec, spec.?gateway.?institutions.orValue([]).map(it, it.?screening.?url.hasValue() ?
+        it.bic + ':' + it.?screening.?url.orValue('') : ''))"
     - name: refused_gateway_institutions_screening_url
       expression: variables.chosen_gateway_institutions_screening_url[0].filter(it, it != '' && !(it in
-        variables.chosen_gateway_institutions_screening_url[1]) && !variables.endpoints.exists(one, one == '*' || it ==
-        one || it.startsWith(one + '/')))
+        variables.chosen_gateway_institutions_screening_url[1]) && !variables.bankEndpoints.exists(one, one == '*' || it
+        == one || (size(one.split('/')) == 3 && it.startsWith(one + '/'))))
     - name: chosen_gateway_institutions_webhook_url
-      expression: variables.specs.map(spec, spec.?gateway.?institutions.orValue([]).map(it, it.?webhook.?url.orValue('')))
+      expression: "variables.specs.map(spec, spec.?gateway.?institutions.orValue([]).map(it, it.?webhook.?url.hasValue() ?
+        it.bic + ':' + it.?webhook.?url.orValue('') : ''))"
     - name: refused_gateway_institutions_webhook_url
       expression: variables.chosen_gateway_institutions_webhook_url[0].filter(it, it != '' && !(it in
-        variables.chosen_gateway_institutions_webhook_url[1]) && !variables.endpoints.exists(one, one == '*' || it ==
-        one || it.startsWith(one + '/')))
+        variables.chosen_gateway_institutions_webhook_url[1]) && !variables.bankEndpoints.exists(one, one == '*' || it
+        == one || (size(one.split('/')) == 3 && it.startsWith(one + '/'))))
     - name: chosen_gateway_institutions_webhook_requestsUrl
-      expression: variables.specs.map(spec, spec.?gateway.?institutions.orValue([]).map(it, it.?webhook.?requestsUrl.orValue('')))
+      expression: "variables.specs.map(spec, spec.?gateway.?institutions.orValue([]).map(it,
+        it.?webhook.?requestsUrl.hasValue() ? it.bic + ':' + it.?webhook.?requestsUrl.orValue('') : ''))"
     - name: refused_gateway_institutions_webhook_requestsUrl
       expression: variables.chosen_gateway_institutions_webhook_requestsUrl[0].filter(it, it != '' && !(it in
-        variables.chosen_gateway_institutions_webhook_requestsUrl[1]) && !variables.endpoints.exists(one, one == '*' ||
-        it == one || it.startsWith(one + '/')))
+        variables.chosen_gateway_institutions_webhook_requestsUrl[1]) && !variables.bankEndpoints.exists(one, one == '*'
+        || it == one || (size(one.split('/')) == 3 && it.startsWith(one + '/'))))
     - name: chosen_monitoring_prometheus_url
       expression: variables.specs.map(spec, [spec.?monitoring.?prometheus.?url.orValue('')])
     - name: refused_monitoring_prometheus_url
@@ -435,12 +481,6 @@ spec:
       expression: variables.chosen_monitoring_tracing_endpoint[0].filter(it, it != '' && !(it in
         variables.chosen_monitoring_tracing_endpoint[1]) && !variables.monitoringEndpoints.exists(one, one == '*' || it
         == one || it.startsWith(one + '/')))
-    - name: chosen_destination_s3_endpoint
-      expression: variables.specs.map(spec, [spec.?destination.?s3.?endpoint.orValue('')])
-    - name: refused_destination_s3_endpoint
-      expression: variables.chosen_destination_s3_endpoint[0].filter(it, it != '' && !(it in
-        variables.chosen_destination_s3_endpoint[1]) && !variables.endpoints.exists(one, one == '*' || it == one ||
-        it.startsWith(one + '/')))
     - name: chosen_secretHeaders
       expression: "variables.specs.map(spec, [spec.?monitoring.?tracing.?headersSecretName.hasValue() ?
         spec.monitoring.tracing.?endpoint.orValue('') : ''])"
@@ -474,42 +514,59 @@ spec:
     - expression: size(variables.refused_repositories) == 0
       messageExpression: "variables.refused_repositories[0].split('=')[0] + ' is not allowed: an image runs with the keys of
         the swarm. The administrator of the operator can add it to imagePolicy.repositories.'"
-    - expression: size(variables.refused_checkpoints_destination_s3_endpoint) == 0
-      messageExpression: "variables.refused_checkpoints_destination_s3_endpoint[0].split('=')[0] + ' is not allowed:
-        spec.checkpoints.destination.s3.endpoint makes the swarm send data to that host. The administrator of the
-        operator can add it to editorPolicy.endpoints.'"
-    - expression: size(variables.refused_archive_destination_s3_endpoint) == 0
-      messageExpression: "variables.refused_archive_destination_s3_endpoint[0].split('=')[0] + ' is not allowed:
-        spec.archive.destination.s3.endpoint makes the swarm send data to that host. The administrator of the operator
-        can add it to editorPolicy.endpoints.'"
-    - expression: size(variables.refused_archive_keys_endpoint) == 0
-      messageExpression: "variables.refused_archive_keys_endpoint[0].split('=')[0] + ' is not allowed:
-        spec.archive.keys.endpoint makes the swarm send data to that host. The administrator of the operator can add it
-        to editorPolicy.endpoints.'"
-    - expression: size(variables.refused_archive_zones_destination_s3_endpoint) == 0
-      messageExpression: "variables.refused_archive_zones_destination_s3_endpoint[0].split('=')[0] + ' is not allowed:
-        spec.archive.zones[].destination.s3.endpoint makes the swarm send data to that host. The administrator of the
-        operator can add it to editorPolicy.endpoints.'"
-    - expression: size(variables.refused_archive_zones_keys_endpoint) == 0
-      messageExpression: "variables.refused_archive_zones_keys_endpoint[0].split('=')[0] + ' is not allowed:
-        spec.archive.zones[].keys.endpoint makes the swarm send data to that host. The administrator of the operator can
-        add it to editorPolicy.endpoints.'"
-    - expression: size(variables.refused_restoreFrom_s3_endpoint) == 0
-      messageExpression: "variables.refused_restoreFrom_s3_endpoint[0].split('=')[0] + ' is not allowed:
-        spec.restoreFrom.s3.endpoint makes the swarm send data to that host. The administrator of the operator can add
-        it to editorPolicy.endpoints.'"
+    - expression: size(variables.refused_checkpoints_destination_s3) == 0
+      messageExpression: "variables.refused_checkpoints_destination_s3[0].split('=')[0] + ' is not allowed:
+        spec.checkpoints.destination.s3 entrusts the records of the swarm to that bucket. The administrator of the
+        operator can add it to editorPolicy.buckets.'"
+    - expression: size(variables.refused_archive_destination_s3) == 0
+      messageExpression: "variables.refused_archive_destination_s3[0].split('=')[0] + ' is not allowed:
+        spec.archive.destination.s3 entrusts the records of the swarm to that bucket. The administrator of the operator
+        can add it to editorPolicy.buckets.'"
+    - expression: size(variables.refused_archive_keys) == 0
+      messageExpression: "variables.refused_archive_keys[0].split('=')[0] + ' is not allowed: spec.archive.keys entrusts the
+        records of the swarm to that bucket. The administrator of the operator can add it to editorPolicy.buckets.'"
+    - expression: size(variables.refused_archive_second_s3) == 0
+      messageExpression: "variables.refused_archive_second_s3[0].split('=')[0] + ' is not allowed: spec.archive.second.s3
+        entrusts the records of the swarm to that bucket. The administrator of the operator can add it to
+        editorPolicy.buckets.'"
+    - expression: size(variables.refused_archive_second_keys) == 0
+      messageExpression: "variables.refused_archive_second_keys[0].split('=')[0] + ' is not allowed: spec.archive.second.keys
+        entrusts the records of the swarm to that bucket. The administrator of the operator can add it to
+        editorPolicy.buckets.'"
+    - expression: size(variables.refused_archive_zones_destination_s3) == 0
+      messageExpression: "variables.refused_archive_zones_destination_s3[0].split('=')[0] + ' is not allowed:
+        spec.archive.zones[].destination.s3 entrusts the records of the swarm to that bucket. The administrator of the
+        operator can add it to editorPolicy.buckets.'"
+    - expression: size(variables.refused_archive_zones_keys) == 0
+      messageExpression: "variables.refused_archive_zones_keys[0].split('=')[0] + ' is not allowed: spec.archive.zones[].keys
+        entrusts the records of the swarm to that bucket. The administrator of the operator can add it to
+        editorPolicy.buckets.'"
+    - expression: size(variables.refused_archive_zones_second_s3) == 0
+      messageExpression: "variables.refused_archive_zones_second_s3[0].split('=')[0] + ' is not allowed:
+        spec.archive.zones[].second.s3 entrusts the records of the swarm to that bucket. The administrator of the
+        operator can add it to editorPolicy.buckets.'"
+    - expression: size(variables.refused_archive_zones_second_keys) == 0
+      messageExpression: "variables.refused_archive_zones_second_keys[0].split('=')[0] + ' is not allowed:
+        spec.archive.zones[].second.keys entrusts the records of the swarm to that bucket. The administrator of the
+        operator can add it to editorPolicy.buckets.'"
+    - expression: size(variables.refused_restoreFrom_s3) == 0
+      messageExpression: "variables.refused_restoreFrom_s3[0].split('=')[0] + ' is not allowed: spec.restoreFrom.s3 entrusts
+        the records of the swarm to that bucket. The administrator of the operator can add it to editorPolicy.buckets.'"
+    - expression: size(variables.refused_destination_s3) == 0
+      messageExpression: "variables.refused_destination_s3[0].split('=')[0] + ' is not allowed: spec.destination.s3 entrusts
+        the records of the swarm to that bucket. The administrator of the operator can add it to editorPolicy.buckets.'"
     - expression: size(variables.refused_gateway_institutions_screening_url) == 0
       messageExpression: "variables.refused_gateway_institutions_screening_url[0].split('=')[0] + ' is not allowed:
-        spec.gateway.institutions[].screening.url makes the swarm send data to that host. The administrator of the
-        operator can add it to editorPolicy.endpoints.'"
+        spec.gateway.institutions[].screening.url receives the payments of that bank. The administrator of the operator
+        can add it to editorPolicy.bankEndpoints.'"
     - expression: size(variables.refused_gateway_institutions_webhook_url) == 0
       messageExpression: "variables.refused_gateway_institutions_webhook_url[0].split('=')[0] + ' is not allowed:
-        spec.gateway.institutions[].webhook.url makes the swarm send data to that host. The administrator of the
-        operator can add it to editorPolicy.endpoints.'"
+        spec.gateway.institutions[].webhook.url receives the payments of that bank. The administrator of the operator
+        can add it to editorPolicy.bankEndpoints.'"
     - expression: size(variables.refused_gateway_institutions_webhook_requestsUrl) == 0
       messageExpression: "variables.refused_gateway_institutions_webhook_requestsUrl[0].split('=')[0] + ' is not allowed:
-        spec.gateway.institutions[].webhook.requestsUrl makes the swarm send data to that host. The administrator of the
-        operator can add it to editorPolicy.endpoints.'"
+        spec.gateway.institutions[].webhook.requestsUrl receives the payments of that bank. The administrator of the
+        operator can add it to editorPolicy.bankEndpoints.'"
     - expression: size(variables.refused_monitoring_prometheus_url) == 0
       messageExpression: "variables.refused_monitoring_prometheus_url[0].split('=')[0] + ' is not allowed:
         spec.monitoring.prometheus.url makes the swarm send data to that host. The administrator of the operator can add
@@ -518,10 +575,6 @@ spec:
       messageExpression: "variables.refused_monitoring_tracing_endpoint[0].split('=')[0] + ' is not allowed:
         spec.monitoring.tracing.endpoint makes the swarm send data to that host. The administrator of the operator can
         add it to editorPolicy.monitoringEndpoints.'"
-    - expression: size(variables.refused_destination_s3_endpoint) == 0
-      messageExpression: "variables.refused_destination_s3_endpoint[0].split('=')[0] + ' is not allowed:
-        spec.destination.s3.endpoint makes the swarm send data to that host. The administrator of the operator can add
-        it to editorPolicy.endpoints.'"
     - expression: size(variables.refused_secretHeaders) == 0
       messageExpression: "variables.refused_secretHeaders[0].split('=')[0] + ' is not allowed: it would receive the headers in
         a Secret. The administrator of the operator can add it to editorPolicy.endpoints.'"

@@ -19,24 +19,30 @@ const policies = ["cluster.yaml", "namespace.yaml"].map((file) => {
 });
 
 /** Messages of a policy for an object and the one before it. */
-function refusals({ variables, validations }: (typeof policies)[number], object: unknown, oldObject: unknown) {
-  const known: Record<string, unknown> = {};
+function refusals(
+  { variables, validations }: (typeof policies)[number],
+  object: unknown,
+  oldObject: unknown,
+  lists = {},
+) {
+  const known: Record<string, unknown> = { ...lists };
   const context = { object, oldObject, variables: known };
-  for (const { name, expression } of variables) known[name] = evaluate(expression, context);
+  for (const { name, expression } of variables) known[name] ??= evaluate(expression, context);
   return validations.flatMap(({ expression, messageExpression }) =>
     evaluate(expression, context) === true ? [] : [String(evaluate(messageExpression, context))],
   );
 }
 
-const chosen = (edits: Edits, before?: Edits) => {
+const chosen = (edits: Edits, before?: Edits, lists = {}) => {
   const [first, second] = policies.map((policy) =>
-    refusals(policy, withEdits(swarm, edits), before === undefined ? null : withEdits(swarm, before)),
+    refusals(policy, withEdits(swarm, edits), before === undefined ? null : withEdits(swarm, before), lists),
   );
   expect(second).toEqual(first);
   return first;
 };
 
 const s3 = { bucket: "theirs", credentialsSecret: "any", endpoint: "https://theirs.example/x" };
+const aws = { bucket: "ours", credentialsSecret: "any", region: "eu-central-1" };
 const tracing = { endpoint: "http://otel-collector.monitoring.svc:4318", headersSecretName: "any" };
 const foreign: readonly (readonly [what: string, edits: Edits])[] = [
   ["an image", { "spec.image": "evil/x" }],
@@ -52,6 +58,9 @@ const foreign: readonly (readonly [what: string, edits: Edits])[] = [
   ["a Kafka broker", { "spec.exports": [{ postgres: {} }, { kafka: { brokers: ["evil.example:9093"] } }] }],
   ["a Fabric peer", { "spec.exports": [{ fabric: { peer: "evil.example:7051" } }] }],
   ["a zone's archive", { "spec.archive.zones": [{ name: "EU", destination: { s3 } }] }],
+  ["a bucket at AWS", { "spec.archive.destination": { s3: aws } }],
+  ["a bucket for keys", { "spec.archive.keys": aws }],
+  ["a second destination", { "spec.archive.second": { s3: aws } }],
   ["a store to restore from", { "spec.restoreFrom": { s3 } }],
   ["a Prometheus server", { "spec.monitoring.prometheus": { url: s3.endpoint } }],
   ["a receiver of traces", { "spec.monitoring.tracing": { endpoint: s3.endpoint } }],
@@ -81,20 +90,53 @@ test("a URL that a swarm has in one field is not allowed in another", () => {
   expect(chosen({ ...before, "spec.checkpoints": { destination: { s3 } } }, before)).toHaveLength(1);
 });
 
-test("the default installation admits the URLs of the production sample", () => {
-  const sample = withEdits(parse(read("production/frankfurt.yaml")), { "spec.image": "validator-swarm" });
-  for (const policy of policies) expect(refusals(policy, sample, null)).toEqual([]);
+test("a listed or exempt bucket is allowed only at its store, and for its zone", () => {
+  const lists = { buckets: ["ours", "EU:in-europe", `${s3.endpoint}/theirs`] };
+  const main = (keys: object) => ({ "spec.archive.keys": keys });
+  const zone = (name: string, bucket: string) => ({
+    "spec.archive.zones": [{ name, second: { s3: { ...aws, bucket } } }],
+  });
+  for (const edits of [main(aws), main(s3), zone("EU", "in-europe")]) expect(chosen(edits, {}, lists)).toEqual([]);
+  const others = [
+    main({ ...aws, bucket: "ours-too" }),
+    main({ ...aws, bucket: "theirs" }),
+    main({ ...s3, bucket: "ours" }),
+    zone("EU", "ours"),
+    zone("US", "in-europe"),
+  ];
+  for (const edits of others) expect(chosen(edits, { ...main(s3), ...zone("EU", "in-europe") }, lists)).toHaveLength(1);
 });
 
-test("an editor chooses releases, AWS, an issuer of the namespace and harmless annotations", () => {
+test.each(["webhook.url", "webhook.requestsUrl", "screening.url"])("one bank's %s serves no other bank", (path) => {
+  const [hook = "", field = ""] = path.split(".");
+  const bank = (bic: string, url: string) => ({ "spec.gateway.institutions": [{ bic, [hook]: { [field]: url } }] });
+  const lists = { bankEndpoints: ["A:https://a.example", "B:https://shared.example/b"] };
+  const own = bank("A", "https://a.example/in");
+  for (const edits of [own, bank("B", "https://shared.example/b")]) expect(chosen(edits, {}, lists)).toEqual([]);
+  const others = [
+    bank("B", "https://a.example/in"),
+    bank("A", "https://a.example@evil.example"),
+    bank("B", "https://shared.example/b/../c"),
+  ];
+  for (const edits of others) expect(chosen(edits, own, lists)).toHaveLength(1);
+});
+
+test("the default installation admits the production sample once its buckets are listed", () => {
+  const sample = withEdits(parse(read("production/frankfurt.yaml")), { "spec.image": "validator-swarm" });
+  for (const policy of policies) {
+    const buckets = refusals(policy, sample, null).map((message) => message.split(" ")[0]);
+    expect(buckets).toContain("EU:bank-settlement-frankfurt-archive-eu");
+    expect(refusals(policy, sample, null, { buckets })).toEqual([]);
+  }
+});
+
+test("an editor chooses releases, an issuer of the namespace and harmless annotations", () => {
   const digest = `@sha256:${"ab".repeat(32)}`;
   for (const image of ["validator-swarm", "validator-swarm:0.2.0", `validator-swarm${digest}`])
     expect(chosen({ "spec.image": image })).toEqual([]);
-  const { endpoint: _, ...aws } = s3;
   const annotations = { "prometheus.io/scrape": "true", "sidecar.istio.io/inject": "false" };
   expect(
     chosen({
-      "spec.checkpoints": { everyBlocks: 100, destination: { s3: { ...aws, region: "eu-central-1" } } },
       "spec.tls.issuerRef": { kind: "Issuer", name: "bank-ca" },
       "spec.podTemplate.annotations": annotations,
     }),

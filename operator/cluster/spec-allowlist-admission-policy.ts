@@ -22,6 +22,8 @@ export const editorRequests = [
 export interface Allowlists {
   readonly repositories: readonly string[];
   readonly endpoints: readonly string[];
+  readonly buckets: readonly string[];
+  readonly bankEndpoints: readonly string[];
   readonly monitoringEndpoints: readonly string[];
   readonly clusterIssuers: readonly string[];
   readonly podAnnotations: readonly string[];
@@ -40,28 +42,70 @@ interface AllowlistRule {
   readonly why: string;
 }
 
-/** Returns the paths of all URL fields, such as `.a.b[].url`. They come from the schema, so none can be forgotten. */
-function findUrlFields(schema: StructuralSchema): readonly string[] {
-  const { type, properties = {}, items, "x-kubernetes-validations": rules = [] } = schema;
-  if (type === "string" && rules.some(({ rule }) => /https?\??:/.test(rule))) return [""];
-  if (items) return findUrlFields(items).map((rest) => `[]${rest}`);
-  return Object.entries(properties).flatMap(([name, field]) => findUrlFields(field).map((rest) => `.${name}${rest}`));
+/** Returns the paths of the fields that match, such as `.a.b[].url`. They come from the schema, so none is forgotten. */
+function findFields(matches: (field: StructuralSchema) => boolean): readonly string[] {
+  function search(schema: StructuralSchema): readonly string[] {
+    if (matches(schema)) return [""];
+    if (schema.items) return search(schema.items).map((rest) => `[]${rest}`);
+    return Object.entries(schema.properties ?? {}).flatMap(([name, field]) =>
+      search(field).map((rest) => `.${name}${rest}`),
+    );
+  }
+  return kinds.flatMap(({ schema }) => search(schema.properties?.["spec"] ?? {}));
 }
 
-/** Each field has its own rule: a URL that is exempt in one field must not be copied to another. */
-function urlRule(path: string): AllowlistRule {
+const isUrl = ({ type, "x-kubernetes-validations": rules = [] }: StructuralSchema) =>
+  type === "string" && rules.some(({ rule }) => /https?\??:/.test(rule));
+const isBucket = ({ properties = {} }: StructuralSchema) => "bucket" in properties;
+
+/**
+ * Each field has its own rule: a value that is exempt in one field must not be copied to another. `choiceIn` makes the
+ * CEL of a choice from that of the optional field; the item of a list is `it`.
+ */
+function fieldRule(path: string, list: keyof Allowlists, choiceIn: (field: string) => string) {
   const [field, inItem, nested] = path.replaceAll(".", ".?").split("[]");
   if (inItem === "" || nested !== undefined) throw new Error(`the editor policy cannot select spec${path}`);
-  const list = path.startsWith(".monitoring.") ? "monitoringEndpoints" : "endpoints";
   return {
     list,
     name: path.slice(1).replaceAll(/\W+/g, "_"),
     value: `editorPolicy.${list}`,
-    chosen: inItem ? `spec${field}.orValue([]).map(it, it${inItem}.orValue(''))` : `[spec${field}.orValue('')]`,
+    chosen: inItem ? `spec${field}.orValue([]).map(it, ${choiceIn(`it${inItem}`)})` : `[${choiceIn(`spec${field}`)}]`,
+  };
+}
+
+function urlRule(path: string): AllowlistRule {
+  const list = path.startsWith(".monitoring.") ? "monitoringEndpoints" : "endpoints";
+  return {
+    ...fieldRule(path, list, (url) => `${url}.orValue('')`),
     allows: "it == one || it.startsWith(one + '/')",
     why: `spec${path} makes the swarm send data to that host`,
   };
 }
+
+/** A choice is `BIC:URL`, so that neither a listed nor an exempt URL serves another bank. */
+const bankUrlRule = (path: string): AllowlistRule => ({
+  ...fieldRule(path, "bankEndpoints", (url) => `${url}.hasValue() ? it.bic + ':' + ${url}.orValue('') : ''`),
+  // An entry with a path allows only itself, because `/a/../b` begins with `/a/`.
+  allows: "it == one || (size(one.split('/')) == 3 && it.startsWith(one + '/'))",
+  why: `spec${path} receives the payments of that bank`,
+});
+
+/** A choice is `[ZONE:][ENDPOINT/]BUCKET`: anybody can own the same name at another store. */
+function bucketRule(path: string): AllowlistRule {
+  const zone = path.startsWith(".archive.zones[]") ? "it.name + ':' + " : "";
+  function choiceIn(s3: string): string {
+    const store = `(${s3}.?endpoint.hasValue() ? ${s3}.?endpoint.orValue('') + '/' : '')`;
+    return `${s3}.hasValue() ? ${zone}${store} + ${s3}.?bucket.orValue('') : ''`;
+  }
+  return {
+    ...fieldRule(path, "buckets", choiceIn),
+    allows: "it == one",
+    why: `spec${path} entrusts the records of the swarm to that bucket`,
+  };
+}
+
+const bucketFields = findFields(isBucket);
+const urlFields = findFields(isUrl).filter((path) => !bucketFields.some((bucket) => path === `${bucket}.endpoint`));
 
 const allowlistRules: readonly AllowlistRule[] = [
   {
@@ -74,7 +118,8 @@ const allowlistRules: readonly AllowlistRule[] = [
       "it == one || ((it.startsWith(one + ':') || it.startsWith(one + '@')) && !it.substring(size(one)).contains('/'))",
     why: "an image runs with the keys of the swarm",
   },
-  ...kinds.flatMap(({ schema }) => findUrlFields(schema.properties?.["spec"] ?? {})).map(urlRule),
+  ...bucketFields.map(bucketRule),
+  ...urlFields.map((path) => (path.startsWith(".gateway.institutions[]") ? bankUrlRule(path) : urlRule(path))),
   {
     ...urlRule(".monitoring.tracing.endpoint"),
     list: "endpoints",

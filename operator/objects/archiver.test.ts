@@ -13,8 +13,8 @@ const spec = specSchema.parse(parse(readSample("production")).spec);
 const swarm = storedSwarm("production", "bank");
 const platform = clusterPlatform("image", "operators");
 
-function objectOf(kind: string, host: string): KubeObject {
-  const input = { swarm, spec, archive: spec.archive!, genesis: "{}", anchor: "", identities: ["one"] };
+function objectOf(kind: string, host: string, archive = spec.archive!): KubeObject {
+  const input = { swarm, spec: { ...spec, archive }, archive, genesis: "{}", anchor: "", identities: ["one"] };
   return archiverObjects(input, platform).find(
     ({ object }) => object.kind === kind && object.metadata.name === `production-archive-${host}`,
   )!.object;
@@ -41,6 +41,20 @@ test("the archiver accepts the configurations", () => {
     trails: { s3: { bucket: "bank-settlement-checkpoints" } },
   });
   expect(configOf("eu-zone")).toMatchObject({ zone: "EU", keys: { s3: { bucket: "bank-settlement-keys-eu" } } });
+});
+
+test("a second destination reaches only the archiver that names it, so a zone's data stays in the zone", () => {
+  const bucket = (name: string) => ({ bucket: name, prefix: "", region: "us-west-2", credentialsSecret: name });
+  const archive = { ...spec.archive!, second: { s3: bucket("spare"), keys: bucket("spare-keys") } };
+  const config = JSON.parse(textAt(objectOf("ConfigMap", "main", archive)["data"], "config.json"));
+  const { destination, keys } = archiverSchema.parse(config).second!;
+  const deployment = JSON.stringify(objectOf("Deployment", "main", archive));
+  for (const { s3 } of [destination, keys]) {
+    expect(deployment).toContain(`"mountPath":"/${s3!.credentials}"`);
+    expect(deployment).toContain(`"secretName":"${s3!.bucket}"`);
+  }
+  for (const kind of ["ConfigMap", "Deployment"])
+    expect(JSON.stringify(objectOf(kind, "eu-zone", archive))).not.toContain("spare");
 });
 
 test("a zone never falls back to the main bucket", () => {

@@ -57,11 +57,11 @@ const regionsOf = ({ regions }: ValidatorSwarmSpec, zone: string) =>
 
 function instancesOf(spec: ValidatorSwarmSpec): readonly Instance[] {
   if (!spec.archive) return [];
-  const { destination, keys, zones } = spec.archive;
+  const { destination, keys, second, zones } = spec.archive;
   const inZones = zonesToArchive(spec)
     .filter((name) => regionsOf(spec, name).length > 0)
     .flatMap((name) => zones.find((zone) => zone.name === name) ?? (destination.pvc ? { name, destination } : []));
-  return [{ name: "", destination, keys }, ...inZones];
+  return [{ name: "", destination, keys, second }, ...inZones];
 }
 
 /** Returns the zones of this swarm's regions that lack a store. Validators keep all blocks until they have one. */
@@ -149,6 +149,12 @@ function startupConfig({ swarm, spec }: ArchiverInput, instance: Instance, platf
     ...(platform.tlsSecret(name) !== undefined && { tls: { ...tlsFilesOf("tls"), ...roles } }),
     destination,
     keys: destinationConfig({ s3: instance.keys }, "data", "key-store-keys"),
+    ...(instance.second && {
+      second: {
+        destination: destinationConfig(instance.second, "data", "second-store-keys"),
+        keys: destinationConfig({ s3: instance.second.keys }, "data", "second-key-store-keys"),
+      },
+    }),
     ...(instance.name === "" && {
       trails: trails ? destinationConfig({ s3: trails }, "data", "trail-store-keys") : destination,
     }),
@@ -211,27 +217,32 @@ function zonePlacement(spec: ValidatorSwarmSpec, zone: string) {
   };
 }
 
+function mountsOf({ swarm, spec }: ArchiverInput, instance: Instance, tlsSecret: string | undefined) {
+  const { destination, keys, second } = instance;
+  const own = nameOf(swarm, instance);
+  const volume = {
+    volumes: [{ name: "data", persistentVolumeClaim: { claimName: own } }],
+    volumeMounts: [{ name: "data", mountPath: mountPath("data") }],
+  };
+  return [
+    configMount(own),
+    ...(destination.pvc ? [volume] : []),
+    secretMount("tls", tlsSecret),
+    secretMount("store-keys", destination.s3?.credentialsSecret),
+    secretMount("key-store-keys", keys?.credentialsSecret),
+    secretMount("second-store-keys", second?.s3.credentialsSecret),
+    secretMount("second-key-store-keys", second?.keys.credentialsSecret),
+    secretMount("trail-store-keys", trailBucketOf(spec, instance)?.credentialsSecret),
+  ];
+}
+
 function buildDeployment(input: ArchiverInput, instance: Instance, platform: Platform): KubeObject {
   const { swarm, spec, archive } = input;
   const { name } = swarm.metadata;
   const own = nameOf(swarm, instance);
   const labels = { ...swarmLabels(name, "archiver"), [archiverLabel]: hostnameOf(instance) };
   const startup = startupConfig(input, instance, platform);
-  const mounts = [
-    configMount(own),
-    ...(instance.destination.pvc
-      ? [
-          {
-            volumes: [{ name: "data", persistentVolumeClaim: { claimName: own } }],
-            volumeMounts: [{ name: "data", mountPath: mountPath("data") }],
-          },
-        ]
-      : []),
-    secretMount("tls", startup.tls && archiveTlsSecret(name, instance.name)),
-    secretMount("store-keys", instance.destination.s3?.credentialsSecret),
-    secretMount("key-store-keys", instance.keys?.credentialsSecret),
-    secretMount("trail-store-keys", trailBucketOf(spec, instance)?.credentialsSecret),
-  ];
+  const mounts = mountsOf(input, instance, startup.tls && archiveTlsSecret(name, instance.name));
   const container = {
     name: "archiver",
     // The operator's own image, because the archive must not depend on an image that is being rolled out.

@@ -18,6 +18,8 @@ export type Mount =
   | "proving-keys"
   | "store-keys"
   | "key-store-keys"
+  | "second-store-keys"
+  | "second-key-store-keys"
   | "trail-store-keys";
 
 export const mountPath = (mount: Mount) => `/var/lib/swarm/${mount}`;
@@ -47,6 +49,8 @@ const filesOf = {
   "agent-key": ["agent.key"],
   "store-keys": ["accessKeyId", "secretAccessKey"],
   "key-store-keys": ["accessKeyId", "secretAccessKey"],
+  "second-store-keys": ["accessKeyId", "secretAccessKey"],
+  "second-key-store-keys": ["accessKeyId", "secretAccessKey"],
   "trail-store-keys": ["accessKeyId", "secretAccessKey"],
 } as const satisfies Partial<Record<Mount, readonly string[]>>;
 

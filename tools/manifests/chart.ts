@@ -109,7 +109,21 @@ export const chartValues = z.strictObject({
         .default([])
         .meta({
           description:
-            "Origins that a URL outside `spec.monitoring` may name, such as `https://s3.bank.example`: webhooks, object stores other than AWS, and receivers of traces that need a Secret. Also `HOST:PORT` of Kafka brokers and Fabric peers. They receive personal data and balances.",
+            "`HOST:PORT` of Kafka brokers and Fabric peers, which receive all bookings, and origins of receivers of traces that need a Secret.",
+        }),
+      buckets: z
+        .array(z.string().regex(/^(\*|([\w-]+:)?(https?:\/\/\S+\/)?[a-z0-9.-]{3,63})$/))
+        .default([])
+        .meta({
+          description:
+            "Buckets for checkpoints, archives and restores: `NAME` at AWS, otherwise `ENDPOINT/NAME`. The archive of a residency zone may use only those that begin with its name, such as `EU:NAME`.",
+        }),
+      bankEndpoints: z
+        .array(z.string().regex(/^(\*|[A-Z0-9]{11}:https?:\/\/[^/?#@\s]+(\/\S*)?)$/))
+        .default([])
+        .meta({
+          description:
+            "Each bank's webhooks and screening service, such as `QSWADEFFXXX:https://hooks.bank.example`. Where banks share a host, give whole URLs: an entry with a path allows only itself.",
         }),
       monitoringEndpoints: origins
         .default(["http://prometheus.monitoring.svc:9090", "http://otel-collector.monitoring.svc:4318"])

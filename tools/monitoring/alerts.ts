@@ -424,6 +424,14 @@ or max by (swarm) (${of("storage_executed_keys")} / ${of("capacity_executed_keys
     description: "It cannot write, cannot erase, or has found a damaged object. The swarm's status.archive says which.",
   },
   {
+    alert: "ArchivePayloadsMissing",
+    severity: "warning",
+    expr: `max by (swarm) (${of("archive_missing_payloads")}) > 0`,
+    forMinutes: 15,
+    summary: `The archive of ${swarm} lacks the details of {{ $value }} payments`,
+    description: "No validator has supplied them. The archiver keeps asking, but their holders will prune them.",
+  },
+  {
     alert: "ExportNotCurrent",
     severity: "warning",
     // The operator's series also covers an exporter that does not run.

@@ -452,6 +452,15 @@ spec:
             summary: An archiver of {{ $labels.swarm }} reports a failure
             description: It cannot write, cannot erase, or has found a damaged object. The swarm's status.archive says which.
             runbook_url: /d/swarm-runbooks#archivefailing
+        - alert: ArchivePayloadsMissing
+          expr: max by (swarm) (archive_missing_payloads) > 0
+          for: 15m
+          labels:
+            severity: warning
+          annotations:
+            summary: The archive of {{ $labels.swarm }} lacks the details of {{ $value }} payments
+            description: No validator has supplied them. The archiver keeps asking, but their holders will prune them.
+            runbook_url: /d/swarm-runbooks#archivepayloadsmissing
         - alert: ExportNotCurrent
           expr: max by (swarm, export) (operator_export_state{state=~"Behind|Stopped|Unknown"}) == 1
           for: 10m

@@ -5,7 +5,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { issueCertificate, makeAuthority } from "../../lib/testing/certificates.ts";
 import { temporaryFolder } from "../../lib/testing/temporary-folder.ts";
 import { StoreError } from "../../protocol/checkpoint/errors.ts";
-import { concat } from "../../protocol/codec/binary-reader-writer.ts";
+import { concat, toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { timelessClock } from "../../protocol/crypto/followed-chain.ts";
 import { receiptCode } from "../../protocol/ledger/payments/receipt-codes.ts";
 import { verifyRange } from "../../protocol/ledger/proofs/block-range.ts";
@@ -17,12 +17,12 @@ import { openDirectoryStore } from "../checkpoint/directory-store.ts";
 import { createClients } from "../rpc/testing/servers.ts";
 import { createBlobReader } from "./blobs.ts";
 import { type ArchiverSettings, archiverSchema } from "./config.ts";
-import { archiveFolder, headKey } from "./head.ts";
+import { archiveFolder, headKey, loadHead, openHeads } from "./head.ts";
 import { openDataKeys } from "./personal-data.ts";
 import { connectSource } from "./sources.ts";
 import { expectServed, runArchiver, serveChain, settingsFor } from "./testing/archive-fixture.ts";
 import { verifyArchive } from "./verify.ts";
-import { extendArchive, resetIndex } from "./writer.ts";
+import { adoptHead, extendArchive, resetIndex } from "./writer.ts";
 
 async function setUp(changes: Partial<ArchiverSettings> = {}) {
   const served = await serveChain();
@@ -84,7 +84,7 @@ test("every changed, missing or truncated object is named, and never read as not
   const keys = (await Array.fromAsync(store.list(""), ({ key }) => key)).filter(
     (key) => key !== headKey(chain.chainId, 0),
   );
-  expect(keys).toHaveLength(8);
+  expect(keys).toHaveLength(9);
   for (const key of keys) {
     const file = join(folder, key);
     const bytes = readFileSync(file);
@@ -121,9 +121,66 @@ test("a lost index stops no blocks, and is built again", async () => {
   expect(await archiver.sync()).toBe(2);
   expect(reports.at(-1)?.problem).toContain("is missing");
   await expect(archiver.client.getPayment(later)).rejects.toMatchObject({ code: Code.Unavailable });
-  await resetIndex(store, store, chain.chainId);
+  const heads = openHeads(store, store);
+  await resetIndex({ heads, unlocked: store }, chain.chainId, (await heads.load(chain.chainId))!);
   await archiver.sync();
   for (const each of [paid, later]) await expectServed(archiver, chain, each);
+});
+
+test("a head that the store's writer made hides no payment and erases nothing", async () => {
+  const keys = temporaryFolder();
+  const { chain, pay, start, store } = await setUp({ keys: { directory: keys } });
+  const paid = pay("first");
+  const running = await start();
+  await running.sync();
+  const head = (await loadHead(store, chain.chainId))!;
+  const forged = { ...head, sequence: head.sequence + 1, index: undefined, expiredBefore: "2999-01-01" };
+  await openHeads(store, store).commit(chain.chainId, forged);
+  const restarted = await start();
+  for (const { sync } of [running, restarted]) await expect(sync()).rejects.toThrow("is not signed with");
+  await expectServed(running, chain, paid);
+  await expect(restarted.client.getPayment(paid)).rejects.toMatchObject({ code: Code.DataLoss });
+  await store.remove(headKey(chain.chainId, forged.sequence));
+  await restarted.sync();
+  await expectServed(restarted, chain, paid);
+});
+
+test("after the loss of its signing key, an archive is served again once it is adopted", async () => {
+  const { chain, pay, start, store } = await setUp();
+  const paid = pay("first");
+  await (await start()).sync();
+  await store.remove("signing-key");
+  const archiver = await start();
+  await expect(archiver.sync()).rejects.toThrow("signing-key is missing");
+  await adoptHead({ heads: openHeads(store, store), unlocked: store }, chain);
+  await archiver.sync();
+  await expectServed(archiver, chain, paid);
+});
+
+test("missing payloads are listed, and supplied weeks and a restart later, unless they were erased", async () => {
+  const erasures: { bic: string; day: string }[] = [];
+  const { chain, pay, start, payloads, reports, verify } = await setUp({ personalData: { erasures } });
+  pay("erased");
+  chain.skip(1, 1);
+  const [late, never] = [pay("late", { payments: 3 }), pay("never")];
+  payloads.clear();
+  const present = pay("present");
+  const first = await start();
+  await first.sync();
+  expect(reports.at(-1)).toMatchObject({ height: Number(present.height), missingPayloads: 5, problem: "" });
+  await expect(first.client.getPrivate(late)).rejects.toThrow("no validator has supplied it yet");
+  // Enough segments to move the first one into a node of the catalog.
+  for (let i = 0; i < 32; i++) {
+    chain.skip(1, 0.5);
+    await first.sync();
+  }
+  await first.stop();
+  erasures.push({ bic: "QSWADEFFXXX", day: "2026-01-01" });
+  payloads.set(toHex(late.messages[0]!), late.content);
+  const restarted = await start();
+  await restarted.sync();
+  for (const each of [late, present]) await expectServed(restarted, chain, each);
+  expect(await verify()).toMatchObject({ missing: [{ height: Number(never.height), position: 0 }], faults: [] });
 });
 
 test("an archiver that dies at any write, and two at once, leave one complete archive", async () => {
@@ -140,7 +197,12 @@ test("an archiver that dies at any write, and two at once, leave one complete ar
       (...call) =>
         left-- > 0 ? write(...call) : Promise.reject(new StoreError("killed"));
     const unlocked = { ...store, put: dying(store.put), create: dying(store.create) };
-    const stores = { unlocked, blobs: createBlobReader(unlocked), keys: openDataKeys(unlocked) };
+    const stores = {
+      unlocked,
+      blobs: createBlobReader(unlocked),
+      keys: openDataKeys(unlocked),
+      heads: openHeads(unlocked, unlocked),
+    };
     await extendArchive({ chain, config, ...stores, sources: [source], onProblem: expect.fail }).catch(() => deaths++);
   }
   expect(deaths).toBeGreaterThan(4);

@@ -1,29 +1,21 @@
 /** The archiver: follows validators into an object store, and serves what is there (docs/operations/archive.md). */
 
-import { Code, ConnectError } from "@connectrpc/connect";
 import { hexToBytes } from "@noble/hashes/utils.js";
 import { createSourceOrder, inTurn } from "../../client/source-order.ts";
 import { createMutex } from "../../lib/async/mutex.ts";
 import { sleep } from "../../lib/async/sleep.ts";
 import { readTls } from "../../lib/service/tls-files.ts";
 import { type Failure, StoreError } from "../../protocol/checkpoint/errors.ts";
-import { type FollowedChain, followedChainOf, timelessClock } from "../../protocol/crypto/followed-chain.ts";
-import { openDirectoryStore } from "../checkpoint/directory-store.ts";
+import { followedChainOf } from "../../protocol/crypto/followed-chain.ts";
 import { mapConcurrently, type ObjectStore } from "../checkpoint/object-store.ts";
 import { archiveTrails } from "../checkpoint/trail-archive.ts";
-import { retryLater } from "../rpc/errors.ts";
 import type { Log } from "../rpc/monitoring/logging.ts";
-import { ArchiveDamageError, type BlobReader, createBlobReader } from "./blobs.ts";
 import { type ArchiverConfig, type ArchiverSettings, archiverSchema } from "./config.ts";
-import { erasePersonalData, removeExpired } from "./expiry.ts";
-import { headKey, loadHead } from "./head.ts";
-import { openDataKeys } from "./personal-data.ts";
+import { chooseForReading, Destination, openArchiveStores, openStore, summarize, textOf } from "./destination.ts";
 import type { RemoteSource } from "./remote-payloads.ts";
 import { startArchiveServer } from "./server.ts";
-import { type ArchiveSnapshot, checkTrust, openSnapshot } from "./snapshot.ts";
 import { type ArchiveSource, connectSource } from "./sources.ts";
 import { trimTrails } from "./trail-retention.ts";
-import { extendArchive, type WriterContext } from "./writer.ts";
 
 export interface Archiver {
   readonly port: number;
@@ -32,66 +24,14 @@ export interface Archiver {
   stop(): Promise<void>;
 }
 
-/** Time for which a fault that did not stop a round is reported, ms. */
-const problemMs = 3_600_000;
+/** How often a destination checks whether a round is due, ms. */
+const pollMs = 250;
 const retryMs = 5_000;
 const maxRetryMs = 30_000;
 const reportTimeoutMs = 10_000;
 const trailIntervalMs = 60_000;
 const trimIntervalMs = 3_600_000;
 const trailTimeoutMs = 600_000;
-
-const textOf = (error: unknown) => (error instanceof Error ? error.message : String(error));
-
-/** Opens the destination with and without Object Lock, and the store of keys. */
-export async function openArchiveStores({ destination, keys, trails }: ArchiverConfig, signal?: AbortSignal) {
-  // The S3 client is large, so it is loaded only when needed.
-  const open = async (where: typeof destination) =>
-    where.directory === undefined
-      ? (await import("../checkpoint/object-store-factory.ts")).openDestination({ destination: where }, signal)
-      : openDirectoryStore(where.directory);
-  const { s3 } = destination;
-  return {
-    blobs: createBlobReader(await open(destination)),
-    unlocked: await open(s3 ? { s3: { ...s3, objectLock: undefined } } : destination),
-    keys: openDataKeys(await open(keys)),
-    trails: trails && (await open(trails)),
-  };
-}
-
-/** Keeps the newest snapshot that follows from the anchor. */
-function createSnapshots(blobs: BlobReader, chain: () => FollowedChain) {
-  let snapshot: ArchiveSnapshot | undefined;
-  let failure = retryLater(Code.Unavailable, "the archive has no block yet", retryMs);
-  const loads = createMutex();
-  async function load(): Promise<void> {
-    const { chainId, anchor } = chain();
-    const head = await loadHead(blobs.store, chainId);
-    if (snapshot && (head?.sequence ?? -1) < snapshot.head.sequence)
-      throw new ArchiveDamageError(headKey(chainId, snapshot.head.sequence), "is missing");
-    const next = head && head.sequence !== snapshot?.head.sequence && (await openSnapshot(blobs, head));
-    if (!next) return;
-    const untrusted = checkTrust(next, anchor, timelessClock);
-    if (untrusted === undefined) snapshot = next;
-    else failure = retryLater(Code.Unavailable, `the archive's newest header is not trusted: ${untrusted}`, retryMs);
-  }
-  return {
-    head: () => snapshot?.head,
-    epoch: () => snapshot?.newest.header.epoch ?? 0,
-    current(): ArchiveSnapshot {
-      if (!snapshot) throw failure;
-      return snapshot;
-    },
-    refresh: () =>
-      loads(load).catch((error: unknown) => {
-        failure = new ConnectError(
-          textOf(error),
-          error instanceof ArchiveDamageError ? Code.DataLoss : Code.Unavailable,
-        );
-        throw error;
-      }),
-  };
-}
 
 /** Runs `work` with connections to the configured validators. Their order is random, so that no one of them sets the pace. */
 async function withSources(
@@ -121,46 +61,15 @@ async function withSources(
   });
 }
 
-/** Returns a function that makes one commit, deletes what is due, and reports. It returns whether more is waiting. */
-function createStep(snapshots: ReturnType<typeof createSnapshots>, recentProblem: () => string) {
-  let progress: (Awaited<ReturnType<typeof erasePersonalData>> & { readonly height: number }) | undefined;
-  return async (context: WriterContext): Promise<boolean> => {
-    const { chain, config, blobs, keys, sources } = context;
-    const failures: unknown[] = [];
-    const note = (error: unknown) => void failures.push(error);
-    const isBehind = await snapshots
-      .refresh()
-      .then(() => extendArchive(context))
-      .catch(note);
-    // Erasure does not wait for validators to answer.
-    try {
-      await snapshots.refresh();
-      const head = snapshots.head();
-      if (head) {
-        progress = {
-          ...(await erasePersonalData(blobs, keys, head, config.personalData.erasures)),
-          height: head.height,
-        };
-        await removeExpired(blobs, chain.chainId, head);
-      }
-    } catch (error) {
-      note(error);
-    }
-    const report = {
-      ...(progress && { ...progress, height: BigInt(progress.height), dropUpTo: BigInt(progress.dropUpTo) }),
-      chainId: hexToBytes(chain.chainId),
-      zone: config.zone,
-      zones: config.zones,
-      time: BigInt(snapshots.head()?.time ?? 0),
-      problem: failures.length > 0 ? textOf(failures[0]) : recentProblem(),
-    };
-    // A validator that misses a report keeps more than it has to, and its metrics show that.
-    await Promise.allSettled(
-      [...sources].map(({ admin }) => admin.reportArchive(report, { timeoutMs: reportTimeoutMs })),
-    );
-    if (failures.length > 0) throw failures[0];
-    return isBehind === true;
-  };
+async function report(
+  sources: readonly ArchiveSource[],
+  chainId: string,
+  { zone, zones }: ArchiverConfig,
+  destinations: readonly Destination[],
+) {
+  const request = { ...summarize(destinations), chainId: hexToBytes(chainId), zone, zones };
+  // A validator that misses a report keeps more than it has to, and its metrics show that.
+  await Promise.allSettled(sources.map(({ admin }) => admin.reportArchive(request, { timeoutMs: reportTimeoutMs })));
 }
 
 /**
@@ -202,42 +111,31 @@ export async function startArchiver(
   let chain = followedChainOf(config);
   const stopping = new AbortController();
   const { signal } = stopping;
-  const { trails, blobs, unlocked, keys } = await openArchiveStores(config, signal);
-  let problem = { message: "", until: 0 };
-  const onProblem = (message: string) => {
-    log("archive-failed", { error: message });
-    problem = { message, until: performance.now() + problemMs };
-  };
-  const snapshots = createSnapshots(blobs, () => chain);
-  const { current, refresh } = snapshots;
-  const server = await startArchiveServer(config, { chain, keys, current, refresh, onProblem }, log);
-  const step = createStep(snapshots, () => (performance.now() < problem.until ? problem.message : ""));
+  const trails = config.trails && (await openStore(config.trails, signal));
+  const destinations = (await openArchiveStores(config, signal)).map((each) => new Destination(each, () => chain, log));
+  for (const each of destinations) each.other = destinations.find((other) => other !== each);
+  const serving = () => chooseForReading(destinations);
+  const height = () => Math.max(...destinations.map((each) => each.height));
+  const server = await startArchiveServer(config, { chain, serving }, log);
   const slowLast = createSourceOrder();
 
-  async function archiveBlocks(): Promise<void> {
+  async function archiveBlocks(destination: Destination): Promise<void> {
     for (let isBehind = true; isBehind && !signal.aborted; ) {
       config = readSettings();
       chain = followedChainOf(config);
       if (config.tls) server.renew(readTls(config.tls));
       await withSources(config, signal, async (sources, remote) => {
         const otherSites = config.otherSites && { ...config.otherSites, sources: slowLast(remote) };
-        isBehind = await step({
-          chain,
-          config,
-          blobs,
-          unlocked,
-          keys,
-          sources: slowLast(sources),
-          otherSites,
-          onProblem,
-        });
+        isBehind = await destination
+          .step({ config, sources: slowLast(sources), otherSites })
+          .finally(() => report(sources, chain.chainId, config, destinations));
       });
-      log("archived", { height: snapshots.head()?.height ?? 0 });
+      log("archived", { height: height() });
     }
   }
 
-  const trailFiler = trails && createTrailFiler(trails, chain.chainId, signal, log, onProblem);
-  const fileTrails = async () => trailFiler?.(config, snapshots.epoch());
+  const trailFiler = trails && createTrailFiler(trails, chain.chainId, signal, log, destinations[0]!.onProblem);
+  const fileTrails = async () => trailFiler?.(config, serving().snapshot?.newest.header.epoch ?? 0);
   async function trimFiledTrails(): Promise<void> {
     const { validators, trailBytes } = config;
     if (!trails || trailBytes === undefined) return;
@@ -245,17 +143,24 @@ export async function startArchiver(
       if (!signal.aborted) await trimTrails(trails, `audit/${chain.chainId}/${identity}`, trailBytes);
   }
 
-  // Separate loops, so that a backlog of blocks does not delay the trails.
+  // Separate loops, so that a backlog of blocks does not delay the trails, nor one destination the other.
   const loops = [
-    startLoop(archiveBlocks, () => 1_000 * config.intervalSeconds, signal, log),
-    startLoop(fileTrails, () => 1_000, signal, log),
-    startLoop(trimFiledTrails, () => trimIntervalMs, signal, log),
+    ...destinations.map((each) =>
+      startLoop(
+        () => archiveBlocks(each),
+        () => untilDue(each, config, signal),
+        signal,
+        log,
+      ),
+    ),
+    startLoop(fileTrails, () => sleep(1_000, signal), signal, log),
+    startLoop(trimFiledTrails, () => sleep(trimIntervalMs, signal), signal, log),
   ];
   return {
     port: server.port,
     async sync() {
       await mapConcurrently(loops, ({ runNow }) => runNow());
-      return snapshots.head()?.height ?? 0;
+      return height();
     },
     async stop() {
       stopping.abort();
@@ -264,8 +169,18 @@ export async function startArchiver(
   };
 }
 
+/** Waits for the interval, or until the other destination is ahead. */
+async function untilDue(destination: Destination, { intervalSeconds }: ArchiverConfig, signal: AbortSignal) {
+  const { other } = destination;
+  const intervalMs = 1_000 * intervalSeconds;
+  if (!other) return sleep(intervalMs, signal);
+  const end = performance.now() + intervalMs;
+  do await sleep(pollMs, signal);
+  while (!signal.aborted && performance.now() < end && other.height <= destination.height);
+}
+
 /** Repeats `work` until the signal aborts, with a growing delay after failures. */
-function startLoop(work: () => Promise<void>, intervalMs: () => number, signal: AbortSignal, log: Log) {
+function startLoop(work: () => Promise<void>, pause: () => Promise<unknown>, signal: AbortSignal, log: Log) {
   const rounds = createMutex();
   const runNow = () => rounds(work);
   async function repeat(): Promise<void> {
@@ -277,7 +192,7 @@ function startLoop(work: () => Promise<void>, intervalMs: () => number, signal: 
         if (!signal.aborted) log("archive-failed", { error: textOf(error) });
         failures += 1;
       }
-      await sleep(failures === 0 ? intervalMs() : Math.min(failures * retryMs, maxRetryMs), signal);
+      await (failures === 0 ? pause() : sleep(Math.min(failures * retryMs, maxRetryMs), signal));
     }
   }
   return { runNow, ended: repeat() };

@@ -102,3 +102,7 @@ export function createBlobReader(store: ObjectStore) {
   return { store, raw, bytes, json };
 }
 export type BlobReader = ReturnType<typeof createBlobReader>;
+
+/** Returns whether an error is the fault of a store or of its content, and not a bug. */
+export const isStoreFault = (error: unknown): error is StoreError | ArchiveDamageError =>
+  error instanceof StoreError || error instanceof ArchiveDamageError;

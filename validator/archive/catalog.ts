@@ -15,7 +15,12 @@ export interface HeightSpan {
 export interface CatalogEntry extends HeightSpan {
   readonly level: number;
   readonly time: number;
+  /** Number of its payments whose private payload is missing. */
+  readonly missing: number;
 }
+
+/** A payment: the height of its block, and its position there. */
+export type Place = readonly [height: number, position: number];
 
 /** Encrypted private payloads of one sender and UTC day, from the blocks `first` to `last`. */
 export interface PrivateChunk extends Omit<HeightSpan, "institutions"> {
@@ -28,7 +33,10 @@ export interface Segment {
   /** Number of the head that added it. */
   readonly sequence: number;
   readonly ranges: readonly HeightSpan[];
+  /** With those that were supplied later. */
   readonly privates: readonly PrivateChunk[];
+  /** JSON list with the `Place` of each missing private payload; absent if there is none. */
+  readonly missingList?: BlobRef | undefined;
   /** The era's history leaves so far, from height `leavesFrom` on, after the path of that height within the era. */
   readonly leaves: BlobRef;
   readonly leavesFrom: number;
@@ -55,6 +63,8 @@ export const joinSpans = (parts: readonly HeightSpan[], ref: BlobRef): HeightSpa
   ref,
 });
 
+const sumMissing = (entries: readonly CatalogEntry[]) => entries.reduce((sum, { missing }) => sum + missing, 0);
+
 /** Appends an entry. Full nodes go into the pack, which therefore expires after all that they name. */
 export function appendToCatalog(
   catalog: readonly CatalogEntry[],
@@ -66,9 +76,42 @@ export function appendToCatalog(
   const children = all.splice(-fanout);
   return appendToCatalog(
     all,
-    { ...entry, ...joinSpans(children, pack.addJson(children)), level: entry.level + 1 },
+    { ...entry, ...joinSpans(children, pack.addJson(children)), level: entry.level + 1, missing: sumMissing(children) },
     pack,
   );
+}
+
+const childrenOf = async (blobs: BlobReader, { ref, last }: CatalogEntry) =>
+  clipSpans(await blobs.json<CatalogEntry[]>(ref), last);
+
+/** Gives the segment that begins at `first` a new manifest. Copies of the nodes above it go into the pack. */
+export async function replaceInCatalog(
+  blobs: BlobReader,
+  entries: readonly CatalogEntry[],
+  segment: Pick<CatalogEntry, "first" | "ref" | "missing">,
+  pack: Pack,
+): Promise<readonly CatalogEntry[]> {
+  const at = entries.findIndex(({ last }) => last >= segment.first);
+  const entry = entries[at]!;
+  if (entry.level === 0) return entries.with(at, { ...entry, ...segment });
+  const children = await replaceInCatalog(blobs, await childrenOf(blobs, entry), segment, pack);
+  return entries.with(at, { ...entry, ref: pack.addJson(children), missing: sumMissing(children) });
+}
+
+/** Counts the missing payloads of the segments that match. It reads no segment. */
+export async function countMissing(
+  blobs: BlobReader,
+  entries: readonly CatalogEntry[],
+  matches: (entry: CatalogEntry) => boolean,
+): Promise<number> {
+  let count = 0;
+  for (const entry of entries.filter((each) => each.missing > 0 && matches(each)))
+    count += entry.level === 0 ? entry.missing : await countMissing(blobs, await childrenOf(blobs, entry), matches);
+  return count;
+}
+
+export async function readMissing(blobs: BlobReader, { missingList, last }: FoundSegment): Promise<Place[]> {
+  return missingList ? (await blobs.json<Place[]>(missingList)).filter(([height]) => height <= last) : [];
 }
 
 /** Cuts spans off above a height, as a restored chain does with those of the earlier one. */

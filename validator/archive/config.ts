@@ -56,8 +56,17 @@ export const archiverSchema = z.strictObject({
     .describe("PEM files, used as client and as server, and the subjects with a role as at validators."),
   destination: destinationSchema.describe("Store for blocks and private payloads."),
   keys: destinationSchema.describe(
-    "Store for the keys of personal data. Erasure deletes from it, so it must have no lock.",
+    "Store for the keys of personal data, and the key that signs heads. Erasure deletes from it, so it must have no lock.",
   ),
+  second: z
+    .strictObject({
+      destination: destinationSchema.describe("Like `destination`, and in the same residency zone."),
+      keys: destinationSchema.describe("Like `keys`."),
+    })
+    .optional()
+    .describe(
+      "A second complete archive. Either one lets validators delete blocks, and fills the other after an outage.",
+    ),
   trails: destinationSchema.optional().describe("Store for the validators' audit trails; absent: they are not filed."),
   trailBytes: z
     .int()
@@ -100,6 +109,7 @@ export const archiverProgram: Program<ArchiverConfig> = {
   commands: {
     "": "Archive and serve.",
     reindex: "Discard the index and exit. The running archiver builds it again from the blocks.",
+    adopt: "After the signing key was lost: sign the newest head, whoever wrote it, discard its index and exit.",
   },
   schema: archiverSchema,
   check(config) {

@@ -47,8 +47,8 @@ export async function removeExpired(blobs: BlobReader, chainId: string, head: Ar
   for (const chain of [...head.earlierChains, chainId])
     for (const kind of ["blocks", "private", "seals"])
       await removeBelow(store, `${archiveFolder(chain)}/${kind}`, head.from, maxRemovals);
-  const { sequence, ref } = await segmentAt({ blobs, head }, head.from);
-  if (!ref.key.startsWith(archiveFolder(chainId))) return;
+  const { sequence, proof } = await segmentAt({ blobs, head }, head.from);
+  if (!proof.key.startsWith(archiveFolder(chainId))) return;
   // Heads are removed from the oldest on, so bisection finds the oldest that is left.
   let oldest = 0;
   for (let high = sequence; oldest < high; ) {
@@ -62,20 +62,19 @@ export async function removeExpired(blobs: BlobReader, chainId: string, head: Ar
 
 /**
  * Destroys keys, and returns what validators need to erase their copies. An erasure waits until its day has ended:
- * otherwise the bank's further payments of that day could not be delivered.
+ * otherwise the bank's further payments of that day could not be delivered. `erasedElsewhere`: owners that the other
+ * destination has erased.
  */
 export async function erasePersonalData(
   blobs: BlobReader,
   keys: DataKeys,
   head: ArchiveHead,
   erasures: ArchiverConfig["personalData"]["erasures"],
+  erasedElsewhere: readonly string[],
 ) {
   const { expiredBefore } = head;
   const due = erasures.filter(({ day }) => Date.parse(day) + dayMs <= head.time);
-  const erased = await keys.erase(
-    due.map(({ day, bic }) => `${day}/${bic}`),
-    expiredBefore,
-  );
+  const erased = await keys.erase([...due.map(({ day, bic }) => `${day}/${bic}`), ...erasedElsewhere], expiredBefore);
   const firstKept = (await findHeightsAt(blobs, head, Date.parse(expiredBefore)))?.first ?? 1;
   const newest = erased.at(-1)?.slice(0, 10);
   const lastErased = newest === undefined ? undefined : await findHeightsAt(blobs, head, Date.parse(newest) + dayMs);

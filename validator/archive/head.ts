@@ -1,14 +1,16 @@
 /**
  * The head names everything in the archive by digest. Heads are numbered and created with a conditional write, which
- * is the only commit: a crash or a second instance leaves at most objects that no head names.
+ * is the only commit: a crash or a second instance leaves at most objects that no head names. Heads are signed,
+ * because the chain proves only the blocks: not that the index is complete, nor what has expired.
  */
 
-import { bytesEqual, concat } from "../../protocol/codec/binary-reader-writer.ts";
-import { sha256 } from "../../protocol/crypto/hash.ts";
+import { type Ed25519Signer, ed25519Signer, verifyEd25519 } from "../../lib/keys/ed25519.ts";
+import { concat, toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import type { ObjectStore } from "../checkpoint/object-store.ts";
 import { ArchiveDamageError, type BlobRef, compressBlob, expandBlob, numberPath } from "./blobs.ts";
 import type { CatalogEntry } from "./catalog.ts";
 import type { IndexRef } from "./key-index.ts";
+import { createSecret, readSecret } from "./stored-secrets.ts";
 
 export interface ArchiveHead {
   readonly sequence: number;
@@ -18,6 +20,8 @@ export interface ArchiveHead {
   /** Blocks above `height` are later than this time, and those below `from` not later than `forgottenUntil`, ms. */
   readonly time: number;
   readonly forgottenUntil: number;
+  /** True if the archive began while the other destination, which may have earlier blocks, could not be read. */
+  readonly beganAlone?: boolean;
   readonly catalog: readonly CatalogEntry[];
   /** Absent until this chain's first block is stored. */
   readonly directory?: { readonly ref: BlobRef; readonly path: string } | undefined;
@@ -74,8 +78,19 @@ async function firstKey(store: ObjectStore, prefix: string): Promise<string | un
   return undefined;
 }
 
-/** Returns the newest head; undefined if the chain has no archive. Rejects with `ArchiveDamageError` or `StoreError`. */
-export async function loadHead(store: ObjectStore, chainId: string): Promise<ArchiveHead | undefined> {
+const signedBytes = (key: string, body: Uint8Array) =>
+  concat(Buffer.from(`validator-swarm/v1/archive-head/${key}`), body);
+
+export interface SignedHead extends ArchiveHead {
+  /** The public key that signed it, hexadecimal. */
+  readonly signer: string;
+}
+
+/**
+ * Returns the newest head, whoever signed it; undefined if the chain has no archive. Rejects with `ArchiveDamageError`
+ * or `StoreError`.
+ */
+export async function loadHead(store: ObjectStore, chainId: string): Promise<SignedHead | undefined> {
   const heads = `${archiveFolder(chainId)}/heads/`;
   const key = await firstKey(store, heads);
   if (key === undefined) {
@@ -83,15 +98,57 @@ export async function loadHead(store: ObjectStore, chainId: string): Promise<Arc
     throw new ArchiveDamageError(heads, "is missing");
   }
   const bytes = (await store.get(key, maxHeadBytes)) ?? new Uint8Array(0);
-  const body = bytes.subarray(32);
-  if (!bytesEqual(sha256(Buffer.from(key), body), bytes.subarray(0, 32)))
+  const signer = bytes.subarray(0, 32);
+  const signature = bytes.subarray(32, 96);
+  const body = bytes.subarray(96);
+  if (!verifyEd25519(signer, signedBytes(key, body), signature))
     throw new ArchiveDamageError(key, "was changed or truncated");
-  return JSON.parse(new TextDecoder().decode(expandBlob(body)));
+  const head = parseHead(body);
+  if (!head || headKey(chainId, head.sequence) !== key) throw new ArchiveDamageError(key, "is not a head");
+  return { ...head, signer: toHex(signer) };
 }
 
-/** Returns false if a head of this sequence number exists. */
-export function commitHead(store: ObjectStore, chainId: string, head: ArchiveHead): Promise<boolean> {
-  const key = headKey(chainId, head.sequence);
-  const body = compressBlob(Buffer.from(JSON.stringify(head)));
-  return store.create(key, concat(sha256(Buffer.from(key), body), body));
+function parseHead(body: Uint8Array): ArchiveHead | undefined {
+  try {
+    return JSON.parse(new TextDecoder().decode(expandBlob(body)));
+  } catch {
+    return undefined;
+  }
+}
+
+const signingKey = "signing-key";
+
+/** Throws `ArchiveDamageError` unless one of these keys signed the head. */
+export function requireSigner(chainId: string, { sequence, signer }: SignedHead, trusted: readonly string[]): void {
+  if (!trusted.includes(signer))
+    throw new ArchiveDamageError(headKey(chainId, sequence), `is not signed with the archiver's ${signingKey}`);
+}
+
+export type Heads = ReturnType<typeof openHeads>;
+
+/** The archiver's own heads. Their key is in the store of keys, which the destination's credentials must not reach. */
+export function openHeads(store: ObjectStore, keyStore: ObjectStore) {
+  let known: Ed25519Signer | undefined;
+  async function readKey(): Promise<Ed25519Signer> {
+    known ??= ed25519Signer(await readSecret(keyStore, signingKey));
+    return known;
+  }
+  return {
+    /** Like `loadHead`, but another signer counts as damage. */
+    async load(chainId: string): Promise<SignedHead | undefined> {
+      const head = await loadHead(store, chainId);
+      if (head) requireSigner(chainId, head, [toHex((await readKey()).publicKey)]);
+      return head;
+    },
+    /** Returns false if a head of this sequence number exists. */
+    async commit(chainId: string, head: ArchiveHead): Promise<boolean> {
+      if (!known) await createSecret(keyStore, signingKey);
+      const { publicKey, sign } = await readKey();
+      const key = headKey(chainId, head.sequence);
+      const body = compressBlob(Buffer.from(JSON.stringify({ ...head, signer: undefined })));
+      return store.create(key, concat(publicKey, sign(signedBytes(key, body)), body));
+    },
+    /** Hexadecimal; undefined until a head was loaded or committed. */
+    publicKey: () => known && toHex(known.publicKey),
+  };
 }

@@ -6,17 +6,26 @@ import { serveProbes } from "../../lib/service/probes.ts";
 import { runService, type Service } from "../../lib/service/run.ts";
 import { followedChainOf } from "../../protocol/crypto/followed-chain.ts";
 import { createLog } from "../rpc/monitoring/logging.ts";
-import { openArchiveStores, startArchiver } from "./archiver.ts";
+import { startArchiver } from "./archiver.ts";
 import { type ArchiverConfig, archiverProgram } from "./config.ts";
-import { resetIndex } from "./writer.ts";
+import { openArchiveStores } from "./destination.ts";
+import { adoptHead, resetIndex } from "./writer.ts";
 
 async function reindex(config: ArchiverConfig): Promise<void> {
-  const { blobs, unlocked } = await openArchiveStores(config);
-  await resetIndex(blobs.store, unlocked, followedChainOf(config).chainId);
+  const { chainId } = followedChainOf(config);
+  for (const stores of await openArchiveStores(config)) {
+    const head = await stores.heads.load(chainId);
+    if (head) await resetIndex(stores, chainId, head);
+  }
+}
+
+async function adopt(config: ArchiverConfig): Promise<void> {
+  for (const stores of await openArchiveStores(config)) await adoptHead(stores, followedChainOf(config));
 }
 
 async function run({ command, config, reload }: Invocation<ArchiverConfig>, { log, stopping }: Service): Promise<void> {
   if (command === "reindex") return reindex(config);
+  if (command === "adopt") return adopt(config);
   const archiver = await startArchiver(() => reload(log), createLog(log));
   const address = config.healthPort === undefined ? undefined : { host: config.listen.host, port: config.healthPort };
   // Readiness ignores the store: an unready pod has no DNS name, and callers would not learn the store's fault.

@@ -7,14 +7,14 @@ import { randomBytes } from "node:crypto";
 import { createVault, type Vault } from "../../lib/keys/vault.ts";
 import { utcDayOf } from "../../lib/utc-day.ts";
 import { StoreError } from "../../protocol/checkpoint/errors.ts";
-import { bytesEqual, concat, createReader, createWriter } from "../../protocol/codec/binary-reader-writer.ts";
+import { createReader, createWriter } from "../../protocol/codec/binary-reader-writer.ts";
 import type { PrivateItem } from "../../protocol/codec/private-payload.ts";
-import { sha256 } from "../../protocol/crypto/hash.ts";
 import type { ProvenDirectory } from "../../protocol/ledger/proofs/proven-directory.ts";
 import { writeSized } from "../../protocol/ledger/proofs/settlement-proof-codec.ts";
 import { mapConcurrently, type ObjectStore } from "../checkpoint/object-store.ts";
 import { ArchiveDamageError, type BlobReader, compressBlob, createPack, expandBlob } from "./blobs.ts";
 import type { PrivateChunk } from "./catalog.ts";
+import { createSecret, readSecret } from "./stored-secrets.ts";
 
 export const dataOwner = (time: number, sender: number, { institutions }: ProvenDirectory): string =>
   `${utcDayOf(time)}/${institutions[sender]?.bic}`;
@@ -28,12 +28,10 @@ export function openDataKeys(store: ObjectStore) {
 
   /** Returns undefined if the owner's data is erased. Rejects with `ArchiveDamageError` if the key is lost. */
   async function open(owner: string): Promise<Vault | undefined> {
-    const stored = await store.get(keyOf(owner), 65);
+    // The marker is read last, so that a key which is erased meanwhile does not count as lost.
+    const secret = await readSecret(store, keyOf(owner)).catch((error: Error) => error);
     if (await store.get(markerOf(owner), 1)) return undefined;
-    if (!stored) throw new ArchiveDamageError(keyOf(owner), "is missing");
-    const secret = stored.subarray(0, 32);
-    if (!bytesEqual(sha256(secret), stored.subarray(32)))
-      throw new ArchiveDamageError(keyOf(owner), "was changed or truncated");
+    if (secret instanceof Error) throw secret;
     return createVault(secret, randomBytes);
   }
 
@@ -46,10 +44,7 @@ export function openDataKeys(store: ObjectStore) {
   return {
     open,
     async openOrCreate(owner: string): Promise<Vault | undefined> {
-      if (!(await store.get(keyOf(owner), 1)) && !(await store.get(markerOf(owner), 1))) {
-        const secret = randomBytes(32);
-        await store.create(keyOf(owner), concat(secret, sha256(secret)));
-      }
+      if (!(await store.get(markerOf(owner), 1))) await createSecret(store, keyOf(owner));
       return open(owner);
     },
     /** Destroys the keys of these owners and of days before `expiredBefore`. Returns all erased owners since that day. */
@@ -132,7 +127,7 @@ export function createPrivateWriter(store: ObjectStore, keys: DataKeys, newKey: 
   }
   return { add, flush };
 }
-export type PrivateWriter = ReturnType<typeof createPrivateWriter>;
+export type PrivateWriter = Pick<ReturnType<typeof createPrivateWriter>, "add">;
 
 /** Decrypts a chunk. Rejects with `ArchiveDamageError` or `StoreError`. */
 export async function readPrivateChunk(blobs: BlobReader, vault: Vault, { owner, ref }: PrivateChunk) {

@@ -293,7 +293,10 @@ export async function readArchivedPrivate(
   const chunks = (await segmentAt(snapshot, height)).privates.filter(
     (each) => each.owner === owner && each.first <= height && height <= each.last,
   );
-  const absent = { kind: "none", reason: "its private payload is of another zone, or was never archived" } as const;
+  const absent = {
+    kind: "none",
+    reason: "its private payload is of another zone, or no validator has supplied it yet",
+  } as const;
   if (chunks.length === 0) return absent;
   const vault = await openKey(owner);
   if (!vault) return { kind: "erased", institution, creditors };

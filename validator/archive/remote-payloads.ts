@@ -47,13 +47,14 @@ export interface MessageUse {
 
 const timeoutMs = 30_000;
 const maxMessagesPerCall = 100;
-/**
- * Age of a block after which it is archived without what other sites withhold. Validators keep unarchived blocks for
- * about a day before they refuse payments, so waiting for ever would let one site stop all that it pays.
- */
-const maxWaitMs = 4 * 3_600_000;
-/** Overdue blocks get one more attempt, which takes less time than the chain needed for them. */
-const lastAttemptMs = (spanMs: number) => Math.min(timeoutMs, Math.max(2_000, Math.ceil(spanMs / 4)));
+
+/** Limits the time that other sites can take. What they withhold is listed as missing, and asked for again later. */
+export interface Attempt {
+  /** For asking the seats one by one, and again for asking all at once. */
+  readonly patienceMs: number;
+  /** The reason for each seat that has failed, by name. These are not asked again. */
+  readonly failed: Map<string, string>;
+}
 
 const nameOf = (signed: Uint8Array) => (signed.length === entryLength ? hashEntry(signed) : messageHash(signed));
 
@@ -70,28 +71,25 @@ function servedParts(use: MessageUse) {
   });
 }
 
-/**
- * Stores the own banks' items. Returns the number of their messages that are still missing, and the failed calls that
- * are worth waiting for. `spanMs`: the block time that the range covers.
- */
+function isPaymentOf(institutions: readonly string[], directory: ProvenDirectory) {
+  const isOwnBank = (index = -1) => institutions.includes(directory.institutions[index]?.bic ?? "");
+  return ({ sender, code, record }: DecidedPayment) =>
+    isOwnBank(sender) ||
+    ((isReceived(code) || isPending(code)) && isOwnBank(directory.owners[readRecord(record, 0).creditor]));
+}
+
+/** Stores the own banks' items. Returns their messages that are still missing. */
 export async function fetchFromOtherSites(
   { sources, institutions }: OtherSites,
   uses: readonly MessageUse[],
   directory: ProvenDirectory,
-  writer: Pick<PrivateWriter, "add">,
-  spanMs: number,
-): Promise<{ readonly missing: number; readonly failures: readonly string[] }> {
-  const isOwnBank = (index = -1) => institutions.includes(directory.institutions[index]?.bic ?? "");
-  const isOwn = ({ sender, code, record }: DecidedPayment) =>
-    isOwnBank(sender) ||
-    ((isReceived(code) || isPending(code)) && isOwnBank(directory.owners[readRecord(record, 0).creditor]));
+  writer: PrivateWriter,
+  { patienceMs, failed }: Attempt,
+): Promise<readonly MessageUse[]> {
+  const isOwn = isPaymentOf(institutions, directory);
   const wanted = new Set(uses.flatMap(servedParts).filter(({ payments }) => payments.some(isOwn)));
   let writing: Promise<void> = Promise.resolve();
-  const waitMs = maxWaitMs - wanted.values().reduce((age, { block }) => Math.max(age, Date.now() - block.time), 0);
   const complete = new AbortController();
-  const { signal } = complete;
-  setMaxListeners(0, signal);
-  using _ = setTimeout(() => complete.abort(), Math.max(waitMs, lastAttemptMs(spanMs)));
 
   /** Returns false if the payload does not match the payments' commitments. */
   async function store(part: Part, content: Uint8Array): Promise<boolean> {
@@ -114,26 +112,42 @@ export async function fetchFromOtherSites(
     return writing.then(() => true);
   }
 
-  const failed = new Map<RemoteSource, string>();
-  const heldBy = ({ zones }: RemoteSource) => [...wanted].filter(({ zone }) => zone === "" || zones.includes(zone));
-  const ask = (source: RemoteSource) =>
-    mapConcurrently([...Map.groupBy(heldBy(source), ({ block }) => block.height)], async ([height, parts]) => {
-      if (failed.has(source)) return;
-      await fetchBlock(source, height, parts, store, signal).catch((error: unknown) => {
-        if (!(error instanceof ConnectError)) throw error;
-        failed.set(source, `${source.name}: ${error.rawMessage}`);
-      });
-    });
-  if (waitMs <= 0) {
-    // All at once, so that seats that hang cannot use up the time of one that answers.
-    await mapConcurrently([...sources], ask);
-    return { missing: wanted.size, failures: [] };
+  /** Returns why the source failed, if it did. */
+  async function ask(source: RemoteSource, signal: AbortSignal): Promise<string | undefined> {
+    if (failed.has(source.name) || signal.aborted) return undefined;
+    const held = [...wanted].filter(({ zone }) => zone === "" || source.zones.includes(zone));
+    const blocks = [...Map.groupBy(held, ({ block }) => block.height)];
+    try {
+      await mapConcurrently(blocks, ([height, parts]) => fetchBlock(source, height, parts, store, signal));
+      return undefined;
+    } catch (error) {
+      if (!(error instanceof ConnectError)) throw error;
+      return error.rawMessage;
+    }
   }
-  for (const source of sources) await ask(source);
-  return {
-    missing: wanted.size,
-    failures: [...failed].flatMap(([source, why]) => (heldBy(source).length > 0 ? why : [])),
-  };
+
+  const unanswered: RemoteSource[] = [];
+  await withDeadline(patienceMs, complete.signal, async (signal) => {
+    for (const source of sources)
+      if ((await ask(source, signal)) !== undefined || signal.aborted) unanswered.push(source);
+  });
+  // All at once, so that seats that hang cannot use up the time of one that answers.
+  await withDeadline(patienceMs, complete.signal, (signal) =>
+    mapConcurrently(unanswered, async (source) => {
+      const reason = await ask(source, signal);
+      if (reason !== undefined && wanted.size > 0) failed.set(source.name, reason);
+    }),
+  );
+  await writing;
+  return [...wanted];
+}
+
+async function withDeadline(ms: number, early: AbortSignal, work: (signal: AbortSignal) => Promise<unknown>) {
+  const late = new AbortController();
+  using _ = setTimeout(() => late.abort("it did not answer in time"), ms);
+  const signal = AbortSignal.any([early, late.signal]);
+  setMaxListeners(0, signal);
+  await work(signal);
 }
 
 type Part = ReturnType<typeof servedParts>[number];

@@ -160,3 +160,20 @@ export async function checkSealObjects({ blobs, head: { seal } }: ArchiveSnapsho
     ref = node.before;
   }
 }
+
+/** Returns the head's next `seal`: the other destination's, with the links that validators may no longer have. */
+export async function copySeal(
+  chain: FollowedChain,
+  other: ArchiveSnapshot,
+  snapshot: ArchiveSnapshot,
+): Promise<ArchiveHead["seal"]> {
+  const { head } = snapshot;
+  const theirs = other.head.seal;
+  if (!theirs || theirs.height <= (head.seal?.height ?? 0) || theirs.height > head.height) return head.seal;
+  const root = decodeSealedRoot(await other.blobs.bytes(theirs.root))!;
+  const isCurrent = theirs.directory.digest === snapshot.directoryRef.digest;
+  const directory = isCurrent ? new Uint8Array(0) : await other.blobs.bytes(theirs.directory);
+  const known = (await readLinks(snapshot, Number.POSITIVE_INFINITY)).at(-1)?.header.epoch ?? -1;
+  const links = (await readLinks(other, known)).filter(({ header }) => header.epoch > known);
+  return { ...theirs, ...(await storeSeal(chain, snapshot, { root, seal: root.seals.at(-1)!, directory }, links)) };
+}

@@ -21,9 +21,9 @@ import { createMiddleware } from "../rpc/middleware.ts";
 import type { Log } from "../rpc/monitoring/logging.ts";
 import type { Metrics } from "../rpc/monitoring/metrics.ts";
 import { type ReadServices, routeReads } from "../rpc/services/settlement.ts";
-import { ArchiveDamageError, createLoader } from "./blobs.ts";
+import { ArchiveDamageError, createLoader, isStoreFault } from "./blobs.ts";
 import type { ArchiverConfig } from "./config.ts";
-import type { DataKeys } from "./personal-data.ts";
+import type { Destination } from "./destination.ts";
 import {
   archivedSettlements,
   findArchivedMessage,
@@ -39,44 +39,58 @@ import type { ArchiveSnapshot } from "./snapshot.ts";
 
 export interface ServedArchive {
   readonly chain: FollowedChain;
-  readonly keys: DataKeys;
-  /** Returns the newest trusted snapshot. Throws the reason while there is none. */
-  readonly current: () => ArchiveSnapshot;
-  /** Loads the newest head. */
-  readonly refresh: () => Promise<void>;
-  readonly onProblem: (message: string) => void;
+  /** Returns the destination to read from now. */
+  readonly serving: () => Destination;
 }
 
 /** Time for which a data key is reused, ms: one call may ask for 100 payloads. */
 const keyReuseMs = 1_000;
 
-function toCallError(error: unknown, { onProblem }: ServedArchive): unknown {
+function toCallError(error: unknown, destination: Destination): unknown {
+  if (!isStoreFault(error)) return error;
+  destination.avoid();
   if (error instanceof StoreError) return retryLater(Code.Unavailable, error.message, 1_000);
-  if (!(error instanceof ArchiveDamageError)) return error;
-  onProblem(error.message);
+  destination.onProblem(error.message);
   return new ConnectError(error.message, Code.DataLoss);
 }
 
-function createReadServices(archive: ServedArchive): ReadServices {
-  const { chain, current } = archive;
-  async function read<Answer>(query: (snapshot: ArchiveSnapshot) => Promise<Answer>): Promise<Answer> {
-    const snapshot = current();
-    return query(snapshot)
-      .catch(async (error: unknown) => {
-        // A later commit may have deleted the object rightly.
-        if (error instanceof ArchiveDamageError) await archive.refresh();
-        if (current().head.sequence === snapshot.head.sequence) throw error;
-        return query(current());
-      })
-      .catch((error: unknown) => Promise.reject(toCallError(error, archive)));
-  }
+type Query<Answer> = (snapshot: ArchiveSnapshot, destination: Destination) => Promise<Answer>;
+
+function readFrom<Answer>(destination: Destination, query: Query<Answer>): Promise<Answer> {
+  const snapshot = destination.current();
+  return query(snapshot, destination)
+    .catch(async (error: unknown) => {
+      // A later commit may have deleted the object rightly.
+      if (error instanceof ArchiveDamageError) await destination.refresh();
+      if (destination.current() === snapshot) throw error;
+      return query(destination.current(), destination);
+    })
+    .catch((error: unknown) => Promise.reject(toCallError(error, destination)));
+}
+
+/** Returns a function that gives a destination's data keys, which it reuses briefly. */
+function createKeyCache() {
   const loadKey = createLoader<{ readonly vault: Vault | undefined }>(256);
-  const keysOf =
-    ({ head }: ArchiveSnapshot) =>
+  return ({ head }: ArchiveSnapshot, { stores, isErased }: Destination) =>
     async (owner: string) => {
-      const name = `${owner} ${head.sequence} ${Math.floor(performance.now() / keyReuseMs)}`;
-      return (await loadKey(name, async () => ({ vault: await archive.keys.open(owner) }))).vault;
+      if (isErased(owner)) return undefined;
+      const name = `${stores.heads.publicKey()} ${owner} ${head.sequence} ${Math.floor(performance.now() / keyReuseMs)}`;
+      return (await loadKey(name, async () => ({ vault: await stores.keys.open(owner) }))).vault;
     };
+}
+
+function createReadServices({ chain, serving }: ServedArchive): ReadServices {
+  const current = () => serving().current();
+  async function read<Answer>(query: Query<Answer>): Promise<Answer> {
+    const first = serving();
+    return readFrom(first, query).catch((error: unknown) => {
+      const next = serving();
+      // The call has relied on the first one's height.
+      if (next === first || next.height < first.height) throw error;
+      return readFrom(next, query);
+    });
+  }
+  const keysOf = createKeyCache();
   const find = (query: ReceivedQuery, receiver?: number) =>
     read((snapshot) => findArchivedPayment(snapshot, query, receiver));
   return {
@@ -108,14 +122,19 @@ function createReadServices(archive: ServedArchive): ReadServices {
     refreshProof: (...query) => read((snapshot) => proveArchived(snapshot, ...query)),
     async privatePayload(name, height) {
       if (height === undefined) throw invalid("height", "is required by the archive");
-      return read((snapshot) => readArchivedPrivate(snapshot, keysOf(snapshot), name, height));
+      return read(async (snapshot, destination) => {
+        // A call for many payloads may have begun at the other destination.
+        if (height > snapshot.head.height) throw retryLater(Code.Unavailable, `block ${height} is not here yet`, 1_000);
+        return readArchivedPrivate(snapshot, keysOf(snapshot, destination), name, height);
+      });
     },
     blockRange: (query) => read((snapshot) => readArchivedRange(snapshot, chain, query)),
     async *settlements(from, _, institution) {
+      const destination = serving();
       try {
-        yield* archivedSettlements(current(), from, institution);
+        yield* archivedSettlements(destination.current(), from, institution);
       } catch (error) {
-        throw toCallError(error, archive);
+        throw toCallError(error, destination);
       }
     },
   };
@@ -187,7 +206,10 @@ export function startArchiveServer(config: ArchiverConfig, archive: ServedArchiv
         SettlementService.method.getDirectory,
         calls.unary(() => ({
           chainId: hexToBytes(archive.chain.chainId),
-          institutions: archive.current().directory.institutions.map(({ bic }, index) => ({ index, bic })),
+          institutions: archive
+            .serving()
+            .current()
+            .directory.institutions.map(({ bic }, index) => ({ index, bic })),
         })),
       );
     },

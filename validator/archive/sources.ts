@@ -9,6 +9,7 @@ import {
   type SettlementClient,
 } from "../../client/connect.ts";
 import { fetchRange } from "../../client/range-follower.ts";
+import { sanitizeText } from "../../client/sanitize-text.ts";
 import { runToCompletion } from "../../lib/async/cooperative-scheduler.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { messageHash } from "../../protocol/codec/payment-message.ts";
@@ -17,7 +18,7 @@ import { timelessClock } from "../../protocol/crypto/followed-chain.ts";
 import { sha256 } from "../../protocol/crypto/hash.ts";
 import { type TrustedSet, verifyHandover } from "../../protocol/ledger/membership/validator-set-handover.ts";
 import { type ProvenRange, verifyRange } from "../../protocol/ledger/proofs/block-range.ts";
-import { maxRangeBytes } from "../../protocol/ledger/proofs/block-range-codec.ts";
+import { maxRangeBytes, type RangeBlock } from "../../protocol/ledger/proofs/block-range-codec.ts";
 import { decodeDirectory, type ProvenDirectory } from "../../protocol/ledger/proofs/proven-directory.ts";
 import { type TrustAnchor, verifySettledHeader } from "../../protocol/ledger/proofs/settlement-proof.ts";
 import { decodeHandover, type Handover } from "../../protocol/ledger/proofs/settlement-proof-codec.ts";
@@ -25,9 +26,8 @@ import { provesComponent } from "../../protocol/ledger/state-root.ts";
 import type { GetBlockRangeResponse } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { type TrailSource, trailReaderOf } from "../checkpoint/validator-checkpoint-reader.ts";
 import { decidedPayments } from "./block-contents.ts";
-import type { ArchiverConfig } from "./config.ts";
 import { dataOwner, type PrivateWriter } from "./personal-data.ts";
-import { fetchFromOtherSites, type OtherSites } from "./remote-payloads.ts";
+import type { MessageUse } from "./remote-payloads.ts";
 import { hasAlteredSignature } from "./second-signatures.ts";
 
 export interface ArchiveSource extends TrailSource {
@@ -69,7 +69,7 @@ export interface FollowerState {
 
 export interface FetchedRange extends FollowerState, Omit<ProvenRange, "kind"> {
   readonly directory: ProvenDirectory;
-  readonly response: GetBlockRangeResponse;
+  readonly response: Pick<GetBlockRangeResponse, "range" | "directory" | "directoryPath">;
 }
 
 /** Returns the verified range, or the reason to refuse it. */
@@ -133,33 +133,27 @@ export async function fetchNextRange(
   throw new NoSourceError(`no validator serves block ${first} (${result.detail})`, result.keptFrom);
 }
 
-/**
- * Stores the range's private payloads of a zone. Returns the number of messages whose payload every validator denies
- * having. Rejects with `NoSourceError` if a validator that did not answer may have one.
- */
-export async function fetchPrivatePayloads(
-  sources: Iterable<ArchiveSource>,
-  { range, directory }: FetchedRange,
-  { zone, zones }: Pick<ArchiverConfig, "zone" | "zones">,
-  writer: PrivateWriter,
-  otherSites?: OtherSites,
-): Promise<number> {
-  const all = range.blocks.flatMap((block) =>
+/** Returns the messages that have a private payload. `zones`: the chain's residency zones. */
+export const messagesWithPayload = (blocks: readonly RangeBlock[], zones: readonly string[]): MessageUse[] =>
+  blocks.flatMap((block) =>
     [...Map.groupBy(decidedPayments(block), ({ message }) => message.signed)]
       .filter(([signed]) => hasPrivatePayload(signed))
-      .map(([signed, payments]) => ({
-        block,
-        signed,
-        payments,
-        zone: ["", ...range.proof.zones][signed.header.zone] ?? "?",
-      })),
+      .map(([{ header }, payments]) => ({ block, payments, zone: ["", ...zones][header.zone] ?? "?" })),
   );
+
+const signedOf = ({ payments }: MessageUse) => payments[0]!.message.signed;
+
+/** Stores private payloads from the site's own validators. Returns the rest, and the reason for each that failed. */
+export async function fetchFromOwnSite(
+  sources: Iterable<ArchiveSource>,
+  all: readonly MessageUse[],
+  directory: ProvenDirectory,
+  writer: PrivateWriter,
+  patienceMs = timeoutMs,
+): Promise<{ readonly missing: readonly MessageUse[]; readonly failed: ReadonlyMap<string, string> }> {
   // A bundle may be executed twice, and decide other entries each time.
-  const wanted = Map.groupBy(
-    all.filter((use) => use.zone === zone),
-    ({ signed }) => toHex(messageHash(signed.bytes, sha256)),
-  );
-  const reasons: string[] = [];
+  const wanted = Map.groupBy(all, (use) => toHex(messageHash(signedOf(use).bytes, sha256)));
+  const failed = new Map<string, string>();
   for (const { name, admin } of sources) {
     if (wanted.size === 0) break;
     const messages = [...wanted].map(([hash, [use]]) => ({
@@ -167,10 +161,14 @@ export async function fetchPrivatePayloads(
       message: hexToBytes(hash),
     }));
     try {
-      for await (const { message, content } of admin.readPrivatePayloads({ messages }, { timeoutMs })) {
+      for await (const { message, content } of admin.readPrivatePayloads({ messages }, { timeoutMs: patienceMs })) {
         const uses = wanted.get(toHex(message));
         const items = decodePrivatePayload(content);
-        if (!uses || items.kind === "refused" || !runToCompletion(matchesMessage(uses[0]!.signed, items.value, sha256)))
+        if (
+          !uses ||
+          items.kind === "refused" ||
+          !runToCompletion(matchesMessage(signedOf(uses[0]!), items.value, sha256))
+        )
           continue;
         for (const { block, payments } of uses)
           for (const { sender, position, offset } of payments)
@@ -179,20 +177,11 @@ export async function fetchPrivatePayloads(
       }
     } catch (error) {
       if (!(error instanceof ConnectError)) throw error;
-      reasons.push(`${name}: ${error.rawMessage}`);
+      failed.set(name, error.rawMessage);
     }
   }
-  if (wanted.size === 0 || reasons.length === 0) {
-    if (!otherSites) return wanted.size;
-    // The main archiver keeps what the own banks receive from zones that have no archiver at this site.
-    const elsewhere = all.filter((use) => zone === "" && use.zone !== "" && !zones.includes(use.zone));
-    const rest = [...wanted.values(), elsewhere].flat();
-    const spanMs = (range.blocks.at(-1)?.time ?? 0) - (range.blocks[0]?.time ?? 0);
-    const { missing, failures } = await fetchFromOtherSites(otherSites, rest, directory, writer, spanMs);
-    if (failures.length === 0) return missing;
-    reasons.push(...failures);
-  }
-  throw new NoSourceError(
-    `no validator serves private payloads of blocks ${range.first} to ${range.last} (${reasons.join("; ")})`,
-  );
+  return { missing: [...wanted.values()].flat(), failed };
 }
+
+export const describeFailures = (failed: ReadonlyMap<string, string>): string =>
+  Array.from(failed, ([name, reason]) => `${name}: ${sanitizeText(reason)}`).join("; ");

@@ -120,7 +120,7 @@ test("validators of every region serve all bookings, and each archiver stores on
   expect((await outside.getPrivate(second)).contents).toHaveLength(1);
 });
 
-test("a site outside a zone archives its own banks' deliveries from that zone, and waits while no holder answers", async () => {
+test("a site outside a zone archives its own banks' deliveries from that zone, as soon as a holder answers", async () => {
   const { swarm, genesis } = await settleSamples();
   const bundled = swarm.bundle(
     [1, 2].map((creditor) => ({ id: `to ${creditor}`, creditor, zone: 1, private: "IBAN" })),
@@ -135,14 +135,14 @@ test("a site outside a zone archives its own banks' deliveries from that zone, a
     ...(await honest(...query)),
     content: swarm.privateOf({ id: "forged", private: "another IBAN" })!,
   }));
-  using _ = vi.spyOn(Date, "now").mockReturnValue(genesis.time);
   const remote = [urls[3]!, "http://127.0.0.1:1"];
   const settings = settingsFor(genesis, [urls[1]!], temporaryFolder());
   const { sync, client } = await runArchiver(() => {
     const validators = remote.map((url, i) => ({ seat: `eu-${i}`, url, site: "eu", zones: ["EU"] }));
     return { ...settings, otherSites: { institutions: [genesis.institutions[1]!.bic], validators, sites: {} } };
   });
-  await expect(sync()).rejects.toThrow(/private payloads.*eu-1/);
+  await sync();
+  await expect(read("zone")).rejects.toThrow("no validator has supplied it yet");
   expect(forger).toHaveBeenCalled();
   remote.push(urls[0]!);
   await sync();
@@ -154,11 +154,15 @@ test("a site outside a zone archives its own banks' deliveries from that zone, a
   await expect(read("to 2")).rejects.toMatchObject({ code: Code.NotFound });
 });
 
-test("a site that withholds a payload does not stop the archive for longer than four hours", async () => {
+test("a site that withholds a payload does not stop the archive, which gets the payload when the site returns", async () => {
   const { swarm, genesis } = await settleSamples();
   const urls = await serveSwarm(swarm);
-  const hanging = vi.spyOn(swarm.driver(0).services, "privatePayload").mockReturnValue(new Promise(() => {}));
-  using _ = vi.spyOn(Date, "now").mockReturnValue(genesis.time + 4.5 * 3_600_000);
+  const { services } = swarm.driver(0);
+  const honest = services.privatePayload;
+  const back = Promise.withResolvers<void>();
+  const hanging = vi
+    .spyOn(services, "privatePayload")
+    .mockImplementation((...query) => back.promise.then(() => honest(...query)));
   const validators = Array.from({ length: 16 }, (_, i) => ({
     seat: `eu-${i}`,
     url: urls[0]!,
@@ -169,7 +173,12 @@ test("a site that withholds a payload does not stop the archive for longer than 
     ...settingsFor(genesis, [urls[1]!], temporaryFolder()),
     otherSites: { institutions: [genesis.institutions[1]!.bic], validators, sites: {} },
   });
-  await sync();
+  await expect.poll(() => swarm.status(1).archive?.height, { timeout: 20_000 }).toBeGreaterThan(0);
   expect(hanging).toHaveBeenCalled();
-  expect((await client.getMessage({ institution: 0, messageKey: messageKey("zone") })).outcome?.settled).toBe(1);
+  const { height, outcome } = await client.getMessage({ institution: 0, messageKey: messageKey("zone") });
+  const request = { height, messages: [outcome!.message], creditor: 1 };
+  await expect(client.getPrivate(request)).rejects.toMatchObject({ code: Code.NotFound });
+  back.resolve();
+  await sync();
+  expect(await client.getPrivate(request)).toEqual(await createClients(urls[0]!).settlement.getPrivate(request));
 });

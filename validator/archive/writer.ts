@@ -6,7 +6,6 @@ import { concat, toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { rootFromPath } from "../../protocol/codec/merkle.ts";
 import type { FollowedChain } from "../../protocol/crypto/followed-chain.ts";
 import { signatureChecks } from "../../protocol/crypto/set-signature-checks.ts";
-import { encodeGenesis } from "../../protocol/ledger/genesis.ts";
 import {
   genesisAnchor,
   parseHandoverSet,
@@ -18,23 +17,27 @@ import { eraEndOf, indexInEra } from "../../protocol/ledger/proofs/receipt-histo
 import { encodeHandover, type Handover, newestHandovers } from "../../protocol/ledger/proofs/settlement-proof-codec.ts";
 import { fingerprintOf } from "../../protocol/ledger/proofs/trust-anchor.ts";
 import type { ObjectStore } from "../checkpoint/object-store.ts";
-import { ArchiveDamageError, type BlobReader, createPack, uniqueKey } from "./blobs.ts";
+import { copyNextRange, copyPrivatePayloads, type OtherDestination } from "./backfill.ts";
+import { ArchiveDamageError, type BlobReader, createPack, isStoreFault, uniqueKey } from "./blobs.ts";
 import { indexEntriesOf, institutionMask } from "./block-contents.ts";
-import { appendToCatalog, clipSpans, joinSpans, type Segment } from "./catalog.ts";
+import { appendToCatalog, joinSpans, type Place, type Segment } from "./catalog.ts";
 import type { ArchiverConfig } from "./config.ts";
 import { findHeightsAt, removeBelow } from "./expiry.ts";
-import { type ArchiveHead, archiveFolder, commitHead, emptyHead, loadHead } from "./head.ts";
+import { findBeginning, firstHead } from "./first-head.ts";
+import { type ArchiveHead, archiveFolder, type Heads, loadHead } from "./head.ts";
 import { extendIndex } from "./key-index.ts";
-import { createPrivateWriter, type DataKeys } from "./personal-data.ts";
-import type { OtherSites } from "./remote-payloads.ts";
-import { archiveSeal } from "./seals.ts";
+import { createPrivateWriter, type DataKeys, type PrivateWriter } from "./personal-data.ts";
+import { fetchFromOtherSites, type OtherSites } from "./remote-payloads.ts";
+import { archiveSeal, copySeal } from "./seals.ts";
 import { type ArchiveSnapshot, openSnapshot, segmentAt } from "./snapshot.ts";
 import {
   type ArchiveSource,
+  describeFailures,
   type FetchedRange,
   type FollowerState,
+  fetchFromOwnSite,
   fetchNextRange,
-  fetchPrivatePayloads,
+  messagesWithPayload,
   NoSourceError,
 } from "./sources.ts";
 
@@ -45,6 +48,8 @@ export interface WriterContext {
   /** The destination without Object Lock. */
   readonly unlocked: ObjectStore;
   readonly keys: DataKeys;
+  readonly heads: Heads;
+  readonly other?: OtherDestination | undefined;
   readonly sources: Iterable<ArchiveSource>;
   readonly otherSites?: OtherSites | undefined;
   /** Called for a fault that does not stop the archiving. */
@@ -57,55 +62,74 @@ const segmentRanges = 16;
 
 /** Commits the next head, unless another instance is faster. Returns whether more work is waiting. */
 export async function extendArchive(context: WriterContext): Promise<boolean> {
-  const { chain, blobs, unlocked } = context;
-  const before = await loadHead(blobs.store, chain.chainId);
+  const { chain, heads, unlocked } = context;
+  const before = await heads.load(chain.chainId);
   if (!before) {
-    const first = await firstHead(context);
-    const pack = createPack(uniqueKey(`${archiveFolder(chain.chainId)}/genesis`, first.height));
-    const geneses = [...first.geneses, pack.add(encodeGenesis(chain.genesis))];
-    await pack.write(blobs.store);
-    await commitHead(blobs.store, chain.chainId, { ...first, geneses });
+    await heads.commit(chain.chainId, await firstHead(context));
     return true;
   }
-  const next = { ...before, sequence: before.sequence + 1, garbage: [] };
-  const appended = await appendSegment(context, next).catch((error: unknown) => {
-    if (!(error instanceof NoSourceError) || error.keptFrom === undefined || before.catalog.length > 0) throw error;
-    // An archive that is added to an old chain begins with the oldest kept block. Later it never skips one.
-    const height = error.keptFrom - 1;
-    return { head: { ...next, from: height + 1, height, indexed: height }, isBehind: true };
-  });
+  const appended = await appendNext(context, { ...before, sequence: before.sequence + 1, garbage: [] });
   const head = await applyRetention(context, await indexNextSegment(context, appended.head));
   if (head.height === before.height && head.indexed === before.indexed) return false;
-  if (!(await commitHead(blobs.store, chain.chainId, head))) return false;
+  if (!(await heads.commit(chain.chainId, head))) return false;
   // Readers have had one interval to leave the head before. An object that stays only takes space.
   for (const key of before.garbage)
     await unlocked.remove(key).catch((error: Error) => context.onProblem(error.message));
   return appended.isBehind || (head.indexed > before.indexed && head.indexed < head.height);
 }
 
-/** A restored chain continues the earlier chain's archive from the restored height, if that is in the same store. */
-async function firstHead({ chain, blobs, onProblem }: WriterContext): Promise<ArchiveHead> {
-  if (!chain.genesis.restored) return emptyHead;
-  const { chainId, height } = chain.genesis.restored;
-  const earlier = await loadHead(blobs.store, chainId);
-  if (!earlier || earlier.height < height || earlier.from > height) {
-    if (earlier) onProblem(`the archive of chain ${chainId} lacks the restored height ${height}, and is not continued`);
-    return { ...emptyHead, from: height + 1, height, indexed: height };
+interface Appended {
+  readonly head: ArchiveHead;
+  readonly isBehind: boolean;
+}
+
+/** Where the content of a segment comes from. */
+interface Origin {
+  /** Returns undefined if there is none yet. */
+  nextRange(state: FollowerState): Promise<FetchedRange | undefined>;
+  /** Returns the payments whose private payload it lacks. */
+  storePayloads(fetched: FetchedRange, writer: PrivateWriter): Promise<readonly Place[]>;
+  nextSeal(snapshot: ArchiveSnapshot): Promise<ArchiveHead["seal"]>;
+}
+
+const hasBlockAfter = (other: ArchiveHead, { height }: ArchiveHead) =>
+  other.from <= height + 1 && height < other.height;
+
+/** Prefers the other destination, which spares the validators. */
+async function appendNext(context: WriterContext, head: ArchiveHead): Promise<Appended> {
+  const { chain, other, onProblem } = context;
+  const theirs = other?.snapshot;
+  if (!theirs || !hasBlockAfter(theirs.head, head)) return appendFromValidators(context, head);
+  try {
+    return await appendSegment(context, head, {
+      nextRange: (state) => copyNextRange(theirs, chain, state),
+      storePayloads: ({ range }, writer) => copyPrivatePayloads(theirs, other.keys, range, writer),
+      nextSeal: (snapshot) => copySeal(chain, theirs, snapshot),
+    });
+  } catch (error) {
+    if (!isStoreFault(error)) throw error;
+    if (error instanceof ArchiveDamageError) onProblem(`while copying from the other destination: ${error.message}`);
+    return appendFromValidators(context, head).catch(() => Promise.reject(error));
   }
-  const { from, forgottenUntil, index, expiredBefore } = earlier;
-  return {
-    ...emptyHead,
-    from,
-    forgottenUntil,
-    index,
-    expiredBefore,
-    height,
-    time: chain.genesis.time,
-    indexed: Math.min(earlier.indexed, height),
-    catalog: clipSpans(earlier.catalog, height),
-    earlierChains: [...earlier.earlierChains, chainId],
-    geneses: earlier.geneses,
-  };
+}
+
+async function appendFromValidators(context: WriterContext, head: ArchiveHead): Promise<Appended> {
+  const { chain, sources, other } = context;
+  try {
+    return await appendSegment(context, head, {
+      nextRange: (state) => fetchNextRange(sources, state, chain.anchor),
+      storePayloads: (fetched, writer) => fetchPrivatePayloads(context, fetched, writer),
+      nextSeal: (snapshot) => archiveSeal(chain, sources, snapshot),
+    });
+  } catch (error) {
+    if (!(error instanceof NoSourceError) || error.keptFrom === undefined || head.catalog.length > 0) throw error;
+    const theirs = await findBeginning(chain, other);
+    const beganAlone = theirs === "unknown";
+    if (theirs && !beganAlone && hasBlockAfter(theirs, head)) throw error;
+    // An archive that is added to an old chain begins with the oldest kept block. Later it never skips one.
+    const from = theirs && !beganAlone && theirs.from > head.from ? theirs.from : error.keptFrom;
+    return { head: { ...head, from, height: from - 1, indexed: from - 1, beganAlone }, isBehind: true };
+  }
 }
 
 function followerStateOf(
@@ -120,10 +144,10 @@ function followerStateOf(
 
 const isCaughtUp = ({ range }: FetchedRange) => range.last === range.proof.header.rootHeight;
 
-async function fetchSegment({ chain, sources }: WriterContext, state: FollowerState): Promise<FetchedRange[]> {
+async function fetchSegment(origin: Origin, state: FollowerState): Promise<FetchedRange[]> {
   const fetched: FetchedRange[] = [];
   for (let bytes = 0; bytes < segmentBytes && fetched.length < segmentRanges; ) {
-    const next = await fetchNextRange(sources, fetched.at(-1) ?? state, chain.anchor).catch((error: unknown) => {
+    const next = await origin.nextRange(fetched.at(-1) ?? state).catch((error: unknown) => {
       // What was fetched is stored first, and the next segment meets the failure again.
       if (fetched.length === 0) throw error;
     });
@@ -135,14 +159,11 @@ async function fetchSegment({ chain, sources }: WriterContext, state: FollowerSt
   return fetched;
 }
 
-async function appendSegment(
-  context: WriterContext,
-  head: ArchiveHead,
-): Promise<{ head: ArchiveHead; isBehind: boolean }> {
+async function appendSegment(context: WriterContext, head: ArchiveHead, origin: Origin): Promise<Appended> {
   const { chain, blobs } = context;
   const snapshot = await openSnapshot(blobs, head);
   const state = followerStateOf(chain, head.height, snapshot);
-  const fetched = await fetchSegment(context, state);
+  const fetched = await fetchSegment(origin, state);
   const oldest = fetched[0];
   const newest = fetched.at(-1);
   if (!oldest || !newest) return { head, isBehind: false };
@@ -155,10 +176,12 @@ async function appendSegment(
     ref: pack.add(response.range),
   }));
   const era = await eraSoFar(blobs, head, oldest.range);
+  const { privates, missing } = await storePrivatePayloads(context, origin, fetched);
   const segment: Segment = {
     sequence: head.sequence,
     ranges,
-    privates: await storePrivatePayloads(context, fetched, height),
+    privates,
+    missingList: missing.length > 0 ? pack.addJson(missing) : undefined,
     leaves: pack.add(concat(era.content, ...fetched.map(({ leaves }) => leaves))),
     leavesFrom: era.leavesFrom,
     proof: pack.add(encodeRangeProof(range.proof)),
@@ -167,10 +190,12 @@ async function appendSegment(
   // Blocks without receipts prove no time, so on an idle chain it comes from the previous commit's header.
   const blocks = fetched.flatMap((each) => each.range.blocks);
   const passed = snapshot && snapshot.newest.header.height <= height ? snapshot.newest.header.time : 0;
-  const time = Math.max(chain.genesis.time, head.time, passed, blocks.at(-1)?.time ?? 0);
+  const founded = height >= (chain.genesis.restored?.height ?? 0) ? chain.genesis.time : 0;
+  const time = Math.max(founded, head.time, passed, blocks.at(-1)?.time ?? 0);
   const startsLate = head.catalog.length === 0 && head.from > 1;
   const forgottenUntil = startsLate ? (blocks[0] ?? range.proof.header).time : head.forgottenUntil;
-  const catalog = appendToCatalog(head.catalog, { ...joinSpans(ranges, pack.addJson(segment)), level: 0, time }, pack);
+  const entry = { ...joinSpans(ranges, pack.addJson(segment)), level: 0, time, missing: missing.length };
+  const catalog = appendToCatalog(head.catalog, entry, pack);
   await pack.write(blobs.store);
   const extended = {
     ...head,
@@ -183,13 +208,13 @@ async function appendSegment(
   // Fails if the new blocks do not continue the stored ones, as after a fork.
   const next = await openSnapshot(blobs, extended);
   await next?.proofAt(Math.max(head.from, head.height));
-  const seal = next && isCaughtUp(newest) ? await nextSeal(context, next) : head.seal;
+  const seal = next && isCaughtUp(newest) ? await nextSeal(context, origin, next) : head.seal;
   return { head: { ...extended, seal }, isBehind: !isCaughtUp(newest) };
 }
 
 /** A missing or damaged seal does not stop new blocks. */
-function nextSeal({ chain, sources, onProblem }: WriterContext, snapshot: ArchiveSnapshot) {
-  return archiveSeal(chain, sources, snapshot).catch((error: unknown) => {
+function nextSeal({ onProblem }: WriterContext, origin: Origin, snapshot: ArchiveSnapshot) {
+  return origin.nextSeal(snapshot).catch((error: unknown) => {
     if (!(error instanceof ArchiveDamageError)) throw error;
     onProblem(error.message);
     // The next commit fetches all links again.
@@ -205,21 +230,43 @@ async function eraSoFar(blobs: BlobReader, head: ArchiveHead, { first, firstPath
 }
 
 async function storePrivatePayloads(
-  { chain, blobs, keys, sources, otherSites, config, onProblem }: WriterContext,
+  { chain, blobs, keys }: WriterContext,
+  origin: Origin,
   fetched: readonly FetchedRange[],
-  height: number,
 ) {
   const writer = createPrivateWriter(blobs.store, keys, () =>
-    uniqueKey(`${archiveFolder(chain.chainId)}/private`, height),
+    uniqueKey(`${archiveFolder(chain.chainId)}/private`, fetched.at(-1)!.height),
   );
-  for (const each of fetched) {
-    const missing = await fetchPrivatePayloads(sources, each, config, writer, otherSites);
-    if (missing > 0)
-      onProblem(
-        `no validator has the private payloads of ${missing} messages in blocks ${each.range.first} to ${each.height}`,
-      );
-  }
-  return writer.flush();
+  const missing: (readonly Place[])[] = [];
+  for (const each of fetched) missing.push(await origin.storePayloads(each, writer));
+  return { privates: await writer.flush(), missing: missing.flat() };
+}
+
+/**
+ * Rejects with `NoSourceError` if an own validator that did not answer may have a payload: it keeps that only until the
+ * block is archived. Other sites are not waited for, or one of them could stop all that it pays.
+ */
+async function fetchPrivatePayloads(
+  { sources, otherSites, config: { zone, zones } }: WriterContext,
+  { range: { first, last, blocks, proof }, directory }: FetchedRange,
+  writer: PrivateWriter,
+): Promise<readonly Place[]> {
+  const all = messagesWithPayload(blocks, proof.zones);
+  const ofOwnZone = all.filter((use) => use.zone === zone);
+  const own = await fetchFromOwnSite(sources, ofOwnZone, directory, writer);
+  if (own.missing.length > 0 && own.failed.size > 0)
+    throw new NoSourceError(
+      `no validator serves private payloads of blocks ${first} to ${last} (${describeFailures(own.failed)})`,
+    );
+  // The main archiver keeps what the own banks receive from zones that have no archiver at this site.
+  const elsewhere = all.filter((use) => zone === "" && use.zone !== "" && !zones.includes(use.zone));
+  // The attempt takes less time than the chain needed for these blocks.
+  const spanMs = (blocks.at(-1)?.time ?? 0) - (blocks[0]?.time ?? 0);
+  const attempt = { patienceMs: Math.min(15_000, Math.max(1_000, spanMs / 8)), failed: new Map() };
+  const missing = otherSites
+    ? await fetchFromOtherSites(otherSites, [...own.missing, ...elsewhere], directory, writer, attempt)
+    : own.missing;
+  return missing.flatMap(({ block, payments }) => payments.map(({ position }): Place => [block.height, position]));
 }
 
 /** Stores the directory and the handovers if they changed. They have objects of their own, which never expire. */
@@ -232,7 +279,7 @@ async function storeChainState(
   const { height, handovers, response } = fetched.at(-1)!;
   const pack = createPack(uniqueKey(`${archiveFolder(chain.chainId)}/chain`, height));
   const changed = fetched.findLast((each) => each.response.directory.length > 0)?.response.directory;
-  const hasNewSet = handovers.length > before.handovers.length;
+  const hasNewSet = handovers.at(-1)?.header.epoch !== before.handovers.at(-1)?.header.epoch;
   const stored = {
     directory: { ref: changed ? pack.add(changed) : head.directory!.ref, path: toHex(response.directoryPath) },
     handovers: hasNewSet
@@ -298,12 +345,27 @@ async function applyRetention({ blobs, config }: WriterContext, head: ArchiveHea
   return { ...head, expiredBefore, from, catalog, forgottenUntil: Math.max(cutoff, head.forgottenUntil) };
 }
 
-/** Discards the index. The running archiver then builds it again from the blocks. */
-export async function resetIndex(store: ObjectStore, unlocked: ObjectStore, chainId: string): Promise<void> {
-  const head = await loadHead(store, chainId);
-  if (!head) return;
+/** Commits this head again without its index. The running archiver then builds that from the blocks. */
+export async function resetIndex(
+  { heads, unlocked }: Pick<WriterContext, "heads" | "unlocked">,
+  chainId: string,
+  head: ArchiveHead,
+): Promise<void> {
   const reset = { ...head, sequence: head.sequence + 1, index: undefined, indexed: head.from - 1 };
-  if (!(await commitHead(store, chainId, reset)))
-    throw new StoreError("the archiver committed at the same time: try again");
+  if (!(await heads.commit(chainId, reset))) throw new StoreError("the archiver committed at the same time: try again");
   await removeBelow(unlocked, `${archiveFolder(chainId)}/index`, reset.sequence + 1);
+}
+
+/** Signs the newest head if another key did, or that of the earlier chain if a restored one has none yet. */
+export async function adoptHead(
+  stores: Pick<WriterContext, "heads" | "unlocked">,
+  chain: FollowedChain,
+): Promise<void> {
+  const { restored } = chain.genesis;
+  const chainId = restored && !(await loadHead(stores.unlocked, chain.chainId)) ? restored.chainId : chain.chainId;
+  await stores.heads.load(chainId).catch(async (error: unknown) => {
+    const head = error instanceof ArchiveDamageError && (await loadHead(stores.unlocked, chainId));
+    if (!head) throw error;
+    await resetIndex(stores, chainId, head);
+  });
 }

@@ -290,7 +290,7 @@ export interface PeerState {
   readonly dialErrors?: readonly DialError[] | undefined;
 }
 
-export interface ArchiveStatus extends Pick<ArchiveProgress, "height" | "time" | "problem"> {
+export interface ArchiveStatus extends Pick<ArchiveProgress, "height" | "time" | "problem" | "signers"> {
   /** True while blocks or this validator's audit trail of earlier epochs are not archived. */
   readonly pending: boolean;
 }

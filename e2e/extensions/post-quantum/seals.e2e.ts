@@ -2,6 +2,7 @@
  * Two swarms of real processes run from one genesis, and each changes its set three times. The forger's has every BLS
  * and Ed25519 secret of the real one, including those of the banks and the governor, and seal keys of its own.
  */
+
 import assert from "node:assert/strict";
 import { cpSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -24,6 +25,7 @@ import { scenario, step } from "../../../testkit/scenario.ts";
 import { reservePorts } from "../../../testkit/swarm/ports.ts";
 import { eventually } from "../../../testkit/wait.ts";
 import { startArchiver } from "../../../validator/archive/archiver.ts";
+import type { ArchiverSettings } from "../../../validator/archive/config.ts";
 import { connectSource } from "../../../validator/archive/sources.ts";
 import { openDirectoryStore } from "../../../validator/checkpoint/directory-store.ts";
 import { withOpenVolume } from "../../../validator/checkpoint/restore-rehearsal.ts";
@@ -99,12 +101,16 @@ async function runHistory(side: string, amount: number, afterChange?: () => Prom
   return last;
 }
 
-async function withArchiver(work: (archiver: Awaited<ReturnType<typeof startArchiver>>) => Promise<unknown>) {
+async function withArchiver(
+  work: (archiver: Awaited<ReturnType<typeof startArchiver>>) => Promise<unknown>,
+  changes: Partial<ArchiverSettings> = {},
+) {
   const archiver = await startArchiver({
     genesis: readFileSync(path("real/genesis.json"), "utf8"),
     validators: [{ identity: "d", url: validators[3]!.url }],
     destination: { directory: path("archive") },
     keys: { directory: path("archive-keys") },
+    ...changes,
   });
   await work(archiver).finally(archiver.stop);
 }
@@ -145,6 +151,10 @@ scenario("a checkpoint and a signed day carry a seal", async () => {
 
 scenario("the archive seals a proof when no validator is left", async () => {
   await sealed();
+  // The seal comes from a second destination, which has only what it copied from the first.
+  const second = { destination: { directory: path("second") }, keys: { directory: path("second-keys") } };
+  await withArchiver(({ sync }) => sync());
+  await withArchiver(({ sync }) => sync().then(sync), { second, validators: [] });
   await withArchiver(async ({ sync, port }) => {
     await sync();
     await killAll();
@@ -161,7 +171,7 @@ scenario("the archive seals a proof when no validator is left", async () => {
     const [leaf, root] = [historyLeaf(saved.receiptsRoot, saved.keysDigest), decodeSealedRoot(seal)!];
     expect(checkStateProof(leaf, height, decodeRangeProof(proof)!)).toBeUndefined();
     expect(isUnderSeal(leaf, height, root, root.seals.at(-1)!)).toBe(true);
-  });
+  }, second);
   expect(await succeeds(`verify-proof archived.sealed --sealed ${genesis}`)).toMatch(/of epoch 3: \d ML-DSA-65/);
 });
 

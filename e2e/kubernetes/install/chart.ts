@@ -53,7 +53,13 @@ const allValues = {
   affinity: { podAntiAffinity: {} },
   priorityClassName: "system-cluster-critical",
   imagePolicy: { repositories: ["registry.bank.example/validator-swarm"] },
-  editorPolicy: { endpoints: ["https://s3.bank.example"], clusterIssuers: ["bank"], podAnnotations: ["bank.example"] },
+  editorPolicy: {
+    endpoints: ["kafka.bank.example:9093"],
+    buckets: ["EU:https://s3.bank.example/archive"],
+    bankEndpoints: ["QSWADEFFXXX:https://hooks.bank.example"],
+    clusterIssuers: ["bank"],
+    podAnnotations: ["bank.example"],
+  },
   monitoring: { enabled: true, runbooks: "https://bank.example/runbooks", labels: { release: "prometheus" } },
 };
 

@@ -13,7 +13,8 @@ const s3 = { bucket: "theirs", credentialsSecret: "any", endpoint: "https://thei
 /** Disallowed specs, keyed by the allowlist that could permit them. */
 const disallowed = {
   repositories: { podTemplate: { sidecars: [{ name: "agent", image }] } },
-  endpoints: { checkpoints: { everyBlocks: 1_000, destination: { s3 } } },
+  buckets: { checkpoints: { everyBlocks: 1_000, destination: { s3 } } },
+  bankEndpoints: { gateway: { institutions: [{ bic: "QSWADEFFXXX", webhook: { url: s3.endpoint } }] } },
   clusterIssuers: { tls: { issuerRef: { name: "shared", kind: "ClusterIssuer" } } },
   podAnnotations: { podTemplate: { annotations: { "sidecar.istio.io/userVolume": "[]" } } },
 };
@@ -40,8 +41,8 @@ export async function testEditorPolicy(
     assert(refusal.includes(`.${list}.`), `${list}: ${refusal || "accepted"}`);
   }
   assert(
-    (await apply({ destination: { s3 } }, checkpoint)).includes(".endpoints."),
-    "a checkpoint to a disallowed endpoint was admitted",
+    (await apply({ destination: { s3 } }, checkpoint)).includes(".buckets."),
+    "a checkpoint to a disallowed bucket was admitted",
   );
   assert((await apply({}, checkpoint)) === "", "a checkpoint is refused");
   assert((await apply(own)) === "", "the operator's own repository is refused");

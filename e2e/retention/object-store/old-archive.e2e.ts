@@ -10,7 +10,7 @@ import { timelessClock } from "../../../protocol/crypto/followed-chain.ts";
 import { eraBlocks } from "../../../protocol/ledger/proofs/receipt-history-tree.ts";
 import { scenario } from "../../../testkit/scenario.ts";
 import { createBlobReader, createPack, uniqueKey } from "../../../validator/archive/blobs.ts";
-import { commitHead, loadHead } from "../../../validator/archive/head.ts";
+import { loadHead, openHeads } from "../../../validator/archive/head.ts";
 import { extendIndex } from "../../../validator/archive/key-index.ts";
 import {
   expectServed,
@@ -41,7 +41,7 @@ async function startSlowProxy(endpoint: string): Promise<string> {
 }
 
 /** Puts five levels of ballast above the index, so that each path is as after 400 days at 1,000 payments a second. */
-async function addIndexBallast(store: ObjectStore, chainId: string): Promise<void> {
+async function addIndexBallast(store: ObjectStore, keys: ObjectStore, chainId: string): Promise<void> {
   const head = (await loadHead(store, chainId))!;
   const update = { blobs: createBlobReader(store), unlocked: store, newKey: () => uniqueKey("ballast", 0), from: 0 };
   let { index } = head;
@@ -51,7 +51,7 @@ async function addIndexBallast(store: ObjectStore, chainId: string): Promise<voi
     await pack.write(store);
     for (let run = 0; run < 8; run++) ({ index } = await extendIndex(update, index, randomBytes(2 << 20)));
   }
-  assert(await commitHead(store, chainId, { ...head, sequence: head.sequence + 1, index }));
+  assert(await openHeads(store, keys).commit(chainId, { ...head, sequence: head.sequence + 1, index }));
 }
 
 scenario("two archivers for 400 days", async () => {
@@ -83,7 +83,7 @@ scenario("two archivers for 400 days", async () => {
   expect(await lockOf(bucket, (await loadHead(store, chain.chainId))!.catalog[0]!.ref.key)).toMatchObject({
     mode: "GOVERNANCE",
   });
-  await addIndexBallast(store, chain.chainId);
+  await addIndexBallast(store, openS3Store(optionsFor(keys)), chain.chainId);
   const cold = await runArchiver(settingsAt(await startSlowProxy(endpoint), []));
   await cold.sync();
   const [started, scaled] = [performance.now(), scaledNow()];

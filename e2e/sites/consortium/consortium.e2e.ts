@@ -119,7 +119,8 @@ scenario("one control plane is killed, and the others pay, repair a site's only 
 
   // Details from the EU reach the creditor's archive, also those from while it had no seat, and no other outside the EU.
   const { files } = runs.find(({ from, to }) => from === frankfurt.ownBank && to === newYork.ownBank)!.payments;
-  for (const { messageId } of files) expect((await readArchived(newYork, messageId))?.length).toBeGreaterThan(100);
+  for (const { messageId } of files)
+    await eventually(async () => expect((await readArchived(newYork, messageId))?.length).toBeGreaterThan(100));
   await expect(readArchived(singapore, files[0]!.messageId)).rejects.toThrow(/another zone/);
 
   const { bic } = stockholm.ownBank;

@@ -216,6 +216,20 @@ export const settingRules: readonly Rule<Spec>[] = [
       ),
   },
   {
+    field: "archive",
+    cel: `!has(self.archive) || (${celUsableSecond("self.archive")} && self.archive.zones.all(z, ${celUsableSecond("z")}))`,
+    sentence:
+      "Give second a bucket with another name than that of destination, and each of its buckets a region or an endpoint.",
+    holds: ({ archive }) =>
+      !archive ||
+      [archive, ...archive.zones].every(
+        ({ destination, second }) =>
+          !second ||
+          (second.s3.bucket !== destination.s3?.bucket &&
+            [second.s3, second.keys].every(({ endpoint, region }) => endpoint !== undefined || region !== "")),
+      ),
+  },
+  {
     field: "restoreFrom",
     cel: "!has(self.restoreFrom) || has(self.restoreFrom.checkpoint) != has(self.restoreFrom.s3)",
     sentence: "Set exactly one of checkpoint and s3.",
@@ -306,4 +320,12 @@ function celUsableStores(of: string): string {
     (bucket) => `(!has(${bucket}) || has(${bucket}.endpoint) || ${bucket}.region != '')`,
   );
   return `(has(${of}.destination.pvc) ? !has(${s3}) : has(${s3}) && has(${keys})) && ${addressed.join(" && ")}`;
+}
+
+function celUsableSecond(of: string): string {
+  const isApart = `(!has(${of}.destination.s3) || ${of}.destination.s3.bucket != ${of}.second.s3.bucket)`;
+  const addressed = ["s3", "keys"].map(
+    (name) => `(has(${of}.second.${name}.endpoint) || ${of}.second.${name}.region != '')`,
+  );
+  return `(!has(${of}.second) || (${[isApart, ...addressed].join(" && ")}))`;
 }

@@ -10,8 +10,18 @@ const stores = () => ({
   destination: destination().meta({ description: "Where the archive is written: exactly one of pvc and s3." }),
   keys: bucketDestination.omit({ objectLock: true }).optional().meta({
     description:
-      "Bucket for the keys of personal data, required with s3. Erasure deletes from it, so it must have no default retention. With pvc the keys are on the volume by default.",
+      "Bucket for the keys of personal data and the signing key, required with s3. Give it credentials of its own. Erasure deletes from it, so it must have no default retention. With pvc the keys are on the volume by default.",
   }),
+  second: z
+    .strictObject({
+      s3: bucketDestination.meta({ description: "Bucket for a second complete archive." }),
+      keys: bucketDestination.omit({ objectLock: true }).meta({ description: "Bucket for its keys." }),
+    })
+    .optional()
+    .meta({
+      description:
+        "Second destination, which keeps payments going while the first is away, and fills it afterwards. It gets the same personal data, so a zone's must be inside the zone. Default: none.",
+    }),
 });
 
 const zone = z.strictObject({

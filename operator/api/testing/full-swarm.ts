@@ -5,6 +5,7 @@ import { readQuickstartDocument } from "./quickstart.ts";
 
 const quickstart: unknown = readQuickstartDocument();
 const s3 = { bucket: "swarm", region: "eu-central-1", credentialsSecret: "bucket", endpoint: "https://s3.example.org" };
+const second = { s3: { ...s3, bucket: "second", objectLock: { days: 1 } }, keys: s3 };
 const auditorKey = Buffer.alloc(1_216, 1).toString("base64");
 const written = withEdits(quickstart, {
   "spec.image": "validator:1",
@@ -67,7 +68,8 @@ const written = withEdits(quickstart, {
   "spec.security": { readers: ["CN=books"] },
   "spec.archive.auditGigabytes": 15,
   "spec.archive.keys": s3,
-  "spec.archive.zones": [{ name: "EU", destination: { s3 }, keys: s3 }],
+  "spec.archive.zones": [{ name: "EU", destination: { s3 }, keys: s3, second }],
+  "spec.archive.second": second,
   "spec.restoreFrom": { s3: { ...s3, manifest: "m.json" } },
   "spec.capacity": { paymentsPerDay: 1_000_000, duplicateWindowDays: 7 },
   "spec.storage.size": "30Gi",

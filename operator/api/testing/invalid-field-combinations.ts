@@ -238,6 +238,13 @@ export const invalidRules: readonly InvalidSpec[] = [
     field: "spec.archive",
     message: "Set either pvc, or s3 together with keys. Each bucket needs a region or an endpoint.",
   },
+  {
+    name: "a second destination without an address",
+    set: { "spec.archive.second": { s3: bucket, keys: bucket } },
+    field: "spec.archive",
+    message:
+      "Give second a bucket with another name than that of destination, and each of its buckets a region or an endpoint.",
+  },
   ...Object.entries({
     "an export without a sink": { credentialsSecret: "a" },
     "an export to two sinks": { postgres: {}, kafka: { brokers: ["a:1"], topic: "a" }, credentialsSecret: "a" },

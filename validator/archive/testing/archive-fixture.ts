@@ -40,7 +40,11 @@ export async function serveChain(chain = createSignedChain()) {
   const { url, rpc } = await startTestServer(
     scriptedHost({
       ...services,
-      status: () => ({ ...services.status(), settledHeight: chain.ledger().executed.height }),
+      status: () => ({
+        ...services.status(),
+        settledHeight: chain.ledger().executed.height,
+        archive: reports.at(-1) && { ...reports.at(-1)!, signers: reports.at(-1)!.signers ?? [], pending: false },
+      }),
       directory: () => ({ ...services.directory(), chainId: chain.chainId }),
       async blockRange({ first, knownDirectory }) {
         const top = chain.ledger().executed.height;
@@ -76,7 +80,7 @@ export async function serveChain(chain = createSignedChain()) {
       second: made.reference(id, 0),
     };
   }
-  return { chain, url, pay, reports, faults };
+  return { chain, url, pay, payloads, reports, faults };
 }
 
 export type ServedChain = Awaited<ReturnType<typeof serveChain>>;

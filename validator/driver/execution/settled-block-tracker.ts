@@ -231,17 +231,18 @@ export function createSettlement(options: SettlementOptions): Settlement {
 }
 
 function archiveStatusOf({ store, ledger, chain }: SettlementOptions): ValidatorStatus["archive"] {
-  const { height, time, problem } = store.archive;
+  const { height, time, problem, signers } = store.archive;
   if (!Number.isFinite(height)) return undefined;
   const { anchor } = ledger().epochConfig;
   const pending = height < anchor.height || (store.trail !== undefined && store.trail.status.readAt < anchor.time);
-  return { height, time: Math.max(time, chain.genesis.time), problem, pending };
+  return { height, time: Math.max(time, chain.genesis.time), problem, signers, pending };
 }
 
 /** Remembers the blocks of the newest executed messages. */
-function createMessageHeights(
-  limits: SettlementOptions["limits"],
-): Pick<Settlement, "heightOfMessage" | "heightOfHash"> & {
+function createMessageHeights(limits: SettlementOptions["limits"]): Pick<
+  Settlement,
+  "heightOfMessage" | "heightOfHash"
+> & {
   cacheHeight(height: Height, message: MessageOutcome): void;
 } {
   const byKey = createCache<string, Height>(limits.rememberedMessages);

@@ -461,6 +461,13 @@ export const metricTable = {
     owner: "storage",
     help: "Bytes of unarchived blocks that the validator can still take before it refuses new payments.",
   },
+  archive_missing_payloads: {
+    type: "gauge",
+    labels: {},
+    unit: "",
+    owner: "storage",
+    help: "Archived payments of the last seven days whose private payload no validator has supplied yet.",
+  },
   archive_problem: {
     type: "gauge",
     labels: {},

@@ -47,7 +47,8 @@ export function routeArchive(
   );
   router.rpc(
     AdminService.method.reportArchive,
-    calls.unary(async ({ chainId, zone, zones, time, height, dropUpTo, expiredBefore, erased, problem }, context) => {
+    calls.unary(async (request, context) => {
+      const { chainId, zone, zones, time, height, dropUpTo, expiredBefore, erased, problem } = request;
       if (!mayArchive(context.values.get(callerKey), zone)) throw forbidden("report this archive");
       const services = requireServices(host);
       if (toHex(chainId) !== services.directory().chainId) throw invalid("chain_id", "is not this chain's");
@@ -61,6 +62,8 @@ export function routeArchive(
         expiredBefore,
         erased,
         problem: problem.slice(0, 512),
+        signers: request.signers.slice(0, 2).map((key) => key.slice(0, 64)),
+        missingPayloads: Number(request.missingPayloads),
       });
       return {};
     }),
@@ -68,13 +71,18 @@ export function routeArchive(
 }
 
 /** Exports the archive's progress. `status` is the validator's. */
-export function observeArchive(metrics: Metrics, store: Pick<Store, "history">, status: () => ValidatorStatus): void {
+export function observeArchive(
+  metrics: Metrics,
+  store: Pick<Store, "history" | "archive">,
+  status: () => ValidatorStatus,
+): void {
   metrics.beforeScrape(() => {
     const { archive, blockTime } = status();
     metrics.set("archive_headroom_bytes", {}, Math.max(0, archiveHeadroom(store.history)));
     if (!archive) return;
     metrics.set("archive_height", {}, archive.height);
     metrics.set("archive_lag_seconds", {}, Math.max(0, blockTime - archive.time) / 1_000);
+    metrics.set("archive_missing_payloads", {}, store.archive.missingPayloads);
     metrics.set("archive_problem", {}, Number(archive.problem !== ""));
   });
 }

@@ -78,8 +78,8 @@ export interface ReadServices
   paidAt(institution: number, payments: readonly PaymentKeys[], signal?: AbortSignal): Promise<readonly KeyUse[]>;
   findPending(ids: readonly Uint8Array[], signal?: AbortSignal): Promise<readonly PendingState[]>;
   /** With the institution of each account, in either form. */
-  directory(): Subjects & (Pick<Directory, "accounts"> | { readonly owners: ArrayLike<number> });
-  status(): Pick<ValidatorStatus, "settledHeight">;
+  directory(): Subjects & (Pick<Directory, "accounts" | "chainId"> | { readonly owners: ArrayLike<number> });
+  status(): Pick<ValidatorStatus, "settledHeight" | "archive">;
 }
 
 export interface SettlementOptions extends ReadOptions {
@@ -283,6 +283,16 @@ function routePrivatePayloads(router: ConnectRouter, options: ReadOptions): void
 function routeRanges(router: ConnectRouter, options: ReadOptions): void {
   const { services, calls } = options;
   router.rpc(
+    SettlementService.method.getArchiveState,
+    calls.unary((_, context) => {
+      requireRangeReader(options, context);
+      const { height = 0, signers = [] } = services().status().archive ?? {};
+      const directory = services().directory();
+      const chainId = "chainId" in directory ? directory.chainId : "";
+      return { chainId, height: BigInt(height), signers: [...signers] };
+    }),
+  );
+  router.rpc(
     SettlementService.method.getBlockRange,
     calls.unary(async ({ fromHeight, fromEpoch, knownDirectory, withEarlierGeneses, balances }, context) => {
       requireRangeReader(options, context);
@@ -419,9 +429,12 @@ function routeListPending(router: ConnectRouter, options: SettlementOptions): vo
 
 /** Adds the blocks that were known throughout the search, during which others may be executed or forgotten. */
 async function withHorizon<T extends object>(services: ReadOptions["services"], search: () => Promise<T>) {
-  const { height, time } = services().horizon();
+  const before = services().horizon();
   const answer = await search();
-  const forgottenUntil = BigInt(services().horizon().forgottenUntil);
+  const after = services().horizon();
+  // An archiver may have switched to a destination that is behind.
+  const { height, time } = after.height < before.height ? after : before;
+  const forgottenUntil = BigInt(Math.max(before.forgottenUntil, after.forgottenUntil));
   return { ...answer, horizon: create(HorizonSchema, { forgottenUntil, height: BigInt(height), time: BigInt(time) }) };
 }
 

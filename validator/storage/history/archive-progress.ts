@@ -24,6 +24,10 @@ const reportSchema = z.object({
   erased: z.array(z.string()),
   /** The archiver's current failure; "" if there is none. */
   problem: z.string(),
+  /** The keys that sign its heads, hexadecimal. */
+  signers: z.array(z.string()).optional(),
+  /** Payments of the last seven days whose private payload it lacks. */
+  missingPayloads: z.number().optional(),
 });
 export type ArchiveReport = z.infer<typeof reportSchema>;
 
@@ -34,6 +38,8 @@ export interface ArchiveProgress {
   readonly time: number;
   readonly dropUpTo: number;
   readonly problem: string;
+  readonly signers: readonly string[];
+  readonly missingPayloads: number;
   /** `time`: that of the payment's block, ms since the Unix epoch. */
   isErased(bic: string, time: number): boolean;
   /** Takes effect at once, and is durable when it resolves. Rejects with the disk's error. */
@@ -60,6 +66,12 @@ export async function openArchiveProgress(disk: Disk, path: string, isExpected: 
     },
     get problem() {
       return reports.find(({ problem }) => problem !== "")?.problem ?? "";
+    },
+    get signers() {
+      return reports.flatMap(({ signers = [] }) => signers);
+    },
+    get missingPayloads() {
+      return reports.reduce((sum, { missingPayloads = 0 }) => sum + missingPayloads, 0);
     },
     isErased(bic, time) {
       const day = utcDayOf(time);

@@ -1962,6 +1962,20 @@ export declare type ReportArchiveRequest = Message<"validator.v1.ReportArchiveRe
    * @generated from field: repeated string zones = 9;
    */
   zones: string[];
+
+  /**
+   * The keys that sign the heads of its destinations, hexadecimal; at most two.
+   *
+   * @generated from field: repeated string signers = 10;
+   */
+  signers: string[];
+
+  /**
+   * Payments of the last seven days whose private payload it lacks.
+   *
+   * @generated from field: uint64 missing_payloads = 11;
+   */
+  missingPayloads: bigint;
 };
 
 /**
@@ -3016,6 +3030,50 @@ export declare type LeaderStanding = Message<"validator.v1.LeaderStanding"> & {
 export declare const LeaderStandingSchema: GenMessage<LeaderStanding>;
 
 /**
+ * @generated from message validator.v1.GetArchiveStateRequest
+ */
+export declare type GetArchiveStateRequest = Message<"validator.v1.GetArchiveStateRequest"> & {
+};
+
+/**
+ * Describes the message validator.v1.GetArchiveStateRequest.
+ * Use `create(GetArchiveStateRequestSchema)` to create a new message.
+ */
+export declare const GetArchiveStateRequestSchema: GenMessage<GetArchiveStateRequest>;
+
+/**
+ * @generated from message validator.v1.GetArchiveStateResponse
+ */
+export declare type GetArchiveStateResponse = Message<"validator.v1.GetArchiveStateResponse"> & {
+  /**
+   * Height that every archiver of this site has reported; 0 if one has not, or if there is none.
+   *
+   * @generated from field: uint64 height = 1;
+   */
+  height: bigint;
+
+  /**
+   * The keys that sign their heads, hexadecimal.
+   *
+   * @generated from field: repeated string signers = 2;
+   */
+  signers: string[];
+
+  /**
+   * Hexadecimal.
+   *
+   * @generated from field: string chain_id = 3;
+   */
+  chainId: string;
+};
+
+/**
+ * Describes the message validator.v1.GetArchiveStateResponse.
+ * Use `create(GetArchiveStateResponseSchema)` to create a new message.
+ */
+export declare const GetArchiveStateResponseSchema: GenMessage<GetArchiveStateResponse>;
+
+/**
  * @generated from message validator.v1.ArchiveState
  */
 export declare type ArchiveState = Message<"validator.v1.ArchiveState"> & {
@@ -3396,6 +3454,16 @@ export declare const SettlementService: GenService<{
     methodKind: "unary";
     input: typeof GetBlockRangeRequestSchema;
     output: typeof GetBlockRangeResponseSchema;
+  },
+  /**
+   * What the archivers have reported, with which a reader of ranges checks their stores.
+   *
+   * @generated from rpc validator.v1.SettlementService.GetArchiveState
+   */
+  getArchiveState: {
+    methodKind: "unary";
+    input: typeof GetArchiveStateRequestSchema;
+    output: typeof GetArchiveStateResponseSchema;
   },
   /**
    * Returns netting groups as of the newest settled block: all to readers, gateways and operators, and to an

@@ -1,0 +1,71 @@
+/**
+ * Reads from the other destination what this one lacks, and validators may have pruned. The two share no object and no
+ * key, so either can be written alone, and nothing has to be merged afterwards.
+ */
+
+import type { FollowedChain } from "../../protocol/crypto/followed-chain.ts";
+import { parseHandoverSet, trustedSetOf } from "../../protocol/ledger/membership/validator-set-handover.ts";
+import { rangeLeaves } from "../../protocol/ledger/proofs/block-range.ts";
+import { decodeRange } from "../../protocol/ledger/proofs/block-range-codec.ts";
+import { ArchiveDamageError, type BlobReader } from "./blobs.ts";
+import { type HeightSpan, type Place, readMissing, walkCatalog } from "./catalog.ts";
+import type { Heads } from "./head.ts";
+import { type DataKeys, type PrivateWriter, readPrivateChunk } from "./personal-data.ts";
+import { readArchivedRange } from "./queries.ts";
+import type { ArchiveSnapshot } from "./snapshot.ts";
+import type { FetchedRange, FollowerState } from "./sources.ts";
+
+export interface OtherDestination {
+  readonly heads: Heads;
+  readonly blobs: BlobReader;
+  readonly keys: DataKeys;
+  /** Its newest trusted snapshot; undefined while it has none. */
+  readonly snapshot: ArchiveSnapshot | undefined;
+}
+
+type Heights = Pick<HeightSpan, "first" | "last">;
+
+/** Returns the next range, which the snapshot has verified; undefined at its end. */
+export async function copyNextRange(
+  other: ArchiveSnapshot,
+  chain: FollowedChain,
+  state: FollowerState,
+): Promise<FetchedRange | undefined> {
+  const { newest, handovers, directory } = other;
+  const response = await readArchivedRange(other, chain, {
+    first: state.height + 1,
+    fromEpoch: newest.header.epoch,
+    knownDirectory: state.directory?.leaf ?? new Uint8Array(0),
+    withEarlierGeneses: true,
+  });
+  if (!response) return undefined;
+  const decoded = decodeRange(response.range);
+  if (decoded.kind === "refused") throw new ArchiveDamageError(`with block ${state.height + 1}`, "cannot be copied");
+  const range = decoded.value;
+  const trusted = trustedSetOf(parseHandoverSet(newest)!, newest.header);
+  return { range, height: range.last, leaves: rangeLeaves(range), trusted, handovers, directory, response };
+}
+
+/** Copies the private payloads of these heights, unless erased or expired. Returns those that the other lacks too. */
+export async function copyPrivatePayloads(
+  { blobs, head }: ArchiveSnapshot,
+  keys: DataKeys,
+  { first, last }: Heights,
+  writer: PrivateWriter,
+): Promise<Place[]> {
+  const overlaps = (span: Heights) => span.last >= Math.max(first, head.from) && span.first <= last;
+  const missing: Place[][] = [];
+  for await (const segment of walkCatalog(blobs, head.catalog, overlaps)) {
+    // After a restore, chunks may hold heights that their segment has lost.
+    const isWanted = (height: number) => height >= first && height <= Math.min(last, segment.last);
+    missing.push((await readMissing(blobs, segment)).filter(([height]) => isWanted(height)));
+    for (const [owner, chunks] of Map.groupBy(segment.privates.filter(overlaps), (chunk) => chunk.owner)) {
+      const vault = owner >= head.expiredBefore && (await keys.open(owner));
+      if (!vault) continue;
+      for (const chunk of chunks)
+        for (const item of await readPrivateChunk(blobs, vault, chunk))
+          if (isWanted(item.height)) await writer.add(owner, item.height, item.position, item);
+    }
+  }
+  return missing.flat();
+}

@@ -307,7 +307,7 @@ Situations of public bug reports, samples and rulebooks, with invented names and
 /** Sends a file and lets it settle. */
 async function send(name: string, sender: string, now: number): Promise<Outcome> {
   const file = readFileSync(join(import.meta.dirname, "cases", `${name}.xml`), "utf8");
-  await it.swarm.pass(now);
+  const before = await it.swarm.pass(now);
   const response = await it.post(file, { "x-institution": sender });
   const answer = await response.text();
   const block = await it.swarm.settle(now);
@@ -324,9 +324,12 @@ async function send(name: string, sender: string, now: number): Promise<Outcome>
       text,
     })),
     final: payments.map(({ status, reason }) => (reason === undefined ? status : `${status} ${reason.code}`)),
-    settled: block.messages.reduce((sum, message) => sum + message.settled, 0),
+    settled: it.gateway.recent
+      .from(before.height)
+      .flatMap(({ messages }) => messages)
+      .reduce((sum, message) => sum + message.settled, 0),
     delivered: entries
-      .filter(({ height }) => height === block.height)
+      .filter(({ height }) => height > before.height)
       .map(({ xml }) => xml)
       .join(""),
   };

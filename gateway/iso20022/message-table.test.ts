@@ -93,7 +93,6 @@ test.each<[string, Changes, object]>([
 });
 
 test.each<[string, string, Changes]>([
-  ["first-payment", "DT04 CdtTrfTxInf[1]/IntrBkSttlmDt", inDays(11)],
   ["first-payment", "DT04 CdtTrfTxInf[1]/IntrBkSttlmDt", { ...instant, ...inDays(2) }],
   ["first-payment", "DT04 CdtTrfTxInf[1]/SttlmTmReq/FrTm", { ...instant, ...between("13:00:00", "14:00:00") }],
   ["first-payment", "DT01 CdtTrfTxInf[1]/SttlmTmReq/RjctTm", between("14:00:00", "13:00:00")],

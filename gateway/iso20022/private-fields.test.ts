@@ -10,7 +10,7 @@ test("unknown fields from a later release do not hide a payment's other fields f
     terms: "",
     parties: "<Dbtr/>",
   };
-  expect(readPrivateFields(Buffer.from(JSON.stringify({ ...fields, reason: "rent" })))).toEqual(fields);
+  expect(readPrivateFields(Buffer.from(JSON.stringify({ ...fields, purpose: "rent" })))).toEqual(fields);
 });
 
 test.each([

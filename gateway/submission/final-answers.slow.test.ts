@@ -147,7 +147,7 @@ test("a document whose rejection the ledger could not remember gets no verdict",
   for (const [reason, document] of [
     ["FF01", "<"],
     ["CH16", writeFile({ messageId: " " })],
-    ["DT04", writeFile({ messageId: "FAR", payments: [{ currency: "XXX" }, dated(12)] })],
+    ["DT04", writeFile({ messageId: "FAR", payments: [{ currency: "XXX" }, dated(11)] })],
     ["DU01", writeFile({ payments: [{ ...dated(9), uetr: uetrAt(9) }] })],
     ["DU01", writeFile().slice(0, -100)],
   ] as const)

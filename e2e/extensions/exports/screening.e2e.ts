@@ -153,7 +153,7 @@ const interrupted = step(
     expect(await send(0, inOutage.xml)).toBe("PDNG");
     await swarm.gateway(0).replaceVolume();
     for (const gateway of [0, 1] as const) {
-      expect(outcomesIn((await payer.at(gateway).post(file.xml)).body)).toBe("ACTC ACTC ACTC MS03");
+      expect(outcomesIn((await payer.at(gateway).post(file.xml)).body)).toBe("ACTC ACTC ACTC RR04");
       expect(await send(gateway, inOutage.xml)).toMatch(/^(PDNG|ACTC)$/);
     }
     expect(await swarmHolds(0, "list")).toMatch(/(outage.*){3}OVERDUE/s);
@@ -214,7 +214,7 @@ const retried = step("after the list has changed, a retry neither reads as refus
   await advised();
   setList([{ schema: "Person", name: [unlisted] }]);
   expect(await send(1, order([unlisted]).xml)).toBe("RR04");
-  expect(outcomesIn((await payer.at(1).post(file.xml)).body)).toBe("ACTC ACTC ACTC MS03");
+  expect(outcomesIn((await payer.at(1).post(file.xml)).body)).toBe("ACTC ACTC ACTC RR04");
   expect(await send(1, writeFile({ messageId: "COPY", payments: file.payments.slice(0, 2) }))).toBe("DU03 DU03");
   expect(await payer.balance()).toBe(600_00);
 });

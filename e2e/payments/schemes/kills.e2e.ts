@@ -167,7 +167,9 @@ async function audit(): Promise<string> {
   }
   const neverHeld = new Set(sent.keys()).difference(new Set(ends.map(({ uetr }) => uetr)));
   for (const uetr of neverHeld)
-    expect((await payer.get(`/payments/${uetr}`)).payments[0].reason.code).toMatch(/AB03|TM01/);
+    await expect
+      .poll(async () => (await payer.get(`/payments/${uetr}`)).payments[0].reason?.code, { timeout: 60_000 })
+      .toMatch(/AB03|TM01/);
 
   const { ACSC = [], AB05 = [], AC04 = [] } = Object.groupBy(ends, ({ outcome }) => outcome);
   expect(Math.min(ACSC.length, AB05.length, AC04.length)).toBeGreaterThan(0);

@@ -9,7 +9,7 @@ import { type Block, type Certificate, type Height, height as toHeight } from ".
 import type { SettlementLedger } from "../../../protocol/ledger/block-execution.ts";
 import { type BlockOutcome, decodeOutcome, encodeOutcome } from "../../../protocol/ledger/block-outcome.ts";
 import { isUndecided } from "../../../protocol/ledger/payments/bundle-execution.ts";
-import { consumesNoKey } from "../../../protocol/ledger/payments/receipt-codes.ts";
+import { isRejection, isRetry } from "../../../protocol/ledger/payments/receipt-codes.ts";
 import { countRejected } from "../../../protocol/ledger/proofs/receipt-tree.ts";
 import type { ExecutedBlock, MessageOutcome } from "../../../protocol/ledger/types.ts";
 import type { Store } from "../../storage/types.ts";
@@ -251,10 +251,7 @@ function createMessageHeights(limits: SettlementOptions["limits"]): Pick<
   return {
     cacheHeight(height, message) {
       const { institution, messageKey, messageHash, entries } = message;
-      (entries && !message.codes.some(consumesNoKey) ? bundles : byKey).set(
-        pendingKey(institution, messageKey),
-        height,
-      );
+      (entries && !message.codes.some(isUnpaid) ? bundles : byKey).set(pendingKey(institution, messageKey), height);
       // The hash locates a private payload, and that of a bundle is read only entry by entry.
       if (!entries) byHash.set(toHex(messageHash), height);
     },
@@ -286,6 +283,9 @@ export function storeOutcome(store: Pick<Store, "keep">, executed: ExecutedBlock
   store.keep({ kind: "outcome", height, bytes: encodeOutcome(outcome) });
   return outcome;
 }
+
+/** A gateway looks such a bundle up, to learn which entries it has to send again. */
+const isUnpaid = (code: number) => isRejection(code) || isRetry(code);
 
 /** Counts a pending payment when it ends. `ordered`: all records in the block, also those executed before. */
 function countResults(outcome: BlockOutcome, ordered: number) {

@@ -62,7 +62,7 @@ test("a private payload is sought in recent blocks only if its block is not name
   expect([read[0], read.length]).toEqual([100_000, 64]);
 });
 
-test("a rejected payment does not get the outcome of the message that took its id", async () => {
+test("a rejected payment keeps its outcome, and no other message takes its id", async () => {
   const swarm = await startSwarm({ seed: 2 });
   const { services } = swarm.driver(0);
   const stream = swarm.stream(0, 1);
@@ -70,9 +70,9 @@ test("a rejected payment does not get the outcome of the message that took its i
   swarm.submit(0, swarm.message({ id: "a", referencesOf: "unfunded", amount: 2_000_000_000 }));
   await swarm.until(() => stream.blocks.some(({ messages }) => messages.length > 0), 10_000);
   expect(await ask("unfunded")).toMatchObject({ kind: "settled", code: 9 });
-  swarm.submit(0, swarm.message({ id: "a" }));
-  await swarm.until(allSettled(swarm, 1), 10_000);
-  expect([await ask("unfunded"), await ask("a")]).toMatchObject([{ kind: "unknown" }, { kind: "settled", code: 0 }]);
+  const other = services.submit(swarm.message({ id: "a" }), undefined, "");
+  expect(await awaitResult(swarm, other)).toMatchObject({ kind: "refused", code: "DU01" });
+  expect([await ask("unfunded"), await ask("a")]).toMatchObject([{ kind: "settled", code: 9 }, { kind: "unknown" }]);
 });
 
 test("a payment is pending by either key, for its own institution, until it is executed", async () => {

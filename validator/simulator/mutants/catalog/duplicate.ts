@@ -27,8 +27,8 @@ export const duplicateMutants: readonly Mutant[] = [
     edits: [
       {
         file: "protocol/ledger/payments/bundle-execution.ts",
-        search: "if (consumesMessageId(code)) known.ids",
-        replace: "if (isReceived(code)) known.ids",
+        search: "known.ids.insert(",
+        replace: "if (isReceived(code)) known.ids.insert(",
       },
     ],
     test: { file: "protocol/ledger/payments/final-answers.test.ts", title: "no copy of a rejected" },

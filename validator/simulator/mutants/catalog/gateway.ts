@@ -42,8 +42,8 @@ export const gatewayMutants: readonly Mutant[] = [
     edits: [
       {
         file: "gateway/chain/signed-message-builder.ts",
-        search: "Math.min(options.expiry, endOfDate(firstDate))",
-        replace: "options.expiry",
+        search: "Math.min(ofFile, endOfDate(firstDate))",
+        replace: "ofFile",
       },
     ],
     test: { file, title: "a payment that was refused for its date" },
@@ -96,11 +96,11 @@ export const gatewayMutants: readonly Mutant[] = [
     edits: [
       {
         file: "gateway/chain/signed-message-builder.ts",
-        search: "payments.length < total",
-        replace: "false",
+        search: "cut ? transactions.length",
+        replace: "cut ? part.length",
       },
     ],
-    test: { file, title: "a file of which only a part" },
+    test: { file, title: "another gateway also lists" },
   },
   {
     name: "gateway believes one validator's duplicate",

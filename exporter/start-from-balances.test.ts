@@ -85,7 +85,7 @@ test("a ledger proves earlier balances only for a bounded time after a request",
     signed.execute(
       [],
       [
-        { kind: "fund", ...account, amount: 1_000, reference: "T2-3" },
+        { kind: "fund", ...account, amount: 1_000, reference: `round ${i}` },
         { kind: "open-account", account: { ...account, name: `n${i}` } },
       ],
     );

@@ -32,7 +32,6 @@ async function decide(change: string, proposer: Site, approver: Site): Promise<v
 scenario("a wrong funding is withdrawn and cancelled, and the right one is booked once", async () => {
   const [first, second, third] = await found();
   const funding = { kind: "fund", institution: third.ownBank.bic, currency: "EUR", reference: "T2-1" };
-  const refusal = (reason: string) => ({ stdout: expect.stringContaining(reason) });
   const relay = (site: Site) => site.run(`swarm relay ${site.name} ${site.name}.approval --json`);
   first.save("wrong.yaml", { ...funding, amount: "1000.00" });
   await first.run(`swarm propose ${first.name} -f wrong.yaml --export > wrong.json`);
@@ -41,13 +40,13 @@ scenario("a wrong funding is withdrawn and cancelled, and the right one is booke
   const { proposal } = JSON.parse(await relay(first));
   expect(await sign(first, "withdraw-approval", proposal)).toMatchObject({ outcome: "Granted" });
   expect(JSON.parse(await relay(third))).toMatchObject({ outcome: "Recorded", message: "1 of 2 approvals" });
-  await expect(relay(first)).rejects.toMatchObject(refusal("was withdrawn"));
+  await expect(relay(first)).rejects.toThrow("was withdrawn");
   await decide(`cancel ${proposal}`, first, second);
-  await expect(relay(second)).rejects.toMatchObject(refusal("was cancelled"));
+  await expect(relay(second)).rejects.toThrow("was cancelled");
 
   first.save("right.yaml", { ...funding, amount: "1.00" });
   await decide("-f right.yaml", first, second);
-  await expect(sign(third, "propose", "-f right.yaml")).rejects.toMatchObject(refusal("T2-1 was booked before"));
+  await expect(sign(third, "propose", "-f right.yaml")).rejects.toThrow("T2-1 was booked before");
 });
 
 scenario("a seat above F gets new keys by the proposal that its operator shows", async () => {

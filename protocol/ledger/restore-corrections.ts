@@ -21,6 +21,8 @@ const correctable: readonly Action["kind"][] = [
   "suspend-institution",
   "resume-institution",
   "relimit",
+  "set-share",
+  "set-capacity",
   "configure-account",
   "route-parties",
   "set-lei",

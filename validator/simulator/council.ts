@@ -1,5 +1,5 @@
 /** The governors of a world. They sign with the keys that the chain names, and resend until it has decided. */
-import { findDecision, findOpen } from "../../protocol/ledger/governance/proposals.ts";
+import { checkNotEnded, findOpen, isDue } from "../../protocol/ledger/governance/proposals.ts";
 import {
   type ActionDocument,
   buildProposalTransaction,
@@ -17,7 +17,8 @@ export interface Motion {
   /** Its proposal's, and unique in a run. */
   readonly nonce: number;
   readonly action: ActionDocument;
-  outcome: "open" | "granted" | "refused";
+  /** `waiting`: it has its approvals, and the chain holds it back, as for want of a live quorum. */
+  outcome: "open" | "waiting" | "granted" | "refused";
 }
 
 export interface CouncilOptions {
@@ -35,6 +36,7 @@ export interface CouncilOptions {
 export type Council = ReturnType<typeof createCouncil>;
 
 const resendMs = 400;
+const patienceBlocks = 3;
 const lifetimeMs = 3 * 86_400_000;
 
 export function createCouncil(options: CouncilOptions) {
@@ -76,11 +78,12 @@ function pursue({ swarm, tip, keys, dice, log, running }: CouncilOptions, motion
   const signsApart = tip.state.governance.threshold > 1 && dice.chance(0.7);
   let proposal = { action, nonce, expiresAt: 0 };
   let lastRefusal = "";
+  let dueSince: number | undefined;
 
   function transactions() {
     const { governance } = tip.state;
     // Passing days may end a proposal, and so does a change of the governors.
-    if (proposal.expiresAt <= tip.time || findDecision(governance, proposalId(chainId, proposal)))
+    if (proposal.expiresAt <= tip.time || checkNotEnded(tip.state, proposalId(chainId, proposal)) !== "")
       proposal = { ...proposal, expiresAt: tip.time + lifetimeMs };
     const signers = governance.keys.slice(0, governance.threshold).map(keys.holderOf);
     if (!signsApart) return [buildProposalTransaction(chainId, "governance", proposal, signers)];
@@ -100,6 +103,9 @@ function pursue({ swarm, tip, keys, dice, log, running }: CouncilOptions, motion
   }
 
   function resend(): void {
+    if (isDue(tip.state.governance, proposalId(chainId, proposal))) dueSince ??= tip.height;
+    const isHeldBack = tip.height > (dueSince ?? tip.height) + patienceBlocks;
+    if (isHeldBack && !insists && motion.outcome === "open") motion.outcome = "waiting";
     if (motion.outcome !== "open") return;
     if (running().length > 0) for (const { bytes } of transactions()) void send(dice.pick(running()), bytes);
     swarm.world.schedule(resendMs, resend);

@@ -43,8 +43,17 @@ export function probabilityOf(feature: Feature, options: ScenarioOptions): numbe
   return options.without?.includes(feature.name) ? 0 : feature.probability;
 }
 
+/** One for each feature, chosen so that every pair spreads well (`scenario-generator.test.ts`). */
+const primes = [2, 3, 5, 13, 17, 19, 23, 7, 11, 29, 31, 43, 53, 47, 59, 109, 67, 71, 131];
+
+/**
+ * Returns a point in [0, 1) of a Kronecker sequence. Its dimensions are independent like random draws, but spread more
+ * evenly over consecutive seeds, so that two rare features do not miss each other by bad luck.
+ */
+const pointOf = (seed: number, dimension: number) => (seed * Math.sqrt(primes[dimension]!)) % 1;
+
 export function drawScenario(seed: number, options: ScenarioOptions = {}): Scenario {
-  const drawn = features.filter((feature) => diceFor(seed, feature.name).chance(probabilityOf(feature, options)));
+  const drawn = features.filter((feature, i) => pointOf(seed, i) < probabilityOf(feature, options));
   let scenario = drawn.includes(aggregators) ? drawLargeSwarm(seed, options) : drawSwarm(seed, options);
   for (const { name, shape } of drawn) scenario = { ...scenario, ...shape?.(scenario, diceFor(seed, `shape ${name}`)) };
   return { ...scenario, features: drawn.map(({ name }) => name) };

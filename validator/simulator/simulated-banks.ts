@@ -5,6 +5,7 @@ import { hashEntry } from "../../protocol/codec/payment-bundle.ts";
 import { entryLength, messageHash, messageHeaderLength } from "../../protocol/codec/payment-message.ts";
 import { dateAt } from "../../protocol/ledger/executed-keys/duplicate-window.ts";
 import { newestWriters, tokenOf } from "../../protocol/netting/fence.ts";
+import type { SubmitResult } from "../driver/service-interfaces.ts";
 import { defaultLifetimeMs, type MessageOptions } from "../driver/testing/payment-messages.ts";
 import { type Swarm, trueTime, watchProcess } from "../driver/testing/swarm.ts";
 import type { ChainTip } from "./chain-observer.ts";
@@ -48,12 +49,18 @@ export function createClients(options: ClientsOptions) {
   const sign = createMessageSigner(options);
 
   /** If the member accepts, the messages with these names count as acknowledged. */
-  function send(node: number, message: Uint8Array, content: Uint8Array | undefined, names: readonly string[]): void {
+  async function send(node: number, message: Uint8Array, content: Uint8Array | undefined, names: readonly string[]) {
     const alive = watchProcess(swarm, node);
-    void swarm.nodes[node]?.driver?.services.submit(message, content, "").then((result) => {
-      if (!alive() || result.kind !== "accepted" || !correct.includes(node)) return;
+    const result = await swarm
+      .driver(node)
+      .services.submit(message, content, "")
+      .catch((error: unknown) => {
+        if (alive()) swarm.nodes[node]?.failures.push(error);
+        return { kind: "not-ready", reason: "the process has ended" } as const;
+      });
+    if (alive() && result.kind === "accepted" && correct.includes(node))
       for (const name of names) recorder.record({ kind: "acknowledged", node, message: name });
-    });
+    return result;
   }
 
   /** One with a life of its own may expire before a block has it, or share its id with one that is executed first. */
@@ -63,12 +70,12 @@ export function createClients(options: ClientsOptions) {
     /** Signs a message now, for a later `submit` with the same options. */
     sign: (message: MessageOptions): void => void sign(message),
     /** Submits at a member and records its answer. Returns the message's hash; undefined if the member is down. */
-    submit(node: number, message: MessageOptions): string | undefined {
+    submit(node: number, message: MessageOptions, onResult?: (result: SubmitResult) => void): string | undefined {
       if (!swarm.nodes[node]?.driver) return undefined;
       const { bytes, described } = sign(message);
       const hash = toHex(messageHash(bytes));
       records.submitted.set(hash, described);
-      send(node, bytes, swarm.privateOf(message), mustExecute(message) ? [hash] : []);
+      void send(node, bytes, swarm.privateOf(message), mustExecute(message) ? [hash] : []).then(onResult);
       return hash;
     },
     /** Submits messages of one payment, in one zone, as a bundle under their institutions' delegate. */
@@ -86,7 +93,7 @@ export function createClients(options: ClientsOptions) {
         records.submitted.set(name, { ...described, signer });
         return mustExecute(described.options) ? [name] : [];
       });
-      send(node, bundle.message, bundle.private, names);
+      void send(node, bundle.message, bundle.private, names);
     },
   };
 }

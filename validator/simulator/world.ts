@@ -3,19 +3,16 @@
 import { type GovernanceTransaction, seatIndex } from "../../protocol/consensus/types.ts";
 import type { GenesisDocument } from "../../protocol/ledger/genesis.ts";
 import { rulesOfTwo } from "../../protocol/ledger/testing/chain.ts";
-import type { Network } from "../driver/io-interfaces.ts";
-import type { DriverEvent } from "../driver/service-interfaces.ts";
 import type { MessageOptions } from "../driver/testing/payment-messages.ts";
-import { createSwarm, isDiskFailure, type Swarm, type SwarmOptions, watchProcess } from "../driver/testing/swarm.ts";
-import { describeStatement } from "../signing/signing-record.ts";
-import { createByzantineNetwork } from "./byzantine-network.ts";
+import { createSwarm, type Swarm, type SwarmOptions } from "../driver/testing/swarm.ts";
 import { type ChainTip, createChainObserver } from "./chain-observer.ts";
 import { type Council, createCouncil } from "./council.ts";
 import { createDice, type Dice } from "./dice.ts";
-import { createDiskFaults } from "./disk-faults.ts";
 import { createDurabilityTracker } from "./durability-tracker.ts";
-import { checkPayloadStored, checkPushStored, createMemberMonitor } from "./member-monitor.ts";
+import { createMemberMonitor } from "./member-monitor.ts";
+import { observeNode, type Wiring, wirePort } from "./node-wiring.ts";
 import { createKeyring, type Keyring, siteOf } from "./parties.ts";
+import { createProcesses, type Processes } from "./processes.ts";
 import { createRecorder, type Recorder } from "./run-history-recorder.ts";
 import type { Fact, History, Violation } from "./run-history-types.ts";
 import type { Trace } from "./run-log.ts";
@@ -25,7 +22,7 @@ import { type BankRecords, type Clients, createClients, idOf } from "./simulated
 import { withSlowJoins } from "./slow-joins.ts";
 
 /** A world to which faults and clients are applied. Nodes are seats, followed by the second processes of twins. */
-export interface HostileWorld extends Clients {
+export interface HostileWorld extends Clients, Processes {
   readonly swarm: Swarm;
   readonly scenario: Scenario;
   readonly recorder: Recorder;
@@ -44,15 +41,6 @@ export interface HostileWorld extends Clients {
   readonly corruptible: readonly number[];
   /** Seats that have attacked: by their strategy, with a damaged volume, or by voting as the second of twins. */
   readonly attackers: ReadonlySet<number>;
-  isUp(node: number): boolean;
-  /** Starts a process that is down. It stays down if its volume cannot be opened now. */
-  start(node: number): Promise<void>;
-  /** Cuts the node's power. Does nothing if it is down. */
-  crash(node: number): void;
-  /** Kills the node's process. Its disk keeps what was written, synced or not. Does nothing if it is down. */
-  kill(node: number): void;
-  /** Cuts the node's power right after it next sends a message. */
-  crashAfterSend(node: number): void;
   /** Cancels all pending power cuts, and ends the faults of joins. */
   cancelPendingCrashes(): void;
   /** Returns the correct nodes that were neither expelled nor lost. */
@@ -61,8 +49,6 @@ export interface HostileWorld extends Clients {
   running(): readonly number[];
   /** Draws a member of genesis, which may be faulty, down or expelled. */
   anyMember(): number;
-  /** Ends a member's processes for good. */
-  lose(node: number): void;
   /** Lets all machines sleep, ms. */
   passTime(milliseconds: number): void;
   /** Submits once at a running member, if there is a transaction. Returns whether it was accepted. */
@@ -157,9 +143,6 @@ export function createWorld(
   let broken: Violation | undefined;
 
   const log = (line: string): void => trace.log(swarm.world.now(), line);
-  const isUp = (node: number): boolean => swarm.nodes[node]?.driver !== undefined;
-  /** Returns the lowest block that the member keeps; infinity if it is down. */
-  const lowestOf = (node: number) => swarm.nodes[node]?.store?.lowestHeight ?? Number.POSITIVE_INFINITY;
   const reportViolation = (rule: string, detail: string) => {
     broken ??= { rule, detail, at: swarm.world.now() };
   };
@@ -185,59 +168,8 @@ export function createWorld(
     onStarted: (node) =>
       correct.includes(node) &&
       monitor.follow(node).catch((error) => reportViolation("settlement-stream", String(error))),
-    port(node, port) {
-      const strategy = faulty.get(seatOf(node));
-      if (!strategy) {
-        checkPayloadStored(swarm, recorder, node);
-        const alive = watchProcess(swarm, node);
-        const recorded = recorder.port(node, port, alive);
-        return {
-          // The world may heal before this event, and then the member would never be restarted.
-          ...afterEachSend(recorded, () => {
-            if (alive() && pendingCrashes.has(node))
-              swarm.world.schedule(0, () => pendingCrashes.delete(node) && crash(node));
-          }),
-          onRequest: (handler) =>
-            recorded.onRequest(async (from, protocol, bytes) => {
-              const answer = await handler(from, protocol, bytes);
-              if (protocol === "batch" && alive()) checkPushStored(swarm, recorder, node, bytes);
-              return answer;
-            }),
-        };
-      }
-      const seats = powers.map((_, seat) => seatIndex(seat));
-      return createByzantineNetwork(port, strategy, {
-        seat: seatOf(node),
-        seatIn: (epoch) => seatIndex(Math.max(0, recorder.nodesIn(epoch).indexOf(seatOf(node)))),
-        seats,
-        faulty: seats.filter((seat) => faulty.has(seat)),
-        names,
-        config: swarm.genesisConfig,
-        signers: recorder.signers(seatOf(node), swarm.signersOf(node)),
-        random: swarm.world.random,
-        attacked: () => attackers.add(seatOf(node)),
-      });
-    },
-    observe(node, event) {
-      if (event.kind === "vote-cast" && seatOf(node) !== node) attackers.add(seatOf(node));
-      if (faulty.has(seatOf(node))) return;
-      recorder.observe(node, event);
-      if (event.kind === "signing-refused")
-        reportViolation(
-          "double-sign protection",
-          `${node} asked for ${describeStatement(event.asked)} after ${describeStatement(event.against)}`,
-        );
-      logEvent(log, node, event);
-      // A learner that is far behind may always take a checkpoint.
-      if (event.kind === "catch-up" && event.source === "checkpoint" && node !== newcomer) {
-        const kept = Math.max(...members.filter((other) => other !== node).map(lowestOf));
-        recorder.record({ kind: "jumped", node, from: event.from, kept });
-      }
-      if (event.kind === "block-executed") {
-        const alive = watchProcess(swarm, node);
-        swarm.world.schedule(0, () => alive() && monitor.recordExecuted(node));
-      }
-    },
+    port: (node, port) => wirePort(wiring, node, port),
+    observe: (node, event) => observeNode(wiring, node, event),
   });
   const names = swarm.nodes.map(({ name }) => name);
   const recorder = createRecorder(
@@ -270,37 +202,11 @@ export function createWorld(
     isZoneBlocked: isZoneBlocked(scenario),
   });
   const monitor = createMemberMonitor({ swarm, recorder, written });
-  const diskFaults = createDiskFaults(swarm, log, (node) => attackers.add(node));
+  const shared = { swarm, scenario, recorder, correct, attackers, pendingCrashes, lost, seatOf, log, reportViolation };
+  const processes = createProcesses(shared);
+  const { isUp, crash, lose } = processes;
+  const wiring: Wiring = { ...shared, monitor, crash };
   if (scenario.divided) divideTwins(swarm, powers.length, twinned, newcomer);
-
-  async function start(node: number): Promise<void> {
-    if (isUp(node) || lost.has(node)) return;
-    if (correct.includes(node)) recorder.record({ kind: "started", node });
-    try {
-      await swarm.start(node);
-      if (faulty.get(seatOf(node))?.restores) diskFaults.copy(node);
-    } catch (error) {
-      const reason = error instanceof Error ? error.message : String(error);
-      log(`${node} cannot start: ${reason}`);
-      if (correct.includes(node) && !isDiskFailure(error)) reportViolation("volume", `${node} cannot start: ${reason}`);
-    }
-  }
-
-  function kill(node: number): void {
-    if (!isUp(node)) return;
-    pendingCrashes.delete(node);
-    swarm.kill(node);
-  }
-
-  function crash(node: number): void {
-    if (!isUp(node)) return;
-    kill(node);
-    swarm.nodes[node]?.disk.crash(swarm.world.random);
-    log(`${node} loses power`);
-    const { rots, restores } = faulty.get(seatOf(node)) ?? {};
-    if (rots && swarm.world.random() < 0.6) diskFaults.flipBit(node);
-    if (restores && swarm.world.random() < 0.6) diskFaults.restoreOldCopy(node);
-  }
 
   function checkFailures(): Violation | undefined {
     if (swarm.world.events() > maxEvents) reportViolation("bounded work", `more than ${maxEvents} events`);
@@ -313,15 +219,9 @@ export function createWorld(
     return broken;
   }
 
-  function lose(member: number): void {
-    for (const node of swarm.nodes.keys().filter((each) => seatOf(each) === member)) {
-      lost.add(node);
-      swarm.kill(node);
-    }
-  }
-
   const world: HostileWorld = {
     ...clients,
+    ...processes,
     generation,
     tip,
     keys,
@@ -331,7 +231,6 @@ export function createWorld(
     progress,
     present,
     running,
-    lose,
     swarm,
     scenario,
     recorder,
@@ -339,11 +238,6 @@ export function createWorld(
     newcomer,
     corruptible: [...faulty].filter(([, { rots, restores }]) => rots || restores).map(([seat]) => seat),
     attackers,
-    isUp,
-    start,
-    crash,
-    kill,
-    crashAfterSend: (node) => pendingCrashes.add(node),
     cancelPendingCrashes: () => {
       pendingCrashes.clear();
       slowJoiners.clear();
@@ -402,27 +296,6 @@ async function decide(world: HostileWorld, messages: readonly MessageOptions[]) 
     if (await world.until(() => messages.every(answerTo), resendMs)) break;
   }
   return messages.map(answerTo);
-}
-
-function afterEachSend(network: Network, then: () => void): Network {
-  return {
-    ...network,
-    broadcast(bytes) {
-      network.broadcast(bytes);
-      then();
-    },
-    send(peers, bytes) {
-      network.send(peers, bytes);
-      then();
-    },
-  };
-}
-
-/** Logs the events of a correct member that help to read a run. */
-function logEvent(log: (line: string) => void, node: number, event: DriverEvent): void {
-  if (event.kind === "voting") log(`${node} ${event.allowed ? "votes again" : `stops voting: ${event.reason}`}`);
-  if (event.kind === "catch-up") log(`${node} caught up from ${event.from} to ${event.to} by ${event.source}`);
-  if (event.kind === "region-mode") log(`${node} sees ${event.region} ${event.degraded ? "degraded" : "required"}`);
 }
 
 /** Lets each process of a twin reach only its own side. Correct members reach one process of it, and each other. */

@@ -13,7 +13,7 @@ grep -q '^LH:[1-9]' .cache/coverage/lcov.info`,
 npm run simulate -- --seeds 1 --from 5000 --workers 1 --strategy twins --strategy equivocating-leader --members 7
 npm run simulate -- --large --seed 4
 npm run simulate -- --minutes 0.01
-npm run simulate -- --seed 42 --everything`,
+npm run simulate -- --seed 42 --everything --with theft,restore --without all`,
   explore: "npm run explore -- --scenario repair --max-states 500 --walks 1",
   bench: `
 npm run bench -- --figure documents --scenario post,grpc --window 20 --runs 1 --seconds 0.2 --warmup 0 \\

@@ -14,7 +14,7 @@ const isSeated = ({ tip, newcomer }: HostileWorld) =>
 
 export const admission: Feature = {
   name: "admission",
-  probability: 0.2,
+  probability: 0.16,
   shape: ({ newcomer = 0 }) => ({ sites: true, newcomer }),
   create(dice) {
     const motions = new Map<HostileWorld, Motion>();

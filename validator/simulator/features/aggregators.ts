@@ -5,7 +5,7 @@ import type { Feature } from "./feature.ts";
 /** The generator draws the members and their strategies. */
 export const aggregators: Feature = {
   name: "aggregators",
-  probability: 0.1,
+  probability: 0.08,
   shape: ({ parameters }, dice) => ({ parameters: { ...parameters, aggregators: dice.pick([1, 2, 4, 4]) } }),
   create: () => ({ tookEffect: ({ scenario, tip }) => scenario.powers.length > maxAllToAllMembers && tip.height > 0 }),
 };

@@ -16,6 +16,7 @@ import { secondKeys } from "./second-keys.ts";
 import { suspension } from "./suspension.ts";
 import { theft } from "./theft.ts";
 import { upgrade } from "./upgrade.ts";
+import { volumes } from "./volumes.ts";
 import { zones } from "./zones.ts";
 
 /** In the order in which they shape a scenario and take their steps. */
@@ -35,6 +36,7 @@ export const features: readonly Feature[] = [
   theft,
   suspension,
   copies,
+  volumes,
   upgrade,
   days,
   restore,

@@ -13,7 +13,7 @@ import { drawDecision } from "./pending.ts";
 
 export const copies: Feature = {
   name: "copies",
-  probability: 0.4,
+  probability: 0.3,
   create(dice) {
     /** Copies that were signed with the first one, by message id. */
     const withheld = new Map<string, MessageOptions>();

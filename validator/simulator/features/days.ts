@@ -15,7 +15,7 @@ type Paid = MessageOptions & { readonly valueDate: number };
 
 export const days: Feature = {
   name: "days",
-  probability: 0.14,
+  probability: 0.11,
   shape: ({ rounds }) => ({ rounds: Math.ceil(rounds / 2) }),
   create(dice) {
     let isStepping = false;
@@ -46,6 +46,7 @@ async function passDays(world: HostileWorld, playRound: () => Promise<void>): Pr
       world.passTime(step * dayMs + dice.below(dayMs));
       await world.start(restarted);
     }
+    if (step === 4 && dice.chance(0.5)) await crossLongGap(world);
     const now = trueTime(swarm.world);
     const timeAt = (node: number) => swarm.nodes[node]?.driver?.services.horizon().time ?? 0;
     if (!(await world.until(() => world.present().every((node) => timeAt(node) > now - 3_600_000))))
@@ -61,6 +62,15 @@ async function passDays(world: HostileWorld, playRound: () => Promise<void>): Pr
     const current = era();
     if (step === 1) await world.until(() => era() > current);
   }
+}
+
+/** Lets more time pass than block time may cross, until the correct members' operators confirm the date. */
+async function crossLongGap(world: HostileWorld): Promise<void> {
+  const { swarm, tip } = world;
+  const limit = trueTime(swarm.world) + 30 * dayMs;
+  world.passTime(31 * dayMs);
+  if (await world.until(() => tip.time > limit, 1_500)) world.report("block time", "a month has passed unconfirmed");
+  for (const node of world.running()) swarm.driver(node).services.confirmDate(trueTime(swarm.world));
 }
 
 /** Sends the earlier payments again in several ways, and returns a new one that has settled. */

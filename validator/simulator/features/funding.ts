@@ -5,7 +5,7 @@ import { type Feature, wasGranted } from "./feature.ts";
 
 export const funding: Feature = {
   name: "funding",
-  probability: 0.3,
+  probability: 0.25,
   create(dice) {
     function order({ council }: HostileWorld, kind: "fund" | "withdraw"): void {
       const reference = `transfer ${dice.below(8)}`;

@@ -8,7 +8,7 @@ const accounts = troubledBanks.flatMap((bank) => [bank, pendingAccountOf(bank)])
 
 export const limits: Feature = {
   name: "limits",
-  probability: 0.3,
+  probability: 0.25,
   create: (dice) => ({
     prepare({ council }) {
       for (const bank of troubledBanks)

@@ -17,7 +17,7 @@ const keyOf = ({ tip, keys }: HostileWorld, bank: number) => keys.holderOf(tip.s
 
 export const netting: Feature = {
   name: "netting",
-  probability: 0.25,
+  probability: 0.2,
   create: (dice) => ({
     async prepare(world) {
       if (groupOf(world)) return;
@@ -37,9 +37,17 @@ export const netting: Feature = {
       const bank = dice.pick(members);
       if (dice.chance(0.5)) await world.request(drawOrder(world, bank, keyOf(world, bank)));
       if (dice.chance(0.5)) await world.request(drawCycle(world, bank));
+      if (dice.chance(0.02))
+        world.council.propose({ kind: "retire-netting-member", group: "retail", member: bicOf(3) });
     },
     async finish(world) {
-      for (const bank of members) if (await world.request(drawCycle(world, bank))) return;
+      // Bank 1 is never suspended, and its key never revoked.
+      const hasNetted = () => groupOf(world)?.cycles.length !== 0;
+      for (let i = 0; i < 4 && !hasNetted(); i++) {
+        if (!(await world.request(drawCycle(world, 1))))
+          await world.request(drawOrder(world, 1, keyOf(world, 1), "prefund-netting"));
+        await world.until(hasNetted, 500);
+      }
     },
     tookEffect: (world) => wasGranted(world, "settle-cycle"),
   }),

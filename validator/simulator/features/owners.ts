@@ -15,7 +15,7 @@ import type { Feature } from "./feature.ts";
 
 export const owners: Feature = {
   name: "owners",
-  probability: 0.25,
+  probability: 0.2,
   shape: () => ({ sites: true }),
   create(dice) {
     const sent: (GovernanceTransaction | undefined)[] = [];

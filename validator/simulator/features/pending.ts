@@ -12,7 +12,7 @@ import { type Feature, hasReceipt } from "./feature.ts";
 
 export const pending: Feature = {
   name: "pending",
-  probability: 0.4,
+  probability: 0.35,
   create(dice) {
     const sent: { readonly hash: string; readonly options: MessageOptions }[] = [];
     return {

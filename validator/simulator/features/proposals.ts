@@ -13,7 +13,7 @@ import type { Feature } from "./feature.ts";
 
 export const proposals: Feature = {
   name: "proposals",
-  probability: 0.35,
+  probability: 0.25,
   shape: () => ({ governors: { threshold: 3, keys: 4 } }),
   create(dice) {
     let mistake: ReturnType<typeof makeMistake>;

@@ -19,7 +19,7 @@ interface Backup {
 
 export const restore: Feature = {
   name: "restore",
-  probability: 0.15,
+  probability: 0.12,
   shape: ({ parameters, rounds }) => ({
     parameters: { ...parameters, checkpointInterval: 5 },
     rounds: Math.ceil(rounds / 2),

@@ -7,7 +7,12 @@ const isSealed = ({ swarm, running }: HostileWorld) =>
 
 export const seals: Feature = {
   name: "seals",
-  probability: 0.25,
+  probability: 0.2,
   shape: () => ({ seals: true }),
-  create: () => ({ tookEffect: isSealed }),
+  create: () => ({
+    async finish(world) {
+      await world.until(() => isSealed(world), 2_000);
+    },
+    tookEffect: isSealed,
+  }),
 };

@@ -4,7 +4,7 @@ import { type Feature, hasReceipt } from "./feature.ts";
 
 export const secondKeys: Feature = {
   name: "second-keys",
-  probability: 0.2,
+  probability: 0.15,
   shape: () => ({ secondKeys: true }),
   create: (dice) => ({
     round({ council, tip }) {

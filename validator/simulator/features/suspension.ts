@@ -9,7 +9,7 @@ const hasRejected = (world: HostileWorld) => hasReceipt(world, (code) => code ==
 
 export const suspension: Feature = {
   name: "suspension",
-  probability: 0.3,
+  probability: 0.25,
   create(dice) {
     const bank = dice.pick(troubledBanks);
     const isSuspended = ({ tip }: HostileWorld) => tip.state.institutions[bank]?.suspended;

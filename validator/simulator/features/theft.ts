@@ -17,7 +17,7 @@ import { drawWaitingPayment } from "./pending.ts";
 
 export const theft: Feature = {
   name: "theft",
-  probability: 0.25,
+  probability: 0.2,
   shape: () => ({ sites: true }),
   create(dice) {
     const bank = dice.pick(troubledBanks);

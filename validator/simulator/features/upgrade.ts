@@ -4,7 +4,7 @@ import type { Feature } from "./feature.ts";
 
 export const upgrade: Feature = {
   name: "upgrade",
-  probability: 0.15,
+  probability: 0.11,
   shape: () => ({ knowsNextVersion: true }),
   create: () => ({
     async prepare({ council, tip, until, log }) {

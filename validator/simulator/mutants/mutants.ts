@@ -18,6 +18,7 @@ import { shareMutants } from "./catalog/share.ts";
 import { singleMemberMutants } from "./catalog/single-member.ts";
 import { strategyMutants } from "./catalog/strategy.ts";
 import { trustMutants } from "./catalog/trust.ts";
+import { worldMutants } from "./catalog/world.ts";
 import { zoneMutants } from "./catalog/zone.ts";
 import type { Mutant, ScenarioMutant } from "./types.ts";
 
@@ -241,6 +242,7 @@ export const mutants: readonly Mutant[] = [
   ...reputationMutants,
   ...keyMutants,
   ...zoneMutants,
+  ...worldMutants,
   {
     name: "quarantine on a mere proposal",
     breaks: "Execution: one faulty leader makes correct members doubt their own state",

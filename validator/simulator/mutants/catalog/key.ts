@@ -42,7 +42,7 @@ export const keyMutants: readonly Mutant[] = [
     edits: [
       { file: "protocol/ledger/accounts/institution-keys.ts", search: "1_000 * overlapSeconds", replace: "86_400_000" },
     ],
-    scenario: "random-key-theft",
+    scenario: "world with theft",
     seeds: 4,
     violates: ["revocation"],
   },

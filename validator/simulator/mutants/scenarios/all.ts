@@ -17,7 +17,7 @@ import { inflatedHeight } from "./inflated-height.ts";
 import { leaderRestarts } from "./leader-restarts.ts";
 import { longPartition } from "./long-partition.ts";
 import { powerCut } from "./power-cut.ts";
-import { randomKeyTheft } from "./random-key-theft.ts";
+import { randomFeatures } from "./random-features.ts";
 import { randomStrategies } from "./random-strategies.ts";
 import { regionCensorship } from "./region-censorship.ts";
 import { replayedTransaction } from "./replayed-transaction.ts";
@@ -54,7 +54,7 @@ export const scenarios: readonly Scenario[] = [
   stolenOperatorKey,
   operatorAmongOwners,
   epochEndingOwner,
-  randomKeyTheft,
+  ...randomFeatures,
   ...randomStrategies,
   returnByCheckpoint,
   signingRecord,

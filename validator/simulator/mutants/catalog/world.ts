@@ -1,0 +1,59 @@
+/** Mutants that the random worlds' own checkers must find, with no scenario or test written for them. */
+import type { Edit } from "../../../../lib/testing/source-text-patch.ts";
+import type { Mutant } from "../types.ts";
+import type { Property } from "../violation.ts";
+
+/** `features`: a combination of `scenarios/random-features.ts`. */
+function foundBy(rule: Property, features: string, seeds: number, name: string, edit: Edit): Mutant {
+  return {
+    name: `world: ${name}`,
+    breaks: rule,
+    edits: [edit],
+    scenario: `world with ${features}`,
+    seeds,
+    violates: [rule],
+  };
+}
+
+export const worldMutants: readonly Mutant[] = [
+  foundBy("a rejection is final", "copies", 4, "a rejected message leaves its id free", {
+    file: "protocol/ledger/payments/message-execution.ts",
+    search: "keys.add(kind | messageKeyKind",
+    replace: "if (codes.includes(0)) keys.add(kind | messageKeyKind",
+  }),
+  foundBy("a rejection is final", "copies,days", 6, "an id is forgotten before its date", {
+    file: "protocol/ledger/payments/id-lifetime.ts",
+    search: "last <= dates.last && !keepsLongest",
+    replace: "true",
+  }),
+  foundBy("no starvation", "volumes", 3, "banks have no shares", {
+    file: "protocol/ledger/shares/meter.ts",
+    search: "const { sender, count } = records;",
+    replace: "return undefined;",
+  }),
+  foundBy("governance can act", "volumes", 3, "volumes have no reserve", {
+    file: "validator/storage/store.ts",
+    search: "reserveBytes(use)",
+    replace: "0",
+  }),
+  foundBy("governance can act", "expulsion", 6, "an expulsion needs no live quorum", {
+    file: "protocol/ledger/membership/live-quorum.ts",
+    search: "voting >= quorum",
+    replace: "true",
+  }),
+  foundBy("revocation", "theft,netting", 8, "a writer outlives its key", {
+    file: "protocol/ledger/netting/controls.ts",
+    search: '=== "key"',
+    replace: "=== null",
+  }),
+  foundBy("revocation", "theft,restore", 6, "a restore revives a stolen key", {
+    file: "protocol/ledger/restore-corrections.ts",
+    search: "actions.length === 0",
+    replace: "true",
+  }),
+  foundBy("no stale proposal", "proposals", 8, "a withdrawn approval counts", {
+    file: "protocol/ledger/governance/proposals.ts",
+    search: "!isWithdrawn(governance, id, key)",
+    replace: "true",
+  }),
+];

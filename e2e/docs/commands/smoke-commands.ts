@@ -75,7 +75,7 @@ export const coveredElsewhere: Readonly<Record<string, string>> = {
   "npx node validator/main.ts --config": "every devnet",
   "swarm approve-keys --export": "e2e/faults/rollouts/key-approval.e2e.ts",
   "swarm approve-keys -f --sign": "e2e/faults/rollouts/key-approval.e2e.ts",
-  "swarm relay": "e2e/faults/rollouts/key-approval.e2e.ts",
+  "swarm approve-keys": "e2e/faults/rollouts/key-approval.e2e.ts",
   "swarm calendar": "e2e/payments/schemes/statements.e2e.ts",
   "swarm sql": "e2e/extensions/exports/postgres.e2e.ts",
   "swarm statement": "e2e/payments/schemes/statements.e2e.ts",

@@ -48,6 +48,9 @@ export const TOO_MANY_FILES = retryLater(429, 1000, "too many files are being re
 /** Bytes of a large document that are parsed between two pauses of a throttled institution. */
 const CHUNK_BYTES = 16 * 1024;
 
+/** About what a refused record takes with its private item. */
+const MIN_RECORD_BYTES = 300;
+
 /** Parses a large document as it arrives, at the rate that its institution is allowed. */
 export function createLargeDocumentReader({ gateway, quotas, caller }: Exchange) {
   const { bic } = caller.institution;
@@ -118,6 +121,9 @@ export async function answerDocument(
   exchange.releaseBytes();
   if (size > SMALL_BYTES && (result.kind === "rejected" || result.kind === "declined"))
     exchange.quotas.bulk.charge(institution.bic, size);
+  // An empty element is a refused payment, and far larger in its message than in its document.
+  const signedBytes = result.kind === "accepted" ? MIN_RECORD_BYTES * result.report.transactions.length : 0;
+  if (signedBytes > size) exchange.quotas.bulk.charge(institution.bic, signedBytes - size);
   if (waitMs && result.kind === "accepted" && !isDryRun) {
     const { messageId, repeated } = result;
     // There are fewer streams than slots, so waiting payments leave the institution room for its decisions.

@@ -6,9 +6,9 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { type ProgramProcess, startProgram } from "../../lib/testing/program-process.ts";
 import { sharedFolder } from "../../lib/testing/temporary-folder.ts";
+import { SubmitResponse_Outcome as Outcome } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { isLong, sized } from "../../testkit/size.ts";
-import { acceptAndDrop } from "../../testkit/virtual-time/lying-proxy.ts";
-import { SteppedSwarm } from "../../testkit/virtual-time/stepped-swarm.ts";
+import { isAwaited, SteppedSwarm } from "../../testkit/virtual-time/stepped-swarm.ts";
 import { BANKS } from "../testing/directory-fixture.ts";
 import { writeKeyFiles } from "../testing/harness.ts";
 import { LARGE_FILES } from "../testing/large-files.ts";
@@ -105,8 +105,10 @@ async function post(body: Buffer<ArrayBuffer>): Promise<number> {
 
 test.each(kinds)("no turn is long for a file of: $kind", async ({ file }) => {
   await expectShortTurns(async (attempt) => {
-    // All files have the same UETRs, and a pending copy would postpone a refusal, so the validators keep nothing.
-    swarm.scriptAll(acceptAndDrop);
+    // All files have the same UETRs, and a pending copy would postpone a refusal, so none stays pending.
+    swarm.scriptAll({
+      submit: (one) => (isAwaited(one.message, one.private) ? undefined : { outcome: Outcome.ACCEPTED }),
+    });
     expect([202, 422]).toContain(await post(file(attempt)));
   });
 });

@@ -68,7 +68,8 @@ function genesisOf({ time = Date.now(), euro, delegateDayLimit, otherBanks = 0 }
   };
 }
 
-function isAwaited(message: Uint8Array, payload: Uint8Array): boolean {
+/** True if a gateway's answer waits for this message's block. */
+export function isAwaited(message: Uint8Array, payload: Uint8Array): boolean {
   if (Buffer.from(payload).includes('"reason":{"code"')) return true;
   const items = decodePrivatePayload(payload);
   const first = items.kind === "ok" && items.value[0] ? readPrivateFields(items.value[0].content) : undefined;

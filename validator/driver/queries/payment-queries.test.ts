@@ -32,7 +32,7 @@ test("concurrent payment lookups scan cached batches for at most a millisecond p
         return { batch: digest === batch.digest ? batch : { messages: [] } };
       },
     },
-    ledger: () => ({ pending: { index: { byKeys: () => undefined } } }),
+    ledger: () => ({ pending: { index: { byKeys: () => undefined } }, keptIds: { find: () => undefined } }),
   };
   const queries = createQueries(options as QueriesOptions);
   const { uetr } = readRecord(samplePayments.records, 0);

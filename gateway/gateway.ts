@@ -40,7 +40,7 @@ import { Decider } from "./submission/decisions.ts";
 import { createBundles } from "./submission/payment-bundler.ts";
 import type { ClientInstitution } from "./submission/pre-signing-checks.ts";
 import { createResubmitter } from "./submission/resubmission.ts";
-import { createFileSubmitter } from "./submission/submit.ts";
+import { createFileSubmitter, type FileSubmitter } from "./submission/submit.ts";
 
 export interface Gateway extends GatewayContext {
   /** Replaces the gateway's validators after a membership change. */
@@ -132,7 +132,19 @@ function assembleGateway(
   void watch.outdated.then(() => stop.abort());
   const directory = () => watch.served;
   const scopeOf = (institution: number) => ({ validators, archives, directory: watch.newest!, institution, timeoutMs });
-  const netting = new Netting({ scopeOf, recent, metrics, log, now, signal, config, institutions, cursorOf });
+  const closeFile: FileSubmitter["closeNetted"] = (...request) => gateway.files.closeNetted(...request);
+  const netting = new Netting({
+    scopeOf,
+    recent,
+    metrics,
+    log,
+    now,
+    signal,
+    config,
+    institutions,
+    cursorOf,
+    closeFile,
+  });
   const parts = { config, validators, archives, directory, store, recent, netting, metrics, now, signal };
   const { files, sentEntries } = createSubmission(parts, keys, () => gateway.includedUpTo);
   const whenReady = async (task: (running: Running) => Promise<unknown>): Promise<void> => {

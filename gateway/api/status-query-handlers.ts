@@ -8,7 +8,7 @@ import { readRecord } from "../../protocol/codec/payment-message.ts";
 import { isPending, isRejection } from "../../protocol/ledger/payments/receipt-codes.ts";
 import { GetMessageResponse_State as State } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { archiveScope } from "../chain/message-lookup.ts";
-import { HELD } from "../chain/message-outcome.ts";
+import { HELD, isRefusal } from "../chain/message-outcome.ts";
 import { recipientOf } from "../chain/participant-directory.ts";
 import { type AgreedPayment, readPayment } from "../chain/payment-lookup.ts";
 import type { RecentBlocks } from "../chain/recent-blocks.ts";
@@ -115,6 +115,7 @@ export async function getFileStatus(query: StatusQuery, messageId: string): Prom
   const file = await rebuildFile(query, messageId, reserveCapacity);
   if (file === "full") return TOO_MANY_UNREAD;
   if (file === "missing") return TRY_AGAIN;
+  if (file && hidesNettedFile(query, file)) return netted ? NETTED_FILE_GONE : TRY_AGAIN;
   if (file === undefined) store.reopen(institution, messageId);
   // Validators may hold some messages of a file whose others they have not accepted.
   const isUndecided = file === undefined || file.parts.some(({ kind }) => kind === "pending");
@@ -124,6 +125,20 @@ export async function getFileStatus(query: StatusQuery, messageId: string): Prom
   const refused = await findRefusal(query, messageId, file);
   if (refused) return getRefusalStatus(query, refused);
   return file ? respondFromChain(query, file) : notFound(query, {}, "file of yours with this message id");
+}
+
+const NETTED_FILE_GONE = problem(
+  410,
+  "this message id is used up, and the outcomes of its payments are no longer known",
+);
+
+/** Without its private payload, the record that closes a netted file reads like the refusal of all its payments. */
+function hidesNettedFile(
+  { netting, institution }: StatusQuery,
+  { isNetted, total, parts: [first] }: RebuiltFile,
+): boolean {
+  const isUnreadable = total === undefined && first?.kind === "settled" && isRefusal(first);
+  return isNetted ?? (isUnreadable && netting?.ofMember(institution) !== undefined);
 }
 
 /** Finds this gateway's record of a refused file, which lists the payments that the chain's refusal does not. */

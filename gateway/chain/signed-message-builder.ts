@@ -243,7 +243,8 @@ const refusedRecord = (
 interface Refusal extends Pick<PaymentRecord, "type" | "valueDate" | "keep"> {
   readonly key: Uint8Array;
   readonly payments: readonly RecordedReferences[];
-  readonly fields: Record<"version" | "messageId" | "fingerprint", string> & FirstItemFields & { reason: StatusReason };
+  readonly fields: Record<"version" | "messageId" | "fingerprint", string> &
+    FirstItemFields & { reason: StatusReason; netted?: true };
 }
 
 /** Builds a message of one refused record. That of a single payment can be found by the payment's keys. */

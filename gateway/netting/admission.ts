@@ -18,7 +18,14 @@ import {
   toNettedPayment,
   type WriterTables,
 } from "./tables.ts";
-import { type FileOffer, type KeyVerdict, type NettedPayments, type Offer, WriterUnavailable } from "./writer-api.ts";
+import {
+  type Claim,
+  type FileOffer,
+  type KeyVerdict,
+  type NettedPayments,
+  type Offer,
+  WriterUnavailable,
+} from "./writer-api.ts";
 
 /** The rest of the store is for deliveries, outcomes and claims. */
 const MAX_USAGE = 0.6;
@@ -28,8 +35,11 @@ export const DUPLICATE_REASONS = {
   pending: { code: "DUPL", message: "it repeated a payment that was pending" },
 } as const;
 
-const listKeys = (all: readonly PaymentKeys[]) =>
-  JSON.stringify(all.flatMap(({ uetr, reference }) => [uetr, reference].filter(Boolean)));
+const listKeys = (all: readonly PaymentKeys[], ...more: readonly string[]) =>
+  JSON.stringify(all.flatMap(({ uetr, reference }) => [uetr, reference].filter(Boolean)).concat(more));
+
+/** The key under which a message id is claimed. No UUID has this form. */
+const idKey = (messageId: string) => `id ${messageId}`;
 
 const HOLDS_KEY = "(uetr = value OR reference = value) AND +state IN ('open', 'settled')";
 const selectUsed = (keys: string): Statement => [
@@ -46,16 +56,21 @@ function verdictOf(used: ReturnType<typeof byKey>, { uetr, reference }: PaymentK
 }
 
 /** See `WriterApi.checkKeys`. */
-export async function checkKeys(tables: WriterTables, keys: readonly PaymentKeys[], claimUntil?: number) {
-  const listed = listKeys(keys);
-  const claim = `INSERT INTO claims SELECT value, ? FROM json_each(?) WHERE NOT EXISTS (SELECT 1 FROM payments WHERE ${HOLDS_KEY})
-    ON CONFLICT DO UPDATE SET time = max(time, excluded.time)`;
-  const claims: Statement[] = claimUntil === undefined ? [] : [[claim, claimUntil, listed]];
+export async function checkKeys(tables: WriterTables, keys: readonly PaymentKeys[], claim?: Omit<Claim, "token">) {
+  const listed = claim ? listKeys(keys, idKey(claim.messageId)) : listKeys(keys);
+  const sql = `INSERT INTO claims SELECT value, ? FROM json_each(?) WHERE NOT EXISTS (SELECT 1 FROM payments WHERE ${HOLDS_KEY})
+    AND NOT EXISTS (SELECT 1 FROM files WHERE file = ?) ON CONFLICT DO UPDATE SET time = max(time, excluded.time)`;
+  const claims: Statement[] = claim ? [[sql, claim.until, listed, claim.messageId]] : [];
   // The lock only orders the transaction, so concurrent claims share a commit.
-  const { rows } = await tables.exclusive(async () => ({
-    rows: tables.database.run<UsedKey>(...claims, selectUsed(listed)),
+  const { results } = await tables.exclusive(async () => ({
+    results: Promise.all([
+      tables.database.run<UsedKey>(...claims, selectUsed(listed)),
+      claim ? tables.files([claim.messageId]) : [],
+    ]),
   }));
-  const used = byKey(await rows);
+  const [rows, files] = await results;
+  if (files.length > 0) throw new WriterUnavailable("a netted file has just taken this message id");
+  const used = byKey(rows);
   return keys.map((each) => verdictOf(used, each));
 }
 
@@ -73,7 +88,10 @@ export function admitFile(
   leftToday: number,
 ): Promise<NettedPayments | "other-file"> {
   const { tables, now } = journal.owner;
-  const keys = listKeys(offer.offers.flatMap(({ references, order }) => (order ? references : [])));
+  const keys = listKeys(
+    offer.offers.flatMap(({ references, order }) => (order ? references : [])),
+    idKey(offer.file.messageId),
+  );
   return tables.exclusive(async () => {
     const [[file = offer.file], stored, used, claim, usage] = await Promise.all([
       tables.files([offer.file.messageId]),
@@ -90,7 +108,7 @@ export function admitFile(
     if (now() - offer.checkedAt > CLAIM_RETENTION_MS) throw new WriterUnavailable("the request took too long");
     if (claim)
       throw new WriterUnavailable(
-        `an ordinary payment with one of these references may settle until ${new Date(claim.time).toISOString()}`,
+        `an ordinary message with this id or one of these references may settle until ${new Date(claim.time).toISOString()}`,
       );
     if (usage > MAX_USAGE) throw new WriterUnavailable("the netting store is full");
     if (journal.open.count + file.total > maxCycleEntries)
@@ -99,8 +117,7 @@ export function admitFile(
       decideRows(journal, offer, new Set(stored.map(({ at }) => at)), byKey(used), leftToday),
     );
     const opened = rows.filter(({ state }) => state === "open");
-    // A file without a payment does not use up its message id.
-    if (!offer.isDryRun && opened.length + stored.length > 0) {
+    if (!offer.isDryRun) {
       await tables.database.runAll([saveFile(file), ...rows.map(tables.savePayment)]);
       for (const { amount = 0, time } of opened) {
         journal.open.count += 1;

@@ -19,6 +19,7 @@ import type { Metrics } from "../runtime/metrics.ts";
 import { RETENTION_MS } from "../store/tables.ts";
 import { admitFile, checkKeys, rowsOfFile } from "./admission.ts";
 import { readCycleProof } from "./chain-reads.ts";
+import { type ClosingResult, createCloser } from "./closing.ts";
 import { Journal, type JournalOwner, journalName } from "./journal.ts";
 import { type MemberBank, Membership } from "./membership.ts";
 import { entryOf, type WriterKey } from "./payloads.ts";
@@ -27,14 +28,18 @@ import { MISSING_KEY } from "./volume-keys.ts";
 import {
   type FileOffer,
   type NettedEntry,
+  type NettedFile,
   type NettedPayments,
+  orUnknown,
   type WriterApi,
   type WriterFence,
   WriterUnavailable,
 } from "./writer-api.ts";
 
-interface BankOptions extends JournalOwner, Pick<MemberBank, "scope" | "log" | "signal"> {
+export interface BankOptions extends JournalOwner, Pick<MemberBank, "scope" | "log" | "signal"> {
   readonly metrics: Metrics;
+  /** See `CloseFile`. `token`: the writer's fencing token. */
+  readonly closeFile: (bic: string, file: NettedFile, token: number) => Promise<ClosingResult>;
   /** Returns the bank's key that the chain names. Throws if the gateway lacks it. */
   readonly bankKey: () => InstitutionKey;
   /** Returns all its keys that the gateway has, beginning with that of the key file. */
@@ -54,13 +59,6 @@ const FEED_PAGE = { entries: 64, payments: 1_000 };
 export const secretOf = ({ salts }: InstitutionKey, purpose: string): Uint8Array =>
   salts.for(ALL_INSTITUTIONS, hash("sha256", `validator-swarm/v1/netting-${purpose}`, "buffer"), 2);
 
-/** Refuses every payment of a file that names a group in which the bank is not active. */
-export function refuseOutsider({ file, offers }: FileOffer): NettedPayments {
-  const refused = { code: "AG01", message: "you are not a member of an open netting group of this name" };
-  const common = { state: "refused", height: 0, time: file.received } as const;
-  return { file, payments: offers.map(({ references }) => ({ ...common, references: { refused, ...references } })) };
-}
-
 /** A request that began under another writer must begin again. */
 export function requireToken(token: number, request: { readonly token: number } | undefined): void {
   if (request && request.token !== token) throw new WriterUnavailable("the netting writer has changed");
@@ -75,6 +73,7 @@ export class BankWriter implements WriterApi, MemberBank {
   private readonly options: BankOptions;
   private readonly memberships = new Map<string, Membership>();
   private readonly running: Promise<void>[] = [];
+  private readonly whenFinal: ReturnType<typeof createCloser>;
   private fence: WriterFence = { token: 0, closesAt: 0 };
   private loadedKeys = "";
   private updatedAt = Number.NEGATIVE_INFINITY;
@@ -86,6 +85,11 @@ export class BankWriter implements WriterApi, MemberBank {
     this.log = options.log;
     this.signal = options.signal;
     this.scope = options.scope;
+    this.whenFinal = createCloser(options.tables, async (file) => {
+      // The token may be that of a successor, which may have accepted a copy of the file.
+      if (this.fault) throw new WriterUnavailable(this.fault);
+      return options.closeFile(options.bic, file, this.fence.token);
+    });
   }
 
   async sign(digest: Uint8Array): Promise<Uint8Array> {
@@ -189,28 +193,30 @@ export class BankWriter implements WriterApi, MemberBank {
     const membership = this.memberships
       .values()
       .find(({ journal: { group, member } }) => group.name === offer.group && !group.members[member]!.retired);
-    if (!membership) return refuseOutsider(offer);
+    if (!membership) return "outsider";
     const leftToday = await membership.journal.readLeftToday();
     if (!membership.isRegistered) throw new WriterUnavailable("the netting writer is registering");
     requireToken(this.fence.token, offer);
-    return admitFile(membership.journal, offer, leftToday);
+    const admitted = await admitFile(membership.journal, offer, leftToday);
+    return admitted === "other-file" || offer.isDryRun ? admitted : this.whenFinal(admitted);
   }
 
   checkKeys({ keys, claim }: Parameters<WriterApi["checkKeys"]>[0]) {
     requireToken(this.fence.token, claim);
-    return checkKeys(this.options.tables, keys, claim?.until);
+    return checkKeys(this.options.tables, keys, claim);
   }
 
   async findFile({ messageId }: { messageId: string }) {
     const { tables } = this.options;
     const [[file], rows] = await Promise.all([tables.files([messageId]), rowsOfFile(tables, messageId)]);
-    return { file, payments: rows.map(toNettedPayment), fence: this.fence };
+    return this.whenFinal({ file, payments: rows.map(toNettedPayment), fence: this.fence });
   }
 
   async findPayment({ uetr, reference = "" }: PaymentKeys): Promise<NettedPayments> {
     const order = "state IN ('open', 'settled') DESC, state = 'received', id DESC";
     const sql = `SELECT * FROM payments WHERE ${uetr ? "uetr" : "reference"} = ? ORDER BY ${order} LIMIT 1`;
-    return this.withFile(await this.options.tables.all<StoredPayment>(sql, uetr ?? reference));
+    const rows = await this.options.tables.all<StoredPayment>(sql, uetr ?? reference);
+    return this.whenFinal(await this.withFile(rows));
   }
 
   private async withFile(rows: readonly StoredPayment[]): Promise<NettedPayments> {
@@ -243,6 +249,9 @@ export class BankWriter implements WriterApi, MemberBank {
       count += rows.length;
       if (count >= FEED_PAGE.payments) break;
     }
+    const waiting = (await Promise.all(entries.map((entry) => orUnknown(this.whenFinal(entry))))).indexOf(undefined);
+    if (waiting === 0) throw new WriterUnavailable("the next report waits for a block");
+    if (waiting > 0) entries.length = waiting;
     return { entries, prunedUntil: (await tables.setting("pruned")) ?? "0" };
   }
 

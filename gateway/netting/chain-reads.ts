@@ -10,6 +10,7 @@ import { decodeRange } from "../../protocol/ledger/proofs/block-range-codec.ts";
 import { newestEpoch } from "../../protocol/ledger/proofs/settlement-proof-codec.ts";
 import { settledCycleDigest } from "../../protocol/netting/digests.ts";
 import { decodeGroups, type NettingGroup, type SettledCycle } from "../../protocol/netting/group.ts";
+import { GetMessageResponse_State as State } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { readUntilAgreed } from "../chain/account-lookup.ts";
 import { archiveScope, type LookupScope } from "../chain/message-lookup.ts";
 import { WriterUnavailable } from "./writer-api.ts";
@@ -40,6 +41,27 @@ export async function readLeftToday(
   );
   if (left === undefined) throw new WriterUnavailable("too few validators agree on the use of your day limit");
   return left;
+}
+
+/**
+ * Quorum read of whether a block has used up a message's id. Only validators that have reached this height and block
+ * time (ms) may deny it. Undefined without a quorum, or while such a message waits for a block.
+ */
+export function isIdUsed(
+  { validators, directory, institution }: LookupScope,
+  messageKey: Uint8Array,
+  reached: { readonly height: number; readonly time: number },
+): Promise<boolean | undefined> {
+  return readUntilAgreed(
+    validators,
+    () => directory,
+    async ({ getMessage }, options) => {
+      const { state, horizon } = await getMessage({ institution, messageKey }, options);
+      if (state === State.SETTLED) return true;
+      const isCurrent = horizon && horizon.height >= reached.height && horizon.time >= reached.time;
+      return state === State.UNKNOWN && isCurrent ? false : undefined;
+    },
+  );
 }
 
 /** Other sites serve no block ranges. */

@@ -13,11 +13,12 @@ import { segmentLeaf, sharesRootOf } from "../../protocol/netting/share-tree.ts"
 import type { Segment } from "../../protocol/proto/netting/v1/agent_pb.js";
 import { uetrAt } from "../testing/pacs008-fixtures.ts";
 import { admitFile, checkKeys, rowsOfFile } from "./admission.ts";
+import { type ClosingResult, createCloser } from "./closing.ts";
 import { checkCycle } from "./cycle-check.ts";
 import { deliverNextCycle } from "./deliveries.ts";
 import { Journal } from "./journal.ts";
 import { openBackup } from "./payloads.ts";
-import { type StoredPayment, WriterTables } from "./tables.ts";
+import { type StoredPayment, toNettedPayment, WriterTables } from "./tables.ts";
 
 const seed = new Uint8Array(32).fill(1);
 const key = { seed, publicKey: Buffer.from(await hpkePublicKey(seed)).toString("base64") };
@@ -154,12 +155,13 @@ test.for([
 test("a nearly full store refuses netted files, but still takes claims", async () => {
   const { pay, tables } = await openWriter("A", 160 << 10);
   await expect(pay("F", [1, 1])).rejects.toThrow("is full");
-  expect(await checkKeys(tables, [keysAt(1)], 5_000)).toEqual(["not-settled"]);
+  expect(await checkKeys(tables, [keysAt(1)], { messageId: "O", until: 5_000 })).toEqual(["not-settled"]);
 });
 
 test("of two routes that race for a key, one gets it", async () => {
   const { pay, tables, clock } = await openWriter();
-  const claim = (at: number) => checkKeys(tables, [{ uetr: "other", reference: keysAt(at).reference }], 5_000);
+  const claim = (at: number) =>
+    checkKeys(tables, [{ uetr: "other", reference: keysAt(at).reference }], { messageId: "O", until: 5_000 });
   expect(await Promise.all([pay("F", [1, 1]), claim(1)])).toEqual(["open", ["pending"]]);
   expect(await Promise.all([claim(2), pay("G", [2, 1]).catch(String)])).toEqual([
     ["not-settled"],
@@ -167,6 +169,46 @@ test("of two routes that race for a key, one gets it", async () => {
   ]);
   clock.time = 5_000;
   expect(await pay("G", [2, 1])).toBe("open");
+});
+
+test("of a refusal and a netted file that race for a message id, one gets it", async () => {
+  const { pay, tables } = await openWriter();
+  const refuse = (messageId: string) => checkKeys(tables, [], { messageId, until: 5_000 }).catch(String);
+  expect(await Promise.all([pay("F", [1, 1]), refuse("F")])).toEqual([
+    "open",
+    expect.stringContaining("has just taken"),
+  ]);
+  expect(await Promise.all([refuse("G"), pay("G", [2, 1]).catch(String)])).toEqual([
+    [],
+    expect.stringContaining("with this id"),
+  ]);
+});
+
+test("a rejection is told once the ledger has closed its file, and never if a copy was executed first", async () => {
+  const { pay, tables, journal } = await openWriter();
+  const results: ClosingResult[] = [];
+  const whenFinal = createCloser(tables, async () => results.pop() ?? Promise.reject(new Error("no block")));
+  async function statesOf(messageId: string) {
+    const [file] = await tables.files([messageId]);
+    const { payments } = await whenFinal({
+      file,
+      payments: (await rowsOfFile(tables, messageId)).map(toNettedPayment),
+    });
+    return payments.map(({ state }) => state).join();
+  }
+  await pay("F", [1, 1], [2, 61]);
+  await pay("G", [3, 1]);
+  await expect(statesOf("F")).rejects.toThrow("no block");
+  results.push("closed");
+  expect([await statesOf("G"), await statesOf("F"), await statesOf("F")]).toEqual([
+    "open",
+    "open,refused",
+    "open,refused",
+  ]);
+  await journal.enter(groupIn(1));
+  results.push("overtaken");
+  await expect(statesOf("G")).rejects.toThrow("executed first");
+  expect([await statesOf("G"), await tables.files(["G"])]).toEqual(["", []]);
 });
 
 test("only a new generation frees open keys, and pruning spares them", async () => {

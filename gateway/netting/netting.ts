@@ -11,13 +11,13 @@ import type { Keys } from "../chain/institution-keys.ts";
 import type { LookupScope } from "../chain/message-lookup.ts";
 import { type GatewayConfig, isNettingWriter, outsideZoneError } from "../runtime/config.ts";
 import type { Metrics } from "../runtime/metrics.ts";
-import { BankWriter, refuseOutsider, requireToken, secretOf } from "./bank-writer.ts";
+import { type BankOptions, BankWriter, requireToken, secretOf } from "./bank-writer.ts";
 import { readGroups, readLeftToday } from "./chain-reads.ts";
 import { connectWriter, serveReplicas } from "./replica-link.ts";
 import { WriterTables } from "./tables.ts";
 import { orUnknown, type WriterApi, WriterUnavailable, writerApiOf } from "./writer-api.ts";
 
-interface NettingOptions {
+interface NettingOptions extends Pick<BankOptions, "closeFile"> {
   readonly config: GatewayConfig;
   readonly institutions: ReadonlyMap<string, { readonly keys: Keys; readonly zone: string | undefined }>;
   readonly scopeOf: (institution: number) => LookupScope;
@@ -36,7 +36,7 @@ const VOLUME_SHARE = 0.45;
 
 /** Answers for a bank that is in no group. */
 const OUTSIDER: WriterApi = {
-  accept: async (offer) => refuseOutsider(offer),
+  accept: async () => "outsider",
   checkKeys: async ({ keys, claim }) => {
     requireToken(0, claim);
     return keys.map(() => "not-settled");

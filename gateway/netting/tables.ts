@@ -15,7 +15,7 @@ import type { NettedFile, NettedPayment } from "./writer-api.ts";
 const SCHEMA = `
   CREATE TABLE IF NOT EXISTS settings (name TEXT PRIMARY KEY, value TEXT);
   CREATE TABLE IF NOT EXISTS journals (journal TEXT PRIMARY KEY, cycle INTEGER, head TEXT, generation INTEGER);
-  CREATE TABLE IF NOT EXISTS files (file TEXT PRIMARY KEY, header TEXT, time INTEGER);
+  CREATE TABLE IF NOT EXISTS files (file TEXT PRIMARY KEY, header TEXT, time INTEGER, closed INTEGER);
   CREATE INDEX IF NOT EXISTS files_by_time ON files (time);
   CREATE TABLE IF NOT EXISTS payments (
     id INTEGER PRIMARY KEY AUTOINCREMENT, journal TEXT, file TEXT, at INTEGER, uetr TEXT, reference TEXT, state TEXT,
@@ -72,7 +72,7 @@ const COLUMN_NAMES = COLUMNS.split(",") as (keyof PaymentRow)[];
 const SAVE_PAYMENT = `REPLACE INTO payments (details,${COLUMNS}) VALUES (?,${COLUMN_NAMES.map(() => "?")})`;
 
 export const saveFile = (file: NettedFile): Statement => [
-  "INSERT OR IGNORE INTO files VALUES (?, ?, ?)",
+  "INSERT OR IGNORE INTO files VALUES (?, ?, ?, 0)",
   file.messageId,
   JSON.stringify(file),
   file.received,
@@ -196,6 +196,7 @@ export class WriterTables {
         ? [
             ["DELETE FROM payments WHERE state = 'received' AND height > ?", restored.height],
             ["UPDATE payments SET state = 'open', cycle = NULL, height = 0 WHERE height > ?", restored.height],
+            ["UPDATE files SET closed = 0"],
             ["DELETE FROM feed WHERE height > ?", restored.height],
             ["DELETE FROM cycles WHERE height > ?", restored.height],
             // The journal takes its head from that cycle again, and then voids what is open.

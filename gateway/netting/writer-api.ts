@@ -9,7 +9,7 @@ export class WriterUnavailable extends StorageError {}
 export const MAX_NETTED_FILE_PAYMENTS = 10_000;
 
 export interface NettedFile
-  extends Pick<FileRecord, "messageId" | "digest" | "content" | "version" | "received" | "original"> {
+  extends Pick<FileRecord, "messageId" | "digest" | "content" | "version" | "received" | "original" | "lastDate"> {
   /** Number of its payments. */
   readonly total: number;
 }
@@ -55,8 +55,9 @@ export interface WriterFence {
   readonly closesAt: number;
 }
 
-/** Reserves keys for ordinary payments that will carry this token. */
+/** Reserves the id and keys of an ordinary message or a refusal, which will carry this token. */
 export interface Claim {
+  readonly messageId: string;
   readonly until: number;
   readonly token: number;
 }
@@ -67,7 +68,7 @@ export interface FileOffer {
   readonly group: string;
   readonly file: NettedFile;
   readonly offers: readonly Offer[];
-  /** When the ledger was asked about the payments' keys. */
+  /** When the ledger was asked about the file's id and keys. */
   readonly checkedAt: number;
   readonly isDryRun: boolean;
 }
@@ -75,10 +76,10 @@ export interface FileOffer {
 /** A claim outlasts its message by this much, ms: clocks differ, and a block executes after its time. */
 export const CLAIM_MARGIN_MS = 60_000;
 
-/** Each call may be repeated, and rejects with a `StorageError` if the answer is not known. */
+/** Each call may be repeated, and rejects with a `StorageError` if the answer is not known or not final. */
 export interface WriterApi {
-  /** Resolves once the payments are durable. `other-file`: the message id is taken. */
-  accept(offer: FileOffer): Promise<NettedPayments | "other-file">;
+  /** Resolves once the payments are durable. `other-file`: the id is taken. `outsider`: the bank is not in the group. */
+  accept(offer: FileOffer): Promise<NettedPayments | "other-file" | "outsider">;
   /** Returns whether a netted payment has these keys. With `claim`, durably reserves the free ones. */
   checkKeys(request: { keys: readonly PaymentKeys[]; claim?: Claim | undefined }): Promise<readonly KeyVerdict[]>;
   findFile(request: { messageId: string }): Promise<NettedPayments & { readonly fence: WriterFence }>;

@@ -15,7 +15,7 @@ interface FencedMessage {
 }
 
 /**
- * Returns the message's token, 0 if it needs none; undefined if it must not be signed, because of a netted payment.
+ * Reserves the message's id and keys, and returns its token: 0 if it needs none, undefined if a netted file has them.
  * Rejects with a `StorageError` while the bank's writer cannot answer.
  */
 export async function claimToken(
@@ -24,8 +24,12 @@ export async function claimToken(
 ): Promise<number | undefined> {
   const writer = version.startsWith("pacs.008") && options.netting.ofMember(institution);
   if (!writer) return 0;
-  const { fence, payments: netted } = await writer.findFile({ messageId });
-  if (netted.some(({ state }) => payments.length > 0 || state === "open" || state === "settled")) return undefined;
-  const verdicts = await checkNettedKeys(writer, payments, { until: expiry + CLAIM_MARGIN_MS, token: fence.token });
+  const { fence, file } = await writer.findFile({ messageId });
+  if (file) return undefined;
+  const verdicts = await checkNettedKeys(writer, payments, {
+    messageId,
+    until: expiry + CLAIM_MARGIN_MS,
+    token: fence.token,
+  });
   return verdicts.every((verdict) => verdict === "not-settled") ? fence.token : undefined;
 }

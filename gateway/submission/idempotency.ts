@@ -91,7 +91,8 @@ const KEYS_PER_CALL = 2_000;
 /** Calls `WriterApi.checkKeys` for any number of payments. */
 export async function checkNettedKeys(writer: WriterApi, payments: readonly PaymentKeys[], claim?: Claim) {
   const verdicts: Verdict[] = [];
-  for (let at = 0; at < payments.length; at += KEYS_PER_CALL) {
+  // A claim without payments still reserves its message id.
+  for (let at = 0; at < Math.max(payments.length, claim ? 1 : 0); at += KEYS_PER_CALL) {
     const keys = payments.slice(at, at + KEYS_PER_CALL).map(({ uetr, reference }) => ({ uetr, reference }));
     verdicts.push(...(await writer.checkKeys({ keys, claim })));
   }

@@ -7,7 +7,10 @@ import type { FileRecord } from "../store/file-record.ts";
 import { EMPTY_RECORD } from "./rebuild-file-from-chain.ts";
 import { groupStatus, type Outcome, outcomeOfResolution } from "./status-report-builder.ts";
 
-const VOIDED = { code: "AB03", message: "no cycle settled it before a notice, new terms or a restore took effect" };
+export const VOIDED = {
+  code: "AB03",
+  message: "no cycle settled it before a notice, a change of keys or terms, or a recovery ended it",
+};
 
 function outcomeOf({ state, references, height, time }: NettedPayment, directory: Directory): Outcome {
   if (state === "open") return { status: "ACSP", reason: undefined };

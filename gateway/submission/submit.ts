@@ -4,6 +4,8 @@
  */
 
 import { createKeyedMutex } from "../../lib/async/keyed-mutex.ts";
+import type { ClosingResult } from "../netting/closing.ts";
+import { type NettedFile, WriterUnavailable } from "../netting/writer-api.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import { type FilePart, keyOf } from "../store/file-record.ts";
 import { runDryRun } from "./dry-run.ts";
@@ -21,7 +23,7 @@ import {
   type SubmissionOptions,
   senderOf,
 } from "./pre-signing-checks.ts";
-import { proposeExpiry } from "./refusals.ts";
+import { closeNettedFile, proposeExpiry } from "./refusals.ts";
 import { refuseFile, refuseUnreadable } from "./refuse-file.ts";
 import { screenFile } from "./screen-file.ts";
 import { sendFile, type Turn } from "./send-file.ts";
@@ -34,6 +36,8 @@ export interface FileSubmitter {
   dryRun(client: ClientInstitution, file: ReceivedFile): Promise<FileResult>;
   /** Asks the ledger, in the background, to reject a message that has expired. */
   refuseExpired(part: FilePart): void;
+  /** For the netting writer of a bank: see `CloseFile`. */
+  closeNetted(bic: string, file: NettedFile, token: number): Promise<ClosingResult>;
   /** True while a file with this institution and message id is being processed. */
   isInFlight(institution: number, messageId: string): boolean;
   /** Resumes tracking of messages that had no outcome when the gateway stopped. */
@@ -91,6 +95,11 @@ export function createFileSubmitter(
       return attempt.nettingGroup === undefined ? runDryRun(attempt) : acceptNettedFile(attempt, true);
     },
     refuseExpired: createExpiryQueue(options, clients),
+    async closeNetted(bic, file, token) {
+      const sender = senderOf(options, clients.get(bic)!);
+      if ("kind" in sender) throw new WriterUnavailable("the chain's directory is not known yet");
+      return closeNettedFile(sender, file, token);
+    },
     isInFlight: (institution, messageId) => inFlight.has(keyOf(institution, messageId)),
     resume: () => options.resubmitter.resume((sent) => restoreTracking(options, clients, sent)),
     hasOpen: options.resubmitter.hasOpen,

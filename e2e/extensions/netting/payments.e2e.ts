@@ -21,11 +21,11 @@ import {
 } from "../../../protocol/codec/payment-message.ts";
 import type { Digest } from "../../../protocol/consensus/types.ts";
 import { receiptOf } from "../../../protocol/ledger/payments/receipt-codes.ts";
+import { decodeRange } from "../../../protocol/ledger/proofs/block-range-codec.ts";
 import { newestEpoch } from "../../../protocol/ledger/proofs/settlement-proof-codec.ts";
 import { tokenOf } from "../../../protocol/netting/fence.ts";
 import { lastCycle } from "../../../protocol/netting/group.ts";
 import { Feed } from "../../../protocol/proto/gateway/v1/gateway_pb.js";
-import { GetMessageResponse_State } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import { scenario, step, useCleanup } from "../../../testkit/scenario.ts";
 import { banks, openingBalance } from "../../../testkit/swarm/three-banks.ts";
 import { eventually } from "../../../testkit/wait.ts";
@@ -90,11 +90,15 @@ async function submitWithheld(one: Payment, fencingToken: number) {
     expiry: Date.now() + Math.floor(0.9 * Number(expiryWindow)),
   };
   const { sign } = keyFileSigner((await swarm.seeds()).get(banks[A]!)!);
+  const { height } = await settlement.getNetting({});
   await settlement.submit({ message: buildMessage(fields, record, sign) });
+  // A fenced message has no outcome, so only its block shows the receipt.
   return eventually(async () => {
-    const { state, reason } = await settlement.getPayment({ institution: A, uetr });
-    expect(state).toBe(GetMessageResponse_State.SETTLED);
-    return receiptOf(reason)?.name;
+    const range = decodeRange((await settlement.getBlockRange({ fromHeight: height })).range);
+    const messages = range.kind === "ok" ? range.value.blocks.flatMap((block) => block.messages) : [];
+    const executed = messages.find(({ signed }) => toHex(signed.header.messageKey) === toHex(fields.messageKey));
+    expect(executed).toBeDefined();
+    return receiptOf(executed!.codes[0]!)?.name;
   });
 }
 

@@ -81,6 +81,10 @@ export async function acceptNettedFile(attempt: SubmissionAttempt, isDryRun: boo
 /** Answers a file, of either route, by the writer's file with its id. Undefined if there is none, or only a part. */
 async function followWriter(attempt: SubmissionAttempt, found: NettedPayments): Promise<FileResult | undefined> {
   if (!found.file) return undefined;
+  // A copy with a later date would still be valid when the id is forgotten, so it must not inherit a rejection.
+  const isLater = (attempt.lastDate ?? 0) > (found.file.lastDate ?? 0);
+  const isPaid = found.payments.filter(({ state }) => state === "settled").length === found.file.total;
+  if (isLater && !isPaid) return declineUsedId(attempt.options.now(), attempt.messageId);
   // Only the writer's volume may know this id, so a rejection would not be final.
   if (!isSameFile(found.file, fingerprintOf(attempt))) return declineUsedId(attempt.options.now(), attempt.messageId);
   return found.payments.length === found.file.total ? resultOf(attempt, found, true) : undefined;

@@ -13,12 +13,9 @@ scenario("a file that waits at a stalled validator is not paid after another gat
   const payer = swarm.bank(frankfurt);
   const stalled = swarm.validator(3);
   const others = [0, 1, 2].map((seat) => swarm.validator(seat));
-  // Each goes to another validator first. Gateways sign an old file with an expiry of their own.
-  const files = Array.from({ length: 4 }, () => paymentFile(frankfurt, stockholm)).map((file) => ({
-    ...file,
-    xml: file.xml.replace(/<CreDtTm>\d{4}/, "<CreDtTm>2020"),
-  }));
   await payer.at(1).balance();
+  // Each goes to another validator first.
+  const files = Array.from({ length: 4 }, () => paymentFile(frankfurt, stockholm));
 
   for (const validator of others) validator.signal("SIGSTOP");
   const lost = Promise.allSettled(files.map(({ xml }) => payer.at(1).request("/iso20022", { body: xml })));
@@ -28,7 +25,8 @@ scenario("a file that waits at a stalled validator is not paid after another gat
   await Promise.all(others.map((validator) => validator.release()));
 
   for (const { xml, uetrs } of files) {
-    await payer.at(0).post(xml);
+    // The copy has another signer and, as an old file, a later expiry.
+    await payer.at(0).post(xml.replace(/<CreDtTm>\d{4}/, "<CreDtTm>2020"));
     expect((await payer.at(0).entry("reports", uetrs[0]!)).xml).toContain("<Cd>AM04<");
   }
   await swarm.bank(newYork).at(0).pay(payer.at(0), { cents: 10_000 }).expectSettledOnce();

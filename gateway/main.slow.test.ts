@@ -46,7 +46,8 @@ test("on shutdown it first reports the outcomes of accepted payments, because it
 
   const exited = gateway.kill();
   await expect.poll(() => fetchChecked(`${url}/healthz`).then(String, () => "closed")).toBe("closed");
-  await swarm.pass(Date.now() + 2 * 60 * 60 * 1000);
+  swarm.scripts.clear();
+  await swarm.settle(Date.now() + 2 * 60 * 60 * 1000);
   expect(await reports.text()).toContain("<Cd>AB03</Cd>");
   expect(await exited).toBe(0);
   await swarm.close();

@@ -185,3 +185,9 @@ test.each<[string, Snapshot]>([
   expect(planned.actions).toMatchObject([{ kind: "delete-budget" }]);
   expect(conditionIn(planned, "Ready")).toMatchObject({ status: "False", reason: "Expelled" });
 });
+
+test("a site that was expelled long ago is not asked to confirm the date", () => {
+  const seen = observe(governed(up, withoutOwnSite), scenario);
+  const reports = seen.reports.map((report) => ({ ...report, role: "validator", dateProblem: "unconfirmed" }) as const);
+  expect(conditionIn(plan(spec, { ...seen, reports }, now), "Ready")?.reason).toBe("Expelled");
+});

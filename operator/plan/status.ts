@@ -7,7 +7,7 @@ import { describeRollbackWindow } from "./blue-green/plan.ts";
 import { isRollingBack } from "./blue-green/rollout-state.ts";
 import { greenGenerations, nextRollout, type RolloutState } from "./blue-green/stages.ts";
 import { describeRollout, type RolloutStatus } from "./blue-green/status.ts";
-import type { Chain } from "./chain-state.ts";
+import { type Chain, provesKey } from "./chain-state.ts";
 import { conditionOf } from "./checkpoints/status.ts";
 import { type Facts, isConvicted, type Seat, unknownZones } from "./derived-facts.ts";
 import { evictionsOf } from "./disruption/budgets.ts";
@@ -316,17 +316,28 @@ function describeAbsent(desired: Facts["desired"], chain: Chain): string {
   return absent.length === 0 ? "" : ` Sites with absent seats: ${absent.map(({ name }) => name).join(", ")}.`;
 }
 
-/** The problem that most validators here have with the date. A single wrong clock only makes its seat unready. */
-function dateCondition({ desired, snapshot }: Pick<Facts, "desired" | "snapshot">): ConditionValue | undefined {
-  const problems = snapshot.reports.filter(({ role }) => role === "validator").map(({ dateProblem }) => dateProblem);
-  const mostHave = (...kinds: typeof problems) =>
-    problems.filter((problem) => kinds.includes(problem)).length > problems.length / 2;
-  if (mostHave("ahead"))
+/**
+ * Names the date if most validators here have a problem with it, or if those that have are what the quorum lacks. They
+ * are not ready but may well vote, and the advice for a lost quorum would restore a chain that still runs.
+ */
+function dateCondition(
+  chain: Chain,
+  { desired, snapshot }: Pick<Facts, "desired" | "snapshot">,
+): ConditionValue | undefined {
+  const validators = snapshot.reports.filter(({ role }) => role === "validator");
+  const affected = validators.filter(({ dateProblem }) => dateProblem !== undefined);
+  const uncounted = chain.current.members.filter(
+    ({ id, blsKey }) => chain.voting.get(id) !== "yes" && affected.some((report) => provesKey(report, blsKey)),
+  );
+  const lacking = chain.quorum - chain.available;
+  const explainsLack = lacking > 0 && powerOf(uncounted) >= lacking;
+  if (!explainsLack && affected.length <= validators.length / 2) return undefined;
+  const problems = affected.map(({ dateProblem }) => dateProblem);
+  if (problems.every((problem) => problem === "ahead"))
     return unknown(
       "ChainAheadOfClocks",
       "Block time is ahead of the validators' clocks, so payments may expire early. Check the nodes' clocks, and see the runbook ChainAheadOfClocks.",
     );
-  if (!mostHave("unconfirmed", "confirmed")) return undefined;
   const advice = problems.includes("unconfirmed")
     ? `Correct the nodes' clocks or, if they are right, run: swarm confirm-date ${desired.name} YYYY-MM-DD`
     : "The date is confirmed here. Members with a quorum's power must run, and have it confirmed by their operators.";
@@ -339,10 +350,10 @@ function dateCondition({ desired, snapshot }: Pick<Facts, "desired" | "snapshot"
 function quorumCondition({ chain, desired, snapshot, standing }: Facts): ConditionValue {
   if (desired.hibernate) return hibernating;
   if (!chain) return no("NoChain", "The chain has not started.");
-  const date = dateCondition({ desired, snapshot });
-  if (date) return date;
   const outside = describeStanding(standing, desired, snapshot);
   if (outside) return unknown(outside.reason, outside.message);
+  const date = dateCondition(chain, { desired, snapshot });
+  if (date) return date;
   if (chain.available >= chain.quorum)
     return yes("QuorumVoting", quorumNumbers(chain) + describeAbsent(desired, chain));
   const starting = snapshot.reports.filter(({ role }) => ["waiting", "restoring", "starting"].includes(role)).length;

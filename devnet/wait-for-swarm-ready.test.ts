@@ -1,4 +1,4 @@
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import type { Crash, SwarmObserver } from "./live-swarm-state.ts";
 import { waitUntilAwake, waitUntilReady } from "./wait-for-swarm-ready.ts";
 
@@ -46,4 +46,30 @@ test("startup fails once a process has exited four times during it, ignoring ear
   crash({ pod: "a", cause: "exit code 1" });
   await over;
   expect(outcome).toMatchObject({ kind: "failed", reason: expect.stringContaining("a does not start (exit code 1)") });
+});
+
+test("startup prints a request to confirm the date once, and gives the swarm its full time afterwards", async () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const ready = { type: "Ready", status: "False", reason: "DateUnconfirmed", message: "run: swarm confirm-date" };
+  let notify = () => {};
+  const watch = (listener: () => void) => {
+    notify = listener;
+    return () => {};
+  };
+  const view = { swarm: { spec: { replicas: 4 } }, seats: [], state: { watch, seats: () => [] } };
+  const status = () => ({ chainId: "ab", conditions: [ready] });
+  const opened = { view, watch, status, pods: () => [], onCrash: () => () => {} } as unknown as SwarmObserver;
+  const lines: string[] = [];
+  const ended = vi.fn();
+  void waitUntilReady(opened, (line) => lines.push(line), new AbortController().signal).then(ended);
+  await vi.advanceTimersByTimeAsync(599_000);
+  notify();
+  expect(lines.slice(1)).toEqual([ready.message]);
+  ready.reason = "SeatsMissing";
+  notify();
+  await vi.advanceTimersByTimeAsync(59_000);
+  expect(ended).not.toHaveBeenCalled();
+  await vi.advanceTimersByTimeAsync(2_000);
+  expect(ended).toHaveBeenCalledWith({ kind: "failed", reason: expect.stringContaining("no progress") });
 });

@@ -90,6 +90,7 @@ export async function waitUntilReady(
           : `genesis created from the keys that the validators generated: ${now.chainId.slice(0, 16)}…`,
       );
     if (awaitsDate()) reportMilestone("date", condition("Ready")?.message);
+    else if (milestones.has("date")) reportMilestone("date confirmed");
     // The validators are asked too, since the conditions may be those of an earlier operator.
     const allReady = view.state.seats().every((seat) => seat.reachable && seat.status?.notReady === "");
     if (!allReady || condition("QuorumAvailable")?.status !== "True") return;

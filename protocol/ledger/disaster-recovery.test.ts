@@ -5,8 +5,10 @@ import { epoch, height, seatIndex, view } from "../consensus/types.ts";
 import { openLedger } from "./block-execution.ts";
 import { restoredState } from "./disaster-recovery.ts";
 import { createMemoryKeys } from "./executed-keys/in-memory.ts";
+import { checkReferenceUnused, recordReference } from "./governance/funding-references.ts";
 import { decodeSnapshot } from "./snapshot-codec.ts";
-import { acceptingCrypto, testChain, testGenesis } from "./testing/chain.ts";
+import { acceptingCrypto, batchOf, message, testChain, testGenesis } from "./testing/chain.ts";
+import { createSignedChain, restorePoint } from "./testing/signed-chain.ts";
 
 const hour = 3_600_000;
 
@@ -47,4 +49,24 @@ test("a restored chain remembers executed payments for a whole window after its 
   execute(began + 121 * hour);
   execute(began + 122 * hour);
   expect(forgotten).toBe(4_096);
+});
+
+test("a rejection for a later date, the use of shares and a booked reference outlast a restore", () => {
+  const old = testChain({ defaultShare: { keys: 100_000 } });
+  const payment = { id: 1, valueDate: 20260109 };
+  old.execute([batchOf(message(old, "file", [{ ...payment, refused: true }]))]);
+  const content = unwrap(decodeSnapshot(old.ledger.snapshot()));
+  const state = recordReference(content.state, "T2-1", content.time);
+  const [next] = restorePoint(old.ledger);
+  const first = restoredState({ ...content, state }, next.genesis, next.chainId);
+  if (first.kind === "refused") throw new Error(first.reason);
+  const chain = createSignedChain(next, first.content);
+  expect(chain.ledger().state).toMatchObject({ shares: state.shares, keyCounts: state.keyCounts });
+  const funding = { kind: "fund", institution: "QSWADEFFXXX", currency: "EUR", amount: 1, reference: "T2-1" } as const;
+  expect(checkReferenceUnused(chain.ledger().state, funding)).toContain("booked before");
+  const scheduled = ["file", "new attempt"].map((id) => {
+    chain.execute([message(chain, id, [payment])]);
+    return unwrap(decodeSnapshot(chain.ledger().snapshot())).pending.length;
+  });
+  expect(scheduled).toEqual([0, 1]);
 });

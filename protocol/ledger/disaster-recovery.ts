@@ -87,24 +87,17 @@ export function restoredState(
   // A key that was ever in a set may be lost or stolen, so it must not be used again.
   const reused = first.set.usedKeys.find((key) => state.set.usedKeys.includes(key));
   if (reused !== undefined) return { kind: "refused", reason: "a member's key was used on the chain that is restored" };
-  const { zones, expiryWindow, duplicateWindow, institutions, governance, issued, settledPayments } = state;
-  const { keys, threshold, protocol, secondKeysRequired } = governance;
-  const set = { ...first.set, usedKeys: [...state.set.usedKeys, ...first.set.usedKeys] };
+  const { keys, threshold, protocol, secondKeysRequired } = state.governance;
+  // Whatever is not named here carries over, so a new part of the state cannot be lost by omission.
   const restored = {
-    ...first,
-    set,
-    zones,
-    expiryWindow,
-    duplicateWindow,
-    institutions,
+    ...state,
+    chainId,
+    set: { ...first.set, usedKeys: [...state.set.usedKeys, ...first.set.usedKeys] },
     governance: { ...first.governance, keys, threshold, protocol, secondKeysRequired },
-    memory: state.memory,
-    issued,
-    settledPayments,
-    accountLabels: state.accountLabels,
-    calendars: state.calendars,
-    shares: state.shares,
-    keyCounts: state.keyCounts,
+    coverage: first.coverage,
+    beacon: first.beacon,
+    reputation: first.reputation,
+    queueRounds: first.queueRounds,
     ...(state.netting && { netting: state.netting.map(restoredGroup) }),
     restoredTime: state.restoredTime ?? content.time,
   };

@@ -58,6 +58,8 @@ export async function foundChain(
   if (from?.kind === "failed") return output.fail(from.code, from.reason);
   const result = await makeGenesis(terms, files, { options, output, contexts, open, restored: from?.point });
   if (result.kind === "failed") return output.fail(result.code, result.reason);
+  if (options.corrections !== undefined && !options.sign)
+    output.error("Before anyone signs, try the corrections with `checkpoint check` (docs/operations/checkpoints.md).");
   // A file gets the exact bytes, so that its SHA-256 is the chain's id.
   if (process.stdout.isTTY) output.line(result.text);
   else process.stdout.write(result.text);

@@ -30,6 +30,8 @@ export type OperationalReason =
   | "ClockWrong"
   /** A validator sent an audit trail file that differs from the archived one, which was not overwritten. */
   | "TrailRefused"
+  /** The checkpoint's state refuses a restore's genesis, or one of its corrections. */
+  | "GenesisRefused"
   /** The scratch volume failed. */
   | "ScratchFailed";
 

@@ -79,6 +79,7 @@ const schema = z.strictObject({
   drop: z.array(manifestKey).max(10_000).default([]).describe("Keys of manifests to remove, whatever their age."),
   manifest: manifestKey.optional().describe("Key of the manifest to verify or to restore from."),
   manifestDigest: hash.optional().describe("SHA-256 of the manifest, hexadecimal."),
+  genesis: path.optional().describe("File from `swarm found --from`, for `check`."),
   restore: z
     .strictObject({
       height: z.int().min(1).describe("The state's height."),
@@ -109,6 +110,7 @@ export const checkpointProgram: Program<CheckpointConfig> = {
     trails: "Archive new parts of the validators' audit trails; `take` does that too.",
     prune: "Remove old checkpoints, never the last verified one.",
     list: "Print one line of JSON for each checkpoint, ascending by height.",
+    check: "Try `genesis` and its corrections on the one that `manifest` names.",
     restore: "Give the members of a restored chain the state of the one that `manifest` names.",
   },
   schema,

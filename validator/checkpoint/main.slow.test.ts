@@ -6,6 +6,8 @@ import { runProcess } from "../../lib/testing/run-process.ts";
 import { temporaryFolder } from "../../lib/testing/temporary-folder.ts";
 import { sha256Hex } from "../../protocol/checkpoint/manifest.ts";
 import { encodeGenesis } from "../../protocol/ledger/genesis.ts";
+import { testGenesis } from "../../protocol/ledger/testing/chain.ts";
+import { membersNamed } from "../../protocol/ledger/testing/signed-chain.ts";
 import { startBucket } from "./testing/fake-bucket.ts";
 import { archiveCheckpoint } from "./testing/recorded-checkpoint.ts";
 
@@ -18,15 +20,31 @@ function run(cwd: string, config: object, ...args: readonly string[]) {
   return runProcess(process.execPath, [main, ...args, "--config", "config.json"], { cwd });
 }
 
-test("finds a checkpoint in the store without its cluster, with all that `swarm found --from` needs", async () => {
+test("finds a checkpoint in the store without its cluster, with all that `swarm found --from` needs, and tries corrections on it", async () => {
   const folder = temporaryFolder();
   const { chain } = await archiveCheckpoint(join(folder, "store"), join(folder, "scratch"));
   const genesis = encodeGenesis(chain.genesis);
   const config = { chainId: sha256Hex(genesis), destination: { directory: "store" } };
-  expect(JSON.parse((await run(folder, config, "list")).stdout)).toMatchObject({
+  const listed = JSON.parse((await run(folder, config, "list")).stdout);
+  expect(listed).toMatchObject({
     chainId: config.chainId,
     height: expect.any(Number),
     stateRoot: expect.stringMatching(/^[0-9a-f]{64}$/),
+  });
+
+  const { height, stateRoot, manifest } = listed;
+  function checkSuspensionOf(bic: string) {
+    const corrections = [{ kind: "suspend-institution", bic }];
+    const restored = { chainId: config.chainId, height, stateRoot, settledHeight: height, corrections };
+    const members = membersNamed("next").map((member) => ({ ...member, zones: [] }));
+    const next = testGenesis({ members, institutions: [], accounts: [], restored });
+    writeFileSync(join(folder, "genesis.json"), encodeGenesis(next.genesis));
+    return run(folder, { ...config, manifest, genesis: "genesis.json" }, "check");
+  }
+  expect(await checkSuspensionOf(chain.genesis.institutions[0]!.bic)).toMatchObject({ code: 0 });
+  expect(await checkSuspensionOf("QSWZDEFFXXX")).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining("correction 1 (Suspend QSWZDEFFXXX) is refused"),
   });
 });
 

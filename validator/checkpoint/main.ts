@@ -9,6 +9,7 @@ import { runService, type Service } from "../../lib/service/run.ts";
 import { encodeOutcome, type RunOutcome } from "../../protocol/checkpoint/pod-termination-message.ts";
 import { catchStoreError, runBackup, runPruning, runTrailArchival, runVerification } from "./backup-run.ts";
 import { type CheckpointConfig, checkpointProgram } from "./config.ts";
+import { checkGenesis } from "./genesis-check.ts";
 import { openDestination } from "./object-store-factory.ts";
 import { type RestoreOptions, restoreChain } from "./restore.ts";
 import { type ListedCheckpoint, listCheckpoints } from "./retention.ts";
@@ -29,6 +30,7 @@ const commands: Readonly<Record<string, Command>> = {
   prune: runPruning,
   trails: runTrailArchival,
   restore: restoreChain,
+  check: checkGenesis,
   list: async ({ config, store }) => {
     for await (const each of listCheckpoints(store, config.chainId)) process.stdout.write(`${formatListEntry(each)}\n`);
     return {};

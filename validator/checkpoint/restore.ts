@@ -23,7 +23,7 @@ export interface RestoreOptions extends RunOptions {
 /** Runs until every member has the state that `restore` in the configuration names. */
 export async function restoreChain(options: RestoreOptions): Promise<RunOutcome> {
   const { config, store, members, now } = options;
-  const opened = await openRestoreManifest(store, config);
+  const opened = await openRestoreManifest(store, config, config.restore);
   if (opened.kind === "failed") return toFailedOutcome(opened);
   const scratch = join(config.scratch, "restore");
   const verified = await withScratchVolume(scratch, (volume) => verifyStoredCheckpoint(store, opened, volume));
@@ -53,11 +53,13 @@ export async function restoreChain(options: RestoreOptions): Promise<RunOutcome>
 }
 
 /** Opens the configured manifest, and refuses any state other than the wanted one. */
-async function openRestoreManifest(
+export async function openRestoreManifest(
   store: ObjectStore,
-  { chainId, manifest, manifestDigest, restore: wanted }: CheckpointConfig,
+  { chainId, manifest, manifestDigest }: CheckpointConfig,
+  wanted: { readonly height: number; readonly stateRoot: string } | undefined,
 ) {
-  if (manifest === undefined || !wanted) return failed("NotFound", "the configuration does not say what to restore");
+  if (manifest === undefined) return failed("NotFound", "the configuration names no manifest");
+  if (!wanted) return failed("NotFound", "the configuration does not say what to restore");
   const expected = { chainId, height: wanted.height };
   const named = await openManifest(store, manifest, { ...expected, digest: manifestDigest });
   // Without versions, another run for the same height replaces the manifest by one that proves the same state.

@@ -40,7 +40,7 @@ export function memberNamed(id: string, i: number) {
 
 export const signerOf = (blsKey: string): BlsSigner => signers.get(blsKey)!;
 
-const membersNamed = (name: string) => [0, 1, 2, 3].map((i) => memberNamed(`${name}-${i}`, i));
+export const membersNamed = (name: string) => [0, 1, 2, 3].map((i) => memberNamed(`${name}-${i}`, i));
 
 function nextBlock(
   { epochConfig, executed }: SettlementLedger,

@@ -11,6 +11,7 @@ import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import { type Digest, digest } from "../../../protocol/consensus/types.ts";
 import type { ActionDocument } from "../../../protocol/ledger/governance/transaction.ts";
 import { decisionOf } from "../../../protocol/ledger/testing/chain.ts";
+import type { Bank } from "../../../testkit/bank.ts";
 import { scenario } from "../../../testkit/scenario.ts";
 import { govern, governorSeed, oneGovernor, publicKeyOf } from "../../../testkit/swarm/governance.ts";
 import { frankfurt, newYork, singapore, stockholm } from "../../../testkit/swarm/manifests.ts";
@@ -42,6 +43,16 @@ async function useOf(swarm: Swarm, bic: string, resource: string): Promise<numbe
   return shares.find((each: { resource: string }) => each.resource === resource).used;
 }
 
+/** Reads the sender's reports only: a payee's feed is slow to replay blocks that are full of the flood. */
+async function expectReported(bank: Bank, uetrs: readonly string[]): Promise<void> {
+  const reports = await bank.feed("reports");
+  await eventually(async () => {
+    reports.push(...(await bank.feed("reports", reports.at(-1))));
+    const settled = reports.filter(({ xml }) => xml.includes("<GrpSts>ACSC<")).flatMap((report) => report.uetrs);
+    expect(settled.toSorted()).toEqual(uetrs.toSorted());
+  }, settleMs);
+}
+
 /** Returns the milliseconds, by the wall clock, from the submission until every validator has executed it. */
 async function suspend(swarm: Swarm, chainId: Digest, bic: string): Promise<number> {
   const action: ActionDocument = { kind: "suspend-institution", bic };
@@ -64,12 +75,17 @@ async function expectOthersUnharmed(swarm: Swarm, seed: string, flooded: readonl
   const chainId = digest(toHex((await swarm.validator(0).settlement.getDirectory({})).chainId));
   const banks = flooded.map((bic) => bics.indexOf(bic));
   const others = bics.filter((bic) => !flooded.includes(bic));
+  const opening = await swarm.bank(stockholm).balance();
   const runs = others.map((bic) =>
     swarm.bank(bic).pay(bic === stockholm ? frankfurt : stockholm, { count: Number.POSITIVE_INFINITY, intervalMs }),
   );
   await using flood = startFlood(swarm, { chainId, signer: signerOf(seed), banks, victim: bics.indexOf(singapore) });
   await setTimeout(floodMs);
-  await Promise.all(runs.map((run) => run.expectSettledOnce({ balances: false, ms: settleMs })));
+  await Promise.all(runs.map((run) => run.stop()));
+  const paid = runs.map(({ uetrs }) => uetrs.length);
+  const received = paid.reduce((sum, count, i) => sum + (others[i] === stockholm ? -count : count), 0);
+  await Promise.all(others.map((bic, i) => expectReported(swarm.bank(bic), runs[i]!.uetrs)));
+  expect(await swarm.bank(stockholm).balance()).toBe(opening + 100 * received);
 
   const answers = JSON.stringify(Object.fromEntries(flood.answers));
   expect(answers).toContain("share of executed keys");
@@ -81,7 +97,6 @@ async function expectOthersUnharmed(swarm: Swarm, seed: string, flooded: readonl
 
   const tookMs = await suspend(swarm, chainId, frankfurt);
   await eventually(async () => expect(await useOf(swarm, frankfurt, "waiting")).toBe(0));
-  const paid = runs.map(({ uetrs }) => uetrs.length);
   const figures = `${paid.join(" + ")} payments settled; suspended in ${tookMs} ms; ${answers}`;
   expect(tookMs, figures).toBeLessThanOrEqual(suspensionMs);
   // A bank that is kept waiting sends fewer.

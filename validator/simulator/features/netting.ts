@@ -32,6 +32,7 @@ export const netting: Feature = {
       });
       await world.until(() => groupOf(world) !== undefined);
       for (const bank of members) await world.request(drawOrder(world, bank, keyOf(world, bank), "prefund-netting"));
+      await world.until(() => groupOf(world)?.members.every(({ balance }) => balance > 0) === true, 2_000);
     },
     async round(world) {
       const bank = dice.pick(members);

@@ -91,6 +91,7 @@ async function steal(world: HostileWorld, bank: number, id: string, probability:
     () => submit(anyMember(), { id: `stolen ${id}`, institution: bank, signer }),
     () => submit(anyMember(), { ...drawWaitingPayment(world, `stolen later ${id}`, bank), signer }),
     () => submitBundle(anyMember(), [{ id: `delegated ${id}`, institution: bank, delegate: thief }]),
+    () => request(drawOrder(world, bank, signer, "register-netting-writer")),
     () => request(drawOrder(world, bank, signer)),
     () => asBank({ kind: "delegate-institution", bic, delegate, signedAt: trueTime(swarm.world) - 2_000 }),
     () => dice.chance(0.3) && asBank({ kind: "rotate-institution", ...rotation }),

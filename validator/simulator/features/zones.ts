@@ -22,7 +22,7 @@ export const zones: Feature = {
       round({ scenario, tip, council, log }) {
         if (move?.outcome === "open" || !dice.chance(0.3)) return;
         const zone = drawZone(scenario, dice.random);
-        const members = tip.state.set.members.map(({ id }) => ({
+        const members = tip.state.set.members.filter(({ power }) => power > 0).map(({ id }) => ({
           id,
           zones: zone.includes(nodeOfSeat(id)) ? [zoneName] : [],
         }));

@@ -19,6 +19,7 @@ import type { History, Violation } from "./run-history-types.ts";
 import { createTrace } from "./run-log.ts";
 import { describeScenario } from "./scenario.ts";
 import { diceFor, drawScenario, type ScenarioOptions } from "./scenario-generator.ts";
+import { idOf } from "./simulated-banks.ts";
 import { epochEnding } from "./strategies/epoch-change-replay.ts";
 import { createWorld, type HostileWorld, livenessBoundMs } from "./world.ts";
 
@@ -186,6 +187,10 @@ const isSettledEverywhere = (world: HostileWorld) =>
 /** Waits until nothing is on its way any more, and records the members' readiness and balances. */
 async function closeBooks(world: HostileWorld): Promise<void> {
   const { swarm, recorder, present, progress, council } = world;
+  // Whatever the features did last gets into a block meanwhile.
+  const last = { id: `closing ${world.generation}` };
+  recorder.record({ kind: "owed", id: idOf(last), receipt: "settled" });
+  await world.decide([last]);
   await world.until(() => council.isIdle() && isSettledEverywhere(world));
   const members = () => present().filter((node) => statusOf(world, node)?.role !== "learner");
   await world.until(() => members().every((node) => statusOf(world, node)?.notReady === ""), readinessBoundMs);

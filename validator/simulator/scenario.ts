@@ -1,5 +1,6 @@
 /** What is fixed about a world before anything runs. */
 import type { FaultModel } from "../../protocol/consensus/types.ts";
+import type { RuleBook } from "../../protocol/ledger/rules-by-version.ts";
 import type { SimClockOptions } from "./ports/sim-clock.ts";
 import type { Strategy } from "./strategies/strategy.ts";
 import { zoneBlocking } from "./strategies/zone-blocking.ts";
@@ -38,8 +39,8 @@ export interface Scenario {
   readonly governors?: { readonly threshold: number; readonly keys: number };
   readonly seals?: boolean;
   readonly secondKeys?: boolean;
-  /** True if members know the rules of an invented protocol version 2. */
-  readonly knowsNextVersion?: boolean;
+  /** The protocol versions that members know; absent: this release's. */
+  readonly rules?: RuleBook;
   /** True if members keep audit trails. */
   readonly trails: boolean;
   /** True if a disk fails for moments at random writes during the hostile phase: the newcomer's, if there is one. */

@@ -2,7 +2,6 @@
 
 import { type GovernanceTransaction, seatIndex } from "../../protocol/consensus/types.ts";
 import type { GenesisDocument } from "../../protocol/ledger/genesis.ts";
-import { rulesOfTwo } from "../../protocol/ledger/testing/chain.ts";
 import type { MessageOptions } from "../driver/testing/payment-messages.ts";
 import { createSwarm, type Swarm, type SwarmOptions } from "../driver/testing/swarm.ts";
 import { type ChainTip, createChainObserver } from "./chain-observer.ts";
@@ -78,14 +77,14 @@ export const livenessBoundMs = 60_000;
 
 /** Returns the options that describe the chain and its parties. Validators and sites have new keys in each generation. */
 function chainOptions(scenario: Scenario, keys: Keyring, generation: number): SwarmOptions {
-  const { seed, powers, parameters, faultModel, trails, segmentBytes, regions, knowsNextVersion } = scenario;
+  const { seed, powers, parameters, faultModel, trails, segmentBytes, regions, rules } = scenario;
   const { governors = { threshold: 1, keys: 1 }, seals = false } = scenario;
   const siteKey = (name: string) => keys.named(generation === 0 ? name : `${name} of chain ${generation}`).key;
   const sites = (seat: number) => ({
     name: siteOf(seat),
     owner: siteKey(`owner ${seat}`),
     operator: siteKey(`operator ${seat}`),
-    profile: { protocolVersion: knowsNextVersion ? 2 : 1 },
+    profile: { protocolVersion: rules?.size ?? 1 },
   });
   return {
     seed,
@@ -104,7 +103,7 @@ function chainOptions(scenario: Scenario, keys: Keyring, generation: number): Sw
       keys: Array.from({ length: governors.keys }, (_, i) => keys.named(`governor ${i}`).key),
     },
     pendingAccounts: true,
-    rules: () => (knowsNextVersion ? rulesOfTwo : undefined),
+    rules: () => rules,
     zones: powers.map((_, seat) => (scenario.zone.includes(seat) ? [zoneName] : [])),
     ...(scenario.sites && { sites }),
   };

@@ -20,13 +20,10 @@ export const copies: Feature = {
     let cancelled: MessageOptions | undefined;
     let followedRejection = false;
 
-    function sendDoomed(world: HostileWorld, id: string, institution: number): MessageOptions {
-      // An all-or-none message cannot wait in a queue, and this is more than the small account has.
-      const unfunded = { debtor: pendingAccountOf(institution), amount: 20_000, atomic: true };
-      const first = { id, institution, ...dice.pick([unfunded, { terms: { refused: true, keep: dice.chance(0.5) } }]) };
+    function sendDoomed(world: HostileWorld, first: MessageOptions): MessageOptions {
       const copy = copyOf(world, first);
       world.sign(copy);
-      withheld.set(id, copy);
+      withheld.set(first.id, copy);
       world.submit(world.anyMember(), first);
       return first;
     }
@@ -50,7 +47,7 @@ export const copies: Feature = {
 
     return {
       round(world, round) {
-        if (dice.chance(0.3)) sendDoomed(world, `doomed ${round}`, dice.pick(banks));
+        if (dice.chance(0.3)) sendDoomed(world, dice.pick(doomedAttempts(`round ${round}`, dice.pick(banks))));
         const recent = [...world.records.submitted.values()].slice(-20);
         if (recent.length > 0) sendCopy(world, copyOf(world, dice.pick(recent).options));
         if (cancelled) sendCopy(world, copyOf(world, cancelled));
@@ -60,7 +57,8 @@ export const copies: Feature = {
         const id = `last ${world.generation}`;
         const valueDate = dateAt(trueTime(world.swarm.world) + 9 * dayMs);
         cancelled = { id: `${id} scheduled`, creditor: 1, valueDate };
-        const [scheduled] = await world.decide([cancelled, sendDoomed(world, id, 0)]);
+        const doomed = doomedAttempts(id, 0).map((first) => sendDoomed(world, first));
+        const [scheduled] = await world.decide([cancelled, ...doomed]);
         if (scheduled)
           world.submit(dice.pick(world.running()), drawDecision(world, `${id} cancelled`, scheduled.hash, cancelled));
         followRejections(world);
@@ -69,6 +67,14 @@ export const copies: Feature = {
     };
   },
 };
+
+/** Returns attempts whose first copy is rejected, although another could be paid. */
+const doomedAttempts = (name: string, institution: number): readonly MessageOptions[] => [
+  // An all-or-none message cannot wait in a queue, and this is more than the small account has.
+  { id: `${name} unfunded`, institution, debtor: pendingAccountOf(institution), amount: 20_000, atomic: true },
+  { id: `${name} refused`, institution, terms: { refused: true } },
+  { id: `${name} wholly refused`, institution, terms: { refused: true, keep: true } },
+];
 
 /** Returns the same attempt with another expiry, and so with other bytes, from a gateway that does not refuse it. */
 function copyOf({ dice }: HostileWorld, first: MessageOptions): MessageOptions {

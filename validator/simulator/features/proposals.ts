@@ -31,10 +31,15 @@ export const proposals: Feature = {
             buildProposalTransaction(swarm.chain.chainId, "approval", unwanted, [keys.holderOf(governors.at(-1))]),
           );
         if (dice.chance(0.07)) council.propose({ kind: "set-governance", threshold, keys: replaced });
-        if (dice.chance(0.2)) await mistake.undo();
+        if (dice.chance(0.1)) await mistake.undo();
         if (dice.chance(0.05)) await mistake.complete();
       },
-      finish: () => mistake.complete(),
+      async finish({ tip, until }) {
+        const { height } = tip;
+        await mistake.undo();
+        await until(() => tip.height > height + 1, 100);
+        await mistake.complete();
+      },
       tookEffect: ({ recorder }) =>
         recorder.facts.some((fact) => fact.kind === "governed" && fact.authority === "approval" && fact.refusal === ""),
     };
@@ -52,10 +57,11 @@ function makeMistake({ swarm, keys, dice, council, request, generation }: Hostil
   });
   const id = proposalId(chainId, proposal);
   const signers = [0, 1, 2].map((i) => keys.named(`governor ${i}`));
+  const cancels = dice.chance(0.5);
   return {
     approve: () => request(buildProposalTransaction(chainId, "approval", proposal, signers.slice(0, 2))),
     async undo(): Promise<void> {
-      if (dice.chance(0.5)) council.propose({ kind: "cancel-proposal", proposal: id });
+      if (cancels) council.propose({ kind: "cancel-proposal", proposal: id });
       else await request(buildWithdrawal(chainId, { ...proposal, id }, dice.pick(signers.slice(0, 2))));
     },
     async complete(): Promise<void> {

@@ -1,11 +1,18 @@
 /** Governance activates an invented next protocol version, which comes into force during the faults. */
 import { activationDelayBlocks } from "../../../protocol/ledger/protocol-version.ts";
+import { type Rules, ruleBook } from "../../../protocol/ledger/rules-by-version.ts";
 import type { Feature } from "./feature.ts";
+
+const first = ruleBook.get(1)!;
+/** Only messages of three or four payments become all-or-none, so that the other features' payments can still wait. */
+const transferEach: Rules["transferEach"] = (context, message, ...rest) =>
+  ([3, 4].includes(message.header.count) ? first.transferAll : first.transferEach)(context, message, ...rest);
+const rules = new Map(ruleBook).set(2, { ...first, transferEach });
 
 export const upgrade: Feature = {
   name: "upgrade",
   probability: 0.11,
-  shape: () => ({ knowsNextVersion: true }),
+  shape: () => ({ rules }),
   create: () => ({
     async prepare({ council, tip, until, log }) {
       const protocol = () => tip.state.governance.protocol;

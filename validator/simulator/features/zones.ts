@@ -22,10 +22,12 @@ export const zones: Feature = {
       round({ scenario, tip, council, log }) {
         if (move?.outcome === "open" || !dice.chance(0.3)) return;
         const zone = drawZone(scenario, dice.random);
-        const members = tip.state.set.members.filter(({ power }) => power > 0).map(({ id }) => ({
-          id,
-          zones: zone.includes(nodeOfSeat(id)) ? [zoneName] : [],
-        }));
+        const members = tip.state.set.members
+          .filter(({ power }) => power > 0)
+          .map(({ id }) => ({
+            id,
+            zones: zone.includes(nodeOfSeat(id)) ? [zoneName] : [],
+          }));
         log(`the zone is to be of ${zone.join(" ")}`);
         move = council.propose({ kind: "set-members", members });
       },

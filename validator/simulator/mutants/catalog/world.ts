@@ -21,7 +21,7 @@ export const worldMutants: readonly Mutant[] = [
     search: "keys.add(kind | messageKeyKind",
     replace: "if (codes.includes(0)) keys.add(kind | messageKeyKind",
   }),
-  foundBy("a rejection is final", "copies,days", 6, "an id is forgotten before its date", {
+  foundBy("a rejection is final", "copies,days", 3, "an id is forgotten before its date", {
     file: "protocol/ledger/payments/id-lifetime.ts",
     search: "last <= dates.last && !keepsLongest",
     replace: "true",
@@ -36,12 +36,12 @@ export const worldMutants: readonly Mutant[] = [
     search: "reserveBytes(use)",
     replace: "0",
   }),
-  foundBy("governance can act", "expulsion", 6, "an expulsion needs no live quorum", {
+  foundBy("governance can act", "expulsion", 3, "an expulsion needs no live quorum", {
     file: "protocol/ledger/membership/live-quorum.ts",
     search: "voting >= quorum",
     replace: "true",
   }),
-  foundBy("revocation", "theft,netting", 8, "a writer outlives its key", {
+  foundBy("revocation", "theft,netting", 4, "a writer outlives its key", {
     file: "protocol/ledger/netting/controls.ts",
     search: '=== "key"',
     replace: "=== null",
@@ -51,7 +51,7 @@ export const worldMutants: readonly Mutant[] = [
     search: "actions.length === 0",
     replace: "true",
   }),
-  foundBy("no stale proposal", "proposals", 8, "a withdrawn approval counts", {
+  foundBy("no stale proposal", "proposals", 6, "a withdrawn approval counts", {
     file: "protocol/ledger/governance/proposals.ts",
     search: "!isWithdrawn(governance, id, key)",
     replace: "true",

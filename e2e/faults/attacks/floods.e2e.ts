@@ -25,8 +25,8 @@ const intervalMs = 200;
 const suspensionMs = 5_000;
 /** Time in which the others' last payments settle, while the flood goes on. */
 const settleMs = 10_000;
-/** The flooded banks' keys together. Two cores do not reach the default share in two minutes. */
-const floodKeys = 1_200_000;
+/** A flooded bank's share, enough to fill its slots first. Two cores do not reach the default in two minutes. */
+const keys = 1_000_000;
 const delegateSeed = "0d".repeat(32);
 
 /** In the order of their indexes. */
@@ -70,7 +70,6 @@ async function suspend(swarm: Swarm, chainId: Digest, bic: string): Promise<numb
 
 /** Floods in the name of `flooded`, of which Frankfurt is one, with the key of this seed. Returns the figures. */
 async function expectOthersUnharmed(swarm: Swarm, seed: string, flooded: readonly string[]): Promise<string> {
-  const keys = floodKeys / flooded.length;
   for (const bic of flooded) await govern(swarm, { kind: "set-share", bic, share: { keys } });
   const chainId = digest(toHex((await swarm.validator(0).settlement.getDirectory({})).chainId));
   const banks = flooded.map((bic) => bics.indexOf(bic));

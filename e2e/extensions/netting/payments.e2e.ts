@@ -169,7 +169,7 @@ scenario("duplicates are refused across cycles and routes, and so is what the gr
   expect(await send(fileOf(A, [payment(B, "600000000.00"), payment(B, "1000000000.01")]))).toBe("AM04 AM14");
   expect(await send(fileOf(A, [payment(B, "1.00")]).replace("NG/retail", "NG/retial"))).toBe("AG01");
   // A copy with a later date would outlive the id that makes the rejection final.
-  const uncovered = fileOf(A, [payment(B, "600000000.00")]);
+  const uncovered = fileOf(A, [{ ...payment(B, "600000000.00"), date: new Date().toISOString().slice(0, 10) }]);
   const later = new Date(Date.now() + 5 * 86_400_000).toISOString().slice(0, 10);
   expect([await send(uncovered), await send(uncovered.replace(/(?<=SttlmDt>)\d[^<]*/g, later))]).toEqual([
     "AM04",

@@ -18,10 +18,13 @@ interface MessageWithPayload {
 }
 
 export interface MessageReader {
-  /** Returns the signed message with this hash from the block at this height. */
-  readSigned(height: Height, hash: Uint8Array): Promise<PaymentMessage | undefined>;
+  /**
+   * Returns the signed message with this hash from the block at this height. `position`: that of one of its payments
+   * among the block's outcomes, which saves reading the batches before it.
+   */
+  readSigned(height: Height, hash: Uint8Array, position?: number): Promise<PaymentMessage | undefined>;
   /** Like `readSigned`, with the message's private payload. */
-  readWithPayload(height: Height, hash: Uint8Array): Promise<MessageWithPayload | undefined>;
+  readWithPayload(height: Height, hash: Uint8Array, position: number): Promise<MessageWithPayload | undefined>;
 }
 
 /** Bundles cached, with up to 2 MiB of private payload each, because clients request their entries one by one. */
@@ -30,9 +33,13 @@ const maxCachedBundles = 8;
 export function createMessageReader(store: Store, batches: BatchStore): MessageReader {
   const bundles = createCache<string, MessageWithPayload>(maxCachedBundles);
 
-  async function readSigned(height: Height, hash: Uint8Array) {
+  async function readSigned(height: Height, hash: Uint8Array, position = 0) {
     const final = await store.finalBlock(height);
-    for (const { digest } of final?.block.body.batches ?? []) {
+    let end = 0;
+    for (const { digest, payments } of final?.block.body.batches ?? []) {
+      end += payments;
+      // Repeated messages have no outcome, so the message may come later than its position, but never earlier.
+      if (end <= position) continue;
       const stored = await batches.load(digest, height);
       const at = stored?.batch.hashes.findIndex((other) => bytesEqual(other, hash)) ?? -1;
       const signed = stored?.batch.messages[at];
@@ -42,12 +49,12 @@ export function createMessageReader(store: Store, batches: BatchStore): MessageR
   }
 
   return {
-    readSigned: async (height, hash) => (await readSigned(height, hash))?.signed,
-    async readWithPayload(height, hash) {
+    readSigned: async (height, hash, position) => (await readSigned(height, hash, position))?.signed,
+    async readWithPayload(height, hash, position) {
       const name = toHex(hash);
       const known = bundles.peek(`${height} ${name}`);
       if (known) return known;
-      const message = await readSigned(height, hash);
+      const message = await readSigned(height, hash, position);
       if (!message) return undefined;
       const fallback = hasPrivatePayload(message.signed) ? undefined : new Uint8Array(0);
       const content = (await store.privatePayload(name, height)) ?? fallback;

@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import { buildBatch } from "../../../protocol/codec/batch.ts";
 import { readRecord } from "../../../protocol/codec/payment-message.ts";
 import { samplePayments } from "../../../protocol/codec/testing/samples.ts";
+import { height } from "../../../protocol/consensus/types.ts";
 import { startSwarm } from "../testing/swarm.ts";
 import { allSettled, awaitResult } from "../testing/swarm-helpers.ts";
 import { createQueries, type QueriesOptions } from "./payment-queries.ts";
@@ -60,6 +61,39 @@ test("a private payload is sought in recent blocks only if its block is not name
   const { privatePayload } = createQueries(options as QueriesOptions);
   expect(await privatePayload(new Uint8Array(32))).toMatchObject({ kind: "none" });
   expect([read[0], read.length]).toEqual([100_000, 64]);
+});
+
+test.each([0, 2])("payloads are read without the block's earlier batches, of which %i are repeats", async (repeats) => {
+  const hashes = Array.from({ length: 50 }, (_, i) => new Uint8Array(32).fill(i));
+  const payments = samplePayments.header.count;
+  const codes = new Uint8Array(payments);
+  const body = { batches: hashes.map((_, digest) => ({ digest, payments })) };
+  const reads = { outcomes: 0, batches: 0 };
+  const options: unknown = {
+    store: {
+      finalBlock: async () => ({ block: { header: {}, body } }),
+      privatePayload: async () => new Uint8Array(1),
+      archive: { isErased: () => false },
+    },
+    settlement: {
+      height: 1,
+      async outcome() {
+        reads.outcomes += 1;
+        return { messages: hashes.slice(repeats).map((messageHash) => ({ messageHash, payments, codes })) };
+      },
+    },
+    batches: {
+      async load(digest: number) {
+        reads.batches += 1;
+        return { batch: { hashes: [hashes[digest]], messages: [samplePayments] } };
+      },
+    },
+    chain: { directory: () => ({ institutions: [] }), zoneName: () => "" },
+    ledger: () => ({ accounts: { columns: { institution: [] } } }),
+  };
+  const { privatePayload } = createQueries(options as QueriesOptions);
+  for (const hash of hashes.slice(-10)) expect(await privatePayload(hash, height(1))).toMatchObject({ kind: "found" });
+  expect(reads).toEqual({ outcomes: 1, batches: 10 * (1 + repeats) });
 });
 
 test("a rejected payment keeps its outcome, and no other message takes its id", async () => {

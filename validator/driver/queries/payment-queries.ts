@@ -1,6 +1,7 @@
 /** Serves clients' queries for messages, payments, proofs and private payloads, from memory or the log. */
 
 import { createMutex } from "../../../lib/async/mutex.ts";
+import { createCache } from "../../../lib/cache.ts";
 import { bytesEqual, toHex, viewOf } from "../../../protocol/codec/binary-reader-writer.ts";
 import {
   creditorOf,
@@ -54,9 +55,29 @@ export interface Queries
 /** Newest settled blocks that are searched for a message whose block the caller does not name. */
 const recentBlocks = 64;
 
+const countPayments = (messages: readonly MessageOutcome[]) =>
+  messages.reduce((sum, { payments }) => sum + payments, 0);
+
+/** Bounds of the outcomes that are kept for feeds, which ask for a block's messages one by one, in 16 blocks at once. */
+const cachedOutcomes = { blocks: 32, payments: 256_000 };
+
+/** Returns a function that reads the outcomes of a block's messages; none if the block is gone. */
+function createOutcomeReader(settlement: Settlement) {
+  const { blocks, payments } = cachedOutcomes;
+  const cache = createCache<Height, readonly MessageOutcome[]>(payments, (messages) =>
+    Math.max(countPayments(messages), payments / blocks),
+  );
+  return async (height: Height): Promise<readonly MessageOutcome[]> => {
+    const messages = cache.get(height) ?? (await settlement.outcome(height))?.messages;
+    if (messages && !cache.has(height)) cache.set(height, messages);
+    return messages ?? [];
+  };
+}
+
 export function createQueries(options: QueriesOptions): Queries {
   const { clock, store, batches, index, settlement, state } = options;
   const messageReader = createMessageReader(store, batches);
+  const readOutcomes = createOutcomeReader(settlement);
   const recentPayments = createRecentPayments(options);
 
   const findId = (institution: number, messageKey: Uint8Array) =>
@@ -124,9 +145,10 @@ export function createQueries(options: QueriesOptions): Queries {
     const height = of ?? (await heightOfHash(hash));
     if (height === undefined || height > settlement.height)
       return { kind: "none", reason: "the message is not settled" };
-    const block = await settlement.outcome(height);
-    const found = block && findOutcome(block.messages, { name: hash });
-    const whole = found && (await messageReader.readWithPayload(height, found.message.messageHash));
+    const messages = await readOutcomes(height);
+    const found = findOutcome(messages, { name: hash });
+    const position = found ? countPayments(messages.slice(0, messages.indexOf(found.message))) : 0;
+    const whole = found && (await messageReader.readWithPayload(height, found.message.messageHash, position));
     if (!whole) return { kind: "none", reason: "its block is no longer kept here" };
     const { signed, content, items } = whole;
     if (!content) return { kind: "none", reason: "this validator is not of the message's zone, or keeps it no longer" };
@@ -205,7 +227,7 @@ async function readExecutedPayment(
   if (resolution)
     return height > settlement.height ? stateWhilePending(resolution.payment) : stateWhenResolved(resolution, height);
   const found = block && atPosition(block, position);
-  const signed = found && (await reader.readSigned(height, found.message.messageHash));
+  const signed = found && (await reader.readSigned(height, found.message.messageHash, position));
   const known = height > settlement.height ? { kind: "ordered" as const } : { kind: "settled" as const, code };
   if (!found || !signed) return { ...known, height, messageKey: new Uint8Array(32), record: new Uint8Array(0) };
   const { message, offset } = found;

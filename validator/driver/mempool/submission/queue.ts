@@ -5,6 +5,7 @@ import { messageIdOf } from "../../../../protocol/codec/payment-message.ts";
 import type { Digest } from "../../../../protocol/consensus/types.ts";
 import type { Clock } from "../../io-interfaces.ts";
 import type { Limits } from "../../limits.ts";
+import { createPacer } from "./pacing.ts";
 import type { Submission } from "./validation.ts";
 
 /** A queued submission. */
@@ -30,7 +31,7 @@ export interface SubmissionQueue {
   find(institution: number, id: Uint8Array): PendingSubmission | undefined;
   /** Reserves capacity. Returns the function that releases it; undefined if the queue is full. */
   reserve(sender: string, payments: number, bytes: number): (() => void) | undefined;
-  /** Returns undefined if the queue is full. */
+  /** Returns undefined if the queue is full, or the sender is held back. */
   add(submission: Submission): PendingSubmission | undefined;
   /** Responds to all callers that wait for the submission, because enough members reported its batch durable. */
   accept(pending: PendingSubmission, now: number): void;
@@ -95,7 +96,8 @@ export function createSubmissionQueue(
   clock: Pick<Clock, "now">,
   changed: (payments: number, bytes: number) => void,
 ): SubmissionQueue {
-  const pending = new Map<string, PendingSubmission>();
+  const pacer = createPacer();
+  const pending = new Map<string, PendingSubmission & { readonly leave: (waitedMs: number) => void }>();
   const byZone = new Map<string, Set<PendingSubmission>>();
   const { payments, bytes, acquire, release, withhold } = createCapacity(bounds, clock, changed);
 
@@ -111,12 +113,15 @@ export function createSubmissionQueue(
       return oldest.length > 0 ? clock.now().monotonic - Math.max(...oldest) : 0;
     },
     find: (institution, id) => pending.get(pendingKey(institution, id)),
-    reserve: (sender, count, size) => (acquire(sender, count, size) ? () => release(sender, count, size) : undefined),
+    reserve: (sender, count, size) =>
+      !pacer.isHeldBack(sender) && acquire(sender, count, size) ? () => release(sender, count, size) : undefined,
     add(submission) {
       const { sender, message, zone } = submission;
-      if (!acquire(sender, message.header.count, sizeOf(submission), zone)) return undefined;
+      if (pacer.isHeldBack(sender) || !acquire(sender, message.header.count, sizeOf(submission), zone))
+        return undefined;
       const since = clock.now().monotonic;
-      const entry: PendingSubmission = { submission, since, batch: undefined, acceptedAt: undefined, waiting: [] };
+      const leave = pacer.enter(sender, message.header.count);
+      const entry = { submission, since, batch: undefined, acceptedAt: undefined, waiting: [], leave };
       pending.set(keyOf(submission), entry);
       byZone.set(zone, (byZone.get(zone) ?? new Set<PendingSubmission>()).add(entry));
       changed(payments.used, bytes.used);
@@ -131,6 +136,7 @@ export function createSubmissionQueue(
       const entry = pending.get(key);
       if (!entry) return;
       pending.delete(key);
+      entry.leave(clock.now().monotonic - entry.since);
       const { sender, message, zone } = entry.submission;
       byZone.get(zone)?.delete(entry);
       release(sender, message.header.count, sizeOf(entry.submission), zone);

@@ -117,6 +117,17 @@ test("a decision checks the deadline itself when more holds are due than a block
   expect(run([]).ended).toEqual(["timed-out"]);
 });
 
+test("one bank's due payments do not delay another's", () => {
+  const { run, sign } = start();
+  const tomorrow = { valueDate: 20_260_102, amount: 1 };
+  const flood = sign(many(maxDuePerBlock.waiting + 1, tomorrow));
+  const other = sign(many(10, { ...tomorrow, debtor: 2, creditor: 0 }), { institution: 1 });
+  expect(new Set(run([flood, other]).codes)).toEqual(new Set(["scheduled"]));
+  run([], [{ kind: "suspend-institution", bic }]);
+  const senders = run([], [], dayMs).resolutions.map(({ payment }) => payment.sender);
+  expect(senders).toEqual([...Array(maxDuePerBlock.waiting - 10).fill(0), ...Array(10).fill(1)]);
+});
+
 test.each(["0000", "AC04", "ZZZZ", ""])("the executed keys keep the reason %j of a rejection", (reasonCode) => {
   const { run, sign, keys } = start();
   const signed = sign([

@@ -24,10 +24,10 @@ const queued = receiptCode("queued");
 const scheduled = receiptCode("scheduled");
 const underReview = receiptCode("under-review");
 
-/** Payments that one block takes up because their deadline has come. The others follow, earliest first. */
+/** Payments that one block takes up because their deadline has come. Their senders share this equally. */
 export const maxDuePerBlock: Readonly<Record<Lane, number>> = { holds: 4_096, waiting: 2_048 };
 
-/** The deadline of a payment that a revocation or a restore has ended. It is due before all others. */
+/** The deadline of a payment that a revocation or a restore has ended. It is due before its sender's others. */
 export const voided = 0;
 /** The same for a suspension, which ends the payment even if the bank is resumed first. */
 const stopped = 1;
@@ -237,11 +237,7 @@ function judgeAgain(context: BlockContext, entry: PendingEntry): void {
 export function takeUpAllDue(context: BlockContext): void {
   const { table, time } = context.rules;
   for (const lane of ["holds", "waiting"] as const)
-    for (let left = maxDuePerBlock[lane]; left > 0; left--) {
-      const entry = table.nextDue(lane);
-      if (!entry || entry.deadline > time) break;
-      takeUpDue(context, entry);
-    }
+    for (const entry of table.due(lane, time, maxDuePerBlock[lane])) takeUpDue(context, entry);
 }
 
 /** Adds the executed keys of the block's resolutions, and returns those. `first`: the position after its messages. */

@@ -51,18 +51,15 @@ export interface AccountTotals {
   readonly queuedPayments: number;
 }
 
+type Due = Arrival & Pick<PendingEntry, "deadline">;
+
 const byArrival = (a: Arrival, b: Arrival) => a.height - b.height || a.position - b.position;
-const byDeadline = (a: PendingEntry, b: PendingEntry) => a.deadline - b.deadline || byArrival(a, b);
+const byDeadline = (a: Due, b: Due) => a.deadline - b.deadline || byArrival(a, b);
 const byPriority = (a: PendingEntry, b: PendingEntry) => Number(b.urgent) - Number(a.urgent) || byArrival(a, b);
 const ascending = (a: number, b: number) => a - b;
 
-const createLane = () => ({
-  deadlines: new SortedList<PendingEntry>(byDeadline),
-  bySender: new Map<number, number>(),
-});
-
-const addTo = (counts: Map<number, number>, key: number, change: number) =>
-  counts.set(key, (counts.get(key) ?? 0) + change);
+/** `bySender`: the entries of each sender that has any, by deadline. */
+const createLane = () => ({ size: 0, bySender: new Map<number, SortedList<PendingEntry, Due>>() });
 
 function listOf(lists: Map<number, SortedList<PendingEntry, Arrival>>, institution: number) {
   if (!lists.has(institution)) lists.set(institution, new SortedList(byArrival));
@@ -100,9 +97,9 @@ export class PendingTable {
   get counts() {
     const { holds, waiting } = this.lanes;
     return {
-      held: holds.deadlines.size,
+      held: holds.size,
       queued: this.queuedCount,
-      scheduled: waiting.deadlines.size - this.queuedCount - this.reviewCount,
+      scheduled: waiting.size - this.queuedCount - this.reviewCount,
       "under-review": this.reviewCount,
     };
   }
@@ -115,7 +112,7 @@ export class PendingTable {
   /** Returns the number of the institution's payments in the lane. */
   sentBy(institution: number, lane: Lane): number {
     const { bySender } = lane === "holds" ? this.lanes.holds : this.lanes.waiting;
-    return bySender.get(institution) ?? 0;
+    return bySender.get(institution)?.size ?? 0;
   }
 
   /** Like `sentBy`, as of the newest root. */
@@ -173,8 +170,11 @@ export class PendingTable {
     const { sender, receiver, debtor, creditor, amount, reason } = entry;
     const sign = change === "add" ? 1 : -1;
     const lane = this.lanes[laneOf(reason)];
-    lane.deadlines[change](entry);
-    addTo(lane.bySender, sender, sign);
+    const deadlines = lane.bySender.get(sender) ?? new SortedList<PendingEntry, Due>(byDeadline);
+    deadlines[change](entry);
+    if (deadlines.size > 0) lane.bySender.set(sender, deadlines);
+    else lane.bySender.delete(sender);
+    lane.size += sign;
     listOf(this.sent, sender)[change](entry);
     if (reason === held) listOf(this.asked, receiver)[change](entry);
     if (reason === underReview) {
@@ -193,9 +193,22 @@ export class PendingTable {
     this.queuedCount += sign;
   }
 
-  /** Returns the lane's entry with the earliest deadline. */
-  nextDue(lane: Lane): PendingEntry | undefined {
-    return this.lanes[lane].deadlines.first;
+  /**
+   * Returns up to `count` of the lane's entries that are due at this time, earliest first. If more are due, their senders
+   * get equal parts, and what one does not need goes to the others.
+   */
+  due(lane: Lane, time: number, count: number): PendingEntry[] {
+    const end = { deadline: time, height: Number.POSITIVE_INFINITY, position: 0 };
+    const senders = [...this.lanes[lane].bySender.values()]
+      .filter(({ first }) => first!.deadline <= time)
+      .map((entries) => ({ entries, wanted: entries.rank(end) }))
+      .sort((a, b) => a.wanted - b.wanted || byDeadline(a.entries.first!, b.entries.first!));
+    const taken: PendingEntry[] = [];
+    for (const [i, { entries, wanted }] of senders.entries()) {
+      const part = Math.ceil((count - taken.length) / (senders.length - i));
+      taken.push(...entries.take(0, Math.min(wanted, part)));
+    }
+    return taken.sort(byDeadline);
   }
 
   /** Returns the account's queued payments: urgent ones first, then by arrival. */

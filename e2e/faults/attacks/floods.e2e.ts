@@ -11,7 +11,6 @@ import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import { type Digest, digest } from "../../../protocol/consensus/types.ts";
 import type { ActionDocument } from "../../../protocol/ledger/governance/transaction.ts";
 import { decisionOf } from "../../../protocol/ledger/testing/chain.ts";
-import type { Bank } from "../../../testkit/bank.ts";
 import { scenario } from "../../../testkit/scenario.ts";
 import { govern, governorSeed, oneGovernor, publicKeyOf } from "../../../testkit/swarm/governance.ts";
 import { frankfurt, newYork, singapore, stockholm } from "../../../testkit/swarm/manifests.ts";
@@ -29,11 +28,20 @@ const settleMs = 10_000;
 const keys = 1_000_000;
 const delegateSeed = "0d".repeat(32);
 
+const senders = [frankfurt, newYork, singapore, stockholm];
+/** Is paid by Stockholm, which the others pay. The other banks' feeds are filled by the flood's own records. */
+const payee = "QSWEFIHHXXX";
+/** Is suspended while blocks are full of the flood. At its share, most of a flood no longer reaches them. */
+const bystander = "QSWFNOKKXXX";
 /** In the order of their indexes. */
-const bics = [frankfurt, newYork, singapore, stockholm];
+const bics = [...senders, payee, bystander];
 const account = { currency: "EUR", balance: "1000000.00", confirmInstant: true, queue: true };
 const spec = {
-  genesis: { governance: oneGovernor, accounts: bics.map((institution) => ({ institution, ...account })) },
+  genesis: {
+    governance: oneGovernor,
+    institutions: bics.map((bic) => ({ bic, name: bic })),
+    accounts: bics.map((institution) => ({ institution, ...account })),
+  },
 };
 
 const signerOf = (seed: string) => ed25519Signer(Buffer.from(seed, "hex"));
@@ -41,16 +49,6 @@ const signerOf = (seed: string) => ed25519Signer(Buffer.from(seed, "hex"));
 async function useOf(swarm: Swarm, bic: string, resource: string): Promise<number> {
   const { shares } = await swarm.bank(bic).get("/accounts");
   return shares.find((each: { resource: string }) => each.resource === resource).used;
-}
-
-/** Reads the sender's reports only: a payee's feed is slow to replay blocks that are full of the flood. */
-async function expectReported(bank: Bank, uetrs: readonly string[]): Promise<void> {
-  const reports = await bank.feed("reports");
-  await eventually(async () => {
-    reports.push(...(await bank.feed("reports", reports.at(-1))));
-    const settled = reports.filter(({ xml }) => xml.includes("<GrpSts>ACSC<")).flatMap((report) => report.uetrs);
-    expect(settled.toSorted()).toEqual(uetrs.toSorted());
-  }, settleMs);
 }
 
 /** Returns the milliseconds, by the wall clock, from the submission until every validator has executed it. */
@@ -73,17 +71,19 @@ async function expectOthersUnharmed(swarm: Swarm, seed: string, flooded: readonl
   for (const bic of flooded) await govern(swarm, { kind: "set-share", bic, share: { keys } });
   const chainId = digest(toHex((await swarm.validator(0).settlement.getDirectory({})).chainId));
   const banks = flooded.map((bic) => bics.indexOf(bic));
-  const others = bics.filter((bic) => !flooded.includes(bic));
+  const others = senders.filter((bic) => !flooded.includes(bic));
   const opening = await swarm.bank(stockholm).balance();
   const runs = others.map((bic) =>
-    swarm.bank(bic).pay(bic === stockholm ? frankfurt : stockholm, { count: Number.POSITIVE_INFINITY, intervalMs }),
+    swarm.bank(bic).pay(bic === stockholm ? payee : stockholm, { count: Number.POSITIVE_INFINITY, intervalMs }),
   );
   await using flood = startFlood(swarm, { chainId, signer: signerOf(seed), banks, victim: bics.indexOf(singapore) });
-  await setTimeout(floodMs);
-  await Promise.all(runs.map((run) => run.stop()));
+  const floodEnd = setTimeout(floodMs);
+  await eventually(async () => expect(await useOf(swarm, frankfurt, "keys")).toBeGreaterThan(keys / 3), floodMs);
+  const atPeakMs = await suspend(swarm, chainId, bystander);
+  await floodEnd;
+  await Promise.all(runs.map((run) => run.expectSettledOnce({ balances: false, ms: settleMs })));
   const paid = runs.map(({ uetrs }) => uetrs.length);
   const received = paid.reduce((sum, count, i) => sum + (others[i] === stockholm ? -count : count), 0);
-  await Promise.all(others.map((bic, i) => expectReported(swarm.bank(bic), runs[i]!.uetrs)));
   expect(await swarm.bank(stockholm).balance()).toBe(opening + 100 * received);
 
   const answers = JSON.stringify(Object.fromEntries(flood.answers));
@@ -96,8 +96,8 @@ async function expectOthersUnharmed(swarm: Swarm, seed: string, flooded: readonl
 
   const tookMs = await suspend(swarm, chainId, frankfurt);
   await eventually(async () => expect(await useOf(swarm, frankfurt, "waiting")).toBe(0));
-  const figures = `${paid.join(" + ")} payments settled; suspended in ${tookMs} ms; ${answers}`;
-  expect(tookMs, figures).toBeLessThanOrEqual(suspensionMs);
+  const figures = `${paid.join(" + ")} payments settled; suspended in ${atPeakMs} and ${tookMs} ms; ${answers}`;
+  expect(Math.max(atPeakMs, tookMs), figures).toBeLessThanOrEqual(suspensionMs);
   // A bank that is kept waiting sends fewer.
   expect(Math.min(...paid), figures).toBeGreaterThan((0.75 * floodMs) / intervalMs);
   return figures;

@@ -225,7 +225,8 @@ scenario("no name, score, case or officer is in a block, a log or a metric", asy
   const logs = [...swarm.logs().values()].join();
   const blocks = Buffer.from((await swarm.validator(0).settlement.getBlockRange({ fromHeight: 1n })).range);
   const isInBlock = (uetr: string) => blocks.includes(uetr.replaceAll("-", ""), 0, "hex");
-  expect([...file.uetrs, ...inOutage.uetrs].map(isInBlock)).toEqual([true, true, true, false, true]);
+  // The refused payment has a record too, which makes its refusal final.
+  expect([...file.uetrs, ...inOutage.uetrs].map(isInBlock)).toEqual([true, true, true, true, true]);
   expect(blocks.includes("decision")).toBe(true);
   expect(logs).toContain("the screening service gives no verdicts");
   expect(metrics).toContain(`gateway_screening_directory_hits{bic="${frankfurt}"} 1`);

@@ -5,8 +5,8 @@ import { recordWords } from "../accounts/transfers.ts";
 import { keptDateOf } from "../payments/id-lifetime.ts";
 import { type Books, validationInputs } from "../payments/message-execution.ts";
 import type { ValidationInputs } from "../payments/rules.ts";
-import { resourceNames } from "./allocation.ts";
-import { type Records, recordsOf, recordsOfEntry } from "./demand.ts";
+import { type Resource, resourceNames, type Share } from "./allocation.ts";
+import { type Records, recordsOf, recordsOfEntry, worstDemand } from "./demand.ts";
 import { ShareMeter, type ShareUse } from "./meter.ts";
 
 export interface ShareQueries {
@@ -23,6 +23,15 @@ function* entriesOf(rules: ValidationInputs, bundle: PaymentMessage): Generator<
   const words = recordWords(bundle);
   for (let at = 0; at < words.length; at += entryLength / 4)
     yield recordsOfEntry(words[at + entryOffset.institution / 4]!, words, at, keptDateOf(rules, words, at, at + 1));
+}
+
+/** Tells a message that fits later from one that would be retried forever. */
+function describeShortage(rules: ValidationInputs, records: Records, share: Share, resource: Resource): string {
+  const name = resourceNames[resource];
+  const isStrict = resource === "keys" || (resource !== "keptIds" && !share.borrows[resource]);
+  return isStrict && records.count > 1 && worstDemand(rules, records)[resource] > share[resource]
+    ? `the message exceeds its bank's whole share of ${name} (${share[resource]}): send smaller files, or have the share raised`
+    : `the message does not fit into what is left of its bank's share of ${name}`;
 }
 
 function openMeter(books: Books, time: number) {
@@ -53,7 +62,7 @@ export function createShareQueries(now: () => Books & { readonly time: number })
         if (!state.institutions[records.sender]) continue;
         const resource = meter.findShortage(records);
         if (!resource) return "";
-        reason ||= `the message does not fit into what is left of its bank's share of ${resourceNames[resource]}`;
+        reason ||= describeShortage(rules, records, meter.shares[records.sender]!, resource);
       }
       return reason;
     },

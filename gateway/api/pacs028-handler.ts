@@ -44,7 +44,8 @@ export async function handleStatusRequest(
 ): Promise<HttpResponse> {
   // Banks' references overlap, so another bank's request could get the status of an unrelated payment.
   const wrongSender = checkHeaderSender(query.directory, query.institution, sender);
-  const answer = wrongSender ? problem(422, wrongSender.message) : await findStatus(query, original);
+  const attempt = isOwnFile(original.messageId) ? original.messageId : undefined;
+  const answer = wrongSender ? problem(422, wrongSender.message) : await findStatus({ ...query, attempt }, original);
   const reason = wrongSender?.code ?? REJECT_REASONS[answer.status];
   if (reason === undefined) return answer;
   const reject = { reference: messageId, reason, description: answer.detail ?? "", time: Date.now() };

@@ -61,6 +61,8 @@ export interface StatusQuery extends IdempotencyScope {
   readonly bank: KeyProfile;
   readonly xml: boolean;
   readonly reserveCapacity: ReserveCapacity;
+  /** The institution's own MsgId, if a request for a payment names one. */
+  readonly attempt?: string | undefined;
 }
 
 export async function runStatusQuery(
@@ -296,6 +298,10 @@ async function respond(query: StatusQuery, found: Found, more = {}): Promise<Htt
   const { report, states } = (await resolve(query, found)) ?? {};
   const reviewed = report && (await reviewReport(query, record, report));
   if (reviewed === undefined) return TRY_AGAIN;
+  // The rejection of another attempt says nothing about this one, which may still settle.
+  const isUnpaid = reviewed.status === "RJCT" && reviewed.transactions[0]?.reason?.code !== "DU03";
+  if (isUnpaid && query.attempt !== undefined && query.attempt !== record.messageId)
+    return getFileStatus({ ...query, attempt: undefined }, query.attempt);
   const heights = found.heights ?? parts.flatMap((part) => (part.kind === "settled" ? [part.height] : []));
   const later = new Set(states?.values().flatMap((state) => (state.kind === "resolved" ? [state.height] : [])));
   return query.xml

@@ -107,9 +107,9 @@ export type FileStatus = z.infer<typeof statusSchema>;
 export type Submission =
   /** Members hold the file's messages durably. */
   | { readonly kind: "accepted"; readonly messageId: string; readonly status: FileStatus; readonly repeated: boolean }
-  /** The file was refused before anything was signed, and every payment with it. */
+  /** Every payment of the file is rejected, and no copy of it settles. */
   | { readonly kind: "rejected"; readonly status: FileStatus }
-  /** Nothing was stored: try again. */
+  /** No verdict: the file may still settle. Send it again. */
   | { readonly kind: "busy"; readonly retryAfterSeconds: number; readonly reason: string }
   /** There was no answer. The file may have been accepted nevertheless, and sending it again is safe. */
   | { readonly kind: "unreachable"; readonly reason: string }

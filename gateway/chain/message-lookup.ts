@@ -9,12 +9,14 @@ import {
   type MessageOutcome,
   GetMessageResponse_State as State,
 } from "../../protocol/proto/validator/v1/validator_pb.js";
+import { endOfDate } from "../iso20022/field-validation.ts";
 import { readPrivateFields } from "../iso20022/private-fields.ts";
 import type { StatusReason } from "../iso20022/writers/pacs002-status.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import { REFUSED } from "./message-outcome.ts";
 import type { Directory } from "./participant-directory.ts";
 import { fetchMessage, type MessageWithPayload } from "./private-payload-fetcher.ts";
+import { hasClosed } from "./settlement-date.ts";
 import { isOfSameFile, type MessageSummary } from "./signed-message-builder.ts";
 import type { Archive } from "./validator-client.ts";
 
@@ -125,6 +127,24 @@ function readPrunedMessage(
     return state === State.SETTLED && outcome === undefined ? { height, rejected } : undefined;
   };
   return quorumRead(validators, directory, query, ({ height, rejected }) => `${height}/${rejected}`);
+}
+
+/**
+ * Quorum read of whether the ledger may forget a used id while gateways still accept this date, yyyymmdd. A file that is
+ * rejected for that id could then be sent again, and be paid. `time`: the chain's, ms. Undefined without a quorum.
+ */
+export async function mayOutliveId(
+  { validators, directory, institution, timeoutMs }: LookupScope,
+  messageKey: Uint8Array,
+  lastDate: number | undefined,
+  time: number,
+): Promise<boolean | undefined> {
+  if (lastDate === undefined || endOfDate(lastDate) < time) return false;
+  const query = async ({ getMessage }: Validator["client"]) => {
+    const { state, keptFor } = await getMessage({ institution, messageKey }, { timeoutMs });
+    return state === State.SETTLED ? { outlives: hasClosed(directory, keptFor, endOfDate(lastDate)) } : undefined;
+  };
+  return (await quorumRead(validators, directory, query, ({ outlives }) => String(outlives)))?.outlives;
 }
 
 /** Outcome of a message, and the height of its block. */

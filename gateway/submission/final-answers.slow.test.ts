@@ -7,6 +7,7 @@ import { unwrap } from "../../protocol/codec/testing/unwrap.ts";
 import { dayMs } from "../../protocol/ledger/executed-keys/duplicate-window.ts";
 import { acceptAndDrop } from "../../testkit/virtual-time/lying-proxy.ts";
 import { asSender, harness, statusesIn, until } from "../testing/harness.ts";
+import { writeStatusRequest } from "../testing/instant-fixtures.ts";
 import { uetrAt, writeFile } from "../testing/pacs008-fixtures.ts";
 
 const it = harness();
@@ -165,6 +166,48 @@ test("a copy with a later date inherits no rejection, which would be forgotten b
   }
 });
 
+const forDayNine = () => writeFile({ payments: [{ uetr: uetrAt(9), date: utcDayOf(Date.now() + 9 * dayMs) }] });
+
+test("a file is not rejected for an id that is forgotten before its date, also if the id's block is gone", async () => {
+  await it.post(writeFile());
+  await it.settle();
+  await it.swarm.prune();
+  for (const [volume, signer] of Object.entries({ own: {}, bundled: delegated() })) {
+    await switchTo(volume, signer);
+    const file = forDayNine().replace(/(?<=<CreDtTm>)[^<]+/, new Date(Date.now() + 60_000).toISOString());
+    for (const copy of [file, file.replace("<NbOfTxs>1", "<NbOfTxs>2")])
+      expect(await (await it.post(copy)).text()).toContain("<RjctgPtyRsn>DU01<");
+  }
+});
+
+test("an accepted file that loses its id is rejected only once no copy can outlive that id", async () => {
+  await withhold(forDayNine());
+  await switchTo("other");
+  await it.post(writeFile());
+  await it.settle();
+  await switchTo("data");
+  expect([await statuses(), await delivered()]).toEqual([expect.stringMatching(/^AC(TC|SP)$/), [uetrAt(1)]]);
+  await it.swarm.forget();
+  await it.expire(Date.now() + 2 * 3_600_000);
+  expect(await it.statusOf()).toMatchObject({ status: "RJCT" });
+  await switchTo("new", {}, () => Date.now() + 2 * 3_600_000);
+  expect(await (await it.post(forDayNine())).text()).toContain("<GrpSts>RJCT<");
+});
+
+test("a status request for a new attempt is not answered with the rejection of the old one", async () => {
+  await it.post(writeFile());
+  await it.settleUnfunded();
+  await switchTo("other");
+  const release = await withhold(writeFile({ messageId: "NEW" }));
+  const ask = (messageId: string) => send(writeStatusRequest({ messageId, uetr: uetrAt(1) }));
+  for (const volume of ["data", "new"]) {
+    await switchTo(volume);
+    expect([await ask("FILE-1"), await ask("NEW")]).toEqual(["200 AM04", "404 NOTFOUND"]);
+  }
+  await release();
+  expect(await ask("NEW")).toBe("200 ACSC");
+});
+
 test("a truncated file uses up its id for every date that it may have", async () => {
   const file = writeFile({ payments: [{ date: utcDayOf(Date.now() + 9 * dayMs) }] });
   for (const _ of ["first", "again"]) expect(await send(file.slice(0, -100))).toBe("422 FF01");
@@ -198,6 +241,8 @@ test("at its share a bank is told to retry, and what a block has turned away set
     expect([answer.status, answer.headers.has("retry-after")]).toEqual([503, true]);
     expect(await answer.text()).toContain("share");
   }
+  const large = writeFile({ messageId: "LARGE", payments: [{ uetr: uetrAt(3) }, { uetr: uetrAt(4) }] });
+  expect(await (await it.post(large)).text()).toContain("send smaller files");
   expect(await statuses()).toBe("ACTC");
   await setShare(1_000);
   await expect.poll(() => it.settle(Date.now() + 20_000).then(statuses), { interval: 500 }).toBe("ACSC");

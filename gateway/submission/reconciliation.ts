@@ -14,11 +14,12 @@ import {
 import {
   archiveScope,
   compareExecuted,
+  mayOutliveId,
   type PriorSubmission,
   readMessageOutcome,
   type SettledOutcome,
 } from "../chain/message-lookup.ts";
-import { HELD, isRefusal, NO_RECEIPT } from "../chain/message-outcome.ts";
+import { HELD, isAllRejected, isRefusal, NO_RECEIPT } from "../chain/message-outcome.ts";
 import type { Directory } from "../chain/participant-directory.ts";
 import { PENDING_HEIGHT, readExecutedHeights } from "../chain/payment-lookup.ts";
 import { readPendingStates } from "../chain/pending-lookup.ts";
@@ -86,7 +87,7 @@ type ReconciliationResult =
   | "matched"
   /** Something else has used up the message's id. The caller applies this state. */
   | Displaced
-  /** Nothing settled under the message's id. */
+  /** Nothing settled under the message's id, or another file did, which will be forgotten too early for a verdict. */
   | "unsettled"
   /** A message with this id settled in a later block, which the store now waits for. */
   | "settled-later"
@@ -180,12 +181,28 @@ export async function reconcileMessage(
   }
   const time = Number(block.time);
   const outcome = await resolveOutcome(options, directory, part, found);
-  if (outcome === "no-quorum" || "kind" in outcome) return outcome;
+  if (outcome === "no-quorum") return outcome;
+  if (part.part === 0 && isRejectedForId(outcome)) {
+    const scope = { ...options, directory, institution: part.institution, timeoutMs: options.submitTimeoutMs };
+    const outlives = await mayOutliveId(scope, Buffer.from(part.key, "hex"), part.file.lastDate, time);
+    if (outlives === undefined) return "no-quorum";
+    // An accepted file is owed a verdict: its refusal for expiry once the id is free, or this one after its dates.
+    if (outlives) return part.file.answered ? "unsettled" : { kind: "lapsed" };
+  }
+  if ("kind" in outcome) return outcome;
   // An outcome in a block that this gateway never received is recorded at its newest applied height.
   const height = Math.min(Number(found.height), store.appliedHeight);
   store.adoptOutcome(part, height, time, outcome);
   return "matched";
 }
+
+const REPEATED_MESSAGE = receiptCode("repeated-message");
+
+/** True if a payment is rejected without a receipt of its own, because something has used its message's id. */
+const isRejectedForId = (outcome: AdoptedOutcome | Displaced): boolean =>
+  "kind" in outcome
+    ? outcome.kind === "refused"
+    : outcome.reasons.includes(REPEATED_MESSAGE) || (outcome.reasons.includes(NO_RECEIPT) && isAllRejected(outcome));
 
 /** Asks the archive about a message that validators have pruned, or may have forgotten while the gateway was down. */
 async function completeFromArchive(

@@ -1,10 +1,10 @@
 /** Signs, records and submits the messages of a file that has passed its checks, and builds the response. */
 
 import type { KeyedMutex } from "../../lib/async/keyed-mutex.ts";
-import { isMessageKnown, readSettledMessage } from "../chain/message-lookup.ts";
+import { isMessageKnown, mayOutliveId, readSettledMessage } from "../chain/message-lookup.ts";
 import type { SignedMessage } from "../chain/signed-message-builder.ts";
 import type { SubmitResult } from "../chain/validator-client.ts";
-import { parseDateTime } from "../iso20022/field-validation.ts";
+import { daysOf, parseDateTime } from "../iso20022/field-validation.ts";
 import { isReasonCode, REASONS } from "../iso20022/reason-codes.ts";
 import { runCooperatively, yieldToEventLoop } from "../runtime/fair-cpu-scheduler.ts";
 import { withSpan } from "../runtime/telemetry.ts";
@@ -22,6 +22,7 @@ import {
   reviewRefusals,
   type SubmissionAttempt,
   signingKeysOf,
+  UNDECIDED,
 } from "./pre-signing-checks.ts";
 import { endedBy } from "./reconciliation.ts";
 import { buildStatusReport } from "./status-report-builder.ts";
@@ -157,7 +158,12 @@ async function submitPart(attempt: SubmissionAttempt, file: RecordedFile, at: nu
   if (prior === undefined) return answer.kind === "refused" ? followValidators(attempt, answer, at) : undefined;
   if (prior.kind === "unknown")
     return unavailable("another gateway has submitted this message id, and its outcome is not known yet");
-  if (prior.kind !== "settled") options.store.apply(partOf(state, at), endedBy(prior, partOf(state, at)));
+  if (prior.kind === "settled") return undefined;
+  const isUndated = at === 0 && prior.kind === "forgotten";
+  const outlives =
+    isUndated && (await mayOutliveId(lookupScopeOf(attempt), one.key, state.lastDate, options.recent.time));
+  if (outlives === undefined) return UNDECIDED;
+  options.store.apply(partOf(state, at), outlives ? { kind: "lapsed" } : endedBy(prior, partOf(state, at)));
   return undefined;
 }
 
@@ -174,9 +180,11 @@ async function followValidators(
 
 /** Validators do not check the ids in a bundle before executing it. */
 async function hasOutcome(attempt: SubmissionAttempt, { checked }: PreparedFile, key: Uint8Array): Promise<boolean> {
-  const { options, institution, transfer } = attempt;
+  const { options, institution, transfer, lastDate = 0 } = attempt;
   const created = parseDateTime(transfer.group.creationTime ?? "") ?? 0;
-  if (checked.refused.length === 0 && !options.recent.mayHave(institution, key, created)) return false;
+  // Once accepted under a used id, a file for a later date would wait days for its rejection.
+  const isForLater = lastDate > daysOf(options.now())[1];
+  if (checked.refused.length === 0 && !isForLater && !options.recent.mayHave(institution, key, created)) return false;
   const scope = lookupScopeOf(attempt);
   const found = (await isMessageKnown(scope, key)) ? await readSettledMessage(scope, key) : undefined;
   // Only the outcome of an applied block can be adopted.

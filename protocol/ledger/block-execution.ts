@@ -8,7 +8,7 @@ import { type Accounts, createAccounts } from "./accounts/accounts.ts";
 import { currencyOf } from "./accounts/currencies.ts";
 import { type Closing, chainSources } from "./chain-receipts.ts";
 import { type ChainState, changeCoverage, initialChainState, type ValidatorSet } from "./chain-state.ts";
-import { advanceRetention, nothingForgotten } from "./executed-keys/duplicate-window.ts";
+import { advanceRetention, lastCoveredDate, nothingForgotten } from "./executed-keys/duplicate-window.ts";
 import { KeptIds } from "./executed-keys/kept-ids.ts";
 import { receiptsRootKind } from "./executed-keys/kinds.ts";
 import type { Genesis } from "./genesis.ts";
@@ -51,6 +51,8 @@ export interface SettlementLedger extends Ledger, GovernanceAdmission, ShareQuer
   /** Changes while a block is executed. */
   readonly pending: PendingTable;
   readonly keptIds: Pick<KeptIds, "find" | "countOf">;
+  /** Returns the latest date, yyyymmdd, until whose close a message id is remembered. `usedAt`: its block's height. */
+  idKeptFor(institution: number, id: Uint8Array, usedAt: number): number;
   readonly history: History;
   /** The current epoch, which began with the chain's first block or after the newest executed closing block. */
   readonly epochConfig: EpochConfig;
@@ -240,6 +242,7 @@ export function openLedger(
     accounts,
     pending: table,
     keptIds,
+    idKeptFor: (bank, id, usedAt) => Math.max(keptIds.dateOf(bank, id), lastCoveredDate(times, usedAt, time)),
     history,
     begin,
     apply: (batch, authentic) => requireCurrent().payments.apply(batch, authentic),

@@ -74,6 +74,8 @@ export type MessageState =
       readonly outcome: MessageOutcome | undefined;
       /** Number of its payments that did not settle. */
       readonly rejected: number;
+      /** Its id is remembered at least until this settlement date closes, yyyymmdd. The archive does not know it. */
+      readonly keptFor?: number;
     };
 
 export type PaymentState =

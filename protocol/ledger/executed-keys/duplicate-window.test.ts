@@ -6,7 +6,15 @@ import { outcomesOf } from "../payments/bundle-execution.ts";
 import { receiptOf } from "../payments/receipt-codes.ts";
 import { eraBlocks } from "../proofs/receipt-history-tree.ts";
 import { batchOf, bundle, delegating, message, type PaymentFields, signAction, testChain } from "../testing/chain.ts";
-import { advanceRetention, dateAt, dayMs, isRemembered, nothingForgotten, openDates } from "./duplicate-window.ts";
+import {
+  advanceRetention,
+  dateAt,
+  dayMs,
+  isRemembered,
+  lastCoveredDate,
+  nothingForgotten,
+  openDates,
+} from "./duplicate-window.ts";
 
 const hour = 3_600_000;
 const namesOf = (codes: Uint8Array) => [...codes].map((code) => receiptOf(code)?.name);
@@ -143,4 +151,12 @@ test("the retention marks of a busy chain stay few", () => {
     marks = advanceRetention(marks, { height: era * eraBlocks, time: era * 60_000 }, windows);
   expect(marks.length).toBeLessThanOrEqual(258);
   expect(20_000 * 60_000 - marks[0].time).toBeLessThan(5 * dayMs + hour);
+});
+
+test("a block's keys cover the dates that were open at the mark with which they go", () => {
+  const noon = Date.UTC(2027, 0, 4, 12);
+  const marks = [...nothingForgotten, { height: eraBlocks, time: noon }] as const;
+  const dates = [1, eraBlocks, eraBlocks + 1].map((height) => lastCoveredDate(marks, height, noon + 3 * dayMs));
+  expect(dates).toEqual([2027_01_05, 2027_01_05, 2027_01_08]);
+  expect([isRemembered(2027_01_05, noon), isRemembered(2027_01_06, noon)]).toEqual([false, true]);
 });

@@ -47,6 +47,11 @@ export class KeptIds {
     return this.counts.has(institution) ? this.index.find(0, institution, source, at) : undefined;
   }
 
+  /** Returns the date, yyyymmdd, for which an id is kept; 0 if it is not. The index has it in place of a position. */
+  dateOf(institution: number, id: Uint8Array): number {
+    return this.index.find(0, institution, id, 0)?.position ?? 0;
+  }
+
   /** Keeps an id for as long as the ledger may accept this date, yyyymmdd. */
   keep(institution: number, id: Uint8Array, date: number, height: number, unsettled: number): void {
     assert(this.find(institution, id) === undefined, "a kept id executes once");
@@ -104,7 +109,8 @@ export class KeptIds {
     for (let at = 0; at < entries.length; at += keptIdLength) {
       const institution = view.getUint16(at + offset.institution, true);
       const height = readU64(view, at + offset.height) ?? 0;
-      this.index.add(0, institution, entries, at, height, 0, view.getUint16(at + offset.unsettled, true));
+      const date = view.getUint32(at + offset.date, true);
+      this.index.add(0, institution, entries, at, height, date, view.getUint16(at + offset.unsettled, true));
       this.counts.set(institution, this.countOf(institution) + 1);
     }
   }

@@ -99,8 +99,11 @@ export function createQueries(options: QueriesOptions): Queries {
 
   async function message(institution: number, messageKey: Uint8Array): Promise<MessageState> {
     const done = await executedMessage(institution, messageKey);
-    const stateAt = (height: Height, rejected: number, outcome?: MessageOutcome): MessageState =>
-      height <= settlement.height ? { kind: "settled", height, outcome, rejected } : { kind: "ordered", height };
+    const stateAt = (height: Height, rejected: number, outcome?: MessageOutcome): MessageState => {
+      if (height > settlement.height) return { kind: "ordered", height };
+      const keptFor = options.ledger().idKeptFor(institution, messageKey, height);
+      return { kind: "settled", height, outcome, rejected, keptFor };
+    };
     if (done) return stateAt(done.height, done.outcome.payments - done.outcome.settled, done.outcome);
     // Its block may be missing because this validator came by a checkpoint, while a late copy of its batch is held.
     const id = findId(institution, messageKey);

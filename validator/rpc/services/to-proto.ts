@@ -76,6 +76,7 @@ export function messageStateMessage(state: MessageState): MessageInitShape<typeo
         state: State.SETTLED,
         height: BigInt(state.height),
         rejected: state.rejected,
+        keptFor: state.keptFor ?? 0,
         ...(state.outcome && { outcome: outcomeMessage(state.outcome) }),
       };
   }

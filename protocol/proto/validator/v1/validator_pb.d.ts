@@ -669,6 +669,13 @@ export declare type GetMessageResponse = Message<"validator.v1.GetMessageRespons
    * @generated from field: validator.v1.Horizon horizon = 5;
    */
   horizon?: Horizon | undefined;
+
+  /**
+   * A settled message's id is remembered at least until this settlement date closes, yyyymmdd. 0 from the archive.
+   *
+   * @generated from field: uint32 kept_for = 6;
+   */
+  keptFor: number;
 };
 
 /**

@@ -319,3 +319,18 @@ test("docs/operations/governance.md names every kind, and its examples can be si
   for (const text of examples)
     expect(readChange(parse(text))).toMatchObject({ kind: "change", action: { kind: parse(text).kind } });
 });
+
+test("an owner approves exported validator keys offline, and no other key does", async () => {
+  const pair = { blsKey: "ab".repeat(48), peerKey: "cd".repeat(32) };
+  const keyApproval = { owner: keys[0]!, unapproved: [{ identity: "quickstart-eu-west-0-g2", ...pair }] };
+  const status = healthyStatus({ governance: { threshold: 1, keys }, keyApproval });
+  cluster.put(swarmResource, "quickstart", { ...quickstart(), status });
+  writeFileSync(file("keys.json"), (await swarm("approve-keys", "--export")).out);
+  const signWith = (key: string) => cluster.run(["approve-keys", "-f", file("keys.json"), "--sign", file(key)]);
+  expect((await signWith("1.hex")).err).toContain(`The owner of quickstart is ${keys[0]}`);
+  const { out, err } = await signWith("0.hex");
+  expect(err).toContain(`quickstart-eu-west-0-g2  ${pair.blsKey}`);
+  expect(parseTransaction(Buffer.from(out, "base64"))).toMatchObject({
+    value: { chainId, role: "owner", action: { kind: "approve-keys", site: "quickstart", keys: [pair] } },
+  });
+});

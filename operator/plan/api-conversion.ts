@@ -86,7 +86,6 @@ export function memoryOf(
   const { revision, rollout, failedRollout } = memory;
   return {
     ...memory,
-    ...(status.keyApproval && { keyApproval: status.keyApproval }),
     ...(status.turn && { turnAt: parseTime(status.turn.nextAt) }),
     ...(revision === undefined ? {} : { revision: nameOf(revision) }),
     ...(rollout && { rollout: renamed(rollout, nameOf) }),
@@ -136,6 +135,7 @@ export function toStatus(status: SwarmStatus, snapshot: Snapshot, selector: stri
     ...(snapshot.genesis ? { power: { total, available, fault, faultBudgetLeft: power.budgetLeft } } : {}),
     seats: toApi<ApiStatus["seats"]>(seats.map(({ seat, ...rest }) => ({ name: seat, ...rest }))),
     ...(snapshot.genesis && { sites: [...status.sites], requiredRegions: [...status.requiredRegions] }),
+    ...(status.keyApproval && { keyApproval: status.keyApproval }),
     ...(status.turn && { turn: { sites: [...status.turn.sites], nextAt: formatTime(status.turn.nextAt) } }),
     ...(lock ? { disruptionLock: serializeLock(lock) } : {}),
     ...(lock && change

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { approvalOf, type KeyApproval, siteSchema } from "../../../protocol/ledger/sites/site.ts";
+import { toStatus } from "../api-conversion.ts";
 import { planFor } from "../model-checker/operator.ts";
 import { findScenario, runningWorld, specOf } from "../model-checker/scenarios.ts";
 import { copyWorld, editRegion, now, type Scenario, type World } from "../model-checker/world.ts";
@@ -28,7 +29,7 @@ test("a rollout moves no seat until the keys in the status are approved", () => 
   const waiting = planWith(world, scenario, approvalOf(members));
   expect(waiting.status.memory.rollout?.stage).toBe("AwaitingPromotion");
   expect(conditionIn(waiting, "Progressing")?.message).toContain("`swarm approve-keys s --sign OWNER_KEY`");
-  const { unapproved } = waiting.status.keyApproval!;
+  const { unapproved } = toStatus(waiting.status, observe(world, scenario), "").keyApproval!;
   expect(unapproved.map(({ identity }) => identity)).toEqual(members.map(({ id }) => `${id}-g2`));
   expect(planWith(world, scenario, approvalOf([...members, ...unapproved])).status.memory.rollout?.stage).toBe(
     "Promoting",

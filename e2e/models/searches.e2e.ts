@@ -20,8 +20,12 @@ async function run(script: string, args: string): Promise<string | undefined> {
 }
 
 describe("simulator", () => {
+  // The long features meet aggregators among 17 members in the first search.
+  const large = "--large --without upgrade,days,volumes,restore";
   scenario("small swarms", () => run("simulate", `--from ${first} --seeds ${sized({ usual: 50, long: 200 })}`));
-  scenario("large swarms", () => run("simulate", `--large --from ${first} --seeds ${sized({ usual: 20, long: 300 })}`));
+  scenario("large swarms", () =>
+    run("simulate", `${large} --from ${first} --seeds ${sized({ usual: 20, long: 300 })}`),
+  );
   scenario("mutants", () => run("simulate", "--mutants"));
 });
 

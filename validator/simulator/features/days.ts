@@ -70,7 +70,11 @@ async function crossLongGap(world: HostileWorld): Promise<void> {
   const limit = trueTime(swarm.world) + 30 * dayMs;
   world.passTime(31 * dayMs);
   if (await world.until(() => tip.time > limit, 1_500)) world.report("block time", "a month has passed unconfirmed");
-  for (const node of world.running()) swarm.driver(node).services.confirmDate(trueTime(swarm.world));
+  // A member forgets the confirmation if it restarts itself.
+  for (let i = 0; i < 10 && tip.time <= limit; i++) {
+    for (const node of world.running()) swarm.driver(node).services.confirmDate(trueTime(swarm.world));
+    await world.until(() => tip.time > limit, 3_000);
+  }
 }
 
 /** Sends the earlier payments again in several ways, and returns a new one that has settled. */

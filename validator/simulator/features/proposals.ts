@@ -16,11 +16,11 @@ export const proposals: Feature = {
   probability: 0.25,
   shape: () => ({ governors: { threshold: 3, keys: 4 } }),
   create(dice) {
-    let mistake: ReturnType<typeof makeMistake>;
+    let mistakes: readonly ReturnType<typeof makeMistake>[] = [];
     return {
       async prepare(world) {
-        mistake = makeMistake(world);
-        await mistake.approve();
+        mistakes = [makeMistake(world, "withdrawn"), makeMistake(world, "cancelled")];
+        for (const mistake of mistakes) await mistake.approve();
       },
       async round({ swarm, tip, keys, council, request }, round) {
         const { keys: governors, threshold } = tip.state.governance;
@@ -31,14 +31,14 @@ export const proposals: Feature = {
             buildProposalTransaction(swarm.chain.chainId, "approval", unwanted, [keys.holderOf(governors.at(-1))]),
           );
         if (dice.chance(0.07)) council.propose({ kind: "set-governance", threshold, keys: replaced });
-        if (dice.chance(0.1)) await mistake.undo();
-        if (dice.chance(0.05)) await mistake.complete();
+        if (dice.chance(0.1)) await dice.pick(mistakes).undo();
+        if (dice.chance(0.05)) await dice.pick(mistakes).complete();
       },
       async finish({ tip, until }) {
         const { height } = tip;
-        await mistake.undo();
+        for (const mistake of mistakes) await mistake.undo();
         await until(() => tip.height > height + 1, 100);
-        await mistake.complete();
+        for (const mistake of mistakes) await mistake.complete();
       },
       tookEffect: ({ recorder }) =>
         recorder.facts.some((fact) => fact.kind === "governed" && fact.authority === "approval" && fact.refusal === ""),
@@ -47,21 +47,23 @@ export const proposals: Feature = {
 };
 
 /** Two governors approve a wrong funding and take it back. The third uses their signatures all the same. */
-function makeMistake({ swarm, keys, dice, council, request, generation }: HostileWorld) {
+function makeMistake(
+  { swarm, keys, dice, council, request, generation }: HostileWorld,
+  fate: "withdrawn" | "cancelled",
+) {
   const { chainId } = swarm.chain;
   const proposal = council.draft({
     kind: "fund",
     ...accountNamed(0),
     amount: 1_000_000,
-    reference: `wrong ${generation}`,
+    reference: `${fate} ${generation}`,
   });
   const id = proposalId(chainId, proposal);
   const signers = [0, 1, 2].map((i) => keys.named(`governor ${i}`));
-  const cancels = dice.chance(0.5);
   return {
     approve: () => request(buildProposalTransaction(chainId, "approval", proposal, signers.slice(0, 2))),
     async undo(): Promise<void> {
-      if (cancels) council.propose({ kind: "cancel-proposal", proposal: id });
+      if (fate === "cancelled") council.propose({ kind: "cancel-proposal", proposal: id });
       else await request(buildWithdrawal(chainId, { ...proposal, id }, dice.pick(signers.slice(0, 2))));
     },
     async complete(): Promise<void> {

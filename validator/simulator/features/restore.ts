@@ -95,11 +95,11 @@ async function restoreFrom(lost: HostileWorld, { height, stateRoot, parts }: Bac
   return world;
 }
 
-/** Returns what the restored chain answers for: the blocks up to the backup, and every revocation. */
+/** Returns what the restored chain answers for: the blocks up to the backup with their times, and every revocation. */
 function survivingFacts({ recorder: { facts } }: HostileWorld, height: number): readonly Fact[] {
   const revocations = facts.flatMap((fact) => (fact.kind === "revocation" ? [fact.nonce] : []));
   return facts.flatMap((fact): Fact[] => {
-    if (fact.kind === "revocation" || fact.kind === "time-passed") return [fact];
+    if (["revocation", "time-passed", "clock-step"].includes(fact.kind)) return [fact];
     if (fact.kind !== "settled" && fact.kind !== "governed") return [];
     if (fact.height <= height) return [fact];
     return fact.kind === "governed" && revocations.includes(fact.nonce ?? -1) ? [{ ...fact, height }] : [];

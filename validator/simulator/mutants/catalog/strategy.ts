@@ -5,7 +5,7 @@ const inRandomWorlds = (strategy: string) =>
   ({
     name: `no defence against ${strategy}`,
     scenario: `strategy ${strategy}`,
-    seeds: 4,
+    seeds: 8,
     violates: ["the attack does no harm"],
   }) as const;
 

@@ -51,7 +51,7 @@ export const worldMutants: readonly Mutant[] = [
     search: "actions.length === 0",
     replace: "true",
   }),
-  foundBy("no stale proposal", "proposals", 6, "a withdrawn approval counts", {
+  foundBy("no stale proposal", "proposals", 4, "a withdrawn approval counts", {
     file: "protocol/ledger/governance/proposals.ts",
     search: "!isWithdrawn(governance, id, key)",
     replace: "true",

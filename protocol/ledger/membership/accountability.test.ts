@@ -140,3 +140,47 @@ describe("the only site", () => {
     expect([cluster.split("a", 15, 15, 15, 15), demoted(cluster)]).toEqual(["", []]);
   });
 });
+
+describe("the only site, where new keys need approval,", () => {
+  function guarded(seats: number) {
+    const cluster = foundOneCluster(seats);
+    expect(cluster.govern({ kind: "change-site", site: "a", keyApproval: true })).toBe("");
+    return cluster;
+  }
+
+  test.each([
+    [4, "before"],
+    [4, "after"],
+    [7, "after"],
+  ])("has none of %i seats framed by a thief who equivocates %s giving each back", (seats, when) => {
+    const cluster = guarded(seats);
+    const { ask, run } = cluster;
+    for (const seat of ["a-1", "a-2", "a-3"]) {
+      const thief = `thief ${seat}`;
+      expect(ask({ ...rotation(seat, seat, thief), keepAs: "parked" })).toBe("");
+      if (when === "before") expect(run(evidence(cluster, thief))).toBe("");
+      expect(ask(rotation(seat, thief, seat))).toBe("");
+      if (when === "after") run(evidence(cluster, thief));
+    }
+    expect(freePower(cluster, "a")).toBe(12 * seats);
+  });
+
+  test("has no seat framed by an exchange of names", () => {
+    const cluster = guarded(4);
+    const { ask, run } = cluster;
+    expect([ask(rotation("a-0", "a-0", "first")), ask(rotation("a-0", "first", "second"))]).toEqual(["", ""]);
+    const members = [
+      { id: "a-0", ...validatorKeys("a-1") },
+      { id: "a-1", ...validatorKeys("second") },
+    ];
+    expect(ask({ kind: "set-seats", site: "a", members })).toBe("");
+    run(evidence(cluster, "first"));
+    expect(freePower(cluster, "a")).toBe(48);
+  });
+
+  test("still answers for an approved key", () => {
+    const cluster = guarded(4);
+    expect([cluster.ask(rotation("a-0", "a-0", "next")), cluster.run(evidence(cluster, "a-0"))]).toEqual(["", ""]);
+    expect(freePower(cluster, "a")).toBe(36);
+  });
+});

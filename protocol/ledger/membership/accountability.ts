@@ -35,6 +35,8 @@ interface SetChange {
   readonly bySite: boolean;
   /** True if a replaced key goes on as a learner, and so is not revoked. */
   readonly keepsHolder: boolean;
+  /** Whether other keys may be convicted in place of this member's. */
+  readonly isVouchedFor: (seat: Member) => boolean;
 }
 
 /** Returns the changed set with the keys that lost power on record, or why the change is refused. */
@@ -44,7 +46,7 @@ export function trackLiabilities(
   change: SetChange,
 ): LedgerSet | string {
   if (from.members === set.members) return set;
-  const { time, isShared, bySite, keepsHolder } = change;
+  const { time, isShared, bySite, keepsHolder, isVouchedFor } = change;
   let { liabilities = [] } = dropExpiredLiabilities(set, time);
   const successors = new Map<string, string>();
   for (const seat of from.members) {
@@ -53,7 +55,7 @@ export function trackLiabilities(
     const isRevoked = !holder && (bySite ? !isShared && isConvicted(from, seat) : !keepsHolder);
     const hasLostPower = (holder?.power ?? 0) < seat.power;
     if (isRevoked) liabilities = liabilities.filter((each) => !isRevokedWith(seat, from, each));
-    else if (hasLostPower && (bySite || keepsHolder) && !isConvicted(from, seat))
+    else if (hasLostPower && (bySite || keepsHolder) && !isConvicted(from, seat) && isVouchedFor(seat))
       liabilities = record(liabilities, seat, from.siteOf[seat.id], time);
     const successor = set.members.some(({ id }) => id === seat.id) ? undefined : successorOf(seat, from, set);
     if (successor) successors.set(seat.id, successor.id);
@@ -68,7 +70,7 @@ export function trackLiabilities(
       return `${name} already answers for ${most} former keys; until some expire, only the governance set moves its power`;
     kept.push(...own.slice(-most).map((each) => ({ ...each, id: successors.get(each.id) ?? each.id })));
   }
-  return withLiabilities({ ...set, offenders: renamedOffenders(from, set) }, kept);
+  return withLiabilities({ ...set, offenders: offendersAfter(from, set, change) }, kept);
 }
 
 /** A revocation covers the seat's earlier keys, and those of its site that have no seat left through which to revoke them. */
@@ -85,11 +87,12 @@ function record(known: readonly Liability[], seat: Member, site: string | undefi
   return [...known.filter((each) => each !== earlier), { id, site, blsKey, peerKey, power, until }];
 }
 
-/** A conviction stays with the key if its seat gets another name. */
-function renamedOffenders(from: LedgerSet, to: LedgerSet): readonly string[] {
+/** A conviction stays with the key if its seat gets another name, and with the seat if the key is rotated out. */
+function offendersAfter(from: LedgerSet, to: LedgerSet, { isVouchedFor }: SetChange): readonly string[] {
   const seats = from.offenders.flatMap((id) => {
-    const holder = holderOf(to, from.members.find((member) => member.id === id)?.blsKey ?? "");
-    return holder?.id ?? (to.offenders.includes(id) ? id : []);
+    const seat = from.members.find((member) => member.id === id);
+    if (!seat) return [];
+    return holderOf(to, seat.blsKey)?.id ?? (to.offenders.includes(id) && isVouchedFor(seat) ? id : []);
   });
   return [...new Set(seats)];
 }

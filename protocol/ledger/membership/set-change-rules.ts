@@ -2,8 +2,8 @@
 import type { ChainState, LedgerSet } from "../chain-state.ts";
 import type { ActionContext } from "../governance/action-handlers.ts";
 import type { Action } from "../governance/transaction.ts";
-import { trackKeyApprovals } from "../sites/key-approval.ts";
-import { soleSite } from "../sites/site.ts";
+import { isApproved, trackKeyApprovals } from "../sites/key-approval.ts";
+import { type KeyPair, soleSite } from "../sites/site.ts";
 import { trackLiabilities } from "./accountability.ts";
 import { inheritStandings } from "./leader-reputation.ts";
 import { checkPeerProof, type ProvenPeerKey, type VerifyEd25519 } from "./peer-proof.ts";
@@ -20,9 +20,13 @@ export function completeSetChange(
   if (to.set === from.set) return grant(to);
   const unproven = checkNewPeerKeys(from.set, to.set, offeredKeys(action), chainName, verify);
   if (unproven !== "") return refuse(unproven);
-  const isShared = soleSite(from.governance.sites, from.set) === undefined;
+  const sole = soleSite(from.governance.sites, from.set);
+  const isShared = sole === undefined;
+  const bySite = authority === "site";
+  // A thief of the operator's key could otherwise borrow one seat after another, and get each convicted.
+  const isVouchedFor = (keys: KeyPair) => !sole?.keyApproval || isApproved(sole.keyApproval, keys);
   const keepsHolder = action.kind === "rotate-seat" && action.keepAs !== undefined;
-  const set = trackLiabilities(from.set, to, { time, isShared, bySite: authority === "site", keepsHolder });
+  const set = trackLiabilities(from.set, to, { time, isShared, bySite, keepsHolder, isVouchedFor });
   if (typeof set === "string") return refuse(set);
   const reputation = inheritStandings(to.reputation, from.set, set, isShared);
   return trackKeyApprovals(from.set, { ...to, set, reputation }, role === "operator", time);

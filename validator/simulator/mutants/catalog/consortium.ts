@@ -71,6 +71,12 @@ export const consortiumMutants: readonly Mutant[] = [
     test: { file: inLedger("sites/key-approval.test"), title: "at most F power in a day" },
   },
   {
+    name: "operator frames approved seats",
+    breaks: "an unapproved key convicts only itself",
+    edits: edit("membership/set-change-rules", "isApproved(sole.keyApproval, keys)", "true"),
+    test: { file: inLedger("membership/accountability.test"), title: "framed by a thief" },
+  },
+  {
     name: "site card replayed",
     breaks: "a card admits once",
     edits: edit("sites/admission", "usedCards.includes(id)"),

@@ -161,7 +161,7 @@ describe("evidence in a block", () => {
     const chain = chainOf();
     const { bytes } = evidenceTransaction(chain.chainId, memberOf(chain, 3), doubleVote(chain))!;
     expect(bytesToHex(sha256(bytes))).toMatchInlineSnapshot(
-      `"c91f65e21a8aa2817ffab09dd009fb87e83ab6f27d02ec61ccf8cd68f4771549"`,
+      `"031e4ec8189e773cb2a1f42993f092155bee65798a7ad8b94773aefff4328721"`,
     );
   });
 });

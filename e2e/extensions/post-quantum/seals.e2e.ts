@@ -89,7 +89,8 @@ async function runHistory(side: string, amount: number, afterChange?: () => Prom
     const { bytes } = decisionOf(chainId, founded, action, i, [
       { key: toHex(governor.publicKey), sign: governor.sign },
     ]);
-    await stays.admin.submitGovernance({ transaction: bytes });
+    // Validators refuse it until they have seen all other seats vote.
+    await eventually(() => stays.admin.submitGovernance({ transaction: bytes }));
     const begun = await last.until(({ epoch }) => epoch > i);
     await last.until(({ settledHeight }) => settledHeight > begun.finalizedHeight + 3n);
     await validators[i]!.kill();

@@ -6,7 +6,8 @@
 import { interleaveRoundRobin } from "../fair-interleaving.ts";
 import { lateViews } from "../parameters.ts";
 import { type Draft, ignoreInput, roundOf, type State } from "../state.ts";
-import { type Block, type Digest, type GovernanceTransaction, view } from "../types.ts";
+import type { Block, Digest, GovernanceTransaction } from "../types.ts";
+import type { Round } from "../view-state.ts";
 import { addToPool, type PendingTransaction } from "./pool.ts";
 import { authorityOf, isByGovernors, isEvidence, isUrgent, laneOf, sameBytes } from "./transaction-header.ts";
 
@@ -58,9 +59,10 @@ export function withinOrderQuota(
   return governance.filter(charge);
 }
 
-/** Returns whether an order of governors waits. Quotas recover with views, so a leader that has none left must not idle. */
-export const areGovernorsWaiting = ({ governance }: State): boolean =>
-  governance.some(({ transaction }) => !transaction.closesEpoch && isByGovernors(transaction.bytes));
+/** Returns whether a change or an order of governors waits for views to pass, so that a leader must not idle. */
+export const areGovernorsWaiting = (state: State): boolean =>
+  areChangesHeldBack(state) ||
+  state.governance.some(({ transaction }) => !transaction.closesEpoch && isByGovernors(transaction.bytes));
 
 /**
  * Limits per block. Governance transactions are rare and small, and these limits keep a block far below its maximum
@@ -84,7 +86,7 @@ export function selectGovernance(
   const ordered = chain.flatMap((block) => block.body.governance);
   let bytes = 0;
   const selected: GovernanceTransaction[] = [];
-  const mayChange = !wasChangeRefused(state);
+  const mayChange = !areChangesHeldBack(state);
   const waiting = sortByPriority(
     state.governance.filter(
       ({ transaction }) => !contains(ordered, transaction) && (mayChange || !isChange(transaction)),
@@ -102,14 +104,26 @@ export function selectGovernance(
 
 const isChange = ({ bytes, closesEpoch }: GovernanceTransaction) => closesEpoch && !isEvidence(bytes);
 
+/** Returns whether the view failed with a block that changes the epoch, or with one that this member refused. */
+function hasFailedWithChange({ notarization, finalization, proposal, giveUp }: Round): boolean {
+  if (notarization || finalization) return false;
+  return proposal ? proposal.block.body.governance.some(isChange) : giveUp === "invalid-proposal";
+}
+
+/** Failed changes within `lateViews` views after which only one view in `retryViews` carries a change. */
+const maxFailedChanges = 3;
+const retryViews = 16;
+
 /**
- * Returns whether the last view failed with a block that changes the epoch, or with one that this member refused.
- * Members may disagree on whether a change leaves a live quorum, and payments must go on meanwhile.
+ * Returns whether this view's leader leaves out pooled changes of the epoch. Members may disagree for days on whether
+ * one leaves a live quorum, and each failed view doubles the timeout for which payments wait. Some views are never
+ * affected, because a faulty leader can fail on purpose to put off its expulsion.
  */
-function wasChangeRefused(state: State): boolean {
-  const last = state.rounds.get(view(state.view - 1));
-  if (!last || last.notarization) return false;
-  return last.proposal ? last.proposal.block.body.governance.some(isChange) : last.giveUp === "invalid-proposal";
+function areChangesHeldBack({ governance, rounds, view }: State): boolean {
+  if (view % retryViews === 0 || !governance.some(({ transaction }) => isChange(transaction))) return false;
+  const recent = [...rounds.values()].filter((round) => round.view < view && round.view >= view - lateViews);
+  const failed = recent.filter(hasFailedWithChange);
+  return failed.length >= maxFailedChanges || failed.some((round) => round.view === view - 1);
 }
 
 function rankOf({ transaction: { bytes, closesEpoch } }: PendingTransaction) {

@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { decodeGossip } from "../../../protocol/codec/gossip.ts";
 import { seatIndex } from "../../../protocol/consensus/types.ts";
 import { signatureChecks } from "../../../protocol/crypto/set-signature-checks.ts";
 import { buildProposalTransaction } from "../../../protocol/ledger/governance/transaction.ts";
@@ -76,6 +77,47 @@ test.each([
     expect.objectContaining({ kind: "vote-cast", reason: "invalid-proposal" }),
   );
   expect(swarm.status(0).epoch).toBe(0);
+});
+
+test("a distant member counts as live while the others are many views ahead of its votes", async () => {
+  const swarm = await startSwarm({ ...options, learners: 0 });
+  const far = swarm.nodes[2]!.name;
+  for (const { name } of swarm.nodes) {
+    swarm.network.link(name, far, { delay: [140, 150] });
+    swarm.network.link(far, name, { delay: [140, 150] });
+  }
+  await untilRunning(swarm);
+  const isBehind = () => !swarm.status(0).liveMembers.includes("seat-2");
+  for (let i = 0; i < 1_000 && !isBehind(); i++) {
+    swarm.submit(0, swarm.message({ id: `payment ${i}` }));
+    await swarm.world.runFor(10);
+  }
+  expect(isBehind()).toBe(true);
+  expect(await submit(swarm, swarm.governance(0, expulsion))).toMatchObject({ kind: "accepted" });
+  await untilEpoch(swarm, 1);
+});
+
+test("a member that shows itself to only some makes few views fail, and the change follows once all see it", async () => {
+  const swarm = await startSwarm({ ...options, learners: 0 });
+  await untilRunning(swarm);
+  let isHiding = true;
+  swarm.network.tap((from, to, bytes) => {
+    if (!isHiding || from !== swarm.nodes[2]!.name) return bytes;
+    const read = decodeGossip(bytes);
+    const isSignOfLife = read.kind === "ok" && read.value.kind === "vote" && read.value.vote.kind !== "notarize";
+    return isSignOfLife && to !== swarm.nodes[1]!.name ? bytes : undefined;
+  });
+  await swarm.world.runFor(8_000);
+  expect(await submit(swarm, swarm.governance(0, expulsion))).toMatchObject({ kind: "accepted" });
+  const lastView = swarm.status(0).view + 48;
+  await swarm.until(() => swarm.status(0).view > lastView, 120_000);
+  const refused = swarm.nodes[1]!.events.filter(
+    (each) => each.kind === "vote-cast" && each.reason === "invalid-proposal",
+  );
+  expect(refused.length).toBeGreaterThan(0);
+  expect(refused.length).toBeLessThanOrEqual(6);
+  isHiding = false;
+  await swarm.until(() => swarm.status(0).epoch === 1, 60_000);
 });
 
 test("three sites revoke a validator's key; payments and readers of proofs go on", async () => {

@@ -35,6 +35,21 @@ function hasFallenSilent({ config, gone, activity, enteredAt }: State, seat: Sea
   return enteredAt - (activity.get(seat)?.at ?? enteredAt) > config.parameters.idleInterval + maxSilenceMs;
 }
 
+/** Bounds the allowance for distance, which a member could feign, ms. */
+export const maxTransitMs = 1_000;
+
+/** Returns whether the member's next vote may still be on its way. Near members pass many views in that time. */
+function isVoteInTransit({ verifiedAt, activity, rounds, pacemaker, enteredAt }: State, seat: SeatIndex): boolean {
+  const last = activity.get(seat);
+  // Every member begins an epoch as active, also one whose key has never signed.
+  if (!last || !verifiedAt.has(seat)) return false;
+  const unanswered = [...rounds.values()].flatMap(({ view, proposalAt }) =>
+    view > last.view ? (proposalAt ?? []) : [],
+  );
+  const transitMs = Math.min(maxTransitMs, 2 * (pacemaker.roundTrips.get(seat)?.mean ?? 0));
+  return unanswered.length > 0 && enteredAt - Math.min(...unanswered) < transitMs;
+}
+
 export function createNextQuorumCheck({ ledger, state }: Pick<DriverContext, "ledger" | "state">): NextQuorumCheck {
   const liveness = createLivenessTracker("blsKey");
 
@@ -45,7 +60,8 @@ export function createNextQuorumCheck({ ledger, state }: Pick<DriverContext, "le
     const hasVoted = (key: string) => ledger().executed.height === 0 || voted.has(key);
     return now.config.members.flatMap(({ blsKey }, at) => {
       const seat = seatIndex(at);
-      return hasVoted(blsKey) && !hasFallenSilent(now, seat) ? [] : [seat];
+      const isHeard = hasVoted(blsKey) || isVoteInTransit(now, seat);
+      return isHeard && !hasFallenSilent(now, seat) ? [] : [seat];
     });
   }
 

@@ -1,4 +1,5 @@
 /** Governance expels a site, faulty or correct, and the seats after it move up. */
+import { maxTransitMs } from "../../driver/signing/next-quorum-check.ts";
 import type { Motion } from "../council.ts";
 import { faultPower } from "../epoch-voting-power.ts";
 import { nodeOfSeat, siteOf } from "../parties.ts";
@@ -50,6 +51,7 @@ async function expelDuringOutage(world: HostileWorld): Promise<void> {
     world.lose(node);
   }
   // No rule can allow for a loss that nobody has noticed yet.
+  await swarm.world.runFor(maxTransitMs);
   const hasNoticed = (node: number) => swarm.status(node).liveMembers.every((id) => world.isUp(nodeOfSeat(id)));
   await world.until(() => running().every(hasNoticed));
   council.propose({ kind: "expel-site", site: siteOf(world.dice.pick(running())) });

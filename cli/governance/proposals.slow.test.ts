@@ -98,6 +98,19 @@ test("one key of one: signed, submitted, answered", async () => {
   ).toBe("");
 });
 
+test("an offline signer approves only a proposal that names its governors", async () => {
+  const exported = JSON.parse((await propose("-f", file("fund.yaml"), "--export")).out);
+  const approve = (proposal: object) => {
+    writeFileSync(file("proposal.json"), JSON.stringify({ ...exported, proposal }));
+    return cluster.run(["approve", "-f", file("proposal.json"), "--sign", file("1.hex")]);
+  };
+  expect(await approve(exported.proposal)).toMatchObject({ code: 0 });
+  expect(await approve({ ...exported.proposal, governors: undefined })).toMatchObject({
+    out: "",
+    err: expect.stringContaining("would outlast"),
+  });
+});
+
 test("an approval is withdrawn through a swarm or offline", async () => {
   const exported = await propose("-f", file("fund.yaml"), "--export");
   writeFileSync(file("proposal.json"), exported.out);

@@ -8,6 +8,7 @@ import { digest } from "../../protocol/consensus/types.ts";
 import { maxProposalLifetimeMs } from "../../protocol/ledger/governance/memory.ts";
 import {
   buildProposalTransaction,
+  governorsDigest,
   type Proposal,
   proposalId,
   proposalSchema,
@@ -65,7 +66,12 @@ export async function propose(
   const { expiresIn = new Set(options.sign).size >= chain.governance.threshold ? 1 : maxLifetimeHours } = options;
   if (expiresIn < 1 || expiresIn > maxLifetimeHours)
     return output.fail(exitCodes.usage, `--expires-in must be 1 to ${maxLifetimeHours} hours.`);
-  const proposal = { action: change.action, expiresAt: Date.now() + expiresIn * 3_600_000, nonce: randomInt(2 ** 47) };
+  const proposal = {
+    action: change.action,
+    expiresAt: Date.now() + expiresIn * 3_600_000,
+    nonce: randomInt(2 ** 47),
+    governors: governorsDigest(chain.governance),
+  };
   if (options.export) return writeExport({ ...chain, proposal }, output);
   return signAndSend({ ...chain, proposal }, options, output, (bytes) =>
     submitTransaction(cluster, name, bytes, options.timeout, output),
@@ -103,6 +109,11 @@ export async function approveOffline(file: string, options: ApproveOptions, outp
   // A withdrawal holds for a week, so it could not take back the approval of a proposal that is dated ahead.
   if (exported.proposal.expiresAt > Date.now() + maxProposalLifetimeMs)
     return output.fail(exitCodes.refused, "By this machine's clock, the proposal would be open for more than a week.");
+  if (exported.proposal.governors !== governorsDigest(exported.governance))
+    return output.fail(
+      exitCodes.refused,
+      "The proposal would outlast a change of the governors. Make it anew with swarm propose.",
+    );
   output.error("The present power and keys come from the file, unverified. Only the proposal's own fields are signed.");
   return signAndSend(exported, options, output, async (bytes) => {
     output.line(Buffer.from(bytes).toString("base64"));

@@ -8,9 +8,16 @@ import type { NettingGroup } from "../../netting/group.ts";
 import type { InstitutionState, ValidatorSet } from "../chain-state.ts";
 import { checkSiteLimits } from "../sites/limits.ts";
 import { soleSite } from "../sites/site.ts";
-import { findDecision, findOpen, isWithdrawn, newApprovals } from "./proposals.ts";
+import { findDecision, findOpen, isWithdrawn, lapsedReason, newApprovals } from "./proposals.ts";
 import { limitsOf, roleOf } from "./requester-roles.ts";
-import { type Action, type Governance, isProposal, type ParsedTransaction, parseTransaction } from "./transaction.ts";
+import {
+  type Action,
+  type Governance,
+  governorsDigest,
+  isProposal,
+  type ParsedTransaction,
+  parseTransaction,
+} from "./transaction.ts";
 
 /** The part of chain state on which authority depends. */
 export interface Authorities {
@@ -39,7 +46,8 @@ export function checkAuthorization(
     return "only its own key withdraws an approval, and that key alone does nothing else";
   if (isProposal(transaction)) {
     const { keys, threshold } = now.governance;
-    const { approvals, authority } = transaction;
+    const { approvals, authority, governors } = transaction;
+    if (governors && governors !== governorsDigest(now.governance)) return lapsedReason;
     if (!approvals.every(({ key }) => keys.includes(key))) return "one of its keys is not in the governance set";
     if (authority === "governance" && approvals.length < threshold) return "too few signatures of the governance set";
     return approvals.every(({ key, signature }) => signed(key, signature)) ? "" : "one of its signatures is bad";

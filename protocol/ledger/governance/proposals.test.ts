@@ -5,7 +5,14 @@ import { restoreLedger } from "../block-execution.ts";
 import { ledgerOptionsOf } from "../testing/chain.ts";
 import { cardOf, foundConsortium, keyOf, signerOf } from "../testing/consortium.ts";
 import { decidedReason, dueDecisions, maxDecisions } from "./proposals.ts";
-import { type ActionDocument, buildProposalTransaction, buildWithdrawal, proposalId, shortId } from "./transaction.ts";
+import {
+  type ActionDocument,
+  buildProposalTransaction,
+  buildWithdrawal,
+  governorsDigest,
+  proposalId,
+  shortId,
+} from "./transaction.ts";
 import { maxWithdrawalsPerKey } from "./undo.ts";
 
 const fund = (amount: number, reference = `T2-${amount}`): ActionDocument => ({
@@ -106,6 +113,27 @@ test.each<ActionDocument>([
   for (const replay of [approval("ab", fund(1)), decision("abc", fund(1))])
     expect([restart().admissionStatus(replay), run(replay)]).toEqual([{ kind: "void", reason }, reason]);
   expect(run(decision("abc", fund(1), 61))).toBe("");
+});
+
+test("signatures that never reached the chain do not meet a lower threshold later", () => {
+  const { run, decision, executeDue, funded, ledger, chain, restart } = setUp();
+  const terms = {
+    expiresAt: chain.genesis.time + 3_600_000,
+    nonce: 0,
+    governors: governorsDigest(ledger.state.governance),
+  };
+  const signed = (authority: "approval" | "governance", owners: string, action: ActionDocument) =>
+    buildProposalTransaction(chain.chainId, authority, { ...terms, action }, [...owners].map(signerOf));
+  run(signed("approval", "abc", fund(1)));
+  expect(dueDecisions(restart().state)).toEqual(dueDecisions(ledger.state));
+  expect(executeDue()).toEqual([""]);
+  run(decision("abc", { kind: "set-governance", threshold: 2, keys: [..."abcd"].map(keyOf) }));
+  for (const kept of [signed("approval", "ab", fund(10)), signed("governance", "ab", fund(10))])
+    expect([ledger.isAdmissibleInBlock(kept), run(kept)]).toEqual([
+      false,
+      "the proposal ended when the governors changed",
+    ]);
+  expect(funded()).toBe(1);
 });
 
 test.each([

@@ -13,6 +13,7 @@ import {
   buildProposalTransaction,
   type Decision,
   type Governance,
+  governorsDigest,
   type OpenProposal,
   type ProposalTransaction,
   shortId,
@@ -39,13 +40,14 @@ export const isWithdrawn = ({ withdrawals = [] }: Proposals, id: string, key: st
   withdrawals.some((each) => each.key === key && each.id === shortId(id));
 
 export const decidedReason = "the proposal was executed before";
+export const lapsedReason = "the proposal ended when the governors changed";
 const withdrawnReason = "an approval that it needs was withdrawn";
 
 /** The ways in which a proposal ends before it expires. */
 const endings = {
   executed: { log: "proposals", reason: decidedReason },
   cancelled: { log: "cancellations", reason: "the proposal was cancelled" },
-  lapsed: { log: "proposals", reason: "the proposal ended when the governors changed" },
+  lapsed: { log: "proposals", reason: lapsedReason },
 } as const;
 
 /** Returns how the proposal has ended; "" if it has not. */
@@ -89,7 +91,7 @@ export function newApprovals(governance: Proposals, transaction: ProposalTransac
 /** Records verified approvals, the first of which opens the proposal. Returns the reason if they are refused. */
 export function recordApprovals(governance: Governance, transaction: ProposalTransaction): Governance | string {
   const { proposals = [] } = governance;
-  const { id, action, expiresAt, nonce } = transaction;
+  const { id, action, expiresAt, nonce, governors } = transaction;
   const approvals = newApprovals(governance, transaction).map(({ key, signature }) => ({
     key,
     signature: bytesToHex(signature),
@@ -105,7 +107,7 @@ export function recordApprovals(governance: Governance, transaction: ProposalTra
     const approved = { ...open, approvals: [...open.approvals, ...approvals] };
     return { ...governance, proposals: proposals.with(proposals.indexOf(open), approved) };
   }
-  const opened = { id, action, expiresAt, nonce, opener: approvals[0].key, approvals };
+  const opened = { id, action, expiresAt, nonce, ...(governors && { governors }), opener: approvals[0].key, approvals };
   const own = [...alike, opened].filter(({ opener }) => opener === opened.opener);
   if (own.length > maxOpenPerKey)
     return `its key has ${maxOpenPerKey} open proposals: another key has to open this one`;
@@ -135,14 +137,13 @@ export function endProposal(state: ChainState, id: string, ending: "cancelled" |
   return withDecision(next, { id: open.id, expiresAt: open.expiresAt, granted: false, reason: endings[ending].reason });
 }
 
-const governorsOf = ({ threshold, keys }: Governance) => [threshold, ...keys.toSorted()].join();
-
 /**
  * Ends an executed proposal. If it has changed the governors of `before`, all open ones end too: they were approved
  * under other rules. `time`: the block's, ms.
  */
 export function recordDecision(state: ChainState, before: Governance, decision: Decision, time: number): ChainState {
-  const lapsed = governorsOf(before) === governorsOf(state.governance) ? [] : (state.governance.proposals ?? []);
+  const lapsed =
+    governorsDigest(before) === governorsDigest(state.governance) ? [] : (state.governance.proposals ?? []);
   let next = rememberEnding(state, decision.id, "executed", time);
   for (const { id } of lapsed) if (id !== decision.id) next = endProposal(next, id, "lapsed", time);
   return withDecision(next, decision);

@@ -261,8 +261,18 @@ export const proposalSchema = z.strictObject({
   expiresAt,
   /** Distinguishes proposals that are otherwise equal. */
   nonce: z.int().nonnegative(),
+  /** `governorsDigest` of those who may decide it. Without it, a change of governors ends it only if it is open. */
+  governors: z
+    .string()
+    .regex(/^[0-9a-f]{64}$/)
+    .optional(),
 });
 export type Proposal = z.output<typeof proposalSchema>;
+
+/** Returns the digest of the threshold and the keys, in any order; hexadecimal. */
+export function governorsDigest({ threshold, keys }: Pick<Governance, "threshold" | "keys">): string {
+  return bytesToHex(sha256(utf8ToBytes([threshold, ...keys.toSorted()].join())));
+}
 
 export interface OpenProposal extends Proposal {
   /** Its digest, hexadecimal. */
@@ -377,8 +387,8 @@ export interface Signer {
 type ProposalDocument = z.input<typeof proposalSchema>;
 
 /** Fills in defaults, so that the proposal in chain state encodes to the bytes that were signed. */
-function encodeProposal({ action, expiresAt, nonce }: ProposalDocument): Uint8Array {
-  return encodeBody({ action: actionSchema.safeParse(action).data ?? action, expiresAt, nonce });
+function encodeProposal({ action, expiresAt, nonce, governors }: ProposalDocument): Uint8Array {
+  return encodeBody({ action: actionSchema.safeParse(action).data ?? action, expiresAt, nonce, governors });
 }
 
 /** Returns the digest that approvals of the proposal sign, hexadecimal. */

@@ -97,7 +97,7 @@ export const consortiumMutants: readonly Mutant[] = [
   {
     name: "proposal outlives its governors",
     breaks: "a change of the governors ends open proposals",
-    edits: edit("governance/proposals", "governorsOf(before) === governorsOf(state.governance)", "true"),
+    edits: edit("governance/proposals", "governorsDigest(before) === governorsDigest(state.governance)", "true"),
     test: proposals("ends open proposals for good"),
   },
   {

@@ -15,7 +15,13 @@ export const destinationSchema = z
     s3: z
       .strictObject({
         bucket: z.string().min(3).max(63).describe("The bucket's name."),
-        prefix: z.string().max(512).default("").describe("Prefix of all keys."),
+        // A proxy in front of the store may resolve `allowed/../other` to another bucket.
+        prefix: z
+          .string()
+          .max(512)
+          .refine((prefix) => !prefix.includes(".."), 'must not contain ".."')
+          .default("")
+          .describe("Prefix of all keys."),
         endpoint: url.optional(),
         region: z.string().max(63).default("").describe("The bucket's region."),
         credentials: path.describe("Folder with the files `accessKeyId` and `secretAccessKey`."),

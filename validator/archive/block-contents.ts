@@ -110,6 +110,9 @@ const keyKinds = { uetr: 1, reference: 2, message: 3, pending: 4 } as const;
 export const indexHash = (kind: keyof typeof keyKinds, key: Uint8Array): Uint8Array =>
   sha256(Uint8Array.of(keyKinds[kind]), key).subarray(0, indexHashBytes);
 
+/** Returns whether the message may hide an earlier one with its id. A copy from before the duplicate window may not. */
+export const supersedes = (code: number): boolean => consumesMessageId(code) && code !== receiptCode("forgotten-date");
+
 /** Returns a block's index entries: for each payment its two keys and any pending id, and for each message its id. */
 export function indexEntriesOf(block: RangeBlock): Buffer {
   const entries = Buffer.alloc(
@@ -135,12 +138,12 @@ export function indexEntriesOf(block: RangeBlock): Buffer {
     if (id) add("pending", id, sender, !isPending(code));
   }
   for (const { message, offset, sender, code, messageKey } of decidedPayments(block)) {
-    if (message.signed.header.kind === creditBundle) add("message", messageKey, sender, consumesMessageId(code));
-    else if (offset === 0) add("message", messageKey, sender, message.codes.some(consumesMessageId));
+    if (message.signed.header.kind === creditBundle) add("message", messageKey, sender, supersedes(code));
+    else if (offset === 0) add("message", messageKey, sender, message.codes.some(supersedes));
   }
   for (const { signed, codes } of block.messages)
     if (signed.header.kind === creditBundle)
-      add("message", messageHash(signed.bytes, sha256), multipleInstitutions, codes.some(consumesMessageId));
+      add("message", messageHash(signed.bytes, sha256), multipleInstitutions, codes.some(supersedes));
   return entries.subarray(0, at);
 }
 

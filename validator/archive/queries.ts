@@ -23,7 +23,7 @@ import { payloadReaders } from "../../protocol/ledger/block-outcome.ts";
 import { noChainReceipts } from "../../protocol/ledger/chain-receipts.ts";
 import { encodeGenesis } from "../../protocol/ledger/genesis.ts";
 import { outcomesOf } from "../../protocol/ledger/payments/bundle-execution.ts";
-import { consumesMessageId, isPending, isReceived, receiptCode } from "../../protocol/ledger/payments/receipt-codes.ts";
+import { isPending, isReceived, receiptCode } from "../../protocol/ledger/payments/receipt-codes.ts";
 import { receiptsOf } from "../../protocol/ledger/proofs/block-range.ts";
 import { encodeRange, hasReceipts, type RangeBlock } from "../../protocol/ledger/proofs/block-range-codec.ts";
 import { receiptLeaves, receiptsRoot } from "../../protocol/ledger/proofs/receipt-tree.ts";
@@ -52,7 +52,7 @@ import {
 import { withheld } from "../rpc/access/payload-redaction.ts";
 import { retryLater } from "../rpc/errors.ts";
 import { ArchiveDamageError } from "./blobs.ts";
-import { blockOutcomes, indexHash, type PaymentReceipt, paymentReceipts } from "./block-contents.ts";
+import { blockOutcomes, indexHash, type PaymentReceipt, paymentReceipts, supersedes } from "./block-contents.ts";
 import { type HeightSpan, mayInvolve, walkCatalog } from "./catalog.ts";
 import { searchIndex } from "./key-index.ts";
 import { type DataKeys, dataOwner, readPrivateChunk } from "./personal-data.ts";
@@ -108,7 +108,7 @@ export async function findArchivedMessage(
       .find(
         (each) =>
           each.institution === institution &&
-          each.codes.some(consumesMessageId) === settled &&
+          each.codes.some(supersedes) === settled &&
           bytesEqual(each.messageKey, messageKey),
       ),
   );
@@ -125,15 +125,20 @@ export async function findArchivedPayment(snapshot: ArchiveSnapshot, query: Rece
   const found = await mapConcurrently(["uetr", "reference"] as const, async (kind) => {
     const key = query[kind];
     if (!key) return undefined;
-    return search(snapshot, indexHash(kind, key), query.sender, (block, settled) =>
-      pickReceipt(
-        paymentReceipts(block)
-          .filter((each) => isReceived(each.code) === settled && matchesAt(each.record, recordOffset[kind], key, 16))
-          // The copy of a pending payment says nothing about it.
-          .filter((each) => isTheirs(each) && each.code !== receiptCode("duplicate-pending"))
-          .toArray(),
-      ),
-    );
+    const findBest = (ignored: readonly number[]) =>
+      search(snapshot, indexHash(kind, key), query.sender, (block, settled) =>
+        pickReceipt(
+          paymentReceipts(block)
+            .filter((each) => isReceived(each.code) === settled && matchesAt(each.record, recordOffset[kind], key, 16))
+            .filter((each) => isTheirs(each) && !ignored.includes(each.code))
+            .toArray(),
+        ),
+      );
+    // The copy of a pending payment says nothing about it, and the ledger does not check whether a refused one is a copy.
+    const newest = await findBest([receiptCode("duplicate-pending")]);
+    if (newest?.code !== receiptCode("refused")) return newest;
+    const judged = await findBest([receiptCode("duplicate-pending"), newest.code]);
+    return judged && isPending(judged.code) ? judged : newest;
   });
   const known = found.filter((each) => each !== undefined);
   const best = known.find(({ code }) => isReceived(code)) ?? known.find(({ code }) => isPending(code)) ?? known[0];

@@ -77,12 +77,32 @@ test("finds rejections, second references and received payments, and prefers the
   ).toMatchObject({ heights: [1n, 0n], horizon: { height: 3n, forgottenUntil: 0n } });
 });
 
+test("neither a retry receipt, a refused copy nor a stale one hides what became of a payment", async () => {
+  const { chain, pay, start } = await setUp();
+  const paid = pay("paid");
+  chain.skip(eraBlocks - 1);
+  chain.skip(1, 20);
+  const stale = pay("paid", { valueDate: 20260101 });
+  expect(chain.range(Number(stale.height)).blocks[0]?.messages[0]?.codes[0]).toBe(receiptCode("forgotten-date"));
+  const waiting = pay("waiting", { terms: { review: true } });
+  pay("copy", { uetrsOf: "waiting", referencesOf: "waiting", terms: { refused: true } });
+  const refused = pay("refused", { terms: { refused: true } });
+  const early = pay("early", { valueDate: 20270101 });
+  const { client, sync } = await start();
+  await sync();
+  expect.soft(await client.getMessage(paid)).toMatchObject({ height: paid.height, rejected: 0 });
+  expect.soft(await client.getPayment(waiting)).toMatchObject({ state: State.PENDING });
+  expect(await client.getPayment(refused)).toMatchObject({ reason: receiptCode("refused") });
+  expect(await client.getMessage(early)).toMatchObject({ state: State.UNKNOWN });
+  expect(await client.getPayment(early)).toMatchObject({ state: State.UNKNOWN });
+});
+
 test("every changed, missing or truncated object is named, and never read as not found", async () => {
   const { chain, pay, start, folder, store, settings, verify } = await setUp();
   const paid = pay("first");
   await (await start()).sync();
   const keys = (await Array.fromAsync(store.list(""), ({ key }) => key)).filter(
-    (key) => key !== headKey(chain.chainId, 0),
+    (key) => key !== headKey(chain.chainId, 0) && !key.startsWith("begun/"),
   );
   expect(keys).toHaveLength(9);
   for (const key of keys) {
@@ -144,6 +164,27 @@ test("a head that the store's writer made hides no payment and erases nothing", 
   await restarted.sync();
   await expectServed(restarted, chain, paid);
 });
+
+test.each(["its later heads", "everything"])(
+  "an archive that has lost %s does not begin anew unasked",
+  async (lost) => {
+    const keys = temporaryFolder();
+    const { chain, pay, start, store, folder, faults } = await setUp({ keys: { directory: keys } });
+    pay("first");
+    const before = await start();
+    await before.sync();
+    await before.stop();
+    faults.keptFrom = 2;
+    const later = pay("second");
+    if (lost === "everything") rmSync(join(folder, "archive"), { recursive: true });
+    else await store.remove(headKey(chain.chainId, 1));
+    const restarted = await start();
+    await expect(restarted.sync()).rejects.toThrow(`delete begun/${chain.chainId}`);
+    rmSync(join(keys, "begun", chain.chainId));
+    await restarted.sync();
+    await expectServed(restarted, chain, later);
+  },
+);
 
 test("after the loss of its signing key, an archive is served again once it is adopted", async () => {
   const { chain, pay, start, store } = await setUp();

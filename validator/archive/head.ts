@@ -117,6 +117,8 @@ function parseHead(body: Uint8Array): ArchiveHead | undefined {
 }
 
 const signingKey = "signing-key";
+/** Says that the archive has had blocks. A signature cannot: the empty first head stays valid when the others are hidden. */
+const begunKey = (chainId: string) => `begun/${chainId}`;
 
 /** Throws `ArchiveDamageError` unless one of these keys signed the head. */
 export function requireSigner(chainId: string, { sequence, signer }: SignedHead, trusted: readonly string[]): void {
@@ -129,6 +131,7 @@ export type Heads = ReturnType<typeof openHeads>;
 /** The archiver's own heads. Their key is in the store of keys, which the destination's credentials must not reach. */
 export function openHeads(store: ObjectStore, keyStore: ObjectStore) {
   let known: Ed25519Signer | undefined;
+  const begun = new Set<string>();
   async function readKey(): Promise<Ed25519Signer> {
     known ??= ed25519Signer(await readSecret(keyStore, signingKey));
     return known;
@@ -146,7 +149,20 @@ export function openHeads(store: ObjectStore, keyStore: ObjectStore) {
       const { publicKey, sign } = await readKey();
       const key = headKey(chainId, head.sequence);
       const body = compressBlob(Buffer.from(JSON.stringify({ ...head, signer: undefined })));
-      return store.create(key, concat(publicKey, sign(signedBytes(key, body)), body));
+      const isCreated = await store.create(key, concat(publicKey, sign(signedBytes(key, body)), body));
+      if (isCreated && head.catalog.length > 0 && !begun.has(chainId)) {
+        await keyStore.create(begunKey(chainId), Buffer.from(store.name));
+        begun.add(chainId);
+      }
+      return isCreated;
+    },
+    /** Rejects with `ArchiveDamageError` if the archive of this chain has ever had a block. */
+    async requireNew(chainId: string): Promise<void> {
+      if (!(await keyStore.get(begunKey(chainId), 1))) return;
+      throw new ArchiveDamageError(
+        `${archiveFolder(chainId)}/heads/`,
+        `has lost heads: restore them, or delete ${begunKey(chainId)} in ${keyStore.name} to give up their blocks`,
+      );
     },
     /** Hexadecimal; undefined until a head was loaded or committed. */
     publicKey: () => known && toHex(known.publicKey),

@@ -127,7 +127,10 @@ async function appendFromValidators(context: WriterContext, head: ArchiveHead): 
     const beganAlone = theirs === "unknown";
     if (theirs && !beganAlone && hasBlockAfter(theirs, head)) throw error;
     // An archive that is added to an old chain begins with the oldest kept block. Later it never skips one.
-    const from = theirs && !beganAlone && theirs.from > head.from ? theirs.from : error.keptFrom;
+    const followsOther = theirs && !beganAlone && theirs.from > head.from;
+    // One that begins alone reports what it lacks.
+    if (!followsOther && !beganAlone) await context.heads.requireNew(chain.chainId);
+    const from = followsOther ? theirs.from : error.keptFrom;
     return { head: { ...head, from, height: from - 1, indexed: from - 1, beganAlone }, isBehind: true };
   }
 }

@@ -292,7 +292,7 @@ export interface PeerState {
   readonly dialErrors?: readonly DialError[] | undefined;
 }
 
-export interface ArchiveStatus extends Pick<ArchiveProgress, "height" | "time" | "problem" | "signers"> {
+export interface ArchiveStatus extends Pick<ArchiveProgress, "height" | "highest" | "time" | "problem" | "signers"> {
   /** True while blocks or this validator's audit trail of earlier epochs are not archived. */
   readonly pending: boolean;
 }

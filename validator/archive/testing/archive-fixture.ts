@@ -43,7 +43,12 @@ export async function serveChain(chain = createSignedChain()) {
       status: () => ({
         ...services.status(),
         settledHeight: chain.ledger().executed.height,
-        archive: reports.at(-1) && { ...reports.at(-1)!, signers: reports.at(-1)!.signers ?? [], pending: false },
+        archive: reports.at(-1) && {
+          ...reports.at(-1)!,
+          highest: reports.at(-1)!.height,
+          signers: reports.at(-1)!.signers ?? [],
+          pending: false,
+        },
       }),
       directory: () => ({ ...services.directory(), chainId: chain.chainId }),
       async blockRange({ first, knownDirectory }) {

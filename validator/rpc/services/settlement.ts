@@ -286,10 +286,10 @@ function routeRanges(router: ConnectRouter, options: ReadOptions): void {
     SettlementService.method.getArchiveState,
     calls.unary((_, context) => {
       requireRangeReader(options, context);
-      const { height = 0, signers = [] } = services().status().archive ?? {};
+      const { highest = 0, signers = [] } = services().status().archive ?? {};
       const directory = services().directory();
       const chainId = "chainId" in directory ? directory.chainId : "";
-      return { chainId, height: BigInt(height), signers: [...signers] };
+      return { chainId, height: BigInt(highest), signers: [...signers] };
     }),
   );
   router.rpc(

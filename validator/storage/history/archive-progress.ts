@@ -31,9 +31,13 @@ const reportSchema = z.object({
 });
 export type ArchiveReport = z.infer<typeof reportSchema>;
 
+const storedSchema = z.array(reportSchema.extend({ highest: z.number() }));
+
 export interface ArchiveProgress {
   /** Height that every configured archiver has reached; infinite if none is configured. */
   readonly height: number;
+  /** Height that every archiver has once reported. It is above `height` while an archive has lost its newest heads. */
+  readonly highest: number;
   /** Block time that every archiver has reached, ms; 0 if one has not reported. */
   readonly time: number;
   readonly dropUpTo: number;
@@ -49,14 +53,18 @@ export interface ArchiveProgress {
 /** `isExpected`: keep all blocks even before the first report. A damaged file counts as none. */
 export async function openArchiveProgress(disk: Disk, path: string, isExpected: boolean): Promise<ArchiveProgress> {
   const stored = await readFile(disk, path);
-  let reports = z.array(reportSchema).safeParse(tryParseJson(new TextDecoder().decode(stored))).data ?? [];
+  let reports = storedSchema.safeParse(tryParseJson(new TextDecoder().decode(stored))).data ?? [];
   const reportOf = (name: string) => reports.find(({ zone }) => zone === name);
   const zones = () => ["", ...(reportOf("")?.zones ?? [])];
-  const lowest = (field: "height" | "time") => Math.min(...zones().map((zone) => reportOf(zone)?.[field] ?? 0));
+  const lowest = (field: "height" | "highest" | "time") =>
+    Math.min(...zones().map((zone) => reportOf(zone)?.[field] ?? 0));
   const writes = createMutex();
   return {
     get height() {
       return isExpected || reports.length > 0 ? lowest("height") : Number.POSITIVE_INFINITY;
+    },
+    get highest() {
+      return lowest("highest");
     },
     get time() {
       return lowest("time");
@@ -80,9 +88,10 @@ export async function openArchiveProgress(disk: Disk, path: string, isExpected: 
     async record(report) {
       // An archiver that cannot read its store reports only its problem, which must not undo an erasure.
       const known = report.height === 0 ? reportOf(report.zone) : undefined;
+      const highest = Math.max(report.height, reportOf(report.zone)?.highest ?? 0);
       reports = [
         ...reports.filter(({ zone }) => zone !== report.zone),
-        { ...(known ?? report), problem: report.problem },
+        { ...(known ?? report), highest, problem: report.problem },
       ];
       reports = reports.filter(({ zone }) => zones().includes(zone));
       await writes(() => replaceFile(disk, path, [Buffer.from(JSON.stringify(reports))]));

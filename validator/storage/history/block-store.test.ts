@@ -232,6 +232,14 @@ test("an erasure deletes archived history, and outlasts a restart and a failing 
   expect([archive.isErased("QSWADEFFXXX", 0), archive.isErased("QSWADEFFXXX", 86_400_000)]).toEqual([true, false]);
 });
 
+test("the highest archived block is remembered after an archive has lost its newest heads", async () => {
+  const disk = createSimDisk(createRandom(1));
+  const store = await openArchived(disk, 1 << 30);
+  for (const height of [30, 20]) await store.reportArchive({ ...report, zones: [], height });
+  disk.crash(createRandom(2));
+  expect((await openArchived(disk, 1 << 30)).archive).toMatchObject({ height: 20, highest: 30 });
+});
+
 test("an erasure deletes the blocks that a new validator has backfilled", async () => {
   const store = await openArchived(createSimDisk(createRandom(1)), 1 << 30);
   const bytes = Uint8Array.of(1);

@@ -2,9 +2,10 @@
 import { join } from "node:path";
 import { Code } from "@connectrpc/connect";
 import { expect, test } from "vitest";
+import { utcDayOf } from "../lib/utc-day.ts";
 import { failWith } from "../testkit/virtual-time/lying-proxy.ts";
 import { unfunded } from "../testkit/virtual-time/stepped-swarm.ts";
-import { harness, statusesIn } from "./testing/harness.ts";
+import { asSender, harness, statusesIn } from "./testing/harness.ts";
 import { uetrAt, writeFile } from "./testing/pacs008-fixtures.ts";
 
 const it = harness();
@@ -64,6 +65,29 @@ test.each([26, 30 * 24])(
     expect(await statusesIn(await it.post(file))).toBe("ACTC ACTC");
     expect(await readAll()).toEqual(first);
     expect(it.swarm.submissions).toHaveLength(2);
+  },
+);
+
+test.each([
+  ["data", false],
+  ["new", false],
+  ["new", true],
+])(
+  "a cancelled payment for day 9 gets its first outcome on day 6 (volume %s, bundled: %s)",
+  async (volume, bundled) => {
+    const signer = bundled ? { delegateKeyFile: join(it.folder, "delegate") } : {};
+    if (bundled) await it.restart(signer);
+    const scheduled = writeFile({ payments: [{ date: utcDayOf(Date.now() + 9 * 24 * HOUR) }] });
+    await it.post(scheduled);
+    await it.settle();
+    await it.swarm.decide(it.swarm.pending()[0]!, "cancel");
+    await it.settle();
+    await age(6 * 24, { ...signer, dataDir: join(it.folder, volume) });
+    expect(await statusesIn(await it.post(scheduled, asSender, "?wait=1"))).toBe("DS02");
+    for (const [path, bic] of queries.slice(0, 2))
+      expect(await statusesIn(await it.get(path, bic, { accept: "application/xml" })), path).toBe("DS02");
+    await it.settle(Date.now() + 222 * HOUR);
+    expect([it.swarm.pending(), await it.feedOf(receiver)]).toEqual([[], []]);
   },
 );
 

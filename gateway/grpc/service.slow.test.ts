@@ -52,6 +52,8 @@ test("a bad document gets its own result, and the stream goes on", async () => {
   vi.spyOn(it.gateway.files, "receive").mockRejectedValueOnce(new Error("a bug"));
   expect(await ask(payment(1))).toMatchObject({ outcome: Outcome.UNAVAILABLE, retryAfterMs: 1_000, xml: "" });
   const halfValid = writeFile({ payments: [{}, { creditorAgent: "NONEDEFFXXX" }] });
+  const predicted = await ask({ xml: halfValid, atomic: true, dryRun: true });
+  expect(predicted).toMatchObject({ outcome: Outcome.REPORTED, xml: expect.stringContaining("<GrpSts>RJCT<") });
   expect(await ask({ xml: halfValid, atomic: true })).toMatchObject({ outcome: Outcome.REJECTED });
   expect((await ask({ ...payment(1), dryRun: true })).outcome).not.toBe(Outcome.ACCEPTED);
   expect(it.swarm.submissions, "the refusal").toHaveLength(1);

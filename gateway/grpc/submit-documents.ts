@@ -27,7 +27,6 @@ const OUTCOMES: Readonly<Record<number, Outcome>> = {
   400: Outcome.INVALID,
   404: Outcome.NOT_FOUND,
   410: Outcome.NO_LONGER_KNOWN,
-  422: Outcome.REJECTED,
   429: Outcome.BUSY,
 };
 
@@ -146,30 +145,38 @@ export class DocumentStream {
     parseDocument(exchange, own)
       .then((parsed) => answerDocument(exchange, parsed, { isDryRun: dryRun, atomic, xml: true }))
       .then(
-        (answer) => this.complete(exchange, id, answer),
+        (answer) => this.complete(exchange, id, answer, dryRun),
         (error: unknown) => this.complete(exchange, id, answerFailure(this.call.log, error)),
       );
   }
 
-  private complete(exchange: Exchange, id: string, answer: HttpResponse): void {
+  private complete(exchange: Exchange, id: string, answer: HttpResponse, isDryRun = false): void {
     this.unanswered -= 1;
     if (answer.status === 400 || answer.status === 422) this.call.pacer.charge(WASTE_COST);
     if (this.call.closed.aborted) exchange.release();
-    else this.unsent.push({ exchange, result: resultOf(id, answer) });
+    else this.unsent.push({ exchange, result: resultOf(id, outcomeOf(answer, isDryRun), answer) });
     this.changed.notify();
   }
 }
 
 const NO_XML = new Uint8Array();
 
+function outcomeOf({ status, isDeclined }: HttpResponse, isDryRun: boolean): Outcome {
+  if (status !== 422) return OUTCOMES[status] ?? Outcome.UNAVAILABLE;
+  if (isDeclined) return Outcome.DECLINED;
+  // REJECTED is final, and a dry run uses up nothing.
+  return isDryRun ? Outcome.REPORTED : Outcome.REJECTED;
+}
+
 function resultOf(
   id: string,
-  { status, body, detail, repeated, isDeclined, retryAfterMs }: HttpResponse,
+  outcome: Outcome,
+  { status, body, detail, repeated, retryAfterMs }: HttpResponse,
 ): DocumentResult {
   return {
     $typeName: "gateway.v1.DocumentResult",
     id,
-    outcome: isDeclined && status === 422 ? Outcome.DECLINED : (OUTCOMES[status] ?? Outcome.UNAVAILABLE),
+    outcome,
     xml: detail !== undefined ? NO_XML : typeof body === "string" ? Buffer.from(body) : Buffer.concat(body),
     detail: detail ?? "",
     repeated: repeated === true,

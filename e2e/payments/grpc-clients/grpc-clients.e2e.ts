@@ -40,9 +40,15 @@ async function run(program: string, args: readonly string[], input?: string): Pr
 }
 
 async function expectToSettle(program: string, ...args: readonly string[]): Promise<void> {
-  const { xml, uetrs } = paymentFile(frankfurt, stockholm);
-  writeFileSync(join(directory, "payment.xml"), xml);
-  const output = await run(program, [...args, address, "payment.xml", ...uetrs]);
+  const { xml, uetrs, messageId } = paymentFile(frankfurt, stockholm);
+  const pay = (document: string) => {
+    writeFileSync(join(directory, "payment.xml"), document);
+    return run(program, [...args, address, "payment.xml", ...uetrs]);
+  };
+  await expect(pay("<")).rejects.toThrow("OUTCOME_DECLINED");
+  const output = await pay(xml);
+  const repeated = await pay(xml.replace(`<MsgId>${messageId}`, `<MsgId>2-${messageId.slice(2)}`));
+  expect(repeated, "the report on this attempt, not on the earlier one").toContain("<Cd>DU03<");
   for (const expected of [/^OUTCOME_ACCEPTED\n/, ...uetrs, settled]) expect(output).toMatch(expected);
 }
 

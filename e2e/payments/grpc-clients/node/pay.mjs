@@ -13,10 +13,18 @@ const client = new gateway.v1.DocumentService(address, credentials, { "grpc.max_
 const submission = client.submitDocuments();
 await once(submission, "metadata");
 submission.end({ documents: [{ id: file, xml: readFileSync(file) }] });
-for await (const { results } of submission) console.log(results[0].outcome);
+const [{ outcome, xml, detail }] = (await submission.toArray()).flatMap(({ results }) => results);
+console.log(outcome);
+// Only REJECTED is a verdict. After BUSY or UNAVAILABLE, send the same file again.
+if (outcome !== "OUTCOME_ACCEPTED") {
+  console.log(detail || xml.toString());
+  process.exit(1);
+}
+// The feed may also have the rejection of an earlier attempt with this UETR.
+const [attempt] = /<OrgnlMsgId>[^<]*</.exec(xml.toString());
 
 for await (const { entries } of client.watchFeed({ feed: "FEED_REPORTS" })) {
-  const report = entries.find(({ uetrs }) => uetrs.includes(uetr));
+  const report = entries.find((entry) => entry.uetrs.includes(uetr) && entry.xml.includes(attempt));
   if (report === undefined) continue;
   console.log(report.xml.toString());
   process.exit();

@@ -2,6 +2,7 @@ import com.google.protobuf.ByteString;
 import gateway.v1.Document;
 import gateway.v1.DocumentServiceGrpc;
 import gateway.v1.Feed;
+import gateway.v1.Outcome;
 import gateway.v1.SubmitDocumentsRequest;
 import gateway.v1.WatchFeedRequest;
 import io.grpc.Grpc;
@@ -27,12 +28,21 @@ public class Pay {
     var submission = client.submitDocuments();
     submission.write(SubmitDocumentsRequest.newBuilder().addDocuments(Document.newBuilder().setId("1").setXml(xml)).build());
     submission.halfClose();
-    while (submission.hasNext()) System.out.println(submission.read().getResults(0).getOutcome());
+    var result = submission.read().getResults(0);
+    var answer = result.getXml().toStringUtf8();
+    System.out.println(result.getOutcome());
+    // Only REJECTED is a verdict. After BUSY or UNAVAILABLE, send the same file again.
+    if (result.getOutcome() != Outcome.OUTCOME_ACCEPTED) {
+      System.out.println(result.getDetail() + answer);
+      System.exit(1);
+    }
+    // The feed may also have the rejection of an earlier attempt with this UETR.
+    var attempt = answer.substring(answer.indexOf("<OrgnlMsgId>"), answer.indexOf("/OrgnlMsgId>"));
 
     var reports = client.watchFeed(WatchFeedRequest.newBuilder().setFeed(Feed.FEED_REPORTS).build());
     while (reports.hasNext()) {
       for (var entry : reports.read().getEntriesList()) {
-        if (!entry.getUetrsList().contains(args[2])) continue;
+        if (!entry.getUetrsList().contains(args[2]) || !entry.getXml().toStringUtf8().contains(attempt)) continue;
         System.out.println(entry.getXml().toStringUtf8());
         channel.shutdownNow();
         return;

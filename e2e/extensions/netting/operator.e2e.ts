@@ -82,7 +82,8 @@ const settled = step("one cycle is co-signed, two are proven, and the auditor op
   });
   const { client, pay } = members[0]!;
   await Promise.all(members.map((member) => member.client.sync({})));
-  const signed = Promise.all(members.map((member) => member.coSignNext(member.client)));
+  // The third member neither pays nor receives, so it is not asked.
+  const signed = Promise.all(members.slice(0, 2).map((member) => member.coSignNext(member.client)));
   const segments = [pay(1, 123, 456)];
   await eventually(async () => expect((await client.append({ segments })).refusal).toBe(""));
   await signed;

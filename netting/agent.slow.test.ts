@@ -163,7 +163,7 @@ async function startWriter(ledger: NettingChain, port: number) {
       reconciledUntil: () => 0,
       isReplaced: () => false,
     },
-    new Journal({ ...owner, readLeftToday: async () => 1_000 }, group()),
+    new Journal({ ...owner, readLeftToday: async () => 1_000, businessDate: () => 0 }, group()),
   );
   Object.defineProperty(writer, "latest", { get: group });
   const stopped = writer.run().then(() => tables.database.close());

@@ -79,8 +79,7 @@ export const rowsOfFile = (tables: WriterTables, messageId: string) =>
 
 /**
  * See `WriterApi.accept`. A file that was rebuilt in part gets its missing payments. `leftToday`: of the day limit, by
- * the ledger. It may have counted open payments already, so they are not subtracted: if they exceed the limit together,
- * their cycle is refused and they are judged again.
+ * the ledger.
  */
 export function admitFile(
   journal: Journal,
@@ -113,10 +112,15 @@ export function admitFile(
     if (usage > MAX_USAGE) throw new WriterUnavailable("the netting store is full");
     if (journal.open.count + file.total > maxCycleEntries)
       throw new WriterUnavailable("too many netted payments wait for a cycle");
+    // A cycle may just have settled the payments in segments. A rejection is final, and must not count them twice.
+    const sent = journal.segments.reduce((sum, { paid }) => sum + paid, 0);
+    const leftAtLeast = (await journal.lessOffsets(leftToday)) - journal.open.amount;
     const rows = await runCooperatively(
-      decideRows(journal, offer, new Set(stored.map(({ at }) => at)), byKey(used), leftToday),
+      decideRows(journal, offer, new Set(stored.map(({ at }) => at)), byKey(used), leftAtLeast + sent),
     );
     const opened = rows.filter(({ state }) => state === "open");
+    if (opened.reduce((sum, { amount = 0 }) => sum + amount, 0) > Math.max(0, leftAtLeast))
+      throw new WriterUnavailable("your open netted payments may use up your day limit: try again after their cycle");
     if (!offer.isDryRun) {
       await tables.database.runAll([saveFile(file), ...rows.map(tables.savePayment)]);
       for (const { amount = 0, time } of opened) {

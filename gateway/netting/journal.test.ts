@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { Code, ConnectError } from "@connectrpc/connect";
 import { expect, onTestFinished, test } from "vitest";
 import { hpkePublicKey } from "../../lib/keys/hpke.ts";
+import { dateAt, dayMs } from "../../protocol/ledger/executed-keys/duplicate-window.ts";
 import { encodeContent } from "../../protocol/netting/content.ts";
 import { nextCycle } from "../../protocol/netting/digests.ts";
 import { fieldFromHex, fieldToHex, type NettingGroup } from "../../protocol/netting/group.ts";
@@ -65,6 +66,7 @@ async function openWriter(bic = "A", maxBytes = 1 << 24) {
       tables,
       now: () => clock.time,
       feedStart: BigInt,
+      businessDate: (_, time) => dateAt(time),
       readLeftToday: async () => account.leftToday,
     },
     groupIn(0),
@@ -149,7 +151,49 @@ test.for([
   const outcomes = (await rowsOfFile(tables, "F")).map(({ state, refs }) =>
     state === "void" ? JSON.parse(refs).refused.code : state,
   );
-  expect([outcomes.join(), await pay("G", [3, 20], [4, 10]), journal.segments]).toEqual([expected, expected, []]);
+  const fresh = await openWriter();
+  fresh.account.leftToday = leftToday;
+  await fresh.journal.enter({ ...groupIn(0), members });
+  expect([outcomes.join(), await fresh.pay("G", [3, 20], [4, 10]), journal.segments]).toEqual([expected, expected, []]);
+});
+
+test("open payments use the day limit, and a file waits if the ledger may have counted them already", async () => {
+  const { pay, cut, settle, account } = await openWriter();
+  account.leftToday = 50;
+  expect([await pay("F", [1, 20]), await pay("G", [2, 31])]).toEqual(["open", "AM21"]);
+  const segment = await cut();
+  // The cycle has settled, and the writer does not know it yet.
+  account.leftToday = 30;
+  expect(await pay("H", [3, 10])).toBe("open");
+  await expect(pay("I", [4, 20])).rejects.toThrow("day limit");
+  await settle(segment);
+  expect(await pay("I", [4, 20], [5, 1])).toBe("open,AM21");
+});
+
+test("credits that offset a bank's payments do not restore its day limit", async () => {
+  const { pay, cut, journal, account, clock, verdicts } = await openWriter();
+  account.leftToday = 50;
+  await pay("F", [1, 40], [2, 10]);
+  const cycle = cycleOf([await cut(1)]);
+  const offset = { ...cycle, positions: cycle.positions.with(0, { ...cycle.positions[0]!, net: -5 }) };
+  await journal.storeCycle(offset).then(() => journal.settle(offset));
+  // The ledger has counted the net, and an ordinary payment of 1.
+  account.leftToday = 44;
+  await journal.enter({ ...groupIn(0), members: groupIn(0).members.map((each) => ({ ...each, generation: 1 })) });
+  expect([await verdicts(2), await pay("G", [3, 10], [4, 9])]).toEqual(["not-settled", "AM21,open"]);
+  clock.time += dayMs;
+  account.leftToday = 50;
+  expect(await pay("H", [5, 41])).toBe("open");
+});
+
+test("a payment to a bank that has revoked its own key waits until its details can be delivered", async () => {
+  const { pay, journal } = await openWriter();
+  await pay("F", [1, 10]);
+  const { members } = groupIn(0);
+  await journal.enter({ ...groupIn(0), members: members.with(1, { ...members[1]!, writer: undefined }) });
+  expect(await journal.cut(key, 16)).toBe(false);
+  await journal.enter(groupIn(0));
+  expect(await journal.cut(key, 16)).toBe(true);
 });
 
 test("a nearly full store refuses netted files, but still takes claims", async () => {
@@ -392,4 +436,15 @@ test("without its earlier key a writer pays on, rejects what it cannot send, and
   await creditor.tables.unlock({ present: [nextSeed], earlier: [seed] }, 2);
   await deliver();
   expect(await contentsOf(creditor.tables)).toEqual([readable]);
+});
+
+test("a writer that starts without its earlier key leaves no state in which what it rejects could continue", async () => {
+  const { pay, verdicts, journal, tables } = await openWriter();
+  await pay("F", [1, 10]);
+  await tables.unlock({ present: [nextSeed], earlier: [] }, 1);
+  await pay("G", [2, 10]);
+  const restarted = new Journal({ ...journal.owner, id: "second" }, groupIn(0));
+  await restarted.load();
+  await restarted.enter(groupIn(1, "second"));
+  expect(await verdicts(1, 2)).toBe("not-settled,pending");
 });

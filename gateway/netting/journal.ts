@@ -1,6 +1,7 @@
 /** A bank's journal in one group, on the writer's volume. Only settled chain state ends a payment. */
 import { fromBinary, toBinary } from "@bufbuild/protobuf";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
+import { noLimit } from "../../protocol/ledger/payments/controls.ts";
 import { fieldToHex, type NettingGroup, type SettledCycle } from "../../protocol/netting/group.ts";
 import { headOf } from "../../protocol/netting/segment.ts";
 import { type Segment, SegmentSchema } from "../../protocol/proto/netting/v1/agent_pb.js";
@@ -20,6 +21,8 @@ export interface JournalOwner {
   readonly feedStart: (height: number) => bigint;
   /** Returns what is left of an account's day limit, minor units. */
   readonly readLeftToday: (account: number) => Promise<number>;
+  /** Returns the business date, yyyymmdd, of a currency (its code) at this time, ms. */
+  readonly businessDate: (currency: string, time: number) => number;
 }
 
 const EMPTY_HEAD = fieldToHex(0n);
@@ -101,6 +104,22 @@ export class Journal {
     return this.owner.readLeftToday(this.group.members[this.member]!.account);
   }
 
+  /**
+   * Corrects what the ledger has left of the day limit. It counts only net debits, so this subtracts the payments that
+   * credits have offset today, in all groups of the currency. Minor units.
+   */
+  async lessOffsets(leftToday: number): Promise<number> {
+    if (leftToday === noLimit) return leftToday;
+    const sql = "SELECT total(uncounted) AS amount FROM cycles WHERE day = ?";
+    const offset = await this.owner.tables.one<{ amount: number }>(sql, this.dayAt(this.owner.now()));
+    return leftToday - offset!.amount;
+  }
+
+  private dayAt(time: number): string {
+    const { currency } = this.group;
+    return `${currency} ${this.owner.businessDate(currency, time)}`;
+  }
+
   async storedCycle(cycle: number): Promise<SettledCycle | undefined> {
     const sql = "SELECT json FROM cycles WHERE journal = ? AND cycle = ?";
     const row = await this.owner.tables.one<{ json: string }>(sql, this.name, cycle);
@@ -136,6 +155,8 @@ export class Journal {
     const { tables } = this.owner;
     const { group, tip } = this;
     const { cycleLimit, generation } = group.members[this.member]!;
+    // A bank without a writer would get the money, but never learn for whom.
+    const unreachable = group.members.flatMap(({ writer }, member) => (writer ? [] : member));
     const stored = await tables.all<StoredPayment>(
       `SELECT * FROM payments WHERE id IN (SELECT id FROM (
          SELECT id, sum(amount) OVER earlier AS paid, sum(size) OVER earlier - size AS bytes FROM (
@@ -144,7 +165,7 @@ export class Journal {
          ) WINDOW earlier AS (ORDER BY id)
        ) WHERE paid <= ? AND bytes < ${MAX_CONTENT_BYTES}) ORDER BY id`,
       this.name,
-      JSON.stringify(absent),
+      JSON.stringify([...absent, ...unreachable]),
       maxEntries,
       cycleLimit,
     );
@@ -219,6 +240,8 @@ export class Journal {
       const covered = this.upTo(head);
       const paid = covered?.reduce((sum, each) => sum + each.paid, 0) ?? null;
       const due = paid === null || (paid === 0 && net === 0) ? null : 0;
+      const uncounted = paid === null ? 0 : paid - Math.max(0, -net);
+      const update = "UPDATE cycles SET paid = ?, due = ?, day = ?, uncounted = ? WHERE journal = ? AND cycle = ?";
       const heads = JSON.stringify((covered ?? this.segments).map((each) => each.head));
       const changes: readonly Statement[] = covered
         ? this.end([`${OPEN} AND segment IN ${LISTED}`, this.name, heads], { state: "settled", cycle, height, time })
@@ -226,7 +249,7 @@ export class Journal {
       await this.commit({ cycle, head, generation: this.generation }, [
         ...changes,
         [`DELETE FROM segments WHERE journal = ? AND head IN ${LISTED}`, this.name, heads],
-        ["UPDATE cycles SET paid = ?, due = ? WHERE journal = ? AND cycle = ?", paid, due, this.name, cycle],
+        [update, paid, due, this.dayAt(time), uncounted, this.name, cycle],
       ]);
       this.balance += net;
     });
@@ -269,15 +292,33 @@ export class Journal {
     const outcome = { state: "void", cycle: null, height: 0, time: now() } as const;
     // The payments of a suspended bank all end too, but with that reason.
     if (!this.continuesIn(group) && !group.members[this.member]!.suspended) return this.end([OPEN, this.name], outcome);
+    // If they ended later, a copy of the volume from in between could still sign them.
+    const unreadable = JSON.stringify(await this.listUnreadable());
     const open = await tables.all<OpenPayment>(
-      `SELECT id, creditor, amount FROM payments WHERE ${OPEN} ORDER BY id`,
+      `SELECT id, creditor, amount FROM payments WHERE ${OPEN} AND id NOT IN ${LISTED} ORDER BY id`,
       this.name,
+      unreadable,
     );
+    const leftToday = await this.lessOffsets(await this.readLeftToday());
     return [
-      ...(await runCooperatively(markRefused(group, this.member, open, await this.readLeftToday()))),
-      ...this.end([`${OPEN} AND refs ->> 'refused' IS NOT NULL`, this.name], outcome),
+      ...(await runCooperatively(markRefused(group, this.member, open, leftToday))),
+      ...this.end([`${OPEN} AND (refs ->> 'refused' IS NOT NULL OR id IN ${LISTED})`, this.name, unreadable], outcome),
       [`UPDATE payments SET segment = NULL WHERE ${OPEN}`, this.name],
     ];
+  }
+
+  /** Returns the ids of the open payments whose key is missing. */
+  private async listUnreadable(): Promise<readonly number[]> {
+    const { tables } = this.owner;
+    if (tables.keys.lockedAt === 0) return [];
+    const sql = `SELECT * FROM payments WHERE ${OPEN} AND id > ? ORDER BY id LIMIT 1000`;
+    const ids: number[] = [];
+    for (let after = 0; ; ) {
+      const rows = await tables.all<StoredPayment>(sql, this.name, after);
+      if (rows.length === 0) return ids;
+      ids.push(...rows.filter((row) => !tables.decrypt(row)).map(({ id }) => id));
+      after = rows.at(-1)!.id;
+    }
   }
 
   /** Gives the selected payments their outcome, and each of their files a report. */

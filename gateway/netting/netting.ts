@@ -5,6 +5,8 @@ import { join } from "node:path";
 import type { Logger } from "pino";
 import { sleep } from "../../lib/async/sleep.ts";
 import { bytesEqual, toHex } from "../../protocol/codec/binary-reader-writer.ts";
+import { currencyOf } from "../../protocol/ledger/accounts/currencies.ts";
+import { businessDayAt } from "../../protocol/ledger/payments/business-days.ts";
 import type { NettingGroup } from "../../protocol/netting/group.ts";
 import { readSettledHeight } from "../chain/block-history.ts";
 import type { Keys } from "../chain/institution-keys.ts";
@@ -157,6 +159,8 @@ export class Netting {
         bankKey: () => this.bankKey(bic),
         heldKeys: () => this.options.institutions.get(bic)?.keys.all() ?? [],
         readLeftToday: (account) => readLeftToday(scope(), account),
+        businessDate: (currency, time) =>
+          businessDayAt(scope().directory.calendars.get(currencyOf(currency)!.numeric) ?? [], time).date,
         feedStart: (height) => cursorOf({ height: Math.max(height, start + 1, recent.height), position: 0 }),
         reconciledUntil: Date.parse(config.netting?.reconciledUntil ?? "") || 0,
       });

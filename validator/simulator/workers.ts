@@ -3,9 +3,19 @@ import { fork } from "node:child_process";
 import { join } from "node:path";
 import type { SeedResult } from "./run-seed.ts";
 
+const nothingObserved = {
+  strategies: [],
+  attacked: [],
+  features: [],
+  blocks: 0,
+  healedIn: 0,
+  digest: "",
+  logLines: [],
+};
+
 /**
  * Runs the seeds that `next` returns, until it returns none, in child processes with these command-line arguments.
- * `onResult` gets each result as it arrives, in any order. Rejects when a child dies.
+ * `onResult` gets each result as it arrives, in any order. A seed that ends its process fails, and a new one goes on.
  */
 export async function runInWorkers(
   next: () => number | undefined,
@@ -13,7 +23,7 @@ export async function runInWorkers(
   args: readonly string[],
   onResult: (verdict: SeedResult) => void,
 ): Promise<void> {
-  const run = () =>
+  const run = (): Promise<void> =>
     new Promise<void>((resolve, reject) => {
       const child = fork(join(import.meta.dirname, "main.ts"), [...args, "--worker"]);
       let running: number | undefined;
@@ -29,7 +39,16 @@ export async function runInWorkers(
       child.on("error", reject);
       child.on("exit", (code) => {
         if (running === undefined && code === 0) resolve();
-        else reject(new Error(`a worker died (exit code ${code}) in seed ${running}`));
+        else if (running === undefined) reject(new Error(`a worker died between seeds (exit code ${code})`));
+        else {
+          onResult({
+            ...nothingObserved,
+            kind: "failed",
+            seed: running,
+            reason: `its process died (exit code ${code})`,
+          });
+          resolve(run());
+        }
       });
     });
   await Promise.all(Array.from({ length: workers }, run));

@@ -2,4 +2,8 @@
 import { runSeed } from "../../../validator/simulator/run-seed.ts";
 import { buildTrace } from "./votes-to-tla-trace.ts";
 
-await runSeed(Number(process.argv[2]), { onHistory: (history) => console.log(JSON.stringify(buildTrace(history))) });
+// The model enumerates all subsets of the members.
+await runSeed(Number(process.argv[2]), {
+  without: ["aggregators"],
+  onHistory: (history) => console.log(JSON.stringify(buildTrace(history))),
+});

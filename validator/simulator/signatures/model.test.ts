@@ -1,8 +1,10 @@
 import library from "@chainsafe/blst";
 import { describe, expect, test } from "vitest";
 import * as ed25519 from "../../../lib/keys/ed25519.ts";
+import * as mlDsa from "../../../lib/keys/ml-dsa.ts";
 import { sha256 } from "../../../protocol/crypto/hash.ts";
 import * as ed25519Model from "./ed25519.ts";
+import * as mlDsaModel from "./ml-dsa.ts";
 import model from "./model.ts";
 
 const seeded = (text: string) => sha256(new TextEncoder().encode(text));
@@ -49,18 +51,20 @@ describe.each([
 });
 
 describe.each([
-  ["ed25519", ed25519],
-  ["its model", ed25519Model],
-])("%s", (_name, { ed25519Signer, verifyEd25519 }) => {
+  ["ed25519", ed25519.ed25519Signer, ed25519.verifyEd25519, [32, 64]],
+  ["the model of ed25519", ed25519Model.ed25519Signer, ed25519Model.verifyEd25519, [32, 64]],
+  ["ML-DSA", mlDsa.mlDsaSigner, mlDsa.verifyMlDsa, [1_952, 3_309]],
+  ["the model of ML-DSA", mlDsaModel.mlDsaSigner, mlDsaModel.verifyMlDsa, [1_952, 3_309]],
+])("%s", (_name, signerOf, verify, lengths) => {
   test("a signature verifies for its key and message, and nothing else does", () => {
-    const [signer, other] = [ed25519Signer(seeded("a")), ed25519Signer(seeded("b"))];
+    const [signer, other] = [signerOf(seeded("a")), signerOf(seeded("b"))];
     const signature = signer.sign(message);
-    expect([signer.publicKey.length, signature.length]).toEqual([32, 64]);
-    expect(verifyEd25519(signer.publicKey, message, signature)).toBe(true);
-    expect(verifyEd25519(signer.publicKey, another, signature)).toBe(false);
-    expect(verifyEd25519(other.publicKey, message, signature)).toBe(false);
-    expect(verifyEd25519(signer.publicKey, message, other.sign(message))).toBe(false);
-    expect(verifyEd25519(signer.publicKey, message, signature.subarray(1))).toBe(false);
-    expect(verifyEd25519(signer.publicKey.subarray(1), message, signature)).toBe(false);
+    expect([signer.publicKey.length, signature.length]).toEqual(lengths);
+    expect(verify(signer.publicKey, message, signature)).toBe(true);
+    expect(verify(signer.publicKey, another, signature)).toBe(false);
+    expect(verify(other.publicKey, message, signature)).toBe(false);
+    expect(verify(signer.publicKey, message, other.sign(message))).toBe(false);
+    expect(verify(signer.publicKey, message, signature.subarray(1))).toBe(false);
+    expect(verify(signer.publicKey.subarray(1), message, signature)).toBe(false);
   });
 });

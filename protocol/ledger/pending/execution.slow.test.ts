@@ -128,6 +128,19 @@ test("one bank's due payments do not delay another's", () => {
   expect(senders).toEqual([...Array(maxDuePerBlock.waiting - 10).fill(0), ...Array(10).fill(1)]);
 });
 
+test("a suspension moves deadlines without entering the payments anew, and leaves an earlier snapshot intact", () => {
+  const { chain, run, sign } = start();
+  run([sign(many(600, { amount: 5_000 }))]);
+  const { pending, executed } = chain.ledger;
+  const entries = pending.entries();
+  const snapshot = chain.ledger.snapshot();
+  run([], [{ kind: "suspend-institution", bic }]);
+  expect(entries.filter((entry) => pending.has(entry))).toHaveLength(600);
+  expect(restoreLedger(ledgerOptionsOf(chain), snapshot, executed.root).kind).toBe("ok");
+  chain.reopen();
+  expect(run([]).ended).toEqual(Array(600).fill("suspended"));
+});
+
 test.each(["0000", "AC04", "ZZZZ", ""])("the executed keys keep the reason %j of a rejection", (reasonCode) => {
   const { run, sign, keys } = start();
   const signed = sign([

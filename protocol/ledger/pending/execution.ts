@@ -3,7 +3,14 @@
 import { assert } from "../../../lib/assert.ts";
 import { readReasonCode } from "../../codec/decision-record.ts";
 import { creditTransfer, type PaymentRecord, recordLength } from "../../codec/payment-message.ts";
-import { holdDeadline, idOf, type PendingPayment, type Resolution, readPending } from "../../codec/pending-payment.ts";
+import {
+  holdDeadline,
+  idOf,
+  type PendingPayment,
+  pendingOffset,
+  type Resolution,
+  readPending,
+} from "../../codec/pending-payment.ts";
 import { recordFlag, termsOffset } from "../../codec/record-types.ts";
 import { type Accounts, maxBalance } from "../accounts/accounts.ts";
 import { revocationBetween } from "../accounts/institution-keys.ts";
@@ -257,9 +264,7 @@ export function commitResolutions({ rules, keys, height, ended }: BlockContext, 
 
 /** Moves the deadlines that a governance transaction in a block of this time has changed. */
 export function followGovernance(table: PendingTable, before: ChainState, after: ChainState, time: number): void {
-  const move = (entry: PendingEntry, deadline: number) => {
-    if (deadline !== entry.deadline) table.replace(entry, { ...readPending(entry.bytes), deadline });
-  };
+  const move = (entry: PendingEntry, deadline: number) => table.moveDeadline(entry, deadline);
   if (after.calendars !== before.calendars)
     for (const entry of table.entries())
       if ((entry.reason === queued || entry.reason === scheduled) && entry.deadline > time)
@@ -271,7 +276,8 @@ export function followGovernance(table: PendingTable, before: ChainState, after:
     const revoked = revocationBetween(was, institution, time);
     if (revoked)
       for (const entry of table.list(bank))
-        if (entry.sender === bank && (revoked === "key" || readPending(entry.bytes).delegated)) move(entry, voided);
+        if (entry.sender === bank && (revoked === "key" || entry.bytes[pendingOffset.delegated] === 1))
+          move(entry, voided);
     // The list includes the holds that the bank can no longer decide.
     if (institution.suspended && !was.suspended)
       for (const entry of table.list(bank)) move(entry, Math.min(entry.deadline, stopped));

@@ -4,7 +4,9 @@
  */
 
 import { assert } from "../../../lib/assert.ts";
+import { viewOf, writeU64 } from "../../codec/binary-reader-writer.ts";
 import { flatHash } from "../../codec/flat-hash.ts";
+import { entryOffset } from "../../codec/payment-bundle.ts";
 import { encodePending, idOf, type PendingPayment, readPending } from "../../codec/pending-payment.ts";
 import type { Accounts } from "../accounts/accounts.ts";
 import { receiptCode } from "../payments/receipt-codes.ts";
@@ -160,6 +162,20 @@ export class PendingTable {
     this.remove(entry);
     this.index.freeKeys(entry);
     this.add(payment, entry.slot);
+  }
+
+  /**
+   * Changes the entry's deadline in place. A suspension does this for all of a bank's payments within one block, where
+   * `replace` would stop the validator for seconds.
+   */
+  moveDeadline(entry: PendingEntry, deadline: number): void {
+    assert(this.has(entry), "only a pending payment has a deadline");
+    if (deadline === entry.deadline) return;
+    const deadlines = this.lanes[laneOf(entry.reason)].bySender.get(entry.sender)!;
+    deadlines.delete(entry);
+    deadlines.add(Object.assign(entry, { deadline }));
+    writeU64(viewOf(entry.bytes), entryOffset.expiry, deadline);
+    this.tree.set(entry.slot, flatHash(entry.bytes));
   }
 
   has(entry: PendingEntry): boolean {

@@ -168,6 +168,7 @@ function spaceOf({ log, history, keys, minReserveBytes }: Parts): Store["space"]
     historyCapacity: history.capacityBytes,
     logBytes: log.bytes,
     keys: keys.size,
+    keyCapacity: keys.capacity,
     minBytes: minReserveBytes,
   };
   return { log: log.bytes, left: history.capacityBytes - history.unarchivedBytes, reserve: reserveBytes(use) };

@@ -13,8 +13,8 @@ import type { Feature } from "./feature.ts";
 
 /** Enough for a bank that does not flood. */
 const share = { keys: 1_500, keptIds: 100, holds: 100, waiting: 100 };
-/** The reserve for governance is two segments. As on a real volume, that must hold a flush and a merge of keys. */
-const segmentBytes = 1 << 19;
+/** The reserve for governance is two segments. As on a real volume, that must exceed the keys that wait in memory. */
+const segmentBytes = 1 << 18;
 /** Room for the flooding bank's share and the bystander, but not for `maxFiles` of notices. */
 const roomBytes = 400 << 10;
 const maxFiles = 40;

@@ -8,7 +8,7 @@ function filled(schema: DescMessage, length: number): Record<string, unknown> {
   function sample({ message, scalar }: DescField): unknown {
     if (message) return filled(message, 1);
     if (scalar === ScalarType.BYTES) return new Uint8Array(length);
-    if (scalar === ScalarType.STRING) return "x";
+    if (scalar === ScalarType.STRING) return "a string";
     return scalar === ScalarType.BOOL ? true : 1;
   }
   const valueFor = (field: DescField) =>

@@ -517,7 +517,7 @@ spec:
                     - owner
                   properties:
                     chainName:
-                      description: Name of the chain, the same at all sites.
+                      description: Name of the chain, the same at all sites. Validators make their keys for it, so a change before joining needs new volumes.
                       type: string
                       maxLength: 40
                       x-kubernetes-validations:

@@ -44,8 +44,8 @@ if (checked.kind !== "ok") throw new Error(JSON.stringify(checked.problems));
 const { spec } = checked.swarm;
 const changed = (edits: Edits, from: unknown = spec) => withEdits(from, edits) as ValidatorSwarmSpec;
 
-/** Genesis with the original parameters. */
-const genesis = new TextEncoder().encode(JSON.stringify({ parameters: spec.consensus }));
+/** Genesis with the original name and parameters. */
+const genesis = new TextEncoder().encode(JSON.stringify({ chainName: name, parameters: spec.consensus }));
 
 /** Everything that the seat's process reads at its start. */
 function startedWith(of: ValidatorSwarmSpec, { region, seat }: typeof one & {}): unknown {

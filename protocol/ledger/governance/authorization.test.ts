@@ -68,6 +68,8 @@ describe("the operator of the only site", () => {
       { kind: "fund", institution: bic, currency: "EUR", amount: 1, reference: "T2-1" },
       { kind: "withdraw", institution: bic, currency: "EUR", amount: 1, reference: "T2-2" },
       { kind: "set-duplicate-window", days: 3 },
+      { kind: "set-capacity", paymentsPerDay: 1 },
+      { kind: "set-share", share: {} },
       { kind: "set-calendar", currency: "EUR", days: [] },
       { kind: "configure-account", institution: bic, currency: "EUR", queue: true },
       { kind: "relimit", institution: bic, currency: "EUR", debitCap: 1 },

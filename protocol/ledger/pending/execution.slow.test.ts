@@ -213,6 +213,26 @@ test("governance cannot take held money", () => {
   expect(run([accept(hold)]).ended).toEqual(["settled"]);
 });
 
+test("a lowered payment limit stops the held and queued payments above it, and gives back their day limit", () => {
+  const { chain, run, sign, accept } = start();
+  const signed = sign([
+    { id: 1, instant: true, amount: 401 },
+    { id: 2, instant: true, amount: 400 },
+    { id: 3, amount: 401 },
+    { id: 4, amount: 400 },
+  ]);
+  const actions: ActionDocument[] = [
+    { kind: "relimit", ...account, perPaymentLimit: 400 },
+    { kind: "fund", ...account, amount: 1_000, reference: newReference() },
+  ];
+  expect(run([signed], actions).codes).toEqual(["held", "held", "queued", "queued"]);
+  expect(run([accept(signed, 0), accept(signed, 1)])).toMatchObject({
+    codes: ["not-pending", "applied"],
+    ended: ["payment-limit", "settled", "payment-limit", "settled"],
+  });
+  expect(chain.ledger.accounts.fields(0)).toMatchObject({ balance: 1_200, dayTotal: 800 });
+});
+
 test("revoking a key ends what its bank has pending, and rotating it does not", () => {
   const { run, sign, accept } = start();
   const signed = sign([

@@ -17,6 +17,7 @@ import { revocationBetween } from "../accounts/institution-keys.ts";
 import type { ChainState } from "../chain-state.ts";
 import { referenceKind, resolutionKeyKind } from "../executed-keys/kinds.ts";
 import { businessDayAt } from "../payments/business-days.ts";
+import { checkControls, noLimit } from "../payments/controls.ts";
 import { findResolution } from "../payments/keys.ts";
 import { calendarOf, dayOf, openingOf } from "../payments/open-days.ts";
 import { isPending, receiptCode } from "../payments/receipt-codes.ts";
@@ -127,8 +128,11 @@ function restoreLimits({ rules: { columns, days }, institutions }: BlockContext,
     subtract(columns.dayDelegated, dayOf(payment.time, calendarOf(days.calendars, currency)));
 }
 
-export const isSuspended = ({ suspended }: ValidationInputs, { sender, receiver }: PendingEntry): boolean =>
-  suspended[sender] === 1 || suspended[receiver] === 1;
+/** Returns the code that stops a held or queued payment from settling now, or 0. The day limit has counted it already. */
+export function checkPending({ suspended, columns }: ValidationInputs, entry: PendingEntry): number {
+  const isSuspended = suspended[entry.sender] === 1 || suspended[entry.receiver] === 1;
+  return checkControls(isSuspended, entry.amount, columns.perPaymentLimit[entry.debtor] as number, noLimit);
+}
 
 /** Returns the payment that a decision would end or release, or else the code with which the decision is rejected. */
 export function findDecided(
@@ -170,6 +174,11 @@ export function applyDecision(
   // More holds may be due than one block times out.
   if (!isCancel && entry.deadline <= time) {
     takeUpDue(context, entry);
+    return receiptCode("not-pending");
+  }
+  const stop = entry.reason === held && decision.type === "accept" ? checkPending(context.rules, entry) : 0;
+  if (stop !== 0) {
+    resolve(context, entry, stop);
     return receiptCode("not-pending");
   }
   if (isReview) endReview(context, entry, decision.type === "accept");

@@ -7,7 +7,7 @@ import { maxBalance } from "../accounts/accounts.ts";
 import { receiptCode } from "../payments/receipt-codes.ts";
 import type { Share } from "../shares/allocation.ts";
 import type { SortedList } from "../sorted-list.ts";
-import { type BlockContext, isSuspended, maxDuePerBlock, resolve, takeUpDue } from "./execution.ts";
+import { type BlockContext, checkPending, maxDuePerBlock, resolve, takeUpDue } from "./execution.ts";
 import { selectAtMost } from "./gridlock.ts";
 import type { PendingEntry, PendingTable } from "./table.ts";
 
@@ -67,12 +67,12 @@ function takeCandidates(context: BlockContext, shares: Shares, round: number) {
   for (const [account, entries] of queues) {
     const candidates: PendingEntry[] = [];
     for (const entry of entries)
-      (entry.deadline <= time || isSuspended(context.rules, entry) ? lapsed : candidates).push(entry);
+      (entry.deadline <= time || checkPending(context.rules, entry) !== 0 ? lapsed : candidates).push(entry);
     queues.set(account, candidates);
   }
   for (const entry of lapsed.slice(0, maxPerRound.rejected)) {
     if (entry.deadline <= time) takeUpDue(context, entry);
-    else resolve(context, entry, receiptCode("suspended"));
+    else resolve(context, entry, checkPending(context.rules, entry));
   }
   return queues;
 }

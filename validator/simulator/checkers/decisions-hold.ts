@@ -22,11 +22,11 @@ export function checkUndoing({ facts }: History): readonly Violation[] {
   });
 }
 
-/** A suspended bank neither pays nor is paid, on any route. No payment above its account's limit settles on arrival. */
+/** A suspended bank neither pays nor is paid, on any route. No payment above its account's limit settles. */
 export function checkControls({ facts, submitted }: History): readonly Violation[] {
   const granted = grantedActions(facts);
   const violations: Violation[] = [];
-  for (const { hash, index, code, height, at, isResolution } of listReceipts(facts)) {
+  for (const { hash, index, code, height, at } of listReceipts(facts)) {
     const payment = submitted.get(hash)?.payments[index];
     if (code !== 0 || !payment) continue;
     const { debtor, creditor, amount } = payment;
@@ -34,7 +34,7 @@ export function checkControls({ facts, submitted }: History): readonly Violation
     const detail = `account ${debtor} pays ${amount} to ${creditor} in block ${height}`;
     if ([debtor, creditor].some((account) => isSuspended(before, ownerOf(account))))
       violations.push({ rule: "suspension", detail, at });
-    if (!isResolution && amount > paymentLimit(before, debtor)) violations.push({ rule: "limit", detail, at });
+    if (amount > paymentLimit(before, debtor)) violations.push({ rule: "limit", detail, at });
   }
   for (const [i, { action, height, at }] of granted.entries())
     for (const { bic, net } of action.kind === "settle-cycle" ? action.positions : [])

@@ -457,6 +457,15 @@ or max by (swarm) (${of("storage_executed_keys")} / ${of("capacity_executed_keys
     description: "A member does not sign, or the prover fails or is too slow.",
   },
   {
+    alert: "NettingMemberLeftOut",
+    severity: "warning",
+    // An exclusion ends by itself, and begins again when the next cycle fails.
+    expr: `max by (swarm, group, bic) (max_over_time(${of("swarm_netting_member_left_out")}[5m])) == 1`,
+    forMinutes: 15,
+    summary: `Netting group {{ $labels.group }} of ${swarm} settles without {{ $labels.bic }}`,
+    description: "The bank does not sign cycles, or makes them fail. Its netted payments wait.",
+  },
+  {
     alert: "NettingAgentAtRisk",
     severity: "warning",
     expr: `count by (swarm, group) (${of("swarm_netting_member_silent")} == 1 or ${of("swarm_netting_prover_missing")} == 1 or ${of("swarm_netting_free_bytes")} < 2e9)`,

@@ -553,6 +553,28 @@ tests:
         eval_time: 11m
         exp_alerts: [{ exp_labels: { swarm: b/q, export: books, severity: warning }, exp_annotations: { summary: "Export books of b/q is stopped, behind or does not answer", description: "Its sink may lack recent bookings. The swarm's status.exports says why.", runbook_url: /d/swarm-runbooks#exportnotcurrent } }]
 
+  - name: one archive keeps lacking details, and another gets them late
+    interval: 1m
+    input_series:
+      - { series: 'archive_missing_payloads{swarm="b/q"}', values: 3x20 }
+      - { series: 'archive_missing_payloads{swarm="b/r"}', values: 3x10 0x10 }
+    alert_rule_test:
+      - { alertname: ArchivePayloadsMissing, eval_time: 14m }
+      - alertname: ArchivePayloadsMissing
+        eval_time: 16m
+        exp_alerts: [{ exp_labels: { swarm: b/q, severity: warning }, exp_annotations: { summary: The archive of b/q lacks the details of 3 payments, description: "No validator has supplied them. The archiver keeps asking, but their holders will prune them.", runbook_url: /d/swarm-runbooks#archivepayloadsmissing } }]
+
+  - name: one netting member is left out again and again, and another once
+    interval: 1m
+    input_series:
+      - { series: 'swarm_netting_member_left_out{swarm="b/q",group="cards",bic="A"}', values: 1x4 0 1x4 0 1x8 }
+      - { series: 'swarm_netting_member_left_out{swarm="b/q",group="cards",bic="B"}', values: 1x4 0x15 }
+    alert_rule_test:
+      - { alertname: NettingMemberLeftOut, eval_time: 14m }
+      - alertname: NettingMemberLeftOut
+        eval_time: 16m
+        exp_alerts: [{ exp_labels: { swarm: b/q, group: cards, bic: A, severity: warning }, exp_annotations: { summary: Netting group cards of b/q settles without A, description: "The bank does not sign cycles, or makes them fail. Its netted payments wait.", runbook_url: /d/swarm-runbooks#nettingmemberleftout } }]
+
   - name: one netting agent has no pod, and another waits for a silent member on a filling volume
     interval: 1m
     input_series:

@@ -445,6 +445,15 @@ groups:
           summary: Accepted payments of netting group {{ $labels.group }} of {{ $labels.swarm }} do not settle
           description: A member does not sign, or the prover fails or is too slow.
           runbook_url: /d/swarm-runbooks#nettingcycleoverdue
+      - alert: NettingMemberLeftOut
+        expr: max by (swarm, group, bic) (max_over_time(swarm_netting_member_left_out[5m])) == 1
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: Netting group {{ $labels.group }} of {{ $labels.swarm }} settles without {{ $labels.bic }}
+          description: The bank does not sign cycles, or makes them fail. Its netted payments wait.
+          runbook_url: /d/swarm-runbooks#nettingmemberleftout
       - alert: NettingAgentAtRisk
         expr: count by (swarm, group) (swarm_netting_member_silent == 1 or swarm_netting_prover_missing == 1 or swarm_netting_free_bytes < 2e9)
         for: 15m

@@ -187,7 +187,12 @@ async function startWriter(ledger: NettingChain, port: number) {
       original: {} as never,
       total: offers.length,
     };
-    return admitFile(writer.journal, { group: "retail", file, offers, checkedAt: Date.now(), isDryRun: false }, 1_000);
+    return admitFile(
+      writer.journal,
+      { group: "retail", file, offers, checkedAt: Date.now(), isDryRun: false },
+      1_000,
+      () => 0,
+    );
   }
   return { pay, warnings, journal: writer.journal };
 }

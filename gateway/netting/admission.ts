@@ -20,6 +20,7 @@ import {
 } from "./tables.ts";
 import {
   type Claim,
+  DAY_LIMIT_UNDECIDED,
   type FileOffer,
   type KeyVerdict,
   type NettedPayments,
@@ -79,12 +80,13 @@ export const rowsOfFile = (tables: WriterTables, messageId: string) =>
 
 /**
  * See `WriterApi.accept`. A file that was rebuilt in part gets its missing payments. `leftToday`: of the day limit, by
- * the ledger.
+ * the ledger. `usedElsewhere`: see `DayLimits.trackOthers`.
  */
 export function admitFile(
   journal: Journal,
   offer: Omit<FileOffer, "token">,
   leftToday: number,
+  usedElsewhere: () => number,
 ): Promise<NettedPayments | "other-file"> {
   const { tables, now } = journal.owner;
   const keys = listKeys(
@@ -119,8 +121,8 @@ export function admitFile(
       decideRows(journal, offer, new Set(stored.map(({ at }) => at)), byKey(used), leftAtLeast + sent),
     );
     const opened = rows.filter(({ state }) => state === "open");
-    if (opened.reduce((sum, { amount = 0 }) => sum + amount, 0) > Math.max(0, leftAtLeast))
-      throw new WriterUnavailable("your open netted payments may use up your day limit: try again after their cycle");
+    if (opened.reduce((sum, { amount = 0 }) => sum + amount, 0) > Math.max(0, leftAtLeast - usedElsewhere()))
+      throw new WriterUnavailable(DAY_LIMIT_UNDECIDED);
     if (!offer.isDryRun) {
       await tables.database.runAll([saveFile(file), ...rows.map(tables.savePayment)]);
       for (const { amount = 0, time } of opened) {

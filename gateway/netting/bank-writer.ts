@@ -3,6 +3,7 @@
 import { hash } from "node:crypto";
 import type { Logger } from "pino";
 import { ALL_INSTITUTIONS } from "../../client/block-follower.ts";
+import { sleep } from "../../lib/async/sleep.ts";
 import { hpkePublicKey } from "../../lib/keys/hpke.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { encodeNettedProof } from "../../protocol/ledger/netting/proof.ts";
@@ -19,13 +20,15 @@ import type { Metrics } from "../runtime/metrics.ts";
 import { RETENTION_MS } from "../store/tables.ts";
 import { admitFile, checkKeys, rowsOfFile } from "./admission.ts";
 import { readCycleProof } from "./chain-reads.ts";
-import { type ClosingResult, createCloser } from "./closing.ts";
+import { type ClosingResult, createCloser, publishRejections } from "./closing.ts";
+import { DayLimits, type WatchMessage } from "./day-limit.ts";
 import { Journal, type JournalOwner, journalName } from "./journal.ts";
 import { type MemberBank, Membership } from "./membership.ts";
 import { entryOf, type WriterKey } from "./payloads.ts";
 import { LISTED, type PaymentRow, type StoredPayment, toNettedPayment } from "./tables.ts";
 import { MISSING_KEY } from "./volume-keys.ts";
 import {
+  type DayLimitRequest,
   type FileOffer,
   type NettedEntry,
   type NettedFile,
@@ -40,6 +43,7 @@ export interface BankOptions extends JournalOwner, Pick<MemberBank, "scope" | "l
   readonly metrics: Metrics;
   /** See `CloseFile`. `token`: the writer's fencing token. */
   readonly closeFile: (bic: string, file: NettedFile, token: number) => Promise<ClosingResult>;
+  readonly watchMessage: WatchMessage;
   /** Returns the bank's key that the chain names. Throws if the gateway lacks it. */
   readonly bankKey: () => InstitutionKey;
   /** Returns all its keys that the gateway has, beginning with that of the key file. */
@@ -50,6 +54,7 @@ export interface BankOptions extends JournalOwner, Pick<MemberBank, "scope" | "l
 
 /** A writer that has not read the chain for this long may have been replaced. */
 const MAX_STATE_AGE_MS = 30_000;
+const PUBLISH_MS = { idle: 200, retry: 2_000 };
 const PRUNE_INTERVAL_MS = 60_000;
 /** Seeds that are tried on a payload, each at the cost of a key exchange. */
 const TRIED_SEEDS = 8;
@@ -74,6 +79,7 @@ export class BankWriter implements WriterApi, MemberBank {
   private readonly memberships = new Map<string, Membership>();
   private readonly running: Promise<void>[] = [];
   private readonly whenFinal: ReturnType<typeof createCloser>;
+  private readonly dayLimits: DayLimits;
   private fence: WriterFence = { token: 0, closesAt: 0 };
   private loadedKeys = "";
   private updatedAt = Number.NEGATIVE_INFINITY;
@@ -90,6 +96,20 @@ export class BankWriter implements WriterApi, MemberBank {
       if (this.fault) throw new WriterUnavailable(this.fault);
       return options.closeFile(options.bic, file, this.fence.token);
     });
+    const journals = () => Array.from(this.memberships.values(), ({ journal }) => journal);
+    this.dayLimits = new DayLimits(journals, options.watchMessage, options.now);
+    this.running.push(runAsInstitution(`${options.bic} netting`, () => this.keepPublishing()));
+  }
+
+  private async keepPublishing(): Promise<void> {
+    const { options, signal, log } = this;
+    while (!signal.aborted)
+      try {
+        if (this.fault || !(await publishRejections(options, this.whenFinal))) await sleep(PUBLISH_MS.idle, signal);
+      } catch (error) {
+        if (!signal.aborted) log.warn({ reason: String(error) }, "the netting writer cannot report a rejection yet");
+        await sleep(PUBLISH_MS.retry, signal);
+      }
   }
 
   async sign(digest: Uint8Array): Promise<Uint8Array> {
@@ -194,16 +214,21 @@ export class BankWriter implements WriterApi, MemberBank {
       .values()
       .find(({ journal: { group, member } }) => group.name === offer.group && !group.members[member]!.retired);
     if (!membership) return "outsider";
+    const usedElsewhere = this.dayLimits.trackOthers(membership.journal);
     const leftToday = await membership.journal.readLeftToday();
     if (!membership.isRegistered) throw new WriterUnavailable("the netting writer is registering");
     requireToken(this.fence.token, offer);
-    const admitted = await admitFile(membership.journal, offer, leftToday);
+    const admitted = await admitFile(membership.journal, offer, leftToday, usedElsewhere);
     return admitted === "other-file" || offer.isDryRun ? admitted : this.whenFinal(admitted);
   }
 
   checkKeys({ keys, claim }: Parameters<WriterApi["checkKeys"]>[0]) {
     requireToken(this.fence.token, claim);
     return checkKeys(this.options.tables, keys, claim);
+  }
+
+  checkDayLimit(request: DayLimitRequest) {
+    return this.dayLimits.check(request);
   }
 
   async findFile({ messageId }: { messageId: string }) {
@@ -249,6 +274,7 @@ export class BankWriter implements WriterApi, MemberBank {
       count += rows.length;
       if (count >= FEED_PAGE.payments) break;
     }
+    // A restore may have lost the block that closed a file.
     const waiting = (await Promise.all(entries.map((entry) => orUnknown(this.whenFinal(entry))))).indexOf(undefined);
     if (waiting === 0) throw new WriterUnavailable("the next report waits for a block");
     if (waiting > 0) entries.length = waiting;

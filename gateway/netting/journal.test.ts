@@ -14,8 +14,9 @@ import { segmentLeaf, sharesRootOf } from "../../protocol/netting/share-tree.ts"
 import type { Segment } from "../../protocol/proto/netting/v1/agent_pb.js";
 import { uetrAt } from "../testing/pacs008-fixtures.ts";
 import { admitFile, checkKeys, rowsOfFile } from "./admission.ts";
-import { type ClosingResult, createCloser } from "./closing.ts";
+import { type ClosingResult, createCloser, publishRejections } from "./closing.ts";
 import { checkCycle } from "./cycle-check.ts";
+import { DayLimits } from "./day-limit.ts";
 import { deliverNextCycle } from "./deliveries.ts";
 import { Journal } from "./journal.ts";
 import { openBackup } from "./payloads.ts";
@@ -23,7 +24,7 @@ import { type StoredPayment, toNettedPayment, WriterTables } from "./tables.ts";
 
 const seed = new Uint8Array(32).fill(1);
 const key = { seed, publicKey: Buffer.from(await hpkePublicKey(seed)).toString("base64") };
-const terms = { paymentLimit: 60, cycleLimit: 70, balance: 100, head: fieldToHex(0n) };
+const terms = { account: 0, paymentLimit: 60, cycleLimit: 70, balance: 100, head: fieldToHex(0n) };
 const groupIn = (generation: number, id = "first") =>
   ({
     name: "g",
@@ -72,7 +73,16 @@ async function openWriter(bic = "A", maxBytes = 1 << 24) {
     groupIn(0),
   );
   await journal.enter(groupIn(0));
+  const executed = new Set<string>();
+  const limits = new DayLimits(
+    () => [journal],
+    (id) => () => executed.has(id),
+    journal.owner.now,
+  );
   return {
+    executed,
+    payOrdinary: (messageId: string, amounts: readonly number[], isDryRun = false) =>
+      limits.check({ messageId, isDryRun, debits: amounts.map((amount, index) => ({ index, account: 0, amount })) }),
     journal,
     tables,
     clock,
@@ -98,6 +108,7 @@ async function openWriter(bic = "A", maxBytes = 1 << 24) {
         journal,
         { group: "g", file, offers, checkedAt: clock.time, isDryRun: false },
         account.leftToday,
+        limits.trackOthers(journal),
       );
       return typeof result === "string"
         ? result
@@ -186,6 +197,41 @@ test("credits that offset a bank's payments do not restore its day limit", async
   expect(await pay("H", [5, 41])).toBe("open");
 });
 
+test("netted payments that were offset limit ordinary ones, also those that race", async () => {
+  const { pay, payOrdinary, cut, journal, account, executed, clock } = await openWriter();
+  account.leftToday = 50;
+  await pay("F", [1, 40]);
+  expect(await payOrdinary("O", [11])).toBe("wait");
+  const cycle = cycleOf([await cut()]);
+  const offset = { ...cycle, positions: cycle.positions.with(0, { ...cycle.positions[0]!, net: 0 }) };
+  await journal.storeCycle(offset).then(() => journal.settle(offset));
+  expect(await payOrdinary("dry run", [10, 1], true)).toEqual([1]);
+  expect(await Promise.all([payOrdinary("O", [11, 6]), payOrdinary("P", [6])])).toEqual([[0], "wait"]);
+  expect(await payOrdinary("O", [11, 6])).toEqual([0]);
+  await expect(pay("G", [2, 5])).rejects.toThrow("day limit");
+  executed.add("O");
+  account.leftToday = 44;
+  expect([await payOrdinary("P", [6]), await payOrdinary("never submitted", [4])]).toEqual([[0], []]);
+  clock.time += 61_000;
+  expect(await pay("G", [2, 4])).toBe("open");
+});
+
+test("a rejection that waits for its block lets later entries into the feed, and then follows once", async () => {
+  const { pay, cut, settle, journal, tables } = await openWriter();
+  const results: ClosingResult[] = [];
+  const whenFinal = createCloser(tables, async () => results.pop() ?? Promise.reject(new Error("share is full")));
+  const publish = () => publishRejections(journal.owner, whenFinal);
+  const feed = () => tables.all("SELECT ids FROM feed ORDER BY cursor");
+  await pay("F", [1, 1]);
+  await journal.enter(groupIn(1));
+  await pay("G", [2, 1]);
+  await settle(await cut());
+  await expect(publish()).rejects.toThrow("share is full");
+  expect(await feed()).toEqual([{ ids: "[2]" }]);
+  results.push("closed");
+  expect([await publish(), await publish(), await feed()]).toEqual([true, false, [{ ids: "[2]" }, { ids: "[1]" }]]);
+});
+
 test("a payment to a bank that has revoked its own key waits until its details can be delivered", async () => {
   const { pay, journal } = await openWriter();
   await pay("F", [1, 10]);
@@ -265,9 +311,11 @@ test("only a new generation frees open keys, and pruning spares them", async () 
   await tables.prune(0, 1_001);
   expect([await verdicts(1, 2), await tables.setting("pruned")]).toEqual(["not-settled,pending", "11"]);
   await journal.enter(groupIn(1));
-  expect([await verdicts(2), await count("feed")]).toEqual(["not-settled", 1]);
+  expect([await verdicts(2), await count("rejections")]).toEqual(["not-settled", 1]);
   await tables.prune(0, 1_001);
-  expect(await Promise.all(["payments", "files", "feed", "segments"].map(count))).toEqual([0, 0, 0, 0]);
+  expect(await Promise.all(["payments", "files", "feed", "rejections", "segments"].map(count))).toEqual([
+    0, 0, 0, 0, 0,
+  ]);
 });
 
 test.for([
@@ -431,7 +479,13 @@ test("without its earlier key a writer pays on, rejects what it cannot send, and
   for (const { tables } of [debtor, creditor]) await tables.unlock({ present: [nextSeed], earlier: [] }, 1);
   await debtor.pay("H", [3, 30]);
   expect(entriesOf(await debtor.cut()).map(({ amount }) => amount)).toEqual([30]);
-  expect(await debtor.verdicts(1, 2, 3)).toBe("pending,not-settled,pending");
+  // A copy of the volume could still sign it in this generation.
+  expect([await debtor.verdicts(2), debtor.journal.needsRenewal]).toEqual(["pending", true]);
+  await debtor.journal.enter({
+    ...groupIn(0),
+    members: groupIn(0).members.map((each) => ({ ...each, generation: 1 })),
+  });
+  expect([await debtor.verdicts(2, 3), debtor.journal.needsRenewal]).toEqual(["not-settled,pending", false]);
   await expect(deliver()).rejects.toThrow("previous key");
   await creditor.tables.unlock({ present: [nextSeed], earlier: [seed] }, 2);
   await deliver();

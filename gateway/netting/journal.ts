@@ -69,6 +69,8 @@ export class Journal {
   segments: { readonly head: string; readonly paid: number; readonly creditors: number }[] = [];
   /** Payments without an outcome. `since`: when the oldest was accepted. */
   open = { count: 0, amount: 0, since: null as number | null };
+  /** The newest generation in which the details of an open payment could not be read. */
+  private unreadableIn: number | undefined;
 
   constructor(owner: JournalOwner, group: NettingGroup) {
     this.owner = owner;
@@ -80,6 +82,11 @@ export class Journal {
   /** The head after the last segment. */
   get tip(): string {
     return this.segments.at(-1)?.head ?? this.head;
+  }
+
+  /** True if a payment cannot be sent. Only a new generation ends it for every copy of the volume. */
+  get needsRenewal(): boolean {
+    return this.unreadableIn === this.generation;
   }
 
   async load(): Promise<void> {
@@ -109,10 +116,13 @@ export class Journal {
    * credits have offset today, in all groups of the currency. Minor units.
    */
   async lessOffsets(leftToday: number): Promise<number> {
-    if (leftToday === noLimit) return leftToday;
+    return leftToday === noLimit ? leftToday : leftToday - (await this.readOffsetToday());
+  }
+
+  async readOffsetToday(): Promise<number> {
     const sql = "SELECT total(uncounted) AS amount FROM cycles WHERE day = ?";
     const offset = await this.owner.tables.one<{ amount: number }>(sql, this.dayAt(this.owner.now()));
-    return leftToday - offset!.amount;
+    return offset!.amount;
   }
 
   private dayAt(time: number): string {
@@ -170,8 +180,7 @@ export class Journal {
       cycleLimit,
     );
     const opened = stored.map((row) => tables.decrypt(row));
-    const unreadable = stored.filter((_, at) => !opened[at]);
-    if (unreadable.length > 0) await this.voidUncut(unreadable);
+    if (opened.includes(undefined)) this.unreadableIn = generation;
     const uncut = opened.filter((row) => row !== undefined);
     if (uncut.length === 0) return false;
     const files = await tables.files(uncut.map(({ file }) => file));
@@ -186,14 +195,6 @@ export class Journal {
       );
       return true;
     });
-  }
-
-  /** Rejects payments whose key is missing: the creditor's bank would get their money, but not learn for whom. */
-  private voidUncut(rows: readonly StoredPayment[]): Promise<void> {
-    const ids = JSON.stringify(rows.map(({ id }) => id));
-    const selected: Statement = [`${OPEN} AND segment IS NULL AND id IN ${LISTED}`, this.name, ids];
-    const outcome = { state: "void", cycle: null, height: 0, time: this.owner.now() } as const;
-    return this.owner.tables.exclusive(() => this.commit(this, this.end(selected, outcome)));
   }
 
   /**
@@ -310,7 +311,7 @@ export class Journal {
   /** Returns the ids of the open payments whose key is missing. */
   private async listUnreadable(): Promise<readonly number[]> {
     const { tables } = this.owner;
-    if (tables.keys.lockedAt === 0) return [];
+    if (tables.keys.lockedAt === 0 && !this.needsRenewal) return [];
     const sql = `SELECT * FROM payments WHERE ${OPEN} AND id > ? ORDER BY id LIMIT 1000`;
     const ids: number[] = [];
     for (let after = 0; ; ) {
@@ -327,10 +328,17 @@ export class Journal {
     { state, cycle, height, time }: Pick<PaymentRow, "state" | "cycle" | "height" | "time">,
   ): readonly Statement[] {
     const { bic, now, feedStart } = this.owner;
+    const table = state === "void" ? "rejections" : "feed";
     const reports = `SELECT ?, ?, ?, json_group_array(id) FROM payments INDEXED BY open_payments WHERE ${selected} GROUP BY file ORDER BY min(id)`;
     return [
       ...advanceFeed(feedStart(height)),
-      [`INSERT INTO feed (sender, height, time, ids) ${reports}`, bic, height, height > 0 ? now() : time, ...values],
+      [
+        `INSERT INTO ${table} (sender, height, time, ids) ${reports}`,
+        bic,
+        height,
+        height > 0 ? now() : time,
+        ...values,
+      ],
       [
         `UPDATE payments SET state = ?, cycle = ?, height = ?, time = ? WHERE ${selected}`,
         state,

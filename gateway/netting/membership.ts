@@ -330,7 +330,7 @@ export class Membership {
     if (!journal.upTo(accepted)) await this.adoptUnsettled();
     this.comparesUntil = 0;
     if (this.fault || !this.isRegistered) return false;
-    if (state.blocked) await this.renew();
+    if (state.blocked || journal.needsRenewal) await this.renew();
     const absent = [...journal.group.members.keys()].filter((member) => state.absent.includes(member));
     if (accepted === journal.tip)
       await journal.cut(bank.key, Math.min(state.maxSegmentEntries, maxSegmentEntries), absent);

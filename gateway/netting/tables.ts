@@ -35,6 +35,7 @@ const SCHEMA = `
   CREATE INDEX IF NOT EXISTS cycles_by_day ON cycles (day, uncounted);
   CREATE INDEX IF NOT EXISTS due_cycles ON cycles (journal, due, cycle) WHERE due IS NOT NULL;
   CREATE INDEX IF NOT EXISTS cycles_by_time ON cycles (time);
+  CREATE TABLE IF NOT EXISTS rejections (id INTEGER PRIMARY KEY, sender TEXT, height INTEGER, time INTEGER, ids TEXT);
   CREATE TABLE IF NOT EXISTS feed (
     cursor INTEGER PRIMARY KEY AUTOINCREMENT, sender TEXT, height INTEGER, time INTEGER, ids TEXT);
   CREATE INDEX IF NOT EXISTS feed_by_time ON feed (time);`;
@@ -177,6 +178,7 @@ export class WriterTables {
       horizon,
     );
     await remove("feed", horizon);
+    await remove("rejections", horizon);
     // A cycle that was fetched late has old payments in new feed entries.
     const listed = await this.one<{ height: number | null }>("SELECT min(height) AS height FROM feed WHERE height > 0");
     const [oldest] = await this.all<{ time: number }>("SELECT time FROM cycles WHERE height = ?", listed!.height);
@@ -203,9 +205,18 @@ export class WriterTables {
             // The journal takes its head from that cycle again, and then voids what is open.
             [`UPDATE journals SET generation = -1, head = NULL, cycle = (SELECT coalesce(max(cycle), 0) ${kept})`],
           ]
-        : ["settings", "journals", "files", "payments", "claims", "segments", "cycles", "feed", "sqlite_sequence"].map(
-            (table) => [`DELETE FROM ${table}`],
-          );
+        : [
+            "settings",
+            "journals",
+            "files",
+            "payments",
+            "claims",
+            "segments",
+            "cycles",
+            "rejections",
+            "feed",
+            "sqlite_sequence",
+          ].map((table) => [`DELETE FROM ${table}`]);
     await this.database.run(...changes, saveSetting("chain", chainId));
   }
 }

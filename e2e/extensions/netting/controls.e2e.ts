@@ -92,7 +92,7 @@ scenario("an account's limits hold across both routes", async () => {
     institution: banks[B],
     currency: "EUR",
     perPaymentLimit: "70.00",
-    perDayLimit: "100.00",
+    perDayLimit: "120.00",
   });
   await eventually(async () => expect((await group.state()).members[B]!.accountLimit).toBe(7_000));
   const [large, squeezed, small, ordinary] = [
@@ -103,11 +103,27 @@ scenario("an account's limits hold across both routes", async () => {
   ];
   await clients[B].pay(fileOf(B, [large]));
   await clients[B].reaches(large, "AM14");
-  expect(await clients[B].pay(fileOf(B, [squeezed, small, payment(A, "30.01")]))).toBe("ACSP ACSP AM21");
+  expect(await clients[B].pay(fileOf(B, [squeezed, small, payment(A, "50.01")]))).toBe("ACSP ACSP AM21");
   await clients[B].pay(fileOf(B, [ordinary], "ordinary"));
   await clients[B].reaches(ordinary, "ACSC");
+  await govern(swarm, { kind: "relimit", institution: banks[B], currency: "EUR", perDayLimit: "100.00" });
   await cycleUntil(B, small, "ACSC");
   expect([await clients[B].status(squeezed), (await group.account(B)).paidToday]).toEqual(["AM21", 6_000n]);
+
+  const [offset, credit, above, within] = [
+    payment(A, "30.00"),
+    payment(B, "30.00"),
+    payment(A, "10.01"),
+    payment(A, "10.00"),
+  ];
+  expect([await clients[B].pay(fileOf(B, [offset])), await replica.pay(fileOf(A, [credit]))]).toEqual(["ACSP", "ACSP"]);
+  await agent.holds(2);
+  await cycleUntil(B, offset, "ACSC");
+  expect((await group.account(B)).paidToday).toBe(6_000n);
+  expect(await clients[B].pay(fileOf(B, [above], "ordinary"))).toBe("AM21");
+  await clients[B].pay(fileOf(B, [above, within], "ordinary"));
+  await clients[B].reaches(within, "ACSC");
+  expect(await clients[B].pay(fileOf(B, [payment(A, "0.01")], "ordinary"))).toBe("AM21");
 });
 
 scenario("the others settle while a member is down, and governance retires it at once", async () => {

@@ -315,10 +315,12 @@ scenario("prefunded money returns if the agent never does", async () => {
   await clients[B].reaches(stranded, "AB03");
   await eventually(async () => expect((await group.account(B)).held).toBe(0n));
   await expectExactlyOnce();
-  expect((await clients[B].feed("pacs.002")).at(-1)).toMatchObject({
-    uetrs: [stranded.uetr],
-    xml: expect.stringContaining("AB03"),
-  });
+  await eventually(async () =>
+    expect((await clients[B].feed("pacs.002")).at(-1)).toMatchObject({
+      uetrs: [stranded.uetr],
+      xml: expect.stringContaining("AB03"),
+    }),
+  );
   expect(await clients[B].pay(fileOf(B, [stranded], "ordinary"))).toBe("ACTC");
   await clients[B].reaches(stranded, "ACSC");
 });

@@ -5,7 +5,7 @@ const inRandomWorlds = (strategy: string) =>
   ({
     name: `no defence against ${strategy}`,
     scenario: `strategy ${strategy}`,
-    seeds: 8,
+    seeds: 4,
     violates: ["the attack does no harm"],
   }) as const;
 

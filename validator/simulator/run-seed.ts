@@ -8,6 +8,7 @@
 import { checkTrails } from "./audit-trail-check.ts";
 import { checkAgreement } from "./checkers/agreement.ts";
 import { checkAll, checkSafety } from "./checkers/all.ts";
+import { checkPayments } from "./checkers/exactly-once-settlement.ts";
 import { checkGovernanceCanAct } from "./checkers/governance-can-act.ts";
 import { checkLiveness } from "./checkers/liveness.ts";
 import { healAll, injectFault, makeDiskFlaky } from "./fault-injection.ts";
@@ -109,6 +110,9 @@ async function runChain(world: HostileWorld, run: Run): Promise<Violation | unde
   if (unsafe) return unsafe;
   run.healedIn = Math.max(run.healedIn, await runRecoveryPhase(world));
   if (checkLiveness(history(), livenessBoundMs).length === 0) {
+    // Later on, passing days or a new copy would excuse a message that the faults have lost.
+    const [lost] = checkPayments(history());
+    if (lost) return world.violation() ?? lost;
     for (const { finish } of run.workloads) if (!world.violation()) await finish?.(world, () => playRound(world, run));
     await closeBooks(world);
   }

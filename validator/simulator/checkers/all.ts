@@ -14,7 +14,7 @@ import { checkMemory } from "./memory.ts";
 import { checkConservation } from "./money-conservation.ts";
 import { checkAccusations } from "./no-false-accusations.ts";
 import { checkCheckpoints } from "./no-needless-checkpoint-sync.ts";
-import { checkStarvation } from "./no-starvation.ts";
+import { checkRetries, checkStarvation } from "./no-starvation.ts";
 import { checkPaidOnce } from "./paid-once.ts";
 import { checkPendingPayments } from "./pending-payments.ts";
 import { checkReadiness } from "./readiness.ts";
@@ -46,6 +46,7 @@ export function checkAll(history: History, livenessBoundMs: number): readonly Vi
     ...checkLiveness(history, livenessBoundMs),
     ...checkFinalRejections(history),
     ...checkStarvation(history, livenessBoundMs),
+    ...checkRetries(history),
     ...checkGovernanceCanAct(history, livenessBoundMs),
     ...checkCoverage(history),
     ...checkPrivates(history),

@@ -1,5 +1,6 @@
 /** Checks that no party can use up what the others need. */
 import { receiptOf } from "../../../protocol/ledger/payments/receipt-codes.ts";
+import { bicOf, troubledBanks } from "../parties.ts";
 import { type History, listReceipts, type Violation } from "../run-history-types.ts";
 
 /** Whatever the others have sent, a bystander's messages get the receipts that they are owed within the bound (virtual ms). */
@@ -13,5 +14,24 @@ export function checkStarvation({ facts, submitted }: History, boundMs: number):
     if (names === fact.receipt) return [];
     const detail = `"${fact.id}" should be ${fact.receipt}, and is ${names || `not executed in ${boundMs} ms`}`;
     return [{ rule: "no starvation", detail, at: given[0]?.at ?? deadline }];
+  });
+}
+
+/** A retry counts as an answer, so it needs a cause: only troubled banks flood, and only netting members have a fence. */
+export function checkRetries({ facts, submitted }: History): readonly Violation[] {
+  const netting = new Set(
+    facts.flatMap((fact) => (fact.kind === "netting-orders" ? fact.members.map(({ bic }) => bic) : [])),
+  );
+  return facts.flatMap((fact) => {
+    if (fact.kind !== "deferred") return [];
+    const sent = submitted.get(fact.message);
+    if (!sent) return [];
+    const name = receiptOf(fact.code)?.name;
+    const isGroundless =
+      (name === "share-full" && !troubledBanks.includes(sent.institution)) ||
+      (name === "fenced" && !netting.has(bicOf(sent.institution)));
+    return isGroundless
+      ? [{ rule: "no starvation", detail: `"${sent.id}" is ${name} without cause`, at: fact.at }]
+      : [];
   });
 }

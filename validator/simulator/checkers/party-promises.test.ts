@@ -4,7 +4,7 @@ import { accountNamed, bicOf } from "../parties.ts";
 import { checkControls, checkUndoing } from "./decisions-hold.ts";
 import { checkFinalRejections } from "./final-rejections.ts";
 import { checkGovernanceCanAct } from "./governance-can-act.ts";
-import { checkStarvation } from "./no-starvation.ts";
+import { checkRetries, checkStarvation } from "./no-starvation.ts";
 import { type Event, governed, history, resolved, sent, settled } from "./testing/histories.ts";
 
 const unfunded = [receiptCode("insufficient-funds")];
@@ -28,6 +28,17 @@ test("a bystander gets the receipt that it is owed, in time", () => {
   expect(check(settled(1, "paid", [0, ...unfunded]))).toHaveLength(1);
   expect(check(pause, settled(1, "paid"))).toHaveLength(1);
   expect(check()).toHaveLength(1);
+});
+
+test("a bank that neither floods nor nets is not told to retry", () => {
+  const submitted = new Map(Object.entries({ modest: sent("a"), flood: sent("b", { institution: 2 }) }));
+  const check = (message: string, name: "share-full" | "fenced", ...before: Event[]) =>
+    checkRetries(history([...before, { kind: "deferred", message, code: receiptCode(name) }], { submitted }));
+  const members = [{ bic: bicOf(0), hasWriter: true, hasNotice: false }];
+  expect(check("modest", "share-full")).toHaveLength(1);
+  expect(check("flood", "share-full")).toEqual([]);
+  expect(check("modest", "fenced")).toHaveLength(1);
+  expect(check("modest", "fenced", { kind: "netting-orders", height: 1, members })).toEqual([]);
 });
 
 test("a demand of the governors is granted in time after the healing", () => {

@@ -1,33 +1,11 @@
+import { execFile } from "node:child_process";
+import { promisify } from "node:util";
 import { expect, test } from "vitest";
 import { createMetrics } from "../rpc/monitoring/metrics.ts";
 import { observeShares } from "../rpc/monitoring/share-metrics.ts";
-import { createSwarm, type Swarm, type SwarmOptions } from "./testing/swarm.ts";
+import { flood, startSmall, volumeBytes } from "./testing/notice-flood.ts";
+import type { Swarm } from "./testing/swarm.ts";
 import { allMembers, allSettled } from "./testing/swarm-helpers.ts";
-
-const volumeBytes = 1 << 20;
-
-async function start(options: Partial<SwarmOptions> = {}) {
-  const swarm = createSwarm({ seed: 1, segmentBytes: 1 << 17, parameters: { checkpointInterval: 16 }, ...options });
-  for (const { disk } of swarm.nodes) disk.capacity = volumeBytes;
-  await swarm.startAll();
-  await swarm.world.runFor(100);
-  return swarm;
-}
-
-/** Bank 3 sends notices, which need no money, to member 3. Returns the answer once it is turned away for 20 s. */
-async function flood(swarm: Swarm) {
-  for (let i = 0, acceptedAt = 0; i < 200; i++) {
-    const sent = swarm.submit(
-      3,
-      swarm.message({ id: `${i}`, institution: 3, payments: 300, terms: { type: "notice" } }),
-    );
-    await swarm.until(() => sent.result !== undefined, 20_000);
-    if (sent.result?.kind === "accepted") acceptedAt = swarm.world.now();
-    else if (swarm.world.now() > acceptedAt + 20_000) return sent.result;
-    await swarm.world.runFor(sent.result?.kind === "accepted" ? 1_000 : 7_000);
-  }
-  throw new Error("the flood was never turned away");
-}
 
 async function expectSuspension(swarm: Swarm) {
   const { services } = swarm.driver(0);
@@ -38,7 +16,7 @@ async function expectSuspension(swarm: Swarm) {
 }
 
 test("a bank's notices end at its share, and the other banks and governance go on", async () => {
-  const swarm = await start({ genesis: { defaultShare: { keys: 2_000 } } });
+  const swarm = await startSmall({ genesis: { defaultShare: { keys: 2_000 } } });
   expect(await flood(swarm)).toEqual({ kind: "not-ready", reason: expect.stringContaining("share of executed keys") });
   const metrics = createMetrics("one");
   observeShares(metrics, swarm.driver(0).services.shares);
@@ -49,7 +27,7 @@ test("a bank's notices end at its share, and the other banks and governance go o
 });
 
 test("volumes that are too small for the shares keep room for governance, though one member has more", async () => {
-  const swarm = await start();
+  const swarm = await startSmall();
   swarm.nodes[3]!.disk.capacity = 64 * volumeBytes;
   await flood(swarm);
   const refused = swarm.submit(0, swarm.message({ id: "early" }));
@@ -60,4 +38,31 @@ test("volumes that are too small for the shares keep room for governance, though
   await swarm.until(() => allMembers.every((i) => swarm.nodes[i]!.store!.space.left > volumeBytes), 10_000);
   swarm.submit(0, swarm.message({ id: "other" }));
   await swarm.until(allSettled(swarm, 1), 20_000);
+});
+
+const expiryScript = `
+import { flood, startSmall } from "./testing/notice-flood.ts";
+const swarm = await startSmall();
+await flood(swarm);
+const suspension = swarm.governance(0, { kind: "suspend-institution", bic: "QSWDDEFFXXX" });
+await swarm.driver(0).services.submitGovernance(suspension.bytes);
+await swarm.until(() => swarm.driver(0).services.directory().institutions[3].suspended, 5_000);
+async function payAfter(hours, runMs) {
+  swarm.world.suspend(hours * 3_600_000);
+  await swarm.world.runFor(runMs);
+  swarm.submit(0, swarm.message({ id: "after " + hours, payments: 10 }));
+  await swarm.world.runFor(2_000);
+  return { keys: swarm.nodes[0].store.keys.size, settled: swarm.settled(0) };
+}
+// The window counts from the next retention mark, and files go only with the checkpoints that name them.
+console.log(JSON.stringify([await payAfter(1, 20_000), await payAfter(6 * 24, 60_000)]));
+`;
+
+test("full volumes take payments again once the flood's keys have expired", async () => {
+  // Only a process of the simulator has eras short enough to be forgotten.
+  const flags = ["--import", "../simulator/signatures/install.ts", "--input-type=module", "--eval", expiryScript];
+  const { stdout } = await promisify(execFile)(process.execPath, flags, { cwd: import.meta.dirname });
+  const [full, expired] = JSON.parse(stdout);
+  expect([full.settled, expired.settled]).toEqual([0, 10]);
+  expect(expired.keys).toBeLessThan(full.keys / 10);
 });

@@ -21,17 +21,21 @@ const submit = (swarm: Swarm, { bytes }: { readonly bytes: Uint8Array }) =>
 const untilEpoch = (swarm: Swarm, epoch: number) => swarm.until(() => swarm.status(0).epoch === epoch, 20_000);
 const untilRunning = (swarm: Swarm) => swarm.until(() => swarm.status(0).executedHeight > 1, 10_000);
 
-async function expectPayment(swarm: Swarm, nodes: number[]): Promise<void> {
+async function expectPayment(swarm: Swarm, nodes: number[], earlier = 0): Promise<void> {
   await submitUntilAccepted(swarm, 0, "after");
-  await swarm.until(allSettled(swarm, 10, nodes), 20_000);
+  await swarm.until(allSettled(swarm, earlier + 10, nodes), 20_000);
 }
 
-test("on an idle chain, an expulsion waits until a lost site is repaired and its new key votes", async () => {
+test.each([0, 15])("after %i payments, an expulsion waits until a lost site is repaired and votes", async (count) => {
   const swarm = await startSwarm(options);
   const { chainId, genesis } = swarm.chain;
   await untilRunning(swarm);
   swarm.crash(2);
-  await swarm.world.runFor(4_500);
+  for (let i = 0; i < count; i++) {
+    await submitUntilAccepted(swarm, 0, `${i}`, 1);
+    await swarm.world.runFor(1_000);
+  }
+  if (count === 0) await swarm.world.runFor(4_500);
   expect(await submit(swarm, swarm.governance(0, expulsion))).toEqual({
     kind: "refused",
     reason: expect.stringContaining("would hold 24 power, a quorum would be 25 (silent or new: seat-2)"),
@@ -43,7 +47,7 @@ test("on an idle chain, an expulsion waits until a lost site is repaired and its
   expect([swarm.status(0).governanceHeight > 0, swarm.status(0).epoch]).toEqual([true, 0]);
   await submit(swarm, asOperator(chainId, 2, seatRotation(swarm, 2, swarm.signersOf(4))));
   await untilEpoch(swarm, 2);
-  await expectPayment(swarm, [0, 1, 4]);
+  await expectPayment(swarm, [0, 1, 4], count);
 });
 
 test.each([

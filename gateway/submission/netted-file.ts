@@ -26,7 +26,6 @@ import {
   lookupScopeOf,
   type PreparedFile,
   prepareFile,
-  refuseAll,
   replayExecuted,
   reviewRefusals,
   type SubmissionAttempt,
@@ -42,7 +41,7 @@ const OUTSIDER: Finding = {
 };
 
 export async function acceptNettedFile(attempt: SubmissionAttempt, isDryRun: boolean): Promise<FileResult> {
-  const { options, client, messageId, transfer } = attempt;
+  const { options, client, messageId } = attempt;
   const writer = options.netting.of(client.bic);
   const scope = lookupScopeOf(attempt);
   const earlier = await writer.findFile({ messageId });
@@ -74,8 +73,15 @@ export async function acceptNettedFile(attempt: SubmissionAttempt, isDryRun: boo
     ? judged.map(({ references }) => ({ references: { refused: VOIDED, ...references } }))
     : judged;
   const accepted = await writer.accept({ file, offers, group: attempt.nettingGroup!, token, checkedAt, isDryRun });
-  if (accepted === "outsider") return (await reviewRefusals(attempt, refuseAll(transfer, OUTSIDER))) as FileResult;
+  if (accepted === "outsider") return refuseOutsider(attempt, prepared);
   return accepted === "other-file" ? declineUsedId(options.now(), messageId) : resultOf(attempt, accepted, false);
+}
+
+/** Payments that were refused already keep their own reason. */
+async function refuseOutsider(attempt: SubmissionAttempt, { checked }: PreparedFile): Promise<FileResult> {
+  const others = checked.payments.map(({ index }) => ({ index, finding: OUTSIDER }));
+  const refused = [...checked.refused, ...others].sort((a, b) => a.index - b.index);
+  return (await reviewRefusals(attempt, { kind: "checked", payments: [], refused })) as FileResult;
 }
 
 /** Answers a file, of either route, by the writer's file with its id. Undefined if there is none, or only a part. */

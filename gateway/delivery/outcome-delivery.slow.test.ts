@@ -283,9 +283,10 @@ test("a bank whose payments cannot be fetched keeps no other waiting, and gets t
   it.swarm.forgePrivate = undefined;
   await it.start();
   await until(() => it.settledHeight() === 1_000);
-  expect(await it.feedOf("QSWDSESSXXX")).toMatchObject([{ uetrs: [uetrAt(1)] }]);
-  expect(await it.feedOf("QSWCSGSGXXX")).toHaveLength(1);
-  expect(await reported()).toEqual([1, 1_000]);
+  // A request that has not read the 1,000 blocks within its timeout gets 503, and the bank repeats it.
+  await expect.poll(() => it.feedOf("QSWDSESSXXX")).toMatchObject([{ uetrs: [uetrAt(1)] }]);
+  await expect.poll(() => it.feedOf("QSWCSGSGXXX")).toMatchObject([{ uetrs: [uetrAt(2)] }]);
+  await expect.poll(reported).toEqual([1, 1_000]);
 });
 
 test("old versions without UETR settle under a derived one, the same at every attempt", async () => {

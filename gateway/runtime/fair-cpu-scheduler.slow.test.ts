@@ -117,6 +117,8 @@ test("no turn is long while large files settle, are reported, delivered and aske
   // This gateway would resubmit all files from above as soon as blocks lack them.
   await stopGateway();
   await startGateway();
+  // The first parts of those files were delivered.
+  pushed = 0;
   await expectShortTurns(async (attempt) => {
     const messageId = `SETTLES-${attempt}`;
     expect(await post(LARGE_FILES["payments"]!(largest, messageId))).toBe(202);

@@ -23,8 +23,8 @@ test.each(strategies.map(({ name }) => name))(
   },
 );
 
-/** With real signatures these take long, and those of ML-DSA differ from run to run. */
-const without = ["aggregators", "upgrade", "days", "seals", "second-keys"];
+/** With real signatures 17 members take long, and those of ML-DSA differ from run to run. */
+const without = ["aggregators", "seals", "second-keys"];
 
 /** `npm run simulate` runs other seeds, and longer. */
 test.each([1, 2, 3, 4])("seed %i is safe and heals", async (seed) => {

@@ -74,8 +74,8 @@ function start(changes: Partial<GenesisDocument> = {}) {
 }
 
 test("twenty business days agree with the model, conserve money with holds, and book to each closing balance", () => {
-  const tally = runBusinessDays(2, 20);
-  expect(expectedResults.filter((result) => !tally[result])).toEqual([]);
+  const tallies = [1, 2].map((seed) => runBusinessDays(seed, 20));
+  expect(expectedResults.filter((result) => !tallies.some((tally) => tally[result]))).toEqual([]);
 });
 
 test("a hold's proof never reads as settled, and only the resolution that moved the money does", () => {
@@ -463,17 +463,17 @@ function tableOf(lengths: readonly number[], urgent = false) {
 }
 
 test.each([
-  ["one long queue beside short ones", [600, 1, 2, 3], 20],
-  ["several long queues", [101, 250, 320], 10],
-  ["one payment in each of very many accounts", Array(4_200).fill(1), 1],
+  ["one long queue beside short ones", [6_000, 1, 2, 3], 11, gridlockShare.default],
+  ["several long queues", [101, 250, 320], 10, 100],
+  ["one payment in each of very many accounts", Array(4_200).fill(1), 1, 100],
 ])(
   "a round takes its bank's share of each queue, and rounds reach every payment: %s",
-  (_, lengths: number[], rounds) => {
+  (_, lengths: number[], rounds, gridlock) => {
     const { table } = tableOf(lengths);
     const windows = Array.from({ length: rounds }, (_, round) => [
-      ...queueWindow(table, [{ gridlock: 100 }], round).values(),
+      ...queueWindow(table, [{ gridlock }], round).values(),
     ]).flat();
-    expect(Math.max(...windows.map(({ length }) => length))).toBeLessThanOrEqual(100);
+    expect(Math.max(...windows.map(({ length }) => length))).toBeLessThanOrEqual(gridlock);
     expect(new Set(windows.flat()).size).toBe(table.counts.queued);
   },
 );

@@ -55,7 +55,8 @@ export class DayLimits {
     const earlier = inFlight.filter((each) => each !== copy);
     const byAccount = new Map<number, number>();
     for (const { account, amount } of debits) byAccount.set(account, (byAccount.get(account) ?? 0) + amount);
-    const [isExecuted, until] = [this.watch(messageId), this.now() + RESERVATION_MS];
+    const isExecuted = this.watch(messageId);
+    const until = this.now() + RESERVATION_MS;
     // It reserves before it reads, so that of two files that race, one sees the other.
     if (!isDryRun) this.reservations.set(messageId, { byAccount, hasEnded: () => this.now() > until || isExecuted() });
     let verdict: DayLimitVerdict = "wait";

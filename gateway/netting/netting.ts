@@ -166,7 +166,9 @@ export class Netting {
         businessDate: (currency, time) =>
           businessDayAt(scope().directory.calendars.get(currencyOf(currency)!.numeric) ?? [], time).date,
         watchMessage: (messageId) => {
-          const [{ institution }, key, from] = [scope(), messageKey(messageId, 1, sha256), recent.height];
+          const { institution } = scope();
+          const key = messageKey(messageId, 1, sha256);
+          const from = recent.height;
           return () => recent.findMessage(institution, key, from) !== undefined;
         },
         feedStart: (height) => cursorOf({ height: Math.max(height, start + 1, recent.height), position: 0 }),

@@ -16,6 +16,8 @@ import { secondPartLength } from "./signature.ts";
 
 export const messageHeaderLength = 224;
 export const recordLength = 80;
+/** Number of 32-bit words in a record. */
+export const wordsPerRecord = recordLength / 4;
 export const maxMessagePayments = 8_000;
 /** Bytes of a private payload's leaf that its record holds. */
 export const commitmentLength = 24;

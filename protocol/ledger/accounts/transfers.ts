@@ -2,7 +2,7 @@
  * Executes the records of a message, on words read in place. This is the hot path and allocates nothing for a payment
  * that settles at once.
  */
-import { type PaymentMessage, recordLength } from "../../codec/payment-message.ts";
+import { type PaymentMessage, wordsPerRecord } from "../../codec/payment-message.ts";
 import { recordFlag, termsOffset } from "../../codec/record-types.ts";
 import { createMemoryKeys } from "../executed-keys/in-memory.ts";
 import { openPaymentColumns, type PaymentColumns } from "../payments/keys.ts";
@@ -26,9 +26,6 @@ const duplicatePayment = receiptCode("duplicate-payment");
 const duplicatePending = receiptCode("duplicate-pending");
 const repeatedInMessage = receiptCode("repeated-in-message");
 const atomicAbort = receiptCode("atomic-abort");
-
-/** Number of 32-bit words in a record. */
-const words = recordLength / 4;
 
 export interface TransferContext extends BlockContext {
   readonly messageHash: Uint8Array;
@@ -80,7 +77,7 @@ export function applyTransfer(
 /** Only customer transfers can be netted, so other messages need no writer. */
 export function hasCustomerTransfer(message: PaymentMessage): boolean {
   const record = recordWords(message);
-  for (let at = 0; at < record.length; at += words) if (isCustomerTransferAt(record, at)) return true;
+  for (let at = 0; at < record.length; at += wordsPerRecord) if (isCustomerTransferAt(record, at)) return true;
   return false;
 }
 
@@ -99,7 +96,7 @@ export function transferEach(
   const { institution, count, messageKey, expiry, zone } = message.header;
   const payments = openPaymentColumns(context.keys, message);
   for (let i = 0; i < count; i++) {
-    const at = i * words;
+    const at = i * wordsPerRecord;
     const code = isDecisionAt(record, at)
       ? applyDecision(context, institution, decodeAt(record, at))
       : findDuplicate(context, payments, institution, i) || validatePayment(rules, institution, record, at, false);
@@ -141,11 +138,11 @@ export function transferAll(
   for (let i = 0; i < count; i++) {
     const code =
       findDuplicate(context, payments, institution, i) ||
-      (seen.isUsed(i) ? repeatedInMessage : validatePayment(rules, institution, record, i * words, true));
+      (seen.isUsed(i) ? repeatedInMessage : validatePayment(rules, institution, record, i * wordsPerRecord, true));
     codes[i] = code;
     if (!isReceived(code)) continue;
     seen.use(i, height, i, code);
-    applyTransfer(context, record, i * words, code);
+    applyTransfer(context, record, i * wordsPerRecord, code);
   }
   if (codes.every(isReceived)) {
     for (let i = 0; i < count; i++) payments.use(i, height, position + i, codes[i] as number);
@@ -167,7 +164,8 @@ function snapshotOf(
   count: number,
 ): readonly (readonly [number, AccountFields])[] {
   const touched = new Set<number>();
-  for (let i = 0; i < count; i++) touched.add(debtorAt(record, i * words)).add(creditorAt(record, i * words));
+  for (let i = 0; i < count; i++)
+    touched.add(debtorAt(record, i * wordsPerRecord)).add(creditorAt(record, i * wordsPerRecord));
   return [...touched]
     .filter((index) => index < accounts.count)
     .map((index) => [index, accounts.fields(index)] as const);

@@ -1,5 +1,5 @@
 /** How long a message's id must be remembered, so that no copy of the message is valid afterwards. */
-import { recordLength } from "../../codec/payment-message.ts";
+import { wordsPerRecord } from "../../codec/payment-message.ts";
 import { recordFlag } from "../../codec/record-types.ts";
 import { dateAt, dayMs, earliestZoneMs } from "../executed-keys/duplicate-window.ts";
 import { dateWord, flagsAt, isDecisionAt, maxScheduleMs, type ValidationInputs } from "./rules.ts";
@@ -19,7 +19,7 @@ export function keptDateOf(
 ): number {
   let last = 0;
   let flags = 0;
-  for (let at = from; at < to; at += recordLength / 4) {
+  for (let at = from; at < to; at += wordsPerRecord) {
     if (isDecisionAt(record, at)) continue;
     last = Math.max(last, record[at + dateWord] as number);
     flags |= flagsAt(record, at);

@@ -1,5 +1,5 @@
 /** The most that a message can use of its bank's share, known before any of its records is executed. */
-import { type PaymentMessage, recordLength } from "../../codec/payment-message.ts";
+import { type PaymentMessage, wordsPerRecord } from "../../codec/payment-message.ts";
 import { recordWords } from "../accounts/transfers.ts";
 import { keptDateOf } from "../payments/id-lifetime.ts";
 import {
@@ -10,8 +10,6 @@ import {
   possibleLane,
   type ValidationInputs,
 } from "../payments/rules.ts";
-
-export const wordsPerRecord = recordLength / 4;
 
 /** Its UETR and its second reference. */
 export const keysOfPayment = 2;

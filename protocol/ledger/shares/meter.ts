@@ -1,4 +1,5 @@
 /** Measures what each bank uses of its share during one block, and whether a message fits. */
+import { wordsPerRecord } from "../../codec/payment-message.ts";
 import type { ChainState } from "../chain-state.ts";
 import type { BlockTime } from "../executed-keys/duplicate-window.ts";
 import type { KeptIds } from "../executed-keys/kept-ids.ts";
@@ -11,7 +12,7 @@ import type { Lane } from "../pending/table.ts";
 import { maxSlots } from "../slot-tree.ts";
 import type { ExecutedKeys } from "../types.ts";
 import { type Amounts, type Resource, type Share, sharesOf, spareSlots } from "./allocation.ts";
-import { hasOnlyDecisions, keysOfPayment, keysOfPending, type Records, wordsPerRecord, worstDemand } from "./demand.ts";
+import { hasOnlyDecisions, keysOfPayment, keysOfPending, type Records, worstDemand } from "./demand.ts";
 import { type Counts, forgottenCounts } from "./key-counts.ts";
 
 const held = receiptCode("held");

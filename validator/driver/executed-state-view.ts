@@ -26,6 +26,7 @@ export interface ChainView {
   /** Time of the newest executed block, or the anchor's. */
   readonly time: number;
   readonly checkShare: SettlementLedger["checkShare"];
+  readonly checkKeyRoom: SettlementLedger["checkKeyRoom"];
   shares(): readonly BankShare[];
   horizon(): Horizon;
   directory(): Directory;
@@ -96,6 +97,7 @@ export function createChainView(
       return time();
     },
     checkShare: (message) => ledger().checkShare(message),
+    checkKeyRoom: (message, freeKeys) => ledger().checkKeyRoom(message, freeKeys),
     shares: () => ledger().state.institutions.map(({ bic }, i) => ({ bic, ...ledger().shareUse(i)! })),
     horizon: () => ({ forgottenUntil: ledger().forgottenUntil, height: ledger().executed.height, time: time() }),
     directory() {

@@ -26,7 +26,15 @@ test("a bank's notices end at its share, and the other banks and governance go o
   await expectSuspension(swarm);
 });
 
-test("volumes that are too small for the shares keep room for governance, though one member has more", async () => {
+test("on volumes that are too small for the default shares, a bank's notices leave room for the others", async () => {
+  const swarm = await startSmall();
+  expect(await flood(swarm)).toEqual({ kind: "not-ready", reason: expect.stringContaining("its part of the volume") });
+  swarm.submit(3, swarm.message({ id: "other", payments: 300 }));
+  await swarm.until(allSettled(swarm, 300), 2_000);
+  await expectSuspension(swarm);
+});
+
+test("volumes that a flood fills through a member with more room keep their reserve for governance", async () => {
   const swarm = await startSmall();
   swarm.nodes[3]!.disk.capacity = 64 * volumeBytes;
   await flood(swarm);
@@ -43,6 +51,7 @@ test("volumes that are too small for the shares keep room for governance, though
 const expiryScript = `
 import { flood, startSmall } from "./testing/notice-flood.ts";
 const swarm = await startSmall();
+swarm.nodes[3].disk.capacity *= 64;
 await flood(swarm);
 const suspension = swarm.governance(0, { kind: "suspend-institution", bic: "QSWDDEFFXXX" });
 await swarm.driver(0).services.submitGovernance(suspension.bytes);

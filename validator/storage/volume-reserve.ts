@@ -7,6 +7,9 @@ const keyBytes = 40;
 const reservedPart = 1 / 16;
 const maxReserveBytes = 64 * 2 ** 30;
 
+/** Returns the number of executed keys that fit into so many bytes. */
+export const keysIn = (bytes: number): number => Math.floor(bytes / keyBytes);
+
 interface VolumeUse {
   /** Free bytes, and those of the history. */
   readonly historyCapacity: number;

@@ -6,7 +6,7 @@ import { keptDateOf } from "../payments/id-lifetime.ts";
 import { type Books, validationInputs } from "../payments/message-execution.ts";
 import type { ValidationInputs } from "../payments/rules.ts";
 import { type Resource, resourceNames, type Share } from "./allocation.ts";
-import { type Records, recordsOf, recordsOfEntry, worstDemand } from "./demand.ts";
+import { hasOnlyDecisions, type Records, recordsOf, recordsOfEntry, worstDemand } from "./demand.ts";
 import { ShareMeter, type ShareUse } from "./meter.ts";
 
 export interface ShareQueries {
@@ -17,6 +17,11 @@ export interface ShareQueries {
    * if not.
    */
   checkShare(message: PaymentMessage): string;
+  /**
+   * Returns why a volume with room for so many more keys should not take the message; "" if it may. Only a volume that
+   * is too small for the shares turns a message away. No block enforces this, so one entry decides for its bundle.
+   */
+  checkKeyRoom(message: PaymentMessage, freeKeys: number): string;
 }
 
 function* entriesOf(rules: ValidationInputs, bundle: PaymentMessage): Generator<Records> {
@@ -24,6 +29,17 @@ function* entriesOf(rules: ValidationInputs, bundle: PaymentMessage): Generator<
   for (let at = 0; at < words.length; at += entryLength / 4)
     yield recordsOfEntry(words[at + entryOffset.institution / 4]!, words, at, keptDateOf(rules, words, at, at + 1));
 }
+
+const recordsByBank = (rules: ValidationInputs, message: PaymentMessage): Iterable<Records> =>
+  message.header.kind === creditBundle ? entriesOf(rules, message) : [recordsOf(rules, message)];
+
+/**
+ * Returns the keys that a bank may have on a volume that is too small for the shares. This is the dynamic threshold of
+ * shared buffers (Choudhury and Hahne, 1998): n banks that flood leave at least one part in n + 1 to the others. The
+ * threshold for decisions is higher, so that a bank that has reached it can still decide and cancel.
+ */
+const dynamicThreshold = (records: Records, freeKeys: number): number =>
+  hasOnlyDecisions(records) ? 2 * freeKeys : freeKeys;
 
 /** Tells a message that fits later from one that would be retried forever. */
 function describeShortage(rules: ValidationInputs, records: Records, share: Share, resource: Resource): string {
@@ -36,7 +52,10 @@ function describeShortage(rules: ValidationInputs, records: Records, share: Shar
 
 function openMeter(books: Books, time: number) {
   const rules = validationInputs(books, time);
-  return { state: books.state, rules, meter: new ShareMeter(books, rules) };
+  const meter = new ShareMeter(books, rules);
+  const keys = meter.shares.map((_, bank) => meter.useOf(bank).used.keys);
+  const unusedKeys = meter.shares.reduce((sum, share, bank) => sum + Math.max(0, share.keys - keys[bank]!), 0);
+  return { state: books.state, rules, meter, keys, unusedKeys };
 }
 
 /** `now`: the ledger after its newest block, and that block's time, ms. */
@@ -56,15 +75,22 @@ export function createShareQueries(now: () => Books & { readonly time: number })
     },
     checkShare(message) {
       const { state, rules, meter } = current();
-      const all = message.header.kind === creditBundle ? entriesOf(rules, message) : [recordsOf(rules, message)];
       let reason = "";
-      for (const records of all) {
+      for (const records of recordsByBank(rules, message)) {
         if (!state.institutions[records.sender]) continue;
         const resource = meter.findShortage(records);
         if (!resource) return "";
         reason ||= describeShortage(rules, records, meter.shares[records.sender]!, resource);
       }
       return reason;
+    },
+    checkKeyRoom(message, freeKeys) {
+      const { rules, keys, unusedKeys } = current();
+      if (freeKeys >= unusedKeys) return "";
+      for (const records of recordsByBank(rules, message))
+        if ((keys[records.sender] ?? 0) > dynamicThreshold(records, freeKeys))
+          return "the volume is too small for the shares, and the bank has used its part of the volume";
+      return "";
     },
   };
 }

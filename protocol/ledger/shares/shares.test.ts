@@ -97,6 +97,24 @@ test("a bank at its share is told to retry, also through its delegate, while the
   expect(run(late)).toEqual({ settled: 1 });
 });
 
+test("on a volume that is too small for the shares, a bank may have no more keys than stay free", () => {
+  const { chain, sign, signBundle, send } = start({ keys: 100 });
+  send(0, 10, { type: "notice" });
+  const isTaken = (message: PaymentMessage, freeKeys: number) => chain.ledger.checkKeyRoom(message, freeKeys) === "";
+  expect([21, 20].map((freeKeys) => isTaken(sign(0, [{}]), freeKeys))).toEqual([true, false]);
+  expect([11, 10].map((freeKeys) => isTaken(sign(0, [{ type: "cancel" }]), freeKeys))).toEqual([true, false]);
+  expect(isTaken(sign(1, [{}]), 1)).toBe(true);
+  expect(isTaken(signBundle([1, 0].map((bank) => [bank, {}])), 20)).toBe(false);
+});
+
+test("a volume that holds the rest of all shares takes a bank's messages, however many keys it has", () => {
+  const { chain, sign, send, govern } = start({ keys: 2 });
+  govern({ kind: "set-share", bic: bicOf(0), share: { keys: 25 } });
+  send(0, 10, { type: "notice" });
+  expect(chain.ledger.checkKeyRoom(sign(0, [{}]), 10)).toBe("");
+  expect(chain.ledger.checkKeyRoom(sign(0, [{}]), 9)).toContain("its part of the volume");
+});
+
 test("rejections count towards the share, and forged, replayed or expired messages do not", () => {
   const { chain, sign, run, use } = start();
   const rejected = sign(0, [{ amount: 0 }]);

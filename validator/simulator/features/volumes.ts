@@ -1,6 +1,7 @@
 /**
  * One bank and its delegate flood with every kind of record, and volumes are small. The others must still pay. Then the
- * bank gets a share that the volumes cannot hold and fills them, and governance must still be able to suspend it.
+ * bank gets a share that the volumes cannot hold and fills them through a member with more room, and governance must
+ * still be able to suspend it.
  */
 import { dateAt, dayMs } from "../../../protocol/ledger/executed-keys/duplicate-window.ts";
 import type { SubmitResult } from "../../driver/service-interfaces.ts";
@@ -50,11 +51,11 @@ export const volumes: Feature = {
         council.demand({ kind: "resume-institution", bic });
         await until(council.isIdle);
         shrinkVolumes(world);
-        await floodUntil(world, bank, "share");
+        await floodToShare(world, bank);
         await payAsBystander(world);
         council.demand({ kind: "set-share", bic, share: { keys: 1_000_000 } });
         await until(council.isIdle);
-        wereFull = await floodUntil(world, bank, "volume is full");
+        wereFull = await fillVolumes(world, bank);
         council.demand({ kind: "suspend-institution", bic });
         await playRound();
         await until(council.isIdle);
@@ -89,19 +90,39 @@ function drawKind(world: HostileWorld, bank: number): Partial<MessageOptions> {
   return { creditor: pendingAccountOf(0), ...kind };
 }
 
-/** Sends files of notices until a member turns one away for this reason. Returns whether that happened. */
-async function floodUntil(world: HostileWorld, bank: number, reason: string): Promise<boolean> {
+function noticesOf(bank: number, id: string): MessageOptions {
+  return { id, institution: bank, creditor: 0, payments: 600, terms: { type: "notice" } };
+}
+
+/** Sends files of notices until a member turns one away at the bank's share. */
+async function floodToShare(world: HostileWorld, bank: number): Promise<void> {
   let isTurnedAway = false;
   const onResult = (result: SubmitResult) => {
-    isTurnedAway ||= result.kind === "not-ready" && result.reason.includes(reason);
+    isTurnedAway ||= result.kind === "not-ready" && result.reason.includes("share of");
   };
   for (let i = 0; i < maxFiles && !isTurnedAway && !world.violation(); i++) {
-    const file = { id: `until ${reason} ${i}`, institution: bank, creditor: 0, payments: 600 };
-    world.submit(world.dice.pick(world.running()), { ...file, terms: { type: "notice" } }, onResult);
+    world.submit(world.dice.pick(world.running()), noticesOf(bank, `until share ${i}`), onResult);
     await world.until(() => isTurnedAway, fileIntervalMs);
   }
-  world.log(`the flood of bank ${bank} ${isTurnedAway ? `is turned away: ${reason}` : "ends"}`);
-  return isTurnedAway;
+  world.log(`the flood of bank ${bank} ${isTurnedAway ? "is turned away at its share" : "ends"}`);
+}
+
+/** Floods through one member with room until another has only its reserve left. Returns whether that happened. */
+async function fillVolumes(world: HostileWorld, bank: number): Promise<boolean> {
+  const { nodes } = world.swarm;
+  const spacious = world.dice.pick(world.running());
+  nodes[spacious]!.disk.capacity = Number.POSITIVE_INFINITY;
+  const isAtReserve = (node: number) => {
+    const space = nodes[node]!.store?.space;
+    return space !== undefined && space.left < space.reserve;
+  };
+  const isFull = () => world.running().some((node) => node !== spacious && isAtReserve(node));
+  for (let i = 0; i < maxFiles && !isFull() && !world.violation(); i++) {
+    world.submit(spacious, noticesOf(bank, `until full ${i}`));
+    await world.until(isFull, fileIntervalMs);
+  }
+  world.log(`the flood of bank ${bank} through ${spacious} ${isFull() ? "fills a volume" : "ends"}`);
+  return isFull();
 }
 
 /** Bank 0 needs a little of everything that banks share (`checkers/no-starvation.ts`). */

@@ -5,6 +5,7 @@ import { messageIdOf } from "../../../../protocol/codec/payment-message.ts";
 import type { State } from "../../../../protocol/consensus/state.ts";
 import type { Digest, Height } from "../../../../protocol/consensus/types.ts";
 import { archiveHeadroom } from "../../../storage/history/archive-progress.ts";
+import { keysIn } from "../../../storage/volume-reserve.ts";
 import type { AuditLogger } from "../../audit-logger.ts";
 import type { ChainView } from "../../executed-state-view.ts";
 import { maxBatchesPerMember } from "../../limits.ts";
@@ -224,7 +225,8 @@ export function createSubmitHandler(options: SubmitHandlerOptions): SubmitHandle
 /** Returns why the volume or its bank's share has no room for the message now; "" if both have. */
 function checkRoom({ store, chain }: SubmitHandlerOptions, { message }: Submission): string {
   const { left, reserve } = store.space;
-  return left < reserve ? "the volume is full, except for its reserve for governance" : chain().checkShare(message);
+  if (left < reserve) return "the volume is full, except for its reserve for governance";
+  return chain().checkShare(message) || chain().checkKeyRoom(message, keysIn(store.history.capacityBytes - reserve));
 }
 
 /** Measures the free space again for the client's next attempt, because the volume may have been expanded. */

@@ -49,9 +49,15 @@ export const shareMutants: readonly Mutant[] = [
     test: { file, title: "whatever waits" },
   },
   {
+    name: "one bank fills a small volume",
+    breaks: "a volume that is too small for the shares keeps room for the other banks",
+    edits: [{ file: "protocol/ledger/shares/queries.ts", search: "freeKeys >= unusedKeys", replace: "true" }],
+    test: { file: "validator/driver/flooded-volumes.slow.test.ts", title: "leave room for the others" },
+  },
+  {
     name: "votes use the reserve",
     breaks: "volumes keep room for governance",
     edits: [{ file: "protocol/consensus/state-machine-step.ts", search: "= input.reserveOnly", replace: "= false" }],
-    test: { file: "validator/driver/flooded-volumes.slow.test.ts", title: "keep room for governance" },
+    test: { file: "validator/driver/flooded-volumes.slow.test.ts", title: "keep their reserve for governance" },
   },
 ];

@@ -16,12 +16,11 @@ import { exportKeys, type KeyExport } from "./export.ts";
 import {
   appendFiles,
   appendTable,
-  countKeys,
+  countKeysOf,
   createFileSet,
   dropUpTo,
   mergeFiles,
   replaceAbove,
-  segmentsOf,
   syncFiles,
 } from "./file-set.ts";
 import { openKeyFiles } from "./file-tracker.ts";
@@ -175,7 +174,7 @@ export async function openExecutedKeys(
       forgotten = Math.max(forgotten, upToHeight);
     },
     get size() {
-      return countKeys(segmentsOf(own)) + table.count;
+      return countKeysOf(own) + table.count;
     },
     get capacity() {
       return Math.max(capacity(), own.minKeys);

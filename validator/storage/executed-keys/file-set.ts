@@ -37,6 +37,8 @@ export function createFileSet(given: Pick<KeyFileSet, "files" | "capacity" | "mi
 
 export const segmentsOf = ({ all }: KeyFileSet): readonly KeySegment[] => all.flatMap((run) => run.segments);
 export const countKeys = (rows: readonly SegmentRow[]): number => rows.reduce((sum, { count }) => sum + count, 0);
+/** Builds no list of the files, because each submission and block asks. */
+export const countKeysOf = ({ all }: KeyFileSet): number => all.reduce((sum, run) => sum + countKeys(run.segments), 0);
 
 /** Reads a file's index into the table, and adds the file to the open run. */
 async function attach(set: KeyFileSet, segment: Omit<KeySegment, keyof IndexSummary>, wanted: number): Promise<void> {
@@ -66,7 +68,7 @@ export async function appendTable(set: KeyFileSet, table: KeyTable): Promise<voi
 /** Appends the durable files of a manifest. Verifies all indexes and the newest entries; others when they are read. */
 export async function appendFiles(set: KeyFileSet, rows: readonly SegmentRow[]): Promise<void> {
   let remaining = countKeys(rows);
-  const wanted = Math.max(set.capacity(), countKeys(segmentsOf(set)) + remaining);
+  const wanted = Math.max(set.capacity(), countKeysOf(set) + remaining);
   for (const row of rows) {
     const segment = { ...row, file: await set.files.open(row), sync: "done" } as const;
     await set.files.dropOnFailure(segment, async () => {

@@ -73,9 +73,24 @@ export function evaluateChains(holders: readonly Holder[]): Step {
     const sides = sidesAt(holders, forked);
     return { kind: "forked", height: forked, first: haveOneParent(sides), sides };
   }
-  const common = heights.filter((height) => holdersAt(holders, height).length > 1);
-  const named = new Set(common.flatMap((height) => holdersAt(holders, height).map(({ name }) => name)));
-  return { kind: "one-chain", height: common.at(-1) ?? 0, holders: [...named] };
+  return largestAgreement(holders, heights);
+}
+
+/**
+ * Returns the largest group that common blocks connect; of equal ones, that with the newest block. Two groups without
+ * such a block may be the sides of a fork. `heights`: ascending.
+ */
+function largestAgreement(holders: readonly Holder[], heights: readonly number[]): Verdict {
+  let groups: { readonly height: number; readonly names: readonly string[] }[] = [];
+  for (const height of heights) {
+    const here = holdersAt(holders, height).map(({ name }) => name);
+    if (here.length < 2) continue;
+    const joined = groups.filter(({ names }) => names.some((name) => here.includes(name)));
+    const names = [...new Set([...joined.flatMap((group) => group.names), ...here])];
+    groups = [{ height, names }, ...groups.filter((group) => !joined.includes(group))];
+  }
+  const [largest] = groups.toSorted((a, b) => b.names.length - a.names.length);
+  return { kind: "one-chain", height: largest?.height ?? 0, holders: largest?.names ?? [] };
 }
 
 const newestOf = ({ blocks }: Holder) => Math.max(0, ...blocks.keys());

@@ -72,6 +72,14 @@ describe("one chain", () => {
     expect(verdict).toMatchObject({ kind: "one-chain", height: 5, holders: ["closed", "carried"] });
   });
 
+  test("does not join groups that keep no block of a common height", async () => {
+    const here = ["a", "b", "c"].map((name) => member(name, pruned(main, 95)));
+    const there = ["x", "y"].map((name) => member(name, other()));
+    const { verdict, uncounted } = await compareChains([...there, ...here], [], [anchor]);
+    expect(verdict).toEqual({ kind: "one-chain", height: 100, holders: ["a", "b", "c"] });
+    expect(uncounted.map(({ name }) => name)).toEqual(["x", "y"]);
+  });
+
   test("a single member gives nothing to compare", async () => {
     const { verdict, uncounted } = await compareChains([member("a", main)], [], [anchor]);
     expect(verdict).toEqual({ kind: "one-chain", height: 0, holders: [] });

@@ -81,7 +81,8 @@ export async function compareChains(
 function findUncovered(verdict: Verdict, holders: readonly Holder[]): Comparison["uncounted"] {
   const forked = verdict.kind === "forked";
   const compared = forked ? verdict.sides.flatMap((side) => side.holders) : verdict.holders;
-  const reason = forked ? "shows no block of that height" : "shows no block of a height that another shows";
+  const peer = compared.length > 0 ? "a counted one" : "another";
+  const reason = forked ? "shows no block of that height" : `shows no block of a height that ${peer} shows`;
   return holders
     .filter(({ name, lost }) => !compared.includes(name) && !(forked && lost === Number.POSITIVE_INFINITY))
     .map(({ name }) => ({ name, reason }));

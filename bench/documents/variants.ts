@@ -72,7 +72,7 @@ const production: Variant = async (launch) => {
     autoscaling: null,
     checkpoints: null,
     gateway: { nodeSelector: null, tls: null },
-    archive: { nodeSelector: null, destination: { s3: null, pvc: {} }, keys: null, zones: null },
+    archive: { nodeSelector: null, destination: { s3: null, pvc: {} }, keys: null, second: null, zones: null },
     genesis: { delegate: { key: null } },
   };
   return [await launch(manifest, spec)];

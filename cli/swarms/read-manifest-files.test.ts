@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { parseAllDocuments } from "yaml";
-import { readSample } from "../../operator/api/testing/samples.ts";
+import { readSample, readSites } from "../../operator/api/testing/samples.ts";
 import { describeLayout } from "../../operator/plan/placement.ts";
 import { found, foundAlone } from "../../operator/sites/found.ts";
 import { cardInputOf, sampleCards, valid } from "../../operator/sites/testing/cards.ts";
@@ -31,6 +31,24 @@ test.each(["consortium", "production"] as const)(
     expect(describeLayout(members, faultModel)).not.toContain("one of its seats");
   },
 );
+
+test.each(["consortium", "production"] as const)("the banks of %s share the capacity that its sites have", (sample) => {
+  const { paymentsPerDay } = sampleCards(sample).terms;
+  for (const manifest of readSites(sample).sites.values())
+    expect(cardInputOf(manifest).spec.capacity.paymentsPerDay).toBe(paymentsPerDay);
+});
+
+test("every archiver of the production sample has a second destination in another region, a zone's in the zone", () => {
+  for (const manifest of readSites("production").sites.values()) {
+    const archive = cardInputOf(manifest).spec.archive!;
+    for (const { destination, second } of [archive, ...archive.zones]) {
+      expect(second?.s3.objectLock).toEqual(destination.s3?.objectLock);
+      expect([second?.s3.region, second?.keys.region]).not.toContain(destination.s3?.region);
+    }
+    for (const { second } of archive.zones)
+      for (const bucket of [second?.s3, second?.keys]) expect(bucket?.region).toMatch(/^eu-/);
+  }
+});
 
 test.each(["production.yaml", "quickstart.yaml", "trial.yaml"])(
   "%s bundles single payments in every currency",

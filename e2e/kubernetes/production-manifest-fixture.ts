@@ -40,6 +40,7 @@ export interface Bank {
 const smallArchive = {
   destination: { pvc: { size: "1Gi" } },
   keys: undefined,
+  second: undefined,
   zones: [],
   intervalSeconds: 10,
   resources: {},

@@ -79,6 +79,14 @@ spec:
         credentialsSecret: archive-store
         objectLock: { mode: Compliance, days: 3653 }
     keys: { bucket: bank-settlement-frankfurt-keys, region: eu-central-1, credentialsSecret: archive-keys }
+    # In another region, so that payments go on while the first store is away.
+    second:
+      s3:
+        bucket: bank-settlement-frankfurt-archive-2
+        region: eu-west-1
+        credentialsSecret: archive-store-2
+        objectLock: { mode: Compliance, days: 3653 }
+      keys: { bucket: bank-settlement-frankfurt-keys-2, region: eu-west-1, credentialsSecret: archive-keys-2 }
     zones:
       - name: EU
         destination:
@@ -88,6 +96,13 @@ spec:
             credentialsSecret: archive-store-eu
             objectLock: { mode: Compliance, days: 3653 }
         keys: { bucket: bank-settlement-frankfurt-keys-eu, region: eu-central-1, credentialsSecret: archive-keys-eu }
+        second:
+          s3:
+            bucket: bank-settlement-frankfurt-archive-eu-2
+            region: eu-west-1
+            credentialsSecret: archive-store-eu-2
+            objectLock: { mode: Compliance, days: 3653 }
+          keys: { bucket: bank-settlement-frankfurt-keys-eu-2, region: eu-west-1, credentialsSecret: archive-keys-eu-2 }
     resources:
       requests: { cpu: 500m, memory: 512Mi }
       limits: { memory: 1Gi }

@@ -78,6 +78,14 @@ spec:
         credentialsSecret: archive-store
         objectLock: { mode: Compliance, days: 3653 }
     keys: { bucket: bank-settlement-mumbai-keys, region: ap-south-1, credentialsSecret: archive-keys }
+    # In another region, so that payments go on while the first store is away.
+    second:
+      s3:
+        bucket: bank-settlement-mumbai-archive-2
+        region: ap-south-2
+        credentialsSecret: archive-store-2
+        objectLock: { mode: Compliance, days: 3653 }
+      keys: { bucket: bank-settlement-mumbai-keys-2, region: ap-south-2, credentialsSecret: archive-keys-2 }
     resources:
       requests: { cpu: 500m, memory: 512Mi }
       limits: { memory: 1Gi }

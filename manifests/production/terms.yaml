@@ -7,6 +7,8 @@
 chainName: production
 faultModel: Byzantine
 surviveRegionLoss: true
+# What the banks share. It equals `capacity` of every site (docs/operations/sizing.md#shares).
+paymentsPerDay: 86400000
 consensus:
   coverage:
     # Every quorum has two regions of the EU anyway. Requiring one would pause settlement while its only seat restarts.

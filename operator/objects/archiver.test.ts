@@ -23,8 +23,9 @@ function objectOf(kind: string, host: string, archive = spec.archive!): KubeObje
 test("a zone's archiver runs in the zone, and each archiver has only its own credentials", () => {
   const [main, zone] = ["main", "eu-zone"].map((host) => JSON.stringify(objectOf("Deployment", host)));
   const secretsIn = (text = "") => text.match(/(?<="secretName":")[^"]+/g);
-  expect(secretsIn(main)).toEqual(["production-archive-tls", "archive-store", "archive-keys", "checkpoint-store"]);
-  expect(secretsIn(zone)).toEqual(["production-archive-eu-zone-tls", "archive-store-eu", "archive-keys-eu"]);
+  const stores = (zone: string) => ["", "-2"].flatMap((n) => [`archive-store${zone}${n}`, `archive-keys${zone}${n}`]);
+  expect(secretsIn(main)).toEqual(["production-archive-tls", ...stores(""), "checkpoint-store"]);
+  expect(secretsIn(zone)).toEqual(["production-archive-eu-zone-tls", ...stores("-eu")]);
   expect(zone?.match(/\w\w-\w+-1/g)).toEqual(["eu-west-1", "eu-north-1", "eu-central-1", "eu-south-1"]);
   expect(archiveEndpoints(swarm, spec, platform)).toEqual([
     { url: "https://main.production-archive.bank.svc:7101" },

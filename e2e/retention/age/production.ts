@@ -36,6 +36,8 @@ function readManifest(auditorKey: string) {
   // Erased data leaves a validator's log within five checkpoints.
   if (!isLong) spec.consensus.checkpointInterval = 20;
   spec.archive.intervalSeconds = 5;
+  // The checks name the objects that they damage and search. `object-store` has second destinations.
+  for (const archiver of [spec.archive, ...spec.archive.zones]) archiver.second = undefined;
   // Otherwise one would be due at each jump of the date.
   spec.checkpoints.schedule = "0 0 1 */3 *";
   spec.audit = { auditorKey };

@@ -1,0 +1,106 @@
+/** An archiver with two destinations on a real object store, of which one stops answering. */
+
+import { once } from "node:events";
+import { type AddressInfo, connect, createServer } from "node:net";
+import { expect, onTestFinished } from "vitest";
+import { timelessClock } from "../../../protocol/crypto/followed-chain.ts";
+import { eraBlocks } from "../../../protocol/ledger/proofs/receipt-history-tree.ts";
+import { scenario } from "../../../testkit/scenario.ts";
+import { eventually } from "../../../testkit/wait.ts";
+import { loadHead } from "../../../validator/archive/head.ts";
+import {
+  expectServed,
+  runArchiver,
+  serveChain,
+  settingsFor,
+} from "../../../validator/archive/testing/archive-fixture.ts";
+import { verifyArchive } from "../../../validator/archive/verify.ts";
+import { openS3Store } from "../../../validator/checkpoint/s3/store.ts";
+import { locked, useStore } from "./store-fixture.ts";
+
+const fixture = useStore();
+
+/** `hang` holds back all requests, and returns a function that lets them through. */
+async function startProxy(endpoint: string) {
+  const { hostname, port } = new URL(endpoint);
+  let opened = Promise.resolve();
+  const server = createServer({ noDelay: true }, (client) => {
+    const store = connect({ port: Number(port), host: hostname, noDelay: true }).on("error", () => client.destroy());
+    client.on("data", (bytes) => void opened.then(() => store.write(bytes)));
+    client.on("error", () => {}).on("close", () => store.destroy());
+    store.pipe(client);
+  }).listen(0, "127.0.0.1");
+  await once(server, "listening");
+  onTestFinished(() => void server.close());
+  function hang() {
+    const { promise, resolve } = Promise.withResolvers<void>();
+    opened = promise;
+    return resolve;
+  }
+  return { endpoint: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, hang };
+}
+
+scenario(
+  "while the first store hangs, the second frees the validators, serves and erases, and then fills it",
+  async () => {
+    const { createBucket, optionsFor, endpoint, saveCredentials, versionsOf, lockOf } = await fixture();
+    const { chain, url, pay, payloads, reports, faults } = await serveChain();
+    const credentials = saveCredentials();
+    const storesAt = async (at: string) => ({
+      destination: { s3: { bucket: await createBucket(), endpoint: at, credentials, objectLock: locked() } },
+      keys: { s3: { bucket: await createBucket(), endpoint: at, credentials } },
+    });
+    const proxy = await startProxy(endpoint);
+    const first = await storesAt(proxy.endpoint);
+    const second = await storesAt(endpoint);
+    const headOf = ({ destination }: typeof first) =>
+      loadHead(openS3Store(optionsFor(destination.s3.bucket)), chain.chainId);
+    const keysOfFirstDay = ({ keys }: typeof first) => versionsOf(keys.s3.bucket, "data-keys/2026-01-01/");
+    const erasures: { bic: string; day: string }[] = [];
+    const common = settingsFor(chain.genesis, [url], credentials);
+    pay("erased");
+    chain.skip(1, 1);
+    const before = pay("before");
+    const archiver = await runArchiver(() => ({
+      ...common,
+      ...first,
+      second,
+      intervalSeconds: 1,
+      personalData: { erasures },
+    }));
+    await archiver.sync();
+    for (const stores of [first, second]) expect(await keysOfFirstDay(stores)).toHaveLength(1);
+
+    const resume = proxy.hang();
+    erasures.push({ bic: "QSWADEFFXXX", day: "2026-01-01" });
+    chain.skip(eraBlocks, 3);
+    const during = pay("during", { payments: 3 });
+    await eventually(() => expect(reports.at(-1)?.height).toBe(Number(during.height)));
+    for (const each of [before, during]) await expectServed(archiver, chain, each);
+    expect(reports.at(-1)?.problem).toContain(first.destination.s3.bucket);
+    await eventually(async () => expect(await keysOfFirstDay(second)).toEqual([]));
+    expect((await headOf(first))?.height).toBe(Number(before.height));
+
+    // Now only the second destination has those blocks, their payloads and the erasure.
+    faults.keptFrom = Number(during.height) + 1;
+    payloads.clear();
+    erasures.length = 0;
+    resume();
+    await eventually(archiver.sync);
+    expect(reports.at(-1)?.problem).toBe("");
+    await archiver.stop();
+    for (const stores of [first, second]) {
+      const { bucket } = stores.destination.s3;
+      const store = openS3Store(optionsFor(bucket));
+      const verdict = await verifyArchive({ store, anchor: chain.anchor, clock: timelessClock });
+      expect(verdict).toMatchObject({ from: 1, payments: 5, missingPayloads: 0, faults: [] });
+      expect(await lockOf(bucket, (await headOf(stores))!.catalog.at(-1)!.ref.key)).toMatchObject({
+        mode: "GOVERNANCE",
+      });
+      expect(await keysOfFirstDay(stores)).toEqual([]);
+      const alone = await runArchiver({ ...common, ...stores, validators: [] });
+      await alone.sync();
+      for (const each of [before, during]) await expectServed(alone, chain, each);
+    }
+  },
+);

@@ -4,6 +4,7 @@ import { restoredState } from "./disaster-recovery.ts";
 import type { ActionDocument } from "./governance/transaction.ts";
 import { decodeSnapshot } from "./snapshot-codec.ts";
 import { bundle, delegating, message, testChain } from "./testing/chain.ts";
+import { nettingChain } from "./testing/netting.ts";
 import { createSignedChain, restorePoint } from "./testing/signed-chain.ts";
 
 const bic = "QSWADEFFXXX";
@@ -49,6 +50,23 @@ test.each<[ActionDocument, string]>([
   [{ kind: "require-second-keys" }, "second keys are required"],
 ])("no chain starts without one of its corrections: %j", (correction, reason) => {
   expect(() => restoreWith([revocation, correction])).toThrow(reason);
+});
+
+test.each<ActionDocument>([
+  revocation,
+  { kind: "suspend-institution", bic },
+  { kind: "retire-netting-member", group: "retail", member: bic },
+])("a debit cap can be withdrawn after $kind has released the prefunding, as on the old chain", (release) => {
+  const old = nettingChain({}, 10_000);
+  expect([old.govern({ kind: "relimit", ...account, debitCap: 500 }), old.prefund(0, 500)]).toEqual(["", ""]);
+  const withoutCap = { kind: "relimit", ...account, debitCap: 0 } as const;
+  const restore = (...corrections: ActionDocument[]) =>
+    createSignedChain(...restorePoint(old.chain.ledger, "restored", 0, corrections));
+  expect(() => restore(withoutCap)).toThrow("below the new debit cap");
+  const restored = restore(release, withoutCap);
+  restored.execute([]);
+  expect(restored.ledger().accounts.fields(0).debitCap).toBe(0);
+  expect([release, withoutCap].map(old.govern)).toEqual(["", ""]);
 });
 
 test("the operator of a chain without governors can repeat a bank's revocation, and cannot begin to govern", () => {

@@ -8,6 +8,7 @@ import { openTables } from "./block-execution.ts";
 import type { Genesis, RestorePoint } from "./genesis.ts";
 import { summarizeAction } from "./governance/proposal-summary.ts";
 import { type Action, actionSchema } from "./governance/transaction.ts";
+import { holdPrefunding } from "./netting/execution.ts";
 import type { RuleBook } from "./rules-by-version.ts";
 import type { SnapshotContent } from "./snapshot-codec.ts";
 
@@ -64,13 +65,14 @@ export function applyCorrections(content: SnapshotContent, genesis: Genesis, boo
     return "without governance keys, only banks' keys and delegates can be corrected";
   const rules = book.get(state.governance.protocol.version);
   if (!rules || !actions.every(rules.knows)) return "the corrections need another protocol version";
-  const { accounts } = openTables(content);
+  const { accounts, table } = openTables(content);
   const { height, time } = content;
   const context = { chainName: genesis.chainName, height, time, authority: "governance" } as const;
   for (const [i, action] of actions.entries()) {
     const result = rules.govern(state, accounts, action, state.set, noSignatures, context);
     if (result.kind === "refused")
       return `correction ${i + 1} (${summarizeAction(action)}) is refused: ${result.reason}`;
+    holdPrefunding(table, state.netting, result.state.netting);
     ({ state } = result);
   }
   return { ...content, state, accounts: content.accounts.map((_, index) => accounts.fields(index)) };

@@ -4,6 +4,7 @@ import { unwrap } from "../../codec/testing/unwrap.ts";
 import { restoreLedger } from "../block-execution.ts";
 import { ledgerOptionsOf } from "../testing/chain.ts";
 import { cardOf, foundConsortium, keyOf, signerOf } from "../testing/consortium.ts";
+import { agent, hpkeKey, memberTerms } from "../testing/netting.ts";
 import { decidedReason, dueDecisions, maxDecisions } from "./proposals.ts";
 import {
   type ActionDocument,
@@ -280,6 +281,21 @@ test("a week of routine decisions and full rooms block no suspension, revocation
   ];
   for (const action of urgent) expect([run(approval("abc", action, 7 * day)), executeDue()]).toEqual(["", [""]]);
   expect([run(decision("abc", fund(99), 7 * day)), run(first)]).toEqual(["", decidedReason]);
+});
+
+const netting = { kind: "change-netting-group", group: "retail" } as const;
+const newAgent = { ...netting, agent: { key: agent.key, address: "https://agent.example" } };
+
+test.each<[string, ActionDocument, boolean]>([
+  ["a netting agent's replacement", newAgent, true],
+  ["an auditor's replacement", { ...netting, auditorKey: hpkeKey }, true],
+  ["a learner's removal", { kind: "set-learners", remove: [{ id: "reader" }] }, true],
+  ["new netting terms", { ...newAgent, terms: { members: memberTerms } }, false],
+  ["a new learner", { kind: "set-learners", learners: [{ id: "reader", peerKey: keyOf("reader") }] }, false],
+])("beside a key's routine proposals, only a revocation finds room: %s", (_, action, findsRoom) => {
+  const { run, approval } = setUp();
+  for (let n = 0; n < 8; n++) run(approval("a", fund(n)));
+  expect(run(approval("a", action))).toEqual(findsRoom ? "" : expect.stringContaining("8 open proposals"));
 });
 
 test("a transaction cannot claim another urgency than its action has", () => {

@@ -26,6 +26,11 @@ export function isUrgentAction(action: AnyAction): boolean {
       return action["keepAs"] === undefined;
     case "change-site":
       return action["owner"] !== undefined || action["operator"] !== undefined;
+    case "change-netting-group":
+      return action["terms"] === undefined;
+    case "set-learners":
+      // A document may leave out the list, which is then parsed as empty.
+      return !Array.isArray(action["learners"]) || action["learners"].length === 0;
     default:
       return false;
   }

@@ -3,13 +3,13 @@ import { z } from "zod";
 import { tryParseJson } from "../../lib/json.ts";
 import { digest } from "../../protocol/consensus/types.ts";
 import { institutionSchema, memberSchema } from "../../protocol/ledger/genesis.ts";
-import { buildSiteTransaction, parseTransaction, type Signer } from "../../protocol/ledger/governance/transaction.ts";
+import { buildSiteTransaction } from "../../protocol/ledger/governance/transaction.ts";
 import { readInput } from "../client/read-file.ts";
 import { type Failed, failed } from "../cluster/api-error-messages.ts";
 import type { ClusterAccess } from "../cluster/select-api-server.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import type { Output } from "../output/output.ts";
-import { signWithKeys } from "./sign-with-keys.ts";
+import { signTransaction } from "./sign-with-keys.ts";
 import { readChain, submitTransaction } from "./submit-transaction.ts";
 
 const { id, blsKey, peerKey } = memberSchema.shape;
@@ -86,13 +86,10 @@ async function showAndSign(
   for (const each of unapproved) output.error(`  ${each.identity}  ${each.blsKey}`);
   if (keyReference === undefined) return failed(exitCodes.usage, "To approve them, add --sign with the owner's key.");
   const keys = unapproved.map(({ identity: _, ...pair }) => pair);
-  const build = (sign: Signer["sign"]) =>
-    buildSiteTransaction(chainId, epoch, { kind: "approve-keys", site, keys }, { site, role: "owner", sign }).bytes;
-  // Devices sign asynchronously, so the bytes to sign come from a draft.
-  const draft = parseTransaction(build(() => new Uint8Array(64)));
-  if (draft.kind === "refused") return failed(exitCodes.usage, `The approval cannot be signed: ${draft.error.reason}.`);
-  const signed = await signWithKeys([keyReference], (key) =>
-    key === owner ? draft.value.signedBytes : failed(exitCodes.usage, `The owner of ${site} is ${owner}, not ${key}.`),
+  const action = { kind: "approve-keys", site, keys } as const;
+  return signTransaction(
+    keyReference,
+    ({ sign }) => buildSiteTransaction(chainId, epoch, action, { site, role: "owner", sign }),
+    (key) => (key === owner ? undefined : failed(exitCodes.usage, `The owner of ${site} is ${owner}, not ${key}.`)),
   );
-  return signed.kind === "failed" ? signed : { kind: "signed", bytes: build(signed.signers[0]!.sign) };
 }

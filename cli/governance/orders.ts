@@ -1,18 +1,16 @@
 /** `swarm order`, for what an institution or a site's owner decides alone, and `swarm relay`. */
 import {
-  type Action,
   buildInstitutionTransaction,
   buildSiteTransaction,
   parseTransaction,
   type Signer,
 } from "../../protocol/ledger/governance/transaction.ts";
 import { readInput } from "../client/read-file.ts";
-import { failed } from "../cluster/api-error-messages.ts";
 import type { ClusterAccess } from "../cluster/select-api-server.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import type { Output } from "../output/output.ts";
 import { formatChange, readProposedChange } from "./change-document.ts";
-import { signWithKeys } from "./sign-with-keys.ts";
+import { signTransaction } from "./sign-with-keys.ts";
 import { readChain, submitTransaction } from "./submit-transaction.ts";
 
 export interface OrderOptions {
@@ -38,7 +36,8 @@ export async function order(
   if (chain.kind === "failed") return output.fail(chain.code, chain.reason);
   const { chainId, epoch } = chain;
   const signedAt = Date.now();
-  const build = (action: Action, { key, sign }: Signer) => {
+  const { action } = change;
+  const build = ({ key, sign }: Signer) => {
     if (action.kind === "rotate-institution")
       return buildInstitutionTransaction(chainId, { currentKey: key, ...action }, sign);
     if (action.kind === "delegate-institution")
@@ -46,15 +45,9 @@ export async function order(
     const { site = "site" in action ? action.site : name } = options;
     return buildSiteTransaction(chainId, epoch, action, { site, role: "owner", sign });
   };
-  // Devices sign asynchronously, so the bytes to sign come from a draft.
-  const signed = await signWithKeys([options.sign], (key) => {
-    const draft = parseTransaction(build(change.action, { key, sign: () => new Uint8Array(64) }).bytes);
-    if (draft.kind === "refused") return failed(exitCodes.usage, `The change cannot be signed: ${draft.error.reason}.`);
-    output.error(formatChange(draft.value.action));
-    return draft.value.signedBytes;
-  });
+  const signed = await signTransaction(options.sign, build, (_, drafted) => void output.error(formatChange(drafted)));
   if (signed.kind === "failed") return output.fail(signed.code, signed.reason);
-  const { bytes } = build(change.action, signed.signers[0]!);
+  const { bytes } = signed;
   if (!options.print) return submitTransaction(cluster, name, bytes, options.timeout, output);
   output.line(Buffer.from(bytes).toString("base64"));
   return exitCodes.ok;

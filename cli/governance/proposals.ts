@@ -150,10 +150,15 @@ export async function showProposals(
   return exitCodes.ok;
 }
 
+export function checkProposalId(id: string): Failed | undefined {
+  if (/^[0-9a-f]{40,64}$/.test(id)) return undefined;
+  return failed(exitCodes.usage, "Name the proposal by at least 40 characters of its ID.");
+}
+
 /** The status is not trusted: the document has to have the digest that the user named. */
 function findProposal(chain: Chain, id: string): (Chain & { readonly proposal: Proposal }) | Failed {
-  if (!/^[0-9a-f]{40,64}$/.test(id))
-    return failed(exitCodes.usage, "Name the proposal by at least 40 characters of its ID.");
+  const malformed = checkProposalId(id);
+  if (malformed) return malformed;
   const [listed, other] = chain.governance.proposals?.filter((each) => each.id.startsWith(id)) ?? [];
   const refuse = (reason: string) => failed(exitCodes.refused, `Proposal ${shortId(id)} ${reason}.`);
   if (!listed)

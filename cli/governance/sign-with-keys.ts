@@ -1,7 +1,8 @@
 /** Signs with keys in files or devices (lib/keys/key-reference-parser.ts). */
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { createKeyring } from "../../lib/keys/keyring.ts";
-import type { Signer } from "../../protocol/ledger/governance/transaction.ts";
+import type { GovernanceTransaction } from "../../protocol/consensus/types.ts";
+import { type Action, parseTransaction, type Signer } from "../../protocol/ledger/governance/transaction.ts";
 import { type Failed, failed } from "../cluster/api-error-messages.ts";
 import { exitCodes } from "../output/exit-codes.ts";
 
@@ -28,4 +29,21 @@ export async function signWithKeys(
   } finally {
     keyring.close();
   }
+}
+
+/**
+ * Builds a transaction that one key signs. Devices sign asynchronously, so `build` runs twice, first for a draft with
+ * the bytes to sign. `review` gets the public key and the draft's action before the key signs, and may reject them.
+ */
+export async function signTransaction(
+  reference: string,
+  build: (signer: Signer) => GovernanceTransaction,
+  review?: (key: string, action: Action) => Failed | undefined,
+): Promise<{ readonly kind: "signed"; readonly bytes: Uint8Array } | Failed> {
+  const signed = await signWithKeys([reference], (key) => {
+    const draft = parseTransaction(build({ key, sign: () => new Uint8Array(64) }).bytes);
+    if (draft.kind === "refused") return failed(exitCodes.usage, `The change cannot be signed: ${draft.error.reason}.`);
+    return review?.(key, draft.value.action) ?? draft.value.signedBytes;
+  });
+  return signed.kind === "failed" ? signed : { kind: "signed", bytes: build(signed.signers[0]!).bytes };
 }

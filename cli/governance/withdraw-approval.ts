@@ -1,14 +1,13 @@
 /** `swarm withdraw-approval`. */
 import type { GovernanceStatus } from "../../operator/api/status.ts";
 import type { Digest } from "../../protocol/consensus/types.ts";
-import { buildWithdrawal, parseTransaction, proposalId } from "../../protocol/ledger/governance/transaction.ts";
-import { failed } from "../cluster/api-error-messages.ts";
+import { buildWithdrawal, proposalId, type Signer } from "../../protocol/ledger/governance/transaction.ts";
 import type { ClusterAccess } from "../cluster/select-api-server.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import type { Output } from "../output/output.ts";
 import { describeProposal, describeTarget } from "./describe-proposal.ts";
-import { notAGovernor, readExport } from "./proposals.ts";
-import { signWithKeys } from "./sign-with-keys.ts";
+import { checkProposalId, notAGovernor, readExport } from "./proposals.ts";
+import { signTransaction } from "./sign-with-keys.ts";
 import { readChain, submitTransaction } from "./submit-transaction.ts";
 
 export interface WithdrawOptions {
@@ -53,13 +52,7 @@ async function signWithdrawal(
   proposal: Parameters<typeof buildWithdrawal>[1],
   keyFile: string,
 ) {
-  // Devices sign asynchronously, so the bytes to sign come from a draft.
-  const signed = await signWithKeys([keyFile], (key) => {
-    if (!keys.includes(key)) return notAGovernor(key, keys);
-    const draft = parseTransaction(buildWithdrawal(chainId, proposal, { key, sign: () => new Uint8Array(64) }).bytes);
-    if (draft.kind === "ok") return draft.value.signedBytes;
-    return failed(exitCodes.usage, "Name the proposal by at least 40 characters of its ID.");
-  });
-  if (signed.kind === "failed") return signed;
-  return { kind: signed.kind, bytes: buildWithdrawal(chainId, proposal, signed.signers[0]!).bytes };
+  const build = (signer: Signer) => buildWithdrawal(chainId, proposal, signer);
+  const checkKey = (key: string) => (keys.includes(key) ? undefined : notAGovernor(key, keys));
+  return checkProposalId(proposal.id) ?? signTransaction(keyFile, build, checkKey);
 }

@@ -9,7 +9,7 @@ import { type Failed, failed } from "../cluster/api-error-messages.ts";
 import type { OpenAccess, ValidatorOptions } from "../cluster/find-swarm-endpoints.ts";
 import { connectValidators, trustIn } from "../cluster/validator-client.ts";
 import { formatChange, readChange } from "../governance/change-document.ts";
-import { signWithKeys } from "../governance/sign-with-keys.ts";
+import { signTransaction } from "../governance/sign-with-keys.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import type { Output } from "../output/output.ts";
 import { callOptions, printGroups, readGroups } from "./status.ts";
@@ -44,15 +44,11 @@ export async function sendOrder(
       : readChange(verb === "notice" ? { ...notice, withdraw: amount } : { kind: "prefund-netting", ...order, amount });
   if (change.kind === "failed") return fail(change);
   output.error(formatChange(change.action));
-  // Devices sign asynchronously, so the bytes to sign come from a draft.
-  let digest: Uint8Array;
-  buildInstitutionTransaction(read.chainId, change.action, (bytes) => {
-    digest = bytes;
-    return bytes;
-  });
-  const signed = await signWithKeys([options.sign], () => digest);
+  const signed = await signTransaction(options.sign, ({ sign }) =>
+    buildInstitutionTransaction(read.chainId, change.action, sign),
+  );
   if (signed.kind === "failed") return fail(signed);
-  const { bytes } = buildInstitutionTransaction(read.chainId, change.action, signed.signers[0]!.sign);
+  const { bytes } = signed;
   for (; Date.now() < order.expiresAt; await delay(500)) {
     const outcome = await submit(found.validators, bytes);
     if (typeof outcome !== "string") return fail(outcome);

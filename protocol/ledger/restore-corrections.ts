@@ -46,7 +46,8 @@ export function parseCorrections(documents: RestorePoint["corrections"] = []): r
     if (!action) return `correction ${i + 1} is not a governance action`;
     const excluded = correctable.includes(action.kind) ? excludedFields.find((field) => field in action) : action.kind;
     if (excluded) return `correction ${i + 1}: a restore cannot carry ${excluded}`;
-    actions.push(action);
+    // The corrected set proves its keys by signing the genesis.
+    actions.push(action.kind === "set-governance" ? { ...action, withUnprovenKeys: true } : action);
   }
   return actions;
 }

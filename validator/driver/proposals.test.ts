@@ -32,9 +32,8 @@ test("three banks expel the fourth, each through its own validator; payments and
   const untilEpoch = (epoch: number) =>
     swarm.until(() => rest.every((node) => swarm.status(node).epoch === epoch), 20_000);
   const keys = [0, 1, 2, 3].map((n) => keyNamed(`owner ${n}`));
-  await swarm
-    .driver(0)
-    .services.submitGovernance(swarm.governance(0, { kind: "set-governance", threshold: 3, keys }).bytes);
+  const replace = swarm.governance(0, { kind: "set-governance", threshold: 3, keys, withUnprovenKeys: true });
+  await swarm.driver(0).services.submitGovernance(replace.bytes);
   await untilEpoch(1);
   swarm.crash(3);
   const proposal = {

@@ -25,7 +25,7 @@ async function replaceGovernors(swarm: Swarm): Promise<void> {
   const people = ["ada", "ben", "cy"];
   for (const person of ["founder", ...people]) save(`${person}.hex`, seedOf(person));
   save("operator.hex", (await swarm.seeds()).get("")!);
-  save("governors.yaml", { kind: "set-governance", threshold: 2, keys: people.map(keyOf) });
+  save("governors.yaml", { kind: "set-governance", threshold: 2, keys: people.map(keyOf), withUnprovenKeys: true });
   save("fund.yaml", { kind: "fund", institution: frankfurt, currency: "EUR", amount: "1.00", reference: "T2-1" });
   await run("swarm propose quickstart -f governors.yaml --sign founder.hex");
   await expect(run("swarm propose quickstart -f fund.yaml --sign operator.hex")).rejects.toThrow();

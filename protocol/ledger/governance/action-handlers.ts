@@ -126,9 +126,14 @@ export function applyGovernanceAction(
   }
 }
 
-function setGovernors(state: ChainState, { threshold, keys }: ActionOf<"set-governance">): ActionResult {
+function setGovernors(state: ChainState, action: ActionOf<"set-governance">): ActionResult {
+  const { threshold, keys, withUnprovenKeys } = action;
   if (threshold > keys.length) return refuse("the threshold is above the number of keys");
   if (new Set(keys).size !== keys.length) return refuse("a key is named twice");
+  // Not the decision's signers: a stolen key could then void its own removal by approving it.
+  const kept = keys.filter((key) => state.governance.keys.includes(key)).length;
+  if (kept < threshold && !withUnprovenKeys)
+    return refuse(`it keeps ${kept} of the present keys and needs ${threshold}; only withUnprovenKeys overrides this`);
   return grant({ ...state, governance: { ...state.governance, threshold, keys } });
 }
 

@@ -116,6 +116,15 @@ test.each<ActionDocument>([
   expect(run(decision("abc", fund(1), 61))).toBe("");
 });
 
+test("governors whose threshold needs new keys take over only if the proposal says so", () => {
+  const { run, decision, ledger } = setUp();
+  const change = { kind: "set-governance" as const, threshold: 3, keys: [..."abgh"].map(keyOf) };
+  expect(run(decision("abc", change))).toContain("keeps 2 of the present keys and needs 3");
+  expect(ledger.state.governance.keys).toEqual([..."abcd"].map(keyOf));
+  expect(run(decision("abc", { ...change, withUnprovenKeys: true }))).toBe("");
+  expect(ledger.state.governance.keys).toEqual(change.keys);
+});
+
 test("signatures that never reached the chain do not meet a lower threshold later", () => {
   const { run, decision, executeDue, funded, ledger, chain, restart } = setUp();
   const terms = {

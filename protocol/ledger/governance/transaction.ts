@@ -219,6 +219,8 @@ export const actionSchema = z.discriminatedUnion("kind", [
     kind: z.literal("set-governance"),
     threshold: z.int().min(1),
     keys: z.array(hexKey).min(1).max(maxGovernanceKeys),
+    /** Permits a set whose threshold needs new keys. If those cannot sign, nothing can undo the change. */
+    withUnprovenKeys: z.boolean().optional(),
   }),
   /** Ends a proposal, also one that has not reached the chain. */
   z.strictObject({ kind: z.literal("cancel-proposal"), proposal }),

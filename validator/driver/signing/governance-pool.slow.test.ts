@@ -35,7 +35,7 @@ async function untilEachHasLed(swarm: Swarm, nodes: readonly number[] = allMembe
 test("a pending transaction of a replaced governance set is void, and blocks no leader", async () => {
   const swarm = await startSwarm({ seed: 41, parameters });
   const keys = [bytesToHex(ed25519Signer(new Uint8Array(32).fill(7)).publicKey)];
-  const replace = swarm.governance(0, { kind: "set-governance", threshold: 1, keys });
+  const replace = swarm.governance(0, { kind: "set-governance", threshold: 1, keys, withUnprovenKeys: true });
   const fund = swarm.governance(1, {
     kind: "fund",
     institution: "QSWADEFFXXX",

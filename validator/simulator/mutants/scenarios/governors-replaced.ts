@@ -17,7 +17,12 @@ export const governorsReplaced: Scenario = {
       amount: 1,
       reference: "T2-1",
     };
-    const replace: ActionDocument = { kind: "set-governance", threshold: 1, keys: ["ab".repeat(32)] };
+    const replace: ActionDocument = {
+      kind: "set-governance",
+      threshold: 1,
+      keys: ["ab".repeat(32)],
+      withUnprovenKeys: true,
+    };
     for (const { bytes } of [swarm.governance(0, replace), swarm.governance(1, fund)])
       await services.submitGovernance(bytes);
     await harness.until(() => services.status().epoch > 0, 5_000, "liveness", "the change ends the epoch");

@@ -6,9 +6,9 @@ import { DAY_LIMIT_UNDECIDED, orUnknown } from "../netting/writer-api.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import { wasSettled } from "./idempotency.ts";
 import {
+  applyCheck,
   lookupScopeOf,
   type PreparedFile,
-  reviewRefusals,
   type SubmissionAttempt,
   UNDECIDED,
 } from "./pre-signing-checks.ts";
@@ -57,17 +57,8 @@ export async function applyDayLimit(
   return refuse(attempt, prepared, (index) => above.has(index));
 }
 
-async function refuse(attempt: SubmissionAttempt, prepared: PreparedFile, isAbove: (index: number) => boolean) {
-  const { payments, refused } = prepared.checked;
-  const above = payments.filter(({ index }) => isAbove(index)).map(({ index }) => ({ index, finding }));
-  if (above.length === 0) return prepared;
-  const checked = await reviewRefusals(attempt, {
-    kind: "checked",
-    payments: payments.filter(({ index }) => !isAbove(index)),
-    refused: [...refused, ...above].sort((a, b) => a.index - b.index),
-  });
-  return checked.kind === "checked" ? { ...prepared, checked } : checked;
-}
+const refuse = (attempt: SubmissionAttempt, prepared: PreparedFile, isAbove: (index: number) => boolean) =>
+  applyCheck(attempt, prepared, (payment) => (isAbove(payment.index) ? finding : payment));
 
 /** Returns the payments that the ledger counts on arrival. */
 function* listDue({ directory, options }: SubmissionAttempt, payments: readonly Payment[]) {

@@ -20,6 +20,7 @@ import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import { checkNettedKeys, reviewReport, type Verdict, wasSettled } from "./idempotency.ts";
 import { buildNettedReport, VOIDED } from "./netted-report.ts";
 import {
+  applyCheck,
   buildFileRecord,
   fingerprintOf,
   isSameFile,
@@ -73,15 +74,8 @@ export async function acceptNettedFile(attempt: SubmissionAttempt, isDryRun: boo
     ? judged.map(({ references }) => ({ references: { refused: VOIDED, ...references } }))
     : judged;
   const accepted = await writer.accept({ file, offers, group: attempt.nettingGroup!, token, checkedAt, isDryRun });
-  if (accepted === "outsider") return refuseOutsider(attempt, prepared);
+  if (accepted === "outsider") return (await applyCheck(attempt, prepared, () => OUTSIDER)) as FileResult;
   return accepted === "other-file" ? declineUsedId(options.now(), messageId) : resultOf(attempt, accepted, false);
-}
-
-/** Payments that were refused already keep their own reason. */
-async function refuseOutsider(attempt: SubmissionAttempt, { checked }: PreparedFile): Promise<FileResult> {
-  const others = checked.payments.map(({ index }) => ({ index, finding: OUTSIDER }));
-  const refused = [...checked.refused, ...others].sort((a, b) => a.index - b.index);
-  return (await reviewRefusals(attempt, { kind: "checked", payments: [], refused })) as FileResult;
 }
 
 /** Answers a file, of either route, by the writer's file with its id. Undefined if there is none, or only a part. */
@@ -172,7 +166,7 @@ export async function claimKeys(
   writer: WriterApi,
 ): Promise<PreparedFile | FileResult> {
   const { options, messageId } = attempt;
-  const { payments, refused } = prepared.checked;
+  const { payments } = prepared.checked;
   const { fence, ...netted } = await writer.findFile({ messageId });
   if (netted.file) return (await followWriter(attempt, netted)) ?? declineUsedId(options.now(), messageId);
   const claim = { messageId, until: prepared.expiry + CLAIM_MARGIN_MS, token: fence.token };
@@ -185,11 +179,5 @@ export async function claimKeys(
   const claimed = { ...prepared, fencingToken: fence.token };
   if (!verdicts.includes("settled")) return claimed;
   const finding = { ...DUPLICATE_REASONS.settled, element: "" };
-  const duplicates = payments.flatMap(({ index }, at) => (verdicts[at] === "settled" ? { index, finding } : []));
-  const checked = await reviewRefusals(attempt, {
-    kind: "checked",
-    payments: payments.filter((_, at) => verdicts[at] !== "settled"),
-    refused: [...refused, ...duplicates].sort((a, b) => a.index - b.index),
-  });
-  return checked.kind === "checked" ? { ...claimed, checked } : checked;
+  return applyCheck(attempt, claimed, (payment, at) => (verdicts[at] === "settled" ? finding : payment));
 }

@@ -47,6 +47,7 @@ import {
 } from "./idempotency.ts";
 import type { Bundles } from "./payment-bundler.ts";
 import { reconcileIndeterminate } from "./reconciliation.ts";
+import { type CheckedFile, type PaymentCheck, refusePayments } from "./refuse-payments.ts";
 import type { Resubmitter } from "./resubmission.ts";
 import { checkReturns } from "./return-originals.ts";
 import { buildStatusReport, type ReportTime } from "./status-report-builder.ts";
@@ -220,7 +221,7 @@ export function isSameFile(first: FileFingerprint, retry: FileFingerprint): bool
 /** A file with payments that may be signed. */
 export interface PreparedFile {
   readonly kind: "prepared";
-  readonly checked: ValidationResult & { readonly kind: "checked" };
+  readonly checked: CheckedFile;
   /** ms since the Unix epoch. */
   readonly expiry: number;
   /** Of the netting writer that has reserved the payments' keys. */
@@ -283,6 +284,18 @@ export const refuseAll = ({ transactions }: CreditTransfer, finding: Finding): P
   payments: [],
   refused: transactions.map((_, index) => ({ index, finding })),
 });
+
+/** Returns the file without the payments that a later check refuses, or its result if none is left to sign. */
+export async function applyCheck(
+  attempt: SubmissionAttempt,
+  prepared: PreparedFile,
+  check: PaymentCheck,
+): Promise<PreparedFile | FileResult> {
+  const judged = await runCooperatively(refusePayments(prepared.checked, check));
+  const hasNewRefusals = judged.refused.length > prepared.checked.refused.length;
+  const checked = hasNewRefusals ? await reviewRefusals(attempt, judged) : judged;
+  return checked.kind === "checked" ? { ...prepared, checked } : checked;
+}
 
 /** Asks the ledger about the payments that validation refused. Returns the file's result if none is left to sign. */
 export async function reviewRefusals(

@@ -19,8 +19,10 @@ import { keyOfOriginal } from "../iso20022/messages/pacs004.ts";
 import { originalOf } from "../iso20022/original-payment.ts";
 import { type Payment, pathOf, type ValidationResult } from "../iso20022/pacs008/validation.ts";
 import { uuidToBytes } from "../iso20022/uetr.ts";
+import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import type { FileRecord } from "../store/file-record.ts";
 import { forEachConcurrently } from "./reconciliation.ts";
+import { type PaymentCheck, refusePayments } from "./refuse-payments.ts";
 
 const UNKNOWN_ORIGINAL = "no original payment is known here, so the amount was not compared";
 const REFUSALS = {
@@ -64,22 +66,17 @@ export async function checkReturns(
     returned.set(key, sum);
     return undefined;
   };
-  const payments = [] as Payment[];
-  const refused = [...checked.refused];
-  for (const payment of checked.payments) {
+  const check: PaymentCheck = (payment) => {
     const { index } = payment;
     const code = judge(payment);
     if (code) {
       const [element, message] = REFUSALS[code];
-      refused.push({ index, finding: { code, element: pathOf(transfer, index, element), message } });
-    } else
-      payments.push(
-        earlier
-          ? { ...payment, reference: earlier.payments[index]?.reference }
-          : complete(payment, originals.get(index)!),
-      );
-  }
-  return { kind: "checked", payments, refused: refused.sort((a, b) => a.index - b.index) };
+      return { code, element: pathOf(transfer, index, element), message };
+    }
+    if (earlier) return { ...payment, reference: earlier.payments[index]?.reference };
+    return complete(payment, originals.get(index)!);
+  };
+  return runCooperatively(refusePayments(checked, check));
 }
 
 /** `OrgnlIntrBkSttlmAmt` is optional, so only the original may show that a return is of the whole amount. */

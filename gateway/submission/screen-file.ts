@@ -7,9 +7,9 @@ import { paymentSubject } from "../screening/payment-subject.ts";
 import type { Subject } from "../screening/schema.ts";
 import type { ScreeningResult } from "../store/file-record.ts";
 import { type PreparedFile, replayExecuted, reviewRefusals, type SubmissionAttempt } from "./pre-signing-checks.ts";
+import { type CheckedFile, type PaymentCheck, refusePayments } from "./refuse-payments.ts";
 import type { FileResult } from "./submission-results.ts";
 
-type Checked = PreparedFile["checked"];
 /** By position in the file; undefined for a payment that is not screened. */
 type Results = readonly (ScreeningResult | undefined)[];
 
@@ -29,7 +29,7 @@ export async function screenFile(
   const { checked, record } = prepared;
   // The refusals and holds of an attempt without an answer stand, but no `clear` does: a retry may have other names.
   const recorded = record?.payments.map(({ screening }) => screening);
-  const open = recorded ? await runCooperatively(applyResults(attempt, checked, recorded)) : checked;
+  const open = recorded ? await runCooperatively(refusePayments(checked, checkBy(attempt, recorded))) : checked;
   const results = await askService(attempt, open);
   if (results.length > 0) attempt.screened = results;
   if (!record && results.every((one) => one?.verdict === "clear")) return prepared;
@@ -38,14 +38,14 @@ export async function screenFile(
     attempt.client.screening?.config.onOutage === "Hold" && mayWait(attempt, payment);
   if (open.payments.some((one) => results[one.index]?.verdict === "outage" && !canHold(one)))
     return (await replayExecuted(attempt)) ?? NO_SERVICE;
-  const screened = await runCooperatively(applyResults(attempt, open, results));
+  const screened = await runCooperatively(refusePayments(open, checkBy(attempt, results)));
   const reviewed =
     screened.refused.length > checked.refused.length ? await reviewRefusals(attempt, screened) : screened;
   return reviewed.kind === "checked" ? { ...prepared, checked: reviewed } : reviewed;
 }
 
 /** The results are empty if nothing needs a verdict. */
-async function askService(attempt: SubmissionAttempt, checked: Checked): Promise<Results> {
+async function askService(attempt: SubmissionAttempt, checked: CheckedFile): Promise<Results> {
   const service = attempt.client.screening;
   if (service === undefined) return [];
   const describing = subjectsOf(attempt, checked, service.config.instant);
@@ -58,7 +58,7 @@ async function askService(attempt: SubmissionAttempt, checked: Checked): Promise
   return results;
 }
 
-function* subjectsOf({ directory, transfer }: SubmissionAttempt, { payments }: Checked, withSctInst: boolean) {
+function* subjectsOf({ directory, transfer }: SubmissionAttempt, { payments }: CheckedFile, withSctInst: boolean) {
   const subjects: Subject[] = [];
   const places: number[] = [];
   const document = { version: transfer.version, groupDetails: transfer.group.details };
@@ -73,17 +73,11 @@ function* subjectsOf({ directory, transfer }: SubmissionAttempt, { payments }: C
   return { subjects, places };
 }
 
-function* applyResults(attempt: SubmissionAttempt, checked: Checked, results: Results): Generator<void, Checked> {
-  const payments = [] as Payment[];
-  const refused = [...checked.refused];
-  for (const payment of checked.payments) {
-    const { index } = payment;
-    const { verdict = "clear", reasonCode: code = "RR04" } = results[index] ?? {};
-    const message = code === "RR04" ? REASONS.RR04 : "no reason is given";
-    if (verdict === "clear") payments.push(payment);
-    else if (verdict !== "refuse" && mayWait(attempt, payment)) payments.push({ ...payment, review: true });
-    else refused.push({ index, finding: { code, element: "", message } });
-    yield;
-  }
-  return { kind: "checked", payments, refused: refused.sort((a, b) => a.index - b.index) };
+function checkBy(attempt: SubmissionAttempt, results: Results): PaymentCheck {
+  return (payment) => {
+    const { verdict = "clear", reasonCode: code = "RR04" } = results[payment.index] ?? {};
+    if (verdict === "clear") return payment;
+    if (verdict !== "refuse" && mayWait(attempt, payment)) return { ...payment, review: true };
+    return { code, element: "", message: code === "RR04" ? REASONS.RR04 : "no reason is given" };
+  };
 }

@@ -182,6 +182,19 @@ test("a copy with a later date inherits no rejection, which would be forgotten b
   }
 });
 
+test("a copy with a later date does not share the rejection that an earlier one waits for", async () => {
+  const dated = (days: number) => writeFile({ payments: [{ date: utcDayOf(Date.now() + days * dayMs) }] });
+  await switchTo("data", { submitTimeoutMs: 60_000 });
+  it.swarm.settlesAwaited = false;
+  const late = send(dated(-2));
+  await until(() => it.swarm.validator.services.status().queuedPayments === 1);
+  const receive = vi.spyOn(it.gateway.files, "receive");
+  const redated = send(dated(9));
+  await until(() => receive.mock.calls.length === 1);
+  await it.settle();
+  expect([await late, await redated, await send(dated(9))]).toEqual(["422 DT05", "503", "422 DU01"]);
+});
+
 const forDayNine = () => writeFile({ payments: [{ uetr: uetrAt(9), date: utcDayOf(Date.now() + 9 * dayMs) }] });
 
 test("a file is not rejected for an id that is forgotten before its date, also if the id's block is gone", async () => {

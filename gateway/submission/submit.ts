@@ -47,6 +47,15 @@ export interface FileSubmitter {
   hasOpen(): boolean;
 }
 
+interface InFlightFile extends Pick<SubmissionAttempt, "lastDate"> {
+  readonly fingerprint: FileFingerprint;
+  readonly answer: Promise<FileResult>;
+}
+
+/** A copy with a later date would still be valid when the id is forgotten, so it must not share a rejection. */
+const isRetryOf = (first: InFlightFile, attempt: SubmissionAttempt): boolean =>
+  isSameFile(first.fingerprint, fingerprintOf(attempt)) && (attempt.lastDate ?? 0) <= (first.lastDate ?? 0);
+
 /** Refusals of one bank's expired messages that are in flight at once. Those of a delegate share a bundle. */
 const EXPIRY_CONCURRENCY = 64;
 
@@ -55,8 +64,8 @@ export function createFileSubmitter(
   options: SubmissionOptions,
   clients: ReadonlyMap<string, ClientInstitution>,
 ): FileSubmitter {
-  /** In-flight files by institution and MsgId: a concurrent retry shares the first attempt's result. */
-  const inFlight = new Map<string, { readonly fingerprint: FileFingerprint; readonly answer: Promise<FileResult> }>();
+  /** By institution and MsgId: a concurrent retry shares the first attempt's result. */
+  const inFlight = new Map<string, InFlightFile>();
   const largeMessageMutex = createKeyedMutex();
   let roundRobin = 0;
 
@@ -73,16 +82,15 @@ export function createFileSubmitter(
       if (attempt.kind === "rejected") return withMetrics(refuseUnreadable(sender, file.digest, attempt));
       if (attempt.kind !== "attempt") return withMetrics(attempt);
       const key = keyOf(attempt.institution, attempt.messageId);
-      const fingerprint = fingerprintOf(attempt);
       const current = inFlight.get(key);
-      if (current !== undefined) return isSameFile(current.fingerprint, fingerprint) ? current.answer : ID_IN_USE;
+      if (current !== undefined) return isRetryOf(current, attempt) ? current.answer : ID_IN_USE;
       const turn = { roundRobin: roundRobin++, largeMessageMutex };
       const answer = withMetrics(
         acceptFile(attempt, turn).then((result) =>
           result.kind === "rejected" ? refuseFile(attempt, result, turn) : result,
         ),
       );
-      inFlight.set(key, { fingerprint, answer });
+      inFlight.set(key, { fingerprint: fingerprintOf(attempt), lastDate: attempt.lastDate, answer });
       try {
         return await answer;
       } finally {

@@ -11,6 +11,7 @@ import {
 } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { endOfDate } from "../iso20022/field-validation.ts";
 import { readPrivateFields } from "../iso20022/private-fields.ts";
+import { checkHorizon } from "../iso20022/settlement-times.ts";
 import type { StatusReason } from "../iso20022/writers/pacs002-status.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import { REFUSED } from "./message-outcome.ts";
@@ -102,7 +103,8 @@ function* compare({ height, outcome }: SettledOutcome, { message, items }: Messa
     yield;
   }
   // A copy with a later date would still be valid when the id is forgotten, so it must not inherit a rejection.
-  const outlivesId = (copy.lastDate ?? 0) > lastDate && !readRecord(message.records, 0).keep;
+  const isKept = readRecord(message.records, 0).keep && !checkHorizon(copy.lastDate, message.header.expiry);
+  const outlivesId = (copy.lastDate ?? 0) > lastDate && !isKept;
   if (outlivesId && !outcome.reasons.every(isReceived)) return { kind: "other", isSameFile, lastDate } as const;
   if (isSameFile && reason && standsFor !== undefined) return { kind: "refused", ...reason } as const;
   if (executed !== copy.fingerprint) return { kind: "other", isSameFile, lastDate } as const;

@@ -195,6 +195,16 @@ test("a copy with a later date does not share the rejection that an earlier one 
   expect([await late, await redated, await send(dated(9))]).toEqual(["422 DT05", "503", "422 DU01"]);
 });
 
+test("a copy inherits the rejection of an undated file only up to the horizon of that time", async () => {
+  const day = (offset: number) => Date.now() + offset * dayMs;
+  const dated = (offset: number) => writeFile({ payments: [{ date: utcDayOf(day(offset)) }] });
+  expect(await send(writeFile({ payments: [{ date: undefined }] }))).toBe("422 CH21");
+  await it.swarm.pass(day(8));
+  await switchTo("other", {}, () => day(8));
+  expect(await (await it.post(dated(18))).text()).toContain("<RjctgPtyRsn>DU01<");
+  expect(await send(dated(10))).toBe("422 CH21");
+});
+
 const forDayNine = () => writeFile({ payments: [{ uetr: uetrAt(9), date: utcDayOf(Date.now() + 9 * dayMs) }] });
 
 test("a file is not rejected for an id that is forgotten before its date, also if the id's block is gone", async () => {

@@ -379,8 +379,10 @@ function withUnlisted({ record, unlisted, total, refused }: RebuiltFile, report:
   if (record.payments.length === total) return report;
   // A part that the chain lacks is not rejected: a resend may still bring it.
   const mayLackParts = record.payments.length + (refused?.count ?? 0) < (total ?? 0);
-  const isOpen = mayLackParts && unlisted.every((each) => each === "RJCT");
-  const others = isOpen ? [...unlisted, "PDNG" as const] : unlisted;
+  const isRejected = unlisted.every((each) => each === "RJCT");
+  // Only a payload says how many payments the file has.
+  const known = total === undefined && isRejected ? ["PDNG" as const] : unlisted;
+  const others = mayLackParts && isRejected ? [...known, "PDNG" as const] : known;
   const onChain = groupStatus([...report.transactions, ...others.map((status) => ({ status }))]);
   const note = "payments that are not listed may not have reached the ledger: ask for each, or resend the file";
   return { ...report, status: onChain === "ACSC" ? "ACSP" : onChain, note };

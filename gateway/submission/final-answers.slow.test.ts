@@ -31,6 +31,10 @@ async function switchTo(volume: string, more = {}, now = Date.now) {
 const strict = () => ({ institutions: [{ bic, keyFile: join(it.folder, bic), secondReference: "none" }] });
 const disputed = { uetr: undefined };
 
+/** Gives the first payment a deadline, and so a message of its own. Its date must be after today. */
+const splitAfterFirst = (file: string) =>
+  file.replace("<ChrgBr>", "<SttlmTmReq><RjctTm>23:00:00Z</RjctTm></SttlmTmReq>$&");
+
 /** A faulty validator accepts the file. Returns the function by which it puts the message into a block. */
 async function withhold(file: string) {
   it.swarm.scriptAll(acceptAndDrop);
@@ -143,7 +147,7 @@ test("a cancelled payment for day 9 whose file is resent on day 6 is not paid", 
 test("a file is split at the same places whatever is refused, and a copy with another cut pays nothing", async () => {
   const date = utcDayOf(Date.now() + dayMs);
   const plain = writeFile({ payments: [{ ...disputed, date }, {}, {}] });
-  const split = plain.replace("<ChrgBr>", "<SttlmTmReq><RjctTm>23:00:00Z</RjctTm></SttlmTmReq>$&");
+  const split = splitAfterFirst(plain);
   const counts = () => it.swarm.submissions.map(({ message }) => unwrap(parseMessage(message)).header.count);
   it.swarm.settlesAwaited = false;
   await switchTo("strict", { ...strict(), submitTimeoutMs: 500 });
@@ -155,6 +159,24 @@ test("a file is split at the same places whatever is refused, and a copy with an
   expect([await send(split), counts().at(-1)]).toEqual(["202 CH21 ACTC ACTC", 2]);
   await it.settle();
   expect(await delivered()).toEqual([uetrAt(2), uetrAt(3)]);
+});
+
+test("a split file is not reported as rejected while its rest may come, also if its payload is not served", async () => {
+  const file = splitAfterFirst(writeFile({ payments: [{ currency: "SEK", date: utcDayOf(Date.now() + dayMs) }, {}] }));
+  const busy = failWith("full", Code.ResourceExhausted);
+  it.swarm.scriptAll({ submit: () => (it.swarm.submissions.length > 1 ? busy() : undefined) });
+  expect(await send(file)).toBe("429");
+  it.swarm.scripts.clear();
+  await switchTo("other");
+  expect(await it.statusOf()).toMatchObject({ status: "PART", payments: [{ status: "RJCT" }] });
+  it.swarm.forgePrivate = failWith("not now", Code.Unavailable);
+  expect(await it.statusOf()).toMatchObject({ status: "PDNG", payments: [] });
+  it.swarm.forgePrivate = undefined;
+  await switchTo("other", { submitTimeoutMs: 60_000 });
+  const resent = send(file);
+  await until(() => it.swarm.validator.services.status().queuedPayments === 1);
+  await it.settle();
+  expect([await resent, await delivered()]).toEqual(["202 AM03 ACTC", [uetrAt(2)]]);
 });
 
 test("a document whose rejection the ledger could not remember gets no verdict", async () => {

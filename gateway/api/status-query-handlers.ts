@@ -28,6 +28,7 @@ import {
 import type { FilePayment, FileRecord, FileState } from "../store/file-record.ts";
 import { matchesQuery } from "../store/file-record.ts";
 import type { Store } from "../store/idempotency-store.ts";
+import { hasLapsed } from "../store/message-state.ts";
 import {
   type IdempotencyScope,
   NO_VERDICT,
@@ -325,7 +326,7 @@ async function reportOnStored(
   query: StatusQuery,
   state: FileState | undefined,
 ): Promise<Found | HttpResponse | undefined> {
-  if (state === undefined || state.parts[0]?.kind === "lapsed") return undefined;
+  if (state === undefined || hasLapsed(state.parts)) return undefined;
   const options = { ...query, directory: () => query.directory, submitTimeoutMs: query.timeoutMs };
   if (!(await reconcileIndeterminate(options, state, Date.now()))) return TRY_AGAIN;
   // A sender that sees "accepted" does not retry. Only the chain shows whether another gateway submitted the file.

@@ -40,6 +40,11 @@ export function nextMessageState(before: MessageState, event: MessageState): Mes
   return isOpen || (before.kind === "indeterminate" && event.kind === "settled") ? event : before;
 }
 
+/** True if one of the file's messages will get no verdict here, so that only the chain can answer for the file. */
+export function hasLapsed(parts: readonly MessageState[]): boolean {
+  return parts.some(({ kind }) => kind === "lapsed");
+}
+
 /** True when no message of the file waits for an outcome. */
 export function isDone(parts: readonly MessageState[]): boolean {
   return parts.every(({ kind }) => kind !== "pending");

@@ -7,6 +7,7 @@ import { parseMessage } from "../../protocol/codec/payment-message.ts";
 import { unwrap } from "../../protocol/codec/testing/unwrap.ts";
 import { dayMs } from "../../protocol/ledger/executed-keys/duplicate-window.ts";
 import { acceptAndDrop, failWith } from "../../testkit/virtual-time/lying-proxy.ts";
+import { unfunded } from "../../testkit/virtual-time/stepped-swarm.ts";
 import type { DayLimitVerdict } from "../netting/writer-api.ts";
 import { asSender, harness, statusesIn, until } from "../testing/harness.ts";
 import { writeStatusRequest } from "../testing/instant-fixtures.ts";
@@ -225,6 +226,20 @@ test("a copy inherits the rejection of an undated file only up to the horizon of
   await switchTo("other", {}, () => day(8));
   expect(await (await it.post(dated(18))).text()).toContain("<RjctgPtyRsn>DU01<");
   expect(await send(dated(10))).toBe("422 CH21");
+});
+
+test("a split file whose later part gets no verdict under its new date is not accepted", async () => {
+  const expiry = "<SttlmTmReq><RjctTm>23:59:59-12:00</RjctTm></SttlmTmReq>$&";
+  const dated = (days: number) =>
+    writeFile({ payments: [{}, { ...unfunded, date: utcDayOf(Date.now() + days * dayMs) }] }).replace(
+      "<ChrgBr>",
+      expiry,
+    );
+  expect(await send(dated(0))).toBe("202 ACTC ACTC");
+  await it.settle();
+  await switchTo("other");
+  for (const _ of ["first", "again"]) expect(await (await it.post(dated(9))).text()).toContain("<RjctgPtyRsn>DU01<");
+  expect([await statuses(), await send(dated(0))]).toEqual(["ACSC AM04", "202 ACTC ACTC"]);
 });
 
 const forDayNine = () => writeFile({ payments: [{ uetr: uetrAt(9), date: utcDayOf(Date.now() + 9 * dayMs) }] });

@@ -35,7 +35,7 @@ import type { Metrics } from "../runtime/metrics.ts";
 import type { ScreeningService } from "../screening/service.ts";
 import type { FilePayment, FileRecord, FileState, ScreeningResult } from "../store/file-record.ts";
 import type { Store } from "../store/idempotency-store.ts";
-import { isDone, type MessageState } from "../store/message-state.ts";
+import { hasLapsed, isDone, type MessageState } from "../store/message-state.ts";
 import {
   type IdempotencyScope,
   NO_VERDICT,
@@ -260,7 +260,7 @@ export async function prepareFile(attempt: SubmissionAttempt): Promise<PreparedF
 /** Returns this gateway's record of an earlier file with the attempt's id. */
 export async function findRecord({ options, institution, messageId }: SubmissionAttempt) {
   const found = await options.store.find(institution, messageId);
-  return found?.parts[0]?.kind === "lapsed" ? undefined : found;
+  return found && hasLapsed(found.parts) ? undefined : found;
 }
 
 /** True if the copy has a later date, which is still open when the ledger forgets a rejection of the recorded file. */

@@ -9,7 +9,7 @@ import { isReasonCode, REASONS } from "../iso20022/reason-codes.ts";
 import { runCooperatively, yieldToEventLoop } from "../runtime/fair-cpu-scheduler.ts";
 import { withSpan } from "../runtime/telemetry.ts";
 import { type FileState, partOf } from "../store/file-record.ts";
-import { isDone } from "../store/message-state.ts";
+import { hasLapsed, isDone } from "../store/message-state.ts";
 import { adoptIfExecuted, signOrBundle, submitMessage, validatorsFor } from "./message-tracking.ts";
 import {
   awaitBlocks,
@@ -107,7 +107,7 @@ async function submitAll(attempt: SubmissionAttempt, file: RecordedFile): Promis
   // A copy from another gateway may be executed first, and pay what this one refuses.
   if (prepared.checked.refused.length > 0 && !(await awaitBlocks(options, () => isDone(state.parts))))
     return NOT_EXECUTED_YET;
-  if (state.parts[0]?.kind === "lapsed") return declineUsedId(options.now(), messageId);
+  if (hasLapsed(state.parts)) return declineUsedId(options.now(), messageId);
   await options.store.recordResponse(state);
   // The parts after an expired one were never submitted.
   const moment = messages.length > 1 && state.parts[0]?.kind === "expired" ? "now" : "accepted";

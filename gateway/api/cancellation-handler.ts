@@ -1,8 +1,6 @@
 /** A camt.056 cancels a payment that is queued or scheduled. Any other recall is delivered to the creditor's bank. */
 
-import { bytesEqual } from "../../protocol/codec/binary-reader-writer.ts";
 import { messageKey, readRecord } from "../../protocol/codec/payment-message.ts";
-import { sha256 } from "../../protocol/crypto/hash.ts";
 import { isPending, receiptCode } from "../../protocol/ledger/payments/receipt-codes.ts";
 import { isMessageKnown, readSettledMessage } from "../chain/message-lookup.ts";
 import { HELD, isAllRejected, UNDER_REVIEW } from "../chain/message-outcome.ts";
@@ -18,9 +16,8 @@ import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import { type HttpResponse, rejectResponse } from "../runtime/http-responses.ts";
 import { decisionKey } from "../submission/decisions.ts";
 import { type IdempotencyScope, wasSettled } from "../submission/idempotency.ts";
-import { MAX_DEADLINE_RUNS } from "../submission/pre-signing-checks.ts";
 import type { Exchange } from "./exchange.ts";
-import { TRY_AGAIN } from "./status-query-handlers.ts";
+import { isOfFile, TRY_AGAIN } from "./status-query-handlers.ts";
 
 const CANCELLED = receiptCode("cancelled");
 
@@ -109,13 +106,4 @@ async function findRecalled(scope: IdempotencyScope, bank: KeyProfile, { origina
     if (found) return found;
   }
   return undefined;
-}
-
-/** True if the key is that of one of the file's messages, or no file is named. */
-function* isOfFile(key: Uint8Array, messageId: string | undefined): Generator<void, boolean> {
-  for (let part = 1; part <= MAX_DEADLINE_RUNS; part++) {
-    if (messageId === undefined || bytesEqual(messageKey(messageId, part, sha256), key)) return true;
-    yield;
-  }
-  return false;
 }

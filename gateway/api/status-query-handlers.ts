@@ -3,8 +3,9 @@
 import { createHash } from "node:crypto";
 import { failOver } from "../../client/failover.ts";
 import { isBelieved } from "../../client/trust.ts";
-import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
-import { readRecord } from "../../protocol/codec/payment-message.ts";
+import { bytesEqual, toHex } from "../../protocol/codec/binary-reader-writer.ts";
+import { messageKey, readRecord } from "../../protocol/codec/payment-message.ts";
+import { sha256 } from "../../protocol/crypto/hash.ts";
 import { isPending, isRejection } from "../../protocol/ledger/payments/receipt-codes.ts";
 import { GetMessageResponse_State as State } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { archiveScope } from "../chain/message-lookup.ts";
@@ -38,6 +39,7 @@ import {
 } from "../submission/idempotency.ts";
 import { buildNettedReport } from "../submission/netted-report.ts";
 import { type ResolvedReport, resolveReport } from "../submission/pending-status.ts";
+import { MAX_DEADLINE_RUNS } from "../submission/pre-signing-checks.ts";
 import { type RebuiltFile, rebuildFile, rebuildSettledMessage } from "../submission/rebuild-file-from-chain.ts";
 import { reconcileIndeterminate } from "../submission/reconciliation.ts";
 import {
@@ -254,7 +256,11 @@ async function getReceivedStatus(query: StatusQuery, wanted: FilePayment, isOwn:
 }
 
 /** Repeats only the reference that the ledger matched: the others may be those of a different payment. */
-function agreedStatus(query: StatusQuery, wanted: FilePayment, agreed: AgreedPayment): Promise<HttpResponse> {
+async function agreedStatus(query: StatusQuery, wanted: FilePayment, agreed: AgreedPayment): Promise<HttpResponse> {
+  const { attempt } = query;
+  // As in `respond`: the named attempt may still settle.
+  if (attempt && isRejection(agreed.reason) && !(await runCooperatively(isOfFile(agreed.messageKey, attempt))))
+    return getFileStatus({ ...query, attempt: undefined }, attempt);
   const { uetr, reference, transactionId, endToEndId, kind, statedUetr } = wanted;
   const second = query.bank.secondReference === "TxId" ? { transactionId } : { endToEndId };
   const { pending, reason: code, height, reasonCode = "" } = agreed;
@@ -457,4 +463,13 @@ async function ledgerStatus(
     transactions: [{ instructionId, endToEndId, transactionId, uetr, statedUetr, ...outcome }],
   };
   return xmlReport(200, report, recipientOf(bank, directory));
+}
+
+/** True if the key is that of one of the file's messages, or no file is named. */
+export function* isOfFile(key: Uint8Array, messageId: string | undefined): Generator<void, boolean> {
+  for (let part = 1; part <= MAX_DEADLINE_RUNS; part++) {
+    if (messageId === undefined || bytesEqual(messageKey(messageId, part, sha256), key)) return true;
+    yield;
+  }
+  return false;
 }

@@ -284,6 +284,19 @@ test("a status request for a new attempt is not answered with the rejection of t
   expect(await ask("NEW")).toBe("200 ACSC");
 });
 
+test("a new attempt is not reported as cancelled while no validator serves the payload of the old one", async () => {
+  await it.post(forDayNine());
+  await it.settle();
+  await it.swarm.decide(it.swarm.pending()[0]!, "cancel");
+  await it.settle();
+  await switchTo("other");
+  await withhold(forDayNine().replace("FILE-1", "NEW"));
+  await switchTo("new");
+  it.swarm.forgePrivate = failWith("not now", Code.Unavailable);
+  const ask = (messageId: string) => send(writeStatusRequest({ messageId, uetr: uetrAt(9) }));
+  expect([await ask("FILE-1"), await ask("NEW")]).toEqual(["200 DS02", "404 NOTFOUND"]);
+});
+
 test("a truncated file uses up its id for every date that it may have", async () => {
   const file = writeFile({ payments: [{ date: utcDayOf(Date.now() + 9 * dayMs) }] });
   for (const _ of ["first", "again"]) expect(await send(file.slice(0, -100))).toBe("422 FF01");

@@ -281,12 +281,12 @@ test("a bank whose payments cannot be fetched keeps no other waiting, and gets t
   expect(withheld).toBeGreaterThan(0);
   await it.stop();
   it.swarm.forgePrivate = undefined;
-  await it.start();
+  // The default: the harness's timeout is shorter than the time that a page of old blocks may take.
+  await it.start({ submitTimeoutMs: 10_000 });
   await until(() => it.settledHeight() === 1_000);
-  // A request that has not read the 1,000 blocks within its timeout gets 503, and the bank repeats it.
-  await expect.poll(() => it.feedOf("QSWDSESSXXX")).toMatchObject([{ uetrs: [uetrAt(1)] }]);
-  await expect.poll(() => it.feedOf("QSWCSGSGXXX")).toMatchObject([{ uetrs: [uetrAt(2)] }]);
-  await expect.poll(reported).toEqual([1, 1_000]);
+  expect(await it.feedOf("QSWDSESSXXX")).toMatchObject([{ uetrs: [uetrAt(1)] }]);
+  expect(await it.feedOf("QSWCSGSGXXX")).toMatchObject([{ uetrs: [uetrAt(2)] }]);
+  expect(await reported()).toEqual([1, 1_000]);
 });
 
 test("old versions without UETR settle under a derived one, the same at every attempt", async () => {

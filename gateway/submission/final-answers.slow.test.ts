@@ -180,6 +180,24 @@ test("a split file is not reported as rejected while its rest may come, also if 
   expect([await resent, await delivered()]).toEqual(["202 AM03 ACTC", [uetrAt(2)]]);
 });
 
+test("a split file whose first part expires is rejected as a whole, and no copy pays its rest", async () => {
+  const file = splitAfterFirst(writeFile({ payments: [{ date: utcDayOf(Date.now() + dayMs) }, {}] }));
+  const later = Date.now() + 2 * 3_600_000;
+  await switchTo("data", { submitTimeoutMs: 500 });
+  it.swarm.scriptAll(acceptAndDrop);
+  expect(await send(file)).toBe("503");
+  it.swarm.scripts.clear();
+  await switchTo("data");
+  await it.settle(later);
+  expect((await it.get("/messages/FILE-1")).status).toBe(503);
+  await it.expire(later);
+  expect(await statuses()).toBe("AB03 AB03");
+  await switchTo("other", {}, () => later);
+  expect(await send(file)).toBe("422 AB03 AB03");
+  await it.settle(later);
+  expect([it.swarm.pending(), await delivered()]).toEqual([[], []]);
+});
+
 test("a document whose rejection the ledger could not remember gets no verdict", async () => {
   const dated = (days: number) => ({ date: utcDayOf(Date.now() + days * dayMs) });
   await it.post(writeFile());

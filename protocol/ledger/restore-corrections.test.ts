@@ -30,6 +30,11 @@ test("a key that was revoked after the checkpoint is not valid on the restored c
   expect(corrected.chainId).not.toBe(plain.chainId);
 });
 
+test("a revocation and a suspension both apply before the first block", () => {
+  const { state } = restoreWith([revocation, { kind: "suspend-institution", bic }]).ledger();
+  expect(state.institutions[0]).toMatchObject({ key, suspended: true });
+});
+
 test.each<[string, number, ActionDocument[]]>([
   ["no correction", 2, []],
   ["a revoked delegate", 1, [{ kind: "delegate-institution", bic }]],

@@ -274,6 +274,21 @@ test("one key fills only its own room, and cannot reuse it quickly", () => {
   expect([run(large(3_000)), run(large(3_001))]).toEqual(["", expect.stringContaining("65536 bytes")]);
 });
 
+test("1,100 fundings and withdrawals, approved eight minutes apart, block no suspension or revocation", () => {
+  const { run, approval, executeDue, funded } = setUp();
+  const bic = "QSWADEFFXXX";
+  let minutes = 0;
+  function grant(action: ActionDocument): void {
+    minutes += 8;
+    expect([run(approval("abc", action, minutes + 7 * day - 60), 8), executeDue()]).toEqual(["", [""]]);
+  }
+  for (let n = 0; n < 1_100; n++)
+    grant({ kind: n % 2 ? "withdraw" : "fund", institution: bic, currency: "EUR", amount: 100, reference: `${n}` });
+  expect(funded()).toBe(0);
+  grant({ kind: "suspend-institution", bic });
+  grant({ kind: "rotate-institution", bic, key: keyOf("next"), overlapSeconds: 0 });
+});
+
 test("a week of routine decisions and full rooms block no suspension, revocation or funding, and allow no replay", () => {
   const { run, approval, decision, executeDue, chain, ledger, funded } = setUp();
   const bic = "QSWADEFFXXX";

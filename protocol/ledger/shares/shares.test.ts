@@ -188,13 +188,17 @@ test("one of 150 banks cannot take the room for another's salaries, and its susp
   expect(send(2, 2_000, later)).toEqual({ scheduled: 2_000 });
 });
 
-test("a gridlock resolves whatever waits in other banks' queues", () => {
+test.each([5_000, 1])("a gridlock resolves whatever waits in other banks' queues: payments of %i", (amount) => {
   const { chain, send, run } = start({}, 150);
-  for (const bank of [2, 3, 4]) send(bank, 2_200, { creditor: bank === 2 ? 0 : 5, amount: 5_000 });
+  for (const bank of [2, 3, 4]) {
+    expect(send(bank, 1, { creditor: 6, amount: 1_000 })).toEqual({ settled: 1 });
+    expect(send(bank, 2_200, { creditor: bank === 2 ? 0 : 5, amount })).toEqual({ queued: 2_200 });
+  }
+  const before = chain.ledger.state.settledPayments;
   expect(send(0, 2_000, { amount: 50_000 })).toEqual({ queued: 2_000 });
   send(1, 1, { creditor: 0, amount: 100_000_000 });
   run();
-  expect(chain.ledger.state.settledPayments).toBe(2_001);
+  expect(chain.ledger.state.settledPayments - before).toBe(2_001);
 });
 
 test("governance divides the capacity, and cannot promise more than it", () => {

@@ -5,7 +5,7 @@ import type { SettlementLedger } from "../../protocol/ledger/block-execution.ts"
 import { type ChainState, initialChainState } from "../../protocol/ledger/chain-state.ts";
 import { isProposal, parseTransaction } from "../../protocol/ledger/governance/transaction.ts";
 import { readEntryOutcome } from "../../protocol/ledger/payments/bundle-execution.ts";
-import { isRetry } from "../../protocol/ledger/payments/receipt-codes.ts";
+import { consumesMessageId, isRetry, receiptTable } from "../../protocol/ledger/payments/receipt-codes.ts";
 import type { ExecutedBlock } from "../../protocol/ledger/types.ts";
 import type { Chain } from "../driver/execution/open-ledger.ts";
 import type { DriverContext } from "../driver/options.ts";
@@ -52,7 +52,7 @@ export function createChainObserver({ genesis, chainId }: Chain, recorder: Recor
         );
       if (!isCorrect || result.height <= tip.height) return result;
       recordGovernance(recorder, block, result);
-      recordDeferred(recorder, result);
+      recordUnjudged(recorder, result);
       advance(ledger, block.header.time);
       return result;
     };
@@ -78,12 +78,14 @@ function recordGovernance(recorder: Recorder, { body }: Block, { height, governa
   }
 }
 
-function recordDeferred(recorder: Recorder, { messages }: ExecutedBlock): void {
+function recordUnjudged(recorder: Recorder, { height, messages }: ExecutedBlock): void {
   for (const { messageHash, codes, entries } of messages)
     for (const [i, code] of (entries ? codes : codes.subarray(0, 1)).entries()) {
-      if (!isRetry(code)) continue;
+      if (consumesMessageId(code)) continue;
       const hash = entries ? readEntryOutcome(entries, codes, i).messageHash : messageHash;
-      recorder.record({ kind: "deferred", message: toHex(hash), code });
+      const message = toHex(hash);
+      if (isRetry(code)) recorder.record({ kind: "deferred", message, code });
+      else recorder.record({ kind: "void", message, height, reason: receiptTable[code]!.name });
     }
 }
 

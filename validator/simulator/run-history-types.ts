@@ -8,6 +8,9 @@ import type { ReceiptName } from "../../protocol/ledger/payments/receipt-codes.t
 import type { Electorate } from "./epoch-voting-power.ts";
 import type { SimClockOptions } from "./ports/sim-clock.ts";
 
+/** Virtual time in which a healed world must do what it is asked, ms. */
+export const livenessBoundMs = 60_000;
+
 export interface SettledMessage {
   /** messageHash in hexadecimal. */
   readonly hash: string;
@@ -87,8 +90,13 @@ export type Fact = { readonly at: number } & (
     }
   /** Enough governors want the proposal with this nonce, and nothing justifies refusing it. */
   | { readonly kind: "demanded"; readonly nonce: number; readonly action: Action["kind"] }
-  /** From now on, what these keys sign for the institution may be void when a block has it. */
-  | { readonly kind: "stolen"; readonly keys: readonly string[]; readonly institution: number }
+  /** A thief has the institution's key, and can name and replace these delegates. */
+  | {
+      readonly kind: "stolen";
+      readonly institution: number;
+      readonly key: string;
+      readonly delegates: readonly string[];
+    }
   /** The proposal with this nonce revokes the keys, of a site or else of this institution. */
   | {
       readonly kind: "revocation";
@@ -104,6 +112,8 @@ export type Fact = { readonly at: number } & (
     }
   /** A block had the message, and left it to be sent again. */
   | { readonly kind: "deferred"; readonly message: string; readonly code: number }
+  /** A block had the message, and gave it no verdict. */
+  | { readonly kind: "void"; readonly message: string; readonly height: number; readonly reason: ReceiptName }
   /** A bank that has sent little begins to send the message of this id, whose payments must all get the receipt. */
   | { readonly kind: "owed"; readonly id: string; readonly receipt: ReceiptName }
   /** All machines slept for so long. `at` does not count that time. */

@@ -121,6 +121,8 @@ function describePartyFact(fact: Exclude<Fact, { node: number } | FactOf<"clock-
       return `netting members after block ${fact.height}: ${JSON.stringify(fact.members)}`;
     case "deferred":
       return `message ${shortHash(fact.message)} has to be sent again: ${fact.code}`;
+    case "void":
+      return `message ${shortHash(fact.message)} is void in block ${fact.height}: ${fact.reason}`;
     case "owed":
       return `message "${fact.id}" has to be ${fact.receipt}`;
     case "time-passed":

@@ -16,13 +16,13 @@ import { features } from "./features/all.ts";
 import type { Workload } from "./features/feature.ts";
 import { submitLoad } from "./ordinary-load.ts";
 import { bicOf } from "./parties.ts";
-import type { History, Violation } from "./run-history-types.ts";
+import { type History, livenessBoundMs, type Violation } from "./run-history-types.ts";
 import { createTrace } from "./run-log.ts";
 import { describeScenario } from "./scenario.ts";
 import { diceFor, drawScenario, type ScenarioOptions } from "./scenario-generator.ts";
 import { idOf } from "./simulated-banks.ts";
 import { epochEnding } from "./strategies/epoch-change-replay.ts";
-import { createWorld, type HostileWorld, livenessBoundMs } from "./world.ts";
+import { createWorld, type HostileWorld } from "./world.ts";
 
 export interface RunOptions extends ScenarioOptions {
   /** True to include every fact in the log. */

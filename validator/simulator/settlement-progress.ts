@@ -8,10 +8,22 @@ export interface Answer {
   readonly code: number;
 }
 
+/** What `listUnanswered` reads, apart from settled blocks. */
+const keptKinds = new Set<Fact["kind"]>([
+  "acknowledged",
+  "deferred",
+  "void",
+  "stolen",
+  "governed",
+  "time-passed",
+  "healed",
+  "started",
+  "jumped",
+]);
+
 export type Progress = ReturnType<typeof createProgress>;
 
 export function createProgress(submitted: History["submitted"]) {
-  /** Those that `listUnanswered` reads. */
   const facts: Fact[] = [];
   const answers = new Map<string | undefined, Answer>();
   const heights = new Set<number>();
@@ -20,7 +32,7 @@ export function createProgress(submitted: History["submitted"]) {
   let known = { facts: 0, isAnswered: true };
   return {
     onFact(fact: Fact): void {
-      if (["acknowledged", "deferred", "stolen", "time-passed"].includes(fact.kind)) facts.push(fact);
+      if (keptKinds.has(fact.kind)) facts.push(fact);
       if (fact.kind !== "settled" || heights.has(fact.height)) return;
       heights.add(fact.height);
       streamed = Math.max(streamed, fact.height);

@@ -13,7 +13,7 @@ import { observeNode, type Wiring, wirePort } from "./node-wiring.ts";
 import { createKeyring, type Keyring, siteOf } from "./parties.ts";
 import { createProcesses, type Processes } from "./processes.ts";
 import { createRecorder, type Recorder } from "./run-history-recorder.ts";
-import type { Fact, History, Violation } from "./run-history-types.ts";
+import { type Fact, type History, livenessBoundMs, type Violation } from "./run-history-types.ts";
 import type { Trace } from "./run-log.ts";
 import { isZoneBlocked, type Scenario, zoneName } from "./scenario.ts";
 import { type Answer, createProgress, type Progress } from "./settlement-progress.ts";
@@ -71,9 +71,6 @@ interface Succession {
   readonly genesis: Partial<GenesisDocument>;
   readonly past: readonly Fact[];
 }
-
-/** Virtual time in which a healed world must do what it is asked, ms. */
-export const livenessBoundMs = 60_000;
 
 /** Returns the options that describe the chain and its parties. Validators and sites have new keys in each generation. */
 function chainOptions(scenario: Scenario, keys: Keyring, generation: number): SwarmOptions {

@@ -41,6 +41,8 @@ async function passDays(world: HostileWorld, playRound: () => Promise<void>): Pr
   const paid: Paid[] = [];
   for (let step = 0; step < 5 && !world.violation(); step++) {
     if (step > 0) {
+      // Otherwise the next days would excuse a message that the last round has lost.
+      await world.until(world.progress.isAnswered);
       const restarted = dice.pick(running());
       world.crash(restarted);
       world.passTime(step * dayMs + dice.below(dayMs));

@@ -30,8 +30,8 @@ export const theft: Feature = {
 
     return {
       async prepare(world) {
-        const keys = signersFor(bank).map((name) => world.keys.named(name).key);
-        world.recorder.record({ kind: "stolen", keys, institution: bank });
+        const [key, ...delegates] = signersFor(bank).map((name) => world.keys.named(name).key);
+        world.recorder.record({ kind: "stolen", institution: bank, key: key!, delegates });
         await steal(world, bank, `first ${world.generation}`, 0.7);
       },
       async round(world, round) {

@@ -44,11 +44,11 @@ export function probabilityOf(feature: Feature, options: ScenarioOptions): numbe
 }
 
 /** One for each feature, chosen so that every pair spreads well (`scenario-generator.test.ts`). */
-const primes = [2, 3, 5, 13, 17, 19, 23, 7, 11, 29, 31, 43, 53, 47, 59, 109, 67, 71, 131];
+const primes = [1039, 3, 2, 13, 17, 101, 5, 7, 61, 29, 181, 191, 307, 47, 11, 823, 953, 71, 1973];
 
 /**
- * Returns a point in [0, 1) of a Kronecker sequence. Its dimensions are independent like random draws, but spread more
- * evenly over consecutive seeds, so that two rare features do not miss each other by bad luck.
+ * Returns a point in [0, 1) of a Kronecker sequence. Its dimensions are independent in the long run, and with good primes
+ * spread more evenly than random draws, by which one long search in twelve would miss a pair of rare features.
  */
 const pointOf = (seed: number, dimension: number) => (seed * Math.sqrt(primes[dimension]!)) % 1;
 

@@ -64,6 +64,21 @@ test("a journal grows only in order, within its prefunding and its bounds", () =
   expect(verify(member().pay(1, 5), maxSegmentBytes + 1)).toBe("too-large");
 });
 
+test("a member with a day limit must sign the total that the ledger will expect, which no other member sees", () => {
+  const members = group.members.with(0, { ...group.members[0]!, paidTotal: 40 });
+  const limited = { ...view, group: { ...group, members } };
+  const debtor = testMember(chainId, limited.group, 0, keyNamed(banks[0]!).sign);
+  const check = (segment: Segment) => runToCompletion(verifySegment(limited, 0, segment, 1)) as Summary;
+  const [one, two] = [debtor.pay(1, 5), debtor.pay(1, 6)];
+  const journal = [check(one), check(two)];
+  expect(journal.map((each) => placeSegment(limited, journal, each, now))).toEqual([0, 1]);
+  expect(check({ ...two, paidTotal: 50n })).toBe("bad-signature");
+  const understated = check(debtor.signed({ ...two, paidTotal: 50n }));
+  for (const held of [journal, journal.slice(0, 1)])
+    expect(placeSegment(limited, held, understated, now)).toBe("out-of-order");
+  expect([two.paidTotal, segmentFor(two, 1).paidTotal]).toEqual([51n, 0n]);
+});
+
 test.each([{ key: "rotated" }, { expiresAt: now }])(
   "the accepted journal ends before a stale signature (%#)",
   (stale) => {

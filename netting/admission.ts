@@ -3,7 +3,7 @@
 import { bytesToHex, hexToBytes } from "@noble/hashes/utils.js";
 import { verifySignature } from "../lib/keys/hybrid.ts";
 import { headDigest } from "../protocol/netting/digests.ts";
-import { fieldToHex, isActive, paymentLimitOf } from "../protocol/netting/group.ts";
+import { fieldToHex, isActive, paymentLimitOf, totalAfter } from "../protocol/netting/group.ts";
 import { maxCycleEntries } from "../protocol/netting/journal.ts";
 import { headOf, maxSegmentBytes, maxSegmentEntries, segmentDigest, verifyShare } from "../protocol/netting/segment.ts";
 import { segmentLeaf } from "../protocol/netting/share-tree.ts";
@@ -38,6 +38,8 @@ export interface Summary {
   readonly total: number;
   /** By creditor. */
   readonly totals: readonly number[];
+  /** As signed with the head; undefined without a day limit. */
+  readonly paidTotal: number | undefined;
   /** The key that signed, and the signature's expiry, ms. */
   readonly key: string;
   readonly expiresAt: number;
@@ -51,10 +53,10 @@ export const maxBacklog = { segments: 16_384, entries: maxCycleEntries, bytes: 1
 export const sumOf = (segments: readonly Summary[], field: "entries" | "bytes" | "total"): number =>
   segments.reduce((sum, segment) => sum + segment[field], 0);
 
-function isSigned({ chainId, group, banks }: GroupView, segment: Segment): boolean {
+function isSigned({ chainId, group, banks }: GroupView, segment: Segment, paidTotal: number | undefined): boolean {
   const { debtor: member, generation } = segment;
   const key = hexToBytes(banks[member]!.key);
-  const head = { member, generation, head: headOf(segment), expiresAt: Number(segment.expiresAt) };
+  const head = { member, generation, head: headOf(segment), paidTotal, expiresAt: Number(segment.expiresAt) };
   return (
     verifySignature(key, segmentDigest(chainId, group, segment), segment.signature) &&
     verifySignature(key, headDigest(chainId, group, head), segment.headSignature)
@@ -79,7 +81,8 @@ export function* verifySegment(
   if (segment.shares.length !== members.length || segment.shareDigests.length !== members.length) return "malformed";
   // A leaf binds its creditor, so with this count every entry is in exactly one share.
   if (segment.shares.reduce((count, { credits }) => count + credits.length, 0) !== entries) return "malformed";
-  if (!isSigned(view, segment)) return "bad-signature";
+  const paidTotal = member.paidTotal === undefined ? undefined : Number(segment.paidTotal);
+  if (!isSigned(view, segment, paidTotal)) return "bad-signature";
   const totals: number[] = [];
   for (const [index, creditor] of members.entries()) {
     const share = yield* verifyShare(segment, index);
@@ -91,7 +94,8 @@ export function* verifySegment(
   const total = totals.reduce((sum, each) => sum + each);
   if (total > cycleLimit) return "above-limit";
   const heads = { from: bytesToHex(segment.from), head: fieldToHex(headOf(segment)), sharesLeaf: segmentLeaf(segment) };
-  return { debtor, generation, ...heads, entries, bytes, total, totals, key: view.banks[debtor]!.key, expiresAt };
+  const { key } = view.banks[debtor]!;
+  return { debtor, generation, ...heads, entries, bytes, total, totals, paidTotal, key, expiresAt };
 }
 
 /**
@@ -109,6 +113,9 @@ export function placeSegment(
   if (segment.expiresAt < now + expiryMarginMs) return "expired";
   const held = journal.findIndex(({ from, head }) => from === segment.from && head === segment.head);
   if (sumOf(journal, "bytes") - (journal[held]?.bytes ?? 0) + segment.bytes > maxBacklog.bytes) return "backlog-full";
+  // The ledger would refuse this head, and with it the other members' payments in a proven cycle.
+  const earlier = held < 0 ? journal : journal.slice(0, held);
+  if (segment.paidTotal !== totalAfter(member, sumOf(earlier, "total") + segment.total)) return "out-of-order";
   if (held >= 0) return journal[held]!.sharesLeaf === segment.sharesLeaf ? held : "out-of-order";
   if (segment.from !== (journal.at(-1)?.head ?? member.head)) return "out-of-order";
   if (sumOf(journal, "total") + segment.total > member.balance) return "not-covered";

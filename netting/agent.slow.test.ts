@@ -251,17 +251,22 @@ test("a member that voids a cycle is left out of the next one", async () => {
 
 test("a member above its day limit is left out, and told to renew its journal", async () => {
   const ledger = nettingChain();
-  const { pay, coSign, sign, clients } = await start(ledger, undefined, (bytes) => {
+  const limitDay = (perDayLimit: number) =>
+    ledger.govern({ kind: "relimit", institution: banks[2]!, currency: "EUR", perDayLimit });
+  limitDay(10);
+  const { pay, coSign, sign, settle, clients } = await start(ledger, undefined, (bytes) => {
     const reason = run(ledger, bytes);
     if (reason !== "") throw new Error(reason);
   });
-  await pay(0, 1, 100);
-  await pay(2, 1, 6);
-  ledger.govern({ kind: "relimit", institution: banks[2]!, currency: "EUR", perDayLimit: 5 });
+  await Promise.all([pay(2, 1, 4), pay(1, 2, 4)]);
+  await settle(1n);
+  // Its net is a credit, and it pays 1 too much.
+  await Promise.all([pay(0, 1, 100), pay(2, 1, 6), pay(1, 2, 7)]);
+  limitDay(9);
   await coSign();
   await syncUntil(clients[2]!, ({ blocked }) => blocked);
-  await sign(0, 1);
-  await expect.poll(ledger.balances, patience).toEqual([9_900, 10_100, 10_000]);
+  await sign(0, 1, 2);
+  await expect.poll(ledger.balances, patience).toEqual([9_900, 10_093, 10_007]);
 });
 
 test("impostors, excess calls and a full volume are refused", async () => {

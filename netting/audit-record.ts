@@ -46,7 +46,7 @@ function parseRecord(bytes: Uint8Array): AuditRecord | undefined {
 }
 
 /**
- * Returns the record if its entries give its cycle's root, heads and nets; otherwise why not. The caller must check
+ * Returns the record if its entries give its cycle's root, heads and sums; otherwise why not. The caller must check
  * that the chain settled that cycle.
  */
 export async function openAuditRecord(seed: Uint8Array, sealed: Uint8Array): Promise<AuditRecord | string> {
@@ -57,8 +57,10 @@ export async function openAuditRecord(seed: Uint8Array, sealed: Uint8Array): Pro
   const { cycle, from, entries } = record;
   const isValid = (each: JournalEntry) => isValidEntry(each) && Math.max(each.debtor, each.creditor) < from.length;
   if (from.length !== cycle.positions.length || !entries.every(isValid)) return "the record is malformed";
-  const { root, heads, nets } = netCycle(from, entries);
+  const { root, heads, nets, paid } = netCycle(from, entries);
   if (fieldToHex(root) !== cycle.root) return "the entries do not give the cycle's root";
   const wrong = cycle.positions.find(({ head, net }, i) => fieldFromHex(head) !== heads[i] || BigInt(net) !== nets[i]);
-  return wrong ? `the entries do not give the head and net of ${wrong.bic}` : record;
+  if (wrong) return `the entries do not give the head and net of ${wrong.bic}`;
+  const misstated = cycle.positions.find((each, i) => each.paid !== undefined && BigInt(each.paid) !== paid[i]);
+  return misstated ? `the entries do not give what ${misstated.bic} states to have paid` : record;
 }

@@ -39,10 +39,12 @@ export function* netSegments<Held extends Summary>(
 ): Generator<void, Cycle> {
   const heads = group.members.map(({ head }) => fieldFromHex(head));
   const nets = heads.map(() => 0n);
+  const paid = heads.map(() => 0n);
   const leaves: bigint[] = [];
   for (const segment of segments) {
     heads[segment.debtor] = fieldFromHex(segment.head);
     nets[segment.debtor]! -= BigInt(segment.total);
+    paid[segment.debtor]! += BigInt(segment.total);
     for (const [creditor, total] of segment.totals.entries()) nets[creditor]! += BigInt(total);
     leaves.push(...leavesOf(segment));
     yield;
@@ -53,5 +55,6 @@ export function* netSegments<Held extends Summary>(
     sharesRoot: sharesRootOf(segments.map(({ sharesLeaf }) => sharesLeaf)),
     heads,
     nets,
+    paid,
   });
 }

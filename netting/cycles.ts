@@ -2,7 +2,7 @@
 import { buildAgentTransaction } from "../protocol/ledger/governance/transaction.ts";
 import type { SettleCycle } from "../protocol/netting/actions.ts";
 import { aboveDayLimit, statementOf } from "../protocol/netting/cycle-settlement.ts";
-import { isActive, lastCycle, paymentLimitOf, takesPart } from "../protocol/netting/group.ts";
+import { debitOf, isActive, lastCycle, paymentLimitOf, takesPart } from "../protocol/netting/group.ts";
 import { maxCycleEntries } from "../protocol/netting/journal.ts";
 import { entriesOf, leavesOf } from "../protocol/netting/segment.ts";
 import { type Summary, sumOf } from "./admission.ts";
@@ -97,7 +97,7 @@ async function cutOff(state: AgentState, view: GroupView, prover: Prover | undef
   return { view, segments, cycle, signatures: new Map(), began, isProven: prover !== undefined };
 }
 
-/** Resubmits until the chain has moved on, or refuses a member's net. Throws if neither happens. */
+/** Resubmits until the chain has moved on, or refuses a member's debit. Throws if neither happens. */
 async function submit(state: AgentState, proposal: Proposal, evidence: Pick<SettleCycle, "signatures" | "proof">) {
   const action: SettleCycle = { kind: "settle-cycle", ...proposal.cycle, ...evidence };
   // The builder signs synchronously and a device does not, so the first pass only yields the digest.
@@ -113,7 +113,7 @@ async function submit(state: AgentState, proposal: Proposal, evidence: Pick<Sett
       () => "no block includes it",
       (error: Error) => error.message.slice(0, 200),
     );
-    const refused = action.positions.findIndex(({ bic, net }) => net < 0 && reason.includes(aboveDayLimit(bic)));
+    const refused = action.positions.findIndex((each) => debitOf(each) > 0 && reason.includes(aboveDayLimit(each.bic)));
     // Each submission goes to another validator, and one alone may lie.
     if (refused >= 0 && reason === previous) {
       state.refusedNets.set(refused, action.positions[refused]!.generation);

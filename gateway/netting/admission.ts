@@ -20,7 +20,6 @@ import {
 } from "./tables.ts";
 import {
   type Claim,
-  DAY_LIMIT_UNDECIDED,
   type FileOffer,
   type KeyVerdict,
   type NettedPayments,
@@ -80,13 +79,12 @@ export const rowsOfFile = (tables: WriterTables, messageId: string) =>
 
 /**
  * See `WriterApi.accept`. A file that was rebuilt in part gets its missing payments. `leftToday`: of the day limit, by
- * the ledger. `usedElsewhere`: see `DayLimits.trackOthers`.
+ * the ledger.
  */
 export function admitFile(
   journal: Journal,
   offer: Omit<FileOffer, "token">,
   leftToday: number,
-  usedElsewhere: () => number,
 ): Promise<NettedPayments | "other-file"> {
   const { tables, now } = journal.owner;
   const keys = listKeys(
@@ -116,13 +114,13 @@ export function admitFile(
       throw new WriterUnavailable("too many netted payments wait for a cycle");
     // A cycle may just have settled the payments in segments. A rejection is final, and must not count them twice.
     const sent = journal.segments.reduce((sum, { paid }) => sum + paid, 0);
-    const leftAtLeast = (await journal.lessOffsets(leftToday)) - journal.open.amount;
+    const leftAtLeast = leftToday - journal.open.amount;
     const rows = await runCooperatively(
       decideRows(journal, offer, new Set(stored.map(({ at }) => at)), byKey(used), leftAtLeast + sent),
     );
     const opened = rows.filter(({ state }) => state === "open");
-    if (opened.reduce((sum, { amount = 0 }) => sum + amount, 0) > Math.max(0, leftAtLeast - usedElsewhere()))
-      throw new WriterUnavailable(DAY_LIMIT_UNDECIDED);
+    if (opened.reduce((sum, { amount = 0 }) => sum + amount, 0) > Math.max(0, leftAtLeast))
+      throw new WriterUnavailable("your open payments may use up your day limit: try again after their cycle");
     if (!offer.isDryRun) {
       await tables.database.runAll([saveFile(file), ...rows.map(tables.savePayment)]);
       for (const { amount = 0, time } of opened) {

@@ -21,14 +21,12 @@ import { RETENTION_MS } from "../store/tables.ts";
 import { admitFile, checkKeys, rowsOfFile } from "./admission.ts";
 import { readCycleProof } from "./chain-reads.ts";
 import { type ClosingResult, createCloser, publishRejections } from "./closing.ts";
-import { DayLimits, type WatchMessage } from "./day-limit.ts";
 import { Journal, type JournalOwner, journalName } from "./journal.ts";
 import { type MemberBank, Membership } from "./membership.ts";
 import { entryOf, type WriterKey } from "./payloads.ts";
 import { LISTED, type PaymentRow, type StoredPayment, toNettedPayment } from "./tables.ts";
 import { MISSING_KEY } from "./volume-keys.ts";
 import {
-  type DayLimitRequest,
   type FileOffer,
   type NettedEntry,
   type NettedFile,
@@ -43,7 +41,6 @@ export interface BankOptions extends JournalOwner, Pick<MemberBank, "scope" | "l
   readonly metrics: Metrics;
   /** See `CloseFile`. `token`: the writer's fencing token. */
   readonly closeFile: (bic: string, file: NettedFile, token: number) => Promise<ClosingResult>;
-  readonly watchMessage: WatchMessage;
   /** Returns the bank's key that the chain names. Throws if the gateway lacks it. */
   readonly bankKey: () => InstitutionKey;
   /** Returns all its keys that the gateway has, beginning with that of the key file. */
@@ -79,7 +76,6 @@ export class BankWriter implements WriterApi, MemberBank {
   private readonly memberships = new Map<string, Membership>();
   private readonly running: Promise<void>[] = [];
   private readonly whenFinal: ReturnType<typeof createCloser>;
-  private readonly dayLimits: DayLimits;
   private fence: WriterFence = { token: 0, closesAt: 0 };
   private loadedKeys = "";
   private updatedAt = Number.NEGATIVE_INFINITY;
@@ -96,8 +92,6 @@ export class BankWriter implements WriterApi, MemberBank {
       if (this.fault) throw new WriterUnavailable(this.fault);
       return options.closeFile(options.bic, file, this.fence.token);
     });
-    const journals = () => Array.from(this.memberships.values(), ({ journal }) => journal);
-    this.dayLimits = new DayLimits(journals, options.watchMessage, options.now);
     this.running.push(runAsInstitution(`${options.bic} netting`, () => this.keepPublishing()));
   }
 
@@ -214,21 +208,16 @@ export class BankWriter implements WriterApi, MemberBank {
       .values()
       .find(({ journal: { group, member } }) => group.name === offer.group && !group.members[member]!.retired);
     if (!membership) return "outsider";
-    const usedElsewhere = this.dayLimits.trackOthers(membership.journal);
     const leftToday = await membership.journal.readLeftToday();
     if (!membership.isRegistered) throw new WriterUnavailable("the netting writer is registering");
     requireToken(this.fence.token, offer);
-    const admitted = await admitFile(membership.journal, offer, leftToday, usedElsewhere);
+    const admitted = await admitFile(membership.journal, offer, leftToday);
     return admitted === "other-file" || offer.isDryRun ? admitted : this.whenFinal(admitted);
   }
 
   checkKeys({ keys, claim }: Parameters<WriterApi["checkKeys"]>[0]) {
     requireToken(this.fence.token, claim);
     return checkKeys(this.options.tables, keys, claim);
-  }
-
-  checkDayLimit(request: DayLimitRequest) {
-    return this.dayLimits.check(request);
   }
 
   async findFile({ messageId }: { messageId: string }) {

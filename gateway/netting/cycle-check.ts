@@ -39,6 +39,7 @@ export async function checkCycle(
   segments: AsyncIterable<Segment> | Iterable<Segment>,
   { member, paid, proposal }: MemberView,
 ): Promise<CheckedCycle | string> {
+  if (proposal && (positions[member]!.paid ?? paid) !== paid) return "it misstates what the bank pays";
   const heads = [...(proposal?.heads ?? [])];
   const pieces: Buffer[] = [];
   const leaves: bigint[] = [];

@@ -4,7 +4,6 @@ import { join } from "node:path";
 import { Code, ConnectError } from "@connectrpc/connect";
 import { expect, onTestFinished, test } from "vitest";
 import { hpkePublicKey } from "../../lib/keys/hpke.ts";
-import { dateAt, dayMs } from "../../protocol/ledger/executed-keys/duplicate-window.ts";
 import { encodeContent } from "../../protocol/netting/content.ts";
 import { nextCycle } from "../../protocol/netting/digests.ts";
 import { fieldFromHex, fieldToHex, type NettingGroup } from "../../protocol/netting/group.ts";
@@ -16,7 +15,6 @@ import { uetrAt } from "../testing/pacs008-fixtures.ts";
 import { admitFile, checkKeys, rowsOfFile } from "./admission.ts";
 import { type ClosingResult, createCloser, publishRejections } from "./closing.ts";
 import { checkCycle } from "./cycle-check.ts";
-import { DayLimits } from "./day-limit.ts";
 import { deliverNextCycle } from "./deliveries.ts";
 import { Journal } from "./journal.ts";
 import { openBackup } from "./payloads.ts";
@@ -67,22 +65,12 @@ async function openWriter(bic = "A", maxBytes = 1 << 24) {
       tables,
       now: () => clock.time,
       feedStart: BigInt,
-      businessDate: (_, time) => dateAt(time),
       readLeftToday: async () => account.leftToday,
     },
     groupIn(0),
   );
   await journal.enter(groupIn(0));
-  const executed = new Set<string>();
-  const limits = new DayLimits(
-    () => [journal],
-    (id) => () => executed.has(id),
-    journal.owner.now,
-  );
   return {
-    executed,
-    payOrdinary: (messageId: string, amounts: readonly number[], isDryRun = false) =>
-      limits.check({ messageId, isDryRun, debits: amounts.map((amount, index) => ({ index, account: 0, amount })) }),
     journal,
     tables,
     clock,
@@ -108,7 +96,6 @@ async function openWriter(bic = "A", maxBytes = 1 << 24) {
         journal,
         { group: "g", file, offers, checkedAt: clock.time, isDryRun: false },
         account.leftToday,
-        limits.trackOthers(journal),
       );
       return typeof result === "string"
         ? result
@@ -181,39 +168,35 @@ test("open payments use the day limit, and a file waits if the ledger may have c
   expect(await pay("I", [4, 20], [5, 1])).toBe("open,AM21");
 });
 
-test("credits that offset a bank's payments do not restore its day limit", async () => {
-  const { pay, cut, journal, account, clock, verdicts } = await openWriter();
-  account.leftToday = 50;
+test("a head is signed with the same total before and after a cycle settles a part of its journal", async () => {
+  const { pay, cut, settle, journal } = await openWriter();
+  const withTotal = (paidTotal: number) => {
+    const { members } = groupIn(0);
+    return { ...groupIn(0), members: members.with(0, { ...members[0]!, head: journal.head, paidTotal }) };
+  };
   await pay("F", [1, 40], [2, 10]);
-  const cycle = cycleOf([await cut(1)]);
-  const offset = { ...cycle, positions: cycle.positions.with(0, { ...cycle.positions[0]!, net: -5 }) };
-  await journal.storeCycle(offset).then(() => journal.settle(offset));
-  // The ledger has counted the net, and an ordinary payment of 1.
-  account.leftToday = 44;
-  await journal.enter({ ...groupIn(0), members: groupIn(0).members.map((each) => ({ ...each, generation: 1 })) });
-  expect([await verdicts(2), await pay("G", [3, 10], [4, 9])]).toEqual(["not-settled", "AM21,open"]);
-  clock.time += dayMs;
-  account.leftToday = 50;
-  expect(await pay("H", [5, 41])).toBe("open");
+  const [one] = [await cut(1), await cut(1)];
+  expect(journal.totalAt(journal.tip)).toEqual({ paidTotal: undefined });
+  await journal.enter(withTotal(7));
+  expect(journal.totalAt(journal.tip)).toEqual({ paidTotal: 57 });
+  await settle(one);
+  expect(journal.totalAt(journal.tip)).toBeUndefined();
+  await journal.enter(withTotal(47));
+  expect(journal.totalAt(journal.tip)).toEqual({ paidTotal: 57 });
 });
 
-test("netted payments that were offset limit ordinary ones, also those that race", async () => {
-  const { pay, payOrdinary, cut, journal, account, executed, clock } = await openWriter();
-  account.leftToday = 50;
-  await pay("F", [1, 40]);
-  expect(await payOrdinary("O", [11])).toBe("wait");
-  const cycle = cycleOf([await cut()]);
-  const offset = { ...cycle, positions: cycle.positions.with(0, { ...cycle.positions[0]!, net: 0 }) };
-  await journal.storeCycle(offset).then(() => journal.settle(offset));
-  expect(await payOrdinary("dry run", [10, 1], true)).toEqual([1]);
-  expect(await Promise.all([payOrdinary("O", [11, 6]), payOrdinary("P", [6])])).toEqual([[0], "wait"]);
-  expect(await payOrdinary("O", [11, 6])).toEqual([0]);
-  await expect(pay("G", [2, 5])).rejects.toThrow("day limit");
-  executed.add("O");
-  account.leftToday = 44;
-  expect([await payOrdinary("P", [6]), await payOrdinary("never submitted", [4])]).toEqual([[0], []]);
-  clock.time += 61_000;
-  expect(await pay("G", [2, 4])).toBe("open");
+test("a debtor co-signs no cycle that misstates what it pays", async () => {
+  const { pay, cut } = await openWriter();
+  await pay("F", [1, 10]);
+  const segment = await cut();
+  const cycle = cycleOf([segment]);
+  const proposal = { heads: cycle.positions.map(() => terms.head), isSigned: () => true };
+  function check(paid: number) {
+    const positions = cycle.positions.with(0, { ...cycle.positions[0]!, paid });
+    return checkCycle({ ...cycle, positions }, [segment], { member: 0, paid: 10, proposal });
+  }
+  expect(await check(10)).toMatchObject({ root: cycle.root });
+  for (const paid of [9, 11]) expect(await check(paid)).toContain("misstates");
 });
 
 test("a rejection that waits for its block lets later entries into the feed, and then follows once", async () => {
@@ -371,7 +354,7 @@ test("a creditor co-signs no cycle that hides a credit", async () => {
   const [one, two] = [await cut(1), await cut(1)];
   const honest = cycleOf([one, two]);
   const heads = honest.positions.map(({ head }) => fieldFromHex(head));
-  const diverted = nextCycle(groupIn(0), { root: fieldFromHex(honest.root), heads, nets: [-30n, 10n, 20n] });
+  const diverted = nextCycle(groupIn(0), { root: fieldFromHex(honest.root), heads, nets: [-30n, 10n, 20n], paid: [] });
   const check = (cycle: typeof diverted, segments: Segment[], isSigned = () => true) =>
     checkCycle(cycle, segments, { member: 1, paid: 0, proposal: { heads: heads.map(() => terms.head), isSigned } });
   const emptied = { ...two, shares: two.shares.map((share) => ({ ...share, credits: [] })) };

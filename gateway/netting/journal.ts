@@ -1,8 +1,7 @@
 /** A bank's journal in one group, on the writer's volume. Only settled chain state ends a payment. */
 import { fromBinary, toBinary } from "@bufbuild/protobuf";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
-import { noLimit } from "../../protocol/ledger/payments/controls.ts";
-import { fieldToHex, type NettingGroup, type SettledCycle } from "../../protocol/netting/group.ts";
+import { fieldToHex, type NettingGroup, type SettledCycle, totalAfter } from "../../protocol/netting/group.ts";
 import { headOf } from "../../protocol/netting/segment.ts";
 import { type Segment, SegmentSchema } from "../../protocol/proto/netting/v1/agent_pb.js";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
@@ -21,8 +20,6 @@ export interface JournalOwner {
   readonly feedStart: (height: number) => bigint;
   /** Returns what is left of an account's day limit, minor units. */
   readonly readLeftToday: (account: number) => Promise<number>;
-  /** Returns the business date, yyyymmdd, of a currency (its code) at this time, ms. */
-  readonly businessDate: (currency: string, time: number) => number;
 }
 
 const EMPTY_HEAD = fieldToHex(0n);
@@ -111,25 +108,6 @@ export class Journal {
     return this.owner.readLeftToday(this.group.members[this.member]!.account);
   }
 
-  /**
-   * Corrects what the ledger has left of the day limit. It counts only net debits, so this subtracts the payments that
-   * credits have offset today, in all groups of the currency. Minor units.
-   */
-  async lessOffsets(leftToday: number): Promise<number> {
-    return leftToday === noLimit ? leftToday : leftToday - (await this.readOffsetToday());
-  }
-
-  async readOffsetToday(): Promise<number> {
-    const sql = "SELECT total(uncounted) AS amount FROM cycles WHERE day = ?";
-    const offset = await this.owner.tables.one<{ amount: number }>(sql, this.dayAt(this.owner.now()));
-    return offset!.amount;
-  }
-
-  private dayAt(time: number): string {
-    const { currency } = this.group;
-    return `${currency} ${this.owner.businessDate(currency, time)}`;
-  }
-
   async storedCycle(cycle: number): Promise<SettledCycle | undefined> {
     const sql = "SELECT json FROM cycles WHERE journal = ? AND cycle = ?";
     const row = await this.owner.tables.one<{ json: string }>(sql, this.name, cycle);
@@ -152,6 +130,18 @@ export class Journal {
   upTo(head: string): Journal["segments"] | undefined {
     const count = this.segments.findIndex((each) => each.head === head) + 1;
     return count > 0 || head === this.head ? this.segments.slice(0, count) : undefined;
+  }
+
+  /**
+   * Returns what to sign with a segment's head. Undefined if it has left the journal, or while the state that follows
+   * an applied cycle is not.
+   */
+  totalAt(head: string): { readonly paidTotal: number | undefined } | undefined {
+    const member = this.group.members[this.member]!;
+    const covered = this.upTo(head);
+    if (!covered || member.head !== this.head) return undefined;
+    const paid = covered.reduce((sum, each) => sum + each.paid, 0);
+    return { paidTotal: totalAfter(member, paid) };
   }
 
   async readSegment(head: string): Promise<Segment | undefined> {
@@ -241,8 +231,7 @@ export class Journal {
       const covered = this.upTo(head);
       const paid = covered?.reduce((sum, each) => sum + each.paid, 0) ?? null;
       const due = paid === null || (paid === 0 && net === 0) ? null : 0;
-      const uncounted = paid === null ? 0 : paid - Math.max(0, -net);
-      const update = "UPDATE cycles SET paid = ?, due = ?, day = ?, uncounted = ? WHERE journal = ? AND cycle = ?";
+      const update = "UPDATE cycles SET paid = ?, due = ? WHERE journal = ? AND cycle = ?";
       const heads = JSON.stringify((covered ?? this.segments).map((each) => each.head));
       const changes: readonly Statement[] = covered
         ? this.end([`${OPEN} AND segment IN ${LISTED}`, this.name, heads], { state: "settled", cycle, height, time })
@@ -250,7 +239,7 @@ export class Journal {
       await this.commit({ cycle, head, generation: this.generation }, [
         ...changes,
         [`DELETE FROM segments WHERE journal = ? AND head IN ${LISTED}`, this.name, heads],
-        [update, paid, due, this.dayAt(time), uncounted, this.name, cycle],
+        [update, paid, due, this.name, cycle],
       ]);
       this.balance += net;
     });
@@ -300,7 +289,7 @@ export class Journal {
       this.name,
       unreadable,
     );
-    const leftToday = await this.lessOffsets(await this.readLeftToday());
+    const leftToday = await this.readLeftToday();
     return [
       ...(await runCooperatively(markRefused(group, this.member, open, leftToday))),
       ...this.end([`${OPEN} AND (refs ->> 'refused' IS NOT NULL OR id IN ${LISTED})`, this.name, unreadable], outcome),

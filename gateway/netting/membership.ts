@@ -336,15 +336,18 @@ export class Membership {
       await journal.cut(bank.key, Math.min(state.maxSegmentEntries, maxSegmentEntries), absent);
     const next = journal.segments[journal.upTo(accepted)?.length ?? -1];
     const segment = next && (await journal.readSegment(next.head));
-    if (!segment) return false;
+    const total = next && journal.totalAt(next.head);
+    if (!segment || !total) return false;
     const { group, member, owner } = journal;
     const signed = {
       member,
       generation: segment.generation,
       head: headOf(segment),
+      paidTotal: total.paidTotal,
       expiresAt: owner.now() + HEAD_LIFETIME_MS,
     };
     segment.expiresAt = BigInt(signed.expiresAt);
+    segment.paidTotal = BigInt(signed.paidTotal ?? 0);
     segment.signature = await bank.sign(segmentDigest(this.chainId, group, segment));
     segment.headSignature = await bank.sign(headDigest(this.chainId, group, signed));
     const { refusal } = await this.agent.append({ segments: [segment] });
@@ -378,7 +381,8 @@ export class Membership {
     // Everything but the result comes from the chain.
     const heads = positions.map(({ head }) => fieldFromHex(head));
     const nets = positions.map(({ net }) => BigInt(net));
-    const cycle = nextCycle(group, { root: fieldFromHex(root), sharesRoot, heads, nets });
+    const stated = positions.map(({ paid = 0 }) => BigInt(paid));
+    const cycle = nextCycle(group, { root: fieldFromHex(root), sharesRoot, heads, nets, paid: stated });
     const own = journal.upTo(positions[member]!.head);
     if (!own) throw new Error(`cycle ${number} is refused: the bank's journal does not have its head`);
     // A member that takes no part checks nothing, so the agent could give its credit to another.

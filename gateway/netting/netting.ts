@@ -5,10 +5,6 @@ import { join } from "node:path";
 import type { Logger } from "pino";
 import { sleep } from "../../lib/async/sleep.ts";
 import { bytesEqual, toHex } from "../../protocol/codec/binary-reader-writer.ts";
-import { messageKey } from "../../protocol/codec/payment-message.ts";
-import { sha256 } from "../../protocol/crypto/hash.ts";
-import { currencyOf } from "../../protocol/ledger/accounts/currencies.ts";
-import { businessDayAt } from "../../protocol/ledger/payments/business-days.ts";
 import type { NettingGroup } from "../../protocol/netting/group.ts";
 import { readSettledHeight } from "../chain/block-history.ts";
 import type { Keys } from "../chain/institution-keys.ts";
@@ -26,7 +22,7 @@ interface NettingOptions extends Pick<BankOptions, "closeFile"> {
   readonly config: GatewayConfig;
   readonly institutions: ReadonlyMap<string, { readonly keys: Keys; readonly zone: string | undefined }>;
   readonly scopeOf: (institution: number) => LookupScope;
-  readonly recent: Pick<RecentBlocks, "height" | "findMessage">;
+  readonly recent: Pick<RecentBlocks, "height">;
   readonly cursorOf: (place: { height: number; position: number }) => bigint;
   readonly metrics: Metrics;
   readonly log: Logger;
@@ -46,7 +42,6 @@ const OUTSIDER: WriterApi = {
     requireToken(0, claim);
     return keys.map(() => "not-settled");
   },
-  checkDayLimit: async () => [],
   findFile: async () => ({ payments: [], fence: { token: 0, closesAt: 0 } }),
   findPayment: async () => ({ payments: [] }),
   readFeed: async () => ({ entries: [], prunedUntil: "0" }),
@@ -163,14 +158,6 @@ export class Netting {
         bankKey: () => this.bankKey(bic),
         heldKeys: () => this.options.institutions.get(bic)?.keys.all() ?? [],
         readLeftToday: (account) => readLeftToday(scope(), account),
-        businessDate: (currency, time) =>
-          businessDayAt(scope().directory.calendars.get(currencyOf(currency)!.numeric) ?? [], time).date,
-        watchMessage: (messageId) => {
-          const { institution } = scope();
-          const key = messageKey(messageId, 1, sha256);
-          const from = recent.height;
-          return () => recent.findMessage(institution, key, from) !== undefined;
-        },
         feedStart: (height) => cursorOf({ height: Math.max(height, start + 1, recent.height), position: 0 }),
         reconciledUntil: Date.parse(config.netting?.reconciledUntil ?? "") || 0,
       });

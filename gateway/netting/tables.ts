@@ -31,8 +31,7 @@ const SCHEMA = `
     id INTEGER PRIMARY KEY, journal TEXT, head TEXT, paid INTEGER, creditors INTEGER, bytes BLOB);
   CREATE TABLE IF NOT EXISTS cycles (
     journal TEXT, cycle INTEGER, height INTEGER, time INTEGER, paid INTEGER, due INTEGER, delivered INTEGER DEFAULT 0,
-    json TEXT, leaves BLOB, shares TEXT, day TEXT, uncounted INTEGER, PRIMARY KEY (journal, cycle));
-  CREATE INDEX IF NOT EXISTS cycles_by_day ON cycles (day, uncounted);
+    json TEXT, leaves BLOB, shares TEXT, PRIMARY KEY (journal, cycle));
   CREATE INDEX IF NOT EXISTS due_cycles ON cycles (journal, due, cycle) WHERE due IS NOT NULL;
   CREATE INDEX IF NOT EXISTS cycles_by_time ON cycles (time);
   CREATE TABLE IF NOT EXISTS rejections (id INTEGER PRIMARY KEY, sender TEXT, height INTEGER, time INTEGER, ids TEXT);

@@ -73,18 +73,6 @@ export interface FileOffer {
   readonly isDryRun: boolean;
 }
 
-export interface DayLimitRequest {
-  readonly messageId: string;
-  /** `index`: the position in the file. `amount`: minor units. */
-  readonly debits: readonly { readonly index: number; readonly account: number; readonly amount: number }[];
-  readonly isDryRun: boolean;
-}
-
-/** The indexes of the payments above the limit, or `wait` if that depends on payments without an outcome. */
-export type DayLimitVerdict = readonly number[] | "wait";
-
-export const DAY_LIMIT_UNDECIDED = "your open payments may use up your day limit: try again after their block or cycle";
-
 /** A claim outlasts its message by this much, ms: clocks differ, and a block executes after its time. */
 export const CLAIM_MARGIN_MS = 60_000;
 
@@ -94,8 +82,6 @@ export interface WriterApi {
   accept(offer: FileOffer): Promise<NettedPayments | "other-file" | "outsider">;
   /** Returns whether a netted payment has these keys. With `claim`, durably reserves the free ones. */
   checkKeys(request: { keys: readonly PaymentKeys[]; claim?: Claim | undefined }): Promise<readonly KeyVerdict[]>;
-  /** Judges an ordinary file by what netted payments have left of the day limit, and reserves what passes. */
-  checkDayLimit(request: DayLimitRequest): Promise<DayLimitVerdict>;
   findFile(request: { messageId: string }): Promise<NettedPayments & { readonly fence: WriterFence }>;
   /** Finds one payment by its UETR, or else its second reference. Prefers one that was sent, and that pays. */
   findPayment(keys: PaymentKeys): Promise<NettedPayments>;
@@ -104,15 +90,7 @@ export interface WriterApi {
   prove(request: { uetr: string; fromEpoch: number }): Promise<string | null>;
 }
 
-export const WRITER_METHODS = [
-  "accept",
-  "checkKeys",
-  "checkDayLimit",
-  "findFile",
-  "findPayment",
-  "readFeed",
-  "prove",
-] as const;
+export const WRITER_METHODS = ["accept", "checkKeys", "findFile", "findPayment", "readFeed", "prove"] as const;
 
 /** Makes an API whose methods all go through one function. */
 export const writerApiOf = (call: (method: keyof WriterApi, request: never) => Promise<unknown>): WriterApi =>

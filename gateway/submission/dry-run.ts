@@ -9,7 +9,6 @@ import { isMessageKnown } from "../chain/message-lookup.ts";
 import { encodeUnsigned, type UnsignedMessage } from "../chain/signed-message-builder.ts";
 import { runCooperatively, yieldToEventLoop } from "../runtime/fair-cpu-scheduler.ts";
 import type { MessageState } from "../store/message-state.ts";
-import { applyDayLimit } from "./day-limit.ts";
 import { type Verdict, wasSettled } from "./idempotency.ts";
 import {
   buildFileRecord,
@@ -26,8 +25,7 @@ import { type FileResult, rejectAtomicFile, toFileResult } from "./submission-re
 
 export async function runDryRun(attempt: SubmissionAttempt): Promise<FileResult> {
   const { options, messageId, transfer, file } = attempt;
-  const valid = await prepareFile(attempt);
-  const prepared = valid.kind === "prepared" ? await applyDayLimit(attempt, valid, true) : valid;
+  const prepared = await prepareFile(attempt);
   if (prepared.kind !== "prepared") return prepared;
   const [key] = signingKeysOf(attempt);
   if (key === undefined) return { kind: "unavailable", reason: "the institution's key cannot be used now" };

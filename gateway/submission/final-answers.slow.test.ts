@@ -1,14 +1,12 @@
 /** After a rejection that a bank has seen, no copy of the attempt settles. */
 import { join } from "node:path";
-import { Code } from "@connectrpc/connect";
-import { expect, test, vi } from "vitest";
+import { expect, test } from "vitest";
 import { utcDayOf } from "../../lib/utc-day.ts";
 import { parseMessage } from "../../protocol/codec/payment-message.ts";
 import { unwrap } from "../../protocol/codec/testing/unwrap.ts";
 import { dayMs } from "../../protocol/ledger/executed-keys/duplicate-window.ts";
 import { acceptAndDrop, failWith } from "../../testkit/virtual-time/lying-proxy.ts";
 import { unfunded } from "../../testkit/virtual-time/stepped-swarm.ts";
-import type { DayLimitVerdict } from "../netting/writer-api.ts";
 import { asSender, harness, statusesIn, until } from "../testing/harness.ts";
 import { writeStatusRequest } from "../testing/instant-fixtures.ts";
 import { uetrAt, writeFile } from "../testing/pacs008-fixtures.ts";
@@ -98,20 +96,6 @@ test("without a block nothing is rejected, and no refusal has a name or reaches 
   expect(await Promise.all(files.map((file) => send(file)))).toEqual(["202 AC01 ACTC", "422 AC01"]);
   expect(it.swarm.submissions.some((one) => Buffer.from(one.private).includes("Zorvath"))).toBe(false);
   for (const at of [1, 3]) expect((await it.get(`/payments/${uetrAt(at)}`, creditor)).status).toBe(404);
-});
-
-test("what a netting writer finds above the day limit is not paid by a retry that would now fit", async () => {
-  const { netting } = it.gateway;
-  let verdict: DayLimitVerdict = "wait";
-  vi.spyOn(netting, "ofMember").mockReturnValue({ ...netting.of(bic), checkDayLimit: async () => verdict });
-  const file = writeFile({ payments: [{}, {}] });
-  expect(await send(file)).toBe("503");
-  verdict = [0];
-  it.swarm.scriptAll({ submit: failWith("full", Code.ResourceExhausted) });
-  expect(await send(file)).toBe("429");
-  it.swarm.scripts.clear();
-  verdict = [];
-  expect([await send(file), await delivered()]).toEqual(["202 AM21 ACTC", [uetrAt(2)]]);
 });
 
 test("a copy with a later expiry does not settle after the first was reported as expired", async () => {

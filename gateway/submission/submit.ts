@@ -8,7 +8,6 @@ import type { ClosingResult } from "../netting/closing.ts";
 import { type NettedFile, WriterUnavailable } from "../netting/writer-api.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import { type FilePart, keyOf } from "../store/file-record.ts";
-import { applyDayLimit } from "./day-limit.ts";
 import { runDryRun } from "./dry-run.ts";
 import { restoreTracking } from "./message-tracking.ts";
 import { acceptNettedFile, claimKeys } from "./netted-file.ts";
@@ -123,9 +122,7 @@ async function acceptFile(attempt: SubmissionAttempt, turn: Turn): Promise<FileR
   const screened = attempt.client.screening || valid.record ? await screenFile(attempt, valid) : valid;
   if (screened.kind !== "prepared") return screened;
   const writer = transfer.type.kind === "pacs.008" && options.netting.ofMember(attempt.institution);
-  const claimed = writer ? await claimKeys(attempt, screened, writer) : screened;
-  if (claimed.kind !== "prepared") return claimed;
-  const prepared = await applyDayLimit(attempt, claimed, false);
+  const prepared = writer ? await claimKeys(attempt, screened, writer) : screened;
   return prepared.kind === "prepared" ? sendFile(attempt, prepared, turn) : prepared;
 }
 

@@ -1,7 +1,7 @@
 /** A member without a gateway: it signs what a test asks for, and checks nothing. */
 import type { Client } from "@connectrpc/connect";
 import { cycleDigest, headDigest } from "../../protocol/netting/digests.ts";
-import { fieldFromHex, type NettingGroup } from "../../protocol/netting/group.ts";
+import { fieldFromHex, type NettingGroup, totalAfter } from "../../protocol/netting/group.ts";
 import { appendEntry } from "../../protocol/netting/journal.ts";
 import { buildSegment, headOf, segmentDigest } from "../../protocol/netting/segment.ts";
 import type { AgentService, Segment, SyncResponse } from "../../protocol/proto/netting/v1/agent_pb.js";
@@ -21,14 +21,20 @@ export function testMember(
   debtor: number,
   sign: (digest: Uint8Array) => Uint8Array,
 ) {
-  const { generation, head: settled } = group.members[debtor]!;
+  const member = group.members[debtor]!;
+  const { generation, head: settled } = member;
   let head = fieldFromHex(settled);
-  const signed = (segment: Segment, expiresAt = inAnHour()): Segment => ({
-    ...segment,
-    expiresAt: BigInt(expiresAt),
-    signature: sign(segmentDigest(chainId, group, segment)),
-    headSignature: sign(headDigest(chainId, group, { member: debtor, generation, head: headOf(segment), expiresAt })),
-  });
+  let paid = 0;
+  function signed(segment: Segment, expiresAt = inAnHour()): Segment {
+    const paidTotal = member.paidTotal === undefined ? undefined : Number(segment.paidTotal);
+    const signedHead = { member: debtor, generation, head: headOf(segment), paidTotal, expiresAt };
+    return {
+      ...segment,
+      expiresAt: BigInt(expiresAt),
+      signature: sign(segmentDigest(chainId, group, segment)),
+      headSignature: sign(headDigest(chainId, group, signedHead)),
+    };
+  }
   return {
     signed,
     /** Returns the journal's next segment. */
@@ -37,9 +43,10 @@ export function testMember(
       const entries = amounts.map((amount) => ({ debtor, creditor, amount, commitment: 7n }));
       const leaves = entries.map((entry) => (head = appendEntry(head, entry)));
       const payloads = group.members.map(({ bic }) => Buffer.from(bic));
-      return signed(
-        buildSegment({ debtor, generation, from, entries, leaves, payloads }, (length) => new Uint8Array(length)),
-      );
+      const content = { debtor, generation, from, entries, leaves, payloads };
+      const segment = buildSegment(content, (length) => new Uint8Array(length));
+      for (const amount of amounts) paid += amount;
+      return signed({ ...segment, paidTotal: BigInt(totalAfter(member, paid) ?? 0) });
     },
     async coSignNext(client: AgentClient): Promise<void> {
       const cycle = JSON.parse((await syncUntil(client, ({ proposal }) => proposal !== "")).proposal);

@@ -4,6 +4,7 @@ import { cycleDigest, headDigest, settledCycleDigest } from "./digests.ts";
 import type { CycleStatement } from "./groth16.ts";
 import {
   type Cycle,
+  debitOf,
   fieldFromHex,
   lastCycle,
   type NettingGroup,
@@ -12,6 +13,7 @@ import {
   recentCycles,
   type SettledCycle,
   takesPart,
+  totalAfter,
 } from "./group.ts";
 
 export type VerifyCycleProof = (verifyingKey: Uint8Array, statement: CycleStatement, proof: Uint8Array) => boolean;
@@ -21,14 +23,14 @@ export interface CycleContext {
   /** Of the block; time in ms. */
   readonly height: number;
   readonly time: number;
-  /** Returns why suspension or limits keep a member out of a cycle with this net; "" if they do not. */
-  readonly checkMember: (member: NettingMember, net: number) => string;
+  /** Returns why suspension or limits keep a member out of a cycle with this debit (`debitOf`); "" if they do not. */
+  readonly checkMember: (member: NettingMember, debit: number) => string;
   readonly isSignedBy: (bic: string, digest: Uint8Array, signature: Uint8Array) => boolean;
   readonly verifyCycleProof: VerifyCycleProof;
 }
 
 /** The one refusal that an agent cannot foresee, since ordinary payments use the same limit. */
-export const aboveDayLimit = (bic: string): string => `the net of ${bic} is above what is left of its day limit`;
+export const aboveDayLimit = (bic: string): string => `${bic} pays more than is left of its day limit`;
 
 const fromBase64 = (text: string): Uint8Array => Buffer.from(text, "base64");
 
@@ -49,8 +51,8 @@ export function settleCycle(group: NettingGroup, cycle: SettleCycle, context: Cy
     checkProof(group, cycle, context);
   if (reason !== "") return reason;
   const members = group.members.map((member, index) => {
-    const { head, net } = cycle.positions[index]!;
-    return { ...member, head, balance: member.balance + net };
+    const { head, net, paid } = cycle.positions[index]!;
+    return { ...member, head, balance: member.balance + net, paidTotal: totalAfter(member, paid) };
   });
   return { ...group, members, cycles: [...group.cycles, toSettledCycle(cycle, context)].slice(-recentCycles) };
 }
@@ -72,15 +74,18 @@ function checkPositions(
     return `the group has ${members.length} members`;
   if (positions.every(({ head }, index) => head === members[index]!.head)) return "it contains nothing new";
   if (positions.reduce((sum, { net }) => sum + BigInt(net), 0n) !== 0n) return "the nets do not add up to zero";
-  for (const [index, { bic, generation, head, net }] of positions.entries()) {
+  for (const [index, { bic, generation, head, net, paid }] of positions.entries()) {
     const member = members[index]!;
     const pays = head !== member.head;
     if (bic !== member.bic) return `member ${index} is ${member.bic}`;
+    const revealsSum = pays && member.paidTotal !== undefined;
+    if (!revealsSum && paid !== undefined) return `${bic} must not state what it pays`;
     if (!takesPart(member, positions[index]!)) continue;
     if (member.retired) return `${bic} is retired`;
-    const stopped = context.checkMember(member, net);
+    const stopped = context.checkMember(member, debitOf(positions[index]!));
     if (stopped !== "") return stopped;
     if (pays && generation !== member.generation) return `${bic} is in generation ${member.generation}`;
+    if (revealsSum && paid === undefined) return `${bic} has a day limit, and must state what it pays`;
     if (!pays && net < 0) return `${bic} has made no payment`;
     if (-net > member.balance) return `the prefunding of ${bic} does not cover its net`;
     if (-net > member.cycleLimit) return `the net of ${bic} is above its cycle limit`;
@@ -90,7 +95,7 @@ function checkPositions(
 
 function checkSignatures(group: NettingGroup, cycle: SettleCycle, { chainId, time, isSignedBy }: CycleContext): string {
   for (const [member, { bic, generation, head: settled, retired }] of group.members.entries()) {
-    const { head } = cycle.positions[member]!;
+    const { head, paid } = cycle.positions[member]!;
     const signed = cycle.signatures[member];
     if (!cycle.proof && retired && signed) return `${bic} is retired, and cannot sign`;
     // Proofs of payments rely on every signature in a co-signed cycle having been verified.
@@ -99,8 +104,9 @@ function checkSignatures(group: NettingGroup, cycle: SettleCycle, { chainId, tim
     if (!signed) return `${bic} did not sign`;
     const { expiresAt, signature } = signed;
     if (expiresAt < time) return `the signature of ${bic} has expired`;
+    const paidTotal = totalAfter(group.members[member]!, paid);
     const digest = cycle.proof
-      ? headDigest(chainId, group, { member, generation, head: fieldFromHex(head), expiresAt })
+      ? headDigest(chainId, group, { member, generation, head: fieldFromHex(head), paidTotal, expiresAt })
       : cycleDigest(chainId, group, cycle, expiresAt);
     if (!isSignedBy(bic, digest, fromBase64(signature))) return `the signature of ${bic} is invalid`;
   }
@@ -114,7 +120,8 @@ export function statementOf(group: NettingGroup, cycle: Cycle): CycleStatement {
     to: fieldFromHex(cycle.positions[index]!.head),
     net: BigInt(cycle.positions[index]!.net),
     paymentLimit: BigInt(paymentLimitOf(member)),
-    cycleLimit: BigInt(member.cycleLimit),
+    // So the proof shows that the member pays no more than it states.
+    cycleLimit: BigInt(Math.min(member.cycleLimit, cycle.positions[index]!.paid ?? member.cycleLimit)),
   }));
   return { root: fieldFromHex(cycle.root), positions };
 }

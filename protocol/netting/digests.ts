@@ -9,12 +9,19 @@ type GroupId = Pick<NettingGroup, "name" | "openedAt">;
 const digestOf = (kind: string, ...fields: readonly unknown[]): Uint8Array =>
   sha256(utf8ToBytes(JSON.stringify([`validator-swarm/v1/netting-${kind}`, ...fields])));
 
-/** Returns the 32 bytes by which a member (its index) authorizes its journal up to `head`. `expiresAt`: block time, ms. */
-export const headDigest = (
-  chainId: string,
-  { name, openedAt }: GroupId,
-  signed: { readonly member: number; readonly generation: number; readonly head: bigint; readonly expiresAt: number },
-): Uint8Array =>
+interface SignedHead {
+  /** Its index. */
+  readonly member: number;
+  readonly generation: number;
+  readonly head: bigint;
+  /** Its `paidTotal` once this head has settled. So it fixes `paid` for any cycle that ends there. */
+  readonly paidTotal: number | undefined;
+  /** Block time, ms. */
+  readonly expiresAt: number;
+}
+
+/** Returns the 32 bytes by which a member authorizes its journal up to `head`. */
+export const headDigest = (chainId: string, { name, openedAt }: GroupId, signed: SignedHead): Uint8Array =>
   digestOf(
     "head",
     chainId,
@@ -23,6 +30,7 @@ export const headDigest = (
     signed.member,
     signed.generation,
     fieldToHex(signed.head),
+    signed.paidTotal ?? null,
     signed.expiresAt,
   );
 
@@ -34,6 +42,7 @@ const fieldsOf = ({ group, currency, cycle, previous, root, sharesRoot, position
   root,
   sharesRoot ?? null,
   positions.map(({ bic, generation, head, net }) => [bic, generation, head, net]),
+  positions.map(({ paid }) => paid ?? null),
 ];
 
 /** Returns the 32 bytes by which a member co-signs a cycle. `expiresAt`: block time, ms. */
@@ -44,10 +53,10 @@ export const cycleDigest = (chainId: string, { openedAt }: GroupId, cycle: Cycle
 export const settledCycleDigest = (cycle: SettledCycle): string =>
   bytesToHex(digestOf("settled", fieldsOf(cycle), cycle.height, cycle.time, cycle.proven));
 
-/** Returns the group's next cycle with this result, which has a head and a net for each member. */
+/** Returns the group's next cycle with this result, which has a head, a net and a sum paid for each member. */
 export function nextCycle(
   group: NettingGroup,
-  { root, sharesRoot, heads, nets }: Pick<NettedCycle, "root" | "heads" | "nets"> & Pick<Cycle, "sharesRoot">,
+  { root, sharesRoot, heads, nets, paid }: Omit<NettedCycle, "inclusionOf"> & Pick<Cycle, "sharesRoot">,
 ): Cycle {
   const last = group.cycles.at(-1);
   return {
@@ -57,11 +66,11 @@ export function nextCycle(
     ...(last && { previous: { digest: settledCycleDigest(last), height: last.height } }),
     root: fieldToHex(root),
     ...(sharesRoot && { sharesRoot }),
-    positions: group.members.map(({ bic, generation, head }, i) => ({
-      bic,
-      generation: fieldToHex(heads[i]!) === head ? 0 : generation,
-      head: fieldToHex(heads[i]!),
-      net: Number(nets[i]),
-    })),
+    positions: group.members.map(({ bic, generation, head: settled, paidTotal }, i) => {
+      const head = fieldToHex(heads[i]!);
+      const pays = head !== settled;
+      const revealed = pays && paidTotal !== undefined && { paid: Number(paid[i]) };
+      return { bic, generation: pays ? generation : 0, head, net: Number(nets[i]), ...revealed };
+    }),
   };
 }

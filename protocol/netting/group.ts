@@ -83,6 +83,8 @@ const memberSchema = memberTerms.extend({
   /** Copies of the bank's suspension and its account's limit for one payment, for the agent and the writers. */
   suspended: z.literal(true).optional(),
   accountLimit: count.optional(),
+  /** Present while its account has a day limit: what it has paid in all cycles since, by `totalAfter`. */
+  paidTotal: count.optional(),
   /** The number of the bank's next order, and its earliest block time. */
   sequence: count,
   notBefore: count,
@@ -94,7 +96,14 @@ const memberSchema = memberTerms.extend({
 });
 
 /** `generation` is 0 unless the head moves, so that only a member that pays can void a cycle. */
-export const positionSchema = z.strictObject({ bic, generation: count, head: field, net: z.int() });
+export const positionSchema = z.strictObject({
+  bic,
+  generation: count,
+  head: field,
+  net: z.int(),
+  /** The sum of its payments. Only a member that pays and has a day limit reveals it. */
+  paid: count.optional(),
+});
 
 /** All that the chain learns of a cycle. */
 export const cycleSchema = z.strictObject({
@@ -153,6 +162,13 @@ export const isActive = ({ retired, suspended }: NettingMember): boolean => !ret
 /** Returns the most that one netted payment of the member may be. */
 export const paymentLimitOf = ({ paymentLimit, accountLimit = paymentLimit }: NettingMember): number =>
   Math.min(paymentLimit, accountLimit);
+
+/** Returns the member's `paidTotal` after it has paid this much more, modulo 2^53; undefined without a day limit. */
+export const totalAfter = ({ paidTotal }: NettingMember, paid = 0): number | undefined =>
+  paidTotal === undefined ? undefined : Number(BigInt.asUintN(53, BigInt(paidTotal) + BigInt(paid)));
+
+/** Returns what a position counts against its member's day limit. */
+export const debitOf = ({ net, paid = 0 }: Cycle["positions"][number]): number => Math.max(paid, -net);
 
 /** Returns whether the member pays or receives in the next cycle, where it has this position. */
 export const takesPart = (member: NettingMember, { head, net }: Cycle["positions"][number]): boolean =>

@@ -68,6 +68,7 @@ export interface NettedCycle {
   /** By member. Nets are received less paid. */
   readonly heads: readonly bigint[];
   readonly nets: readonly bigint[];
+  readonly paid: readonly bigint[];
   readonly root: bigint;
   inclusionOf(slot: number): Inclusion;
 }
@@ -76,10 +77,12 @@ export interface NettedCycle {
 export function netCycle(from: readonly bigint[], entries: readonly JournalEntry[]): NettedCycle {
   const heads = [...from];
   const nets = from.map(() => 0n);
+  const paid = from.map(() => 0n);
   const befores: bigint[] = [];
   const leaves = entries.map((entry) => {
     const { debtor, creditor, amount } = entry;
     befores.push(heads[debtor]!);
+    paid[debtor]! += BigInt(amount);
     nets[debtor]! -= BigInt(amount);
     nets[creditor]! += BigInt(amount);
     heads[debtor] = appendEntry(heads[debtor]!, entry);
@@ -95,7 +98,7 @@ export function netCycle(from: readonly bigint[], entries: readonly JournalEntry
     slot,
     siblings: siblingsOf(slot),
   });
-  return { heads, nets, root, inclusionOf };
+  return { heads, nets, paid, root, inclusionOf };
 }
 
 /** Returns whether the entry is in the cycle with this root; false also for values out of range. Takes 2 ms. */

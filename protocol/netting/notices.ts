@@ -6,7 +6,7 @@ import { fieldToHex, type GroupTerms, type NettingGroup, type NettingMember } fr
 export type AccountOf = (
   bic: string,
   currency: string,
-) => Pick<NettingMember, "account" | "accountLimit" | "suspended">;
+) => Pick<NettingMember, "account" | "accountLimit" | "paidTotal" | "suspended">;
 
 /** Returns the members under new terms, which list the present ones first. */
 export function membersUnder(

@@ -40,7 +40,7 @@ export interface SegmentContent {
   readonly payloads: readonly Uint8Array[];
 }
 
-/** Returns the segment without `signature`, `headSignature` and `expiresAt`. */
+/** Returns the segment without `signature`, `headSignature`, `paidTotal` and `expiresAt`. */
 export function buildSegment(content: SegmentContent, randomBytes: (length: number) => Uint8Array): Segment {
   const { debtor, generation, from, entries, leaves, payloads } = content;
   const creditsOf = (member: number) =>
@@ -96,5 +96,5 @@ export function* verifyShare(segment: Segment, member: number): Generator<void, 
 export function segmentFor(segment: Segment, member: number): Segment {
   if (segment.debtor === member) return segment;
   const shares = segment.shares.filter(({ creditor }) => creditor === member);
-  return { ...segment, shares, headSignature: new Uint8Array(0) };
+  return { ...segment, shares, headSignature: new Uint8Array(0), paidTotal: 0n };
 }

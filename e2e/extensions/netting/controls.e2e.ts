@@ -119,11 +119,14 @@ scenario("an account's limits hold across both routes", async () => {
   expect([await clients[B].pay(fileOf(B, [offset])), await replica.pay(fileOf(A, [credit]))]).toEqual(["ACSP", "ACSP"]);
   await agent.holds(2);
   await cycleUntil(B, offset, "ACSC");
-  expect((await group.account(B)).paidToday).toBe(6_000n);
-  expect(await clients[B].pay(fileOf(B, [above], "ordinary"))).toBe("AM21");
+  expect((await group.account(B)).paidToday).toBe(9_000n);
   await clients[B].pay(fileOf(B, [above, within], "ordinary"));
+  await clients[B].reaches(above, "AM21");
   await clients[B].reaches(within, "ACSC");
-  expect(await clients[B].pay(fileOf(B, [payment(A, "0.01")], "ordinary"))).toBe("AM21");
+  const [open, netted] = [payment(A, "0.01"), payment(A, "0.01")];
+  await clients[B].pay(fileOf(B, [open], "ordinary"));
+  await clients[B].reaches(open, "AM21");
+  expect(await clients[B].pay(fileOf(B, [netted]))).toBe("AM21");
 });
 
 scenario("the others settle while a member is down, and governance retires it at once", async () => {

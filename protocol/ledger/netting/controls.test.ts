@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
+import type { SettleCycle } from "../../netting/actions.ts";
 import { aboveDayLimit, statementOf } from "../../netting/cycle-settlement.ts";
-import { needsWriter } from "../../netting/group.ts";
+import { needsWriter, totalAfter } from "../../netting/group.ts";
 import { buildInstitutionTransaction } from "../governance/transaction.ts";
 import { receiptOf } from "../payments/receipt-codes.ts";
 import { batchOf, message } from "../testing/chain.ts";
@@ -11,8 +12,10 @@ import {
   keyNamed,
   memberTerms,
   type NettingChain,
+  netIn,
   nettingChain,
   opening,
+  signCycle,
 } from "../testing/netting.ts";
 
 const group = "retail";
@@ -20,6 +23,9 @@ const [first, second, third] = banks as [string, string, string];
 const next = keyNamed("next");
 const net = (on: NettingChain, debtor: number, creditor: number, amount = 1) =>
   on.settle(on.cosign(entry(debtor, creditor, amount)));
+
+const limitDay = (on: NettingChain, perDayLimit: number) =>
+  on.govern({ kind: "relimit", institution: first, currency: "EUR", perDayLimit });
 
 /** Returns the receipt of an ordinary payment from the first bank to the second. */
 function payOpenly({ chain, now }: NettingChain, amount = 1) {
@@ -92,15 +98,44 @@ test("a bank that joins a group while suspended is suspended there, and the othe
 
 test("nets and ordinary payments share one day limit, whenever the money was prefunded", () => {
   const on = nettingChain();
-  const relimit = (perDayLimit: number) =>
-    on.govern({ kind: "relimit", institution: first, currency: "EUR", perDayLimit });
-  relimit(500);
+  limitDay(on, 500);
   expect([payOpenly(on, 200), net(on, 0, 1, 301), net(on, 0, 1, 300)]).toEqual(["settled", aboveDayLimit(first), ""]);
   expect(payOpenly(on)).toBe("day-limit");
-  relimit(100);
+  limitDay(on, 100);
   expect([net(on, 1, 0, 50), net(on, 0, 1)]).toEqual(["", aboveDayLimit(first)]);
   on.wait(1_440);
   expect(net(on, 0, 1, 100)).toBe("");
+});
+
+test("credits do not restore the day limit, for netted payments or ordinary ones", () => {
+  const on = nettingChain();
+  limitDay(on, 500);
+  const offset = (amount: number) => on.settle(on.cosign(entry(0, 1, amount), entry(1, 0, amount + 1)));
+  expect([offset(501), offset(300), offset(201)]).toEqual([aboveDayLimit(first), "", aboveDayLimit(first)]);
+  on.chain.reopen();
+  expect([payOpenly(on, 201), payOpenly(on, 150), offset(51)]).toEqual(["day-limit", "settled", aboveDayLimit(first)]);
+  expect([offset(50), payOpenly(on)]).toEqual(["", "day-limit"]);
+});
+
+test("an agent can neither change nor hide what a member with a day limit pays, and states no other's sum", () => {
+  const on = nettingChain();
+  const entries = [entry(0, 1, 30), entry(1, 0, 30)];
+  const unlimited = on.cosign(...entries);
+  limitDay(on, 500);
+  expect([on.settle(unlimited), net(on, 0, 1, 7)]).toEqual([`${first} is in generation 1`, ""]);
+  const stating = (cycle: SettleCycle, member: number, paid: number | undefined) =>
+    on.settle({ ...cycle, positions: cycle.positions.with(member, { ...cycle.positions[member]!, paid }) });
+  const proven = signCycle(on.chainId, on.group(), netIn(on.group(), entries), { proof: "A".repeat(256) });
+  for (const cycle of [on.cosign(...entries), proven]) {
+    expect(cycle.positions.map(({ paid }) => paid)).toEqual([30, undefined, undefined]);
+    for (const paid of [29, 31, 37]) expect(stating(cycle, 0, paid)).toBe(`the signature of ${first} is invalid`);
+    expect(stating(cycle, 0, undefined)).toMatch(/must state/);
+    expect(stating(cycle, 1, 30)).toMatch(/must not state/);
+  }
+  // Its signatures have passed.
+  expect(on.settle(proven)).toBe("the group has no verifying key");
+  expect(statementOf(on.group(), proven).positions.map(({ cycleLimit }) => cycleLimit)).toEqual([30n, 5_000n, 5_000n]);
+  expect(totalAfter({ ...on.group().members[0]!, paidTotal: Number.MAX_SAFE_INTEGER }, 2)).toBe(1);
 });
 
 test("the account's limit for one payment binds proofs, and voids what was signed under another", () => {

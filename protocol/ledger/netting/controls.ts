@@ -15,20 +15,26 @@ function paymentLimitAt({ columns }: Accounts, account: number): number | undefi
   return limit === noLimit ? undefined : limit;
 }
 
+/** Keeps a member's `paidTotal` while its account has a day limit, and starts it with one. */
+function paidTotalAt({ columns }: Accounts, account: number, paidTotal = 0): number | undefined {
+  return columns.perDayLimit[account] === noLimit ? undefined : paidTotal;
+}
+
 /** The account is −1 if the bank has none. */
 export const mainAccounts =
   (state: ChainState, accounts: Accounts): AccountOf =>
   (institution, currency) => {
     const account = findAccount(state, accounts, { institution, currency });
     const suspended = state.institutions[findInstitution(state, institution)]?.suspended || undefined;
-    return { account, accountLimit: paymentLimitAt(accounts, account), suspended };
+    const accountLimit = paymentLimitAt(accounts, account);
+    return { account, accountLimit, paidTotal: paidTotalAt(accounts, account), suspended };
   };
 
-/** Judges a member's net on a business day like a payment. Only the proof or the agent can judge single amounts. */
-export function checkNet({ columns }: Accounts, today: number, member: NettingMember, net: number): string {
+/** Judges a member's debit on a business day like a payment. Only the proof or the agent can judge single amounts. */
+export function checkDebit({ columns }: Accounts, today: number, member: NettingMember, debit: number): string {
   const { account, bic, suspended = false } = member;
   const leftToday = Math.min(columns.perDayLimit[account]!, maxBalance) - spentOn(columns, account, today);
-  const code = checkControls(suspended, -net, noLimit, Math.max(0, leftToday));
+  const code = checkControls(suspended, debit, noLimit, Math.max(0, leftToday));
   if (code === 0) return "";
   return code === receiptCode("suspended") ? `${bic} is suspended` : aboveDayLimit(bic);
 }
@@ -52,7 +58,9 @@ export function followControls(before: ChainState, after: ChainState, accounts: 
     if (institution.suspended && !member.suspended) return stopMember(group, { ...member, suspended: true });
     if (!institution.suspended && member.suspended) return replace({ ...member, suspended: undefined });
     const accountLimit = paymentLimitAt(accounts, member.account);
-    return accountLimit === member.accountLimit ? group : replace(renewed({ ...member, accountLimit }));
+    const paidTotal = paidTotalAt(accounts, member.account, member.paidTotal);
+    if (accountLimit === member.accountLimit && paidTotal === member.paidTotal) return group;
+    return replace(renewed({ ...member, accountLimit, paidTotal }));
   }
   const netting = after.netting?.map((group) => group.members.keys().reduce(follow, group));
   return netting?.some((group, index) => group !== after.netting![index]) ? { ...after, netting } : after;

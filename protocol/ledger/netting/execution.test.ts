@@ -93,7 +93,7 @@ test("a member with a second key signs cycles with both, and 16 such signatures 
   const signed = cycle.signatures[0]!;
   const stripped = { ...signed, signature: btoa(atob(signed.signature).slice(0, 64)) };
   expect(on.settle({ ...cycle, signatures: cycle.signatures.with(0, stripped) })).toMatch(/signature .* invalid/);
-  const positions = Array(16).fill({ ...cycle.positions[0], net: -9e15 });
+  const positions = Array(16).fill({ ...cycle.positions[0], net: -9e15, paid: 9e15 });
   expect(on.settle({ ...cycle, positions, signatures: Array(16).fill(signed) })).toBe("the group has 3 members");
   expect(on.settle(cycle)).toBe("");
 });

@@ -7,7 +7,14 @@ import type { NettingAction, NettingOrder, SettleCycle } from "../../netting/act
 import { settleCycle, type VerifyCycleProof } from "../../netting/cycle-settlement.ts";
 import { newestWriters, nextFence } from "../../netting/fence.ts";
 import { fenced, renewed, retireMember } from "../../netting/generations.ts";
-import { type GroupTerms, lastCycle, maxGroups, type NettingGroup, type NettingMember } from "../../netting/group.ts";
+import {
+  debitOf,
+  type GroupTerms,
+  lastCycle,
+  maxGroups,
+  type NettingGroup,
+  type NettingMember,
+} from "../../netting/group.ts";
 import { matureNotices, membersUnder, releaseRetired } from "../../netting/notices.ts";
 import { type Accounts, maxBalance } from "../accounts/accounts.ts";
 import type { ChainState } from "../chain-state.ts";
@@ -18,7 +25,7 @@ import { type ActionResult, grant, refuse } from "../membership/validator-set-ch
 import { countOn } from "../payments/controls.ts";
 import { dayOf } from "../payments/open-days.ts";
 import type { PendingTable } from "../pending/table.ts";
-import { checkNet, mainAccounts } from "./controls.ts";
+import { checkDebit, mainAccounts } from "./controls.ts";
 
 export interface NettingCrypto {
   readonly verifySignature: (key: Uint8Array, message: Uint8Array, signature: Uint8Array) => boolean;
@@ -52,9 +59,10 @@ export function applyNettingAction(action: NettingAction, context: Context): Act
   if (typeof next === "string") return refuse(next);
   if (action.kind === "settle-cycle")
     for (const [index, { account }] of next.members.entries()) {
-      const { net } = action.positions[index]!;
-      accounts.columns.balance[account]! += net;
-      if (net < 0) countOn(accounts.columns, account, dayOf(time, state.calendars[next.currency]), -net);
+      const position = action.positions[index]!;
+      const debit = debitOf(position);
+      accounts.columns.balance[account]! += position.net;
+      if (debit > 0) countOn(accounts.columns, account, dayOf(time, state.calendars[next.currency]), debit);
       accounts.touch(account);
     }
   return grant({ ...state, netting: state.netting?.map((group) => (group.name === next.name ? next : group)) });
@@ -227,7 +235,7 @@ function decideCycle(
     chainId: state.chainId,
     height,
     time,
-    checkMember: (member, net) => checkNet(accounts, dayOf(time, state.calendars[group.currency]), member, net),
+    checkMember: (member, debit) => checkDebit(accounts, dayOf(time, state.calendars[group.currency]), member, debit),
     isSignedBy(bic, digest, signature) {
       const institution = institutionOf(bic);
       const overlapping = institution.retired?.filter(({ until }) => time < until) ?? [];

@@ -1,5 +1,5 @@
 /**
- * Suspension and limits: one rule for every route. The ledger applies it to records and to the nets of cycles, and a
+ * Suspension and limits: one rule for every route. The ledger applies it to records and to the sums of cycles, and a
  * netting writer to the payments that the ledger never sees. Amounts: minor units.
  */
 import type { AccountColumns } from "../accounts/accounts.ts";

@@ -50,10 +50,7 @@ export function openDaysAt(calendars: Calendars, time: number): OpenDays {
 }
 
 /** Returns when a payment may settle at the earliest, ms; NaN for some impossible dates. Instant payments never pause. */
-export function openingOf(
-  calendars: Calendars,
-  record: Pick<PaymentRecord, "valueDate" | "currency" | "notBefore" | "instant" | "type">,
-): number {
+export function openingOf(calendars: Calendars, record: PaymentRecord): number {
   const { valueDate, currency, notBefore = 0, instant, type } = record;
   const businessDay = instant || type === "notice" ? 0 : opensAt(calendarOf(calendars, currency), valueDate);
   return Math.max(1_000 * notBefore, midnightOf(valueDate) - earliestZoneMs, businessDay);

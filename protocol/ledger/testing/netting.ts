@@ -6,7 +6,7 @@ import type { GovernanceTransaction } from "../../consensus/types.ts";
 import type { SettleCycle } from "../../netting/actions.ts";
 import { cycleDigest, headDigest, nextCycle } from "../../netting/digests.ts";
 import { verifyCycleProof } from "../../netting/groth16.ts";
-import { fieldFromHex, type GroupTerms, type NettingGroup, takesPart } from "../../netting/group.ts";
+import { fieldFromHex, type GroupTerms, type NettingGroup, takesPart, totalAfter } from "../../netting/group.ts";
 import { type JournalEntry, type NettedCycle, netCycle } from "../../netting/journal.ts";
 import {
   type ActionDocument,
@@ -64,8 +64,9 @@ export function signCycle(
     const head = netted.heads[member]!;
     const isLeftOut = retired || !takesPart(group.members[member]!, cycle.positions[member]!);
     if (proof ? head === fieldFromHex(settled) : isLeftOut) return null;
+    const paidTotal = totalAfter(group.members[member]!, cycle.positions[member]!.paid);
     const digest = proof
-      ? headDigest(chainId, group, { member, generation, head, expiresAt })
+      ? headDigest(chainId, group, { member, generation, head, paidTotal, expiresAt })
       : cycleDigest(chainId, group, cycle, expiresAt);
     return { expiresAt, signature: base64(keys[member]!.sign(digest)) };
   });

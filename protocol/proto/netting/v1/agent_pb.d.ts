@@ -75,6 +75,13 @@ export declare type Segment = Message<"netting.v1.Segment"> & {
    * @generated from field: uint64 expires_at = 9;
    */
   expiresAt: bigint;
+
+  /**
+   * As in `headDigest`; 0 without a day limit. Other members do not receive it.
+   *
+   * @generated from field: uint64 paid_total = 10;
+   */
+  paidTotal: bigint;
 };
 
 /**

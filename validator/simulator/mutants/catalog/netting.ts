@@ -15,7 +15,7 @@ export const nettingMutants: readonly Mutant[] = [
   {
     name: "netting: a suspended bank receives",
     breaks: "a suspension reaches every route",
-    edits: [{ file: controls, search: "checkControls(suspended,", replace: "checkControls(suspended && net < 0," }],
+    edits: [{ file: controls, search: "checkControls(suspended,", replace: "checkControls(suspended && debit > 0," }],
     test: { file: controlsTest, title: "neither pays nor receives" },
   },
   {
@@ -23,6 +23,18 @@ export const nettingMutants: readonly Mutant[] = [
     breaks: "limits apply to every route",
     edits: [{ file: controls, search: "Math.max(0, leftToday)", replace: "noLimit" }],
     test: { file: controlsTest, title: "share one day limit" },
+  },
+  {
+    name: "netting: credits restore the day limit",
+    breaks: "limits apply to every route",
+    edits: [{ file: "protocol/netting/group.ts", search: "Math.max(paid, -net)", replace: "Math.max(0, -net)" }],
+    test: { file: controlsTest, title: "credits do not restore" },
+  },
+  {
+    name: "netting: a head does not fix what it pays",
+    breaks: "the agent cannot use up a member's day limit",
+    edits: [{ file: "protocol/netting/digests.ts", search: "    signed.paidTotal ?? null,\n", replace: "" }],
+    test: { file: controlsTest, title: "neither change nor hide" },
   },
   {
     name: "netting: the previous writer's token stays valid",

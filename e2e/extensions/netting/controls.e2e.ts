@@ -1,5 +1,5 @@
 /** Suspension, limits, revocation and final rejections in a group of real processes, without a prover. */
-import { beforeAll, expect } from "vitest";
+import { expect } from "vitest";
 import { keyFileSigner } from "../../../lib/keys/hybrid.ts";
 import { secrets } from "../../../operator/kube/kinds.ts";
 import { digest } from "../../../protocol/consensus/types.ts";
@@ -9,23 +9,12 @@ import { scenario } from "../../../testkit/scenario.ts";
 import { govern, publicKeyOf } from "../../../testkit/swarm/governance.ts";
 import { banks } from "../../../testkit/swarm/three-banks.ts";
 import { eventually } from "../../../testkit/wait.ts";
-import { fileOf, type Payment, payment, useNettingSwarm } from "./netting-swarm.ts";
+import { fileOf, type Payment, payment, statusPath } from "./netting-swarm.ts";
+import { A, agent, B, C, clients, group, replica, swarm, useRunningGroup } from "./running-group.ts";
 
-const [A, B, C] = [0, 1, 2] as const;
-const shared = useNettingSwarm();
-
-type Shared = Awaited<ReturnType<typeof shared>>;
-let swarm: Shared["swarm"];
-let group: Shared["group"];
-let agent: Shared["agent"];
-let clients: Shared["clients"];
-let replica: Shared["replica"];
-beforeAll(async () => {
-  ({ swarm, group, agent, clients, replica } = await shared());
-});
+useRunningGroup();
 
 const ordinaryCopy = (file: string) => file.replace(/<ClrSys>.*?<\/ClrSys>/, "");
-const statusPath = (file: string) => `/messages/${/<MsgId>([^<]+)/.exec(file)![1]}`;
 const balanceOf = async (bank: number) => (await group.account(bank)).balance;
 
 /** Runs cycles until the payment has this status or reason. */

@@ -36,6 +36,8 @@ export function fileOf(from: number, payments: readonly TestPayment[], route: "n
   return route === "netted" ? file.replace("</SttlmMtd>", "$&<ClrSys><Prtry>NG/retail</Prtry></ClrSys>") : file;
 }
 
+export const statusPath = (file: string) => `/messages/${/<MsgId>([^<]+)/.exec(file)![1]}`;
+
 export function clientOf(bank: Bank) {
   /** Returns each payment's reason or status; without a report, the HTTP status. */
   async function outcomes(path: string, file?: string): Promise<string> {

@@ -4,7 +4,7 @@ import { cpSync, mkdtempSync, readdirSync, readFileSync } from "node:fs";
 import { connect } from "node:http2";
 import { join } from "node:path";
 import { pino } from "pino";
-import { beforeAll, expect } from "vitest";
+import { expect } from "vitest";
 import { uuidToBytes } from "../../../gateway/iso20022/uetr.ts";
 import { connectWriter } from "../../../gateway/netting/replica-link.ts";
 import { openFeed, openSubmission } from "../../../gateway/testing/grpc-client.ts";
@@ -29,24 +29,14 @@ import { Feed } from "../../../protocol/proto/gateway/v1/gateway_pb.js";
 import { scenario, step, useCleanup } from "../../../testkit/scenario.ts";
 import { banks, openingBalance } from "../../../testkit/swarm/three-banks.ts";
 import { eventually } from "../../../testkit/wait.ts";
-import { fileOf, type Payment, payment, prefunding, useNettingSwarm, writerPort } from "./netting-swarm.ts";
+import { fileOf, type Payment, payment, prefunding, statusPath, writerPort } from "./netting-swarm.ts";
+import { A, agent, B, C, clients, group, replica, swarm, useRunningGroup } from "./running-group.ts";
 
 const defer = useCleanup();
-const [A, B, C] = [0, 1, 2] as const;
 const pushed: unknown[] = [];
 const hook = await startWebhookServer(({ headers }) => pushed.push(headers["x-message-id"]) && 200);
 defer(hook.close);
-const shared = useNettingSwarm(await developmentProver(), [{ bic: banks[B], webhook: { url: hook.url } }]);
-
-type Shared = Awaited<ReturnType<typeof shared>>;
-let swarm: Shared["swarm"];
-let group: Shared["group"];
-let agent: Shared["agent"];
-let clients: Shared["clients"];
-let replica: Shared["replica"];
-beforeAll(async () => {
-  ({ swarm, group, agent, clients, replica } = await shared());
-});
+useRunningGroup(await developmentProver(), [{ bic: banks[B], webhook: { url: hook.url } }]);
 
 const centsOf = ({ amount }: Payment) => BigInt(amount.replace(".", ""));
 /** What must have settled, by debtor. */
@@ -135,7 +125,7 @@ const firstCycle = step("a co-signed cycle settles HTTP and gRPC payments, with 
   expect(await settle(4)).toMatchObject({ entries: 4, proven: false });
   await expectExactlyOnce();
   expect(await replica.pay(file)).toBe("ACSC ACSC");
-  expect((await replica.bank.send(`/messages/${/<MsgId>([^<]+)/.exec(file)![1]}`)).body).toContain("ACSC");
+  expect((await replica.bank.send(statusPath(file))).body).toContain("ACSC");
   expect(await clients[B].status(first[0])).toBe("ACSC");
   expect(await clients[C].status(first[0])).toBe("404");
   expect((await openFeed(session, Feed.NETTING).next()).entries[0]?.uetrs).toEqual(first.map(({ uetr }) => uetr));

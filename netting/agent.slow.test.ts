@@ -40,6 +40,11 @@ const viewOf = ({ chainId, group }: NettingChain) => ({
 });
 const run = (ledger: NettingChain, bytes: Uint8Array) => ledger.run({ bytes, closesEpoch: false });
 
+const runOrThrow = (ledger: NettingChain) => (bytes: Uint8Array) => {
+  const reason = run(ledger, bytes);
+  if (reason !== "") throw new Error(reason);
+};
+
 function newFolder(): string {
   const folder = temporaryFolder();
   return folder;
@@ -132,7 +137,7 @@ test("a cycle settles; a member sees only its own credits, and the auditor all",
 });
 
 /** Runs the first bank's real writer. Resolves once it has registered. */
-async function startWriter(ledger: NettingChain, port: number) {
+async function startWriter(ledger: NettingChain, port: number, readLeftToday = async () => 1_000) {
   const group = () => ({ ...ledger.group(), agent: { key: agent.key, address: `https://127.0.0.1:${port}` } });
   for (const member of [1, 2]) ledger.register(member, "a");
   // The writer's signatures expire by the real clock.
@@ -163,7 +168,7 @@ async function startWriter(ledger: NettingChain, port: number) {
       reconciledUntil: () => 0,
       isReplaced: () => false,
     },
-    new Journal({ ...owner, readLeftToday: async () => 1_000, businessDate: () => 0 }, group()),
+    new Journal({ ...owner, readLeftToday }, group()),
   );
   Object.defineProperty(writer, "latest", { get: group });
   const stopped = writer.run().then(() => tables.database.close());
@@ -172,14 +177,16 @@ async function startWriter(ledger: NettingChain, port: number) {
     return stopped;
   });
   await expect.poll(() => writer.isRegistered, patience).toBe(true);
+  let files = 0;
   /** Sends one file that pays 10 to each of these members. */
   function pay(...creditors: number[]) {
+    const messageId = `F${++files}`;
     const offers = creditors.map((creditor) => ({
-      references: { uetr: `uetr-${creditor}`, currency: 978 },
+      references: { uetr: `${messageId}-${creditor}`, currency: 978 },
       order: { creditor: banks[creditor]!, amount: 10, content: "{}" },
     }));
     const file = {
-      messageId: "F",
+      messageId,
       digest: "",
       content: "",
       version: "",
@@ -187,12 +194,7 @@ async function startWriter(ledger: NettingChain, port: number) {
       original: {} as never,
       total: offers.length,
     };
-    return admitFile(
-      writer.journal,
-      { group: "retail", file, offers, checkedAt: Date.now(), isDryRun: false },
-      1_000,
-      () => 0,
-    );
+    return admitFile(writer.journal, { group: "retail", file, offers, checkedAt: Date.now(), isDryRun: false }, 1_000);
   }
   return { pay, warnings, journal: writer.journal };
 }
@@ -213,6 +215,27 @@ test("a member that does not sign delays only its own payments, also within anot
   expect(ledger.balances()).toEqual([9_990, 10_010, 10_000]);
   ledger.govern({ kind: "retire-netting-member", group: "retail", member: banks[2]! });
   await expect.poll(() => journal.open.count, patience).toBe(0);
+});
+
+test("a writer's payments use up its day limit although credits offset them, and the next is rejected", async () => {
+  const ledger = nettingChain();
+  ledger.govern({ kind: "relimit", institution: banks[0]!, currency: "EUR", perDayLimit: 25 });
+  const { listen, store, cutOff, sign, pay: credit } = await start(ledger, undefined, runOrThrow(ledger));
+  const paidToday = () => ledger.chain.ledger.accounts.committed(0).dayTotal;
+  const { pay, journal } = await startWriter(ledger, listen.port, async () => 25 - paidToday());
+  for (const expected of [10, 20, 20]) {
+    await pay(1);
+    await credit(1, 0, 10);
+    await expect.poll(() => store.segments(null), patience).toHaveLength(2);
+    cutOff();
+    await sign(1);
+    await expect.poll(() => journal.open.count, patience).toBe(0);
+    expect(paidToday()).toBe(expected);
+  }
+  const outcomes = await journal.owner.tables.all(
+    "SELECT state, refs ->> '$.refused.code' AS code FROM payments WHERE file IS NOT NULL ORDER BY file",
+  );
+  expect(outcomes).toMatchObject([{ state: "settled" }, { state: "settled" }, { state: "void", code: "AM21" }]);
 });
 
 test("a debtor signs no cycle that gives the credit of a member that it leaves out to another", async () => {
@@ -254,10 +277,7 @@ test("a member above its day limit is left out, and told to renew its journal", 
   const limitDay = (perDayLimit: number) =>
     ledger.govern({ kind: "relimit", institution: banks[2]!, currency: "EUR", perDayLimit });
   limitDay(10);
-  const { pay, coSign, sign, settle, clients } = await start(ledger, undefined, (bytes) => {
-    const reason = run(ledger, bytes);
-    if (reason !== "") throw new Error(reason);
-  });
+  const { pay, coSign, sign, settle, clients } = await start(ledger, undefined, runOrThrow(ledger));
   await Promise.all([pay(2, 1, 4), pay(1, 2, 4)]);
   await settle(1n);
   // Its net is a credit, and it pays 1 too much.

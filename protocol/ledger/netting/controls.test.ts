@@ -136,6 +136,8 @@ test("an agent can neither change nor hide what a member with a day limit pays, 
   expect(on.settle(proven)).toBe("the group has no verifying key");
   expect(statementOf(on.group(), proven).positions.map(({ cycleLimit }) => cycleLimit)).toEqual([30n, 5_000n, 5_000n]);
   expect(totalAfter({ ...on.group().members[0]!, paidTotal: Number.MAX_SAFE_INTEGER }, 2)).toBe(1);
+  expect(limitDay(on, Number.MAX_SAFE_INTEGER)).toBe("");
+  expect(on.cosign(...entries).positions.filter((each) => "paid" in each)).toEqual([]);
 });
 
 test("the account's limit for one payment binds proofs, and voids what was signed under another", () => {

@@ -15,9 +15,9 @@ function paymentLimitAt({ columns }: Accounts, account: number): number | undefi
   return limit === noLimit ? undefined : limit;
 }
 
-/** Keeps a member's `paidTotal` while its account has a day limit, and starts it with one. */
+/** Keeps a member's `paidTotal` while its account has a day limit. A limit cannot be removed, so the largest is none. */
 function paidTotalAt({ columns }: Accounts, account: number, paidTotal = 0): number | undefined {
-  return columns.perDayLimit[account] === noLimit ? undefined : paidTotal;
+  return columns.perDayLimit[account]! >= maxBalance ? undefined : paidTotal;
 }
 
 /** The account is −1 if the bank has none. */

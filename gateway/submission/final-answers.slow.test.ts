@@ -1,6 +1,7 @@
 /** After a rejection that a bank has seen, no copy of the attempt settles. */
 import { join } from "node:path";
-import { expect, test } from "vitest";
+import { Code } from "@connectrpc/connect";
+import { expect, test, vi } from "vitest";
 import { utcDayOf } from "../../lib/utc-day.ts";
 import { parseMessage } from "../../protocol/codec/payment-message.ts";
 import { unwrap } from "../../protocol/codec/testing/unwrap.ts";

@@ -126,10 +126,15 @@ const separateWriters: NonNullable<SwarmOptions["configure"]> = ({ name }, confi
   return { ...own, netting: { port: writerPort(ordinal) }, delegateKeyFile: undefined };
 };
 
-/** Shares a swarm with a prefunded group. `institutions`: of `spec.gateway`. */
-export function useNettingSwarm(prover?: AgentSettings["prover"], institutions: readonly object[] = []) {
+/** Shares a swarm with a prefunded group. `institutions`: of `spec.gateway`. `accounts`: as for `threeBanks`. */
+export function useNettingSwarm(
+  prover?: AgentSettings["prover"],
+  institutions: readonly object[] = [],
+  accounts: Readonly<Record<string, object>> = {},
+) {
   const settings = { prover, cycleSeconds: 86_400, coSignSeconds: 5 };
-  const spec = { genesis, gateway: { replicas: 4, institutions }, archive: null, consensus: null };
+  const chain = { ...genesis, accounts: threeBanks(accounts).genesis.accounts };
+  const spec = { genesis: chain, gateway: { replicas: 4, institutions }, archive: null, consensus: null };
   const shared = useSwarm("quickstart", spec, {
     configure(pod, config) {
       if (pod.program === "netting") return { ...config, ...settings };

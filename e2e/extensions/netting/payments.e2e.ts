@@ -36,7 +36,9 @@ const defer = useCleanup();
 const pushed: unknown[] = [];
 const hook = await startWebhookServer(({ headers }) => pushed.push(headers["x-message-id"]) && 200);
 defer(hook.close);
-useRunningGroup(await developmentProver(), [{ bic: banks[B], webhook: { url: hook.url } }]);
+// Only the first bank states its sums, so its writer signs a running total through all the faults below.
+const accounts = { [banks[A]!]: { dayLimit: "2000000000.00" } };
+useRunningGroup(await developmentProver(), [{ bic: banks[B], webhook: { url: hook.url } }], accounts);
 
 const centsOf = ({ amount }: Payment) => BigInt(amount.replace(".", ""));
 /** What must have settled, by debtor. */
@@ -189,6 +191,11 @@ scenario("a proven cycle settles with one bank down", async () => {
   await agent.holds(3);
   await swarm.gateway(A).hold();
   expect(await settle(3)).toMatchObject({ entries: 3, proven: true });
+  await eventually(async () => {
+    const { positions } = (await group.state()).cycles.at(-1)!;
+    expect(positions.map(({ net }) => net)).toEqual([200, 625, -825]);
+    expect(positions.map((each) => each.paid)).toEqual([500, undefined, undefined]);
+  });
   await clients[C].reaches(paid[C]![0]!, "ACSC");
   // Without the writer, its bank's other gateway can rule out no duplicate.
   expect((await replica.bank.request("/iso20022", { body: fileOf(A, first, "ordinary") })).status).toBe(503);

@@ -93,7 +93,12 @@ export type SubmitResult =
   | { readonly kind: "refused"; readonly code: string; readonly reason: string }
   /** The queues of several validators, or of the only one that answers, are full. */
   | { readonly kind: "busy"; readonly retryAfterMs: number }
-  | { readonly kind: "unavailable"; readonly reason: string };
+  | {
+      readonly kind: "unavailable";
+      readonly reason: string;
+      /** Set if more than the faulty power says that a bank in the message has used its part of the volume. */
+      readonly isBankLimited?: boolean;
+    };
 
 export interface SubmitOptions {
   readonly traceparent: string;
@@ -118,6 +123,9 @@ const MAX_MAKER_BYTES = 256 * 1024;
 const isSwarmBusy = (seats: readonly string[], validators: readonly Validator[]): boolean =>
   seats.length > 1 && isBelieved(configuredTrust(validators), seats);
 
+/** How `checkKeyRoom` of the ledger turns a message away. */
+const BANK_LIMITED = "has used its part of the volume";
+
 /** False for an error with retry advice: that validator is full, or briefly not ready. */
 const isUnresponsive = (failure: ConnectError): boolean =>
   failure.code !== Code.ResourceExhausted && failure.findDetails(RetryInfoSchema).length === 0;
@@ -139,6 +147,7 @@ export async function submitWithFailover(
   let reason = "no validator is configured";
   /** Why a validator that is up takes no message. It says more than the error of one that is down. */
   let explained: string | undefined;
+  const limitingSeats: string[] = [];
   const refusals: (SubmitResult & { readonly kind: "refused" })[] = [];
   let executed: SubmitResult | undefined;
   const attempt = async (validator: Validator) => {
@@ -170,6 +179,7 @@ export async function submitWithFailover(
         refusals.push({ kind: "refused", code: "NARR", reason: failure.rawMessage });
       else if (isUnresponsive(failure)) markUnresponsive(validator);
       else explained = `${seat}: ${failure.message}`;
+      if (failure.rawMessage.includes(BANK_LIMITED)) limitingSeats.push(seat);
       reason = `${seat}: ${failure.message}`;
     }
     return undefined;
@@ -185,9 +195,9 @@ export async function submitWithFailover(
   // Validators say this of a settled message whose block is gone, which the caller can verify like any used id.
   const duplicate = refusals.find(({ code }) => code === "DU03");
   if (duplicate !== undefined && !isBundle(message)) return { ...duplicate, code: "DU01" };
-  return busy.size === 0
-    ? { kind: "unavailable", reason: explained ?? reason }
-    : { kind: "busy", retryAfterMs: Math.min(...busy.values()) };
+  if (busy.size > 0) return { kind: "busy", retryAfterMs: Math.min(...busy.values()) };
+  const isBankLimited = limitingSeats.length > 0 && isBelieved(configuredTrust(validators), limitingSeats);
+  return { kind: "unavailable", reason: explained ?? reason, ...(isBankLimited && { isBankLimited }) };
 }
 
 /** A bundle's id is its hash, so a duplicate-id claim is false and counts as an ordinary refusal. */

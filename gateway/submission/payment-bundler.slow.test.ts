@@ -1,6 +1,6 @@
 /** Single payments are signed by the key that banks named as their delegate. */
 import { join } from "node:path";
-import { Code } from "@connectrpc/connect";
+import { Code, ConnectError } from "@connectrpc/connect";
 import { beforeEach, expect, test, vi } from "vitest";
 import { verifyEd25519 } from "../../lib/keys/ed25519.ts";
 import { seedSigner } from "../../lib/keys/signer.ts";
@@ -13,6 +13,8 @@ import {
   messageSignedBytes,
 } from "../../protocol/codec/payment-message.ts";
 import { unwrap } from "../../protocol/codec/testing/unwrap.ts";
+import { message as ledgerMessage, testChain } from "../../protocol/ledger/testing/chain.ts";
+import { RetryInfoSchema } from "../../protocol/proto/google/rpc/error_details_pb.js";
 import {
   SubmitResponse_Outcome as Outcome,
   GetMessageResponse_State as State,
@@ -130,6 +132,42 @@ test("a bundle that no validator accepts falls back to each bank's own key", asy
   expect(await it.statusOf()).toMatchObject({ status: "ACSC" });
   const bundles = it.swarm.validators.map(() => creditBundle);
   expect(submitted().map(({ header }) => header.kind)).toEqual([...bundles, creditTransfer]);
+});
+
+/** Turns away the messages with a payment of the first bank, as a volume does that is too small for the shares. */
+function turnAwayFirstBank() {
+  const chain = testChain();
+  const reason = chain.ledger.checkKeyRoom(ledgerMessage(chain, "any", [{ id: 1 }]), -1);
+  const retry = new ConnectError(reason, Code.Unavailable, {}, [{ desc: RetryInfoSchema, value: {} }]);
+  return ({ message }: { readonly message: Uint8Array }): undefined => {
+    const { header, records } = unwrap(checkMessage(message));
+    const senders = isBundle(message)
+      ? Array.from({ length: header.count }, (_, i) => readEntry(records, i))
+      : [header];
+    if (senders.some(({ institution }) => institution === 0)) throw retry;
+  };
+}
+
+test("a bank that has used its part of small volumes is told to retry, and the others in its bundles pay", async () => {
+  it.swarm.scriptAll({ submit: turnAwayFirstBank() });
+  const post = (i: number) => {
+    const bank = files[i % files.length]!;
+    const payments = bank.payments!.map((payment) => ({ ...payment, uetr: uetrAt(100 + i) }));
+    return it.post(writeFile({ ...bank, messageId: `M-${i}`, payments }), { "x-institution": bank.sender });
+  };
+  const answers = await Promise.all(Array.from({ length: 30 }, (_, i) => post(i)));
+  expect(answers.map(({ status }) => status)).toEqual(answers.map((_, i) => (i % files.length === 0 ? 503 : 202)));
+
+  const before = submitted().length;
+  expect(await (await post(30)).text()).toContain("its part of the volume");
+  expect(submitted().findLastIndex(({ header }) => header.kind === creditBundle)).toBeLessThan(before);
+});
+
+test("payments are not signed one by one because one validator says that its volume is small, while others are not ready", async () => {
+  it.swarm.scriptAll({ submit: failWith("starting", Code.Unavailable) });
+  it.swarm.scripts.set(it.swarm.validators[0]!.seat, { submit: turnAwayFirstBank() });
+  expect((await it.post(writeFile())).status).toBe(503);
+  expect(new Set(submitted().map(({ header }) => header.kind))).toEqual(new Set([creditBundle]));
 });
 
 test("payments are not signed one by one because one validator says that their bundle's id was used, while others are busy", async () => {

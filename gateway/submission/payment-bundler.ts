@@ -109,7 +109,8 @@ export function createBundles({ keys, directory, resubmitter, now }: BundlesOpti
     if (signed.kind === "failed") return submitUnbundled();
     const message = withSignature(unsigned, signed.signature);
     const answer = await resubmitter.submit({ message, privatePayload }, payments, submitOptions);
-    if (answer.kind === "refused") return submitUnbundled();
+    // Small volumes turn a whole bundle away for one of its banks.
+    if (answer.kind === "refused" || (answer.kind === "unavailable" && answer.isBankLimited)) return submitUnbundled();
     // No block had the bundle before it was sent, so its outcomes come with later blocks and need not be looked up.
     const asNew = answer.kind === "accepted" ? { ...answer, height: 0, isDisputed: false } : answer;
     return queued.map(() => asNew);

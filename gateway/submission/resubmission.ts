@@ -78,7 +78,7 @@ export interface Resubmitter {
   resume(contentsOf: (sent: SentMessage) => Contents): Promise<void>;
   /** Returns true while a payment in an accepted message has no outcome. */
   hasOpen(): boolean;
-  /** True if a bundle entry found the bank's share full, and validators have accepted no message of its own since. */
+  /** True if the bank's share or its part of the volumes was full, and no message of its own was accepted since. */
   isAtShare(bic: string): boolean;
   /** Entries of tracked bundles by name. They stay until the first check after their outcome. */
   readonly entries: ReadonlyMap<string, SentEntry>;
@@ -148,6 +148,7 @@ export function createResubmitter(options: ResubmitterOptions, backoffMs = CHECK
       const { message, privatePayload } = sent;
       const routing = { ...submitOptions, directory: options.directory(), signal };
       const answer = await submitWithFailover(validators, message, privatePayload, routing);
+      if (answer.kind === "unavailable" && answer.isBankLimited && !contents[0]?.sent) atShare.add(bic);
       if (answer.kind !== "accepted") return answer;
       countSigned(options.metrics, contents);
       if (!contents[0]?.sent) atShare.delete(bic);

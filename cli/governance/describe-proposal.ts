@@ -152,6 +152,7 @@ export function describeTarget(id: string, { proposals = [] }: GovernanceStatus)
 }
 
 const waiverWarning = "Warning: if the new or silent seats do not vote afterwards, the chain stops until they do.";
+const unprovenKeysWarning = "Warning: if the new keys cannot sign, governance is locked out for good.";
 
 /** The ID is computed from the fields that are shown. `brief`: without the fields, for a list. */
 export function describeProposal(
@@ -168,5 +169,6 @@ export function describeProposal(
     ...describeEffect(governance, action),
     ...(action.kind === "cancel-proposal" ? [describeTarget(action.proposal, governance)] : []),
     ...(waivesLiveQuorum(action) ? [waiverWarning] : []),
+    ...(action.kind === "set-governance" && action.withUnprovenKeys ? [unprovenKeysWarning] : []),
   ].join("\n");
 }

@@ -14,6 +14,7 @@ import {
 import { readTls, type TlsPems } from "../../lib/service/tls-files.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { creditBundle, parseMessage } from "../../protocol/codec/payment-message.ts";
+import { partOfVolumeUsed } from "../../protocol/ledger/shares/allocation.ts";
 import { RetryInfoSchema } from "../../protocol/proto/google/rpc/error_details_pb.js";
 import { SubmitResponse_Outcome } from "../../protocol/proto/validator/v1/validator_pb.js";
 import type { GatewayConfig } from "../runtime/config.ts";
@@ -123,9 +124,6 @@ const MAX_MAKER_BYTES = 256 * 1024;
 const isSwarmBusy = (seats: readonly string[], validators: readonly Validator[]): boolean =>
   seats.length > 1 && isBelieved(configuredTrust(validators), seats);
 
-/** How `checkKeyRoom` of the ledger turns a message away. */
-const BANK_LIMITED = "has used its part of the volume";
-
 /** False for an error with retry advice: that validator is full, or briefly not ready. */
 const isUnresponsive = (failure: ConnectError): boolean =>
   failure.code !== Code.ResourceExhausted && failure.findDetails(RetryInfoSchema).length === 0;
@@ -179,7 +177,7 @@ export async function submitWithFailover(
         refusals.push({ kind: "refused", code: "NARR", reason: failure.rawMessage });
       else if (isUnresponsive(failure)) markUnresponsive(validator);
       else explained = `${seat}: ${failure.message}`;
-      if (failure.rawMessage.includes(BANK_LIMITED)) limitingSeats.push(seat);
+      if (failure.rawMessage.includes(partOfVolumeUsed)) limitingSeats.push(seat);
       reason = `${seat}: ${failure.message}`;
     }
     return undefined;

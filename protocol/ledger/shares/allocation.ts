@@ -15,6 +15,9 @@ export const resourceNames: Readonly<Record<Resource, string>> = {
   waiting: "waiting payments",
 };
 
+/** A validator's reason for turning away a bank's messages below its share. Gateways recognise it. */
+export const partOfVolumeUsed = "the volume is too small for the shares, and the bank has used its part of the volume";
+
 /** Payments of each of a bank's queues that one round examines. */
 export const gridlockShare = { min: 2, default: 4_096, max: 16_384 } as const;
 

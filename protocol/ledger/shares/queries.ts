@@ -5,7 +5,7 @@ import { recordWords } from "../accounts/transfers.ts";
 import { keptDateOf } from "../payments/id-lifetime.ts";
 import { type Books, validationInputs } from "../payments/message-execution.ts";
 import type { ValidationInputs } from "../payments/rules.ts";
-import { type Resource, resourceNames, type Share } from "./allocation.ts";
+import { partOfVolumeUsed, type Resource, resourceNames, type Share } from "./allocation.ts";
 import { hasOnlyDecisions, type Records, recordsOf, recordsOfEntry, worstDemand } from "./demand.ts";
 import { ShareMeter, type ShareUse } from "./meter.ts";
 
@@ -88,8 +88,7 @@ export function createShareQueries(now: () => Books & { readonly time: number })
       const { rules, keys, unusedKeys } = current();
       if (freeKeys >= unusedKeys) return "";
       for (const records of recordsByBank(rules, message))
-        if ((keys[records.sender] ?? 0) > dynamicThreshold(records, freeKeys))
-          return "the volume is too small for the shares, and the bank has used its part of the volume";
+        if ((keys[records.sender] ?? 0) > dynamicThreshold(records, freeKeys)) return partOfVolumeUsed;
       return "";
     },
   };

@@ -4,11 +4,11 @@ import type { Mutant } from "../types.ts";
 import type { Property } from "../violation.ts";
 
 /** `features`: a combination of `scenarios/random-features.ts`. */
-function foundBy(rule: Property, features: string, seeds: number, name: string, edit: Edit): Mutant {
+function foundBy(rule: Property, features: string, seeds: number, name: string, ...edits: Edit[]): Mutant {
   return {
     name: `world: ${name}`,
     breaks: rule,
-    edits: [edit],
+    edits,
     scenario: `world with ${features}`,
     seeds,
     violates: [rule],
@@ -26,11 +26,18 @@ export const worldMutants: readonly Mutant[] = [
     search: "last <= dates.last && !keepsLongest",
     replace: "true",
   }),
-  foundBy("no starvation", "volumes", 3, "banks have no shares", {
-    file: "protocol/ledger/shares/meter.ts",
-    search: "const { sender, count } = records;",
-    replace: "return undefined;",
-  }),
+  foundBy(
+    "no starvation",
+    "volumes",
+    3,
+    "banks have no shares, of the ledger or of a volume",
+    {
+      file: "protocol/ledger/shares/meter.ts",
+      search: "const { sender, count } = records;",
+      replace: "return undefined;",
+    },
+    { file: "protocol/ledger/shares/queries.ts", search: "freeKeys >= unusedKeys", replace: "true" },
+  ),
   foundBy("governance can act", "volumes", 3, "volumes have no reserve", {
     file: "validator/storage/store.ts",
     search: "reserveBytes(use)",

@@ -1,7 +1,7 @@
 /** The records of the bookings topic. `npm run generate` publishes their schema. */
 
 import { z } from "zod";
-import type { Booking } from "../../protocol/ledger/payments/bookings.ts";
+import { type Booking, otherBookingKinds } from "../../protocol/ledger/payments/bookings.ts";
 import type { Cursor, Movement } from "../cursor.ts";
 import { startOf } from "../value-date.ts";
 
@@ -21,16 +21,7 @@ const recordSchema = z
     height: z.int().nonnegative().describe("The booking's block; 0 for the opening balances of genesis."),
     index: z.int().nonnegative().describe("Position among the block's bookings."),
     time: z.iso.datetime().describe("Time of the block; in a reversal, of the restore."),
-    kind: z.enum([
-      "customer-transfer",
-      "institution-transfer",
-      "liquidity-transfer",
-      "return",
-      "opening",
-      "fund",
-      "withdraw",
-      "netting",
-    ]),
+    kind: z.enum(["customer-transfer", "institution-transfer", "liquidity-transfer", "return", ...otherBookingKinds]),
     reversal: z
       .boolean()
       .describe("True: undoes the record with the same key. Debit and credit are already exchanged."),

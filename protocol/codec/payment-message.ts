@@ -56,7 +56,7 @@ export interface MessageHeader {
   readonly institution: number;
   readonly zone: number;
   readonly atomic: boolean;
-  /** Names the netting writer that checked the payments (`netting/fence.ts`). Absent, or 0: none. */
+  /** Names the bank's writer that reserved the payments' references (`isFenced`). Absent, or 0: none. */
   readonly fencingToken?: number | undefined;
   readonly messageKey: Uint8Array;
   readonly chainId: Uint8Array;

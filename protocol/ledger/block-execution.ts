@@ -11,6 +11,7 @@ import { type ChainState, changeCoverage, initialChainState, type ValidatorSet }
 import { advanceRetention, lastCoveredDate, nothingForgotten } from "./executed-keys/duplicate-window.ts";
 import { KeptIds } from "./executed-keys/kept-ids.ts";
 import { receiptsRootKind } from "./executed-keys/kinds.ts";
+import { extensionRules } from "./extensions/rules.ts";
 import type { Genesis } from "./genesis.ts";
 import { anchorHash } from "./genesis-parent-hash.ts";
 import { buildAccountFields } from "./governance/action-handlers.ts";
@@ -22,7 +23,6 @@ import { dropExpiredLiabilities } from "./membership/accountability.ts";
 import { advanceBeacon, mixReveal } from "./membership/leader-election-beacon.ts";
 import { applyStandings, demotedIn, isDemotionDue, scoreTurn } from "./membership/leader-reputation.ts";
 import { pruneFormerKeys, slashOffenders } from "./membership/validator-set-changes.ts";
-import { holdPrefunding, matureNetting } from "./netting/execution.ts";
 import { openPayments, type Payments } from "./payments/message-execution.ts";
 import { closeDays } from "./payments/open-days.ts";
 import { commitResolutions, followGovernance } from "./pending/execution.ts";
@@ -266,7 +266,7 @@ export function openLedger(
 export function openTables(content: SnapshotContent) {
   const accounts = createAccounts(content.accounts);
   const table = new PendingTable(accounts, content.pending);
-  holdPrefunding(table, undefined, content.state.netting);
+  extensionRules.followHolds(table, undefined, content.state);
   return { accounts, table };
 }
 
@@ -322,11 +322,11 @@ function retain(state: ChainState, before: Position["times"], header: Block["hea
 /** Executes all of a block but its payments. */
 function governBlock(first: ChainState, body: Block["body"], context: GovernanceContext, table: PendingTable) {
   const { header, before: set } = context;
-  let state = matureNetting(first, context.accounts, table, header.time);
+  let state = extensionRules.beginBlock(first, context.accounts, table, header.time);
   const governance = body.governance.map((transaction) => {
     const executed = executeGovernance(state, transaction, context);
     followGovernance(table, state, executed.state, header.time);
-    holdPrefunding(table, state.netting, executed.state.netting);
+    extensionRules.followHolds(table, state, executed.state);
     ({ state } = executed);
     return executed.receipt;
   });

@@ -2,7 +2,7 @@
 
 import type { z } from "zod";
 import type { CoverageChange, CoverageState, Digest, FaultModel, Member, Parameters } from "../consensus/types.ts";
-import type { NettingGroup } from "../netting/group.ts";
+import type { Sections } from "./extensions/sections.ts";
 import type { delegateSchema, Genesis } from "./genesis.ts";
 import type { Memory } from "./governance/memory.ts";
 import type { Governance } from "./governance/transaction.ts";
@@ -113,7 +113,7 @@ export const accountableKeys = ({ members, liabilities = [] }: Pick<LedgerSet, "
   ...liabilities,
 ];
 
-export interface ChainState {
+export interface ChainState extends Sections {
   readonly chainId: Digest;
   readonly zones: readonly string[];
   readonly expiryWindow: number;
@@ -138,8 +138,6 @@ export interface ChainState {
   readonly queueRounds: number;
   readonly shares: ShareTerms;
   readonly keyCounts: KeyCounts;
-  /** Absent until the first group opens. */
-  readonly netting?: readonly NettingGroup[] | undefined;
   /** Until a restored chain's first block: the time of its checkpoint, ms, whose business days are still open. */
   readonly restoredTime?: number | undefined;
 }

@@ -12,9 +12,9 @@ import { concat } from "../codec/binary-reader-writer.ts";
 import { domain } from "../codec/certificate.ts";
 import { encodePending, readPending } from "../codec/pending-payment.ts";
 import { type Digest, height as toHeight, zeroDigest } from "../consensus/types.ts";
-import { restoredGroup } from "../netting/notices.ts";
 import { checkSecondKeys } from "./accounts/second-keys.ts";
 import { initialChainState } from "./chain-state.ts";
+import { restoredSections } from "./extensions/sections.ts";
 import type { Genesis } from "./genesis.ts";
 import { anchorHash } from "./genesis-parent-hash.ts";
 import type { Governance } from "./governance/transaction.ts";
@@ -98,7 +98,7 @@ export function restoredState(
     beacon: first.beacon,
     reputation: first.reputation,
     queueRounds: first.queueRounds,
-    ...(state.netting && { netting: state.netting.map(restoredGroup) }),
+    ...restoredSections(state),
     restoredTime: state.restoredTime ?? content.time,
   };
   // A lost block may have cancelled a pending payment, and no checkpoint has its private payload.

@@ -5,10 +5,11 @@
 
 import { isKeyChange } from "./accounts/institution-keys.ts";
 import { openTables } from "./block-execution.ts";
+import { extensionRowOf } from "./extensions/actions.ts";
+import { extensionRules } from "./extensions/rules.ts";
 import type { Genesis, RestorePoint } from "./genesis.ts";
 import { summarizeAction } from "./governance/proposal-summary.ts";
 import { type Action, actionSchema } from "./governance/transaction.ts";
-import { holdPrefunding } from "./netting/execution.ts";
 import type { RuleBook } from "./rules-by-version.ts";
 import type { SnapshotContent } from "./snapshot-codec.ts";
 
@@ -30,9 +31,6 @@ const correctable: readonly Action["kind"][] = [
   "set-duplicate-window",
   "require-second-keys",
   "set-governance",
-  "change-netting-group",
-  "close-netting-group",
-  "retire-netting-member",
 ];
 
 /** The first two refer to the blocks that were lost, and books learn of an IBAN only from a block. */
@@ -44,7 +42,8 @@ export function parseCorrections(documents: RestorePoint["corrections"] = []): r
   for (const [i, document] of documents.entries()) {
     const action = actionSchema.safeParse(document).data;
     if (!action) return `correction ${i + 1} is not a governance action`;
-    const excluded = correctable.includes(action.kind) ? excludedFields.find((field) => field in action) : action.kind;
+    const isCorrectable = correctable.includes(action.kind) || extensionRowOf(action)?.isCorrectable;
+    const excluded = isCorrectable ? excludedFields.find((field) => field in action) : action.kind;
     if (excluded) return `correction ${i + 1}: a restore cannot carry ${excluded}`;
     // The corrected set proves its keys by signing the genesis.
     actions.push(action.kind === "set-governance" ? { ...action, withUnprovenKeys: true } : action);
@@ -73,7 +72,7 @@ export function applyCorrections(content: SnapshotContent, genesis: Genesis, boo
     const result = rules.govern(state, accounts, action, state.set, noSignatures, context);
     if (result.kind === "refused")
       return `correction ${i + 1} (${summarizeAction(action)}) is refused: ${result.reason}`;
-    holdPrefunding(table, state.netting, result.state.netting);
+    extensionRules.followHolds(table, state, result.state);
     ({ state } = result);
   }
   return { ...content, state, accounts: content.accounts.map((_, index) => accounts.fields(index)) };

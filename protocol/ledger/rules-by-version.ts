@@ -5,11 +5,12 @@
 
 import { checkSecondKeys } from "./accounts/second-keys.ts";
 import { transferAll, transferEach } from "./accounts/transfers.ts";
+import { extensionRules } from "./extensions/rules.ts";
+import { sectionNames } from "./extensions/sections.ts";
 import { applyGovernanceAction } from "./governance/action-handlers.ts";
 import type { Action } from "./governance/transaction.ts";
 import { completeSetChange } from "./membership/set-change-rules.ts";
 import { refuse } from "./membership/validator-set-changes.ts";
-import { followControls } from "./netting/controls.ts";
 import { transferEntries } from "./payments/bundle-execution.ts";
 import { takeUpAllDue } from "./pending/execution.ts";
 import { releaseQueued } from "./pending/queue-release.ts";
@@ -30,18 +31,18 @@ export interface Rules {
 
 export type RuleBook = ReadonlyMap<number, Rules>;
 
-/** Judges keys, and updates netting groups, by the resulting state, whichever action led to it. */
+/** Judges keys, and updates the extensions' sections, by the resulting state, whichever action led to it. */
 const govern: Rules["govern"] = (state, accounts, action, before, crypto, block) => {
   const result = applyGovernanceAction(state, accounts, action, before, crypto, block);
   if (result.kind === "refused") return result;
-  const isUnchanged = (["institutions", "governance", "netting"] as const).every(
+  const isUnchanged = (["institutions", "governance", ...sectionNames] as const).every(
     (part) => result.state[part] === state[part],
   );
   const fault = isUnchanged ? "" : checkSecondKeys(result.state, block.time);
   if (fault !== "") return refuse(fault);
   const completed = completeSetChange(state, result.state, action, crypto.verifyEd25519, block);
   if (completed.kind === "refused") return completed;
-  return { ...result, state: followControls(state, completed.state, accounts, block.time) };
+  return { ...result, state: extensionRules.followAction(state, completed.state, accounts, block.time) };
 };
 
 const version1: Rules = {

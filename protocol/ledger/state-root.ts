@@ -18,6 +18,7 @@ import type { Anchor, CoverageState, Digest } from "../consensus/types.ts";
 import { digest, zeroDigest } from "../consensus/types.ts";
 import { type ChainState, type LedgerSet, withoutFormerKeys } from "./chain-state.ts";
 import type { RetentionMarks } from "./executed-keys/duplicate-window.ts";
+import { committedValues } from "./extensions/sections.ts";
 import { canonicalJson } from "./genesis.ts";
 import { logNames, type Memory } from "./governance/memory.ts";
 
@@ -122,7 +123,7 @@ export function encodePosition(state: ChainState, { height, time, times, anchor 
 
 /**
  * Encodes two roots, sha256 of the labels and of the calendars, queue rounds u64, restored time u64, the kept ids' root,
- * and sha256 of each netting group.
+ * and sha256 of each value in the extensions' sections.
  */
 export function encodeAccounts(
   state: ChainState,
@@ -135,7 +136,7 @@ export function encodeAccounts(
   out.u64(state.queueRounds);
   out.u64(state.restoredTime ?? 0);
   out.bytes(keptIdsRoot);
-  for (const group of state.netting ?? []) out.bytes(hashOf(group));
+  for (const value of committedValues(state)) out.bytes(hashOf(value));
   return out.finish();
 }
 

@@ -6,9 +6,9 @@
 import { z } from "zod";
 import { signatureSchema } from "../codec/signature.ts";
 import { digest, height, power } from "../consensus/types.ts";
-import { groupsSchema } from "../netting/group.ts";
 import { currencyOf } from "./accounts/currencies.ts";
 import type { ChainState, ValidatorSet } from "./chain-state.ts";
+import { sectionSchemas } from "./extensions/sections.ts";
 import {
   accountSchema,
   delegateSchema,
@@ -157,7 +157,7 @@ const chainState = z.strictObject({
   queueRounds: count,
   shares: shareTermsSchema,
   keyCounts: keyCountsSchema,
-  netting: groupsSchema.min(1).optional(),
+  ...sectionSchemas,
   restoredTime: count.optional(),
 });
 

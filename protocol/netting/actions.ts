@@ -49,14 +49,62 @@ export const nettingActions = [
 ] as const;
 
 export type NettingAction = z.output<(typeof nettingActions)[number]>;
+type ActionOf<Kind> = Extract<NettingAction, { kind: Kind }>;
 export type NettingOrder = Extract<NettingAction, { sequence: number }>;
-export type SettleCycle = Extract<NettingAction, { kind: "settle-cycle" }>;
+export type SettleCycle = ActionOf<"settle-cycle">;
 
-const kinds: ReadonlySet<string> = new Set(nettingActions.map(({ shape }) => shape.kind.value));
+/** Netting's rows of the ledger's action table (`ledger/extensions/actions.ts`, which explains the columns). */
+export const nettingRows = {
+  "open-netting-group": {
+    signer: "governance",
+    summary: ({ currency, group, terms }: ActionOf<"open-netting-group">) =>
+      `Open the ${currency} netting group ${group} with ${terms.members.length} members`,
+  },
+  "change-netting-group": {
+    signer: "governance",
+    isCorrectable: true,
+    isUrgent: (action: Readonly<Record<string, unknown>>) => action["terms"] === undefined,
+    summary: ({ group }: NettingAction) => `Change the netting group ${group}`,
+  },
+  "close-netting-group": {
+    signer: "governance",
+    isCorrectable: true,
+    summary: ({ group }: NettingAction) => `Close the netting group ${group}`,
+  },
+  "retire-netting-member": {
+    signer: "governance",
+    isCorrectable: true,
+    isUrgent: () => true,
+    summary: ({ member, group }: ActionOf<"retire-netting-member">) =>
+      `Retire ${member} from the netting group ${group} at once`,
+  },
+  "prefund-netting": {
+    signer: "institution",
+    summary: ({ bic, group }: NettingOrder) => `Prefund ${bic} in the netting group ${group}`,
+  },
+  "give-netting-notice": {
+    signer: "institution",
+    summary: ({ bic, group }: NettingOrder) => `Give notice for ${bic} in the netting group ${group}`,
+  },
+  "register-netting-writer": {
+    signer: "institution",
+    summary: ({ bic, group }: NettingOrder) => `Register a writer of ${bic} in the netting group ${group}`,
+  },
+  "renew-netting-journal": {
+    signer: "institution",
+    summary: ({ bic, group }: NettingOrder) => `Renew the journal of ${bic} in the netting group ${group}`,
+  },
+  "settle-cycle": {
+    signer: "agent",
+    summary: ({ cycle, group }: SettleCycle) => `Settle cycle ${cycle} of the netting group ${group}`,
+  },
+} as const;
 
-export const isNettingAction = (action: { readonly kind: string }): action is NettingAction => kinds.has(action.kind);
-export const isNettingOrder = (action: { readonly kind: string }): action is NettingOrder =>
-  action.kind === "prefund-netting" ||
-  action.kind === "give-netting-notice" ||
-  action.kind === "renew-netting-journal" ||
-  action.kind === "register-netting-writer";
+export const isNettingAction = (action: { readonly kind: string }): action is NettingAction =>
+  Object.hasOwn(nettingRows, action.kind);
+
+/** Returns why an agent may not ask for the action; "" if it may. `isSigned`: whether the group's agent signed it. */
+export function checkAgentRequest(action: { readonly kind: string }, isSigned: () => boolean): string {
+  if (!isNettingAction(action) || action.kind !== "settle-cycle") return "a netting agent only submits cycles";
+  return isSigned() ? "" : `not a good signature of the agent of ${action.group}`;
+}

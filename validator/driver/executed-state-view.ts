@@ -4,9 +4,9 @@ import { hexToBytes } from "@noble/hashes/utils.js";
 import { computeThresholds } from "../../protocol/consensus/voting-power.ts";
 import { currencyByNumber } from "../../protocol/ledger/accounts/currencies.ts";
 import type { SettlementLedger } from "../../protocol/ledger/block-execution.ts";
+import { banksWithWriter } from "../../protocol/ledger/extensions/sections.ts";
 import { businessDayAt } from "../../protocol/ledger/payments/business-days.ts";
 import { calendarOf, dayOf } from "../../protocol/ledger/payments/open-days.ts";
-import { needsWriter } from "../../protocol/netting/group.ts";
 import type { AccountStates, BankShare, Directory, DirectoryInstitution, Horizon } from "./service-interfaces.ts";
 
 export interface ChainView {
@@ -135,7 +135,7 @@ function directoryOf({ state, accounts }: SettlementLedger, institutions: readon
         ...labelOf(state, index),
       };
     }),
-    nettingMembers: state.netting?.flatMap((group) => group.members.filter(needsWriter).map(({ bic }) => bic)) ?? [],
+    banksWithWriter: banksWithWriter(state),
     calendars: state.calendars,
     zones: state.zones,
     expiryWindow: state.expiryWindow,

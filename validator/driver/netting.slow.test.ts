@@ -26,11 +26,11 @@ test("a proven cycle of the largest size passes pools and blocks, ends no epoch,
   const swarm = await startSwarm({ seed: 61, parameters: { idleInterval: 50 } });
   const { chainId, genesis } = swarm.chain;
   const { services } = swarm.driver(0);
-  const group = () => services.netting()!.groups[0]!;
+  const group = () => services.settledSections()!.sections.netting![0]!;
   async function submit({ bytes }: { bytes: Uint8Array }, isDone: (group: NettingGroup) => boolean) {
     expect(await services.submitGovernance(bytes)).toMatchObject({ kind: "accepted" });
     await swarm.until(
-      () => allMembers.every((node) => swarm.driver(node).services.netting()?.groups.some(isDone)),
+      () => allMembers.every((node) => swarm.driver(node).services.settledSections()?.sections.netting?.some(isDone)),
       9_000,
     );
   }
@@ -56,7 +56,7 @@ test("a proven cycle of the largest size passes pools and blocks, ends no epoch,
   }
   expect(swarm.status(0).epoch).toBe(0);
 
-  await swarm.until(() => services.netting()!.height > settled!.height + 10, 5_000);
+  await swarm.until(() => services.settledSections()!.height > settled!.height + 10, 5_000);
   let range: Awaited<ReturnType<typeof services.blockRange>>;
   void services.blockRange({ first: 2, fromEpoch: 0, knownDirectory: new Uint8Array() }).then((found) => {
     range = found;
@@ -65,7 +65,9 @@ test("a proven cycle of the largest size passes pools and blocks, ends no epoch,
   const proof = proveCycle(range as Parameters<typeof proveCycle>[0], "retail", 1)!;
   const anchor = genesisAnchor(genesis, chainId, signatureChecks);
   const verify = (changes: Partial<CycleProof>, inclusion = netted.inclusionOf(1), from = anchor) =>
-    verifyNettedProof(encodeNettedProof({ ...proof, ...changes }, inclusion), from, { now: services.netting()!.time });
+    verifyNettedProof(encodeNettedProof({ ...proof, ...changes }, inclusion), from, {
+      now: services.settledSections()!.time,
+    });
   expect(verify({})).toMatchObject({ kind: "proven", cycle: settled, creditorBic: banks[2], entry: { amount: 300 } });
   expect(verify({}, { ...netted.inclusionOf(1), entry: entry(0, 2, 301) })).toMatchObject({
     reason: "the payment is not in the cycle",

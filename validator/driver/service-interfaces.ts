@@ -17,6 +17,7 @@ import type {
   VoteKind,
 } from "../../protocol/consensus/types.ts";
 import type { ChainState } from "../../protocol/ledger/chain-state.ts";
+import type { Sections } from "../../protocol/ledger/extensions/sections.ts";
 import type { Standing } from "../../protocol/ledger/membership/leader-reputation.ts";
 import type { PaymentKeys } from "../../protocol/ledger/payments/keys.ts";
 import type { Arrival, PendingFilter, PendingTable } from "../../protocol/ledger/pending/table.ts";
@@ -28,7 +29,6 @@ import type { Proof } from "../../protocol/ledger/proofs/settlement-proof-codec.
 import type { ShareUse } from "../../protocol/ledger/shares/meter.ts";
 import type { Site } from "../../protocol/ledger/sites/site.ts";
 import type { MessageOutcome } from "../../protocol/ledger/types.ts";
-import type { NettingGroup } from "../../protocol/netting/group.ts";
 import type { SealedBlock, SealedRoot } from "../../protocol/seals/sealed-proof.ts";
 import type { SigningConflict, Statement } from "../signing/signing-record.ts";
 import type { ArchiveProgress, ArchiveReport } from "../storage/history/archive-progress.ts";
@@ -263,8 +263,8 @@ export interface Directory {
   /** Position i holds the institution with index i. The same applies to accounts. */
   readonly institutions: readonly DirectoryInstitution[];
   readonly accounts: readonly DirectoryAccount[];
-  /** BICs of the banks that have a netting writer. */
-  readonly nettingMembers?: readonly string[];
+  /** BICs of the banks whose gateways must check each payment with a writer. */
+  readonly banksWithWriter?: readonly string[];
   readonly calendars?: ChainState["calendars"];
   readonly zones: readonly string[];
   /** Milliseconds of block time. */
@@ -482,8 +482,8 @@ export interface ValidatorServices {
   accounts(institution: number): AccountStates;
   /** Returns every institution's share and use after the newest executed block. */
   shares(): readonly BankShare[];
-  /** Returns the groups after the newest settled block (time in ms); undefined if memory does not reach it. */
-  netting(): { chainId: string; groups: readonly NettingGroup[]; height: number; time: number } | undefined;
+  /** Returns the extensions' state after the newest settled block (time in ms); undefined if memory does not reach it. */
+  settledSections(): { chainId: string; sections: Sections; height: number; time: number } | undefined;
   /** Returns counters without I/O. */
   status(): ValidatorStatus;
   /**

@@ -2,7 +2,7 @@
 
 import type { InstitutionState } from "../chain-state.ts";
 import { maxRetiredKeys } from "../genesis.ts";
-import { nextRequestTime } from "../governance/request-rate-limit.ts";
+import { nextRequestTime, requestRates } from "../governance/request-rate-limit.ts";
 import type { Action, Authority } from "../governance/transaction.ts";
 import { hasWeakerDelegate } from "./second-keys.ts";
 
@@ -32,7 +32,10 @@ export function changeInstitutionKeys(
       ? rotate(institution, action, isOwn, time)
       : delegate(institution, action, time);
   if (typeof changed === "string") return changed;
-  return { ...changed, notBefore: isOwn ? nextRequestTime(authority, time, institution.notBefore) : undefined };
+  return {
+    ...changed,
+    notBefore: isOwn ? nextRequestTime(requestRates[authority], time, institution.notBefore) : undefined,
+  };
 }
 
 function rotate(

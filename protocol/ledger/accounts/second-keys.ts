@@ -1,6 +1,6 @@
 /** Rules on who must have a second key (docs/operations/post-quantum.md#second-keys). */
 import { hasSecondKey } from "../../codec/signature.ts";
-import type { NettingGroup } from "../../netting/group.ts";
+import { type Sections, sectionSigners } from "../extensions/sections.ts";
 
 interface Institution {
   readonly bic: string;
@@ -10,9 +10,8 @@ interface Institution {
   readonly delegate?: { readonly key: string } | undefined;
 }
 
-interface KeyHolders {
+interface KeyHolders extends Sections {
   readonly institutions: readonly Institution[];
-  readonly netting?: readonly NettingGroup[] | undefined;
   readonly governance: {
     readonly keys: readonly string[];
     readonly sites?: readonly { name: string; owner?: string | undefined; operator?: string | undefined }[] | undefined;
@@ -25,10 +24,8 @@ export const hasWeakerDelegate = ({ key, delegate }: Institution): boolean =>
   delegate !== undefined && hasSecondKey(key) && !hasSecondKey(delegate.key);
 
 /** Returns why no chain may have these keys; "" if one may. With a block time (ms), overlapping keys count too. */
-export function checkSecondKeys(
-  { institutions, governance, netting = [] }: KeyHolders,
-  time = Number.POSITIVE_INFINITY,
-): string {
+export function checkSecondKeys(holders: KeyHolders, time = Number.POSITIVE_INFINITY): string {
+  const { institutions, governance } = holders;
   const exposed = institutions.find(hasWeakerDelegate);
   if (exposed) return `${exposed.bic} has a second key, so its delegate needs one`;
   if (!governance.secondKeysRequired) return "";
@@ -41,9 +38,7 @@ export function checkSecondKeys(
           .filter(({ until }) => time < until)
           .map((old) => ({ holder: `a former key of ${bic} that is still valid`, key: old.key })),
       ]),
-    ...netting
-      .filter(({ closedAt }) => closedAt === undefined)
-      .map(({ name, agent }) => ({ holder: `the netting agent of ${name}`, key: agent.key })),
+    ...sectionSigners(holders),
     ...governance.keys.map((key) => ({ holder: `governance key ${key.slice(0, 16)}`, key })),
     ...(governance.sites ?? []).flatMap(({ name, owner, operator }) => [
       { holder: `the owner of ${name}`, key: owner },

@@ -1,12 +1,13 @@
 /** Executes governance actions. Each is granted, or refused with a reason; both give a receipt. */
 
-import { isNettingAction } from "../../netting/actions.ts";
 import { type AccountFields, type Accounts, maxBalance } from "../accounts/accounts.ts";
 import { currencyOf } from "../accounts/currencies.ts";
 import { changeInstitutionKeys, type KeyChange } from "../accounts/institution-keys.ts";
 import { findAccount, findInstitution } from "../accounts/lookup.ts";
 import { checkSecondKeys } from "../accounts/second-keys.ts";
 import { type ChainState, type InstitutionState, labelsOf, type ValidatorSet } from "../chain-state.ts";
+import { isExtensionAction } from "../extensions/actions.ts";
+import { type ExtensionCrypto, extensionRules } from "../extensions/rules.ts";
 import { type Genesis, maxAccounts, maxInstitutions, maxReachableParties, parametersSchema } from "../genesis.ts";
 import {
   type ActionResult,
@@ -16,7 +17,6 @@ import {
   rotateSeat,
   setLearners,
 } from "../membership/validator-set-changes.ts";
-import { applyNettingAction, type NettingCrypto } from "../netting/execution.ts";
 import { planDays } from "../payments/business-days.ts";
 import { dayOf } from "../payments/open-days.ts";
 import { approveVersion } from "../protocol-version.ts";
@@ -48,10 +48,10 @@ export function applyGovernanceAction(
   accounts: Accounts,
   action: Action,
   before: ValidatorSet,
-  crypto: CardCrypto & NettingCrypto,
+  crypto: CardCrypto & ExtensionCrypto,
   now: ActionContext,
 ): ActionResult {
-  if (isNettingAction(action)) return applyNettingAction(action, { state, accounts, crypto, ...now });
+  if (isExtensionAction(action)) return extensionRules.apply(action, { state, accounts, crypto, ...now });
   const possesses = crypto.provesPossession;
   switch (action.kind) {
     case "add-institution":

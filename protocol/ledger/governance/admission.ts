@@ -7,17 +7,17 @@
 import { hexToBytes } from "@noble/hashes/utils.js";
 import { isEvidence } from "../../consensus/governance/transaction-header.ts";
 import type { GovernanceTransaction } from "../../consensus/types.ts";
-import { isNettingOrder } from "../../netting/actions.ts";
 import type { Accounts } from "../accounts/accounts.ts";
 import { changeInstitutionKeys, isKeyChange, isSupersededKeyChange } from "../accounts/institution-keys.ts";
 import { checkSecondKeys } from "../accounts/second-keys.ts";
 import type { ChainState } from "../chain-state.ts";
+import { isAgentAction, isExtensionOrder } from "../extensions/actions.ts";
+import { extensionRules } from "../extensions/rules.ts";
 import { canonicalJson } from "../genesis.ts";
 import { checkStillAccountable, seatsLiableFor } from "../membership/accountability.ts";
 import { checkEvidence, type EvidenceCrypto, parseEvidence } from "../membership/equivocation-evidence.ts";
 import { checkLiveQuorum, waivesLiveQuorum } from "../membership/live-quorum.ts";
 import { type ActionResult, grant, refuse } from "../membership/validator-set-changes.ts";
-import { earliestNettingTime, isSupersededNetting } from "../netting/execution.ts";
 import { versionAt } from "../protocol-version.ts";
 import type { RuleBook } from "../rules-by-version.ts";
 import { checkAuthorization, checkTurn, epochOf, isStaleTransaction, requesterOf } from "./authorization.ts";
@@ -129,7 +129,7 @@ function isUnsignedOrder(
   );
 }
 
-/** Keeps a leader from filling blocks with large transactions that no netting agent signed. */
+/** Keeps a leader from filling blocks with large transactions that no agent signed. */
 function isUnsignedCycle({ bytes }: GovernanceTransaction, { state, crypto }: GovernanceAdmissionOptions): boolean {
   const parsed = parseTransaction(bytes);
   if (parsed.kind === "refused" || parsed.value.authority !== "agent") return false;
@@ -242,9 +242,9 @@ function earliestTime(
     const result = withdrawApproval(now, action, time);
     return result.kind === "refused" ? result.reason : 0;
   }
-  if (isNettingOrder(action) || action.kind === "settle-cycle") {
-    if (isSupersededNetting(now, action)) return supersededReason;
-    return earliestNettingTime(action, { ...position(), state: now, accounts, crypto, authority });
+  if (isExtensionOrder(action) || isAgentAction(action)) {
+    if (extensionRules.isSuperseded(now, action)) return supersededReason;
+    return extensionRules.earliestTime(action, { ...position(), state: now, accounts, crypto, authority });
   }
   if ((epochOf(transaction) ?? 0) > now.set.epoch) return Number.POSITIVE_INFINITY;
   return limitsOf(now, transaction).notBefore;

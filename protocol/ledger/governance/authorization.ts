@@ -3,9 +3,9 @@
 import { hexToBytes } from "@noble/hashes/utils.js";
 import { missingSecondSignature, signatureLengthOf } from "../../codec/signature.ts";
 import type { Digest } from "../../consensus/types.ts";
-import { isNettingOrder } from "../../netting/actions.ts";
-import type { NettingGroup } from "../../netting/group.ts";
 import type { InstitutionState, ValidatorSet } from "../chain-state.ts";
+import { checkAgentAuthority, isAgentAction, isExtensionOrder } from "../extensions/actions.ts";
+import { agentKeyOf, type Sections } from "../extensions/sections.ts";
 import { checkSiteLimits } from "../sites/limits.ts";
 import { soleSite } from "../sites/site.ts";
 import { findDecision, findOpen, isWithdrawn, lapsedReason, newApprovals } from "./proposals.ts";
@@ -19,14 +19,12 @@ import {
   parseTransaction,
 } from "./transaction.ts";
 
-/** The part of chain state on which authority depends. */
-export interface Authorities {
+/** The part of chain state on which authority depends. The sections are known together with `institutions`. */
+export interface Authorities extends Sections {
   readonly governance: Omit<Governance, "protocol">;
   readonly set: ValidatorSet;
   /** Absent if unknown here. An institution's signature is then checked at execution. */
   readonly institutions?: readonly InstitutionState[] | undefined;
-  /** Known together with `institutions`. */
-  readonly netting?: readonly NettingGroup[] | undefined;
 }
 
 type Verify = (key: Uint8Array, message: Uint8Array, signature: Uint8Array) => boolean;
@@ -58,12 +56,11 @@ export function checkAuthorization(
     if (!now.governance.keys.includes(action.key)) return "its key is not in the governance set";
     return signed(action.key, transaction.signature) ? "" : "its signature is bad";
   }
-  if (transaction.authority === "agent") {
-    if (action.kind !== "settle-cycle") return "a netting agent only submits cycles";
-    return !now.institutions || signed(agentKeyOf(now, action), transaction.signature)
-      ? ""
-      : `not a good signature of the agent of ${action.group}`;
-  }
+  if (transaction.authority === "agent")
+    return checkAgentAuthority(
+      action,
+      () => !now.institutions || signed(agentKeyOf(now, action), transaction.signature),
+    );
   if (transaction.authority !== "site") return checkInstitutionAuthority(now, action, transaction.signature, signed);
   const { sites = [] } = now.governance;
   const site = sites.find(({ name }) => name === transaction.site);
@@ -73,24 +70,19 @@ export function checkAuthorization(
   return checkSiteLimits(sites, now.set, site, transaction.role, action);
 }
 
-const agentKeyOf = ({ netting }: Pick<Authorities, "netting">, action: Action) =>
-  netting?.find(({ name }) => "group" in action && name === action.group)?.agent.key;
-
 /** Returns whose room the transaction takes in a pool: a site's role, a BIC, an approving key, or a decided proposal. */
 export function requesterOf({ governance }: Authorities, transaction: ParsedTransaction): string {
   if (transaction.authority === "governance") return transaction.id;
   if (transaction.authority === "approval") return newApprovals(governance, transaction)[0]?.key ?? "";
   const { authority, action } = transaction;
-  if (action.kind === "settle-cycle") return `agent ${action.group}`;
+  if (isAgentAction(action)) return `agent ${action.group}`;
   if (action.kind === "withdraw-approval") return action.key;
   return authority === "institution" && "bic" in action ? (action.bic ?? "") : roleOf(transaction);
 }
 
 /** Returns the public keys that signed an authorized transaction. */
-export function signersOf(
-  { governance, institutions, netting }: Authorities,
-  transaction: ParsedTransaction,
-): readonly string[] {
+export function signersOf(now: Authorities, transaction: ParsedTransaction): readonly string[] {
+  const { governance, institutions } = now;
   switch (transaction.authority) {
     case "governance":
     case "approval":
@@ -98,7 +90,7 @@ export function signersOf(
     case "governor":
       return transaction.action.kind === "withdraw-approval" ? [transaction.action.key] : [];
     case "agent":
-      return [agentKeyOf({ netting }, transaction.action) ?? ""];
+      return [agentKeyOf(now, transaction.action) ?? ""];
     case "site":
       return [governance.sites?.find(({ name }) => name === transaction.site)?.[transaction.role] ?? ""];
     case "institution":
@@ -116,13 +108,13 @@ function checkInstitutionAuthority(
   signature: Uint8Array,
   signed: SignatureCheck,
 ) {
-  if (action.kind !== "rotate-institution" && action.kind !== "delegate-institution" && !isNettingOrder(action))
+  if (action.kind !== "rotate-institution" && action.kind !== "delegate-institution" && !isExtensionOrder(action))
     return `${action.kind} is the governance set's to ask for`;
   if (!institutions) return "";
   const institution = institutions.find(({ bic }) => bic === action.bic);
   if (!institution || institution.suspended) return `${action.bic} is unknown or suspended`;
   const { key, delegatedAt = 0 } = institution;
-  if (isNettingOrder(action)) return signed(key, signature) ? "" : `not a good signature of ${action.bic}`;
+  if (isExtensionOrder(action)) return signed(key, signature) ? "" : `not a good signature of ${action.bic}`;
   // The action names the key that it retires or its signing time, so it cannot be replayed to bring back an earlier
   // delegate.
   const isFresh =

@@ -5,13 +5,13 @@ import { isEvidence } from "../../consensus/governance/transaction-header.ts";
 import type { Digest, GovernanceTransaction, Header } from "../../consensus/types.ts";
 import type { Accounts } from "../accounts/accounts.ts";
 import type { ChainState, ValidatorSet } from "../chain-state.ts";
+import type { ExtensionCrypto } from "../extensions/rules.ts";
 import { convict } from "../membership/accountability.ts";
 import type { EvidenceCrypto } from "../membership/equivocation-evidence.ts";
 import { checkEvidence, parseEvidence } from "../membership/equivocation-evidence.ts";
 import { checkLiveQuorum, liveKeysOf, waivesLiveQuorum } from "../membership/live-quorum.ts";
 import type { ProvesPossession } from "../membership/validator-set-changes.ts";
 import { type ActionResult, refuse } from "../membership/validator-set-changes.ts";
-import type { NettingCrypto } from "../netting/execution.ts";
 import type { GovernanceReceipt } from "../proofs/receipt-tree.ts";
 import type { Rules } from "../rules-by-version.ts";
 import { checkAuthorization, checkTurn, signersOf } from "./authorization.ts";
@@ -20,7 +20,7 @@ import { updateRoles } from "./requester-roles.ts";
 import { closesEpoch, isProposal, parseTransaction, transactionHash } from "./transaction.ts";
 
 /** Signature checks from `crypto/`. The ledger is pure and decides only what the results mean. */
-export interface LedgerCrypto extends NettingCrypto {
+export interface LedgerCrypto extends ExtensionCrypto {
   readonly verifyEd25519: (key: Uint8Array, message: Uint8Array, signature: Uint8Array) => boolean;
   /** For institutions and governance, whose keys may require a second signature (`lib/keys/hybrid.ts`). */
   readonly verifySignature: LedgerCrypto["verifyEd25519"];

@@ -1,7 +1,7 @@
 /** Says in one line what a governance action does. */
 
-import { isNettingAction, type NettingAction } from "../../netting/actions.ts";
 import { currencyOf } from "../accounts/currencies.ts";
+import { isExtensionAction, summarizeExtensionAction } from "../extensions/actions.ts";
 import type { SeatChanges } from "../membership/seat-changes.ts";
 import { powerIn } from "../sites/site.ts";
 import { type Action, shortId } from "./transaction.ts";
@@ -17,29 +17,6 @@ const accountOf = ({ institution, name }: { readonly institution: string; readon
 
 const countSeats = ({ members, remove }: SeatChanges) => `add or change ${members.length}, remove ${remove.length}`;
 
-function summarizeNetting(action: NettingAction): string {
-  switch (action.kind) {
-    case "open-netting-group":
-      return `Open the ${action.currency} netting group ${action.group} with ${action.terms.members.length} members`;
-    case "change-netting-group":
-      return `Change the netting group ${action.group}`;
-    case "close-netting-group":
-      return `Close the netting group ${action.group}`;
-    case "retire-netting-member":
-      return `Retire ${action.member} from the netting group ${action.group} at once`;
-    case "renew-netting-journal":
-      return `Renew the journal of ${action.bic} in the netting group ${action.group}`;
-    case "prefund-netting":
-      return `Prefund ${action.bic} in the netting group ${action.group}`;
-    case "give-netting-notice":
-      return `Give notice for ${action.bic} in the netting group ${action.group}`;
-    case "register-netting-writer":
-      return `Register a writer of ${action.bic} in the netting group ${action.group}`;
-    case "settle-cycle":
-      return `Settle cycle ${action.cycle} of the netting group ${action.group}`;
-  }
-}
-
 function summarizeShare({ bic, share }: Extract<Action, { kind: "set-share" }>): string {
   const whose = bic ? `the share of ${bic}` : "the default share";
   const limits = Object.entries(share).map(([name, limit]) => `${name} ${limit}`);
@@ -47,7 +24,7 @@ function summarizeShare({ bic, share }: Extract<Action, { kind: "set-share" }>):
 }
 
 export function summarizeAction(action: Action): string {
-  if (isNettingAction(action)) return summarizeNetting(action);
+  if (isExtensionAction(action)) return summarizeExtensionAction(action);
   switch (action.kind) {
     case "add-institution":
       return `Add the institution ${action.institution.bic}`;

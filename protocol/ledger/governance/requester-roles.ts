@@ -5,7 +5,7 @@
  */
 import type { ChainState, Requester, ValidatorSet } from "../chain-state.ts";
 import { soleSite } from "../sites/site.ts";
-import { nextRequestTime } from "./request-rate-limit.ts";
+import { nextRequestTime, requestRates } from "./request-rate-limit.ts";
 import { type ParsedTransaction, siteRoles } from "./transaction.ts";
 
 /** Returns the role that the transaction claims, as a key of `ValidatorSet.requesters`; "" if it claims none. */
@@ -57,7 +57,11 @@ export function updateRoles(
       const isSoleOperator = transaction.role === "operator" && soleSite(before.governance.sites, before.set);
       requesters[role] = {
         minEpoch: epoch + 1,
-        notBefore: nextRequestTime(isSoleOperator ? "soleOperator" : transaction.role, time, last?.notBefore),
+        notBefore: nextRequestTime(
+          requestRates[isSoleOperator ? "soleOperator" : transaction.role],
+          time,
+          last?.notBefore,
+        ),
         admitted: [...admitted, ...own.filter((peerKey) => !peers.has(peerKey))],
       };
     } else if (last) requesters[role] = { ...last, admitted };

@@ -20,8 +20,8 @@ import {
 import { authorities, authorityOf, governanceMagic, isUrgent } from "../../consensus/governance/transaction-header.ts";
 import { parameterTable } from "../../consensus/parameters.ts";
 import type { Digest, GovernanceTransaction } from "../../consensus/types.ts";
-import { nettingActions } from "../../netting/actions.ts";
 import { duplicateWindowDays } from "../executed-keys/duplicate-window.ts";
+import { type AgentAction, extensionActionSchemas } from "../extensions/actions.ts";
 import {
   accountSchema,
   canonicalJson,
@@ -226,7 +226,7 @@ export const actionSchema = z.discriminatedUnion("kind", [
   z.strictObject({ kind: z.literal("cancel-proposal"), proposal }),
   /** Ends the approval of the key that signs this. `expiresAt`: the proposal's, or any other time within a week. */
   z.strictObject({ kind: z.literal("withdraw-approval"), proposal, key: hexKey, expiresAt }),
-  ...nettingActions,
+  ...extensionActionSchemas,
 ]);
 
 export type ActionDocument = z.input<typeof actionSchema>;
@@ -438,10 +438,10 @@ export function buildInstitutionTransaction(
   return { bytes: signAlone(chainId, "institution", { action }, sign), closesEpoch: closesEpoch(action) };
 }
 
-/** Builds a netting group's cycle. `sign`: signs with its agent's key. */
+/** Builds a transaction of the agent that the action names. `sign`: signs with that agent's key. */
 export function buildAgentTransaction(
   chainId: Digest,
-  action: ActionOf<"settle-cycle">,
+  action: AgentAction,
   sign: Signer["sign"],
 ): GovernanceTransaction {
   return { bytes: signAlone(chainId, "agent", { action }, sign), closesEpoch: false };

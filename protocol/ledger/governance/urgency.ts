@@ -3,6 +3,8 @@
  * to a leader's quota, they have their own, which no routine transaction can use up.
  */
 
+import { extensionRowOf } from "../extensions/actions.ts";
+
 interface AnyAction {
   readonly kind: string;
   readonly [field: string]: unknown;
@@ -11,7 +13,6 @@ interface AnyAction {
 export function isUrgentAction(action: AnyAction): boolean {
   switch (action.kind) {
     case "suspend-institution":
-    case "retire-netting-member":
     case "set-site-operator":
     case "expel-site":
     case "set-governance":
@@ -26,12 +27,10 @@ export function isUrgentAction(action: AnyAction): boolean {
       return action["keepAs"] === undefined;
     case "change-site":
       return action["owner"] !== undefined || action["operator"] !== undefined;
-    case "change-netting-group":
-      return action["terms"] === undefined;
     case "set-learners":
       // A document may leave out the list, which is then parsed as empty.
       return !Array.isArray(action["learners"]) || action["learners"].length === 0;
     default:
-      return false;
+      return extensionRowOf(action)?.isUrgent?.(action) ?? false;
   }
 }

@@ -19,7 +19,7 @@ import { matureNotices, membersUnder, releaseRetired } from "../../netting/notic
 import { type Accounts, maxBalance } from "../accounts/accounts.ts";
 import type { ChainState } from "../chain-state.ts";
 import { dayMs } from "../executed-keys/duplicate-window.ts";
-import { nextRequestTime } from "../governance/request-rate-limit.ts";
+import { nextRequestTime, requestRates } from "../governance/request-rate-limit.ts";
 import type { ActionOf, Authority } from "../governance/transaction.ts";
 import { type ActionResult, grant, refuse } from "../membership/validator-set-changes.ts";
 import { countOn } from "../payments/controls.ts";
@@ -42,6 +42,13 @@ interface Context {
   readonly height: number;
   readonly time: number;
 }
+
+const rates = {
+  // Each start of a writer voids its group's cycle in progress.
+  writer: { intervalMs: 300_000, burst: 16 },
+  agent: { intervalMs: 1_000, burst: 8 },
+  proofCheck: { intervalMs: 250, burst: 4 },
+} as const;
 
 /** How long a closed group keeps its name and place at least, ms. It outlasts every order. */
 const closedGroupMs = 30 * dayMs;
@@ -80,7 +87,7 @@ export function earliestNettingTime(action: NettingOrder | SettleCycle, context:
     earliest = Math.max(earliest, nextProofCheck.get(group) ?? 0);
     // An early transaction is checked again when it is due, and execution checks every proof.
     if (earliest > time || !crypto.verifyCycleProof) return true;
-    nextProofCheck.set(group, nextRequestTime("proofCheck", time, nextProofCheck.get(group)));
+    nextProofCheck.set(group, nextRequestTime(rates.proofCheck, time, nextProofCheck.get(group)));
     return crypto.verifyCycleProof(...args);
   };
   const next = decide(action, { ...context, crypto: { ...crypto, verifyCycleProof } });
@@ -173,7 +180,10 @@ function decideOrder(
   if (order.expiresAt > time + dayMs) return "the order must expire within a day";
   const changed = applyOrder(member, order, maturesAt, context);
   if (typeof changed === "string") return changed;
-  const turn = { sequence: member.sequence + 1, notBefore: nextRequestTime("institution", time, member.notBefore) };
+  const turn = {
+    sequence: member.sequence + 1,
+    notBefore: nextRequestTime(requestRates.institution, time, member.notBefore),
+  };
   return {
     ...group,
     members: group.members.map((each) => (each === member ? { ...changed, ...turn } : each)),
@@ -214,7 +224,7 @@ function registerWriter(
   const hasPredecessor = current ? current.id !== writer.id : writerRevoked;
   return {
     ...(hasPredecessor ? fenced(member) : member),
-    writer: { ...writer, fence, notBefore: nextRequestTime("writer", context.time, current?.notBefore) },
+    writer: { ...writer, fence, notBefore: nextRequestTime(rates.writer, context.time, current?.notBefore) },
     writerRevoked: undefined,
   };
 }
@@ -255,7 +265,7 @@ function decideCycle(
   );
   return full
     ? `the balance of ${full.bic} would not fit`
-    : { ...next, notBefore: nextRequestTime("agent", time, group.notBefore) };
+    : { ...next, notBefore: nextRequestTime(rates.agent, time, group.notBefore) };
 }
 
 /** Returns the state after the notices that are due at this block time, ms, and releases their holds. */

@@ -26,10 +26,13 @@ export interface Books {
   readonly accounts: readonly BookAccount[];
 }
 
+/** The kinds of bookings that are no payment. */
+export const otherBookingKinds = ["opening", "fund", "withdraw", "netting"] as const;
+
 /** One movement of money. Chain id, `height` and `index` identify it. */
 export interface Booking extends ReceiptBlock {
   readonly index: number;
-  readonly kind: "opening" | "payment" | "fund" | "withdraw" | "netting";
+  readonly kind: "payment" | (typeof otherBookingKinds)[number];
   /** Account indexes. `outside`: money enters or leaves the ledger, or is a net: those of a cycle add up to zero. */
   readonly debit: number | "outside";
   readonly credit: number | "outside";

@@ -1,6 +1,6 @@
 /**
  * Suspension and limits: one rule for every route. The ledger applies it to records and to the sums of cycles, and a
- * netting writer to the payments that the ledger never sees. Amounts: minor units.
+ * bank's gateway to the payments that the ledger never sees. Amounts: minor units.
  */
 import type { AccountColumns } from "../accounts/accounts.ts";
 import { receiptCode } from "./receipt-codes.ts";

@@ -191,7 +191,7 @@ export const sortSites = (sites: readonly Site[]): readonly Site[] =>
   sites.toSorted((a, b) => (a.name < b.name ? -1 : 1));
 
 /**
- * Returns the entry of `profile.subjects` for a reader, such as a netting agent. It acts for no institution and counts
- * as no server. No certificate's subject begins like this.
+ * Returns the entry of `profile.subjects` for a reader: a client that acts for no institution and counts as no server.
+ * No certificate's subject begins like this.
  */
 export const readerEntry = (subject: string) => `reader:${subject}`;

@@ -4,13 +4,13 @@ import { bytesToHex } from "@noble/hashes/utils.js";
 import { createCache } from "../../../lib/cache.ts";
 import { bytesEqual } from "../../../protocol/codec/binary-reader-writer.ts";
 import type { Block, Height } from "../../../protocol/consensus/types.ts";
+import { isExtensionAction } from "../../../protocol/ledger/extensions/actions.ts";
 import { executedReason, supersededReason } from "../../../protocol/ledger/governance/admission.ts";
 import { decidedReason } from "../../../protocol/ledger/governance/proposals.ts";
 import { isProposal, parseTransaction, transactionHash } from "../../../protocol/ledger/governance/transaction.ts";
 import { buildGovernanceReceipt } from "../../../protocol/ledger/proofs/chain-report-verification.ts";
 import type { GovernanceReceipt } from "../../../protocol/ledger/proofs/receipt-tree.ts";
 import type { ExecutedBlock } from "../../../protocol/ledger/types.ts";
-import { isNettingAction } from "../../../protocol/netting/actions.ts";
 import type { Store } from "../../storage/types.ts";
 import type { DivergenceDetector } from "../execution/divergence-detector.ts";
 import type { Rehearsal } from "../execution/protocol-upgrade-rehearsal.ts";
@@ -56,10 +56,10 @@ export function withKnownOutcome(
   const isPast = answer.kind === "refused" && answer.reason === supersededReason;
   const receipt = isPast ? outcomes.find(transactionHash(transaction))?.receipt : undefined;
   if (!receipt) return answer;
-  // Netting clients wait for no receipt, so they get its reason here.
+  // Clients of extensions wait for no receipt, so they get its reason here.
   const parsed = parseTransaction(transaction);
-  const isNetting = parsed.kind === "ok" && !isProposal(parsed.value) && isNettingAction(parsed.value.action);
-  return { kind: "refused", reason: (isNetting && receipt.reason) || executedReason };
+  const needsReason = parsed.kind === "ok" && !isProposal(parsed.value) && isExtensionAction(parsed.value.action);
+  return { kind: "refused", reason: (needsReason && receipt.reason) || executedReason };
 }
 
 export interface ChainReportOptions extends Pick<DriverContext, "membership" | "ledger"> {

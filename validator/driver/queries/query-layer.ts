@@ -7,6 +7,7 @@
 
 import { isCoveredBy } from "../../../protocol/consensus/time-gap.ts";
 import type { Height } from "../../../protocol/consensus/types.ts";
+import { sectionNames } from "../../../protocol/ledger/extensions/sections.ts";
 import type { Execution } from "../execution/execution.ts";
 import type { Mempool } from "../mempool/mempool.ts";
 import type { DriverContext } from "../options.ts";
@@ -67,13 +68,13 @@ export function createQueryLayer(context: DriverContext, options: QueryLayerOpti
     sites: () => ledger().state.governance.sites,
     accounts: view.accounts,
     shares: view.shares,
-    netting() {
+    settledSections() {
       const { height } = settlement;
-      const { chainId, netting } = ledger().state;
+      const newest = ledger().state;
       const settled = ledger().stateAt(height);
-      // A chain without groups has never had any.
-      if (!settled && netting) return undefined;
-      return { chainId, groups: settled?.state.netting ?? [], height, time: settled?.position.time ?? 0 };
+      // A chain without sections has never had any.
+      if (!settled && sectionNames.some((name) => newest[name])) return undefined;
+      return { chainId: newest.chainId, sections: settled?.state ?? {}, height, time: settled?.position.time ?? 0 };
     },
     status: status.current,
     watchStatus: status.watch,

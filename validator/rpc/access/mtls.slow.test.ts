@@ -60,10 +60,11 @@ afterAll(() => server.rpc.close());
 const as = (issued: Partial<Issued>) => createClients(server.url, { ca: authority.cert, ...issued });
 
 test("a bank reads only its own netting groups, and an unknown state is not an empty list", async () => {
-  vi.spyOn(script.services, "netting").mockReturnValue(undefined);
+  vi.spyOn(script.services, "settledSections").mockReturnValue(undefined);
   await expect(as(gateway).settlement.getNetting({})).rejects.toMatchObject({ code: Code.Unavailable });
   const groups = [{ name: "retail", members: [{ account: 0 }] }] as never;
-  vi.spyOn(script.services, "netting").mockReturnValue({ chainId: "00", groups, height: 1, time: 1 });
+  const settled = { chainId: "00", sections: { netting: groups }, height: 1, time: 1 };
+  vi.spyOn(script.services, "settledSections").mockReturnValue(settled);
   const responses = await Promise.all([bankA, bankB, gateway].map((each) => as(each).settlement.getNetting({})));
   expect(responses.map((response) => response.groups.includes("retail"))).toEqual([true, false, true]);
 });

@@ -1,4 +1,4 @@
-/** Answers `RefreshProof`, for ordinary payments and for the blocks of netting cycles. */
+/** Answers `RefreshProof`, for the proof of a payment and for that of a whole block. */
 import { Code, ConnectError } from "@connectrpc/connect";
 import { decodeRangeProof, encodeRangeProof } from "../../../protocol/ledger/proofs/block-range-codec.ts";
 import { checkPaths, decodeProof } from "../../../protocol/ledger/proofs/settlement-proof.ts";

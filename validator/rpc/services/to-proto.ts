@@ -122,7 +122,7 @@ export function directoryMessage(directory: Directory): MessageInitShape<typeof 
         })),
       })),
     zones: [...directory.zones],
-    nettingMembers: [...new Set(directory.nettingMembers)],
+    nettingMembers: [...new Set(directory.banksWithWriter)],
     expiryWindow: BigInt(directory.expiryWindow),
     duplicateWindow: BigInt(directory.duplicateWindow),
     members: directory.members.map((member) => ({ ...member, power: BigInt(member.power), zones: [...member.zones] })),

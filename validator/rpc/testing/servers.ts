@@ -276,7 +276,7 @@ export function scriptedServices(): Script {
         listeners.add(changed);
         return () => listeners.delete(changed);
       },
-      netting: () => ({ chainId: "00".repeat(32), groups: [], height: 0, time: 0 }),
+      settledSections: () => ({ chainId: "00".repeat(32), sections: {}, height: 0, time: 0 }),
       confirmDate: () => "",
       submitGovernance: async (transaction) =>
         transaction.length > 2

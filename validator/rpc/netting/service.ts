@@ -8,7 +8,7 @@ import type { NettingGroup } from "../../../protocol/netting/group.ts";
 import { SettlementService } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import { type Caller, callerKey, mayActFor, mayOperate, siteOf } from "../access/authorization.ts";
 import { invalid, retryLater } from "../errors.ts";
-import type { SettlementOptions } from "./settlement.ts";
+import type { SettlementOptions } from "../services/settlement.ts";
 
 type Options = Pick<SettlementOptions, "services" | "calls" | "readers" | "gateways" | "operators">;
 
@@ -31,9 +31,10 @@ export function routeNetting(router: ConnectRouter, { services, calls, readers, 
   router.rpc(
     SettlementService.method.getNetting,
     calls.unary(({ group: name }, context) => {
-      const settled = services().netting();
+      const settled = services().settledSections();
       if (!settled) throw retryLater(Code.Unavailable, "this validator has no recent settled state", 1_000);
-      const { chainId, groups, height, time } = settled;
+      const { chainId, sections, height, time } = settled;
+      const { netting: groups = [] } = sections;
       const shown = groups.filter(
         (group) => (name === "" || group.name === name) && mayRead(context.values.get(callerKey), group),
       );

@@ -1,0 +1,33 @@
+/** The sections of chain state that belong to extensions, and all that the ledger needs to know of them. */
+import { groupsSchema, type NettingGroup, needsWriter } from "../../netting/group.ts";
+import { restoredGroup } from "../../netting/notices.ts";
+
+/** A section is absent while its extension is unused. */
+export interface Sections {
+  readonly netting?: readonly NettingGroup[] | undefined;
+}
+
+export const sectionSchemas = { netting: groupsSchema.min(1).optional() };
+
+export const sectionNames = Object.keys(sectionSchemas) as readonly (keyof Sections)[];
+
+/** Returns the values that the state root commits to, in its order. */
+export const committedValues = ({ netting = [] }: Sections): readonly object[] => netting;
+
+/** Returns the sections with which a restored chain begins. */
+export const restoredSections = ({ netting }: Sections): Sections =>
+  netting ? { netting: netting.map(restoredGroup) } : {};
+
+/** Returns the public keys that may sign transactions, each with its holder's name for messages. */
+export const sectionSigners = ({ netting = [] }: Sections) =>
+  netting
+    .filter(({ closedAt }) => closedAt === undefined)
+    .map(({ name, agent }) => ({ holder: `the netting agent of ${name}`, key: agent.key }));
+
+/** Returns the public key of the agent that the action names; undefined if there is none. */
+export const agentKeyOf = ({ netting }: Sections, action: object): string | undefined =>
+  netting?.find(({ name }) => "group" in action && name === action.group)?.agent.key;
+
+/** Returns the BICs of the banks whose gateways must check each payment with a writer. A BIC may repeat. */
+export const banksWithWriter = ({ netting = [] }: Sections): readonly string[] =>
+  netting.flatMap(({ members }) => members.filter(needsWriter).map(({ bic }) => bic));

@@ -4,7 +4,8 @@ import { readCheckpointStatus } from "./api/swarm-checkpoint.ts";
 import type { ObjectCache } from "./kube/informers.ts";
 import { swarmCheckpoints, validatorSwarms } from "./kube/kinds.ts";
 import type { Metrics } from "./kube/metrics.ts";
-import { isRecord, keyOf, type ObjectKey, type StoredObject, textAt } from "./kube/object-types-and-accessors.ts";
+import { isRecord, keyOf, type ObjectKey, type StoredObject } from "./kube/object-types-and-accessors.ts";
+import { extensions } from "./objects/extensions.ts";
 import type { Validators } from "./observe/validator-client-interface.ts";
 import type { Report } from "./plan/observed-state-types.ts";
 import { byZone, powerOf } from "./plan/placement.ts";
@@ -15,7 +16,7 @@ const swarmMetricNames = [
   "operator_site_power",
   "operator_site_protocol_version",
   "operator_export_state",
-  "operator_netting_agent",
+  ...extensions.flatMap(({ metricNames }) => metricNames),
   "operator_open_proposals",
   "operator_proposal_expiry_timestamp_seconds",
   "operator_swarm_spare_seats",
@@ -51,19 +52,13 @@ export function updateSwarmMetrics(
       updateStatusMetrics(metrics, swarm, read.status, inactive);
       if (!inactive && compared !== undefined) metrics.set("operator_fork_check_compared", { swarm }, compared);
       if (!inactive) updateSiteMetrics(metrics, swarm, read.status);
-      if (!inactive)
-        for (const group of agentGroupsOf(object)) metrics.set("operator_netting_agent", { swarm, group }, 1);
+      if (!inactive) for (const extension of extensions) extension.setMetrics(metrics, object);
       if (!inactive) updateZoneMetrics(metrics, swarm, reports(swarm), read.status.seats);
     }
     if (forkedAt !== undefined) metrics.set("operator_swarm_forked_height", { swarm }, forkedAt);
     const written = (objects?.childrenOf(swarmCheckpoints, swarm) ?? []).flatMap(verifiedAt);
     if (written.length > 0) metrics.set("operator_checkpoint_timestamp_seconds", { swarm }, Math.max(...written));
   }
-}
-
-function agentGroupsOf({ spec }: StoredObject): string[] {
-  const agents = isRecord(spec) && spec["nettingAgents"];
-  return Array.isArray(agents) ? agents.map((agent) => textAt(agent, "group")) : [];
 }
 
 /** Whether no member is expected to vote, and no checkpoint to be made. */

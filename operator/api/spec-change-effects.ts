@@ -2,9 +2,11 @@
  * The parameter table: the effect of changing each field of the spec. An unlisted field has the class of its nearest
  * listed parent; a group is listed only if all its fields have the same class.
  */
+
 import { isDeepStrictEqual } from "node:util";
 import { parameterTable } from "../../protocol/consensus/parameters.ts";
 import { isObject } from "./common.ts";
+import { extensionChangeEffects } from "./spec/extensions.ts";
 import type { ValidatorSwarmSpec } from "./spec/spec.ts";
 
 /**
@@ -68,7 +70,7 @@ const rows: readonly Row[] = [
   ["canary.analysis", "live", operatorOnly],
   ["canary.description", "live", operatorOnly],
   ["checkpoints", "live", "It applies from the next checkpoint on."],
-  ["nettingAgents", "live", "Agents are Deployments of their own; no validator restarts."],
+  ...extensionChangeEffects,
   ["exports", "live", "Exporters are Deployments of their own; no validator restarts."],
   ["archive", "live", "Archivers are Deployments of their own; no validator restarts."],
   ["restoreFrom.checkpoint", "live", restored],

@@ -1,12 +1,12 @@
-/** Applies archivers, exporters and netting agents, and removes those that the spec no longer has. Their data stays. */
+/** Applies archivers, exporters and extensions, and removes those that the spec no longer has. Their data stays. */
 
 import { configMaps, deployments, persistentVolumeClaims, services } from "../kube/kinds.ts";
 import { type Kind, type KubeObject, keyOf } from "../kube/object-types-and-accessors.ts";
 import { archiverObjects, type FollowerInput, zonesWithoutStore } from "../objects/archiver.ts";
 import { exporterObjects } from "../objects/exporter.ts";
-import type { GatewayTarget } from "../objects/gateway.ts";
+import type { Extension } from "../objects/extensions.ts";
 import { type Component, componentOf } from "../objects/names.ts";
-import { nettingAgentObjects } from "../objects/netting-agent.ts";
+import type { ClientTarget } from "../objects/validator-list.ts";
 import { readDirectory } from "../sites/records.ts";
 import { contains } from "./compare.ts";
 import type { ApplyContext } from "./context.ts";
@@ -35,13 +35,14 @@ export function ensureExporters(context: ApplyContext, chain: Chain): Promise<En
   return ensureComponent(context, "exporter", exporterObjects({ swarm, spec, ...chain }, platform));
 }
 
-export function ensureNettingAgents(
+export function ensureExtension(
   context: ApplyContext,
-  validators: readonly GatewayTarget[],
+  extension: Extension,
+  validators: readonly ClientTarget[],
 ): Promise<EnsureResult> {
   const { swarm, spec, platform, objects } = context;
   const input = { swarm, spec, validators, directory: readDirectory(swarm, objects) };
-  return ensureComponent(context, "netting-agent", nettingAgentObjects(input, platform));
+  return ensureComponent(context, extension.component, extension.objects(input, platform));
 }
 
 async function ensureComponent(

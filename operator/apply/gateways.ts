@@ -15,9 +15,8 @@ import {
   textAt,
 } from "../kube/object-types-and-accessors.ts";
 import type { WriteResult } from "../kube/writer.ts";
-import { type GatewayInput, gatewayObjects, gatewayPods, ungranted } from "../objects/gateway.ts";
+import { type GatewayInput, gatewayObjects, gatewayPods, ungranted, unwantedServices } from "../objects/gateway.ts";
 import { greenGatewayName } from "../objects/names.ts";
-import { writerServiceName } from "../objects/netting-writer.ts";
 import type { GatewayRevisions } from "../plan/blue-green/gateways.ts";
 import { readDirectory } from "../sites/records.ts";
 import { contains } from "./compare.ts";
@@ -49,13 +48,11 @@ export async function ensureGateways(context: GatewayContext): Promise<EnsureRes
     // A conflicting edit of one object does not block updates to the others.
     if (result.kind === "refused") refused = result;
   }
-  const writerService = objects.get(
-    services,
-    objectKey(swarm.metadata.namespace, writerServiceName(swarm.metadata.name)),
-  );
-  const isOwn = writerService?.metadata.ownerReferences?.some(({ uid }) => uid === swarm.metadata.uid);
-  if (!spec.gateway.netting && writerService && isOwn && writerService.metadata.deletionTimestamp === undefined) {
-    const removed = await removeObject(context, services, writerService);
+  for (const name of unwantedServices(input)) {
+    const service = objects.get(services, objectKey(swarm.metadata.namespace, name));
+    const isOwn = service?.metadata.ownerReferences?.some(({ uid }) => uid === swarm.metadata.uid);
+    if (!service || !isOwn || service.metadata.deletionTimestamp !== undefined) continue;
+    const removed = await removeObject(context, services, service);
     if (removed.kind !== "ensured") return removed;
   }
   // The green gateway goes when its rollout is over: the result is in the status.

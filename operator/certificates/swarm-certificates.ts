@@ -24,6 +24,7 @@ import { controllerReference } from "../kube/owner-reference.ts";
 import { buildManifest } from "../kube/typed-manifest-builder.ts";
 import type { Writer } from "../kube/writer.ts";
 import { archiverCertificates } from "../objects/archiver.ts";
+import { usesExtensions } from "../objects/extensions.ts";
 import {
   checkpointSubject,
   checkpointTlsSecret,
@@ -148,7 +149,7 @@ function desiredCertificates(name: string, namespace: string, spec: ValidatorSwa
     // A SwarmCheckpoint can be created at any time, also without `spec.checkpoints`.
     { secret: checkpointTlsSecret(name), subject: checkpointSubject(name, namespace), names: [] },
     ...archiverCertificates(name, namespace, spec),
-    ...(spec.exports.length + spec.nettingAgents.length > 0
+    ...(spec.exports.length > 0 || usesExtensions(spec)
       ? [{ secret: exportTlsSecret(name), subject: exportSubject(name, namespace), names: [] }]
       : []),
   ];

@@ -6,7 +6,7 @@ import { storedSwarm } from "../api/testing/quickstart.ts";
 import { siteSubjects } from "../certificates/site-identity.ts";
 import { clusterPlatform } from "../cluster/platform.ts";
 import { textAt } from "../kube/object-types-and-accessors.ts";
-import { nettingAgentObjects } from "./netting-agent.ts";
+import { nettingAgentObjects } from "./agent.ts";
 
 const validators = ["one-g1", "one-g2"].map((name) => ({ name, seat: "one", power: 1 }));
 const input = { swarm: storedSwarm("a", "bank"), spec, validators };

@@ -4,32 +4,48 @@ import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { configMaps, deployments, persistentVolumeClaims, services } from "../kube/kinds.ts";
 import type { Kind, KubeObject } from "../kube/object-types-and-accessors.ts";
 import { buildManifest } from "../kube/typed-manifest-builder.ts";
-import { buildStoreVolume } from "./checkpoint-job-pod.ts";
-import { type GatewayInput, validatorsOf } from "./gateway.ts";
-import { livenessProbe } from "./liveness-probe.ts";
-import { ownedMetadata } from "./metadata.ts";
-import { configMount, type Mount, mountPath, relativePath, secretMount, tlsFilesOf, workingDir } from "./mounts.ts";
-import { configAnnotation, exportTlsSecret, nettingGroupLabel, swarmLabels, withAnnotationNames } from "./names.ts";
-import type { Platform } from "./platform-interface.ts";
-import { allocatorEnv, keyExchangeEnv } from "./pod.ts";
-import { restrictedContainer, restrictedPod, schedulingFields } from "./pod-security-context.ts";
+import { buildStoreVolume } from "../objects/checkpoint-job-pod.ts";
+import { livenessProbe } from "../objects/liveness-probe.ts";
+import { ownedMetadata } from "../objects/metadata.ts";
+import {
+  configMount,
+  type Mount,
+  mountPath,
+  relativePath,
+  secretMount,
+  tlsFilesOf,
+  workingDir,
+} from "../objects/mounts.ts";
+import {
+  configAnnotation,
+  exportTlsSecret,
+  nettingGroupLabel,
+  swarmLabels,
+  withAnnotationNames,
+} from "../objects/names.ts";
+import type { Platform } from "../objects/platform-interface.ts";
+import { allocatorEnv, keyExchangeEnv } from "../objects/pod.ts";
+import { restrictedContainer, restrictedPod, schedulingFields } from "../objects/pod-security-context.ts";
+import { type ClientInput, validatorsOf } from "../objects/validator-list.ts";
 
 type Agent = ValidatorSwarmSpec["nettingAgents"][number];
-type Input = Pick<GatewayInput, "swarm" | "spec" | "validators" | "directory">;
 
 /** A Service's name has at most 63 characters. */
-function nameOf({ swarm }: Input, { group }: Agent): string {
+function nameOf({ swarm }: ClientInput, { group }: Agent): string {
   const name = `${swarm.metadata.name}-netting-${group}`;
   return name.length <= 63 ? name : `${name.slice(0, 54)}-${hash("sha256", name).slice(0, 8)}`;
 }
 
-const labelsOf = ({ swarm }: Input, { group }: Agent) => ({
+const labelsOf = ({ swarm }: ClientInput, { group }: Agent) => ({
   ...swarmLabels(swarm.metadata.name, "netting-agent"),
   [nettingGroupLabel]: group,
 });
 
 /** Returns the objects in the order of writing. */
-export function nettingAgentObjects(input: Input, platform: Platform): readonly { kind: Kind; object: KubeObject }[] {
+export function nettingAgentObjects(
+  input: ClientInput,
+  platform: Platform,
+): readonly { kind: Kind; object: KubeObject }[] {
   const { swarm, spec } = input;
   return spec.nettingAgents.flatMap((agent) => {
     const own = nameOf(input, agent);
@@ -55,7 +71,7 @@ export function nettingAgentObjects(input: Input, platform: Platform): readonly 
 }
 
 /** The settings that an agent reads only at its start. */
-function startupConfig(input: Input, agent: Agent, platform: Platform) {
+function startupConfig(input: ClientInput, agent: Agent, platform: Platform) {
   const { group, port, provingKeysClaim, cycleSeconds, coSignSeconds, retentionDays } = agent;
   return {
     group,
@@ -76,7 +92,7 @@ const claimMount = (name: Mount, claimName: string, options = {}) => ({
   volumeMounts: [{ name, mountPath: mountPath(name), ...options }],
 });
 
-function buildDeployment(input: Input, agent: Agent, platform: Platform): KubeObject {
+function buildDeployment(input: ClientInput, agent: Agent, platform: Platform): KubeObject {
   const { swarm, spec } = input;
   const own = nameOf(input, agent);
   const labels = labelsOf(input, agent);

@@ -2,9 +2,9 @@
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import type { KubeObject, StoredObject } from "../kube/object-types-and-accessors.ts";
 import { buildManifest } from "../kube/typed-manifest-builder.ts";
-import { ownedMetadata } from "./metadata.ts";
-import { gatewayName, swarmLabels } from "./names.ts";
-import type { Platform } from "./platform-interface.ts";
+import { ownedMetadata } from "../objects/metadata.ts";
+import { gatewayName, swarmLabels } from "../objects/names.ts";
+import type { Platform } from "../objects/platform-interface.ts";
 
 export const writerServiceName = (swarm: string) => `${swarm}-writer`;
 

@@ -9,7 +9,7 @@ import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { configMaps, deployments, podDisruptionBudgets, services, statefulSets } from "../kube/kinds.ts";
 import type { Kind, KubeObject, StoredObject } from "../kube/object-types-and-accessors.ts";
 import { buildManifest } from "../kube/typed-manifest-builder.ts";
-import type { IdentityLabels } from "../plan/observed-state-types.ts";
+import { podNameEnv, writerConfig, writerService, writerServiceName } from "../netting/writer.ts";
 import { archiveEndpoints, archiverHosts } from "./archiver.ts";
 import { gatewayZones, servedInstitutions, zoneAffinity } from "./gateway-placement.ts";
 import { ownedMetadata } from "./metadata.ts";
@@ -35,28 +35,17 @@ import {
   webhooksName,
   withAnnotationNames,
 } from "./names.ts";
-import { podNameEnv, writerConfig, writerService } from "./netting-writer.ts";
 import type { Platform } from "./platform-interface.ts";
 import { keyExchangeEnv, mallocEnv, tracingEnv } from "./pod.ts";
 import { restrictedContainer, restrictedPod, schedulingFields } from "./pod-security-context.ts";
-import { remoteSeats, type SiteDirectory, trustBySite } from "./seat-endpoints.ts";
+import { type ClientInput, validatorsOf } from "./validator-list.ts";
 
-export interface GatewayInput {
-  readonly swarm: StoredObject;
-  /** The present spec; it decides which institutions the gateways serve, and how clients reach them. */
-  readonly spec: ValidatorSwarmSpec;
-  /** Identities that vote or may soon; gateways submit to them and watch them. */
-  readonly validators: readonly GatewayTarget[];
-  readonly directory?: SiteDirectory | undefined;
+/** The present spec decides which institutions the gateways serve, and how clients reach them. */
+export interface GatewayInput extends ClientInput {
   /** Release of the gateways that take payments. */
   readonly serving: GatewayRelease;
   /** Release of the gateway that is being proven; undefined when there is none. */
   readonly green: GatewayRelease | undefined;
-}
-
-export interface GatewayTarget extends Pick<IdentityLabels, "name" | "seat"> {
-  /** Voting power of the seat in the current validator set. */
-  readonly power: number;
 }
 
 export interface GatewayRelease {
@@ -99,6 +88,10 @@ export function gatewayObjects(input: GatewayInput, platform: Platform): readonl
     ...(green ? [{ kind: deployments, object: buildGreenDeployment(input, green, platform) }] : []),
   ];
 }
+
+/** Returns the names of the Services that an earlier spec may have had, and that this one lacks. */
+export const unwantedServices = ({ swarm, spec }: GatewayInput): readonly string[] =>
+  spec.gateway.netting ? [] : [writerServiceName(swarm.metadata.name)];
 
 /**
  * Annotates the gateways' pods with the digest of their configuration. A kubelet updates a changed ConfigMap in a pod
@@ -181,35 +174,6 @@ function configOf(input: GatewayInput, { ports, component }: Role, platform: Pla
     allowInsecureInstitutionHeader: platform.trustsCallers,
     zones: gatewayZones(input.serving.spec),
     ...(sends && { webhookLease: { namespace, name: webhooksName(name), kubeconfig: platform.kubeconfig } }),
-  };
-}
-
-/**
- * Lists the seats of all sites. Includes their voting powers where they differ or some are not listed: otherwise seats
- * with less than F together could make a gateway or netting agent accept a false result. A seat without power was
- * proven faulty and is left out.
- */
-export function validatorsOf(
-  { swarm, validators, directory }: Pick<GatewayInput, "swarm" | "validators" | "directory">,
-  platform: Platform,
-) {
-  const { name, namespace = "" } = swarm.metadata;
-  const remote = remoteSeats(name, directory);
-  const all = [
-    ...validators.map(({ name: identity, seat, power }) => ({
-      seat,
-      power,
-      url: platform.rpcUrl({ identity, swarm: name, namespace }),
-    })),
-    ...remote.map(({ seat, power, rpc, site }) => ({ seat, power, url: rpc, site: site.name })),
-  ];
-  const { members = [] } = directory ?? {};
-  const unlisted = members.filter(({ id }) => all.every(({ seat }) => seat !== id));
-  const isShared = members.some(({ site }) => site !== name);
-  const isWeighted = isShared || new Set(all.map(({ power }) => power)).size > 1;
-  return {
-    validators: isWeighted ? all.filter(({ power }) => power > 0) : all.map(({ power: _, ...rest }) => rest),
-    ...(isShared && { unlistedPower: unlisted.reduce((sum, { power }) => sum + power, 0), sites: trustBySite(remote) }),
   };
 }
 

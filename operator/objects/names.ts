@@ -123,15 +123,20 @@ export const gatewaysLabel = qualified("gateways");
 /** Selects all objects of all swarms of this operator. */
 export const managedSelector = `${managedByLabel}=${operatorName}`;
 
-/** Component of a swarm. A `green-gateway` belongs to a release that is being proven, and no Service selects it. */
-export type Component =
-  | "validator"
-  | "gateway"
-  | "green-gateway"
-  | "checkpoint"
-  | "archiver"
-  | "exporter"
-  | "netting-agent";
+/**
+ * The components of a swarm, each with the name of its pods' own container. A `green-gateway` belongs to a release that
+ * is being proven, and no Service selects it.
+ */
+export const containerOfComponent = {
+  validator: "validator",
+  gateway: "gateway",
+  "green-gateway": "gateway",
+  checkpoint: "checkpoint",
+  archiver: "archiver",
+  exporter: "exporter",
+  "netting-agent": "netting",
+} as const;
+export type Component = keyof typeof containerOfComponent;
 
 /** Labels of every object of a swarm. */
 export const swarmLabels = (swarm: string, component: Component): Readonly<Record<string, string>> => ({

@@ -6,6 +6,7 @@
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import type { KubeObject, StoredObject } from "../kube/object-types-and-accessors.ts";
 import { buildManifest } from "../kube/typed-manifest-builder.ts";
+import { extensions } from "./extensions.ts";
 import { ownedMetadata } from "./metadata.ts";
 import { archiveName, gatewaysLabel, operatorApp, swarmLabels } from "./names.ts";
 
@@ -31,7 +32,7 @@ export function networkPolicyObject(
     ...gatewaysOf(name),
     podsOf(swarmLabels(name, "archiver")),
     podsOf(swarmLabels(name, "exporter")),
-    podsOf(swarmLabels(name, "netting-agent")),
+    ...extensions.map(({ component }) => podsOf(swarmLabels(name, component))),
     podsOf(swarmLabels(name, "checkpoint")),
     {
       ...namespaceWith({ "kubernetes.io/metadata.name": operatorNamespace }),

@@ -33,9 +33,9 @@ export interface Platform {
     readonly healthPort: number;
     readonly url: string;
   };
-  /** Metrics port of an exporter or a netting agent, by the name of its Deployment. */
+  /** Metrics port of an exporter or an extension, by the name of its Deployment. */
   readonly metricsPort: (deployment: string) => number;
-  /** Port and URL of the gateways' netting writer, by the name of its Service. */
+  /** Port and URL of the gateway that is its banks' writer, by the name of its Service. */
   readonly writerAddress: (service: string, namespace: string) => { readonly port: number; readonly url: string };
   /** Ports of a gateway by the name of its Deployment; `asked` has the ports in the spec, if any. */
   readonly gatewayPorts: (

@@ -20,6 +20,7 @@ import { livenessProbe } from "./liveness-probe.ts";
 import { ownedMetadata } from "./metadata.ts";
 import { mountPath, secretMount, workingDir } from "./mounts.ts";
 import {
+  containerOfComponent,
   identityFinalizer,
   identityLabels,
   identityOf,
@@ -248,14 +249,7 @@ export const isReady = ({ status }: StoredObject): boolean =>
  * Names of the operator's own containers. A service mesh or another admission webhook may add containers, even before
  * them.
  */
-const ownContainers: ReadonlySet<string> = new Set([
-  "validator",
-  "gateway",
-  "checkpoint",
-  "archiver",
-  "exporter",
-  "netting",
-]);
+const ownContainers: ReadonlySet<string> = new Set(Object.values(containerOfComponent));
 const ownOf = (containers: readonly unknown[]) => containers.find((each) => ownContainers.has(textAt(each, "name")));
 
 /** Status of the pod's own container. */

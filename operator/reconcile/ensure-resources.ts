@@ -1,7 +1,7 @@
 /** Applies the parts of the spec that need no plan. A refusal becomes an Event and stops nothing else. */
 
 import { type EnsureResult, ensured } from "../apply/ensure-result.ts";
-import { ensureArchivers, ensureExporters, ensureNettingAgents } from "../apply/followers.ts";
+import { ensureArchivers, ensureExporters, ensureExtension } from "../apply/followers.ts";
 import { ensureGateways } from "../apply/gateways.ts";
 import { updateRunningPods } from "../apply/in-place-pod-updates.ts";
 import { ensureSeatServices } from "../apply/networking.ts";
@@ -9,6 +9,7 @@ import { pruneRevisions } from "../apply/revisions.ts";
 import { expandVolumes } from "../apply/volume-lifecycle.ts";
 import { reconcileCheckpoints } from "../checkpoints/reconcile.ts";
 import { reconcileRestore } from "../checkpoints/restore.ts";
+import { extensions } from "../objects/extensions.ts";
 import { applyContextOf, type ReconcileContext } from "./context.ts";
 import type { ObservedState } from "./observe-and-plan.ts";
 import { startingAnchor } from "./publish-anchor.ts";
@@ -43,8 +44,12 @@ export async function ensureResources(
   const chain = { genesis: new TextDecoder().decode(genesis), anchor: startingAnchor(context), identities };
   const archivers = await ensureArchivers(shared, chain);
   const exporters = await ensureExporters(shared, chain);
-  const agents = isCurrent || spec.hibernate ? await ensureNettingAgents(shared, reachable) : ensured;
-  refused.addResult(agents, "NettingAgentsRefused", "EnsureNettingAgents");
+  const extended: EnsureResult[] = [];
+  for (const extension of extensions) {
+    const result = isCurrent || spec.hibernate ? await ensureExtension(shared, extension, reachable) : ensured;
+    refused.addResult(result, extension.refusal.reason, extension.refusal.action);
+    extended.push(result);
+  }
   refused.addResult(exporters, "ExportsRefused", "EnsureExporters");
   refused.addResult(archivers, "ArchiveRefused", "EnsureArchivers");
   refused.addResult(gateways, "GatewaysRefused", "EnsureGateways");
@@ -54,7 +59,7 @@ export async function ensureResources(
   refused.addResult(volumes, "VolumesRefused", "ExpandVolumes");
   const pruned = await pruneRevisions(shared, [observed.status, status]);
   return (
-    [gateways, archivers, exporters, agents, exposed, running, checkpointed, restored, pruned].find(
+    [gateways, archivers, exporters, ...extended, exposed, running, checkpointed, restored, pruned].find(
       ({ kind }) => kind === "failed",
     ) ?? volumes
   );

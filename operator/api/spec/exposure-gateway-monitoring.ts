@@ -1,6 +1,7 @@
 /** Access to the swarm: seats' addresses, gateways, monitoring, certificates. */
 import { z } from "zod";
 import { maxMembers } from "../../../protocol/ledger/membership/seat-limits.ts";
+import { gatewayExtensionFields } from "./extensions.ts";
 import { resources } from "./pods.ts";
 import { scheduling, topologySpreadConstraints } from "./scheduling.ts";
 import {
@@ -152,23 +153,7 @@ export const gateway = z
       description:
         "Port of a gateway's gRPC service. Default: 8444; on the devnet, the third port of the swarm's range.",
     }),
-    netting: z
-      .strictObject({
-        reconciledUntil: z
-          .string()
-          .max(20)
-          .regex(/^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ$/)
-          .optional()
-          .meta({
-            description:
-              "For recovery: the writer skips cycles up to this UTC time that it cannot rebuild, and then detects no duplicates of their payments.",
-          }),
-      })
-      .optional()
-      .meta({
-        description:
-          "Makes the first gateway the netting writer of the institutions that are in a netting group. Their payments then depend on that pod.",
-      }),
+    ...gatewayExtensionFields,
     service: z
       .strictObject({
         type: serviceType().default("ClusterIP").meta({ description: "Type of the gateways' Service." }),

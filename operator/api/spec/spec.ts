@@ -7,8 +7,8 @@ import { autoscaling, disruption } from "./autoscaling-and-disruption.ts";
 import { consensus } from "./consensus.ts";
 import { exportList } from "./exports.ts";
 import { audit, exposure, gateway, monitoring, tls } from "./exposure-gateway-monitoring.ts";
+import { extensionFields } from "./extensions.ts";
 import { genesis } from "./genesis.ts";
-import { nettingAgents } from "./netting-agents.ts";
 import { authority } from "./operator-chain-authority.ts";
 import { podTemplate } from "./pod-template.ts";
 import { image, imagePullSecrets, resources, security } from "./pods.ts";
@@ -62,10 +62,7 @@ export const spec = z.strictObject({
     description:
       "Systems that receive every booking exactly once (docs/integration/exports.md). Removing an entry leaves its data.",
   }),
-  nettingAgents: nettingAgents.meta({
-    description:
-      "Agents of netting groups that run here (docs/operations/netting.md). Removing an entry leaves its volume.",
-  }),
+  ...extensionFields,
   restoreFrom: restoreFrom.optional().meta({
     description:
       "Checkpoint from which the chain starts; the operator then waits for `swarm join` (docs/operations/checkpoints.md). Default: a new chain.",

@@ -1,8 +1,11 @@
-/** `spec.nettingAgents` (docs/operations/netting.md). Patterns replace CEL rules, whose cost budget is nearly spent. */
+/**
+ * `spec.nettingAgents` and `spec.gateway.netting` (docs/operations/netting.md). Patterns replace CEL rules, whose cost
+ * budget is nearly spent.
+ */
 import { z } from "zod";
-import { resources } from "./pods.ts";
-import { scheduling } from "./scheduling.ts";
-import { annotations, integer, listMap } from "./schema-field-builders.ts";
+import { resources } from "../pods.ts";
+import { scheduling } from "../scheduling.ts";
+import { annotations, integer, listMap } from "../schema-field-builders.ts";
 
 const nameOf = (kind: string) =>
   z
@@ -52,4 +55,25 @@ const entry = z.strictObject({
   ...scheduling(),
 });
 
-export const nettingAgents = listMap(entry, ["group"], 8).default([]);
+export const nettingAgents = listMap(entry, ["group"], 8).default([]).meta({
+  description:
+    "Agents of netting groups that run here (docs/operations/netting.md). Removing an entry leaves its volume.",
+});
+
+export const nettingWriter = z
+  .strictObject({
+    reconciledUntil: z
+      .string()
+      .max(20)
+      .regex(/^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ$/)
+      .optional()
+      .meta({
+        description:
+          "For recovery: the writer skips cycles up to this UTC time that it cannot rebuild, and then detects no duplicates of their payments.",
+      }),
+  })
+  .optional()
+  .meta({
+    description:
+      "Makes the first gateway the netting writer of the institutions that are in a netting group. Their payments then depend on that pod.",
+  });

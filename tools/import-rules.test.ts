@@ -265,10 +265,23 @@ describe("one owner for each capability", () => {
 /** `const [a, b] = [x, y]` and `...{ a, b }`, which only put several thoughts into one line. */
 const packed = /^ *(const|let) \[.*,.*\] = \[(?!\.\.\.)[^;]*\]( as const)?;|\.\.\.\{/gm;
 
+const product = selectSources(layers.flat().slice(0, layers.flat().indexOf("tools")), [
+  "validator/simulator",
+  "operator/plan/model-checker",
+  "operator/contract",
+]);
+
 test("the product declares one thing in a line", () => {
-  const product = layers.flat().slice(0, layers.flat().indexOf("tools"));
-  const rigs = ["validator/simulator", "operator/plan/model-checker", "operator/contract"];
-  expect(findText(selectSources(product, rigs), packed)).toEqual([]);
+  expect(findText(product, packed)).toEqual([]);
+});
+
+/** Comments and import paths count too. */
+const findNettingOutsideItsFolders = (files: readonly Source[]) =>
+  files.filter(({ path, text }) => !/(^|\/)netting\//.test(path) && /nett(ing|ed)/i.test(text)).map(({ path }) => path);
+
+test("at most 30 product files outside the folders named netting mention it", () => {
+  const found = findNettingOutsideItsFolders(product);
+  expect(found.length, found.join("\n")).toBeLessThanOrEqual(30);
 });
 
 test("the checks detect violations", () => {
@@ -281,5 +294,7 @@ test("the checks detect violations", () => {
   expect(findUpwardImports(files, layers)).toEqual(["lib/a.ts: gateway/b.ts", "gateway/b.ts: operator/c.ts"]);
   expect(findText(files, impure)).toEqual(["operator/c.ts: Date.now"]);
   expect("const [a, b] = [x, y];\nconst [c, d] = pair;".match(packed)).toEqual(["const [a, b] = [x, y];"]);
+  const mentions = ["cli/netting/a.ts", "cli/netting-b.ts"].map((path) => parseSource(path, "isNetted"));
+  expect(findNettingOutsideItsFolders([...files, ...mentions])).toEqual(["cli/netting-b.ts"]);
   expect(() => selectSources(["moved"])).toThrow("no source file");
 });

@@ -20,6 +20,8 @@ const saltLength = 16;
 export const maxPrivateContentBytes = 1024 * 1024;
 /** Maximum size of a message's private payload. */
 const maxPrivatePayloadBytes = 16 * 1024 * 1024;
+/** Maximum messages or bundle entries whose payloads one call of `GetPrivate` asks for. */
+export const maxPrivateQueries = 1_000;
 
 /** Bytes hashed between two yields, about 20 µs. Checking the clock after each payment costs as much as its hash. */
 const stepBytes = 8 * 1024;

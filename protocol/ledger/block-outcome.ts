@@ -11,7 +11,7 @@ import {
   type Writer,
 } from "../codec/binary-reader-writer.ts";
 import { type Decoded, decoded, refused } from "../codec/decode-result.ts";
-import { creditorOf, type PaymentMessage, strideOf } from "../codec/payment-message.ts";
+import { creditorOf, entryLength, type PaymentMessage, strideOf } from "../codec/payment-message.ts";
 import type { Digest, Height } from "../consensus/types.ts";
 import { height as toHeight } from "../consensus/types.ts";
 import { type ChainReceipts, chainReceiptsLength, readChainReceipts, writeChainReceipts } from "./chain-receipts.ts";
@@ -73,9 +73,11 @@ export function payloadReaders(
   entry: number | undefined,
   institutionOf: (account: number) => number,
 ): number[] {
-  const records = message.records.subarray((entry ?? 0) * strideOf(message.header.kind));
-  return receiversOf({ ...message, records }, codes, institutionOf, (code) => isReceived(code) || isPending(code));
+  if (entry === undefined) return receiversOf(message, codes, institutionOf, mayBeReceived);
+  return mayBeReceived(codes[0]!) ? [institutionOf(creditorOf(viewOf(message.records), entry * entryLength))] : [];
 }
+
+const mayBeReceived = (code: number) => isReceived(code) || isPending(code);
 
 const held = receiptCode("held");
 

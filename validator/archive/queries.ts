@@ -51,7 +51,7 @@ import {
 } from "../driver/service-interfaces.ts";
 import { withheld } from "../rpc/access/payload-redaction.ts";
 import { retryLater } from "../rpc/errors.ts";
-import { ArchiveDamageError } from "./blobs.ts";
+import { ArchiveDamageError, createLoader } from "./blobs.ts";
 import { blockOutcomes, indexHash, type PaymentReceipt, paymentReceipts, supersedes } from "./block-contents.ts";
 import { type HeightSpan, mayInvolve, walkCatalog } from "./catalog.ts";
 import { searchIndex } from "./key-index.ts";
@@ -274,6 +274,21 @@ export async function* archivedSettlements(
   );
 }
 
+const cachedSegments = 16;
+const cachedChunkBytes = 8 << 20;
+
+/** What the entries of a bundle share is read, decrypted and expanded once for all of them. */
+function createPayloadLoaders() {
+  return {
+    loadSegment: createLoader<Awaited<ReturnType<typeof segmentAt>>>(cachedSegments),
+    loadChunk: createLoader<Awaited<ReturnType<typeof readPrivateChunk>>>(cachedChunkBytes, (items) =>
+      items.reduce((sum, { content }) => sum + content.length + 256, 0),
+    ),
+  };
+}
+
+const payloadLoaders = new WeakMap<ArchiveSnapshot, ReturnType<typeof createPayloadLoaders>>();
+
 /** `name`: the hash of a message or of a bundle's entry. */
 export async function readArchivedPrivate(
   snapshot: ArchiveSnapshot,
@@ -281,7 +296,11 @@ export async function readArchivedPrivate(
   name: Uint8Array,
   height: number,
 ): Promise<PrivateResult> {
-  const block = await snapshot.blockAt(height);
+  if (!payloadLoaders.has(snapshot)) payloadLoaders.set(snapshot, createPayloadLoaders());
+  const { loadSegment, loadChunk } = payloadLoaders.get(snapshot)!;
+  const isKept = height >= snapshot.head.from && height <= snapshot.head.height;
+  const segment = isKept ? await loadSegment(String(height), () => segmentAt(snapshot, height)) : undefined;
+  const block = segment && (await snapshot.blocksOf(segment.range)).find((each) => each.height === height);
   const outcomes = block ? cachedOutcomes(block, snapshot) : [];
   const found = findOutcome(outcomes, { name });
   if (!block || !found) return { kind: "none", reason: `the archive has no such message at height ${height}` };
@@ -295,9 +314,7 @@ export async function readArchivedPrivate(
   const records = whole.records.subarray(offset * entryLength);
   const signed = found.entry === undefined ? whole.bytes : records.subarray(0, entryLength);
   if (!hasPrivatePayload(whole)) return { kind: "found", content: new Uint8Array(0), signed, institution, creditors };
-  const chunks = (await segmentAt(snapshot, height)).privates.filter(
-    (each) => each.owner === owner && each.first <= height && height <= each.last,
-  );
+  const chunks = segment.privates.filter((each) => each.owner === owner && each.first <= height && height <= each.last);
   const absent = {
     kind: "none",
     reason: "its private payload is of another zone, or no validator has supplied it yet",
@@ -308,7 +325,7 @@ export async function readArchivedPrivate(
   const first = outcomes.slice(0, at).reduce((sum, each) => sum + each.payments, offset);
   const items: PrivateItem[] = [];
   for (const chunk of chunks) {
-    for (const item of await readPrivateChunk(snapshot.blobs, vault, chunk)) {
+    for (const item of await loadChunk(chunk.ref.digest, () => readPrivateChunk(snapshot.blobs, vault, chunk))) {
       if (item.height !== height || item.position !== first + items.length) continue;
       // Another site serves only the items of this site's banks.
       const isWithheld = item.content.length === 0 && bytesEqual(item.salt, withheld.salt);

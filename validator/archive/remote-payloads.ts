@@ -15,7 +15,7 @@ import {
   readRecord,
   recordOffset,
 } from "../../protocol/codec/payment-message.ts";
-import { decodePrivatePayload, privateLeaf } from "../../protocol/codec/private-payload.ts";
+import { decodePrivatePayload, maxPrivateQueries, privateLeaf } from "../../protocol/codec/private-payload.ts";
 import { sha256 } from "../../protocol/crypto/hash.ts";
 import { isPending, isReceived } from "../../protocol/ledger/payments/receipt-codes.ts";
 import type { RangeBlock } from "../../protocol/ledger/proofs/block-range-codec.ts";
@@ -46,7 +46,6 @@ export interface MessageUse {
 }
 
 const timeoutMs = 30_000;
-const maxMessagesPerCall = 100;
 
 /** Limits the time that other sites can take. What they withhold is listed as missing, and asked for again later. */
 export interface Attempt {
@@ -161,7 +160,7 @@ async function fetchBlock(
 ): Promise<void> {
   const left = new Map(parts.map((part) => [toHex(nameOf(part.signed)), part]));
   while (left.size > 0) {
-    const asked = left.keys().take(maxMessagesPerCall).toArray();
+    const asked = left.keys().take(maxPrivateQueries).toArray();
     const request = { height: BigInt(height), messages: asked.map((name) => Buffer.from(name, "hex")) };
     const answer = await settlement.getPrivate(request, { timeoutMs, signal }).catch((error: unknown) => {
       const failure = ConnectError.from(error);

@@ -20,7 +20,7 @@ import { createWatchers } from "../rpc/limits/streams.ts";
 import { createMiddleware } from "../rpc/middleware.ts";
 import type { Log } from "../rpc/monitoring/logging.ts";
 import type { Metrics } from "../rpc/monitoring/metrics.ts";
-import { type ReadServices, routeReads } from "../rpc/services/settlement.ts";
+import { maxPrivateRequestBytes, type ReadServices, routeReads } from "../rpc/services/settlement.ts";
 import { ArchiveDamageError, createLoader, isStoreFault } from "./blobs.ts";
 import type { ArchiverConfig } from "./config.ts";
 import type { Destination } from "./destination.ts";
@@ -43,7 +43,7 @@ export interface ServedArchive {
   readonly serving: () => Destination;
 }
 
-/** Time for which a data key is reused, ms: one call may ask for 100 payloads. */
+/** Time for which a data key is reused, ms: one call may ask for 1,000 payloads. */
 const keyReuseMs = 1_000;
 
 function toCallError(error: unknown, destination: Destination): unknown {
@@ -163,6 +163,13 @@ const noMetrics: Metrics = {
   scrape: async () => ({ contentType: "", text: "" }),
 };
 
+const maxBytesByMethod: Readonly<Record<string, number>> = {
+  GetPrivate: maxPrivateRequestBytes,
+  RefreshProof: 1 << 20,
+  FindPayments: 1 << 20,
+  FindPending: 1 << 20,
+};
+
 export function startArchiveServer(config: ArchiverConfig, archive: ServedArchive, log: Log): Promise<RpcServer> {
   const { operators = [], gateways = [], readers = [] } = config.tls ?? {};
   const limits = rpcLimits.parse({});
@@ -190,7 +197,7 @@ export function startArchiveServer(config: ArchiverConfig, archive: ServedArchiv
         return false;
       }
     },
-    maxRequestBytes: (method) => (method === "RefreshProof" || method.startsWith("Find") ? 1 << 20 : 4 << 10),
+    maxRequestBytes: (method) => maxBytesByMethod[method] ?? 4 << 10,
     shed() {},
     routes(router) {
       routeReads(router, {

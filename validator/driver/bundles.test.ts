@@ -84,6 +84,9 @@ test("a bundle settles payments of many institutions, each of which can be queri
     const items = decodePrivatePayload(vault.content);
     expect(items).toMatchObject({ value: [{ content: new TextEncoder().encode(`${entries[i]?.private} 0`) }] });
     expect(readEntry(entry, 0).messageKey).toEqual(messageKey(id));
+    const first = await awaitResult(swarm, services.privatePayload(hashEntry(signed.records.subarray(0, 128))));
+    const later = first.kind === "found" && first.laterEntry?.(name);
+    expect(later).toEqual(i > 0 ? { ...vault, laterEntry: expect.any(Function) } : undefined);
   }
   // A client that may read one entry may not read the whole bundle.
   expect(await awaitResult(swarm, services.privatePayload(messageHash(made.message)))).toMatchObject({

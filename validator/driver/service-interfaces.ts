@@ -178,6 +178,8 @@ export type PrivateResult =
       /** Institution that may read the payload: the one that sent the message, or one that it pays or may yet pay. */
       readonly institution: number;
       readonly creditors: readonly number[];
+      /** Returns the result for a later entry of the same bundle, from memory; undefined for any other name. */
+      readonly laterEntry?: (name: Uint8Array) => PrivateResult | undefined;
     }
   /** The message has not settled, is outside this member's zones, or was pruned; `reason` says which. */
   | { readonly kind: "none"; readonly reason: string };

@@ -19,7 +19,7 @@ import { routeNetting } from "./netting/service.ts";
 import { type AdminOptions, routeAdmin } from "./services/admin.ts";
 import { routeArchive } from "./services/archive.ts";
 import { routeBackup } from "./services/backup.ts";
-import { maxPaymentMessageBytes, routeSettlement } from "./services/settlement.ts";
+import { maxPaymentMessageBytes, maxPrivateRequestBytes, routeSettlement } from "./services/settlement.ts";
 
 export interface RpcOptions {
   readonly config: ValidatorConfig["rpc"];
@@ -52,6 +52,7 @@ export function startRpc(options: RpcOptions): Promise<RpcServer> {
   const maxBytesByMethod: Readonly<Record<string, number>> = {
     Submit: maxPaymentMessageBytes + config.limits.privateBytes + framingBytes,
     WatchSettlements: 128 << 10,
+    GetPrivate: maxPrivateRequestBytes,
     RefreshProof: 1 << 20,
     ReadPrivatePayloads: 4 << 20,
     ReportArchive: 4 << 20,

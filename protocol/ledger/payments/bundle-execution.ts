@@ -4,7 +4,7 @@
  * path, like `transfers.ts`.
  */
 
-import { bytesEqual, copyWords, toHex, viewOf } from "../../codec/binary-reader-writer.ts";
+import { copyWords, matchesAt, toHex, viewOf } from "../../codec/binary-reader-writer.ts";
 import { entryOffset, readEntry, readEntryFields } from "../../codec/payment-bundle.ts";
 import { creditTransfer, entryLength, multipleInstitutions, type PaymentMessage } from "../../codec/payment-message.ts";
 import { type Fence, isFenced } from "../../netting/fence.ts";
@@ -289,6 +289,7 @@ export function outcomesOf(message: MessageOutcome): readonly MessageOutcome[] {
 export function findEntryOutcome(
   { entries, codes }: Pick<MessageOutcome, "entries" | "codes">,
   sought: { readonly institution?: number; readonly messageKey?: Uint8Array; readonly name?: Uint8Array },
+  from = 0,
 ): number {
   if (!entries) return -1;
   const view = viewOf(entries);
@@ -297,11 +298,11 @@ export function findEntryOutcome(
   const bytes = name ?? messageKey;
   if (!bytes) return -1;
   const first = viewOf(bytes).getUint32(0, true);
-  for (let i = 0; i < codes.length; i++) {
+  for (let i = from; i < codes.length; i++) {
     const start = i * entryOutcomeLength;
     if (view.getUint32(start + at, true) !== first || consumesNoKey(codes[i] as number)) continue;
     if (institution !== undefined && view.getUint32(start, true) !== institution) continue;
-    if (bytesEqual(entries.subarray(start + at, start + at + 32), bytes)) return i;
+    if (bytes.length === 32 && matchesAt(entries, start + at, bytes, 32)) return i;
   }
   return -1;
 }

@@ -7,7 +7,7 @@ import type { Height } from "../../../protocol/consensus/types.ts";
 import type { Store } from "../../storage/types.ts";
 import type { BatchStore } from "../mempool/batches/store.ts";
 
-interface MessageWithPayload {
+export interface MessageWithPayload {
   readonly signed: PaymentMessage;
   /** Time of its block, ms since the Unix epoch. */
   readonly time: number;

@@ -29,7 +29,7 @@ import type { MessageIndex } from "../mempool/pending-message-index.ts";
 import type { DriverContext } from "../options.ts";
 import type { MessageState, PaymentState, PrivateResult, ValidatorServices } from "../service-interfaces.ts";
 import { createRecentPayments, recordAt } from "./cached-payment-lookup.ts";
-import { createMessageReader, type MessageReader } from "./message-reader.ts";
+import { createMessageReader, type MessageReader, type MessageWithPayload } from "./message-reader.ts";
 import { createPendingLister, findPendingState, stateWhenResolved, stateWhilePending } from "./pending-queries.ts";
 
 export interface QueriesOptions extends Pick<DriverContext, "clock" | "store" | "state" | "ledger"> {
@@ -153,24 +153,9 @@ export function createQueries(options: QueriesOptions): Queries {
     const position = found ? countPayments(messages.slice(0, messages.indexOf(found.message))) : 0;
     const whole = found && (await messageReader.readWithPayload(height, found.message.messageHash, position));
     if (!whole) return { kind: "none", reason: "its block is no longer kept here" };
-    const { signed, content, items } = whole;
+    const { content } = whole;
     if (!content) return { kind: "none", reason: "this validator is not of the message's zone, or keeps it no longer" };
-    const { institution, codes } = found.outcome;
-    const creditors = payloadReaders(
-      signed,
-      codes,
-      found.entry,
-      (at) => options.ledger().accounts.columns.institution[at]!,
-    );
-    const bic = options.chain.directory().institutions[institution]?.bic ?? "";
-    if (store.archive.isErased(bic, whole.time)) return { kind: "erased", institution, creditors };
-    const about = { kind: "found", institution, creditors, zone: options.chain.zoneName(signed.header.zone) } as const;
-    if (found.entry === undefined) return { ...about, content, signed: signed.bytes };
-    // A client that may read one entry may not read the others.
-    const entry = signed.records.slice(found.entry * entryLength, (found.entry + 1) * entryLength);
-    const item = items[found.entry];
-    const own = item ? encodePrivatePayload([item]) : new Uint8Array(0);
-    return { ...about, content: own, signed: entry };
+    return payloadOf(options, { ...whole, content }, found);
   }
 
   return {
@@ -189,6 +174,36 @@ export function createQueries(options: QueriesOptions): Queries {
     async privatePayload(hash, of) {
       const found = await privatePayload(hash, of);
       return (found.kind === "none" && (await readRetained(options, hash))) || found;
+    },
+  };
+}
+
+/** Returns the payload of a message, or of one entry of a bundle, with those who may read it. */
+function payloadOf(
+  options: QueriesOptions,
+  whole: MessageWithPayload & { readonly content: Uint8Array },
+  { outcome: { institution, codes }, message, entry }: FoundOutcome,
+): PrivateResult {
+  const { store, chain, ledger } = options;
+  const { signed, content, items } = whole;
+  const owners = ledger().accounts.columns.institution;
+  const creditors = payloadReaders(signed, codes, entry, (account) => owners[account]!);
+  const bic = chain.directory().institutions[institution]?.bic ?? "";
+  if (store.archive.isErased(bic, whole.time)) return { kind: "erased", institution, creditors };
+  const zone = chain.zoneName(signed.header.zone);
+  if (entry === undefined) return { kind: "found", institution, creditors, zone, content, signed: signed.bytes };
+  const item = items[entry];
+  return {
+    kind: "found",
+    institution,
+    creditors,
+    zone,
+    // A client that may read one entry may not read the others.
+    content: item ? encodePrivatePayload([item]) : new Uint8Array(0),
+    signed: signed.records.subarray(entry * entryLength, (entry + 1) * entryLength),
+    laterEntry(name) {
+      const found = findOutcome([message], { name }, entry + 1);
+      return found && payloadOf(options, whole, found);
     },
   };
 }
@@ -283,14 +298,18 @@ interface FoundOutcome {
   readonly entry: number | undefined;
 }
 
-/** Finds a message by its institution and id, or by name: its hash, or an entry's. A bundle itself has no name. */
+/**
+ * Finds a message by its institution and id, or by name: its hash, or an entry's. A bundle itself has no name. Its
+ * entries before `firstEntry` are not searched.
+ */
 export function findOutcome(
   messages: readonly MessageOutcome[],
   query: { readonly institution?: number; readonly messageKey?: Uint8Array; readonly name?: Uint8Array },
+  firstEntry = 0,
 ): FoundOutcome | undefined {
   const { institution, messageKey, name } = query;
   for (const message of messages) {
-    const entry = findEntryOutcome(message, query);
+    const entry = findEntryOutcome(message, query, firstEntry);
     if (message.entries && entry >= 0)
       return { outcome: readEntryOutcome(message.entries, message.codes, entry), message, entry };
     if (institution !== undefined && message.institution !== institution) continue;

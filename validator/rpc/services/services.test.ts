@@ -6,6 +6,7 @@ import {
   SubmitResponse_Outcome as Outcome,
   GetMessageResponse_State as State,
 } from "../../../protocol/proto/validator/v1/validator_pb.js";
+import type { PrivateResult } from "../../driver/service-interfaces.ts";
 import type { Metrics } from "../monitoring/metrics.ts";
 import {
   configFrom,
@@ -18,7 +19,7 @@ import {
   startTestServer,
   status,
 } from "../testing/servers.ts";
-import { allInstitutions, maxPaymentMessageBytes } from "./settlement.ts";
+import { allInstitutions, maxPaymentMessageBytes, maxPrivateRequestBytes } from "./settlement.ts";
 
 async function start(options: Parameters<typeof startTestServer>[1] = {}, protocol?: "connect" | "grpc") {
   const script = scriptedServices();
@@ -219,6 +220,29 @@ test("private payloads come together: those that are here, in the order asked, a
   expect((await errorOf(settlement.getPrivate({ messages: named(1), height: 5n }))).code).toBe(Code.Unavailable);
 });
 
+test("one call reads 1,000 payloads of several blocks, and looks each bundle up once", async () => {
+  const { settlement, script } = await start();
+  const lookups: (number | undefined)[] = [];
+  const entryAt = (height: number): PrivateResult => ({
+    kind: "found",
+    content: Uint8Array.of(height),
+    signed: Uint8Array.of(8),
+    institution: 0,
+    creditors: [],
+    laterEntry: () => entryAt(height),
+  });
+  script.services.privatePayload = async (_, height) => entryAt(lookups.push(height));
+  const messages = Array.from({ length: 1_000 }, () => new Uint8Array(32));
+  const heights = messages.map((_, at) => (at < 600 ? 1n : 2n));
+  const { contents } = await settlement.getPrivate({ messages, heights });
+  expect(contents.map(([height]) => BigInt(height!))).toEqual(heights);
+  expect(lookups).toEqual([1, 2]);
+  const codeOf = async (request: object) => (await errorOf(settlement.getPrivate({ messages, ...request }))).code;
+  expect(await codeOf({ heights: heights.with(700, 500n) })).toBe(Code.Unavailable);
+  expect(await codeOf({ heights: heights.slice(1) })).toBe(Code.InvalidArgument);
+  expect(await codeOf({ messages: [...messages, messages[0]] })).toBe(Code.InvalidArgument);
+});
+
 test("an institution the chain does not have is unknown, whatever its number", async () => {
   const { settlement } = await start();
   const institution = 0xffff_fffe;
@@ -263,7 +287,7 @@ describe("bounds", () => {
   test("small methods take small requests only", async () => {
     const { admin, settlement } = await start();
     const errors = await Promise.all([
-      errorOf(settlement.getPrivate({ messages: [new Uint8Array(8_192)] })),
+      errorOf(settlement.getPrivate({ messages: [new Uint8Array(maxPrivateRequestBytes)] })),
       errorOf(admin.submitGovernance({ transaction: new Uint8Array(240_000) })),
     ]);
     expect(errors.map(({ code }) => code)).toEqual([Code.InvalidArgument, Code.InvalidArgument]);

@@ -1,5 +1,6 @@
 /** The settlement service for gateways and institutions (protocol/proto/validator/v1/validator.proto). */
 
+import { setImmediate } from "node:timers/promises";
 import { create, type MessageInitShape } from "@bufbuild/protobuf";
 import { Code, ConnectError, type ConnectRouter, type HandlerContext } from "@connectrpc/connect";
 import { isZero } from "../../../protocol/codec/binary-reader-writer.ts";
@@ -13,11 +14,13 @@ import {
   parseMessage,
   recordLength,
 } from "../../../protocol/codec/payment-message.ts";
+import { maxPrivateQueries } from "../../../protocol/codec/private-payload.ts";
 import { secondPartLength } from "../../../protocol/codec/signature.ts";
-import { height as toHeight } from "../../../protocol/consensus/types.ts";
+import { type Height, height as toHeight } from "../../../protocol/consensus/types.ts";
 import { readEntryOutcome } from "../../../protocol/ledger/payments/bundle-execution.ts";
 import type { PaymentKeys } from "../../../protocol/ledger/payments/keys.ts";
 import {
+  type GetPrivateRequest,
   HorizonSchema,
   SubmitResponse_Outcome as Outcome,
   PendingStatus_State,
@@ -106,6 +109,8 @@ export interface ReadOptions {
 
 /** Largest payment message in bytes (`docs/reference/formats.md`). */
 export const maxPaymentMessageBytes = messageHeaderLength + maxMessagePayments * recordLength + secondPartLength;
+/** Largest request for private payloads in bytes: a name and a height for each. */
+export const maxPrivateRequestBytes = 48 * maxPrivateQueries;
 /** Largest answer with private payloads in bytes, unless a single one is larger. */
 const maxPrivateResponseBytes = 4 << 20;
 /** Stands for every institution in `WatchSettlements`. */
@@ -256,28 +261,49 @@ function routePrivatePayloads(router: ConnectRouter, options: ReadOptions): void
     "owners" in known ? known.owners[account] : known.accounts[account]?.institution;
   router.rpc(
     SettlementService.method.getPrivate,
-    calls.unary(async ({ messages, height, creditor, maxBytes }, context) => {
-      if (messages.length === 0) throw invalid("messages", "must name one");
-      for (const message of messages) requireLength("messages", message, 32);
-      const of = height === 0n ? undefined : toHeight(safeNumber("height", height));
+    calls.unary(async (request, context) => {
+      const { creditor, maxBytes } = request;
+      const wanted = parsePrivateQueries(request);
+      const newest = Math.max(...wanted.map(({ height = 0 }) => height));
       // A caller takes NOT_FOUND for a denial, and this validator will have the block's payloads.
-      if (of !== undefined && of > services().status().settledHeight)
-        throw retryLater(Code.Unavailable, `block ${of} has not settled here yet`, 1_000, {
+      if (newest > 0 && newest > services().status().settledHeight)
+        throw retryLater(Code.Unavailable, `block ${newest} has not settled here yet`, 1_000, {
           "settled-height": String(services().status().settledHeight),
         });
-      return collectPrivatePayloads(messages, maxBytes || Number.POSITIVE_INFINITY, context.signal, async (message) => {
-        const found = await services().privatePayload(message, of);
+      function asAllowed(found: PrivateResult): PrivateResult {
         // Absent payloads and those of others get the same answer, so that a caller learns nothing by asking.
         const isTheirs = found.kind === "none" || actsFor(context, [found.institution, ...found.creditors]);
         if (!isTheirs) return { kind: "none", reason: "no private payload of this message for this caller" };
         if (found.kind !== "found") return found;
         options.auditAccess?.(context.values.get(callerKey), found.zone ?? "", "read");
         if (creditor === undefined && actsFor(context, [found.institution])) return found;
-        const own = new Set(found.creditors.filter((each) => each === (creditor ?? each) && actsFor(context, [each])));
-        return { ...found, content: redactPayload(found, (account) => own.has(ownerOf(account) ?? -1)) };
+        const own = found.creditors.filter((each) => each === (creditor ?? each) && actsFor(context, [each]));
+        return { ...found, content: redactPayload(found, (account) => own.includes(ownerOf(account) ?? -1)) };
+      }
+      return collectPrivatePayloads(wanted, maxBytes || Number.POSITIVE_INFINITY, context.signal, {
+        find: ({ name, height }) => services().privatePayload(name, height),
+        asAllowed,
       });
     }),
   );
+}
+
+interface PrivateQuery {
+  readonly name: Uint8Array;
+  /** Undefined: one of the recent blocks. */
+  readonly height: Height | undefined;
+}
+
+function parsePrivateQueries({ messages, height, heights }: GetPrivateRequest): readonly PrivateQuery[] {
+  if (messages.length === 0 || messages.length > maxPrivateQueries)
+    throw invalid("messages", `must name from 1 to ${maxPrivateQueries}`);
+  if (heights.length > 0 && heights.length !== messages.length)
+    throw invalid("heights", "must be one for each message");
+  return messages.map((name, at) => {
+    requireLength("messages", name, 32);
+    const stated = heights[at] ?? height;
+    return { name, height: stated === 0n ? undefined : toHeight(safeNumber("height", stated)) };
+  });
 }
 
 function routeRanges(router: ConnectRouter, options: ReadOptions): void {
@@ -516,21 +542,35 @@ function toSubmitResponse(result: SubmitResult): MessageInitShape<typeof SubmitR
   }
 }
 
+/** Payloads that are looked up before consensus and other callers get a turn. */
+const payloadsPerTurn = 100;
+
+interface PrivateSource {
+  readonly find: (query: PrivateQuery) => Promise<PrivateResult>;
+  /** Returns what the caller may see of a result. */
+  readonly asAllowed: (found: PrivateResult) => PrivateResult;
+}
+
 /** Returns the payloads that exist, as many as fit into an answer. Throws if none does. */
 async function collectPrivatePayloads(
-  messages: readonly Uint8Array[],
+  wanted: readonly PrivateQuery[],
   maxBytes: number,
   signal: AbortSignal,
-  find: (message: Uint8Array) => Promise<PrivateResult>,
+  { find, asAllowed }: PrivateSource,
 ): Promise<{ readonly contents: Uint8Array[]; readonly signed: Uint8Array[] }> {
   const contents: Uint8Array[] = [];
   const signed: Uint8Array[] = [];
   let bytes = 0;
   let reason = "";
   let erased = 0;
-  for (const message of messages) {
+  let previous: PrivateResult | undefined;
+  for (const [at, query] of wanted.entries()) {
+    if (at > 0 && at % payloadsPerTurn === 0) await setImmediate();
     if (signal.aborted) throw callerGone();
-    const found = await find(message);
+    const isSameBlock = query.height !== undefined && query.height === wanted[at - 1]?.height;
+    const inSameBundle = isSameBlock && previous?.kind === "found" ? previous.laterEntry?.(query.name) : undefined;
+    previous = inSameBundle ?? (await find(query));
+    const found = asAllowed(previous);
     if (found.kind !== "found") {
       if (found.kind === "erased") erased += 1;
       else reason = found.reason;

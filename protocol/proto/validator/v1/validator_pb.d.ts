@@ -1127,7 +1127,8 @@ export declare const GetProofResponseSchema: GenMessage<GetProofResponse>;
  */
 export declare type GetPrivateRequest = Message<"validator.v1.GetPrivateRequest"> & {
   /**
-   * Up to 100 messages of one block, each named as in its outcome; a payment of a bundle by the name of its entry.
+   * Up to 1,000 messages, each named as in its outcome; a payment of a bundle by the name of its entry. Entries of one
+   * bundle cost least if they follow each other.
    *
    * @generated from field: repeated bytes messages = 1;
    */
@@ -1154,6 +1155,13 @@ export declare type GetPrivateRequest = Message<"validator.v1.GetPrivateRequest"
    * @generated from field: uint32 max_bytes = 4;
    */
   maxBytes: number;
+
+  /**
+   * For messages of several blocks: the height of each, instead of `height`.
+   *
+   * @generated from field: repeated uint64 heights = 5;
+   */
+  heights: bigint[];
 };
 
 /**

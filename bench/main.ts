@@ -1,6 +1,7 @@
 /** `npm run bench`. `--help` explains the options, and docs/internals/benchmarks.md the figures. */
 import { mkdirSync } from "node:fs";
 import { compareAges } from "./age/compare-ages.ts";
+import { measureCost } from "./cost/figure.ts";
 import { measureDocuments } from "./documents/figure.ts";
 import { isInMemory } from "./host-info.ts";
 import { measureLedgers } from "./ledger/figure.ts";
@@ -11,6 +12,7 @@ import { measureWan } from "./wan/figure.ts";
 
 const figures: Readonly<Record<FigureName, (context: Context) => Promise<void>>> = {
   documents: measureDocuments,
+  cost: measureCost,
   singles: (context) => measureLedgers(context, "singles"),
   files: (context) => measureLedgers(context, "files"),
   alone: (context) => measureLedgers(context, "alone"),

@@ -2,6 +2,7 @@
 import { resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { z } from "zod";
+import { loadNames, programs } from "./cost/counters.ts";
 import { scenarioNames } from "./documents/scenarios.ts";
 
 export const usage = `npm run bench -- [--figure NAME] [options]
@@ -15,6 +16,13 @@ documents (the default)
   --peer COMMIT     installs that commit, and runs its own benchmark in turns with this one
   --sweep FILE      plots latency against load as SVG instead
   --write FILE      puts the table into this Markdown file, between its two "bench" comments
+
+cost
+  Counts of work for each payment and block, compared with bench/cost/record.json. One run of fixed loads.
+  --load NAME,…     ${loadNames.join(", ")} (default: all)
+  --record          writes the counts to that file
+  --sites PROGRAM   lists where the counts come from instead: ${programs.join(", ")}
+  --profile DIR     lists where CPU time goes instead, and leaves a profile of each program and load there
 
 singles, files, alone
   The ledger without gateways: saturated with single payments or with files of 1,000, or one payment at a time.
@@ -59,7 +67,7 @@ const ageSeconds = z
   .transform((text) => Number(text.slice(0, -1)) * (secondsPer[text.slice(-1)] ?? 0))
   .refine((seconds) => seconds > 0 && seconds <= 5 * 86_400, "expected a time such as 30m, 6h or 1d, at most 5d");
 
-const figureName = z.enum(["documents", "singles", "files", "alone", "wan", "age", "scale", "operator"]);
+const figureName = z.enum(["documents", "cost", "singles", "files", "alone", "wan", "age", "scale", "operator"]);
 export type FigureName = z.infer<typeof figureName>;
 
 const schema = z.object({
@@ -76,6 +84,9 @@ const schema = z.object({
   peer: z.string().optional(),
   sweep: path.optional(),
   write: path.optional(),
+  load: list.pipe(z.array(z.enum(loadNames))).prefault(loadNames.join()),
+  record: z.boolean().default(false),
+  sites: z.enum(programs).optional(),
   honest: z.boolean().default(false),
   age: ageSeconds.prefault("1h"),
   soak: positive.default(0.5),
@@ -94,6 +105,7 @@ const common: readonly OptionName[] = ["figure", "runs", "seconds", "warmup", "j
 const saturation: Settings = { seconds: 10, warmup: 20, takes: ["window", "peer", "profile"] };
 const settings: Readonly<Record<FigureName, Settings>> = {
   documents: { seconds: 5, warmup: 20, takes: ["scenario", "window", "rate", "peer", "sweep", "write", "profile"] },
+  cost: { seconds: 0, warmup: 0, takes: ["load", "record", "sites", "profile"] },
   singles: saturation,
   files: saturation,
   alone: { seconds: 10, warmup: 20, takes: ["peer", "profile"] },
@@ -140,11 +152,14 @@ export function parseOptions(args: readonly string[]): ParsedOptions {
   if (foreign) return wrong(`--figure ${options.figure} takes no --${foreign}`);
   if (options.sweep && (options.peer || options.write || options.rate))
     return wrong("--sweep excludes --peer, --write and --rate");
+  if (options.record && ["load", "sites", "profile"].some((name) => name in values))
+    return wrong("--record excludes --load, --sites and --profile");
+  if (options.sites && options.profile) return wrong("--sites excludes --profile");
   return { kind: "run", options: { ...options, warmupMs: 1000 * warmup, measureMs: 1000 * seconds } };
 }
 
 function readArguments(args: readonly string[]) {
   const texts = Object.fromEntries(Object.keys(schema.shape).map((name) => [name, { type: "string" } as const]));
   const flag = { type: "boolean" } as const;
-  return parseArgs({ args: [...args], options: { ...texts, honest: flag, help: flag } }).values;
+  return parseArgs({ args: [...args], options: { ...texts, honest: flag, record: flag, help: flag } }).values;
 }

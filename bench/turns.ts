@@ -63,7 +63,7 @@ export async function inOwnDirectory<Result>(context: Context, work: (context: C
 }
 
 /** As in a cluster. The devnet's operator asks validators more often, which takes CPU time from them. */
-const reporting = { statusEveryMs: 1_000, roundEveryMs: 3_000 };
+export const reporting = { statusEveryMs: 1_000, roundEveryMs: 3_000 };
 
 /** Returns what the test kit needs to start a turn's swarm. */
 export function swarmOptions({ directory, signal, profile }: Context): SwarmOptions {

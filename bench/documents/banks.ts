@@ -1,6 +1,6 @@
-/** Banks that send documents of one payment, and check the answer, the final report and the delivery of each. */
+/** Banks that send documents, and check the answer to each, and the final report and the delivery of each payment. */
 import { randomUUID } from "node:crypto";
-import { BANKS, benchmarkFile } from "../../gateway/file-processing.bench.ts";
+import { createWriters } from "./shapes.ts";
 import type { Endpoint, Feed, Listener, Transport } from "./transport.ts";
 
 /** A bank at its gateway. `cursors` advance, so that the next connection continues where this one ends. */
@@ -13,7 +13,8 @@ export interface BankState extends Endpoint {
 export interface Banks {
   readonly count: number;
   /** Calls `done` once the document is accepted, its sender has read ACSC, and its creditor has read the pacs.008. */
-  readonly send: (bank: number, done: () => void) => void;
+  readonly send: (bank: number, done: () => void, payments?: number) => void;
+  /** Number of payments that are not done. */
   readonly inFlight: () => number;
   /** Number of times that a document was refused for lack of room, and sent again. */
   readonly throttled: () => number;
@@ -31,23 +32,6 @@ interface Payment {
 
 const retryAfterMs = 1_000;
 
-/** Returns a function that writes documents of 1.8 kB, each with references and remittance information of its own. */
-function createTemplate(isHeld: boolean) {
-  const pieces = Buffer.from(benchmarkFile(1, "|id|"))
-    .toString()
-    .replace(/<(InstrId|EndToEndId|TxId)>[^<]*/g, "<$1>|id|")
-    .replace(/<UETR>[^<]*/, "<UETR>|uetr|")
-    .replace(/<Ustrd>[^<]*/, "<Ustrd>Invoice |uetr|")
-    .replaceAll(BANKS[0], "|from|")
-    .replaceAll(BANKS[2], "|to|")
-    .replaceAll('"EUR">123.45', '"|currency|">1.23')
-    .replace("</SvcLvl>", isHeld ? "</SvcLvl><LclInstrm><Cd>INST</Cd></LclInstrm>" : "$&")
-    .replace(/<CreDtTm>[^<]*/, "<CreDtTm>|now|")
-    .split("|");
-  return (values: Readonly<Record<string, string>>) =>
-    pieces.reduce((text, piece, at) => text + (at % 2 === 1 ? values[piece] : piece), "");
-}
-
 const acceptanceOf = (messageId: string, uetr: string) =>
   '<Document xmlns="urn:iso:std:iso:20022:tech:xsd:pacs.002.001.10"><FIToFIPmtStsRpt>' +
   `<GrpHdr><MsgId>${uetr.slice(3)}</MsgId><CreDtTm>${new Date().toISOString()}</CreDtTm></GrpHdr>` +
@@ -56,11 +40,11 @@ const acceptanceOf = (messageId: string, uetr: string) =>
 
 /** `isHeld`: the payments are instant ones, which their creditors' banks accept at once. */
 export function connectBanks(banks: readonly BankState[], transport: Transport, isHeld = false): Banks {
-  const documentOf = createTemplate(isHeld);
+  const writers = createWriters(isHeld);
   const payments = new Map<string, Payment>();
   const failure = new AbortController();
   const failed = (reason: string) => failure.abort(new Error(reason.slice(0, 2_000)));
-  let sent = 0;
+  const sent = banks.map(() => 0);
   let throttled = 0;
 
   function record(bic: string, seen: Feed | "answer", uetr: string): void {
@@ -88,10 +72,12 @@ export function connectBanks(banks: readonly BankState[], transport: Transport, 
     },
     entry(feed, cursor, uetrs, text) {
       cursors[feed] = cursor;
+      let position = 0;
       for (const uetr of uetrs) {
         const expected = feed === "reports" ? `${uetr}</OrgnlUETR><TxSts>ACSC` : `Invoice ${uetr}`;
-        if (text.includes(expected)) record(bic, feed, uetr);
-        else failed(`an entry of ${bic} lacks ${expected}: ${text}`);
+        position = text.indexOf(expected, position);
+        if (position < 0) return failed(`an entry of ${bic} lacks ${expected}: ${text}`);
+        record(bic, feed, uetr);
       }
     },
   });
@@ -100,17 +86,22 @@ export function connectBanks(banks: readonly BankState[], transport: Transport, 
 
   return {
     count: banks.length,
-    send(at, done) {
+    send(at, done, count = 1) {
       const { bic: from, currency } = banks[at]!;
-      const to = creditors[at]![sent++ % creditors[at]!.length]!.bic;
-      const uetr = randomUUID();
-      const xml = documentOf({ id: uetr.slice(4), uetr, from, to, currency, now: new Date().toISOString() });
-      payments.set(uetr, {
-        xml,
-        done,
-        awaited: { answer: from, reports: from, deliveries: to, outcome: isHeld ? to : undefined },
-      });
-      connections[at]!.submit(uetr, xml);
+      // Each bank sends every shape to each creditor in turn.
+      const turn = sent[at]!++;
+      const to = creditors[at]![Math.floor(turn / writers.length) % creditors[at]!.length]!.bic;
+      const uetrs = Array.from({ length: count }, () => randomUUID());
+      const xml = writers[turn % writers.length]!({ from, to, currency, uetrs });
+      let open = count;
+      const paid = () => --open === 0 && done();
+      for (const uetr of uetrs) {
+        // A document goes by its first UETR.
+        const answer = uetr === uetrs[0] ? from : undefined;
+        const awaited = { answer, reports: from, deliveries: to, outcome: isHeld ? to : undefined };
+        payments.set(uetr, { xml, done: paid, awaited });
+      }
+      connections[at]!.submit(uetrs[0]!, xml);
     },
     inFlight: () => payments.size,
     throttled: () => throttled,

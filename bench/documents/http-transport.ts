@@ -5,27 +5,28 @@ import type { Feed, Listener, Transport } from "./transport.ts";
 
 /** Concurrent handshakes of a bank; more would overflow the gateway's accept queue. */
 const maxOpening = 32;
-/** Connections of a bank. Those of four stay within the files that a gateway takes at once. */
-const poolSize = 200;
 
-export const httpTransport: Transport = ({ bic, ports, secureContext }, cursors, listener) => {
-  const target = { host: "127.0.0.1", port: ports.clients, secureContext, servername: "localhost" };
-  const feeds = (["deliveries", "reports"] as const).map((feed) => {
-    const after = cursors[feed] && `&from=${encodeURIComponent(cursors[feed])}`;
-    const path = `/institutions/${bic}/${feed === "reports" ? feed : "feed"}?follow=true${after}`;
-    return get({ ...target, path, agent: false }, (response) => {
-      response.on("close", () => listener.failed(`${path} ended with status ${response.statusCode}`));
-      response.setEncoding("latin1").on("data", createFeedReader(feed, listener));
-    }).on("error", ({ message }) => listener.failed(`${path}: ${message}`));
-  });
-  const pool = createPool(target, listener);
-  return {
-    submit: pool.submit,
-    close() {
-      for (const each of [...feeds, ...pool.sockets]) each.removeAllListeners("close").destroy();
-    },
+/** `poolSize`: the connections of a bank. */
+export const httpTransport =
+  (poolSize: number): Transport =>
+  ({ bic, ports, secureContext }, cursors, listener) => {
+    const target = { host: "127.0.0.1", port: ports.clients, secureContext, servername: "localhost" };
+    const feeds = (["deliveries", "reports"] as const).map((feed) => {
+      const after = cursors[feed] && `&from=${encodeURIComponent(cursors[feed])}`;
+      const path = `/institutions/${bic}/${feed === "reports" ? feed : "feed"}?follow=true${after}`;
+      return get({ ...target, path, agent: false }, (response) => {
+        response.on("close", () => listener.failed(`${path} ended with status ${response.statusCode}`));
+        response.setEncoding("latin1").on("data", createFeedReader(feed, listener));
+      }).on("error", ({ message }) => listener.failed(`${path}: ${message}`));
+    });
+    const pool = createPool(target, poolSize, listener);
+    return {
+      submit: pool.submit,
+      close() {
+        for (const each of [...feeds, ...pool.sockets]) each.removeAllListeners("close").destroy();
+      },
+    };
   };
-};
 
 function createFeedReader(feed: Feed, listener: Listener) {
   let rest = "";
@@ -41,7 +42,7 @@ function createFeedReader(feed: Feed, listener: Listener) {
   };
 }
 
-function createPool(target: ConnectionOptions, listener: Listener) {
+function createPool(target: ConnectionOptions, poolSize: number, listener: Listener) {
   type Request = { readonly uetr: string; readonly xml: string };
   const sockets = new Set<TLSSocket>();
   const idle: ((request: Request) => void)[] = [];

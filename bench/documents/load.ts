@@ -37,7 +37,11 @@ export async function measureVariant<Result>(context: Context, variant: VariantN
   for (const [at, name] of scenariosByVariant(context).get(variant)!.entries()) {
     progress(`  measuring ${name}`);
     const { transport } = scenarios[name];
-    const banks = connectBanks(states, transport === "http" ? httpTransport : grpcTransport, transport === "instant");
+    const banks = connectBanks(
+      states,
+      transport === "http" ? httpTransport(200) : grpcTransport,
+      transport === "instant",
+    );
     const run: RunRound = (options) => runRound(banks, pods, { ...options, signal });
     // Later scenarios find most of the code compiled.
     results[name] = await measure(run, name, at === 0 ? warmupMs : warmupMs / 4).finally(banks.close);
@@ -45,7 +49,7 @@ export async function measureVariant<Result>(context: Context, variant: VariantN
   return results;
 }
 
-async function processesOf(swarm: Swarm): Promise<PodProcess[]> {
+export async function processesOf(swarm: Swarm): Promise<PodProcess[]> {
   // A swarm is ready without its archiver.
   await eventually(() => assert(swarm.pods("archiver").length > 0, "there is no archiver"));
   await Promise.all(swarm.pods().map((pod) => pod.ready()));
@@ -55,7 +59,7 @@ async function processesOf(swarm: Swarm): Promise<PodProcess[]> {
 }
 
 /** Spreads the banks over the gateways. Each pays in the currency of its first account. */
-function banksOf(swarm: Swarm): BankState[] {
+export function banksOf(swarm: Swarm): BankState[] {
   const { institutions, accounts } = swarm.view.swarm.spec.genesis;
   const gateways = swarm.gateways();
   return institutions.map(({ bic }, at) => {

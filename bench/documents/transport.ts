@@ -22,7 +22,7 @@ export interface Listener {
 }
 
 export interface Connection {
-  /** `xml` is ASCII. */
+  /** `xml` has one character for each byte. */
   readonly submit: (uetr: string, xml: string) => void;
   /** Sends the pacs.002 that answers a request. */
   readonly answer?: Connection["submit"] | undefined;

@@ -91,21 +91,27 @@ const variants: Readonly<Record<VariantName, Variant>> = {
   production,
 };
 
-const departures = {
+export const departures = {
   // Shorter than a round, so that a round pays for archiving its own payments.
   archive: { intervalSeconds: 2 },
   gateway: { resources: { limits: { memory: "1Gi" } } },
 };
 
 /** Node sizes its heap by a container's memory limit, which a process here cannot see. These are its sizes for 1Gi. */
-const nodeOptions = { gateway: ["--max-old-space-size=512", "--max-semi-space-size=16"] };
+export const gatewayHeap = ["--max-old-space-size=512", "--max-semi-space-size=16"];
 
 /** Resolves when every site is ready. They are closed with the stack. */
 export async function startVariant(name: VariantName, context: Context, stack: AsyncDisposableStack) {
   const launch: Launch = async (manifest, spec = {}, options = {}) => {
     const document = deriveManifest(manifest, spec);
     const directory = join(context.directory, document.metadata.name);
-    const all = { ...swarmOptions(context), directory, nodeOptions, ownCertificates: true, ...options };
+    const all = {
+      ...swarmOptions(context),
+      directory,
+      nodeOptions: { gateway: gatewayHeap },
+      ownCertificates: true,
+      ...options,
+    };
     return stack.use(await launchSwarm(document, departures, all));
   };
   const swarms = await variants[name](launch, stack);

@@ -1,0 +1,34 @@
+/** The cost gate. docs/internals/benchmarks.md says what to do when it fails. */
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { countLoads, describeExcess, findExcess, readRecord } from "./gate.ts";
+import { countLoad } from "./loads.ts";
+import { type CountedSwarm, startCountedSwarm } from "./pods.ts";
+import { compareWithCeilings, compareWithRecord, costsOf, type Run } from "./verdict.ts";
+
+let swarm: CountedSwarm;
+let run: Run;
+
+beforeAll(async () => {
+  swarm = await startCountedSwarm({ gatewayPreload: import.meta.resolve("./extra-copy.ts") });
+  run = await countLoads(swarm);
+});
+afterAll(() => swarm?.[Symbol.asyncDispose]());
+
+test("no count of work has risen over the record", async () => {
+  const excess = await findExcess(swarm, run);
+  expect(excess.map(describeExcess), "see `npm run bench -- --figure cost --sites PROGRAM`").toEqual([]);
+});
+
+test("a gRPC document costs the gateway at most 10 promises, 2 copies and 60 kB of heap", () => {
+  expect(compareWithCeilings(run.grpc!).map(describeExcess)).toEqual([]);
+});
+
+// The last test, since the fault stays.
+test("one more copy of each document fails the gate", async () => {
+  process.kill(swarm.gatewayPid, "SIGWINCH");
+  const faulty = { lone: run.lone, grpc: await countLoad(swarm, "grpc") };
+  const excess = compareWithRecord(costsOf(faulty), readRecord());
+  expect(excess, "if copies were saved, record the new counts").toContainEqual(
+    expect.objectContaining({ program: "gateway", load: "grpc", counter: "copies" }),
+  );
+});

@@ -1,3 +1,6 @@
+// biome-ignore lint/suspicious/noControlCharactersInRegex: these are the characters that XML forbids.
+export const NOT_XML = /[\0-\x08\x0b\x0c\x0e-\x1f\ufffe\uffff]/;
+
 const SPECIAL = /[&<>"\r]/;
 const EACH = /[&<>"\r]/g;
 
@@ -15,11 +18,16 @@ const CHARACTERS = new Map([...'&<>"\r'].map((character) => [escapeCharacter(cha
 
 /** Reverses `escapeXml`. */
 export const unescapeXml = (xml: string): string =>
-  xml.replace(/&[^;]+;/g, (entity) => CHARACTERS.get(entity) ?? entity);
+  xml.includes("&") ? xml.replace(/&[^;]+;/g, (entity) => CHARACTERS.get(entity) ?? entity) : xml;
 
-/** Writes an element with this text, or nothing without one. */
+/** By name. Building them for each value would be a fifth of a report's garbage. */
+const tags = new Map<string, { readonly start: string; readonly end: string }>();
+
+/** Writes an element with this text, or nothing without one. `name` is a constant of the program. */
 export function optionalXml(name: string, value: string | undefined): string {
-  return value === undefined ? "" : `<${name}>${escapeXml(value)}</${name}>`;
+  if (value === undefined) return "";
+  const { start, end } = tags.get(name) ?? tags.set(name, { start: `<${name}>`, end: `</${name}>` }).get(name)!;
+  return start + escapeXml(value) + end;
 }
 
 const FORBIDDEN = /[^\t\n\r\u0020-\uD7FF\uE000-\uFFFD\u{10000}-\u{10FFFF}]/gu;

@@ -2,8 +2,8 @@
  * Keeps elements of other namespaces, as found in supplementary data, unchanged: prefixes, attributes and white space
  * included, since they may be signed. Namespace declarations of surrounding elements are added where needed.
  */
-import type { SaxesAttributeNS, SaxesTagNS } from "saxes";
 import { escapeCharacter } from "./escape.ts";
+import type { Attribute, Tag } from "./tokenizers/tag.ts";
 import type { XmlBuffer } from "./xml-buffer.ts";
 
 /** A namespace declaration in scope, with the depth of its element. */
@@ -15,9 +15,9 @@ export interface Binding {
 
 /** Keeps one element of another namespace with everything inside it. */
 export interface ForeignElement {
-  open(tag: SaxesTagNS, attributes: readonly SaxesAttributeNS[]): void;
+  open(tag: Tag, attributes: readonly Attribute[]): void;
   text(text: string): void;
-  close(tag: SaxesTagNS): void;
+  close(): void;
   /** Finishes the element after its last tag was closed. */
   end(): void;
 }
@@ -33,6 +33,7 @@ export function createForeignElement(
   around: string,
 ): ForeignElement {
   const needed = new Map<string, string>();
+  const endTags: string[] = [];
   let declare: ((piece: string) => void) | undefined;
   const need = (prefix: string): void => {
     if (prefix === "xml") return;
@@ -54,11 +55,10 @@ export function createForeignElement(
         kept.push(` ${name}="${escapeAttribute(value)}"`);
       }
       kept.push(tag.isSelfClosing ? "/>" : ">");
+      endTags.push(tag.isSelfClosing ? "" : `</${tag.name}>`);
     },
     text: (text) => kept.push(text.replace(/[&<>\r]/g, escapeCharacter)),
-    close(tag) {
-      if (!tag.isSelfClosing) kept.push(`</${tag.name}>`);
-    },
+    close: () => kept.push(endTags.pop()!),
     end() {
       const declarations = [...needed].map(
         ([prefix, uri]) => ` xmlns${prefix === "" ? "" : ":"}${prefix}="${escapeAttribute(uri)}"`,

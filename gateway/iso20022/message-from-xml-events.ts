@@ -1,6 +1,5 @@
-/** Checks the events of an XML parser against the official schemas and turns them into a message. */
+/** Checks the events of a tokenizer against the official schemas and turns them into a message. */
 import { hash } from "node:crypto";
-import { type SaxesAttributeNS, SaxesParser, type SaxesTagNS } from "saxes";
 import { ChildOrderChecker } from "./element-order-checker.ts";
 import { escapeXml } from "./escape.ts";
 import type { Part } from "./field-mapping.ts";
@@ -16,6 +15,7 @@ import { subjectOf, withoutPlaceholder } from "./payment-keys.ts";
 import type { Finding, ReasonCode } from "./reason-codes.ts";
 import { collapse } from "./schema/simple-type-validation.ts";
 import { type Element, treeOf, UNKNOWN } from "./schema-element-tree.ts";
+import { type Attribute, declaredPrefix, NO_ATTRIBUTES, type Tag } from "./tokenizers/tag.ts";
 import { MAX_DETAILS, XmlBuffer } from "./xml-buffer.ts";
 
 /** Deeper than any ISO 20022 message, supplementary data included. */
@@ -23,14 +23,8 @@ const MAX_DEPTH = 48;
 const MAX_FINDINGS = 6;
 /** UTF-16 units that are hashed at once. */
 const HASH_BATCH_LENGTH = 8 * 1024;
-/** Maximum UTF-16 units between two tags: the parser would keep them all in memory. */
-const MAX_LENGTH_BETWEEN_TAGS = 64 * 1024;
-/** Longest namespace in UTF-16 units: the parser compares each attribute with its namespace in full. */
-const MAX_NAMESPACE = 1024;
 /** Maximum namespaces in scope: every prefix lookup scans them. */
 const MAX_BINDINGS = 64;
-/** Thrown through the parser once the document is refused: it would otherwise read on to the end of its slice. */
-const STOP = new Error("the document is refused");
 
 const NAMESPACE = /^urn:iso:std:iso:20022:tech:xsd:([a-z]{4}\.\d{3}\.\d{3}\.\d{2})$/;
 /** Longest XML of the group that is kept, in UTF-16 units: each transaction's private payload repeats it. */
@@ -43,10 +37,16 @@ export interface ParseLimits {
   readonly maxTransactions: number;
 }
 
-/** Handles the parser's events for one document. This is a class because every tag calls back into shared state. */
+/**
+ * Handles the events of one document, which must end when it is no longer `open`. This is a class because every tag
+ * calls back into shared state.
+ */
 export class Reader {
+  /** UTF-16 units without a tag. The caller adds them, and each tag resets them. */
+  lengthSinceTag = 0;
+  /** The namespace declarations in scope, outermost first. Only the reader changes them. */
+  readonly bindings: Binding[] = [];
   private readonly limits: ParseLimits;
-  private readonly sax = new SaxesParser({ xmlns: true, position: false });
   private readonly elements: Element[] = [];
   private readonly names: string[] = [];
   private readonly siblings = new ChildOrderChecker();
@@ -59,9 +59,6 @@ export class Reader {
   private type: MessageType | undefined;
   private documents = 0;
   private text = "";
-  /** True when the current tag has attributes. */
-  private hasAttributes = false;
-  private readonly bindings: Binding[] = [];
   /** Depth of the newest namespace binding. */
   private boundDepth = 0;
   private foreign: ForeignElement | undefined;
@@ -73,8 +70,6 @@ export class Reader {
   private currency = "";
   /** Code of the clearing system of the current agent. */
   private clearingSystem = "";
-  private encoding: string | undefined;
-  private lengthSinceTag = 0;
   private finding: Finding | undefined;
   private readonly header: Header = {
     messageId: undefined,
@@ -92,44 +87,21 @@ export class Reader {
 
   constructor(limits: ParseLimits) {
     this.limits = limits;
-    const { sax } = this;
-    // At most six handlers: a seventh would push the parser's object into V8's slow dictionary mode. Errors are thrown.
-    sax.on("doctype", () => this.refuse("FF01", "", "a document type declaration is not allowed"));
-    sax.on("attribute", ({ name, prefix, value }) => {
-      this.hasAttributes = true;
-      if (value.length <= MAX_NAMESPACE || (prefix !== "xmlns" && name !== "xmlns")) return;
-      this.refuse("FF01", "", `a namespace is longer than ${MAX_NAMESPACE} characters`);
-      throw STOP;
-    });
-    sax.on("opentag", (tag) => this.onOpenTag(tag));
-    sax.on("closetag", (tag) => this.onCloseTag(tag));
-    sax.on("text", (text) => this.onText(text));
-    sax.on("cdata", (text) => this.onText(text));
   }
 
   get open(): boolean {
     return this.finding === undefined;
   }
 
-  write(text: string, encoding: string | undefined): void {
-    this.encoding = encoding;
-    this.lengthSinceTag += text.length;
-    this.advance(() => this.sax.write(text));
-    if (this.lengthSinceTag > MAX_LENGTH_BETWEEN_TAGS)
-      this.refuse("FF01", "", `something is longer than ${MAX_LENGTH_BETWEEN_TAGS} characters without an element`);
-    const { xmlDecl } = this.sax;
-    this.checkDeclaration(xmlDecl.version, xmlDecl.encoding);
+  /** The innermost open element; `UNKNOWN` if no schema describes it. */
+  get current(): Element {
+    return this.scope === 0 || this.foreign !== undefined ? UNKNOWN : this.elements[this.depth]!;
   }
 
-  private advance(parse: () => void): void {
-    try {
-      parse();
-    } catch (error) {
-      if (error === STOP) return;
-      // The parser throws plain `Error`s; any other class is a bug.
-      if (!(error instanceof Error) || error.constructor !== Error) throw error;
-      this.refuse("FF01", "", `the XML is not well-formed: ${describe(error.message)}`);
-    }
+  /** True where text of only white space changes nothing, and need not be reported. */
+  get ignoresSpace(): boolean {
+    const { current } = this;
+    return current !== UNKNOWN && current.content.value === undefined;
   }
 
   /** Refuses the document; the first fault is the one reported. */
@@ -138,7 +110,6 @@ export class Reader {
   }
 
   finish(): ParseResult {
-    if (this.open) this.advance(() => this.sax.close());
     const { version, header, group, transactions, groupFindings: findings } = this;
     if (version === undefined) {
       this.refuse("FF01", "", "there is no ISO 20022 Document in the file");
@@ -163,42 +134,39 @@ export class Reader {
     else this.groupFindings.push({ code: "CH21", element: "AppHdr/BizMsgIdr", message });
   }
 
-  private checkDeclaration(version: string | undefined, encoding: string | undefined): void {
-    if (version !== undefined && version !== "1.0") this.refuse("FF01", "", "only XML 1.0 is understood");
-    const name = encoding?.toLowerCase();
-    const fits =
-      name === undefined ||
-      name === this.encoding ||
-      (name === "utf-16" && this.encoding !== "utf-8") ||
-      (name === "us-ascii" && this.encoding === "utf-8");
-    if (!fits)
-      this.refuse("FF01", "", "the declared encoding is not the one of the bytes; UTF-8 and UTF-16 are understood");
-  }
-
-  private onText(text: string): void {
+  addText(text: string): void {
     this.text = this.text === "" ? text : this.text + text;
   }
 
-  private onOpenTag(tag: SaxesTagNS): void {
-    this.lengthSinceTag = 0;
-    if (this.finding !== undefined) throw STOP;
-    const attributes = this.hasAttributes ? Object.values(tag.attributes) : NONE;
-    this.hasAttributes = false;
-    // Text between the parent's tag and this one is not the parent's value.
-    if (this.depth > 0) this.betweenElements();
-    const depth = ++this.depth;
-    if (depth > MAX_DEPTH) return this.refuse("FF01", "", `elements are nested deeper than ${MAX_DEPTH}`);
+  openTag(tag: Tag, attributes: readonly Attribute[]): void {
+    if (!this.descend(tag.local)) return;
+    const { depth } = this;
     if (attributes.length > 0) this.bind(attributes, depth);
-    if (this.foreign !== undefined) return this.foreign.open(tag, attributes);
-    this.names[depth] = tag.local;
-    this.elements[depth] = UNKNOWN;
-    this.siblings.open(depth);
-    if (this.scope === 0) this.openEnvelopeElement(tag, depth);
+    if (this.foreign !== undefined) this.foreign.open(tag, attributes);
+    else if (this.scope === 0) this.openEnvelopeElement(tag, depth);
     else this.openSchemaElement(tag, attributes, depth);
   }
 
+  /** Like `openTag`, for a tag without attributes that is a child of `current` and in its namespace. */
+  openChild(child: Element): void {
+    if (this.descend(child.name)) this.openKnownElement(child, NO_ATTRIBUTES, this.depth);
+  }
+
+  /** Begins an element that is unknown so far; false if it is too deep. */
+  private descend(name: string): boolean {
+    this.lengthSinceTag = 0;
+    // Text between the parent's tag and this one is not the parent's value.
+    if (this.depth > 0) this.betweenElements();
+    const depth = ++this.depth;
+    if (depth > MAX_DEPTH) this.refuse("FF01", "", `elements are nested deeper than ${MAX_DEPTH}`);
+    this.names[depth] = name;
+    this.elements[depth] = UNKNOWN;
+    this.siblings.open(depth);
+    return depth <= MAX_DEPTH;
+  }
+
   /** Handles an element of the envelope, the header's root, or the document's root. */
-  private openEnvelopeElement(tag: SaxesTagNS, depth: number): void {
+  private openEnvelopeElement(tag: Tag, depth: number): void {
     if (tag.local === "AppHdr") return this.enterScope(tag, depth);
     if (tag.local !== "Document") return;
     const namespace = isoNamespaceOf(tag.uri);
@@ -216,7 +184,7 @@ export class Reader {
     this.enterScope(tag, depth);
   }
 
-  private enterScope({ uri: namespace, local }: SaxesTagNS, depth: number): void {
+  private enterScope({ uri: namespace, local }: Tag, depth: number): void {
     const found = treeOf(isoNamespaceOf(namespace));
     // A header in a message's namespace must not add transactions to the document.
     const tree = found?.name === local ? found : undefined;
@@ -226,13 +194,17 @@ export class Reader {
     this.elements[depth] = tree ?? UNKNOWN;
   }
 
-  private openSchemaElement(tag: SaxesTagNS, attributes: readonly SaxesAttributeNS[], depth: number): void {
+  private openSchemaElement(tag: Tag, attributes: readonly Attribute[], depth: number): void {
     const parent = this.elements[depth - 1]!;
     if (parent === UNKNOWN) return;
     if (parent.content.isOpen) return this.enterForeign(tag, attributes, depth);
     const known = tag.uri === this.namespace ? parent.content.children.get(tag.local) : undefined;
-    if (known === undefined) return this.addFinding("CH17", depth, "the element is not admitted here");
-    const misplaced = this.siblings.checkChild(parent, known, depth - 1);
+    if (known === undefined) this.addFinding("CH17", depth, "the element is not admitted here");
+    else this.openKnownElement(known, attributes, depth);
+  }
+
+  private openKnownElement(known: Element, attributes: readonly Attribute[], depth: number): void {
+    const misplaced = this.siblings.checkChild(this.elements[depth - 1]!, known, depth - 1);
     if (misplaced !== undefined) this.addFinding("CH17", depth - 1, misplaced.message, `/${misplaced.name}`);
     this.elements[depth] = known;
     if (known.use.role !== "other") this.enter(known.use.role);
@@ -263,14 +235,11 @@ export class Reader {
   }
 
   /** Returns the value of `Ccy`. No other attributes are allowed, except those that XML Schema allows anywhere. */
-  private readAttributes(
-    attributes: readonly SaxesAttributeNS[],
-    { content }: Element,
-    depth: number,
-  ): string | undefined {
+  private readAttributes(attributes: readonly Attribute[], { content }: Element, depth: number): string | undefined {
     let currency: string | undefined;
-    for (const { name, prefix, local, uri, value } of attributes) {
-      if (prefix === "xmlns" || name === "xmlns" || (uri === XSI && local !== "nil")) continue;
+    for (const attribute of attributes) {
+      const { name, local, uri, value } = attribute;
+      if (declaredPrefix(attribute) !== undefined || (uri === XSI && local !== "nil")) continue;
       if (name === "Ccy" && content.currency !== undefined) currency = value;
       else this.addFinding("CH17", depth, "the attribute is not admitted here", `/@${local.slice(0, 35)}`);
     }
@@ -290,14 +259,13 @@ export class Reader {
     }
   }
 
-  private onCloseTag(tag: SaxesTagNS): void {
+  closeTag(): void {
     this.lengthSinceTag = 0;
-    if (this.finding !== undefined) throw STOP;
     const depth = this.depth--;
-    if (this.foreign !== undefined) return this.closeForeign(this.foreign, tag, depth);
+    if (this.foreign !== undefined) return this.closeForeign(this.foreign, depth);
     if (depth <= this.boundDepth) this.unbind(depth);
     const element = this.elements[depth]!;
-    if (element === UNKNOWN) this.storeReference(tag.local, depth);
+    if (element === UNKNOWN) this.storeReference(this.names[depth]!, depth);
     else if (element.content.value !== undefined) this.storeValue(element, depth);
     else this.checkComplete(element, depth);
     if (this.partDepth > 0) this.kept.push(element.end);
@@ -384,10 +352,11 @@ export class Reader {
     this.transaction = undefined;
   }
 
-  private bind(attributes: readonly SaxesAttributeNS[], depth: number): void {
-    for (const { name, prefix, local, value } of attributes) {
-      if (prefix !== "xmlns" && name !== "xmlns") continue;
-      this.bindings.push({ depth, prefix: prefix === "xmlns" ? local : "", uri: value.trim() });
+  private bind(attributes: readonly Attribute[], depth: number): void {
+    for (const attribute of attributes) {
+      const prefix = declaredPrefix(attribute);
+      if (prefix === undefined) continue;
+      this.bindings.push({ depth, prefix, uri: attribute.value.trim() });
       this.boundDepth = depth;
     }
     if (this.bindings.length > MAX_BINDINGS)
@@ -399,7 +368,7 @@ export class Reader {
     this.boundDepth = this.bindings.at(-1)?.depth ?? 0;
   }
 
-  private enterForeign(tag: SaxesTagNS, attributes: readonly SaxesAttributeNS[], depth: number): void {
+  private enterForeign(tag: Tag, attributes: readonly Attribute[], depth: number): void {
     const isOnly = this.siblings.checkForeignChild(depth - 1);
     if (!isOnly) this.addFinding("CH17", depth, "there is more than one element");
     // Only elements inside a payment are delivered, and no payment with findings is.
@@ -409,10 +378,10 @@ export class Reader {
     this.foreign.open(tag, attributes);
   }
 
-  private closeForeign(foreign: ForeignElement, tag: SaxesTagNS, depth: number): void {
+  private closeForeign(foreign: ForeignElement, depth: number): void {
     if (this.text !== "") foreign.text(this.text);
     this.text = "";
-    foreign.close(tag);
+    foreign.close();
     if (depth <= this.boundDepth) this.unbind(depth);
     if (depth !== this.foreignDepth) return;
     foreign.end();
@@ -464,19 +433,8 @@ function identityOf(transaction: Transaction): string {
   return `${instructionId}\0${endToEndId}\0${transactionId}\0${uetr}\0${amount}\0${currency}\0${debtorIban}\0${payee}\0${creditorAgent}\0${account}\0${creditorName}\0${findings[0]?.element}\0`;
 }
 
-const NONE: readonly SaxesAttributeNS[] = [];
-
 /** True for white space only: XML allows no other characters up to code 32. */
 function isSpace(text: string): boolean {
   for (let at = 0; at < text.length; at++) if (text.charCodeAt(at) > 32) return false;
   return true;
-}
-
-/** Shortens a parser's message to its beginning without quotes, because the rest quotes the document. */
-function describe(message: string): string {
-  return message
-    .replace(/^\d+:\d+: /, "")
-    .split(/[:"'`]/, 1)[0]!
-    .slice(0, 60)
-    .trim();
 }

@@ -2,6 +2,7 @@
  * The elements of a message as a tree, with the rules of the official schema and the fields that this gateway reads. A
  * tree is built when its version is first seen; parts of which nothing is read are shared between versions.
  */
+import { GREATER_THAN, isAt } from "./code-units.ts";
 import { agent, type ElementUsage, type FieldMapping } from "./field-mapping.ts";
 import { messageTypeOf } from "./message-table.ts";
 import { PRESENT } from "./pacs008/types.ts";
@@ -27,6 +28,9 @@ interface Content {
 /** An element at its place in the message. */
 export interface Element {
   readonly name: string;
+  /** The name's UTF-16 units, and the first of them. */
+  readonly units: readonly number[];
+  readonly initial: number;
   /** The tags as deliveries write them. */
   readonly start: string;
   readonly end: string;
@@ -76,9 +80,23 @@ export function treeOf(namespace: string): Element | undefined {
   return tree;
 }
 
+/** Returns the child whose name stands at a position of `codeUnitsOf` a text, before `>` or a space. */
+export function childAt({ content: { inOrder } }: Element, units: Uint16Array, at: number): Element | undefined {
+  const initial = units[at];
+  for (let order = 0; order < inOrder.length; order++) {
+    const child = inOrder[order]!;
+    if (child.initial !== initial || !isAt(units, at, child.units)) continue;
+    const after = units[at + child.units.length];
+    if (after === GREATER_THAN || after === 0x20) return child;
+  }
+  return undefined;
+}
+
+const unitsOf = (name: string): readonly number[] => name.split("").map((unit) => unit.charCodeAt(0));
+
 function documentOf(root: Element): Element {
   const content = { ...EMPTY, children: new Map([[root.name, root]]), inOrder: [root], required: [0, 1] };
-  return { ...UNKNOWN, name: "Document", content };
+  return { ...UNKNOWN, name: "Document", units: unitsOf("Document"), content };
 }
 
 /** Reason codes of elements whose text means more than its type says. */
@@ -95,6 +113,8 @@ function elementOf({ name, maxOccurs, type }: Particle, order: number, mapping: 
   const content = children === undefined ? sharedContent(type) : contentOf(type, children, partOf);
   return {
     name,
+    units: unitsOf(name),
+    initial: name.charCodeAt(0),
     start: `<${name}>`,
     end: `</${name}>`,
     order,
@@ -166,6 +186,8 @@ function requiredFrom(particles: readonly Particle[]): readonly number[] {
 /** An element that is not admitted at its place; nothing below it is checked. */
 export const UNKNOWN: Element = {
   name: "",
+  units: [],
+  initial: 0,
   start: "",
   end: "",
   order: -1,

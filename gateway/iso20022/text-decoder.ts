@@ -21,14 +21,15 @@ export class TextStream {
 
   /** Returns the rest; undefined when the document ends inside a character. */
   end(): string | undefined {
-    return this.decode(this.encoding === undefined ? this.head : NOTHING, false);
+    if (this.encoding === undefined) return this.decode(this.head, false);
+    return this.decoder === undefined ? "" : this.decode(NOTHING, false);
   }
 
   private decode(bytes: Uint8Array, stream: boolean): string | undefined {
     this.encoding ??= detectEncoding(bytes);
     // A decoder is costly to create, and has no state to keep until a chunk ends inside a character.
     if (this.decoder === undefined && this.encoding === "utf-8" && isUtf8(bytes))
-      return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString();
+      return (Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)).toString();
     this.decoder ??= new TextDecoder(this.encoding, { fatal: true, ignoreBOM: true });
     try {
       return this.decoder.decode(bytes, { stream });
@@ -40,7 +41,8 @@ export class TextStream {
 }
 
 function detectEncoding(head: Uint8Array): Encoding {
-  const [a, b] = head;
+  const a = head[0];
+  const b = head[1];
   if (a === 0xff && b === 0xfe) return "utf-16le";
   if (a === 0xfe && b === 0xff) return "utf-16be";
   if (a === 0x3c && b === 0) return "utf-16le";

@@ -48,8 +48,10 @@ export class XmlBuffer {
 
   /** Returns everything since the last call. */
   drain(): string {
-    this.join();
-    const xml = this.joined.join("");
+    const last = this.pieces.join("");
+    this.pieces = [];
+    if (this.joined.length === 0) return last;
+    const xml = [...this.joined, last].join("");
     this.joined = [];
     return xml;
   }

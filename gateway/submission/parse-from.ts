@@ -18,7 +18,10 @@ export function createParserFor({ verifySignature }: ClientInstitution, config: 
   const limits = { maxBytes: config.limits.maxFileBytes, maxTransactions: config.limits.maxTransactions };
   if (verifySignature === undefined) return createCreditTransferParser(limits);
   // This first pass keeps DTDs, deep nesting and excess bytes from the verifier. Nothing that it reads is executed.
-  const guard = createCreditTransferParser({ ...limits, maxBytes: Math.min(limits.maxBytes, MAX_SIGNED_BYTES) });
+  const guard = createCreditTransferParser(
+    { ...limits, maxBytes: Math.min(limits.maxBytes, MAX_SIGNED_BYTES) },
+    "general",
+  );
   const chunks: Uint8Array[] = [];
   return {
     push: (chunk) => guard.push(chunk) && chunks.push(chunk) > 0,
@@ -27,7 +30,7 @@ export function createParserFor({ verifySignature }: ClientInstitution, config: 
       if (unverified.kind === "declined") return unverified;
       if (unverified.kind === "refused") return decline(unverified.group.messageId, unverified.finding);
       const signed = verifySignature(Buffer.concat(chunks));
-      if (signed instanceof Uint8Array) return parseCreditTransfer(signed, limits);
+      if (signed instanceof Uint8Array) return parseCreditTransfer(signed, limits, "general");
       return decline((unverified.kind === "parsed" ? unverified.transfer.group : unverified).messageId, signed);
     },
   };

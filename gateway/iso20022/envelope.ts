@@ -10,35 +10,60 @@ export interface OutgoingMessage {
   readonly messageId: string;
   /** ms since the Unix epoch. */
   readonly time: number;
-  /** XML of the root element. */
+  /** XML of the root element: an array if it is short, else generated as it is read. */
   readonly body: Iterable<string>;
 }
 
 const DECLARATION = '<?xml version="1.0" encoding="UTF-8"?>\n';
 
-/** Feeds encode each piece on its own, so a document of one payment should be one piece. In UTF-16 units. */
+/** Feeds encode each piece on its own, so pieces should not be short. In UTF-16 units. */
 const MIN_PIECE_LENGTH = 4_096;
 
-/** Writes one XML document. With `isBatch`, its root `Batch` holds any number of messages. */
-export function* writeMessages(
-  messages: Iterable<OutgoingMessage>,
+/** Returns the body of a message with any number of transactions. Several are written only as they are read. */
+export function bodyOf<Item>(
+  start: string,
+  items: readonly Item[],
+  write: (item: Item, at: number) => string,
+  end: string,
+): Iterable<string> {
+  if (items.length > 1) return enclose(start, items.values().map(write), end);
+  return [start + (items.length === 0 ? "" : write(items[0]!, 0)) + end];
+}
+
+/** Writes the XML document of one message. That of a short one is an array of one string. */
+export function writeMessage(message: OutgoingMessage, to: Recipient | undefined): Iterable<string> {
+  return messageXml(DECLARATION, message, to, "\n");
+}
+
+/** Writes one XML document whose root `Batch` holds any number of messages. */
+export function* writeBatch(messages: Iterable<OutgoingMessage>, to: Recipient | undefined): Generator<string> {
+  yield `${DECLARATION}<Batch>`;
+  for (const message of messages) yield* messageXml("", message, to, "");
+  yield "</Batch>\n";
+}
+
+function messageXml(
+  before: string,
+  message: OutgoingMessage,
   to: Recipient | undefined,
-  isBatch = false,
-): Generator<string> {
-  const [start, end] = isBatch ? ["", ""] : [DECLARATION, "\n"];
-  if (isBatch) yield `${DECLARATION}<Batch>`;
-  for (const message of messages) {
-    const header = to ? headerXml(message, to) : "";
-    let text = `${start}${header && "<Envelope>"}${header}<Document xmlns="${namespaceOf(message.version)}">`;
-    for (const piece of message.body) {
-      text += piece;
-      if (text.length < MIN_PIECE_LENGTH) continue;
-      yield text;
-      text = "";
-    }
-    yield `${text}</Document>${header && "</Envelope>"}${end}`;
+  after: string,
+): Iterable<string> {
+  const { version, body } = message;
+  const header = to ? headerXml(message, to) : "";
+  const start = `${before}${header && "<Envelope>"}${header}<Document xmlns="${namespaceOf(version)}">`;
+  const end = `</Document>${header && "</Envelope>"}${after}`;
+  return Array.isArray(body) ? [start + body.join("") + end] : enclose(start, body, end);
+}
+
+function* enclose(start: string, pieces: Iterable<string>, end: string): Generator<string> {
+  let text = start;
+  for (const piece of pieces) {
+    text += piece;
+    if (text.length < MIN_PIECE_LENGTH) continue;
+    yield text;
+    text = "";
   }
-  if (isBatch) yield "</Batch>\n";
+  yield text + end;
 }
 
 function headerXml({ version, messageId, time }: OutgoingMessage, { profile: { header }, agent }: Recipient): string {

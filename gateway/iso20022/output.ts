@@ -1,7 +1,7 @@
 /** Chooses the messages in which a report or a delivery goes out: by the table of types and the recipient's profile. */
 import { hash } from "node:crypto";
 import type { Recipient } from "./bank-profiles.ts";
-import { messageIdFor, type OutgoingMessage, writeMessages } from "./envelope.ts";
+import { messageIdFor, type OutgoingMessage, writeBatch, writeMessage } from "./envelope.ts";
 import { orderTypeOf } from "./message-table.ts";
 import { pacs008 } from "./messages/pacs008.ts";
 import { type Version, versionOf } from "./pacs008/types.ts";
@@ -16,7 +16,7 @@ export interface Output {
   readonly kind: `${string}.${string}` | "batch";
   readonly name: Version;
   readonly messageId: string;
-  /** Generated as it is read, once. */
+  /** An array of one string for at most one transaction. More are generated as they are read, once. */
   readonly xml: Iterable<string>;
 }
 
@@ -25,8 +25,8 @@ function outputOf(count: number, messageAt: (at: number) => OutgoingMessage, to:
   const first = messageAt(0);
   const { version: name, messageId } = first;
   if (count <= 1)
-    return { kind: `${name.slice(0, 4)}.${name.slice(5, 8)}`, name, messageId, xml: writeMessages([first], to) };
-  return { kind: "batch", name, messageId, xml: writeMessages(new Array(count).keys().map(messageAt), to, true) };
+    return { kind: `${name.slice(0, 4)}.${name.slice(5, 8)}`, name, messageId, xml: writeMessage(first, to) };
+  return { kind: "batch", name, messageId, xml: writeBatch(new Array(count).keys().map(messageAt), to) };
 }
 
 /** Returns the id of a batch's message, in the form of the first. */

@@ -2,7 +2,7 @@
 import { hash } from "node:crypto";
 import type { Recipient } from "../bank-profiles.ts";
 import { ASSIGNMENT, assignmentXml, noticeTransaction, noticeType } from "../case-messages.ts";
-import { agentXml, messageIdFor, writeMessages } from "../envelope.ts";
+import { agentXml, messageIdFor, writeMessage } from "../envelope.ts";
 import { optionalXml } from "../escape.ts";
 import { group, REVERSED_AGENTS, text, UNSUPPORTED, within } from "../field-mapping.ts";
 import type { OrderType } from "../message-type.ts";
@@ -61,5 +61,5 @@ export function writeCancellation({ recall, bic, time, outcome }: Cancellation, 
     optionalXml("OrgnlUETR", original.uetr),
     "</TxInfAndSts></CxlDtls></RsltnOfInvstgtn>",
   ];
-  return [...writeMessages([{ version: "camt.029.001.09", messageId, time, body }], to)].join("");
+  return [...writeMessage({ version: "camt.029.001.09", messageId, time, body }, to)].join("");
 }

@@ -1,6 +1,6 @@
 /** What an institution receives, and the layout that pacs.008, pacs.009 and pacs.004 share. */
 import type { BankProfile } from "../bank-profiles.ts";
-import { agentXml, messageIdXml } from "../envelope.ts";
+import { agentXml, bodyOf, messageIdXml } from "../envelope.ts";
 import { optionalXml } from "../escape.ts";
 import { formatDate, formatTime } from "../field-validation.ts";
 import { formatMinorUnits } from "../money.ts";
@@ -58,22 +58,22 @@ interface Layout {
  * Writes payments. The rules of the messages require that agents, and a settlement date given with the total, stand in
  * the group header alone when all payments share them. Schemes with a header want them in the transaction.
  */
-export function* writePayments(
+export function writePayments(
   layout: Layout,
   { messageId, time, payments }: Delivery,
   profile: BankProfile | undefined,
-): Generator<string> {
+): Iterable<string> {
   const { root, transaction, amount } = layout;
   const agents = profile?.header ? "" : sharedAgentsXml(payments);
   const shared = profile?.header ? "" : sharedXml(payments, `Ttl${amount}`);
   const system = profile?.clearingSystem ? `<ClrSys><Cd>${profile.clearingSystem}</Cd></ClrSys>` : "";
-  yield `<${root}><GrpHdr><MsgId>${messageIdXml(messageId, profile)}</MsgId><CreDtTm>${formatTime(time)}</CreDtTm><NbOfTxs>${payments.length}</NbOfTxs>${shared}<SttlmInf><SttlmMtd>CLRG</SttlmMtd>${system}</SttlmInf>${agents}</GrpHdr>${payments[0]?.fields?.groupDetails ?? ""}`;
-  for (const payment of payments) {
+  const start = `<${root}><GrpHdr><MsgId>${messageIdXml(messageId, profile)}</MsgId><CreDtTm>${formatTime(time)}</CreDtTm><NbOfTxs>${payments.length}</NbOfTxs>${shared}<SttlmInf><SttlmMtd>CLRG</SttlmMtd>${system}</SttlmInf>${agents}</GrpHdr>${payments[0]?.fields?.groupDetails ?? ""}`;
+  const transactionXml = (payment: SettledPayment): string => {
     const { terms, parties } = payment.fields ?? layout.placeholders(payment);
     const money = amountXml(amount, payment) + (shared === "" ? dateXml(payment.valueDate) : "");
-    yield `<${transaction}>${layout.identify(payment)}${payment.fields?.paymentType ?? ""}${money}${terms}${agents === "" ? agentsXml(payment) : ""}${parties}</${transaction}>`;
-  }
-  yield `</${root}>`;
+    return `<${transaction}>${layout.identify(payment)}${payment.fields?.paymentType ?? ""}${money}${terms}${agents === "" ? agentsXml(payment) : ""}${parties}</${transaction}>`;
+  };
+  return bodyOf(start, payments, transactionXml, `</${root}>`);
 }
 
 export const amountXml = (name: string, { amount, currency }: Pick<SettledPayment, "amount" | "currency">): string =>

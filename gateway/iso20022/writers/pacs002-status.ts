@@ -2,7 +2,7 @@
 
 import { dateAt } from "../../../protocol/ledger/executed-keys/duplicate-window.ts";
 import type { Recipient } from "../bank-profiles.ts";
-import { agentXml, messageIdXml } from "../envelope.ts";
+import { agentXml, bodyOf, messageIdXml } from "../envelope.ts";
 import { escapeXml, optionalXml, xmlText } from "../escape.ts";
 import { formatTime } from "../field-validation.ts";
 import type { Version } from "../pacs008/types.ts";
@@ -78,24 +78,21 @@ const originalXml = ({ messageId, creationTime }: StatusReport["original"], vers
   `<OrgnlMsgId>${escapeXml(messageId ?? "NOTPROVIDED")}</OrgnlMsgId><OrgnlMsgNmId>${escapeXml(version)}</OrgnlMsgNmId>${optionalXml("OrgnlCreDtTm", creationTime)}`;
 
 /** Writes the root of a report with a group status, payment by payment. */
-export function* groupReportXml(report: StatusReport, to: Recipient | undefined): Generator<string> {
+export function groupReportXml(report: StatusReport, to: Recipient | undefined): Iterable<string> {
   const { original } = report;
-  const head = [
-    headerXml(report, to, to && agentXml("InstdAgt", to.agent)),
-    `<OrgnlGrpInfAndSts>${originalXml(original, report.version)}`,
-    optionalXml("OrgnlNbOfTxs", original.numberOfTransactions),
-    optionalXml("OrgnlCtrlSum", original.controlSum),
-    report.isExcerpt ? "" : `<GrpSts>${statusFor(report.status, to)}</GrpSts>`,
-    ...report.reasons.map(reasonXml),
-    `${noteXml(report.note)}</OrgnlGrpInfAndSts>`,
-  ];
-  yield head.join("");
-  let count = 0;
-  for (const one of report.transactions) {
-    const id = to ? `<StsId>${xmlText(report.messageId, 27)}-${++count}</StsId>` : "";
-    yield `<TxInfAndSts>${id}${referencesXml(one)}<TxSts>${statusFor(one.status, to)}</TxSts>${one.reason ? reasonXml(one.reason) : ""}${noteXml(one.note)}${dateXml(one)}</TxInfAndSts>`;
-  }
-  yield "</FIToFIPmtStsRpt>";
+  const start =
+    headerXml(report, to, to && agentXml("InstdAgt", to.agent)) +
+    `<OrgnlGrpInfAndSts>${originalXml(original, report.version)}` +
+    optionalXml("OrgnlNbOfTxs", original.numberOfTransactions) +
+    optionalXml("OrgnlCtrlSum", original.controlSum) +
+    (report.isExcerpt ? "" : `<GrpSts>${statusFor(report.status, to)}</GrpSts>`) +
+    report.reasons.map(reasonXml).join("") +
+    `${noteXml(report.note)}</OrgnlGrpInfAndSts>`;
+  const transactionXml = (one: TransactionStatus, at: number): string => {
+    const id = to ? `<StsId>${xmlText(report.messageId, 27)}-${at + 1}</StsId>` : "";
+    return `<TxInfAndSts>${id}${referencesXml(one)}<TxSts>${statusFor(one.status, to)}</TxSts>${one.reason ? reasonXml(one.reason) : ""}${noteXml(one.note)}${dateXml(one)}</TxInfAndSts>`;
+  };
+  return bodyOf(start, report.transactions, transactionXml, "</FIToFIPmtStsRpt>");
 }
 
 /** Writes the root of a report on at most one payment, with everything in the transaction, for a profile with a header. */

@@ -2,6 +2,7 @@
 
 import { countrySpecs } from "ibantools";
 import { dateAt } from "../../protocol/ledger/executed-keys/duplicate-window.ts";
+import { daysInMonth, twoDigitsAt } from "./schema/simple-type-validation.ts";
 
 const BIC = /^[A-Z0-9]{4}[A-Z]{2}[A-Z0-9]{2}(?:[A-Z0-9]{3})?$/;
 const MAX_CACHED_BICS = 4096;
@@ -22,17 +23,15 @@ export function normalizeBic(text: string): string | undefined {
 /** Returns one form of an agent's name: its BIC with eleven letters, or its number in a clearing system. */
 export const agentName = (agent: string): string => normalizeBic(agent) ?? agent;
 
-const DATE = /^(\d{4})-(\d{2})-(\d{2})(?:Z|[+-]\d{2}:\d{2})?$/;
+const DATE = /^\d{4}-\d{2}-\d{2}(?:Z|[+-]\d{2}:\d{2})?$/;
 
 /** Returns an ISO date as yyyymmdd; undefined when there is no such day. A time zone is allowed and ignored. */
 export function parseDate(text: string): number | undefined {
-  const match = DATE.exec(text);
-  if (match === null) return undefined;
-  const year = Number(match[1]);
-  const month = Number(match[2]);
-  const day = Number(match[3]);
-  const date = new Date(Date.UTC(year, month - 1, day));
-  if (date.getUTCMonth() !== month - 1 || date.getUTCDate() !== day || year < 1970) return undefined;
+  if (!DATE.test(text)) return undefined;
+  const year = twoDigitsAt(text, 0) * 100 + twoDigitsAt(text, 2);
+  const month = twoDigitsAt(text, 5);
+  const day = twoDigitsAt(text, 8);
+  if (year < 1970 || month < 1 || month > 12 || day < 1 || day > daysInMonth(year, month)) return undefined;
   return year * 10_000 + month * 100 + day;
 }
 
@@ -44,9 +43,13 @@ export function parseDateTime(text: string): number | undefined {
 
 const HOUR_MS = 3_600_000;
 
+let lastDays = { hour: Number.NaN, days: [0, 0] as readonly [number, number] };
+
 /** Returns the first and the last day, yyyymmdd, that is today somewhere on Earth: a bank's day is its local one. */
 export function daysOf(now: number): readonly [first: number, last: number] {
-  return [dateAt(now - 12 * HOUR_MS), dateAt(now + 14 * HOUR_MS)];
+  const hour = Math.floor(now / HOUR_MS);
+  if (hour !== lastDays.hour) lastDays = { hour, days: [dateAt(now - 12 * HOUR_MS), dateAt(now + 14 * HOUR_MS)] };
+  return lastDays.days;
 }
 
 /** How long a date is today somewhere on Earth: from midnight at UTC+14 to the next at UTC−12. */

@@ -105,18 +105,25 @@ export function isoNamespaceOf(namespace: string): string {
   return namespace;
 }
 
+const codeXml = (element: string, code: string | undefined): string =>
+  code === undefined ? "" : `<${element}><Cd>${code}</Cd></${element}>`;
+
+/** The profiles that select payments, with the XML that those have in `PmtTpInf`. */
+const SELECTORS = PROFILES.filter(({ payments }) => payments !== undefined).map((profile) => ({
+  profile,
+  clearingSystem: profile.payments?.clearingSystem,
+  localInstrument: codeXml("LclInstrm", profile.payments?.localInstrument),
+  serviceLevel: codeXml("SvcLvl", profile.payments?.serviceLevel),
+}));
+
 /** Returns the market that a payment or its group names. */
 export function profileOf(group: GroupHeader, payment: Transaction): Profile | undefined {
   const paymentType = payment.paymentType + group.paymentType;
-  const hasCode = (element: string, code: string | undefined) =>
-    code === undefined || paymentType.includes(`<${element}><Cd>${code}</Cd></${element}>`);
-  return PROFILES.find(
-    ({ payments }) =>
-      payments !== undefined &&
-      (payments.clearingSystem === undefined || payments.clearingSystem === group.clearingSystem) &&
-      hasCode("LclInstrm", payments.localInstrument) &&
-      hasCode("SvcLvl", payments.serviceLevel),
-  );
+  for (const { profile, clearingSystem, localInstrument, serviceLevel } of SELECTORS) {
+    if (clearingSystem !== undefined && clearingSystem !== group.clearingSystem) continue;
+    if (paymentType.includes(localInstrument) && paymentType.includes(serviceLevel)) return profile;
+  }
+  return undefined;
 }
 
 /** Returns the first rule of its market that a payment breaks; `count` is the number of payments in the file. */
@@ -134,8 +141,9 @@ function checkRules({ name, rules }: Profile, payment: Transaction, count: numbe
       element: "PmtTpInf/LclInstrm",
       message: `a file has ${maxPayments} ${name} at most`,
     };
-  const missing = Object.entries(rules.required).find(([, field]) => payment[field] === undefined)?.[0];
-  if (missing !== undefined) return { code: "CH21", element: missing, message: `the element ${of} is missing` };
+  for (const element in rules.required)
+    if (payment[rules.required[element]!] === undefined)
+      return { code: "CH21", element, message: `the element ${of} is missing` };
   if (payment.currency !== currency)
     return { code: "AM03", element: "IntrBkSttlmAmt/@Ccy", message: `the currency ${of} is ${currency}` };
   if (payment.chargeBearer !== chargeBearer)
@@ -149,18 +157,29 @@ function checkRules({ name, rules }: Profile, payment: Transaction, count: numbe
   return checkAddresses(rules, payment.parties);
 }
 
-const PARTIES = /<(UltmtDbtr|InitgPty|Dbtr|Cdtr|UltmtCdtr)>(.*?)<\/\1>/gs;
+/** The start of a party, or of the later elements, such as tax records, that reuse those names. */
+const PARTY_OR_LATER = /<(?:UltmtDbtr|InitgPty|Dbtr|Cdtr|UltmtCdtr|Tax|RmtInf|SplmtryData)>/g;
 
-/** Yields the element name and content of each party. Later elements, such as tax records, reuse those names. */
-const partiesIn = (xml: string) => (xml.split(/<(?:Tax|RmtInf|SplmtryData)>/, 1)[0] ?? "").matchAll(PARTIES);
+/** Returns the element name and content of each party in XML that is valid by its schema. */
+function partiesIn(xml: string): readonly { readonly party: string; readonly content: string }[] {
+  const parties = [];
+  PARTY_OR_LATER.lastIndex = 0;
+  while (PARTY_OR_LATER.test(xml)) {
+    const start = PARTY_OR_LATER.lastIndex;
+    const party = xml.slice(xml.lastIndexOf("<", start - 1) + 1, start - 1);
+    if (party === "Tax" || party === "RmtInf" || party === "SplmtryData") break;
+    parties.push({ party, content: xml.slice(start, xml.indexOf(`</${party}>`, start)) });
+  }
+  return parties;
+}
 
 const VISIBLE = /[^\p{White_Space}\p{Cc}\p{Default_Ignorable_Code_Point}]/u;
 
 function checkNames({ name: market, names }: Profile, { parties }: Transaction): Finding | undefined {
   if (names === undefined) return undefined;
-  for (const [, party = "", content = ""] of partiesIn(parties)) {
+  for (const { party, content } of partiesIn(parties)) {
     const element = `${party}/Nm`;
-    const escaped = /^<Nm>([^<]*)/.exec(content)?.[1];
+    const escaped = content.startsWith("<Nm>") ? content.slice(4, content.indexOf("<", 4)) : undefined;
     if (escaped === undefined && party !== "Dbtr" && party !== "Cdtr") continue;
     const name = unescapeXml(escaped ?? "");
     if (!VISIBLE.test(name)) return { code: "CH21", element, message: `${market} needs a name that is not blank` };
@@ -171,7 +190,7 @@ function checkNames({ name: market, names }: Profile, { parties }: Transaction):
 }
 
 function checkAddresses({ address }: ProfileRules, parties: string): Finding | undefined {
-  for (const [, party = "", content = ""] of partiesIn(parties)) {
+  for (const { party, content } of partiesIn(parties)) {
     const given = /<PstlAdr>(.*)<\/PstlAdr>/s.exec(content)?.[1];
     if (given === undefined) continue;
     const missing = address.required.find((name) => !given.includes(`<${name}>`));

@@ -41,7 +41,8 @@ export const withoutPlaceholder = (text: string | undefined): string | undefined
 /** Returns a payment's keys; none if it has neither a UETR nor a second reference. */
 export function keysOf({ bic, secondReference }: KeyProfile, payment: PaymentReferences): PaymentKeys {
   const { uetr, transactionId, endToEndId, debtorAgent } = payment;
-  const text = withoutPlaceholder({ TxId: transactionId, EndToEndId: endToEndId, none: undefined }[secondReference]);
+  const second = secondReference === "TxId" ? transactionId : endToEndId;
+  const text = secondReference === "none" ? undefined : withoutPlaceholder(second);
   if (text === undefined) return { uetr, reference: undefined };
   return { uetr: uetr ?? substituteUetr(bic, payment), reference: deriveUetr(bic, text, debtorAgent) };
 }

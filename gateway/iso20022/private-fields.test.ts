@@ -10,7 +10,7 @@ test("unknown fields from a later release do not hide a payment's other fields f
     terms: "",
     parties: "<Dbtr/>",
   };
-  expect(readPrivateFields(Buffer.from(JSON.stringify({ ...fields, purpose: "rent" })))).toEqual(fields);
+  expect(readPrivateFields(Buffer.from(JSON.stringify({ ...fields, purpose: "rent" })))).toStrictEqual(fields);
 });
 
 test.each([
@@ -23,4 +23,19 @@ test.each([
   const parties = `<Dbtr/><DbtrAgt><FinInstnId>${institution}</FinInstnId></DbtrAgt><CdtrAgt/>`;
   const fields = { version: "pacs.008.001.08", messageId: "M", endToEndId: "E", paymentType: "", terms: "", parties };
   expect(debtorAgentIn(fields)).toBe(expected);
+});
+
+test.each([
+  { version: undefined },
+  { parties: ["<Dbtr/>"] },
+  { messageId: "M".repeat(141) },
+  { endToEndId: null },
+  { filePayments: 1.5 },
+  { standsFor: -1 },
+  { reason: { code: "<a/>", message: "" } },
+  { reason: { code: "AM04" } },
+])("fields with %j are not read", (change) => {
+  const fields = { version: "pacs.008.001.08", messageId: "M", paymentType: "", terms: "", parties: "" };
+  expect(readPrivateFields(Buffer.from(JSON.stringify(fields)))).toBeDefined();
+  expect(readPrivateFields(Buffer.from(JSON.stringify({ ...fields, ...change })))).toBeUndefined();
 });

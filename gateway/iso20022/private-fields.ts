@@ -81,12 +81,14 @@ export function writeRefusedFields(
   return JSON.stringify({ ...fields, ...references, paymentType: "", terms: "", parties: "" });
 }
 
+/** Every delivery reads its fields. */
+const compiled = z.compile(schema);
 const utf8 = new TextDecoder("utf-8", { fatal: true });
 
 /** Reads the private fields of one payment; undefined when another program wrote the content in another form. */
 export function readPrivateFields(content: Uint8Array): PrivateFields | undefined {
   try {
-    return schema.safeParse(JSON.parse(utf8.decode(content))).data;
+    return compiled.safeParse(JSON.parse(utf8.decode(content))).data;
   } catch {
     return undefined;
   }

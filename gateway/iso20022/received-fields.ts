@@ -4,10 +4,12 @@
  */
 import { SaxesParser } from "saxes";
 import type { RecordType } from "../../protocol/codec/record-types.ts";
+import { codeUnitsOf, GREATER_THAN, isAt, LESS_THAN, SLASH } from "./code-units.ts";
+import { NOT_XML } from "./escape.ts";
 import { ORDER_TYPES, orderTypeOf } from "./message-table.ts";
 import { namespaceOf, type Version, versionOf } from "./pacs008/types.ts";
 import type { PrivateFields } from "./private-fields.ts";
-import { type Element, treeOf } from "./schema-element-tree.ts";
+import { childAt, type Element, treeOf } from "./schema-element-tree.ts";
 
 interface Layout {
   readonly recordType: RecordType;
@@ -18,7 +20,8 @@ interface Layout {
 const layouts = new Map<Version, Layout>();
 
 function layoutOf(version: Version): Layout | undefined {
-  if (layouts.has(version)) return layouts.get(version);
+  const known = layouts.get(version);
+  if (known !== undefined) return known;
   const type = orderTypeOf(version);
   const root = treeOf(namespaceOf(version))?.content.inOrder[0];
   if (type === undefined || root === undefined) return undefined;
@@ -35,11 +38,9 @@ export function usualVersionOf(recordType: RecordType): Version {
   return versionOf(type.kind, type.usualVersion);
 }
 
-// biome-ignore lint/suspicious/noControlCharactersInRegex: these are the characters that XML forbids.
-const NOT_XML = /[\0-\x08\x0b\x0c\x0e-\x1f\ufffe\uffff]/;
 /** Entities that this gateway does not write. */
 const UNKNOWN_ENTITY = /&(?!amp;|lt;|gt;|quot;|#13;)/;
-const CURRENCY = /^ Ccy="[A-Z]{3}"$/;
+const CURRENCY = / Ccy="[A-Z]{3}">/y;
 
 /**
  * True if the fields are of a message that fits the record's type, and their XML is well-formed and has only elements
@@ -58,9 +59,8 @@ export function isDeliverable(fields: PrivateFields, recordType: RecordType): bo
   );
 }
 
-/** Returns the child of the innermost open element. Those of the first must belong to `part`. */
-function childOf(open: readonly Element[], name: string, part: string): Element | undefined {
-  const child = open[open.length - 1]!.content.children.get(name);
+/** Returns a child of the innermost open element, if it may stand there: those of the first must belong to `part`. */
+function admitted(child: Element | undefined, open: readonly Element[], part: string): Element | undefined {
   return open.length > 1 || (child?.use.part ?? child?.use.role) === part ? child : undefined;
 }
 
@@ -69,16 +69,23 @@ function isFragment(xml: string, parent: Element, part: string): boolean {
   if (xml === "") return true;
   if (xml[0] !== "<") return false;
   const open = [parent];
-  for (let at = xml.indexOf("<"), end = 0; at >= 0; at = xml.indexOf("<", end)) {
-    if (xml.charCodeAt(at + 1) === 47) {
-      if (open.length === 1 || !xml.startsWith(open.pop()!.end, at)) return false;
-      end = at + 2;
+  const units = codeUnitsOf(xml);
+  const { length } = xml;
+  for (let at = 0; at < length; at++) {
+    if (units[at] !== LESS_THAN) continue;
+    const inner = open[open.length - 1]!;
+    if (units[at + 1] === SLASH) {
+      if (open.length === 1 || !isAt(units, at + 2, inner.units)) return false;
+      at += 2 + inner.units.length;
+      if (units[at] !== GREATER_THAN) return false;
+      open.pop();
       continue;
     }
-    end = xml.indexOf(">", at);
-    const hasCurrency = xml.charCodeAt(end - 1) === 34 && CURRENCY.test(xml.slice(end - 10, end));
-    const child = end < 0 ? undefined : childOf(open, xml.slice(at + 1, hasCurrency ? end - 10 : end), part);
+    const child = admitted(childAt(inner, units, at + 1), open, part);
     if (child === undefined) return false;
+    at += 1 + child.units.length;
+    CURRENCY.lastIndex = at;
+    if (units[at] !== GREATER_THAN && !CURRENCY.test(xml)) return false;
     if (child.content.isOpen) return isFragmentWithSupplement(xml, parent, part);
     open.push(child);
   }
@@ -98,7 +105,7 @@ function isFragmentWithSupplement(xml: string, parent: Element, part: string): b
   sax.on("opentag", ({ name, uri }) => {
     const inner = open.at(-1);
     if (inner === undefined) return void open.push(parent);
-    const child = inner.content.isOpen ? inner : uri === "" && childOf(open, name, part);
+    const child = inner.content.isOpen ? inner : uri === "" && admitted(inner.content.children.get(name), open, part);
     if (!child || open.push(child) > MAX_DEPTH) sax.fail("the element is not admitted");
   });
   sax.on("closetag", () => void open.pop());

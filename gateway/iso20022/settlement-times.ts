@@ -126,19 +126,21 @@ const timeOn = (date: number, time: string): number => parseDateTime(`${formatDa
 /** Returns the earliest of the times after which a payment may not settle. */
 function deadlineOf(transaction: Transaction, timer: Timer | undefined, valueDate: number): Deadline | undefined {
   const { expiry, rejectionTime } = transaction;
-  const deadlines: Deadline[] = [];
-  const add = (element: string, time: number, passed = "the time has passed") =>
-    void deadlines.push({ element, time, passed });
-  if (expiry !== undefined) add("XpryDtTm", parseDateTime(expiry) ?? 0);
-  if (rejectionTime !== undefined) add("SttlmTmReq/RjctTm", timeOn(valueDate, rejectionTime));
-  if (timer !== undefined)
-    add(
-      timer.element,
-      timer.start + timer.ms,
-      `an instant payment must settle within ${timer.ms / 1_000} s of this time, and that has passed`,
-    );
-  return deadlines.sort((one, other) => one.time - other.time)[0];
+  const passed = "the time has passed";
+  let first: Deadline | undefined;
+  if (expiry !== undefined) first = { element: "XpryDtTm", time: parseDateTime(expiry) ?? 0, passed };
+  if (rejectionTime !== undefined)
+    first = earlier(first, { element: "SttlmTmReq/RjctTm", time: timeOn(valueDate, rejectionTime), passed });
+  if (timer === undefined) return first;
+  return earlier(first, {
+    element: timer.element,
+    time: timer.start + timer.ms,
+    passed: `an instant payment must settle within ${timer.ms / 1_000} s of this time, and that has passed`,
+  });
 }
+
+const earlier = (one: Deadline | undefined, other: Deadline): Deadline =>
+  one !== undefined && one.time <= other.time ? one : other;
 
 /** An instant payment's time limit of `ms`, from `start` (ms since the Unix epoch), the time stamp in `element`. */
 type Timer = { readonly element: string; readonly start: number; readonly ms: number };

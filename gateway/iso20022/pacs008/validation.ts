@@ -77,15 +77,14 @@ export function* validateIncrementally(
     participants,
     fits,
     groupDate: group.settlementDate === undefined ? undefined : parseDate(group.settlementDate),
-    dates: new Map(),
     times: timeContextAt(now),
     sums: [],
     unreadableAmounts: 0,
   };
   const payments: Payment[] = [];
   const refused: RefusedPayment[] = [];
-  for (const [index, transaction] of transfer.transactions.entries()) {
-    const outcome = checkTransaction(context, transaction, index);
+  for (let index = 0; index < transfer.transactions.length; index++) {
+    const outcome = checkTransaction(context, transfer.transactions[index]!, index);
     if ("finding" in outcome) refused.push(outcome);
     else payments.push(outcome);
     yield;
@@ -108,7 +107,6 @@ interface Context {
   readonly participants: Participants;
   readonly fits: (transaction: Transaction) => boolean;
   readonly groupDate: number | undefined;
-  readonly dates: Map<string, number | undefined>;
   readonly times: TimeContext;
   readonly sums: Sum[];
   /** Number of payments with unreadable amounts; with any, the sums cannot be checked. */
@@ -177,7 +175,7 @@ function checkTransaction(context: Context, transaction: Transaction, index: num
   });
   const amount =
     type.paths.amount === undefined ? undefined : readAmount(context, transaction, type.paths.amount, refuse);
-  const [schemaFinding] = transaction.findings;
+  const schemaFinding = transaction.findings[0];
   if (schemaFinding !== undefined) return { index, finding: schemaFinding };
 
   if (amount !== undefined && "finding" in amount) return amount;
@@ -192,7 +190,8 @@ function checkTransaction(context: Context, transaction: Transaction, index: num
     return refuse("CH21", "PmtId/UETR", `the element is missing${other}`);
   }
 
-  const valueDate = dateOf(context, transaction.settlementDate);
+  const { settlementDate } = transaction;
+  const valueDate = settlementDate === undefined ? context.groupDate : parseDate(settlementDate);
   if (valueDate === undefined)
     return refuse("CH21", type.paths.date, "neither the payment nor the group has a settlement date");
   const times = checkTimes(context.times, transfer, transaction, valueDate, market?.timeLimit);
@@ -262,13 +261,4 @@ function addToSums(sums: Sum[], currency: string, amount: Scaled): void {
   // Real files have a handful of currencies; in a hostile one, those beyond the 63rd share a slot.
   if (sums.length < 64) sums.push({ currency, total: amount });
   else sums[63]!.total += amount;
-}
-
-function dateOf(context: Context, text: string | undefined): number | undefined {
-  if (text === undefined) return context.groupDate;
-  const { dates } = context;
-  if (dates.has(text)) return dates.get(text);
-  const date = parseDate(text);
-  if (dates.size < 1024) dates.set(text, date);
-  return date;
 }

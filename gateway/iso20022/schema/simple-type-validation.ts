@@ -119,7 +119,7 @@ function decimal(digits: number, fractionDigits: number, isUnsigned: boolean): V
 }
 
 const ZONE = "(?:Z|[+-](?:(?:0\\d|1[0-3]):[0-5]\\d|14:00))?";
-const DAY = "(-?(?:[1-9]\\d{3,}|0\\d{3}))-(0[1-9]|1[0-2])-(0[1-9]|[12]\\d|3[01])";
+const DAY = "-?(?:[1-9]\\d{3,}|0(?!000)\\d{3})-(?:0[1-9]|1[0-2])-(?:0[1-9]|[12]\\d|3[01])";
 const CLOCK = "(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?|24:00:00(?:\\.0+)?)";
 const DATE = new RegExp(`^${DAY}${ZONE}$`);
 const DATE_TIME = new RegExp(`^${DAY}T${CLOCK}${ZONE}$`);
@@ -133,19 +133,25 @@ function dateTime(pattern: string): ValueType {
   return { kind: "date", admits, fault: "there is no such date and time" };
 }
 
-const isDate = (text: string): boolean => isDay(DATE.exec(text));
-const isDateTime = (text: string): boolean => isDay(DATE_TIME.exec(text));
+const isDate = (text: string): boolean => DATE.test(text) && isInMonth(text);
+const isDateTime = (text: string): boolean => DATE_TIME.test(text) && isInMonth(text);
 const isTime = (text: string): boolean => TIME.test(text);
 
-function isDay(match: RegExpExecArray | null): boolean {
-  if (match === null) return false;
-  const year = Number(match[1]);
-  const month = Number(match[2]);
-  const day = Number(match[3]);
-  if (year === 0) return false;
-  if (day <= 28) return true;
-  const isLeap = year % 4 === 0 && (year % 100 !== 0 || year % 400 === 0);
-  return day <= (month === 2 ? (isLeap ? 29 : 28) : [4, 6, 9, 11].includes(month) ? 30 : 31);
+/** True if the month has the day. The text begins with a `DAY`. */
+function isInMonth(text: string): boolean {
+  const yearEnd = text.indexOf("-", 1);
+  const day = twoDigitsAt(text, yearEnd + 4);
+  return day <= 28 || day <= daysInMonth(Number(text.slice(0, yearEnd)), twoDigitsAt(text, yearEnd + 1));
+}
+
+/** Returns the number that two digits at a position stand for. */
+export const twoDigitsAt = (text: string, at: number): number =>
+  (text.charCodeAt(at) - 48) * 10 + text.charCodeAt(at + 1) - 48;
+
+/** `month` is from 1 to 12. */
+export function daysInMonth(year: number, month: number): number {
+  if (month !== 2) return month === 4 || month === 6 || month === 9 || month === 11 ? 30 : 31;
+  return year % 4 === 0 && (year % 100 !== 0 || year % 400 === 0) ? 29 : 28;
 }
 
 function isBase64(text: string, maxBytes: number): boolean {

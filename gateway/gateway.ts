@@ -4,6 +4,7 @@ import { statfs } from "node:fs/promises";
 import { join } from "node:path";
 import type { Logger } from "pino";
 import { ALL_INSTITUTIONS, followSettlements } from "../client/block-follower.ts";
+import { createKeyedMutex } from "../lib/async/keyed-mutex.ts";
 import { sleep } from "../lib/async/sleep.ts";
 import { claimDirectory } from "../lib/fs/data-format-version.ts";
 import { createKeyring } from "../lib/keys/keyring.ts";
@@ -19,11 +20,12 @@ import { RecentBlocks } from "./chain/recent-blocks.ts";
 import { type Connections, connectValidators } from "./chain/validator-client.ts";
 import type { FeedName } from "./delivery/block-places.ts";
 import { createFeedReader } from "./delivery/feed.ts";
-import { cursorOf } from "./delivery/feed-cursor.ts";
 import { pushRequests } from "./delivery/request-webhook.ts";
 import { pushFeed } from "./delivery/webhook.ts";
 import { type Cursors, sendWhileLeader, sendWithLocalCursors } from "./delivery/webhook-cursors.ts";
 import type { Webhook } from "./delivery/webhook-request.ts";
+import { asOffLedger, closeFile } from "./netting/books.ts";
+import { withNettingFeed } from "./netting/feed.ts";
 import { Netting } from "./netting/netting.ts";
 import { type GatewayConfig, isNettingWriter, outsideZoneError } from "./runtime/config.ts";
 import { runAsInstitution } from "./runtime/fair-cpu-scheduler.ts";
@@ -36,11 +38,11 @@ import { Store } from "./store/idempotency-store.ts";
 import { createOutbox } from "./store/outbox.ts";
 import { openTables } from "./store/tables.ts";
 import { applyBlock } from "./submission/apply-block.ts";
+import { type ClientInstitution, senderOf } from "./submission/attempt.ts";
 import { Decider } from "./submission/decisions.ts";
 import { createBundles } from "./submission/payment-bundler.ts";
-import type { ClientInstitution } from "./submission/pre-signing-checks.ts";
+import { createPipeline } from "./submission/pipeline.ts";
 import { createResubmitter } from "./submission/resubmission.ts";
-import { createFileSubmitter, type FileSubmitter } from "./submission/submit.ts";
 
 export interface Gateway extends GatewayContext {
   /** Replaces the gateway's validators after a membership change. */
@@ -56,7 +58,7 @@ export interface Gateway extends GatewayContext {
 }
 
 /** Format of the data directory. Raised with every change of its files that another release would misread. */
-const DATA_FORMAT = 5;
+const DATA_FORMAT = 6;
 /** How long a gateway with open files waits for blocks that validators may still be fetching, ms. */
 const GAP_DEADLINE_MS = 600_000;
 
@@ -132,21 +134,15 @@ function assembleGateway(
   void watch.outdated.then(() => stop.abort());
   const directory = () => watch.served;
   const scopeOf = (institution: number) => ({ validators, archives, directory: watch.newest!, institution, timeoutMs });
-  const closeFile: FileSubmitter["closeNetted"] = (...request) => gateway.files.closeNetted(...request);
-  const netting = new Netting({
-    scopeOf,
-    recent,
-    metrics,
-    log,
-    now,
-    signal,
-    config,
-    institutions,
-    cursorOf,
-    closeFile,
+  const netting: Netting = new Netting({
+    ...{ scopeOf, recent, metrics, log, now, signal, config, institutions },
+    closeFile: (bic, file, token) => closeFile(senderOf(submission, institutions.get(bic)!), file, token),
   });
-  const parts = { config, validators, archives, directory, store, recent, netting, metrics, now, signal };
-  const { files, sentEntries } = createSubmission(parts, keys, () => gateway.includedUpTo);
+  const offLedger = asOffLedger(netting, scopeOf);
+  const parts = { config, validators, archives, directory, store, recent, offLedger, metrics, now, signal };
+  const submission = createSubmission(parts, keys, () => gateway.includedUpTo);
+  const sentEntries = submission.resubmitter.entries;
+  const feedSources = { scopeOf, recent, store, offLedger, metrics, institutions, sentEntries };
   const whenReady = async (task: (running: Running) => Promise<unknown>): Promise<void> => {
     while (watch.newest === undefined && !signal.aborted) await sleep(10, signal);
     if (!signal.aborted) await task(gateway);
@@ -160,10 +156,11 @@ function assembleGateway(
     institutions,
     useValidators,
     includedUpTo: 0,
-    files,
+    files: createPipeline(submission, institutions),
     decider: new Decider({ scopeOf, recent, metrics, now, signal, delegate: keys.delegate }),
     sentEntries,
-    readFeed: createFeedReader({ scopeOf, recent, store, netting, metrics, institutions, sentEntries }),
+    readFeed: withNettingFeed(createFeedReader(feedSources, signal), netting, feedSources),
+    proveOffLedger: (bic, uetr, fromEpoch) => netting.of(bic).prove({ uetr, fromEpoch }),
     notReady: () => {
       if (directory() === undefined)
         return store.failure ?? "the gateway does not know the participants yet; try again";
@@ -185,12 +182,12 @@ function assembleGateway(
 
 type SubmissionParts = Pick<
   Running,
-  "config" | "validators" | "archives" | "directory" | "store" | "recent" | "netting" | "metrics" | "now" | "signal"
+  "config" | "validators" | "archives" | "directory" | "store" | "recent" | "offLedger" | "metrics" | "now" | "signal"
 >;
 
 /** Creates what signs payments and submits them until they are in a block. */
 function createSubmission(parts: SubmissionParts, keys: GatewayKeys, includedUpTo: () => number) {
-  const { validators, archives, directory, store, recent, netting, metrics, now, signal } = parts;
+  const { directory, store, metrics, now, signal } = parts;
   const { submitTimeoutMs, messageLifetimeMs } = parts.config;
   const { institutions } = keys;
   // No institution has this index, so these keys are independent of all salts.
@@ -201,22 +198,9 @@ function createSubmission(parts: SubmissionParts, keys: GatewayKeys, includedUpT
       .map(({ salts }) => salts.for(ALL_INSTITUTIONS, hash, 2)),
   );
   const resubmitter = createResubmitter({ directory, metrics, submitTimeoutMs, now, signal, outbox, includedUpTo });
-  const bundles = createBundles({ keys: keys.delegate, directory, resubmitter, now });
-  const options = {
-    validators,
-    archives,
-    directory,
-    store,
-    recent,
-    netting,
-    metrics,
-    now,
-    bundles,
-    resubmitter,
-    submitTimeoutMs,
-    messageLifetimeMs,
-  };
-  return { files: createFileSubmitter(options, institutions), sentEntries: resubmitter.entries };
+  const bundles = createBundles({ keys: keys.delegate, directory, store, resubmitter, now });
+  const withLargeMessageLock = createKeyedMutex();
+  return { ...parts, bundles, resubmitter, withLargeMessageLock, submitTimeoutMs, messageLifetimeMs };
 }
 
 /** Rejects when one of the tasks fails before the signal aborts. */

@@ -7,11 +7,11 @@ import { LRUCache } from "lru-cache";
  */
 export function createCache<Key extends string | number, Value extends NonNullable<unknown>>(
   capacity: number,
-  sizeOf: (value: Value) => number = () => 1,
+  sizeOf: (value: Value, key: Key) => number = () => 1,
 ): LRUCache<Key, Value> {
   // The option `max` would allocate the whole capacity at once.
   return new LRUCache<Key, Value>({
     maxSize: capacity,
-    sizeCalculation: (value) => Math.min(capacity, Math.max(1, sizeOf(value))),
+    sizeCalculation: (value, key) => Math.min(capacity, Math.max(1, sizeOf(value, key))),
   });
 }

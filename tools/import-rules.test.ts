@@ -26,11 +26,12 @@ const gatewayLayers: Layers = [
   "runtime",
   "store",
   "chain",
-  "netting screening",
+  "screening",
   "submission",
   "delivery",
   "statements",
   "api",
+  "netting",
   "http grpc",
 ].map((stages) => stages.split(" ").map((stage) => `gateway/${stage}`));
 

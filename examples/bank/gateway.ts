@@ -66,11 +66,6 @@ export function connect({ url, bic, tls, log, signal }: Connection) {
       for (const line of page.split("\n").filter(Boolean)) {
         const entry: Schemas["FeedEntry"] = JSON.parse(line);
         if (entry.kind === "erased") throw new Error(`The content of entry ${entry.cursor} is no longer kept.`);
-        if (entry.kind === "delayed") {
-          log(`waiting for the content of entry ${entry.cursor}`);
-          await sleep(1_000, undefined, { signal });
-          break;
-        }
         yield entry;
         from = entry.cursor;
       }

@@ -3,7 +3,7 @@ import type { TLSSocket } from "node:tls";
 import type { Directory } from "../chain/participant-directory.ts";
 import { normalizeBic } from "../iso20022/field-validation.ts";
 import { outsideZoneError } from "../runtime/config.ts";
-import type { ClientInstitution } from "../submission/pre-signing-checks.ts";
+import type { ClientInstitution } from "../submission/attempt.ts";
 import type { GatewayContext } from "./handler-context.ts";
 
 /** A verified client certificate. */

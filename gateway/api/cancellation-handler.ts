@@ -57,7 +57,7 @@ async function cancel({ gateway, caller: { index: institution, institution: clie
     ...gateway.scopeOf(institution),
     store: gateway.store,
     archives: [],
-    netting: undefined,
+    books: undefined,
     awaitsPending: true,
   };
   const keys = keysOfOriginal(client, recall);

@@ -10,6 +10,7 @@ import type { Decision, Decisions } from "../iso20022/messages/pacs002.ts";
 import type { OriginalPayment } from "../iso20022/original-payment.ts";
 import { uuidFromBytes } from "../iso20022/uetr.ts";
 import type { TransactionStatus } from "../iso20022/writers/pacs002-status.ts";
+import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import {
   type HttpResponse,
   jsonReport,
@@ -84,7 +85,7 @@ export async function answerDecisions(
   const time = Math.max(...ends.map((end) => end?.time ?? Date.now()));
   const requestIds = holds.map(({ original }) => original.messageId!);
   const report = buildRequestReport(requestIds, holds[0]?.original.version, time, transactions);
-  return xml ? xmlReport(200, report, to) : jsonReport(200, report);
+  return runCooperatively(xml ? xmlReport(200, report, to) : jsonReport(200, report));
 }
 
 /** Submits the decision in a webhook's response. Returns why there is none; throws if the request should be repeated. */

@@ -16,6 +16,7 @@ import {
   retryLater,
   xmlReport,
 } from "../runtime/http-responses.ts";
+import { type Task, wait } from "../runtime/tasks.ts";
 import { StorageError } from "../store/database.ts";
 import { createParserFor, parseSlices } from "../submission/parse-from.ts";
 import { awaitOutcome } from "./await-outcome.ts";
@@ -78,45 +79,28 @@ export function createLargeDocumentReader({ gateway, quotas, caller }: Exchange)
   };
 }
 
-function* parseSmallDocument({ gateway, caller }: Exchange, bytes: Uint8Array): Generator<void, ParsedDocument> {
+/** Parses a document of at most `SMALL_BYTES`. */
+export function* parseSmallDocument({ gateway, caller }: Exchange, bytes: Uint8Array): Generator<void, ParsedDocument> {
   const parser = createParserFor(caller.institution, gateway.config);
   yield* parseSlices(parser, bytes);
   return { parsed: parser.end(), digest: hash("sha256", bytes), size: bytes.length };
 }
 
-/** Parses a document that is in memory as a whole. */
-export function parseDocument(exchange: Exchange, bytes: Uint8Array): Promise<ParsedDocument> {
-  if (bytes.length <= SMALL_BYTES) return runCooperatively(parseSmallDocument(exchange, bytes));
-  const reader = createLargeDocumentReader(exchange);
-  return reader.push(bytes).then(reader.end);
-}
-
 /** Submits an order or a decision, or answers a status request. The exchange must hold the document's slot. */
-export async function answerDocument(
+export function* answerDocument(
   exchange: Exchange,
   { parsed, digest, size }: ParsedDocument,
-  { isDryRun, atomic, xml, waitMs }: DocumentOptions,
-): Promise<HttpResponse> {
-  if (parsed.kind === "decisions") {
-    if (!exchange.reserveCapacity(parsed.decisions.length)) return TOO_MANY_UNREAD;
-    const decisions = isDryRun ? parsed.decisions.map(({ original }) => ({ original })) : parsed.decisions;
-    return answerDecisions(exchange, { ...parsed, decisions }, xml);
-  }
-  if (parsed.kind === "status-request" && pendingIdIn(parsed.original.messageId)) {
-    const answer = await answerDecisions(exchange, { ...parsed, decisions: [{ original: parsed.original }] }, xml);
-    // The payment of a request that the ledger has forgotten may have settled.
-    if (answer.status !== 404) return answer;
-  }
-  if (parsed.kind === "status-request")
-    return runStatusQuery(exchange, xml, (query) => handleStatusRequest(query, parsed));
+  options: DocumentOptions,
+): Task<HttpResponse> {
+  const { isDryRun, atomic, xml, waitMs } = options;
+  if (parsed.kind === "decisions" || parsed.kind === "status-request")
+    return yield* wait(answerInquiry(exchange, parsed, options));
   const recall = !isDryRun && recallOf(parsed);
-  const cancellation = recall && (await answerCancellation(exchange, recall, xml));
+  const cancellation = recall && (yield* wait(answerCancellation(exchange, recall, xml)));
   if (cancellation) return cancellation;
-  const { files } = exchange.gateway;
   const { institution } = exchange.caller;
-  const file = { parsed, digest, atomic };
   exchange.quotas.bulk.noteActivity(institution.bic);
-  const result = await (isDryRun ? files.dryRun(institution, file) : files.receive(institution, file));
+  const result = yield* exchange.gateway.files.receive(institution, { parsed, digest, atomic, isDryRun });
   // Only now: while a file waits for validators, all that was read of it stays in memory.
   exchange.releaseBytes();
   if (size > SMALL_BYTES && (result.kind === "rejected" || result.kind === "declined"))
@@ -127,8 +111,8 @@ export async function answerDocument(
   if (waitMs && result.kind === "accepted" && !isDryRun) {
     const { messageId, repeated } = result;
     // There are fewer streams than slots, so waiting payments leave the institution room for its decisions.
-    if (size <= SMALL_BYTES && exchange.takeStream()) await awaitOutcome(exchange, messageId, waitMs);
-    const current = await runStatusQuery(exchange, xml, (query) => getFileStatus(query, messageId));
+    if (size <= SMALL_BYTES && exchange.takeStream()) yield* wait(awaitOutcome(exchange, messageId, waitMs));
+    const current = yield* wait(runStatusQuery(exchange, xml, (query) => getFileStatus(query, messageId)));
     if (current.status === 200) return { ...current, messageId, repeated };
   }
   const to = recipientOf(institution, exchange.gateway.directory());
@@ -136,7 +120,7 @@ export async function answerDocument(
     case "accepted":
     case "rejected": {
       const status = result.kind === "rejected" ? 422 : isDryRun ? 200 : 202;
-      const { type, body } = await (xml ? xmlReport(status, result.report, to) : jsonReport(status, result.report));
+      const { type, body } = yield* xml ? xmlReport(status, result.report, to) : jsonReport(status, result.report);
       const messageId = result.kind === "accepted" && !isDryRun ? result.messageId : undefined;
       return { status, type, body, messageId, repeated: result.repeated };
     }
@@ -147,6 +131,25 @@ export async function answerDocument(
     case "unavailable":
       return retryLater(503, 1000, result.reason);
   }
+}
+
+/** Answers a document about earlier payments. */
+async function answerInquiry(
+  exchange: Exchange,
+  parsed: ParseResult & { readonly kind: "decisions" | "status-request" },
+  { isDryRun, xml }: DocumentOptions,
+): Promise<HttpResponse> {
+  if (parsed.kind === "decisions") {
+    if (!exchange.reserveCapacity(parsed.decisions.length)) return TOO_MANY_UNREAD;
+    const decisions = isDryRun ? parsed.decisions.map(({ original }) => ({ original })) : parsed.decisions;
+    return answerDecisions(exchange, { ...parsed, decisions }, xml);
+  }
+  if (pendingIdIn(parsed.original.messageId)) {
+    const answer = await answerDecisions(exchange, { ...parsed, decisions: [{ original: parsed.original }] }, xml);
+    // The payment of a request that the ledger has forgotten may have settled.
+    if (answer.status !== 404) return answer;
+  }
+  return runStatusQuery(exchange, xml, (query) => handleStatusRequest(query, parsed));
 }
 
 /** Returns the answer to a request whose handler threw, and logs an unexpected error. */

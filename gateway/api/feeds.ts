@@ -2,8 +2,8 @@
 
 import type { Directory } from "../chain/participant-directory.ts";
 import type { PublicFeed } from "../delivery/block-places.ts";
-import type { FeedEvent } from "../delivery/feed.ts";
 import { formatCursor, type Gone, parseCursor } from "../delivery/feed-cursor.ts";
+import type { FeedEvent } from "../delivery/lanes.ts";
 import { REAUTHENTICATE_MS, type Refusal, reauthenticate, refuse } from "./authentication.ts";
 import type { Exchange } from "./exchange.ts";
 
@@ -36,7 +36,7 @@ export async function* readCallerFeed(
   const timer = setInterval(check, REAUTHENTICATE_MS);
   for (const each of [signal, stopWaiting]) each.addEventListener("abort", check);
   try {
-    for await (const event of gateway.readFeed(caller.index, name, start.cursor, ended.signal, start)) {
+    for await (const event of gateway.readFeed(caller.index, name, start, ended.signal)) {
       isCurrent = event.kind === "progress" && event.isCurrent;
       check();
       if (!refusal) yield event;
@@ -51,7 +51,8 @@ export async function* readCallerFeed(
 }
 
 /** Describes a gap to the client. `from` is the cursor to continue from. */
-export function describeGone(chain: Directory, { cursor, restoredHeight, detail }: Gone) {
-  const from = cursor === 0n ? "0" : formatCursor(chain, cursor);
+export function describeGone(chain: Directory, gone: Gone) {
+  const { cursor, restoredHeight, detail } = gone;
+  const from = cursor === 0n ? "0" : formatCursor(chain, gone);
   return { detail: `${detail}. Go on from cursor ${from}`, from, restoredHeight };
 }

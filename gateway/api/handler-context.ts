@@ -3,10 +3,11 @@
 import type { Logger } from "pino";
 import type { Validator } from "../../client/validator-pool.ts";
 import type { Directory } from "../chain/participant-directory.ts";
-import type { FeedSources, ReadFeed } from "../delivery/feed.ts";
+import type { ReadFeed } from "../delivery/feed.ts";
+import type { FeedSources } from "../delivery/feed-page.ts";
 import type { GatewayConfig } from "../runtime/config.ts";
 import type { Decider } from "../submission/decisions.ts";
-import type { FileSubmitter } from "../submission/submit.ts";
+import type { Pipeline } from "../submission/pipeline.ts";
 import type { Quotas } from "./quotas.ts";
 
 /** What the HTTP and gRPC servers share. */
@@ -20,9 +21,11 @@ export interface ApiContext {
 
 export interface GatewayContext extends FeedSources {
   readonly config: GatewayConfig;
-  readonly files: FileSubmitter;
+  readonly files: Pipeline;
   readonly decider: Decider;
   readonly readFeed: ReadFeed;
+  /** Resolves with the proof, in JSON, of a bank's payment that settled off the ledger; null if none is kept. */
+  readonly proveOffLedger: (bic: string, uetr: string, fromEpoch: number) => Promise<string | null>;
   readonly validators: readonly Validator[];
   readonly directory: () => Directory | undefined;
   /** Returns why the gateway cannot serve now; undefined when it can. */

@@ -164,7 +164,7 @@ async function scanRecentBlocks(query: StatusQuery, wanted: PaymentQuery) {
     from = page.last + 1;
     for (const { height, messages } of page.blocks)
       for (const one of groupMessages(
-        messages.flatMap((outcome) => (outcome.institution === institution ? { outcome } : [])),
+        messages.flatMap((outcome) => (outcome.institution === institution ? { outcome, height } : [])),
       )) {
         groups.push({ height, ...one });
         for (count += one.payments; count > MAX_SCANNED.payments; count -= groups.shift()!.payments)
@@ -173,8 +173,7 @@ async function scanRecentBlocks(query: StatusQuery, wanted: PaymentQuery) {
   }
   const payments: FilePayment[] = [];
   await forEachConcurrently(groups.reverse(), async ({ height, group }) => {
-    const outcomes = group.map(({ outcome }) => outcome);
-    const fetched = await fetchSettled(() => query, outcomes, height, signal, { maxBytes: MAX_GROUP_BYTES });
+    const fetched = await fetchSettled(() => query, group, signal, { maxBytes: MAX_GROUP_BYTES });
     if (fetched === undefined) after = Math.max(after, Number(height));
     for (const [hash, opened] of fetched ?? []) {
       const record = typeof opened === "string" ? undefined : await runCooperatively(rebuildRecord(opened, hash));

@@ -16,7 +16,6 @@ import type { RecentBlocks } from "../chain/recent-blocks.ts";
 import type { KeyProfile } from "../iso20022/payment-keys.ts";
 import { normalizeUuid } from "../iso20022/uetr.ts";
 import type { StatusReport, TransactionStatus } from "../iso20022/writers/pacs002-status.ts";
-import { type NettedPayments, orUnknown, type WriterApi } from "../netting/writer-api.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import {
   type HttpResponse,
@@ -30,6 +29,7 @@ import type { FilePayment, FileRecord, FileState } from "../store/file-record.ts
 import { matchesQuery } from "../store/file-record.ts";
 import type { Store } from "../store/idempotency-store.ts";
 import { hasLapsed } from "../store/message-state.ts";
+import type { OffLedgerBooks, OffLedgerPayments } from "../submission/attempt.ts";
 import {
   type IdempotencyScope,
   NO_VERDICT,
@@ -37,7 +37,6 @@ import {
   reviewReport,
   wasSettled,
 } from "../submission/idempotency.ts";
-import { buildNettedReport } from "../submission/netted-report.ts";
 import { type ResolvedReport, resolveReport } from "../submission/pending-status.ts";
 import { MAX_DEADLINE_RUNS } from "../submission/pre-signing-checks.ts";
 import { type RebuiltFile, rebuildFile, rebuildSettledMessage } from "../submission/rebuild-file-from-chain.ts";
@@ -60,6 +59,7 @@ const QUERY_TIMEOUT_MS = 2_000;
 /** One institution's request for a status. */
 export interface StatusQuery extends IdempotencyScope {
   readonly store: Store;
+  readonly books: OffLedgerBooks | undefined;
   readonly recent: RecentBlocks;
   readonly bank: KeyProfile;
   readonly xml: boolean;
@@ -73,14 +73,14 @@ export async function runStatusQuery(
   xml: boolean,
   handle: (query: StatusQuery) => Promise<HttpResponse>,
 ): Promise<HttpResponse> {
-  const { store, recent, netting } = gateway;
+  const { store, recent, offLedger } = gateway;
   const directory = gateway.directory();
   if (directory === undefined) return problem(503, "the gateway does not know the participants yet; try again");
   const query = {
     ...gateway.scopeOf(institution),
     timeoutMs: QUERY_TIMEOUT_MS,
     store,
-    netting,
+    books: offLedger.booksOf(institution),
     recent,
     bank,
     xml,
@@ -104,15 +104,17 @@ interface Found extends Pick<RebuiltFile, "record" | "parts"> {
   /** Present once its pending payments are up to date. */
   readonly states?: ResolvedReport["states"];
   readonly timeline?: readonly TimelineStep[];
-  /** For netted payments, which have no parts: those of their cycles. */
+  /** For off-ledger payments, which have no parts. */
   readonly heights?: readonly number[];
 }
 
 /** Returns the status of a file that the institution sent. */
 export async function getFileStatus(query: StatusQuery, messageId: string): Promise<HttpResponse> {
   const { store, institution, reserveCapacity } = query;
-  const netted = await askWriter(query, (writer) => writer.findFile({ messageId }));
-  if (netted?.file) return netted.payments.length < netted.file.total ? NOT_ACCEPTED_YET : respondNetted(query, netted);
+  const booked = await query.books?.findFile(messageId);
+  const mayBeBooked = query.books !== undefined && booked === undefined;
+  if (booked?.file)
+    return booked.payments.length < booked.file.total ? NOT_ACCEPTED_YET : respondOffLedger(query, booked);
   const own = await reportOnStored(query, await store.find(institution, messageId));
   if (own && "status" in own) return own;
   // Validators also refuse the copy of a file that has settled through another gateway, if its block is gone.
@@ -120,30 +122,24 @@ export async function getFileStatus(query: StatusQuery, messageId: string): Prom
   const file = await rebuildFile(query, messageId, reserveCapacity);
   if (file === "full") return TOO_MANY_UNREAD;
   if (file === "missing") return TRY_AGAIN;
-  if (file && hidesNettedFile(query, file)) return netted ? NETTED_FILE_GONE : TRY_AGAIN;
+  if (file && hidesOffLedgerFile(query, file)) return mayBeBooked ? TRY_AGAIN : OUTCOMES_GONE;
   if (file === undefined) store.reopen(institution, messageId);
   // Validators may hold some messages of a file whose others they have not accepted.
   const isUndecided = file === undefined || file.parts.some(({ kind }) => kind === "pending");
   if (own === undefined && isUndecided && store.isOpen(institution, messageId)) return NOT_ACCEPTED_YET;
-  if (file === undefined && netted === undefined) return TRY_AGAIN;
+  if (file === undefined && mayBeBooked) return TRY_AGAIN;
   if (own && (file === undefined || file.refused?.reason)) return respond(query, own);
   const refused = await findRefusal(query, messageId, file);
   if (refused) return getRefusalStatus(query, refused);
   return file ? respondFromChain(query, file) : notFound(query, {}, "file of yours with this message id");
 }
 
-const NETTED_FILE_GONE = problem(
-  410,
-  "this message id is used up, and the outcomes of its payments are no longer known",
-);
+const OUTCOMES_GONE = problem(410, "this message id is used up, and the outcomes of its payments are no longer known");
 
-/** Without its private payload, the record that closes a netted file reads like the refusal of all its payments. */
-function hidesNettedFile(
-  { netting, institution }: StatusQuery,
-  { isNetted, total, parts: [first] }: RebuiltFile,
-): boolean {
+/** Without its private payload, the record that closes an off-ledger file reads like the refusal of all its payments. */
+function hidesOffLedgerFile({ books }: StatusQuery, { isOffLedger, total, parts: [first] }: RebuiltFile): boolean {
   const isUnreadable = total === undefined && first?.kind === "settled" && isRefusal(first);
-  return isNetted ?? (isUnreadable && netting?.ofMember(institution) !== undefined);
+  return isOffLedger ?? (isUnreadable && books !== undefined);
 }
 
 /** Finds this gateway's record of a refused file, which lists the payments that the chain's refusal does not. */
@@ -155,18 +151,9 @@ async function findRefusal({ store, institution }: StatusQuery, messageId: strin
   return (await store.search(institution, { messageId })).find(({ file }) => isWanted(file))?.file;
 }
 
-/** Resolves with undefined if the bank's netting writer cannot answer. */
-async function askWriter(
-  query: StatusQuery,
-  ask: (writer: WriterApi) => Promise<NettedPayments>,
-): Promise<NettedPayments | undefined> {
-  const writer = query.netting?.ofMember(query.institution);
-  return writer ? orUnknown(ask(writer)) : { payments: [] };
-}
-
-async function respondNetted(query: StatusQuery, netted: NettedPayments, more = {}): Promise<HttpResponse> {
-  if (!query.reserveCapacity(netted.payments.length)) return TOO_MANY_UNREAD;
-  return respond(query, { ...(await runCooperatively(buildNettedReport(netted, query))), parts: [] }, more);
+async function respondOffLedger(query: StatusQuery, found: OffLedgerPayments, more = {}): Promise<HttpResponse> {
+  if (!query.reserveCapacity(found.payments.length)) return TOO_MANY_UNREAD;
+  return respond(query, { ...(await runCooperatively(found.report())), parts: [] }, more);
 }
 
 async function respondFromChain(query: StatusQuery, file: RebuiltFile): Promise<HttpResponse> {
@@ -185,26 +172,22 @@ export async function getPaymentStatus(scope: StatusQuery, asked: FilePayment, i
   const uetr = asked.uetr && normalizeUuid(asked.uetr);
   if (asked.uetr !== undefined && !uetr) return problem(400, "this is not a UETR");
   const wanted = { ...asked, uetr };
-  const netted = await askWriter(query, (writer) => writer.findPayment({ uetr, reference: asked.reference }));
-  const { state, references = {} } = netted?.payments[0] ?? {};
+  const booked = await query.books?.findPayment({ uetr, reference: asked.reference });
+  const mayBeBooked = query.books !== undefined && booked === undefined;
+  const { state, references = {} } = booked?.payments[0] ?? {};
   const isWanted = state !== undefined && (uetr !== undefined || matchesQuery(wanted, references));
-  if (isWanted && (state === "open" || state === "settled")) return respondNetted(query, netted!, { uetr });
-  // A netted attempt that did not pay must not hide an ordinary one.
-  const answer = await getOrdinaryStatus(
-    query,
-    wanted,
-    isOwn || (isWanted && state !== "received"),
-    netted === undefined,
-  );
-  if (!netted || ![404, 410, 422].includes(answer.status)) return answer;
-  return isWanted && !(isOwn && state === "received") ? respondNetted(query, netted, { uetr }) : answer;
+  if (isWanted && (state === "open" || state === "settled")) return respondOffLedger(query, booked!, { uetr });
+  // An off-ledger attempt that did not pay must not hide an ordinary one.
+  const answer = await getOrdinaryStatus(query, wanted, isOwn || (isWanted && state !== "received"), mayBeBooked);
+  if (![404, 410, 422].includes(answer.status)) return answer;
+  return isWanted && !(isOwn && state === "received") ? respondOffLedger(query, booked!, { uetr }) : answer;
 }
 
 async function getOrdinaryStatus(
   query: StatusQuery,
   wanted: FilePayment,
   isOwn: boolean,
-  mayBeNetted: boolean,
+  mayBeBooked: boolean,
 ): Promise<HttpResponse> {
   const { store, institution } = query;
   const { uetr } = wanted;
@@ -224,7 +207,7 @@ async function getOrdinaryStatus(
   const sent = await readPayment(query, "sent", wanted, store.appliedHeight);
   if (sent === "no-quorum") return TRY_AGAIN;
   const supersedes = sent && (!isRejection(sent.reason) || (isCopy && sent.pending));
-  if (mayBeNetted && !supersedes) return TRY_AGAIN;
+  if (mayBeBooked && !supersedes) return TRY_AGAIN;
   if (own && !supersedes) return respondAboutPayment(query, own, uetr);
   const onChain = sent && (await findOnChain(query, wanted, sent));
   if (onChain === "full") return TOO_MANY_UNREAD;
@@ -311,9 +294,11 @@ async function respond(query: StatusQuery, found: Found, more = {}): Promise<Htt
     return getFileStatus({ ...query, attempt: undefined }, query.attempt);
   const heights = found.heights ?? parts.flatMap((part) => (part.kind === "settled" ? [part.height] : []));
   const later = new Set(states?.values().flatMap((state) => (state.kind === "resolved" ? [state.height] : [])));
-  return query.xml
-    ? xmlReport(200, reviewed, recipientOf(query.bank, query.directory))
-    : jsonReport(200, reviewed, { ...more, heights: [...heights, ...later], timeline });
+  return runCooperatively(
+    query.xml
+      ? xmlReport(200, reviewed, recipientOf(query.bank, query.directory))
+      : jsonReport(200, reviewed, { ...more, heights: [...heights, ...later], timeline }),
+  );
 }
 
 /** The answer is the same whether or not another institution has such a payment, so its existence does not leak. */
@@ -462,7 +447,7 @@ async function ledgerStatus(
         : undefined,
     transactions: [{ instructionId, endToEndId, transactionId, uetr, statedUetr, ...outcome }],
   };
-  return xmlReport(200, report, recipientOf(bank, directory));
+  return runCooperatively(xmlReport(200, report, recipientOf(bank, directory)));
 }
 
 /** True if the key is that of one of the file's messages, or no file is named. */

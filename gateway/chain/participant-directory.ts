@@ -3,6 +3,8 @@
 import { hash } from "node:crypto";
 import { fromBinary } from "@bufbuild/protobuf";
 import { believedReplies, isBelieved, statedTrust, type Trust } from "../../client/trust.ts";
+import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
+import type { Digest } from "../../protocol/consensus/types.ts";
 import { currencyOf } from "../../protocol/ledger/accounts/currencies.ts";
 import type { Calendar } from "../../protocol/ledger/payments/business-days.ts";
 import {
@@ -44,6 +46,8 @@ interface DirectoryAccount {
 
 export interface Directory extends Participants, Trust {
   readonly chainId: Uint8Array;
+  /** The same in hexadecimal. */
+  readonly chainDigest: Digest;
   readonly institutions: ReadonlyMap<number, DirectoryInstitution>;
   readonly accounts: ReadonlyMap<number, DirectoryAccount>;
   readonly zones: readonly string[];
@@ -145,6 +149,7 @@ export function readDirectory(response: GetDirectoryResponse): Directory {
   }
   return {
     chainId: response.chainId,
+    chainDigest: toHex(response.chainId) as Digest,
     institutions,
     accounts,
     zones: response.zones,

@@ -16,7 +16,7 @@ const payments = Array.from({ length: 5 }, (_, amount) => {
   const commitment = privateLeaf(item, sha256);
   const accounts = { debtor: 0, creditor: 1, amount, currency: 978, valueDate: 0 };
   writeRecord(entry, 0, { uetr: new Uint8Array(16), ...accounts, commitment });
-  return { message: hashEntry(entry), signed: entry, content: encodePrivatePayload([item]) };
+  return { message: hashEntry(entry), height: 1, signed: entry, content: encodePrivatePayload([item]) };
 });
 type Payment = (typeof payments)[number];
 
@@ -33,7 +33,7 @@ function validator(seat: string, serve: (held: readonly Payment[]) => readonly P
 
 async function fetchFrom(...validators: readonly Validator[]) {
   requestSizes.length = 0;
-  const { opened, absentAt } = await fetchMessages(validators, payments, 1n, 1_000);
+  const { opened, absentAt } = await fetchMessages(validators, payments, 1_000);
   const contents = payments.map(({ message }) => opened.get(toHex(message))?.items?.[0]?.content);
   return { contents: contents.map((content) => content && Buffer.from(content).toString()), absentAt: [...absentAt] };
 }

@@ -20,7 +20,7 @@ import {
   privateLeaf,
 } from "../../protocol/codec/private-payload.ts";
 import { sha256 } from "../../protocol/crypto/hash.ts";
-import type { MessageOutcome } from "../../protocol/proto/validator/v1/validator_pb.js";
+import type { GetPrivateResponse, MessageOutcome } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import type { Directory } from "./participant-directory.ts";
 
@@ -33,9 +33,6 @@ export interface MessageWithPayload {
   /** Undefined when the message commits to no private payload. For a recipient, other items than its own are unverified. */
   readonly items: readonly PrivateItem[] | undefined;
 }
-
-/** Maximum messages per request. */
-export const MAX_FETCH_MESSAGES = 100;
 
 /** After this time the remaining seats of other sites are asked at once. */
 const REMOTE_PATIENCE_MS = 1_000;
@@ -57,22 +54,21 @@ export interface FetchOptions {
   readonly maxBytes?: number | undefined;
 }
 
-/** Fetches messages of the block at this height, each from the first validator that serves it correctly. */
+/** Fetches up to `maxPrivateQueries` messages, each from the first validator that serves it correctly. */
 export async function fetchMessages(
   validators: readonly Validator[],
-  outcomes: readonly Pick<MessageOutcome, "message">[],
-  height: bigint,
+  wanted: readonly { readonly message: Uint8Array; readonly height: number | bigint }[],
   timeoutMs: number,
   { recipient, maxBytes = 0 }: FetchOptions = {},
 ): Promise<FetchResult> {
-  const request = { height, maxBytes, ...(recipient && { creditor: recipient.institution }) };
+  const request = { maxBytes, ...(recipient && { creditor: recipient.institution }) };
   let bytes = 0;
   let isTooLarge = false;
   const opened = new Map<string, MessageWithPayload>();
   const absentAt = new Set<string>();
   const othersAt = new Set<string>();
   const behindAt = new Set<string>();
-  const missing = new Map(outcomes.map(({ message }) => [toHex(message), message]));
+  const missing = new Map(wanted.map((one) => [toHex(one.message), one]));
   // What the own validators lack is usually of another zone, and each other site costs a round trip between regions.
   const rank = ({ seat, isRemote }: Validator) =>
     Number(isRemote === true && !recipient?.directory.zonesOf.get(seat)?.length);
@@ -89,15 +85,13 @@ export async function fetchMessages(
           // Another site could otherwise take the whole timeout for each message.
           if (validator.isRemote && performance.now() - start > timeoutMs) break;
           requested = missing.size;
-          const answer = await client.getPrivate({ ...request, messages: [...missing.values()] }, { timeoutMs });
+          const messages = Array.from(missing.values(), ({ message }) => message);
+          const heights = Array.from(missing.values(), ({ height }) => BigInt(height));
+          const answer = await client.getPrivate({ ...request, messages, heights }, { timeoutMs });
           for (const { length } of [...answer.signed, ...answer.contents]) bytes += length;
           if (maxBytes > 0 && bytes > maxBytes) throw new ConnectError("too large", Code.OutOfRange);
-          for (const [at, signed] of answer.signed.entries()) {
-            const one = await runCooperatively(
-              verifyServedMessage(signed, answer.contents[at] ?? new Uint8Array(), recipient),
-            );
-            if (one !== undefined && missing.delete(one.name)) opened.set(one.name, one.opened);
-          }
+          for (const one of await runCooperatively(verifyAnswer(answer, recipient)))
+            if (missing.delete(one.name)) opened.set(one.name, one.opened);
         }
       } catch (error) {
         const { code, metadata } = ConnectError.from(error);
@@ -121,7 +115,7 @@ export async function fetchMessage(
   height: bigint,
   timeoutMs: number,
 ): Promise<MessageWithPayload | undefined> {
-  const { opened } = await fetchMessages(validators, [outcome], height, timeoutMs);
+  const { opened } = await fetchMessages(validators, [{ message: outcome.message, height }], timeoutMs);
   return opened.get(toHex(outcome.message));
 }
 
@@ -129,6 +123,16 @@ interface NamedMessage {
   /** Name of the message in settlements, hexadecimal. */
   readonly name: string;
   readonly opened: MessageWithPayload;
+}
+
+function* verifyAnswer({ signed, contents }: GetPrivateResponse, recipient: FetchOptions["recipient"]) {
+  const verified: NamedMessage[] = [];
+  for (const [at, bytes] of signed.entries()) {
+    const one = yield* verifyServedMessage(bytes, contents[at] ?? new Uint8Array(), recipient);
+    if (one !== undefined) verified.push(one);
+    yield;
+  }
+  return verified;
 }
 
 /** Decodes a served message, computes its name from its bytes, and checks that the private payload belongs to it. */

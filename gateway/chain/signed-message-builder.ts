@@ -1,11 +1,12 @@
 /** Packs validated payments into numbered, signed messages with their private payloads. */
 import { hash } from "node:crypto";
 import type { Signer } from "../../lib/keys/signer.ts";
-import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
-import { merkleRoot } from "../../protocol/codec/merkle.ts";
+import { hashEntries, merkleRoot } from "../../protocol/codec/merkle.ts";
+import { recordToEntry } from "../../protocol/codec/payment-bundle.ts";
 import {
   buildUnsigned,
   creditTransfer,
+  entryLength,
   type MessageFields,
   maxMessagePayments,
   messageHash,
@@ -23,7 +24,6 @@ import {
   privateLeaf,
 } from "../../protocol/codec/private-payload.ts";
 import { accountMask } from "../../protocol/codec/record-types.ts";
-import type { Digest } from "../../protocol/consensus/types.ts";
 import { sha256 } from "../../protocol/crypto/hash.ts";
 import { endOfDate } from "../iso20022/field-validation.ts";
 import type { CreditTransfer } from "../iso20022/message-type.ts";
@@ -64,6 +64,7 @@ export interface SignedMessage extends MessageSummary, Pick<UnsignedMessage, "le
   readonly message: Uint8Array;
   /** Identifies the message in settlements: its hash, or its name as a bundle entry. */
   readonly hash: Uint8Array;
+  readonly isEntry: boolean;
 }
 
 interface HeaderOptions {
@@ -244,7 +245,7 @@ interface Refusal extends Pick<PaymentRecord, "type" | "valueDate" | "keep"> {
   readonly key: Uint8Array;
   readonly payments: readonly RecordedReferences[];
   readonly fields: Record<"version" | "messageId" | "fingerprint", string> &
-    FirstItemFields & { reason: StatusReason; netted?: true };
+    FirstItemFields & { reason: StatusReason; closed?: true };
 }
 
 /** Builds a message of one refused record. That of a single payment can be found by the payment's keys. */
@@ -286,7 +287,7 @@ function* assemble(
     atomic: options.atomic,
     fencingToken: options.fencingToken,
     messageKey: key,
-    chainId: toHex(options.directory.chainId) as Digest,
+    chainId: options.directory.chainDigest,
     expiry,
   };
   return { key, count, fingerprint, expiry, fields, records, leaves, privatePayload: encodePrivatePayload(items) };
@@ -297,9 +298,25 @@ export const encodeUnsigned = ({ fields, records, leaves }: UnsignedMessage): Ui
   buildUnsigned({ ...fields, privateRoot: merkleRoot(leaves) }, records);
 
 /** Gives a message the bytes and the hash under which it is submitted. */
-export function toSigned(unsigned: UnsignedMessage, message: Uint8Array, hash: Uint8Array): SignedMessage {
+function toSigned(unsigned: UnsignedMessage, message: Uint8Array, hash: Uint8Array): SignedMessage {
   const { key, count, fingerprint, expiry, leaves, privatePayload } = unsigned;
-  return { key, count, fingerprint, expiry, leaves, privatePayload, message, hash };
+  return {
+    key,
+    count,
+    fingerprint,
+    expiry,
+    leaves,
+    privatePayload,
+    message,
+    hash,
+    isEntry: message.length === entryLength,
+  };
+}
+
+/** Makes a message of one payment an entry, which the signature of its bundle will cover. */
+export function toEntry(unsigned: UnsignedMessage): SignedMessage {
+  const entry = recordToEntry(unsigned.fields, unsigned.records, Buffer.allocUnsafe(entryLength).fill(0));
+  return toSigned(unsigned, entry, hashEntries(entry, Buffer.allocUnsafe(32)));
 }
 
 /** Signs all payments at once, because a device makes few signatures per second. Undefined if signing fails. */

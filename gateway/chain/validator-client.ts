@@ -12,7 +12,6 @@ import {
   type ValidatorPool,
 } from "../../client/validator-pool.ts";
 import { readTls, type TlsPems } from "../../lib/service/tls-files.ts";
-import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { creditBundle, parseMessage } from "../../protocol/codec/payment-message.ts";
 import { partOfVolumeUsed } from "../../protocol/ledger/shares/allocation.ts";
 import { RetryInfoSchema } from "../../protocol/proto/google/rpc/error_details_pb.js";
@@ -39,7 +38,7 @@ const MAX_HEAP_BYTES = 32 * 1024 * 1024;
 
 /** Names the chain in each call. An archive that a restore has left behind then refuses, and reports no undone payment. */
 function forChain(transport: Transport, chain: () => Directory | undefined): Transport {
-  const header = (known = chain()) => known && { "chain-id": toHex(known.chainId) };
+  const header = (known = chain()) => known && { "chain-id": known.chainDigest };
   return {
     unary: (method, signal, timeoutMs, _, input) => transport.unary(method, signal, timeoutMs, header(), input),
     stream: (method, signal, timeoutMs, _, input) => transport.stream(method, signal, timeoutMs, header(), input),

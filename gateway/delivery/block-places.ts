@@ -1,9 +1,16 @@
-/** Selects what a block contributes to a feed, and numbers it. The block has only the institution's part. */
+/** Selects what a block contributes to a feed, and numbers its payments. The block has only the institution's part. */
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import type { MessageOutcome, Resolution, SettledBlock } from "../../protocol/proto/validator/v1/validator_pb.js";
-import { HELD, isRefusal, NO_RECEIPT } from "../chain/message-outcome.ts";
+import { HELD, isRefusal, NO_RECEIPT, receiptAt, recordCount } from "../chain/message-outcome.ts";
 import { isDecisionKey } from "../submission/decisions.ts";
-import type { ChainPosition } from "./feed-entry-builder.ts";
+
+export interface ChainPosition {
+  readonly height: number;
+  /** Block time, ms. */
+  readonly time: number;
+  /** Position among the block's payments that the institution sent or received, so it is the same from any source. */
+  readonly position: number;
+}
 
 /**
  * `feed`: payments and notices to the institution. `requests`: held payments that it decides. `reports`: reports on
@@ -11,13 +18,16 @@ import type { ChainPosition } from "./feed-entry-builder.ts";
  * this gateway that no block included. `netting`: deliveries and reports of netted payments.
  */
 export type FeedName = PublicFeed | "chain-reports" | "local-reports";
-export type PublicFeed = "feed" | "reports" | "requests" | "netting";
+export type PublicFeed = (typeof PUBLIC_FEEDS)[number];
+export const PUBLIC_FEEDS = ["feed", "reports", "requests", "netting"] as const;
 
-/** A message from which entries are made. Requests and outcomes are one for each payment. */
+/** The payments of one message that a block has booked. The position is that of the first. */
 export interface Placed extends ChainPosition {
   readonly role: "delivery" | "report" | "requests" | "outcomes";
-  /** Number of positions that its entries may take. */
+  /** Their number. Each has a position, also one that is in no entry. */
   readonly span: number;
+  /** The message's hash, hexadecimal. */
+  readonly name: string;
   /** With `resolutions`, it has only their receipts. */
   readonly outcome: MessageOutcome;
   /** Height of the block that has the message. */
@@ -26,16 +36,39 @@ export interface Placed extends ChainPosition {
   readonly resolutions?: readonly Resolution[];
 }
 
+/** What a block did with one payment. Deliveries, reports, requests and outcomes are all written from these. */
+export interface Booking extends ChainPosition {
+  readonly place: Placed;
+  /** The payment's number in its message, from 0. */
+  readonly index: number;
+  /** Receipt code. */
+  readonly code: number;
+  /** Present if the payment was pending before. */
+  readonly resolution: Resolution | undefined;
+}
+
+/** Returns the bookings that follow a place in the feed. */
+export function bookingsOf(place: Placed, after: Omit<ChainPosition, "time">): readonly Booking[] {
+  const { height, time, position, span, outcome, resolutions } = place;
+  const bookings: Booking[] = [];
+  for (let at = height > after.height ? 0 : Math.max(0, after.position + 1 - position); at < span; at++) {
+    const resolution = resolutions?.[at];
+    const index = resolution ? resolution.payment!.index : at;
+    bookings.push({ height, time, position: position + at, place, index, code: receiptAt(outcome, index), resolution });
+  }
+  return bookings;
+}
+
 export function* placeBlock(block: SettledBlock, institution: number, name: FeedName): Generator<Placed> {
   const height = Number(block.height);
   const time = Number(block.time);
   const role = name === "feed" ? "delivery" : name === "requests" ? name : "report";
   let position = 0;
   for (const outcome of block.messages) {
-    const span = role === "requests" ? outcome.reasons.length : 1;
+    const span = recordCount(outcome);
     const receivers = role === "requests" ? outcome.asked : outcome.creditors;
     if (role === "report" ? isReported(outcome, institution) : receivers.includes(institution))
-      yield { height, time, position, role, span, outcome, origin: height };
+      yield { height, time, position, role, span, name: toHex(outcome.message), outcome, origin: height };
     position += span;
   }
   if (role === "requests") return;
@@ -45,12 +78,12 @@ export function* placeBlock(block: SettledBlock, institution: number, name: Feed
         ? payment!.sender === institution
         : payment!.receiver === institution && (each === "delivery" ? code === 0 : payment!.reason === HELD),
     );
-    // Messages of one block are fetched together.
-    wanted.sort((a, b) => Number(a.payment!.height - b.payment!.height));
-    for (const resolutions of Map.groupBy(wanted, ({ payment }) => toHex(payment!.message)).values()) {
-      const span = each === "outcomes" ? resolutions.length : 1;
+    // Payloads cost validators least in the order in which they were executed.
+    wanted.sort((a, b) => Number(a.payment!.height - b.payment!.height) || a.payment!.index - b.payment!.index);
+    for (const [name, resolutions] of Map.groupBy(wanted, ({ payment }) => toHex(payment!.message))) {
+      const span = resolutions.length;
       const origin = Number(resolutions[0]!.payment!.height);
-      yield { height, time, position, role: each, span, outcome: outcomeOf(resolutions), origin, resolutions };
+      yield { height, time, position, role: each, span, name, outcome: outcomeOf(resolutions), origin, resolutions };
       position += span;
     }
   }

@@ -1,8 +1,8 @@
-/** Feed cursors. A cursor is a place in a chain, so a reader can resume at any gateway without gaps or duplicates. */
+/** Feed cursors. A cursor is the place of a payment in a chain, so a reader can resume at any gateway without gaps or duplicates. */
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import type { Directory } from "../chain/participant-directory.ts";
 
-/** Enough for a block's messages and for the local reports that it causes. */
+/** Enough for a block's payments and for the local reports that it causes. */
 const CURSORS_PER_BLOCK = 2n ** 23n;
 
 export const cursorOf = ({ height, position }: { readonly height: number; readonly position: number }): bigint =>
@@ -21,49 +21,58 @@ export const heightAfter = (cursor: bigint): number => Math.max(1, Number((curso
 /** A restored or recreated chain uses the same heights again, so each cursor names its chain. */
 export const chainPrefix = ({ chainId }: Pick<Directory, "chainId">): string => toHex(chainId.subarray(0, 4));
 
-export const formatCursor = (chain: Directory, cursor: bigint): string => `${chainPrefix(chain)}-${cursor}`;
-
-/** In `requests`: the senders that are read up to another place than the cursor's, each with that place. */
-export type Behind = readonly (readonly [sender: number, cursor: bigint])[];
-
+/** Where a reader continues. `behind`: the senders that are read only up to an earlier place, each with that place. */
 export interface Resume {
   readonly cursor: bigint;
-  readonly behind?: Behind;
+  readonly behind?: readonly (readonly [sender: number, cursor: bigint])[];
 }
 
-/** Returns the cursor that continues after an entry. */
-export function formatCursorAfter(
-  chain: Directory,
-  entry: Parameters<typeof cursorOf>[0] & { readonly resume?: Resume },
-): string {
-  const { cursor = cursorOf(entry), behind = [] } = entry.resume ?? {};
-  return formatCursor(chain, cursor) + behind.map(([sender, at]) => `.${sender}-${at}`).join("");
+/** Leaves out the lanes that are not behind. */
+export function resumeAt(cursor: bigint, lanes: NonNullable<Resume["behind"]>): Resume {
+  const behind = lanes.filter(([, at]) => at < cursor);
+  return behind.length > 0 ? { cursor, behind } : { cursor };
 }
 
-/** Why a feed cannot continue from a cursor. */
-export interface Gone {
+export const resumeAfter = (entry: Parameters<typeof cursorOf>[0] & { readonly resume?: Resume | undefined }): Resume =>
+  entry.resume ?? { cursor: cursorOf(entry) };
+
+export const formatResume = ({ cursor, behind }: Resume): string =>
+  `${cursor}${behind?.map(([sender, at]) => `.${sender}-${at}`).join("") ?? ""}`;
+
+export const formatCursor = (chain: Directory, resume: Resume): string =>
+  `${chainPrefix(chain)}-${formatResume(resume)}`;
+
+/** Lanes of one reader (`lanes.ts`), which its cursor may all name. Beyond that, it waits for the next late sender. */
+export const MAX_LANES = 256;
+
+/** Why a feed cannot continue from a cursor, and where it can. */
+export interface Gone extends Resume {
   readonly kind: "gone";
   readonly detail: string;
-  /** The cursor to continue from. */
-  readonly cursor: bigint;
   readonly restoredHeight?: number;
 }
 
 /** Returns undefined for text that is not a cursor. "0" stands for the oldest entry. */
 export function parseCursor(chain: Directory, text: string): ({ readonly kind: "ok" } & Resume) | Gone | undefined {
   if (text === "0") return { kind: "ok", cursor: 0n };
-  const [, prefix, digits, lanes] = /^([0-9a-f]{8})-(\d{1,22})((?:\.\d{1,10}-\d{1,22}){0,4096})$/.exec(text) ?? [];
+  const [, prefix, digits, lanes] = /^([0-9a-f]{8})-(\d{1,22})((?:\.\d{1,10}-\d{1,22})*)$/.exec(text) ?? [];
   if (digits === undefined) return undefined;
   const cursor = BigInt(digits);
   const behind = Array.from(
     lanes!.matchAll(/(\d+)-(\d+)/g),
     ([, sender, at]) => [Number(sender), BigInt(at!)] as const,
   );
-  if (prefix === chainPrefix(chain)) return { kind: "ok", cursor, ...(behind.length > 0 && { behind }) };
+  if (behind.length > MAX_LANES) return undefined;
+  if (prefix === chainPrefix(chain)) return { kind: "ok", ...resumeAt(cursor, behind) };
   const { restored } = chain;
   if (restored === undefined || prefix !== chainPrefix(restored))
     return { kind: "gone", detail: "the cursor is of another chain", cursor: 0n };
   const shared = lastCursorOfBlock(restored.height);
   const detail = `the ledger was restored as of block ${restored.height}: entries of later blocks count only if they come again`;
-  return { kind: "gone", detail, cursor: cursor < shared ? cursor : shared, restoredHeight: restored.height };
+  return {
+    kind: "gone",
+    detail,
+    ...resumeAt(cursor < shared ? cursor : shared, behind),
+    restoredHeight: restored.height,
+  };
 }

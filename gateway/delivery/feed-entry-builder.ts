@@ -1,13 +1,11 @@
 /** Feed entries: the payments that a message credited to one institution, or the final report to its sender. */
 
 import { hash } from "node:crypto";
-import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { type PaymentRecord, readRecord } from "../../protocol/codec/payment-message.ts";
 import type { PrivateItem } from "../../protocol/codec/private-payload.ts";
 import { currencyByNumber } from "../../protocol/ledger/accounts/currencies.ts";
 import { isReceived } from "../../protocol/ledger/payments/receipt-codes.ts";
-import type { MessageOutcome } from "../../protocol/proto/validator/v1/validator_pb.js";
-import { receiptAt } from "../chain/message-outcome.ts";
+import type { Resolution } from "../../protocol/proto/validator/v1/validator_pb.js";
 import type { Directory } from "../chain/participant-directory.ts";
 import type { MessageWithPayload } from "../chain/private-payload-fetcher.ts";
 import { isProfileId, type Recipient } from "../iso20022/bank-profiles.ts";
@@ -19,26 +17,21 @@ import { uuidFromBytes } from "../iso20022/uetr.ts";
 import type { SettledPayment } from "../iso20022/writers/delivery.ts";
 import type { StatusReport } from "../iso20022/writers/pacs002-status.ts";
 import type { FileRecord } from "../store/file-record.ts";
+import { EMPTY_RECORD } from "../submission/rebuild-file-from-chain.ts";
+import { buildResolutionReport, buildStatusReport, groupStatus } from "../submission/status-report-builder.ts";
+import type { Booking, ChainPosition } from "./block-places.ts";
 import type { Resume } from "./feed-cursor.ts";
 
-export interface ChainPosition {
-  readonly height: number;
-  /** Block time, ms. */
-  readonly time: number;
-  /** Position among the block's messages that the institution sent or received, so it is the same from any source. */
-  readonly position: number;
-}
-
-/** The fields are described in `http/schemas.ts`. */
+/** The fields are described in `http/schemas.ts`. The position is that of its last payment. */
 export interface FeedEntry extends Omit<ChainPosition, "time"> {
-  readonly kind: Output["kind"] | "request" | "outcome" | "delayed" | "erased";
+  readonly kind: Output["kind"] | "request" | "outcome" | "erased";
   readonly name: string;
   readonly messageId: string;
   readonly from: string;
   /** Index of the institution `from`. */
   readonly sender: number;
   /** Where a reader continues. Default: at the entry's own place. */
-  readonly resume?: Resume;
+  resume?: Resume;
   readonly settled: string;
   readonly deadline?: string;
   readonly uetrs: readonly string[];
@@ -76,44 +69,91 @@ export function buildReportEntry(
 ): FeedEntry {
   // Other gateways know the creation time only for a bank with a profile, and all must write the same entry.
   const original = to ? report.original : { ...report.original, creationTime: undefined };
-  const uetrs = file.payments.flatMap(({ uetr }) => uetr ?? []);
+  const uetrs = file.payments.map(({ uetr }) => uetr).filter((uetr) => uetr !== undefined);
   const isExcerpt = report.transactions.length < (file.total ?? 0);
   const output = reportOutput(isExcerpt ? { ...report, original, isExcerpt } : { ...report, original }, to);
   return buildEntry(output, uetrs, file.institution, at, directory);
 }
 
-/** Makes the feed entry of one receiving institution, in the message and version that the payments came in. */
-export function* buildDeliveryEntry(
-  outcome: MessageOutcome,
-  opened: MessageWithPayload,
-  creditor: number,
-  location: ChainPosition,
-  directory: Directory,
-  to?: Recipient,
-): Generator<void, FeedEntry | undefined> {
-  const payments = yield* paymentsTo(outcome, opened, creditor, directory);
-  if (payments.length === 0) return undefined;
-  const messageId = deliveryId(outcome.message, creditor, location);
-  const output = writeDelivery({ messageId, time: location.time, payments }, to);
-  const uetrs = payments.map(({ uetr }) => uetr);
-  return buildEntry(output, uetrs, outcome.institution, location, directory);
+/** The institution that reads a feed. */
+export interface Bank {
+  readonly institution: number;
+  readonly directory: Directory;
+  readonly to: Recipient | undefined;
 }
 
-function* paymentsTo(
-  outcome: MessageOutcome,
+/** Returns a booked payment with its record; undefined if the bank is not its creditor. */
+export function paymentTo(
+  { institution, directory }: Bank,
+  { place, index }: Booking,
   { message, items }: MessageWithPayload,
-  creditor: number,
-  directory: Directory,
-): Generator<void, readonly SettledPayment[]> {
+) {
+  const record = readRecord(message.records, index);
+  if (directory.accounts.get(record.creditor)?.institution !== institution) return undefined;
+  return { record, payment: toSettledPayment(record, items?.[index], place.outcome.institution, directory) };
+}
+
+/** Delivers the bookings of one message to their creditor, in the message and version that the payments came in. */
+export function* buildDeliveryEntry(
+  bank: Bank,
+  bookings: readonly Booking[],
+  opened: MessageWithPayload,
+): Generator<void, FeedEntry | undefined> {
   const payments: SettledPayment[] = [];
-  for (let at = 0; at < message.header.count; at++) {
+  for (const booking of bookings) {
+    const own = isReceived(booking.code) && paymentTo(bank, booking, opened);
+    if (own) payments.push(own.payment);
     yield;
-    if (!isReceived(receiptAt(outcome, at))) continue;
-    const record = readRecord(message.records, at);
-    if (directory.accounts.get(record.creditor)?.institution !== creditor) continue;
-    payments.push(toSettledPayment(record, items?.[at], outcome.institution, directory));
   }
-  return payments;
+  if (payments.length === 0) return undefined;
+  const last = bookings.at(-1)!;
+  const output = writeDelivery(
+    { messageId: deliveryId(bookings[0]!, bank.institution), time: last.time, payments },
+    bank.to,
+  );
+  const uetrs = payments.map(({ uetr }) => uetr);
+  return buildEntry(output, uetrs, last.place.outcome.institution, last, bank.directory);
+}
+
+/**
+ * Reports the bookings of one message to their sender. `file` has that message alone. Without it, as after a restore,
+ * pending payments that have ended are reported by their keys.
+ */
+export function* buildFinalReport(
+  { directory, to }: Bank,
+  bookings: readonly Booking[],
+  file: FileRecord | undefined,
+): Generator<void, FeedEntry | undefined> {
+  const last = bookings.at(-1)!;
+  const { height, time, name, span, outcome } = last.place;
+  if (file === undefined && last.resolution === undefined) return undefined;
+  const whole = file ?? { ...EMPTY_RECORD, institution: outcome.institution, messageId: "NOTPROVIDED", digest: name };
+  // The id of a report follows from its file's digest.
+  const digest = bookings.length < span ? `${whole.digest}/${bookings[0]!.index}` : whole.digest;
+  if (last.resolution) {
+    const payments = bookings.map(({ index, resolution }) => whole.payments[index] ?? keysOfPending(resolution!));
+    const record = { ...whole, digest, payments };
+    const resolutions = bookings.map(({ resolution }) => resolution!);
+    return buildReportEntry(
+      record,
+      yield* buildResolutionReport(record, resolutions, last, directory),
+      last,
+      directory,
+      to,
+    );
+  }
+  const state = { parts: [{ kind: "settled", height, time, reasons: outcome.reasons }], directory } as const;
+  if (bookings.length === span)
+    return buildReportEntry(whole, yield* buildStatusReport(whole, state, "now"), last, directory, to);
+  const report = yield* buildStatusReport({ ...whole, digest }, state, "now");
+  const transactions = report.transactions.slice(-bookings.length);
+  const rest = { ...whole, payments: whole.payments.slice(-bookings.length), total: whole.total ?? span };
+  return buildReportEntry(rest, { ...report, status: groupStatus(transactions), transactions }, last, directory, to);
+}
+
+function keysOfPending({ payment }: Resolution) {
+  const { uetr, currency } = readRecord(payment!.record, 0);
+  return { uetr: uuidFromBytes(uetr), currency };
 }
 
 /** Type, amount and accounts come from the record. Fields that contradict it, or could forge others, are dropped. */
@@ -154,7 +194,6 @@ function verifiedAgent(directory: Directory, institution: number, named: string 
 export const isDeliveryId = (messageId: string): boolean => /^D[0-9a-f]{34}$/.test(messageId) || isProfileId(messageId);
 
 /** Derives the delivery's MsgId: always the same for one message, institution and place. Pending payments come later. */
-function deliveryId(message: Uint8Array, creditor: number, { height, position }: ChainPosition): string {
-  const id = hash("sha256", `delivery${toHex(message)}${creditor}/${height}/${position}`);
-  return `D${id.slice(0, 34)}`;
+function deliveryId({ place, height, position }: Booking, creditor: number): string {
+  return `D${hash("sha256", `delivery${place.name}${creditor}/${height}/${position}`).slice(0, 34)}`;
 }

@@ -106,7 +106,7 @@ test("a returning bank gets reports for files that expired meanwhile", async () 
 test("entries of one block keep their own cursors at any height", () => {
   const chain = it.gateway.directory()!;
   const cursor = cursorOf({ height: 2 ** 40, position: 1 });
-  expect(parseCursor(chain, formatCursor(chain, cursor))).toEqual({ kind: "ok", cursor: 2n ** 63n + 1n });
+  expect(parseCursor(chain, formatCursor(chain, { cursor }))).toEqual({ kind: "ok", cursor: 2n ** 63n + 1n });
   expect(heightAfter(cursor)).toBe(2 ** 40);
 });
 
@@ -136,7 +136,7 @@ test("readers that do not read hold a bounded part of a feed", async () => {
   });
   await pay(1);
   const fetches = vi.spyOn(it.gateway.validators[0]!.client, "getPrivate");
-  const readers = [1, 2, 3, 4].map(() => it.gateway.readFeed(3, "feed", 0n, new AbortController().signal));
+  const readers = [1, 2, 3, 4].map(() => it.gateway.readFeed(3, "feed", { cursor: 0n }, new AbortController().signal));
   const entries = readers.map((reader) => reader.next().then(() => reader.next()));
   await Promise.all(entries.slice(0, 3));
   expect(fetches).toHaveBeenCalledTimes(3);

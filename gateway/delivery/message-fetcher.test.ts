@@ -28,7 +28,10 @@ async function search(answer: (seat: string, request: number) => Code | undefine
   });
   const signal = AbortSignal.timeout(5_000);
   const scope = { validators, directory, institution: 0, timeoutMs: 1_000, ...changes };
-  const [found] = (await fetchSettled(() => scope, [outcome], 1n, signal, { retryMs: 0, ...options }))!.values();
+  const [found] = (await fetchSettled(() => scope, [{ outcome, height: 1 }], signal, {
+    retryMs: 0,
+    ...options,
+  }))!.values();
   return typeof found === "object" ? "found" : found;
 }
 

@@ -4,47 +4,55 @@ import { powerOf } from "../../client/trust.ts";
 import { sleep } from "../../lib/async/sleep.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { readRecord } from "../../protocol/codec/payment-message.ts";
+import { maxPrivateQueries } from "../../protocol/codec/private-payload.ts";
 import { isReceived } from "../../protocol/ledger/payments/receipt-codes.ts";
 import type { MessageOutcome } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { type LookupScope, payloadSources } from "../chain/message-lookup.ts";
 import { HELD, receiptAt, recordCount } from "../chain/message-outcome.ts";
 import type { Directory } from "../chain/participant-directory.ts";
-import { fetchMessages, MAX_FETCH_MESSAGES, type MessageWithPayload } from "../chain/private-payload-fetcher.ts";
+import { fetchMessages, type MessageWithPayload } from "../chain/private-payload-fetcher.ts";
 
 /** The delay between rounds over all validators grows to this multiple of the first. */
 const MAX_BACKOFF_FACTOR = 20;
 /** While some validators do not answer, the others must deny a message in this many consecutive rounds. */
 const DENIED_ROUNDS = 4;
-/** Maximum payments of a group, unless one message has more. */
-const MAX_GROUP_PAYMENTS = 4_000;
 
 /** "delayed": only a residency zone that does not answer may have the message. "erased": no source has it any more. */
 export type FetchedMessage = MessageWithPayload | "delayed" | "erased";
 
-/** Splits messages into the groups that are fetched at once: many small messages, or few large ones. */
-export function groupMessages<Item extends { readonly outcome: MessageOutcome }>(items: readonly Item[]) {
-  const groups: { readonly group: Item[]; payments: number }[] = [];
+/** Maximum payments of a group, unless one message has more. */
+export const MAX_GROUP_PAYMENTS = 4_000;
+/** A group whose payloads are late delays all its senders for a moment. */
+const MAX_GROUP_SENDERS = 64;
+
+/** Splits consecutive messages into the groups that are fetched at once: many small messages, or few large ones. */
+export function groupMessages<Item extends { readonly outcome: MessageOutcome }>(
+  items: readonly Item[],
+  maxPayments = MAX_GROUP_PAYMENTS,
+) {
+  const groups: { readonly group: Item[]; readonly senders: Set<number>; payments: number }[] = [];
   for (const item of items) {
-    const last = groups.at(-1);
     const payments = recordCount(item.outcome);
-    if (last && last.group.length < MAX_FETCH_MESSAGES && last.payments + payments <= MAX_GROUP_PAYMENTS) {
-      last.group.push(item);
-      last.payments += payments;
-    } else groups.push({ group: [item], payments });
+    const last = groups.at(-1);
+    const hasRoom = last && last.group.length < maxPrivateQueries && last.senders.size < MAX_GROUP_SENDERS;
+    if (!hasRoom || last.payments + payments > maxPayments) groups.push({ group: [], senders: new Set(), payments: 0 });
+    const open = groups.at(-1)!;
+    open.group.push(item);
+    open.senders.add(item.outcome.institution);
+    open.payments += payments;
   }
   return groups;
 }
 
 /**
- * Returns a group of one block's messages by their names, hexadecimal; undefined if they exceed `maxBytes`. Some are
+ * Returns a group of messages by their names, hexadecimal; undefined if they exceed `maxBytes`. Some are
  * missing only if the signal aborts or `isWanted` returns false. `isRecipient`: only the payments to
  * the scope's institution are needed. `patienceMs`: how long a validator is waited for at most.
  * `awaitsZone`: retries instead of returning "delayed".
  */
 export async function fetchSettled(
   scopeOf: () => LookupScope,
-  outcomes: readonly MessageOutcome[],
-  height: bigint,
+  wanted: readonly { readonly outcome: MessageOutcome; readonly height: number | bigint }[],
   signal: AbortSignal,
   {
     isRecipient = false,
@@ -56,7 +64,12 @@ export async function fetchSettled(
   } = {},
 ): Promise<ReadonlyMap<string, FetchedMessage> | undefined> {
   const found = new Map<string, FetchedMessage>();
-  let missing = outcomes;
+  let missing = wanted.map(({ outcome, height }) => ({
+    outcome,
+    height,
+    message: outcome.message,
+    name: toHex(outcome.message),
+  }));
   let denied = 0;
   let gone = 0;
   for (let round = 0; missing.length > 0; round++) {
@@ -67,16 +80,19 @@ export async function fetchSettled(
     const { opened, absentAt, behindAt, isTooLarge } = await fetchMessages(
       payloadSources(scope),
       missing,
-      height,
       Math.min(scope.timeoutMs, patienceMs),
       options,
     );
     if (isTooLarge) return undefined;
     // The directory is polled, so it may lack an account that was just opened. Its payments would not be delivered.
-    if (isRecipient && missing.some((one) => hasUnknownAccount(scope.directory, one, opened.get(toHex(one.message)))))
+    if (
+      isRecipient &&
+      missing.some(({ outcome, name }) => hasUnknownAccount(scope.directory, outcome, opened.get(name)))
+    )
       continue;
     for (const [name, message] of opened) found.set(name, message);
-    missing = missing.filter(({ message }) => !opened.has(toHex(message)));
+    missing = missing.filter(({ name }) => !opened.has(name));
+    if (missing.length === 0) break;
     const holders = possibleHolders(scope.directory, absentAt);
     const archives = scope.archives?.filter(({ seat }) => !absentAt.has(seat)) ?? [];
     // An archive that is unreachable or damaged denies nothing. One that is behind may be waiting for this very message.
@@ -85,7 +101,7 @@ export async function fetchSettled(
     gone = holders === "none" && archives.length === 0 ? gone + 1 : 0;
     const isErased = gone >= (scope.directory.powers.keys().every((seat) => absentAt.has(seat)) ? 1 : DENIED_ROUNDS);
     if (!isErased && (awaitsZone || denied < DENIED_ROUNDS)) continue;
-    for (const { message } of missing) found.set(toHex(message), isErased ? "erased" : "delayed");
+    for (const { name } of missing) found.set(name, isErased ? "erased" : "delayed");
     break;
   }
   return found;

@@ -28,7 +28,7 @@ test.for(["hang", "are withheld"])("a sender whose payloads %s delays only its o
   };
   const streamed: string[] = [];
   void (async () => {
-    for await (const event of it.gateway.readFeed(3, "requests", 0n, stop.signal))
+    for await (const event of it.gateway.readFeed(3, "requests", { cursor: 0n }, stop.signal))
       if (event.kind === "entries") streamed.push(...event.entries.flatMap(({ uetrs }) => uetrs));
   })();
   let from = "0";

@@ -3,8 +3,9 @@ import type { Logger } from "pino";
 import { createCondition } from "../../lib/async/condition.ts";
 import { sleep } from "../../lib/async/sleep.ts";
 import { pendingIdIn } from "../chain/pending-lookup.ts";
-import type { FeedSources, ReadFeed } from "./feed.ts";
+import type { ReadFeed } from "./feed.ts";
 import type { FeedEntry } from "./feed-entry-builder.ts";
+import type { FeedSources } from "./feed-page.ts";
 import { postWebhook, type Webhook } from "./webhook-request.ts";
 
 export interface RequestPushOptions extends Pick<FeedSources, "scopeOf" | "recent" | "metrics"> {
@@ -43,7 +44,7 @@ export async function pushRequests(options: RequestPushOptions, maxOpen = MAX_OP
   }
   const delayMs = () => (isSender() ? 0 : STANDBY_MS);
   async function push(institution: number): Promise<void> {
-    for await (const event of readFeed(institution, "requests", 0n, signal, { delayMs }))
+    for await (const event of readFeed(institution, "requests", { cursor: 0n }, signal, delayMs))
       for (const entry of event.kind === "entries" ? event.entries : []) {
         while (open.size >= maxOpen) await ended.wait();
         const leftMs = Date.parse(entry.deadline!) - Date.now();

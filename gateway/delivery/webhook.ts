@@ -1,13 +1,22 @@
-/** Pushes a feed to a webhook: entry by entry, in order, at least once. */
+/** Pushes a feed to a webhook: entry by entry, in the feed's order, at least once. */
 
 import type { Logger } from "pino";
 import { sleep } from "../../lib/async/sleep.ts";
 import { deadline } from "../../lib/async/timeout-after-io.ts";
 import { encodeChunks, runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import type { FeedName } from "./block-places.ts";
-import type { FeedEvent, FeedSources, ReadFeed } from "./feed.ts";
-import { chainPrefix, cursorOf, formatCursor, heightAfter, lastCursorOfBlock, parseCursor } from "./feed-cursor.ts";
+import type { ReadFeed } from "./feed.ts";
+import {
+  chainPrefix,
+  formatCursor,
+  heightAfter,
+  lastCursorOfBlock,
+  parseCursor,
+  type Resume,
+  resumeAfter,
+} from "./feed-cursor.ts";
 import type { FeedEntry } from "./feed-entry-builder.ts";
+import type { FeedSources } from "./feed-page.ts";
 import type { Cursors } from "./webhook-cursors.ts";
 import { postWebhook, type Webhook } from "./webhook-request.ts";
 
@@ -27,34 +36,43 @@ export interface PushOptions extends FeedSources {
 const BACKOFF_MS = { first: 500, last: 60_000 };
 /** Time for which a gap is retried before it is skipped: new validators may still be fetching its blocks. */
 const GAP_DEADLINE_MS = 600_000;
-/** Cursors of all feeds and delayed entries that fit a Lease. At this bound, feeds wait for their delayed entries. */
-const MAX_CURSORS = 2_500;
+/** Characters of all cursors that fit a Lease. Beyond that, a feed saves only the place of its oldest lane. */
+const MAX_CURSORS_LENGTH = 200_000;
+
+const oldestOf = ({ cursor, behind = [] }: Resume) =>
+  behind.map(([, at]) => at).sort((a, b) => Number(a - b))[0] ?? cursor;
 
 /** Runs until the signal aborts. */
 export async function pushFeed(options: PushOptions): Promise<void> {
   const { bic, name, cursors, scopeOf, recent, metrics, log, signal } = options;
   const chain = scopeOf(0).directory;
   const key = `${bic}/${name}`;
-  const cursor = () => parseCursor(chain, cursors.get(key) ?? "")?.cursor ?? lastCursorOfBlock(options.startHeight);
-  const advance = (to: bigint) => void cursors.set(key, formatCursor(chain, to > cursor() ? to : cursor()));
-  advance(0n);
-  // The cursor of `netting` stays at its last entry.
+  let resume: Resume = parseCursor(chain, cursors.get(key) ?? "") ?? { cursor: lastCursorOfBlock(options.startHeight) };
+  function advance(to: Resume): void {
+    const isFull = to.behind && cursors.values().reduce((sum, { length }) => sum + length, 0) > MAX_CURSORS_LENGTH;
+    resume = to;
+    cursors.set(key, formatCursor(chain, isFull ? { cursor: oldestOf(to) } : to));
+  }
+  advance(resume);
+  // The cursor of a feed that the chain does not have stays at its last entry.
   let currentAt = 0;
   let gap = { cursor: 0n, since: 0 };
 
   async function pushInOrder(institution: number): Promise<void> {
-    for await (const event of oneByOne(options.readFeed(institution, name, cursor(), signal))) {
-      if (event.kind === "progress" && event.isCurrent) currentAt = recent.height + 1;
+    for await (const event of options.readFeed(institution, name, resume, signal)) {
+      if (event.kind === "progress" && event.isCurrent && !event.behind) currentAt = recent.height + 1;
       if (event.kind === "gone") {
-        if (gap.cursor !== cursor()) gap = { cursor: cursor(), since: performance.now() };
-        const isBeforeRestore = event.cursor <= lastCursorOfBlock(chain.restored?.height ?? 0);
+        if (gap.cursor !== oldestOf(resume)) gap = { cursor: oldestOf(resume), since: performance.now() };
+        const isBeforeRestore = oldestOf(event) <= lastCursorOfBlock(chain.restored?.height ?? 0);
         if (!isBeforeRestore && performance.now() < gap.since + GAP_DEADLINE_MS) return;
         reportSkipped(options, event.detail);
-      } else if (event.kind === "delayed") {
-        if (cursors.size >= MAX_CURSORS) return;
-        cursors.set(`${key}/${cursorOf(event)}`, formatCursor(chain, cursorOf(event) - 1n));
-      } else if (event.kind !== "progress" && !(await deliver(options, event))) return;
-      advance("cursor" in event ? event.cursor : cursorOf(event));
+      }
+      if (event.kind !== "entries") advance(event);
+      else
+        for (const entry of event.entries) {
+          if (!(await deliver(options, entry))) return;
+          advance(resumeAfter(entry));
+        }
     }
   }
 
@@ -72,43 +90,14 @@ export async function pushFeed(options: PushOptions): Promise<void> {
   const labels = { bic, feed: name };
   await Promise.all([
     repeat(pushInOrder),
-    repeat((institution) => pushDelayed(options, institution)),
     repeat(() =>
       metrics.gateway_webhook_lag_blocks.set(
         labels,
-        Math.max(0, recent.height + 1 - Math.max(currentAt, heightAfter(cursor()))),
+        Math.max(0, recent.height + 1 - Math.max(currentAt, heightAfter(oldestOf(resume)))),
       ),
     ),
   ]);
   metrics.gateway_webhook_lag_blocks.remove(labels);
-}
-
-/** Pushes the entries that the feed has passed while their residency zone was down. */
-async function pushDelayed(options: PushOptions, institution: number): Promise<void> {
-  const { bic, name, cursors, signal } = options;
-  for (const [key, text] of cursors) {
-    if (!key.startsWith(`${bic}/${name}/`)) continue;
-    const before = parseCursor(options.scopeOf(institution).directory, text)?.cursor ?? 0n;
-    const done = new AbortController();
-    // A restore may have undone the entry.
-    const isUndone = !key.endsWith(`/${before + 1n}`);
-    const events = isUndone ? [] : options.readFeed(institution, name, before, AbortSignal.any([signal, done.signal]));
-    for await (const event of oneByOne(events)) {
-      if (event.kind === "progress") continue;
-      done.abort();
-      if (event.kind === "gone") reportSkipped(options, event.detail);
-      else if (event.kind === "delayed" || !(await deliver(options, event))) return;
-      break;
-    }
-    if (!signal.aborted) cursors.delete(key);
-  }
-}
-
-async function* oneByOne(events: AsyncIterable<FeedEvent> | Iterable<FeedEvent>) {
-  for await (const event of events) {
-    if (event.kind === "entries") yield* event.entries;
-    else yield event;
-  }
 }
 
 function reportSkipped({ bic, name, metrics, log }: PushOptions, reason: string): void {
@@ -125,7 +114,7 @@ async function deliver(options: PushOptions, entry: FeedEntry): Promise<boolean>
   }
   const { directory, timeoutMs } = options.scopeOf(0);
   const headers = {
-    "x-feed-cursor": formatCursor(directory, cursorOf(entry)),
+    "x-feed-cursor": formatCursor(directory, resumeAfter(entry)),
     "x-entry-kind": entry.kind,
     "x-message-name": entry.name,
     "x-message-id": entry.messageId,

@@ -1,30 +1,39 @@
-/** Reads a call's messages for Connect, which would allocate any announced length and decode any number of fields. */
+/** Reads a call's requests, within bounds on their size, their fields and the memory of all. */
 import { constants, type ServerHttp2Stream } from "node:http2";
-import type { DescMessage } from "@bufbuild/protobuf";
+import { type DescMessage, fromBinary, type MessageShape } from "@bufbuild/protobuf";
 import { Code, ConnectError } from "@connectrpc/connect";
 import { createCondition } from "../../lib/async/condition.ts";
 import { scanFields } from "../../lib/net/protobuf-scan.ts";
 import { MAX_MESSAGE_BYTES, SMALL_BYTES } from "../api/quotas.ts";
-import { type Call, EMPTY_MESSAGE, STALLED_MS } from "./call.ts";
+import { type Call, PREFIX_BYTES, STALLED_MS } from "./call.ts";
 
-/** A compression flag and a length. */
-const PREFIX_BYTES = 5;
 /** An empty document takes two bytes on the wire and a hundred times that in memory. */
 const MAX_DOCUMENTS = 1_000;
 const MAX_DOCUMENT_FIELDS = 16;
 
 const malformed = () => new ConnectError("the message is truncated or malformed", Code.InvalidArgument);
 
-/** Yields whole messages with their prefix. Each counts against the quota until the next is requested or the call ends. */
-export async function* readMessages(
+/** Passes each request to `take`, which must keep none of its bytes: they count against the quota until it resolves. */
+export async function readRequests<Schema extends DescMessage>(
   stream: ServerHttp2Stream,
-  schema: DescMessage,
+  schema: Schema,
   call: Call,
-): AsyncGenerator<Uint8Array> {
-  const { exchange } = call;
+  take: (request: MessageShape<Schema>) => Promise<void> | void,
+): Promise<void> {
+  const { exchange, pacer } = call;
   const { signal } = call.intake;
   const fill = createFiller(stream, signal);
   const prefix = Buffer.alloc(PREFIX_BYTES);
+  // A function of its own, so that no variable retains a message while the next is awaited.
+  async function readBody(length: number): Promise<void> {
+    const message = Buffer.allocUnsafe(PREFIX_BYTES + length);
+    await fill(message, prefix.copy(message));
+    if (!pacer.tryTake(2 + (length >> 16))) await pacer.take(2 + (length >> 16));
+    const body = message.subarray(PREFIX_BYTES);
+    const fields = countFields(schema, body);
+    if (fields >= 16) await pacer.take(fields >> 4);
+    await take(decode(schema, body));
+  }
   while (await fill(prefix, 0)) {
     const length = prefix.readUInt32BE(1);
     if (prefix[0] !== 0) throw new ConnectError("messages must not be compressed", Code.Unimplemented);
@@ -38,14 +47,7 @@ export async function* readMessages(
       signal.throwIfAborted();
       await exchange.quotas.released.wait();
     }
-    let message = Buffer.allocUnsafe(PREFIX_BYTES + length);
-    await fill(message, prefix.copy(message));
-    await call.pacer.take(2 + (length >> 16));
-    const fields = countFields(schema, message.subarray(PREFIX_BYTES));
-    if (fields >= 16) await call.pacer.take(fields >> 4);
-    yield message;
-    message = EMPTY_MESSAGE;
-    if (isLarge) yield message;
+    await readBody(length);
     exchange.releaseMessage();
   }
 }
@@ -79,6 +81,14 @@ function createFiller(stream: ServerHttp2Stream, signal: AbortSignal) {
       clearTimeout(deadline);
     }
   };
+}
+
+function decode<Schema extends DescMessage>(schema: Schema, body: Uint8Array): MessageShape<Schema> {
+  try {
+    return fromBinary(schema, body, { readUnknownFields: false });
+  } catch (error) {
+    throw ConnectError.from(error, Code.Internal);
+  }
 }
 
 /** Counts the fields of a request and of its documents without decoding them; throws a `ConnectError` at the limits. */

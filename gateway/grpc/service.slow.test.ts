@@ -1,4 +1,5 @@
 import { once } from "node:events";
+import { wait } from "../runtime/tasks.ts";
 import { connect, constants } from "node:http2";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
@@ -32,9 +33,10 @@ const statusRequest = (n: number) => ({
 function holdFiles() {
   const { promise, resolve } = Promise.withResolvers<void>();
   const { receive } = it.gateway.files;
-  const spy = vi
-    .spyOn(it.gateway.files, "receive")
-    .mockImplementation((...args) => promise.then(() => receive(...args)));
+  const spy = vi.spyOn(it.gateway.files, "receive").mockImplementation(function* (...args) {
+    yield* wait(promise);
+    return yield* receive(...args);
+  });
   return { release: resolve, taken: () => spy.mock.calls.length };
 }
 

@@ -1,17 +1,9 @@
 /**
- * Runs Connect's gRPC handlers on HTTP/2 streams. Connect's own adapter for Node sends the response's headers only with
- * its first message, which blocks a client that waits for them before it sends.
+ * Serves gRPC calls on HTTP/2 streams. Connect's own server sends the response's headers only with its first message,
+ * which blocks a client that waits for them before it sends, and keeps each stream's last message outside every quota.
  */
 import { constants, type IncomingHttpHeaders, type ServerHttp2Stream } from "node:http2";
-import {
-  Code,
-  ConnectError,
-  createConnectRouter,
-  createContextKey,
-  createContextValues,
-  type HandlerContext,
-} from "@connectrpc/connect";
-import type { UniversalHandler } from "@connectrpc/connect/protocol";
+import { Code, ConnectError } from "@connectrpc/connect";
 import { codeToString } from "@connectrpc/connect/protocol-connect";
 import { setTrailerStatus } from "@connectrpc/connect/protocol-grpc";
 import { createKeyedMutex } from "../../lib/async/keyed-mutex.ts";
@@ -28,18 +20,22 @@ import {
   type Call,
   checkCaller,
   createPacer,
-  EMPTY_MESSAGE,
   errorOf,
   type Pacer,
+  PREFIX_BYTES,
   RESPONSE_BYTES,
   STALLED_MS,
   STOPPING,
 } from "./call.ts";
-import { readMessages } from "./request-reader.ts";
 import { DocumentStream } from "./submit-documents.ts";
 import { watchFeed } from "./watch-feed.ts";
 
-const callKey = createContextKey<Call | undefined>(undefined);
+/** Resolves when the last response is sent. Throws a `ConnectError` to end the call with its code. */
+type Handler = (stream: ServerHttp2Stream, call: Call) => Promise<void>;
+
+const METHODS = new Map(
+  DocumentService.methods.map((method) => [`/${DocumentService.typeName}/${method.name}`, method]),
+);
 const HEADERS = { ":status": 200, "content-type": "application/grpc", "grpc-accept-encoding": "identity" };
 const CLOSED = new ConnectError("the stream has closed", Code.Canceled);
 const UNKNOWN_METHOD = new ConnectError(
@@ -53,7 +49,9 @@ const MAX_REFUSALS = 100;
 
 /** `stopWaiting` ends feeds once they are up to date. */
 export function createService({ gateway, quotas, log }: ApiContext, stopWaiting: AbortSignal) {
-  const handlers = createHandlers(stopWaiting);
+  const turns = createKeyedMutex();
+  const submit: Handler = (stream, call) => new DocumentStream(call, turns).serve(stream);
+  const watch: Handler = (stream, call) => watchFeed(stream, call, stopWaiting);
   const { gateway_grpc_calls_total: grpcCalls, gateway_grpc_streams: grpcStreams } = gateway.metrics;
   for (const { name } of DocumentService.methods) grpcStreams.set({ method: name }, 0);
   const pacers = new Map<string, Pacer>();
@@ -80,8 +78,8 @@ export function createService({ gateway, quotas, log }: ApiContext, stopWaiting:
     if (stream.closed || stream.session?.socket === undefined) return;
     if (headers[":method"] !== "POST" || !/^application\/grpc(\+proto)?$/.test(headers["content-type"] ?? ""))
       return refuse(stream, UNKNOWN_METHOD, 415);
-    const handler = handlers.get(headers[":path"] ?? "");
-    if (handler === undefined) return refuse(stream, UNKNOWN_METHOD);
+    const method = METHODS.get(headers[":path"] ?? "");
+    if (method === undefined) return refuse(stream, UNKNOWN_METHOD);
     if (isStopping) return refuse(stream, STOPPING);
     const caller = authenticateCaller(gateway, certificateOf(stream.session.socket), headers["x-institution"]);
     if (caller.kind === "refused") return refuse(stream, errorOf(caller));
@@ -92,16 +90,24 @@ export function createService({ gateway, quotas, log }: ApiContext, stopWaiting:
     if (!pacers.has(bic)) pacers.set(bic, createPacer());
     const intake = new AbortController();
     const closed = new AbortController();
-    const call = { exchange, log, intake, closed: closed.signal, pacer: pacers.get(bic)! };
+    const call = {
+      exchange,
+      log,
+      intake,
+      closed: closed.signal,
+      pacer: pacers.get(bic)!,
+      send: (message: Uint8Array) => send(stream, message),
+    };
     intake.signal.addEventListener("abort", quotas.released.notify);
     stream.once("close", () => {
       intake.abort(CLOSED);
       closed.abort(CLOSED);
     });
-    const labels = { method: handler.method.name };
+    const labels = { method: method.name };
+    const isSubmission = method === DocumentService.method.submitDocuments;
     grpcStreams.inc(labels);
     // A share of its own, so that a bank's feeds do not delay its new files. Each document sets its share itself.
-    const ended = runAsInstitution(`${bic} feeds`, () => runCall(handler, stream, call))
+    const ended = runAsInstitution(`${bic} feeds`, () => runCall(isSubmission ? submit : watch, stream, call))
       .then(count, (error: unknown) => void log.error({ err: error }, "call failed"))
       .finally(() => {
         stream.destroy();
@@ -109,7 +115,7 @@ export function createService({ gateway, quotas, log }: ApiContext, stopWaiting:
         grpcStreams.dec(labels);
         exchange.release();
       });
-    if (handler.method === DocumentService.method.submitDocuments) submitting.set(call, ended);
+    if (isSubmission) submitting.set(call, ended);
   }
 
   return {
@@ -123,68 +129,46 @@ export function createService({ gateway, quotas, log }: ApiContext, stopWaiting:
   };
 }
 
-function createHandlers(stopWaiting: AbortSignal): ReadonlyMap<string, UniversalHandler> {
-  const turns = createKeyedMutex();
-  async function* run<Response>({ values }: HandlerContext, respond: (call: Call) => AsyncIterable<Response>) {
-    const call = values.get(callKey)!;
-    try {
-      yield* respond(call);
-    } catch (error) {
-      throw error instanceof ConnectError
-        ? error
-        : new ConnectError(answerFailure(call.log, error).detail ?? "", Code.Unavailable);
-    }
-  }
-  // Compressing a response costs several times as much as making it.
-  const options = {
-    connect: false,
-    grpcWeb: false,
-    acceptCompression: [],
-    binaryOptions: { readUnknownFields: false },
-  };
-  const { handlers } = createConnectRouter(options).service(DocumentService, {
-    submitDocuments: (requests, context) => run(context, (call) => new DocumentStream(call, turns).respond(requests)),
-    watchFeed: (request, context) => run(context, (call) => watchFeed(call, request, stopWaiting)),
-  });
-  return new Map(handlers.map((handler) => [handler.requestPath, handler]));
+async function unlessStalled(stream: ServerHttp2Stream, progress: Promise<unknown>): Promise<void> {
+  const timer = setTimeout(() => stream.destroy(CLOSED), STALLED_MS);
+  await progress;
+  clearTimeout(timer);
+}
+
+async function send(stream: ServerHttp2Stream, message: Uint8Array): Promise<void> {
+  const prefix = Buffer.allocUnsafe(PREFIX_BYTES).fill(0);
+  prefix.writeUInt32BE(message.length, 1);
+  // One write for both, and so one frame.
+  stream.cork();
+  if (stream.writable) stream.write(prefix);
+  process.nextTick(() => stream.uncork());
+  for (let at = 0; at < message.length && stream.writable; at += RESPONSE_BYTES)
+    if (!stream.write(message.subarray(at, at + RESPONSE_BYTES))) await unlessStalled(stream, awaitDrain(stream));
 }
 
 /** Resolves with the call's status code when its stream has closed. */
-async function runCall(handler: UniversalHandler, stream: ServerHttp2Stream, call: Call) {
+async function runCall(handler: Handler, stream: ServerHttp2Stream, call: Call) {
   const recheck = setInterval(checkCaller, REAUTHENTICATE_MS, call);
   const closed = new Promise((resolve) => stream.once("close", resolve)).then(() => clearInterval(recheck));
   coalesceUnreadChunks(stream);
   stream.respond(HEADERS, { waitForTrailers: true });
   await call.pacer.take(CALL_COST);
   if (stream.destroyed) return Code.Canceled;
-  const { body, trailer = new Headers() } = await handler({
-    httpVersion: "2.0",
-    method: "POST",
-    url: `https://gateway${handler.requestPath}`,
-    // Without `grpc-timeout`: a client cancels its call at the deadline, and a timer of over 25 days would fire at once.
-    header: new Headers({ "content-type": HEADERS["content-type"] }),
-    body: readMessages(stream, handler.method.input, call),
-    signal: call.closed,
-    contextValues: createContextValues().set(callKey, call),
-  });
-  const unlessStalled = async (progress: Promise<unknown>) => {
-    const timer = setTimeout(() => stream.destroy(CLOSED), STALLED_MS);
-    await progress;
-    clearTimeout(timer);
-  };
-  // The body is read to its end even if the client has left, so that the handler releases what it holds.
-  for await (const message of body ?? []) {
-    if (message.length === EMPTY_MESSAGE.length) continue;
-    for (let at = 0; at < message.length && stream.writable; at += RESPONSE_BYTES)
-      if (!stream.write(message.subarray(at, at + RESPONSE_BYTES))) await unlessStalled(awaitDrain(stream));
-  }
+  // `grpc-timeout` is not read: a client cancels its call at the deadline.
+  const failure = await handler(stream, call).then(
+    () => undefined,
+    (error: unknown) =>
+      error instanceof ConnectError
+        ? error
+        : new ConnectError(answerFailure(call.log, error).detail ?? "", Code.Unavailable),
+  );
   if (!stream.writable) return Code.Canceled;
   stream.once("wantTrailers", () => {
-    stream.sendTrailers(Object.fromEntries(trailer));
+    stream.sendTrailers(Object.fromEntries(setTrailerStatus(new Headers(), failure)));
     // Stops a client that still sends. Node submits trailers one iteration later, and closes only a stream that was read.
     setImmediate(() => stream.removeAllListeners("readable").resume().close(constants.NGHTTP2_NO_ERROR));
   });
   stream.end();
-  await unlessStalled(closed);
-  return Number(trailer.get("grpc-status"));
+  await unlessStalled(stream, closed);
+  return failure?.code ?? 0;
 }

@@ -1,18 +1,32 @@
 /** `SubmitDocuments`: takes documents as the quota allows, and returns their results in batches. */
+import type { ServerHttp2Stream } from "node:http2";
+import { BinaryWriter } from "@bufbuild/protobuf/wire";
 import { Code, ConnectError } from "@connectrpc/connect";
 import { createCondition } from "../../lib/async/condition.ts";
 import type { KeyedMutex } from "../../lib/async/keyed-mutex.ts";
 import {
   type Document,
-  type DocumentResult,
+  DocumentResultSchema,
   Outcome,
-  type SubmitDocumentsRequest,
+  SubmitDocumentsRequestSchema,
+  SubmitDocumentsResponseSchema,
 } from "../../protocol/proto/gateway/v1/gateway_pb.js";
-import { answerDocument, answerFailure, parseDocument, TOO_MANY_FILES } from "../api/documents.ts";
+import {
+  answerDocument,
+  answerFailure,
+  createLargeDocumentReader,
+  type DocumentOptions,
+  type ParsedDocument,
+  parseSmallDocument,
+  TOO_MANY_FILES,
+} from "../api/documents.ts";
 import { Exchange } from "../api/exchange.ts";
-import { runAsInstitution, yieldToEventLoop } from "../runtime/fair-cpu-scheduler.ts";
+import { SMALL_BYTES } from "../api/quotas.ts";
+import { runAsInstitution, runCooperatively, yieldToEventLoop } from "../runtime/fair-cpu-scheduler.ts";
 import { type HttpResponse, problem } from "../runtime/http-responses.ts";
-import { type Call, checkCaller, RESPONSE_BYTES, WASTE_COST } from "./call.ts";
+import { runTasks, type Task, wait } from "../runtime/tasks.ts";
+import { type Call, checkCaller, RESPONSE_BYTES, startField, WASTE_COST, writeText } from "./call.ts";
+import { readRequests } from "./request-reader.ts";
 
 const MAX_ID_LENGTH = 128;
 const ID_TOO_LONG = problem(400, `nothing was executed: an id has at most ${MAX_ID_LENGTH} characters`);
@@ -30,12 +44,17 @@ const OUTCOMES: Readonly<Record<number, Outcome>> = {
   429: Outcome.BUSY,
 };
 
+/** A document that holds its quota. It does so until its result is written. */
+interface Taken extends DocumentOptions {
+  readonly id: string;
+  readonly exchange: Exchange;
+}
+
 export class DocumentStream {
   private readonly call: Call;
   private readonly turns: KeyedMutex;
   private readonly changed = createCondition();
-  /** Results keep their quota until they are written. */
-  private readonly unsent: { readonly result: DocumentResult; readonly exchange: Exchange }[] = [];
+  private readonly unsent: { readonly taken: Taken; readonly answer: HttpResponse }[] = [];
   private unanswered = 0;
   private isReading = true;
 
@@ -47,58 +66,49 @@ export class DocumentStream {
     call.closed.addEventListener("abort", () => this.release(this.unsent.length));
   }
 
-  /** Yields a result for every document that was taken, and then throws the reason if the intake ended early. */
-  async *respond(requests: AsyncIterable<SubmitDocumentsRequest>): AsyncGenerator<{ results: DocumentResult[] }> {
-    void this.read(requests);
+  /** Sends a result for every document that was taken, and then throws the reason if the intake ended early. */
+  async serve(stream: ServerHttp2Stream): Promise<void> {
+    void this.read(stream);
     while (this.isReading || this.unanswered > 0 || this.unsent.length > 0) {
-      if (this.unsent.length === 0) {
+      if (this.unsent.length > 0) await this.sendResults();
+      else {
         await this.changed.wait();
         // The results of one bundle arrive together.
         await yieldToEventLoop();
-        continue;
       }
-      const results = this.nextBatch();
-      yield { results };
-      this.release(results.length);
-      // See `EMPTY_MESSAGE`.
-      results.length = 0;
-      yield { results };
     }
     this.call.intake.signal.throwIfAborted();
   }
 
-  private nextBatch(): DocumentResult[] {
-    const results: DocumentResult[] = [];
-    for (let bytes = 0; bytes < RESPONSE_BYTES && results.length < this.unsent.length; ) {
-      const { result } = this.unsent[results.length]!;
-      results.push(result);
-      bytes += result.xml.length + result.id.length + result.detail.length;
+  private async sendResults(): Promise<void> {
+    const out = new BinaryWriter();
+    const outcomes: Outcome[] = [];
+    for (let bytes = 0; bytes < RESPONSE_BYTES && outcomes.length < this.unsent.length; ) {
+      const { taken, answer } = this.unsent[outcomes.length]!;
+      outcomes.push(outcomeOf(answer, taken.isDryRun));
+      bytes += writeResult(out, taken.id, outcomes.at(-1)!, answer);
     }
-    for (const [outcome, { length }] of Map.groupBy(results, (result) => result.outcome))
-      this.call.exchange.gateway.metrics.gateway_grpc_documents_total.inc(
-        { outcome: Outcome[outcome]!.toLowerCase() },
-        length,
-      );
-    return results;
+    const { gateway_grpc_documents_total: documents } = this.call.exchange.gateway.metrics;
+    for (const [outcome, { length }] of Map.groupBy(outcomes, (each) => each))
+      documents.inc({ outcome: Outcome[outcome]!.toLowerCase() }, length);
+    await this.call.send(out.finish());
+    this.release(outcomes.length);
   }
 
   private release(count: number): void {
-    for (const { exchange } of this.unsent.splice(0, count)) exchange.release();
+    for (const { taken } of this.unsent.splice(0, count)) taken.exchange.release();
     this.changed.notify();
   }
 
-  private async read(requests: AsyncIterable<SubmitDocumentsRequest>): Promise<void> {
-    const { intake, exchange } = this.call;
+  private async read(stream: ServerHttp2Stream): Promise<void> {
+    const { intake, exchange, pacer } = this.call;
     try {
-      for await (const { documents } of requests) {
-        if (documents.length === 0) {
-          this.call.pacer.charge(WASTE_COST);
-          continue;
-        }
+      await readRequests(stream, SubmitDocumentsRequestSchema, this.call, async ({ documents }) => {
+        if (documents.length === 0) return pacer.charge(WASTE_COST);
         const deadline = performance.now() + MAX_WAIT_MS;
         await this.turns(exchange.caller.index, () => this.admit(documents, deadline));
         while (this.unsent.length >= MAX_UNSENT && !intake.signal.aborted) await this.changed.wait();
-      }
+      });
     } catch (error) {
       intake.abort(ConnectError.from(error, Code.Internal));
     }
@@ -106,10 +116,13 @@ export class DocumentStream {
     this.changed.notify();
   }
 
+  /** Documents that get their quota without a wait between them start as one batch. */
   private async admit(documents: readonly Document[], deadline: number): Promise<void> {
     const { intake, pacer } = this.call;
     const { gateway, quotas, caller } = this.call.exchange;
     const { signal } = intake;
+    const batch: [Taken, Uint8Array][] = [];
+    const start = () => runAsInstitution(caller.institution.bic, () => this.start(batch.splice(0)));
     let timer: NodeJS.Timeout | undefined;
     let isLate = false;
     const giveUp = () => {
@@ -117,15 +130,15 @@ export class DocumentStream {
       quotas.released.notify();
     };
     checkCaller(this.call);
-    for (const document of documents) {
-      if (!pacer.tryTake(1)) await pacer.take(1);
+    for (const { id, xml, dryRun, atomic } of documents) {
+      if (!pacer.tryTake(1)) await start().then(() => pacer.take(1));
       const exchange = new Exchange(gateway, quotas, caller);
-      const size = Math.min(document.xml.length, gateway.config.limits.maxFileBytes);
-      let refusal = document.id.length > MAX_ID_LENGTH ? ID_TOO_LONG : undefined;
-      while (!refusal && !signal.aborted && !(exchange.takeFile(document.xml.length) && exchange.takeBytes(size))) {
+      const size = Math.min(xml.length, gateway.config.limits.maxFileBytes);
+      let refusal = id.length > MAX_ID_LENGTH ? ID_TOO_LONG : undefined;
+      while (!refusal && !signal.aborted && !(exchange.takeFile(xml.length) && exchange.takeBytes(size))) {
         timer ??= setTimeout(giveUp, Math.max(0, deadline - performance.now()));
         if (isLate) refusal = TOO_MANY_FILES;
-        else await quotas.released.wait();
+        else await (batch.length > 0 ? start() : quotas.released.wait());
       }
       if (signal.aborted) {
         exchange.release();
@@ -133,33 +146,58 @@ export class DocumentStream {
       }
       this.unanswered += 1;
       // A copy, because a slice would keep all of a long id in memory.
-      if (refusal) this.complete(exchange, structuredClone(document.id.slice(0, MAX_ID_LENGTH)), refusal);
-      else runAsInstitution(caller.institution.bic, () => this.start(exchange, document));
+      const shortId = refusal === ID_TOO_LONG ? structuredClone(id.slice(0, MAX_ID_LENGTH)) : id;
+      const taken = { id: shortId, exchange, isDryRun: dryRun, atomic, xml: true };
+      if (refusal) this.complete(taken, refusal);
+      else if (xml.length <= SMALL_BYTES) batch.push([taken, xml]);
+      else runAsInstitution(caller.institution.bic, () => this.startLarge(taken, xml));
     }
     clearTimeout(timer);
+    await start();
   }
 
-  private start(exchange: Exchange, { id, xml, dryRun, atomic }: Document): void {
-    // The document outlives the quota of its message, and must not keep the rest of it in memory.
+  /** Resolves once the documents are parsed, so that their message can be dropped. */
+  private async start(batch: readonly [Taken, Uint8Array][]): Promise<void> {
+    if (batch.length > 0) runTasks(await runCooperatively(this.parseAll(batch)));
+  }
+
+  private *parseAll(batch: readonly [Taken, Uint8Array][]): Generator<void, readonly Task<void>[]> {
+    const tasks: Task<void>[] = [];
+    for (const [taken, xml] of batch) {
+      try {
+        tasks.push(this.answer(taken, yield* parseSmallDocument(taken.exchange, xml)));
+      } catch (error) {
+        this.complete(taken, answerFailure(this.call.log, error));
+      }
+      yield;
+    }
+    return tasks;
+  }
+
+  private startLarge(taken: Taken, xml: Uint8Array): void {
+    // The document is read at its bank's pace, and must not keep the rest of its message in memory meanwhile.
     const own = xml.length > 0.9 * xml.buffer.byteLength ? xml : Buffer.from(xml);
-    parseDocument(exchange, own)
-      .then((parsed) => answerDocument(exchange, parsed, { isDryRun: dryRun, atomic, xml: true }))
-      .then(
-        (answer) => this.complete(exchange, id, answer, dryRun),
-        (error: unknown) => this.complete(exchange, id, answerFailure(this.call.log, error)),
-      );
+    const reader = createLargeDocumentReader(taken.exchange);
+    runTasks([this.answer(taken, reader.push(own).then(reader.end))]);
   }
 
-  private complete(exchange: Exchange, id: string, answer: HttpResponse, isDryRun = false): void {
+  private *answer(taken: Taken, parsed: ParsedDocument | Promise<ParsedDocument>): Task<void> {
+    try {
+      const document = parsed instanceof Promise ? yield* wait(parsed) : parsed;
+      this.complete(taken, yield* answerDocument(taken.exchange, document, taken));
+    } catch (error) {
+      this.complete(taken, answerFailure(this.call.log, error));
+    }
+  }
+
+  private complete(taken: Taken, answer: HttpResponse): void {
     this.unanswered -= 1;
     if (answer.status === 400 || answer.status === 422) this.call.pacer.charge(WASTE_COST);
-    if (this.call.closed.aborted) exchange.release();
-    else this.unsent.push({ exchange, result: resultOf(id, outcomeOf(answer, isDryRun), answer) });
+    if (this.call.closed.aborted) taken.exchange.release();
+    else this.unsent.push({ taken, answer });
     this.changed.notify();
   }
 }
-
-const NO_XML = new Uint8Array();
 
 function outcomeOf({ status, isDeclined }: HttpResponse, isDryRun: boolean): Outcome {
   if (status !== 422) return OUTCOMES[status] ?? Outcome.UNAVAILABLE;
@@ -168,18 +206,16 @@ function outcomeOf({ status, isDeclined }: HttpResponse, isDryRun: boolean): Out
   return isDryRun ? Outcome.REPORTED : Outcome.REJECTED;
 }
 
-function resultOf(
-  id: string,
-  outcome: Outcome,
-  { status, body, detail, repeated, retryAfterMs }: HttpResponse,
-): DocumentResult {
-  return {
-    $typeName: "gateway.v1.DocumentResult",
-    id,
-    outcome,
-    xml: detail !== undefined ? NO_XML : typeof body === "string" ? Buffer.from(body) : Buffer.concat(body),
-    detail: detail ?? "",
-    repeated: repeated === true,
-    retryAfterMs: Math.min(Math.ceil(retryAfterMs ?? (status >= 500 ? 1_000 : 0)), 60_000),
-  };
+/** Returns about the size of the result. */
+function writeResult(out: BinaryWriter, id: string, outcome: Outcome, answer: HttpResponse): number {
+  const { status, body, detail, repeated, retryAfterMs = status >= 500 ? 1_000 : 0 } = answer;
+  const { field } = DocumentResultSchema;
+  startField(out, SubmitDocumentsResponseSchema.field.results).fork();
+  startField(out, field.id).string(id);
+  startField(out, field.outcome).int32(outcome);
+  const size = writeText(startField(out, detail === undefined ? field.xml : field.detail), detail ?? body);
+  if (repeated) startField(out, field.repeated).bool(true);
+  if (retryAfterMs > 0) startField(out, field.retryAfterMs).uint32(Math.min(Math.ceil(retryAfterMs), 60_000));
+  out.join();
+  return size + id.length;
 }

@@ -1,74 +1,67 @@
 /** `WatchFeed`: a feed's entries in batches. */
 
-import type { MessageInitShape } from "@bufbuild/protobuf";
+import type { ServerHttp2Stream } from "node:http2";
+import { create, type MessageInitShape, toBinary } from "@bufbuild/protobuf";
+import { BinaryWriter } from "@bufbuild/protobuf/wire";
 import { Code, ConnectError } from "@connectrpc/connect";
 import {
   EntryKind,
-  type FeedEntry as EntryMessage,
   Feed,
+  FeedEntrySchema,
+  FeedSchema,
   type WatchFeedRequest,
-  type WatchFeedResponseSchema,
+  WatchFeedRequestSchema,
+  WatchFeedResponseSchema,
 } from "../../protocol/proto/gateway/v1/gateway_pb.js";
 import { describeGone, readCallerFeed } from "../api/feeds.ts";
 import type { Directory } from "../chain/participant-directory.ts";
-import type { PublicFeed } from "../delivery/block-places.ts";
-import { formatCursorAfter } from "../delivery/feed-cursor.ts";
+import { PUBLIC_FEEDS } from "../delivery/block-places.ts";
+import { formatCursor, resumeAfter } from "../delivery/feed-cursor.ts";
 import type { FeedEntry } from "../delivery/feed-entry-builder.ts";
-import { encodeChunks, runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
-import { type Call, errorOf, RESPONSE_BYTES, STOPPING } from "./call.ts";
+import { encodeText, runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
+import { type Call, errorOf, RESPONSE_BYTES, STOPPING, startField, writeText } from "./call.ts";
+import { readRequests } from "./request-reader.ts";
 
-const NAMES: Partial<Record<Feed, PublicFeed>> = {
-  [Feed.DELIVERIES]: "feed",
-  [Feed.REPORTS]: "reports",
-  [Feed.REQUESTS]: "requests",
-  [Feed.NETTING]: "netting",
-};
 const KINDS: Readonly<Record<string, EntryKind>> = {
-  delayed: EntryKind.DELAYED,
   erased: EntryKind.ERASED,
   request: EntryKind.REQUEST,
   outcome: EntryKind.OUTCOME,
 };
 
 /** Always ends with an error. After `stopWaiting` that is UNAVAILABLE, once the feed is up to date. */
-export async function* watchFeed(
-  { exchange, intake: { signal } }: Call,
-  { feed, cursor }: WatchFeedRequest,
-  stopWaiting: AbortSignal,
-): AsyncGenerator<MessageInitShape<typeof WatchFeedResponseSchema>> {
-  const name = NAMES[feed];
-  if (name === undefined)
-    throw new ConnectError(
-      "feed must be FEED_DELIVERIES, FEED_REPORTS, FEED_REQUESTS or FEED_NETTING",
-      Code.InvalidArgument,
-    );
+export async function watchFeed(stream: ServerHttp2Stream, call: Call, stopWaiting: AbortSignal): Promise<never> {
+  const {
+    exchange,
+    intake: { signal },
+  } = call;
+  const { feed, cursor } = await readOnlyRequest(stream, call);
+  const name = PUBLIC_FEEDS.find((each) => each === (feed === Feed.DELIVERIES ? "feed" : Feed[feed]?.toLowerCase()));
+  if (name === undefined) {
+    const names = FeedSchema.values.slice(1).map((value) => value.name);
+    throw new ConnectError(`feed must be one of ${names.join(", ")}`, Code.InvalidArgument);
+  }
   const chain = exchange.gateway.scopeOf(exchange.caller.index).directory;
+  const send = (response: MessageInitShape<typeof WatchFeedResponseSchema>) =>
+    call.send(toBinary(WatchFeedResponseSchema, create(WatchFeedResponseSchema, response)));
   let caughtUp = false;
   for await (const event of readCallerFeed(exchange, { name, from: cursor || "0", signal, stopWaiting })) {
     switch (event.kind) {
       case "entries":
-        for (let at = 0; at < event.entries.length; ) {
-          const entries = await runCooperatively(encodeBatch(chain, event.entries, at));
-          at += entries.length;
-          yield { entries };
-          // See `EMPTY_MESSAGE`.
-          entries.length = 0;
-          yield { entries };
-        }
+        await sendEntries(call, chain, event.entries);
         break;
       case "progress":
-        if (event.isCurrent && !caughtUp) yield { caughtUp: true };
+        if (event.isCurrent && !caughtUp) await send({ caughtUp: true });
         caughtUp ||= event.isCurrent;
         break;
       case "gone": {
         const { detail, from, restoredHeight } = describeGone(chain, event);
-        yield {
+        await send({
           gone: {
             detail,
             cursor: from,
             ...(restoredHeight !== undefined && { restoredHeight: BigInt(restoredHeight) }),
           },
-        };
+        });
         throw new ConnectError(detail, Code.OutOfRange);
       }
       case "refused":
@@ -78,28 +71,45 @@ export async function* watchFeed(
   throw signal.reason ?? STOPPING;
 }
 
-/** Encodes the entries of one response, from the index `first` on. */
-function* encodeBatch(chain: Directory, entries: readonly FeedEntry[], first: number): Generator<void, EntryMessage[]> {
-  const batch: EntryMessage[] = [];
-  for (let at = first, bytes = 0; at < entries.length && bytes < RESPONSE_BYTES; at++) {
-    const entry = entries[at]!;
-    const chunks = yield* encodeChunks(entry.xml);
-    const xml = chunks.length === 1 ? chunks[0]! : Buffer.concat(chunks);
-    bytes += xml.length;
-    batch.push({
-      $typeName: "gateway.v1.FeedEntry",
-      cursor: formatCursorAfter(chain, entry),
-      uetrs: [...entry.uetrs],
-      xml,
-      kind: KINDS[entry.kind] ?? EntryKind.DOCUMENT,
-      name: entry.name,
-      messageId: entry.messageId,
-      sender: entry.from,
-      height: BigInt(entry.height),
-      settled: entry.settled,
-      deadline: entry.deadline ?? "",
-    });
-    yield;
+async function readOnlyRequest(stream: ServerHttp2Stream, call: Call): Promise<WatchFeedRequest> {
+  const notOne = new ConnectError("WatchFeed takes exactly one request", Code.Unimplemented);
+  let only: WatchFeedRequest | undefined;
+  await readRequests(stream, WatchFeedRequestSchema, call, (request) => {
+    if (only) throw notOne;
+    only = request;
+  });
+  if (only === undefined) throw notOne;
+  return only;
+}
+
+async function sendEntries(call: Call, chain: Directory, entries: readonly FeedEntry[]): Promise<void> {
+  let next = 0;
+  function* encodeResponse(): Generator<void, Uint8Array> {
+    const out = new BinaryWriter();
+    for (let bytes = 0; next < entries.length && bytes < RESPONSE_BYTES; next++) {
+      bytes += writeEntry(out, chain, entries[next]!, yield* encodeText(entries[next]!.xml));
+      yield;
+    }
+    return out.finish();
   }
-  return batch;
+  while (next < entries.length) await call.send(await runCooperatively(encodeResponse()));
+}
+
+/** Returns about the size of the entry. */
+function writeEntry(out: BinaryWriter, chain: Directory, entry: FeedEntry, xml: string | readonly Buffer[]): number {
+  const { field } = FeedEntrySchema;
+  const cursor = formatCursor(chain, resumeAfter(entry));
+  startField(out, WatchFeedResponseSchema.field.entries).fork();
+  startField(out, field.cursor).string(cursor);
+  for (const uetr of entry.uetrs) startField(out, field.uetrs).string(uetr);
+  const size = writeText(startField(out, field.xml), xml);
+  startField(out, field.kind).int32(KINDS[entry.kind] ?? EntryKind.DOCUMENT);
+  startField(out, field.name).string(entry.name);
+  startField(out, field.messageId).string(entry.messageId);
+  startField(out, field.sender).string(entry.from);
+  startField(out, field.height).uint64(entry.height);
+  startField(out, field.settled).string(entry.settled);
+  if (entry.deadline) startField(out, field.deadline).string(entry.deadline);
+  out.join();
+  return size + cursor.length;
 }

@@ -12,7 +12,6 @@ import { fetchMessage } from "../chain/private-payload-fetcher.ts";
 import { formatTime } from "../iso20022/field-validation.ts";
 import { readPrivateFields } from "../iso20022/private-fields.ts";
 import { uuidFromBytes } from "../iso20022/uetr.ts";
-import { orUnknown } from "../netting/writer-api.ts";
 import { type HttpResponse, problem, retryLater } from "../runtime/http-responses.ts";
 import { paymentSubject } from "../screening/payment-subject.ts";
 import { DIRECTORY_OVERDUE_MS } from "../screening/watch.ts";
@@ -126,10 +125,10 @@ export async function getDecision({ gateway, caller }: Exchange, id: string, wan
 
 export async function listVerdicts({ gateway, caller }: Exchange, query: PaymentQuery): Promise<HttpResponse> {
   const found = await gateway.store.search(caller.index, query);
-  const writer = query.uetr ? gateway.netting.ofMember(caller.index) : undefined;
-  const netted = writer && (await orUnknown(writer.findPayment({ uetr: query.uetr })));
+  const books = query.uetr ? gateway.offLedger.booksOf(caller.index) : undefined;
+  const booked = await books?.findPayment({ uetr: query.uetr });
   const attempts = found.map(({ file, at }) => ({ ...file.payments[at]!, received: file.received }));
-  if (netted?.file) attempts.push({ ...netted.payments[0]!.references, received: netted.file.received });
+  if (booked?.file) attempts.push({ ...booked.payments[0]!.references, received: booked.file.received });
   if (attempts.length === 0) return problem(404, "this replica has no record of it; another one may have");
   const verdicts = attempts.flatMap(({ uetr, screening, received }) =>
     screening ? { uetr, time: formatTime(received), ...screening } : [],

@@ -5,7 +5,7 @@ import type { Exchange } from "../api/exchange.ts";
 import { describeGone, readCallerFeed, TOO_MANY_STREAMS } from "../api/feeds.ts";
 import type { Directory } from "../chain/participant-directory.ts";
 import type { PublicFeed } from "../delivery/block-places.ts";
-import { formatCursorAfter, type Gone } from "../delivery/feed-cursor.ts";
+import { formatCursor, type Gone, resumeAfter } from "../delivery/feed-cursor.ts";
 import type { FeedEntry } from "../delivery/feed-entry-builder.ts";
 import { encodeChunks, runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import { type HttpResponse, onResponseClosed, problem, retryLater, writeChunks } from "../runtime/http-responses.ts";
@@ -80,7 +80,7 @@ function goneResponse(chain: Directory, gone: Gone): HttpResponse {
 function* serializeEntries(chain: Directory, entries: readonly FeedEntry[]): Generator<string> {
   for (const entry of entries) {
     const { kind, height, position, name, messageId, from, settled, deadline, uetrs, xml } = entry;
-    const cursor = formatCursorAfter(chain, entry);
+    const cursor = formatCursor(chain, resumeAfter(entry));
     yield `${JSON.stringify({ cursor, kind, height, position, name, messageId, from, settled, deadline, uetrs }).slice(0, -1)},"xml":"`;
     for (const piece of xml) yield JSON.stringify(piece).slice(1, -1);
     yield '"}\n';

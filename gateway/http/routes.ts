@@ -29,6 +29,8 @@ import { Exchange } from "../api/exchange.ts";
 import type { ApiContext } from "../api/handler-context.ts";
 import { getTransferStatus } from "../api/pacs028-handler.ts";
 import { getFileStatus, runStatusQuery } from "../api/status-query-handlers.ts";
+import { PUBLIC_FEEDS } from "../delivery/block-places.ts";
+import { getNettedProof } from "../netting/proof-handler.ts";
 import { runAsInstitution } from "../runtime/fair-cpu-scheduler.ts";
 import {
   type HttpResponse,
@@ -43,7 +45,6 @@ import { getAccountsResponse } from "./account-balances-handler.ts";
 import { decideHold, getDecision, getParticipants, listHolds, listVerdicts } from "./desk-handlers.ts";
 import * as desk from "./desk-schemas.ts";
 import { serveFeed } from "./feed-handler.ts";
-import { getNettedProof } from "./netted-proof-handler.ts";
 import { OPENAPI_OPTIONS } from "./openapi.ts";
 import { getInstitutionsResponse } from "./participant-directory-handler.ts";
 import { getPendingResponse } from "./pending-payments-handler.ts";
@@ -177,7 +178,7 @@ function addInstitutionRoutes(scope: FastifyInstance, context: ApiContext, stopp
   app.get("/institutions", { schema: schemas.listInstitutions }, (_, reply) =>
     serve(reply, () => getInstitutionsResponse(gateway.directory())),
   );
-  for (const name of ["feed", "reports", "requests", "netting"] as const)
+  for (const name of PUBLIC_FEEDS)
     app.get(`/institutions/:bic/${name}`, { schema: schemas.feeds[name] }, ({ query }, reply) =>
       serve(reply, (exchange) =>
         // A share of its own, so that a bank's feeds do not delay its new files.

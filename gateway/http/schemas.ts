@@ -146,10 +146,10 @@ const feedEntry = z
     kind: z
       .enum(ENTRY_KINDS)
       .describe(
-        "`request`: the pacs.008 of a held payment. `outcome`: its final pacs.002. `batch`: several messages under the root `Batch`. `delayed`: the content waits for a residency zone; read this entry again later. `erased`: it is no longer kept",
+        "`request`: the pacs.008 of a held payment. `outcome`: its final pacs.002. `batch`: several messages under the root `Batch`. `erased`: the content is no longer kept",
       ),
     height: z.int(),
-    position: z.int().describe("Orders the entries of a block"),
+    position: z.int().describe("Of the entry's last payment among those of its block"),
     name: text("Name and version of the XML, such as pacs.008.001.08"),
     messageId: text("MsgId of the XML"),
     from: text("BIC of the instructing institution"),

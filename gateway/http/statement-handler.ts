@@ -66,7 +66,10 @@ async function sendDocument({ gateway, caller }: Exchange, query: StatementQuery
   const allDays = [...directory.calendars.values()].flat();
   const books = { account, calendar, allDays, read: openAccountHistory(scope, account, closed.signal) };
   const period = await findPeriod(books, query, directory);
-  const headers = { "cache-control": "no-store", "x-cursor": formatCursor(directory, lastCursorOfBlock(period.last)) };
+  const headers = {
+    "cache-control": "no-store",
+    "x-cursor": formatCursor(directory, { cursor: lastCursorOfBlock(period.last) }),
+  };
   if (!period.day && period.bookings === 0) return response.writeHead(204, headers).end();
   response.writeHead(200, { ...headers, "content-type": "application/xml; charset=utf-8" });
   for await (const pieces of writePeriod(scope, books, period, query.details !== "false")) {
@@ -86,6 +89,9 @@ function findPeriod(books: AccountBooks, { document, date, from }: StatementQuer
   const parsed = parseCursor(directory, from);
   if (!parsed) throw new StatementError(400, "`from` is not a cursor");
   if (parsed.kind === "gone")
-    throw new StatementError(410, `${parsed.detail}; continue from ${formatCursor(directory, parsed.cursor)}`);
+    throw new StatementError(
+      410,
+      `${parsed.detail}; continue from ${formatCursor(directory, { cursor: parsed.cursor })}`,
+    );
   return findNotification(books, heightAfter(parsed.cursor));
 }

@@ -4,12 +4,14 @@ import {
   createLargeDocumentReader,
   type DocumentOptions,
   type ParsedDocument,
-  parseDocument,
+  parseSmallDocument,
   TOO_MANY_FILES,
 } from "../api/documents.ts";
 import type { Exchange } from "../api/exchange.ts";
 import { SMALL_BYTES } from "../api/quotas.ts";
+import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import { type HttpResponse, problem, retryLater } from "../runtime/http-responses.ts";
+import { runTask } from "../runtime/tasks.ts";
 
 const ENDED_EARLY = withConnectionClose(problem(400, "the body ended early"));
 
@@ -31,11 +33,11 @@ export async function handleFileUpload(
   if (isSmall) {
     const body = await readSmallBody(request, size);
     if (body === undefined) return ENDED_EARLY;
-    return await answerDocument(exchange, await parseDocument(exchange, body), options);
+    return await runTask(answerDocument(exchange, await runCooperatively(parseSmallDocument(exchange, body)), options));
   }
   const read = await readFile(exchange, request);
   if (read === "aborted") return ENDED_EARLY;
-  if (read !== "busy") return answerDocument(exchange, read, options);
+  if (read !== "busy") return runTask(answerDocument(exchange, read, options));
   exchange.releaseBytes();
   await discardBody(request, config.limits.maxFileBytes);
   return withConnectionClose(retryLater(429, 1000, "too many bytes are being received"));

@@ -28,7 +28,6 @@ export const ENTRY_KINDS = [
   "batch",
   "request",
   "outcome",
-  "delayed",
   "erased",
 ];
 

@@ -17,6 +17,7 @@ import type { LookupScope } from "../chain/message-lookup.ts";
 import type { PaymentKeys } from "../iso20022/payment-keys.ts";
 import { runAsInstitution, runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import type { Metrics } from "../runtime/metrics.ts";
+import { orUnknown } from "../store/database.ts";
 import { RETENTION_MS } from "../store/tables.ts";
 import { admitFile, checkKeys, rowsOfFile } from "./admission.ts";
 import { readCycleProof } from "./chain-reads.ts";
@@ -31,7 +32,6 @@ import {
   type NettedEntry,
   type NettedFile,
   type NettedPayments,
-  orUnknown,
   type WriterApi,
   type WriterFence,
   WriterUnavailable,

@@ -10,20 +10,21 @@ import { readSettledHeight } from "../chain/block-history.ts";
 import type { Keys } from "../chain/institution-keys.ts";
 import type { LookupScope } from "../chain/message-lookup.ts";
 import type { RecentBlocks } from "../chain/recent-blocks.ts";
+import { cursorOf } from "../delivery/feed-cursor.ts";
 import { type GatewayConfig, isNettingWriter, outsideZoneError } from "../runtime/config.ts";
 import type { Metrics } from "../runtime/metrics.ts";
+import { orUnknown } from "../store/database.ts";
 import { type BankOptions, BankWriter, requireToken, secretOf } from "./bank-writer.ts";
 import { readGroups, readLeftToday } from "./chain-reads.ts";
 import { connectWriter, serveReplicas } from "./replica-link.ts";
 import { WriterTables } from "./tables.ts";
-import { orUnknown, type WriterApi, WriterUnavailable, writerApiOf } from "./writer-api.ts";
+import { type WriterApi, WriterUnavailable, writerApiOf } from "./writer-api.ts";
 
 interface NettingOptions extends Pick<BankOptions, "closeFile"> {
   readonly config: GatewayConfig;
   readonly institutions: ReadonlyMap<string, { readonly keys: Keys; readonly zone: string | undefined }>;
   readonly scopeOf: (institution: number) => LookupScope;
   readonly recent: Pick<RecentBlocks, "height">;
-  readonly cursorOf: (place: { height: number; position: number }) => bigint;
   readonly metrics: Metrics;
   readonly log: Logger;
   readonly now: () => number;
@@ -141,7 +142,7 @@ export class Netting {
   }
 
   private async update(bic: string, memberCount: number): Promise<undefined> {
-    const { config, scopeOf, recent, cursorOf, log } = this.options;
+    const { config, scopeOf, recent, log } = this.options;
     if (!this.banks.has(bic)) {
       const scope = () => scopeOf(scopeOf(0).directory.institution(bic) ?? 0);
       const start = await readSettledHeight(scope());

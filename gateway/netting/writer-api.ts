@@ -95,7 +95,3 @@ export const WRITER_METHODS = ["accept", "checkKeys", "findFile", "findPayment",
 /** Makes an API whose methods all go through one function. */
 export const writerApiOf = (call: (method: keyof WriterApi, request: never) => Promise<unknown>): WriterApi =>
   Object.fromEntries(WRITER_METHODS.map((name) => [name, (request: never) => call(name, request)])) as never;
-
-/** Resolves with undefined if the writer cannot answer. */
-export const orUnknown = <Answer>(call: Promise<Answer>): Promise<Answer | undefined> =>
-  call.catch((error) => (error instanceof StorageError ? undefined : Promise.reject(error)));

@@ -45,6 +45,11 @@ export function* encodeChunks(text: Iterable<string>): Generator<void, readonly 
   return buffers;
 }
 
+/** Like `encodeChunks`, but leaves a text of one piece to be encoded where it is written. */
+export function* encodeText(text: Iterable<string>): Generator<void, string | readonly Buffer[]> {
+  return Array.isArray(text) && text.length === 1 ? text[0] : yield* encodeChunks(text);
+}
+
 /** Returns `JSON.stringify(value)` in pieces, with each item of its arrays on its own. */
 export function* stringifyChunks(value: Readonly<Record<string, unknown>>): Generator<string> {
   let before = "{";

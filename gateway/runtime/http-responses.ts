@@ -6,7 +6,7 @@ import type { Recipient } from "../iso20022/bank-profiles.ts";
 import { writeStatusReport } from "../iso20022/output.ts";
 import { type MessageReject, writeMessageReject } from "../iso20022/writers/admi002-reject.ts";
 import type { StatusReport } from "../iso20022/writers/pacs002-status.ts";
-import { encodeChunks, runCooperatively, stringifyChunks } from "./fair-cpu-scheduler.ts";
+import { encodeChunks, encodeText, stringifyChunks } from "./fair-cpu-scheduler.ts";
 
 export interface HttpResponse {
   /** The body is an admi.002. */
@@ -115,18 +115,16 @@ export function rejectResponse(status: number, reject: MessageReject, xml: boole
   return { status, type: "application/xml; charset=utf-8", body: writeMessageReject(reject, to), isDeclined: true };
 }
 
-export async function xmlReport(status: number, report: StatusReport, to?: Recipient): Promise<HttpResponse> {
-  const pieces = writeStatusReport(report, to);
-  // Writing the report on one payment costs less than scheduling it.
-  const body = report.transactions.length <= 1 ? [...pieces].join("") : await runCooperatively(encodeChunks(pieces));
+export function* xmlReport(status: number, report: StatusReport, to?: Recipient): Generator<void, HttpResponse> {
+  const body = yield* encodeText(writeStatusReport(report, to));
   return { status, type: "application/xml; charset=utf-8", body };
 }
 
-export async function jsonReport(
+export function* jsonReport(
   status: number,
   report: StatusReport,
   more: Readonly<Record<string, unknown>> = {},
-): Promise<HttpResponse> {
+): Generator<void, HttpResponse> {
   const { original, reasons, transactions, time } = report;
   const body = {
     messageId: original.messageId,
@@ -138,6 +136,11 @@ export async function jsonReport(
     payments: transactions,
     ...more,
   };
-  const json = await runCooperatively(encodeChunks(stringifyChunks(body)));
-  return { status, type: "application/json", body: [...json, Buffer.from("\n")] };
+  // The report on one payment is short.
+  if (transactions.length <= 1) return { status, type: "application/json", body: `${JSON.stringify(body)}\n` };
+  return {
+    status,
+    type: "application/json",
+    body: [...(yield* encodeChunks(stringifyChunks(body))), Buffer.from("\n")],
+  };
 }

@@ -4,6 +4,7 @@ import { OTLPTraceExporter } from "@opentelemetry/exporter-trace-otlp-http";
 import { resourceFromAttributes } from "@opentelemetry/resources";
 import { BatchSpanProcessor, NodeTracerProvider } from "@opentelemetry/sdk-trace-node";
 import { ATTR_SERVICE_NAME } from "@opentelemetry/semantic-conventions";
+import type { Task } from "./tasks.ts";
 
 let isExporting = false;
 
@@ -20,22 +21,21 @@ export function startTelemetry(environment: NodeJS.ProcessEnv): () => Promise<vo
 }
 
 /** Runs work in a span and passes it the W3C traceparent for calls elsewhere, empty when nothing is traced. */
-export function withSpan<T>(
+export function* withSpan<Result>(
   name: string,
   attributes: Record<string, string | number>,
-  work: (traceparent: string) => Promise<T>,
-): Promise<T> {
-  if (!isExporting) return work("");
-  return trace.getTracer("gateway").startActiveSpan(name, { attributes }, async (span) => {
-    const carrier: { traceparent?: string } = {};
-    propagation.inject(context.active(), carrier);
-    try {
-      return await work(carrier.traceparent ?? "");
-    } catch (error) {
-      span.setStatus({ code: SpanStatusCode.ERROR });
-      throw error;
-    } finally {
-      span.end();
-    }
-  });
+  work: (traceparent: string) => Task<Result>,
+): Task<Result> {
+  if (!isExporting) return yield* work("");
+  const span = trace.getTracer("gateway").startSpan(name, { attributes });
+  const carrier: { traceparent?: string } = {};
+  propagation.inject(trace.setSpan(context.active(), span), carrier);
+  try {
+    return yield* work(carrier.traceparent ?? "");
+  } catch (error) {
+    span.setStatus({ code: SpanStatusCode.ERROR });
+    throw error;
+  } finally {
+    span.end();
+  }
 }

@@ -2,10 +2,11 @@
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import type { Booking } from "../../protocol/ledger/payments/bookings.ts";
 import type { LookupScope } from "../chain/message-lookup.ts";
-import { fetchMessages, MAX_FETCH_MESSAGES } from "../chain/private-payload-fetcher.ts";
+import { fetchMessages } from "../chain/private-payload-fetcher.ts";
 
 /** A group above this size is fetched again, message by message. */
 const MAX_GROUP_BYTES = 2 ** 20;
+const MAX_GROUP_MESSAGES = 100;
 /** Groups that are fetched at once. */
 const READ_AHEAD = 8;
 
@@ -14,15 +15,13 @@ export type Detailed = readonly (readonly [Booking, (Uint8Array | "missing" | un
 
 const nameOf = ({ origin }: Booking) => (origin ? toHex(origin.message) : "");
 
-/** Splits bookings into runs from at most `limit` messages of one block. */
+/** Splits bookings into runs from at most `limit` messages. */
 function groupByOrigin(bookings: readonly Booking[], limit: number): readonly (readonly Booking[])[] {
-  const groups: { readonly height: number | undefined; readonly names: Set<string>; readonly run: Booking[] }[] = [];
+  const groups: { readonly names: Set<string>; readonly run: Booking[] }[] = [];
   for (const booking of bookings) {
     const last = groups.at(-1);
-    const name = nameOf(booking);
-    const height = booking.origin?.height;
-    if (last && last.height === height && last.names.add(name).size <= limit) last.run.push(booking);
-    else groups.push({ height, names: new Set([name]), run: [booking] });
+    if (last && last.names.add(nameOf(booking)).size <= limit) last.run.push(booking);
+    else groups.push({ names: new Set([nameOf(booking)]), run: [booking] });
   }
   return groups.map(({ run }) => run);
 }
@@ -43,13 +42,7 @@ async function fetchGroup(
     for (const [sent, bookings] of Map.groupBy(missing, isSent)) {
       const origins = [...new Map(bookings.map((booking) => [nameOf(booking), booking.origin!])).values()];
       const options = { recipient: sent ? undefined : scope, maxBytes };
-      const { opened, isTooLarge } = await fetchMessages(
-        sources,
-        origins,
-        BigInt(origins[0]!.height),
-        timeoutMs,
-        options,
-      );
+      const { opened, isTooLarge } = await fetchMessages(sources, origins, timeoutMs, options);
       if (isTooLarge) return undefined;
       for (const booking of bookings)
         contents.set(booking, opened.get(nameOf(booking))?.items?.[booking.origin!.index]?.content ?? "missing");
@@ -60,7 +53,7 @@ async function fetchGroup(
 
 /** Yields the bookings in order. */
 export async function* withDetails(scope: LookupScope, bookings: readonly Booking[]): AsyncGenerator<Detailed> {
-  const groups = groupByOrigin(bookings, MAX_FETCH_MESSAGES);
+  const groups = groupByOrigin(bookings, MAX_GROUP_MESSAGES);
   for (let at = 0; at < groups.length; at += READ_AHEAD) {
     const some = groups.slice(at, at + READ_AHEAD);
     const fetched = await Promise.all(some.map((run) => fetchGroup(scope, run, MAX_GROUP_BYTES)));

@@ -9,6 +9,10 @@ export type Statement = readonly [sql: string, ...parameters: SQLInputValue[]];
 /** The volume is full or failing. Nothing of the transaction was written, and a later one may succeed. */
 export class StorageError extends Error {}
 
+/** Resolves with undefined if the store cannot answer. */
+export const orUnknown = <Answer>(call: Promise<Answer>): Promise<Answer | undefined> =>
+  call.catch((error) => (error instanceof StorageError ? undefined : Promise.reject(error)));
+
 export interface Database {
   /** Runs statements atomically, in the order of the calls. Resolves with the last one's rows once all are durable. */
   run<Row>(...statements: readonly Statement[]): Promise<readonly Row[]>;
@@ -68,8 +72,6 @@ export async function openDatabase(file: string, schema: string, maxBytes: numbe
   let closed: Promise<unknown> | undefined;
   const batcher = createBatcher<readonly Statement[], readonly unknown[] | string>({
     maxItems: 4096,
-    maxBytes: 0,
-    sizeOf: () => 0,
     async send(group) {
       worker.postMessage(group);
       return (await once(worker, "message"))[0];

@@ -1,4 +1,6 @@
 /** What a gateway records of a file: references, hashes and outcomes. No names, accounts or amounts. */
+import { hash } from "node:crypto";
+import { partName } from "../../protocol/codec/payment-message.ts";
 import { receiptCode } from "../../protocol/ledger/payments/receipt-codes.ts";
 import { agentName } from "../iso20022/field-validation.ts";
 import type { PaymentReferences, RecordedReferences } from "../iso20022/payment-keys.ts";
@@ -67,6 +69,8 @@ export interface FileState extends FileRecord {
   /** True once every message was accepted or refused, which fixes the answer to the sender. */
   answered: boolean;
   parts: MessageState[];
+  /** True once one of its holds has ended unpaid. */
+  hasUnpaidHold?: boolean;
   /** The files that it was committed with, once the store has cached them. */
   stored?: StoredRecord | undefined;
 }
@@ -85,6 +89,9 @@ export interface FilePart extends FileMessage, Pick<FileRecord, "institution" | 
 
 /** Scopes the id of a file, message or payment to its institution. */
 export const keyOf = (institution: number, name: string): string => `${institution}/${name}`;
+
+/** Returns the key of a file's first message, hexadecimal. */
+export const firstKeyOf = (messageId: string): string => hash("sha256", partName(messageId, 1));
 
 export const stateOf = ({ file, part }: FilePart): MessageState => file.parts[part]!;
 
@@ -123,42 +130,37 @@ export function matchesQuery(query: PaymentReferences, payment: PaymentReference
 
 const HELD = receiptCode("held");
 
-/** Yields the payments that the ledger has not made, except held ones: nearly all of those settle within seconds. */
-export function* unpaidPayments({ payments, messages, parts }: FileState): Generator<FilePayment> {
+/** Returns the first payments that the ledger has not made. Nearly all held ones settle within seconds. */
+export function unpaidPayments({ payments, messages, parts, hasUnpaidHold }: FileState, max: number) {
+  const unpaid: FilePayment[] = [];
   let part = 0;
   let position = 0;
   for (const payment of payments) {
     const state = parts[part];
-    if (state?.kind !== "settled" || (state.reasons[position] || HELD) !== HELD) yield payment;
-    if (++position === messages[part]?.count) [part, position] = [part + 1, 0];
+    const code = state?.kind === "settled" ? (state.reasons[position] ?? 0) : undefined;
+    const isUnpaid = code === HELD ? hasUnpaidHold : code !== 0;
+    if (isUnpaid && unpaid.push(payment) === max) break;
+    if (++position !== messages[part]?.count) continue;
+    part += 1;
+    position = 0;
   }
+  return unpaid;
 }
 
 const ITEMS_PER_LINE = 256;
 
-/** Encodes a file as lines of JSON, each short enough to parse in one time slice. */
-export function* encodeFile(record: FileRecord, receivedAfter: number): Generator<void, readonly Buffer[]> {
-  const { institution, messageId, digest, content, version, received, expiry, original, payments, messages } = record;
-  const more = { lastDate: record.lastDate, refusedIn: record.refusedIn };
-  const head = [
-    institution,
-    messageId,
-    digest,
-    content ?? "",
-    version,
-    received,
-    receivedAfter,
-    expiry,
-    original,
-    more,
-  ];
-  const lines: Buffer[] = [];
-  for (let at = 0; at === 0 || at < payments.length; at += ITEMS_PER_LINE) {
-    const items = [payments, messages].map((all) => all.slice(at, at + ITEMS_PER_LINE));
-    lines.push(Buffer.from(`${JSON.stringify([at === 0 ? head : null, ...items])}\n`));
-    yield;
+/** Encodes files as lines of JSON, each short enough to parse in one time slice. */
+export function* encodeFiles(records: readonly FileRecord[], receivedAfter: number): Generator<string> {
+  for (const record of records) {
+    const { institution, messageId, digest, content = "", version, received, expiry, original } = record;
+    const more = { lastDate: record.lastDate, refusedIn: record.refusedIn };
+    const head = [institution, messageId, digest, content, version, received, receivedAfter, expiry, original, more];
+    for (let at = 0; at === 0 || at < record.payments.length; at += ITEMS_PER_LINE) {
+      const payments = record.payments.slice(at, at + ITEMS_PER_LINE);
+      const messages = record.messages.slice(at, at + ITEMS_PER_LINE);
+      yield `${JSON.stringify([at === 0 ? head : null, payments, messages])}\n`;
+    }
   }
-  return lines;
 }
 
 /** Decodes consecutive files, with all their messages pending. */
@@ -185,6 +187,7 @@ export function* decodeFiles(bytes: Buffer): Generator<void, readonly FileState[
         messages,
         parts,
         answered: false,
+        hasUnpaidHold: false,
         stored: undefined,
       });
     } else {
@@ -202,10 +205,12 @@ export function encodeStates(files: readonly FileState[]): string {
     state.kind === "settled"
       ? { ...state, reasons: state.reasons.length === 0 ? "" : Buffer.from(state.reasons).toString("base64") }
       : state;
-  return JSON.stringify(files.map(({ answered, parts }) => [answered, parts.map(encode)]));
+  return JSON.stringify(
+    files.map(({ answered, hasUnpaidHold, parts }) => [answered, hasUnpaidHold, parts.map(encode)]),
+  );
 }
 
 export function restoreStates(files: readonly FileState[], text: string): void {
   const states = JSON.parse(text, (name, value) => (name === "reasons" ? Buffer.from(value, "base64") : value));
-  for (const [at, file] of files.entries()) [file.answered, file.parts] = states[at];
+  for (const [at, file] of files.entries()) [file.answered, file.hasUnpaidHold, file.parts] = states[at];
 }

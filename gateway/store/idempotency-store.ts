@@ -5,19 +5,17 @@
 import { promisify } from "node:util";
 import { deflate, inflate } from "node:zlib";
 import { createKeyedMutex } from "../../lib/async/keyed-mutex.ts";
-import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
-import { messageKey } from "../../protocol/codec/payment-message.ts";
-import { sha256 } from "../../protocol/crypto/hash.ts";
 import { createBatcher } from "../runtime/batcher.ts";
-import { runAsInstitution, runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
+import { encodeChunks, runAsInstitution, runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import { type Statement, StorageError } from "./database.ts";
 import {
   decodeFiles,
-  encodeFile,
+  encodeFiles,
   encodeStates,
   type FilePart,
   type FileRecord,
   type FileState,
+  firstKeyOf,
   keyOf,
   matchesQuery,
   type PaymentQuery,
@@ -27,9 +25,10 @@ import {
   type StoredRecord,
   stateOf,
 } from "./file-record.ts";
+import { indexKeyOf, indexKeysOf, KeyIndex, MAX_RECORDS_PER_KEY, referenceKeyOf } from "./key-index.ts";
 import { isDone, type MessageState, nextMessageState } from "./message-state.ts";
 import { isOpenRecord, RecordCache } from "./record-cache.ts";
-import { indexKey, insertKeys, RETENTION_MS, referenceKeys, type Tables, unpaidKeys } from "./tables.ts";
+import { RETENTION_MS, type Tables } from "./tables.ts";
 
 /** The end of a message that no block has executed, with its place in the sender's reports feed. */
 export interface LocalReport {
@@ -50,10 +49,12 @@ export interface FoundPayment {
   readonly at: number;
 }
 
-/** Files share a record up to this size, since reading one of them decodes all. */
-const RECORD_BYTES = 256 * 1024;
-/** Records that one search reads from disk, and payments that it returns. */
-const MAX_SEARCHED = { records: 16, payments: 1_000 };
+/** Files that are in no bundle share a record up to this many payments, since reading one of them decodes all. */
+const SHARED_PAYMENTS = 512;
+/** Bytes that are recorded between two trims. */
+const TRIM_BYTES = 32 * 1024;
+/** Payments that one search returns. */
+const MAX_FOUND = 1_000;
 const SWEEP_INTERVAL_MS = 60_000;
 
 /** Methods that read or write the volume reject with `StorageError`, unless they say otherwise. */
@@ -68,10 +69,10 @@ export class Store {
   readonly disputed = new Set<FilePart>();
   private opened: Tables | undefined;
   private readonly cache = new RecordCache();
+  private index = new KeyIndex(0);
   private readonly changed = new Set<StoredRecord>();
   /** With the ids of their records. */
   private readonly unsavedReports = new Map<LocalReport, number>();
-  private readonly indexed = new WeakSet<FileState>();
   private newestReport = 0;
   private newestId = 0;
   /** The latest time of a block or of a file's arrival, ms since the Unix epoch. */
@@ -81,28 +82,14 @@ export class Store {
   private untrimmedBytes = 0;
   /** A record may need much memory, so each institution loads one at a time. */
   private readonly withLoadLock = createKeyedMutex();
-  private readonly inserts = createBatcher<Buffer, FileState>({
-    maxItems: RECORD_BYTES,
-    maxBytes: RECORD_BYTES,
-    sizeOf: ({ length }) => length,
-    send: (files) => runAsInstitution("store", () => this.insert(Buffer.concat(files))),
-  });
-  /** Finds out in one query which index keys exist. Those of new files do not. */
-  private readonly probes = createBatcher<number, boolean>({
-    maxItems: 4_096,
-    maxBytes: 0,
-    sizeOf: () => 0,
-    send: async (keys) => {
-      const sql = "SELECT value FROM json_each(?) WHERE EXISTS (SELECT 1 FROM keys WHERE hash = value)";
-      const rows = await this.tables.run<{ value: number }>([sql, JSON.stringify(keys)]);
-      const found = new Set(rows.map(({ value }) => value));
-      return keys.map((key) => found.has(key));
-    },
+  private readonly inserts = createBatcher<FileRecord, FileState>({
+    maxItems: SHARED_PAYMENTS,
+    maxBytes: SHARED_PAYMENTS,
+    sizeOf: ({ payments }) => payments.length,
+    send: (files) => runAsInstitution("store", () => this.addAll(files)),
   });
   private readonly saves = createBatcher<void, void>({
     maxItems: Number.POSITIVE_INFINITY,
-    maxBytes: 0,
-    sizeOf: () => 0,
     send: (callers) => this.saveChanges().then(() => callers),
   });
 
@@ -118,6 +105,7 @@ export class Store {
       `SELECT (SELECT max(id) FROM records) AS id, (SELECT max(height) FROM reports) AS report,
         (SELECT value FROM progress WHERE name = 'height') AS height`,
     ]);
+    this.index = await readIndex(tables);
     for (const { id } of await tables.run<{ id: number }>(["SELECT id FROM states WHERE open"])) await this.load(id);
     this.newestId = saved?.id ?? 0;
     this.newestReport = saved?.report ?? 0;
@@ -140,28 +128,27 @@ export class Store {
     return this.cache.hasRoomFor(institution);
   }
 
-  /** Records a file durably. Returns the store's copy, because strings from the parser retain their whole document. */
-  async add(record: FileRecord): Promise<FileState> {
-    this.time = Math.max(this.time, record.received);
-    const bytes = Buffer.concat(await runCooperatively(encodeFile(record, this.appliedHeight)));
-    return bytes.length > RECORD_BYTES ? (await this.insert(bytes))[0]! : this.inserts.add(bytes);
+  /** Records a file durably, with others that come at the same time. */
+  async add(file: FileRecord): Promise<FileState> {
+    return file.payments.length > SHARED_PAYMENTS ? (await this.addAll([file]))[0]! : this.inserts.add(file);
   }
 
-  private async insert(bytes: Buffer): Promise<readonly FileState[]> {
+  /** Makes one durable record. Returns the store's copies, because strings from the parser retain their document. */
+  async addAll(records: readonly FileRecord[]): Promise<readonly FileState[]> {
+    this.time = Math.max(this.time, ...records.map(({ received }) => received));
+    const bytes = Buffer.concat(await runCooperatively(encodeChunks(encodeFiles(records, this.appliedHeight))));
     const [files, packed] = await Promise.all([
       runCooperatively(decodeFiles(bytes)),
       promisify(deflate)(bytes, { level: 1 }),
     ]);
     const record = { id: ++this.newestId, files };
-    const keys = files.flatMap(({ institution, messages }) => messages.map(({ key }) => indexKey(institution, key)));
     this.untrimmedBytes += bytes.length;
-    if (this.failure !== undefined || this.untrimmedBytes > RECORD_BYTES / 8) this.trim();
+    if (this.failure !== undefined || this.untrimmedBytes > TRIM_BYTES) this.trim();
     try {
       await this.tables.insert(
         0.7,
         ["INSERT INTO records VALUES (?, ?, ?)", record.id, Math.max(...files.map(({ expiry }) => expiry)), packed],
-        insertKeys(record.id, keys),
-        ...saveStates(record),
+        this.saveStates(record),
         // With other files open, only `saveChanges` may advance the height.
         ...(this.hasOpen() ? [] : [saveHeight(this.height)]),
       );
@@ -194,12 +181,13 @@ export class Store {
     return record;
   }
 
-  /** Returns the ids of the newest records with this message key or reference. */
-  private async lookUp(institution: number, name: string): Promise<readonly number[]> {
-    const key = indexKey(institution, name);
-    if (!(await this.probes.add(key))) return [];
-    const sql = `SELECT id FROM keys WHERE hash = ? ORDER BY id DESC LIMIT ${MAX_SEARCHED.records}`;
-    return (await this.tables.run<{ id: number }>([sql, key])).map(({ id }) => id);
+  /** Enters a record into the index, and returns the statement that saves its keys and states. */
+  private saveStates(record: StoredRecord): Statement {
+    const { id, files } = record;
+    const keys = indexKeysOf(files);
+    for (const key of keys) this.index.add(key, id);
+    const sql = "REPLACE INTO states SELECT id, ?, ?, ? FROM records WHERE id = ?";
+    return [sql, Number(isOpenRecord(record)), JSON.stringify(keys), encodeStates(files), id];
   }
 
   private isRetained({ expiry, parts }: FileState): boolean {
@@ -212,28 +200,31 @@ export class Store {
     return part && this.isRetained(part.file) ? part : undefined;
   }
 
+  /** False if no record has a message with this key, hexadecimal. It reads nothing from the volume. */
+  mayHave(institution: number, key: string): boolean {
+    return this.index.find(indexKeyOf(institution, key)).length > 0 || this.cachedPart(institution, key) !== undefined;
+  }
+
   /** Finds a message by its key, hexadecimal. */
   async part(institution: number, key: string): Promise<FilePart | undefined> {
-    const cached = this.cachedPart(institution, key);
-    if (cached) return cached;
-    for (const id of await this.lookUp(institution, key))
+    for (const id of this.index.find(indexKeyOf(institution, key)))
       if (!this.cachedPart(institution, key)) await this.withLoadLock(institution, () => this.load(id));
     return this.cachedPart(institution, key);
   }
 
   async find(institution: number, messageId: string): Promise<FileState | undefined> {
-    const part = await this.part(institution, toHex(messageKey(messageId, 1, sha256)));
+    const part = await this.part(institution, firstKeyOf(messageId));
     return part?.messageId === messageId ? part.file : undefined;
   }
 
   /** True while a message of this file has no outcome. */
   isOpen(institution: number, messageId: string): boolean {
-    return !isDone(this.cachedPart(institution, toHex(messageKey(messageId)))?.file.parts ?? []);
+    return !isDone(this.cachedPart(institution, firstKeyOf(messageId))?.file.parts ?? []);
   }
 
   /** Follows a lapsed file again, so that its sender gets a verdict. */
   reopen(institution: number, messageId: string): void {
-    const part = this.cachedPart(institution, toHex(messageKey(messageId)));
+    const part = this.cachedPart(institution, firstKeyOf(messageId));
     if (part && stateOf(part).kind === "lapsed") this.apply(part, { kind: "pending", isAwaited: true });
   }
 
@@ -249,11 +240,11 @@ export class Store {
     if (messageId !== undefined) await this.find(institution, messageId);
     const records = new Map(this.cache.records);
     let loaded = 0;
-    for (const id of await this.lookUp(institution, name)) {
+    for (const id of this.index.find(referenceKeyOf(institution, name))) {
       const record = await this.withLoadLock(institution, () => this.load(id));
       if (record) records.set(id, record);
       loaded += record?.files[0]?.payments.length ?? 0;
-      if (loaded > MAX_SEARCHED.records * MAX_SEARCHED.payments) break;
+      if (loaded > MAX_RECORDS_PER_KEY * MAX_FOUND) break;
     }
     const isWanted = (file: FileState) =>
       file.institution === institution && (messageId ?? file.messageId) === file.messageId && this.isRetained(file);
@@ -279,16 +270,16 @@ export class Store {
   }
 
   private markChanged(file: FileState): void {
-    const record = this.cache.recordOf(file);
+    const record = file.stored!;
     this.cache.pin(record);
     this.changed.add(record);
   }
 
   /** Fixes the answer to a file. Never rejects: validators have its messages, so a failed write is retried later. */
-  recordResponse(file: FileState): Promise<void> {
+  recordResponse(file: FileState): Promise<unknown> {
     file.answered = true;
     this.markChanged(file);
-    return this.saves.add();
+    return this.saves.join().answers;
   }
 
   /** Adopts the outcome of a message in an applied block. Later blocks bring their outcomes themselves. */
@@ -297,13 +288,11 @@ export class Store {
       this.apply(part, { kind: "settled", height, time, adopted: part.hash, ...outcome });
   }
 
-  /** Indexes the references of a file with a hold that ended unpaid. After a failure it is found by its message id. */
-  indexReferences(file: FileState): void {
-    if (this.indexed.has(file)) return;
-    this.indexed.add(file);
-    this.tables
-      .run(insertKeys(this.cache.recordOf(file).id, referenceKeys(file, file.payments.values())))
-      .catch(() => {});
+  /** Makes a file's held payments findable by their references, because one of them has ended unpaid. */
+  noteUnpaidHold(file: FileState): void {
+    if (file.hasUnpaidHold) return;
+    file.hasUnpaidHold = true;
+    this.markChanged(file);
   }
 
   /** Returns the pending messages that have expired at this block time and are not deferred beyond its height. */
@@ -324,7 +313,7 @@ export class Store {
     this.apply(part, report.state);
     this.markChanged(part.file);
     const { institution, key, file } = part;
-    this.unsavedReports.set({ institution, key, ...report }, this.cache.recordOf(file).id);
+    this.unsavedReports.set({ institution, key, ...report }, file.stored!.id);
     this.newestReport = Math.max(this.newestReport, report.height);
   }
 
@@ -362,7 +351,7 @@ export class Store {
     const rows = reports.map(([report, id]) => [id, report]);
     try {
       await this.tables.runAll([
-        ...records.flatMap(saveStates),
+        ...records.map((record) => this.saveStates(record)),
         [SAVE_REPORTS, JSON.stringify(rows)],
         saveHeight(this.height),
       ]);
@@ -385,18 +374,22 @@ const SAVE_REPORTS = `INSERT OR IGNORE INTO reports
 
 const saveHeight = (height: number): Statement => ["REPLACE INTO progress VALUES ('height', ?)", height];
 
-function saveStates(record: StoredRecord): readonly Statement[] {
-  const { id, files } = record;
-  const isOpen = isOpenRecord(record);
-  const sql = "REPLACE INTO states SELECT id, ?, ? FROM records WHERE id = ?";
-  return [[sql, Number(isOpen), encodeStates(files), id], insertKeys(id, isOpen ? [] : files.flatMap(unpaidKeys))];
+async function readIndex(tables: Tables): Promise<KeyIndex> {
+  const index = new KeyIndex(tables.keptBytes);
+  const sql = "SELECT id, keys FROM states WHERE id > ? ORDER BY id LIMIT 1024";
+  for (let after = 0; ; ) {
+    const rows = await tables.run<{ id: number; keys: string }>([sql, after]);
+    if (rows.length === 0) return index;
+    for (const { id, keys } of rows) for (const key of JSON.parse(keys)) index.add(key, id);
+    after = rows.at(-1)!.id;
+  }
 }
 
 function* scan(files: readonly FileState[], query: PaymentQuery): Generator<void, readonly FoundPayment[]> {
   const found: FoundPayment[] = [];
   let steps = 0;
   for (const file of files)
-    for (let at = file.payments.length - 1; at >= 0 && found.length < MAX_SEARCHED.payments; at--) {
+    for (let at = file.payments.length - 1; at >= 0 && found.length < MAX_FOUND; at--) {
       if (matchesQuery(query, file.payments[at]!)) found.push({ file, at });
       if (++steps % 1_024 === 0) yield;
     }

@@ -24,10 +24,6 @@ export class RecordCache {
   private pinnedBytes = 0;
   private readonly pinnedBy = new Map<number, number>();
 
-  recordOf(file: FileState): StoredRecord {
-    return file.stored!;
-  }
-
   hasRoomFor(institution: number): boolean {
     return this.pinnedBytes < MAX_OPEN_BYTES || (this.pinnedBy.get(institution) ?? 0) < RESERVED_BYTES;
   }
@@ -45,7 +41,7 @@ export class RecordCache {
         const name = keyOf(file.institution, key);
         const other = this.parts.get(name);
         // A message id may be used again after its retention.
-        if (!other || this.recordOf(other.file).id <= record.id) this.parts.set(name, partOf(file, at));
+        if (!other || other.file.stored!.id <= record.id) this.parts.set(name, partOf(file, at));
       }
     }
   }

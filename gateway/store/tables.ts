@@ -1,18 +1,14 @@
 /** The store's tables, and their bounds in bytes and age (docs/decisions/gateway.md). */
-import { hash } from "node:crypto";
 import { readdir, rm, stat, statfs } from "node:fs/promises";
 import { join } from "node:path";
 import { type Database, openDatabase, PAGE_BYTES, type Statement } from "./database.ts";
-import { type FilePayment, type FileState, keyOf, REFERENCES, unpaidPayments } from "./file-record.ts";
 
-/** A record holds the files that arrived together. Their states change, so they are in a small row of their own. */
+/** A record holds the files of a bundle, or others that came together. What changes is in a small row of its own. */
 const SCHEMA = `
   CREATE TABLE IF NOT EXISTS records (id INTEGER PRIMARY KEY, expiry INTEGER, files BLOB);
-  CREATE TABLE IF NOT EXISTS states (id INTEGER PRIMARY KEY REFERENCES records ON DELETE CASCADE, open INTEGER, states TEXT);
+  CREATE TABLE IF NOT EXISTS states (
+    id INTEGER PRIMARY KEY REFERENCES records ON DELETE CASCADE, open INTEGER, keys TEXT, states TEXT);
   CREATE INDEX IF NOT EXISTS open_states ON states (id) WHERE open;
-  CREATE TABLE IF NOT EXISTS keys (
-    hash INTEGER, id INTEGER REFERENCES records ON DELETE CASCADE, PRIMARY KEY (hash, id)) WITHOUT ROWID;
-  CREATE INDEX IF NOT EXISTS keys_by_record ON keys (id);
   CREATE TABLE IF NOT EXISTS reports (
     institution INTEGER, height INTEGER, position INTEGER, id INTEGER REFERENCES records ON DELETE CASCADE, report TEXT,
     PRIMARY KEY (institution, height, position)) WITHOUT ROWID;
@@ -26,9 +22,11 @@ export const RETENTION_MS = 7 * 86_400_000;
 const MIN_BYTES = 256 * 1024;
 
 export interface Tables extends Database {
+  /** Size above which finished records are deleted. */
+  readonly keptBytes: number;
   /** Like `run`, for new rows. Fails above this share of the bound, so that the outcomes that free a store fit. */
   insert(share: number, ...statements: readonly Statement[]): Promise<unknown>;
-  /** Deletes finished records, oldest first: those past retention at this time, and any above half of the bound. */
+  /** Deletes finished records, oldest first: those past retention at this time, and any above `keptBytes`. */
   trim(time: number): Promise<void>;
   /** Deletes the databases of other chains that are past retention at this time. */
   removeOtherChains(time: number): Promise<void>;
@@ -47,13 +45,15 @@ export async function openTables(dataDir: string, chain: string, maxBytes: numbe
   const { blocks, bsize } = await statfs(dataDir);
   const bound = Math.max(MIN_BYTES, Math.min(maxBytes, (blocks * bsize) / 2));
   const database = await openDatabase(join(dataDir, `${chain}.sqlite`), SCHEMA, bound);
+  const keptBytes = bound / 2;
   return {
     ...database,
+    keptBytes,
     insert: (share, ...statements) =>
       database.run([`REPLACE INTO excess (rowid, bytes) VALUES (1, ${USED_BYTES} - ?)`, share * bound], ...statements),
     async trim(time) {
       // Short transactions, between which new files are recorded.
-      while ((await database.run([TRIM, time - RETENTION_MS, bound / 2])).length > 0);
+      while ((await database.run([TRIM, time - RETENTION_MS, keptBytes])).length > 0);
     },
     async removeOtherChains(time) {
       for (const name of await readdir(dataDir)) {
@@ -62,29 +62,4 @@ export async function openTables(dataDir: string, chain: string, maxBytes: numbe
       }
     },
   };
-}
-
-/** Returns the index key of a message key or a reference. A collision costs one read. */
-export const indexKey = (institution: number, name: string): number =>
-  Number.parseInt(hash("sha256", keyOf(institution, name)).slice(0, 12), 16);
-
-export const insertKeys = (id: number, keys: readonly number[]): Statement => [
-  "INSERT OR IGNORE INTO keys SELECT value, records.id FROM records, json_each(?) WHERE records.id = ?",
-  JSON.stringify(keys),
-  id,
-];
-
-/** Unpaid payments of one file that are found by their references. The others are found through the file. */
-const MAX_INDEXED_PAYMENTS = 1_000;
-
-/** Returns the index keys of a finished file's unpaid payments. The chain and the archive find the paid ones. */
-export function unpaidKeys(file: FileState): readonly number[] {
-  if (unpaidPayments(file).next().done) return [];
-  return referenceKeys(file, unpaidPayments(file));
-}
-
-export function referenceKeys(file: FileState, payments: IteratorObject<FilePayment>): readonly number[] {
-  const unpaid = payments.take(MAX_INDEXED_PAYMENTS);
-  const names = new Set(unpaid.flatMap((one) => [file.messageId, ...REFERENCES.flatMap((name) => one[name] ?? [])]));
-  return Array.from(names, (name) => indexKey(file.institution, name));
 }

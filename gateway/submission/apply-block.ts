@@ -104,7 +104,7 @@ function noteEndedHolds(
   for (const { payment, code } of resolutions) {
     if (payment?.reason !== HELD) continue;
     const part = code !== 0 && store.cachedPart(payment.sender, toHex(payment.messageKey));
-    if (part) store.indexReferences(part.file);
+    if (part) store.noteUnpaidHold(part.file);
     const bic = directory()?.institutions.get(payment.receiver)?.bic ?? "";
     const result = code === 0 ? "settled" : code === receiptCode("timed-out") ? "timed-out" : "rejected";
     if (institutions.has(bic)) metrics.gateway_holds_total.inc({ bic, result });

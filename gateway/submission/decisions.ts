@@ -16,7 +16,6 @@ import {
   writeRecord,
 } from "../../protocol/codec/payment-message.ts";
 import { maxHoldMs } from "../../protocol/codec/pending-payment.ts";
-import type { Digest } from "../../protocol/consensus/types.ts";
 import type { InstitutionKey, Keys } from "../chain/institution-keys.ts";
 import type { LookupScope } from "../chain/message-lookup.ts";
 import { MAX_LOOKED_UP_IDS, type PendingState, readPendingStates } from "../chain/pending-lookup.ts";
@@ -25,7 +24,7 @@ import { submitWithFailover } from "../chain/validator-client.ts";
 import { type Batcher, createBatcher } from "../runtime/batcher.ts";
 import { createLinger } from "../runtime/linger.ts";
 import type { Metrics } from "../runtime/metrics.ts";
-import { type ClientInstitution, signingKeysOf } from "./pre-signing-checks.ts";
+import { type ClientInstitution, signingKeysOf } from "./attempt.ts";
 
 const SPREAD_AFTER_RETRY_MS = 60_000;
 const DECISION_MARK = Buffer.from("decision");
@@ -85,7 +84,7 @@ export class Decider {
     const { scopeOf, recent } = this.options;
     const send = (ids: readonly string[]) => readPendingStates({ ...scopeOf(institution), archives: [], recent }, ids);
     if (!this.lookups.has(institution))
-      this.lookups.set(institution, createBatcher({ maxItems: MAX_LOOKED_UP_IDS, maxBytes: 0, sizeOf: () => 0, send }));
+      this.lookups.set(institution, createBatcher({ maxItems: MAX_LOOKED_UP_IDS, send }));
     return this.lookups.get(institution)!.add(id);
   }
 
@@ -139,17 +138,16 @@ export class Decider {
       return all.map(() => isAccepted);
     };
     const signer = key ?? queued.institution;
-    const limits = { maxItems: maxBundleEntries, maxBytes: 0, sizeOf: () => 0 };
     if (!this.batchers.has(signer))
-      this.batchers.set(signer, createBatcher({ ...limits, linger: createLinger(), send }));
+      this.batchers.set(signer, createBatcher({ maxItems: maxBundleEntries, linger: createLinger(), send }));
     return this.batchers.get(signer)!.add(queued);
   }
 
   /** Decisions have no private data, so they belong to no residency zone. */
   private commonFields() {
-    const { chainId, expiryWindow } = this.options.scopeOf(0).directory;
+    const { chainDigest: chainId, expiryWindow } = this.options.scopeOf(0).directory;
     const expiry = this.options.now() + Math.min(maxHoldMs, Math.floor(0.9 * expiryWindow));
-    return { expiry, chainId: toHex(chainId) as Digest, zone: 0, privateRoot: new Uint8Array(32) };
+    return { expiry, chainId, zone: 0, privateRoot: new Uint8Array(32) };
   }
 
   private sendBundle(all: readonly QueuedDecision[], key: InstitutionKey): Promise<boolean> {

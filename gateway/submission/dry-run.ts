@@ -9,26 +9,16 @@ import { isMessageKnown } from "../chain/message-lookup.ts";
 import { encodeUnsigned, type UnsignedMessage } from "../chain/signed-message-builder.ts";
 import { runCooperatively, yieldToEventLoop } from "../runtime/fair-cpu-scheduler.ts";
 import type { MessageState } from "../store/message-state.ts";
+import { lookupScopeOf, type PreparedFile, type SubmissionAttempt, signingKeysOf } from "./attempt.ts";
 import { type Verdict, wasSettled } from "./idempotency.ts";
-import {
-  buildFileRecord,
-  buildUnsignedMessages,
-  lookupScopeOf,
-  prepareFile,
-  replayExecuted,
-  type SubmissionAttempt,
-  signingKeysOf,
-  UNDECIDED,
-} from "./pre-signing-checks.ts";
+import { buildFileRecord, buildUnsignedMessages, replayExecuted } from "./pre-signing-checks.ts";
 import { buildStatusReport } from "./status-report-builder.ts";
-import { type FileResult, rejectAtomicFile, toFileResult } from "./submission-results.ts";
+import { type FileResult, NO_KEY, rejectAtomicFile, toFileResult, UNDECIDED } from "./submission-results.ts";
 
-export async function runDryRun(attempt: SubmissionAttempt): Promise<FileResult> {
+export async function predictFile(attempt: SubmissionAttempt, prepared: PreparedFile): Promise<FileResult> {
   const { options, messageId, transfer, file } = attempt;
-  const prepared = await prepareFile(attempt);
-  if (prepared.kind !== "prepared") return prepared;
   const [key] = signingKeysOf(attempt);
-  if (key === undefined) return { kind: "unavailable", reason: "the institution's key cannot be used now" };
+  if (key === undefined) return NO_KEY;
   const messages = await runCooperatively(buildUnsignedMessages(attempt, prepared, key));
   if (file.atomic && messages.length > 1) return rejectAtomicFile(options.now(), transfer);
 

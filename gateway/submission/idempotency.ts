@@ -11,8 +11,6 @@ import { type LedgerHorizon, PENDING_HEIGHT, readExecutedHeights } from "../chai
 import { DATE_SPAN_MS } from "../iso20022/field-validation.ts";
 import type { PaymentKeys } from "../iso20022/payment-keys.ts";
 import type { StatusReport } from "../iso20022/writers/pacs002-status.ts";
-import type { Netting } from "../netting/netting.ts";
-import { type Claim, orUnknown, type WriterApi } from "../netting/writer-api.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import type { FileRecord } from "../store/file-record.ts";
 import { groupStatus, type Outcome, PENDING_COPY } from "./status-report-builder.ts";
@@ -65,8 +63,13 @@ export interface IdempotencyScope extends LookupScope {
   readonly store: { readonly appliedHeight: number };
   /** Gives no verdict while an attempt with one of the keys waits for a block. It costs validators a scan. */
   readonly awaitsPending?: boolean;
-  /** The ledger knows no netted payment. Undefined to ask the ledger alone. */
-  readonly netting: Pick<Netting, "ofMember"> | undefined;
+  /** Those of the bank's payments that the ledger does not know. Undefined to ask the ledger alone. */
+  readonly books: KeyChecker | undefined;
+}
+
+export interface KeyChecker {
+  /** Returns whether the books have a payment with each one's keys; undefined while they cannot answer. */
+  checkKeys(payments: readonly PaymentKeys[]): Promise<readonly Verdict[] | undefined>;
 }
 
 /** Delays between rounds, ms: validators may be a block apart, and an idle chain passes a deadline a second late. */
@@ -77,26 +80,9 @@ export async function wasSettled(
   scope: IdempotencyScope,
   questions: readonly Question[],
 ): Promise<readonly Verdict[] | undefined> {
-  const writer = scope.netting?.ofMember(scope.institution);
-  if (!writer) return askLedger(scope, questions);
-  const [verdicts, netted] = await Promise.all([
-    askLedger(scope, questions),
-    orUnknown(checkNettedKeys(writer, questions)),
-  ]);
-  return netted && verdicts?.map((verdict, at) => (netted[at] === "not-settled" ? verdict : netted[at]!));
-}
-
-const KEYS_PER_CALL = 2_000;
-
-/** Calls `WriterApi.checkKeys` for any number of payments. */
-export async function checkNettedKeys(writer: WriterApi, payments: readonly PaymentKeys[], claim?: Claim) {
-  const verdicts: Verdict[] = [];
-  // A claim without payments still reserves its message id.
-  for (let at = 0; at < Math.max(payments.length, claim ? 1 : 0); at += KEYS_PER_CALL) {
-    const keys = payments.slice(at, at + KEYS_PER_CALL).map(({ uetr, reference }) => ({ uetr, reference }));
-    verdicts.push(...(await writer.checkKeys({ keys, claim })));
-  }
-  return verdicts;
+  if (!scope.books) return askLedger(scope, questions);
+  const [verdicts, booked] = await Promise.all([askLedger(scope, questions), scope.books.checkKeys(questions)]);
+  return booked && verdicts?.map((verdict, at) => (booked[at] === "not-settled" ? verdict : booked[at]!));
 }
 
 async function askLedger(
@@ -148,8 +134,8 @@ async function askArchive(
   );
   if (found === undefined) return undefined;
   const resolved = [...verdicts];
-  // The archive has no netted payment.
-  const isComplete = !scope.netting?.ofMember(scope.institution);
+  // The archive has only the ledger's payments.
+  const isComplete = !scope.books;
   for (const [i, at] of open.entries()) {
     const [byUetr, byReference] = found.slice(2 * i);
     // A second reference may be used again after the duplicate window, so a match of it alone decides nothing.

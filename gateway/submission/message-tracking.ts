@@ -5,7 +5,6 @@ import {
   buildUnsigned,
   creditBundle,
   creditTransfer,
-  entryLength,
   messageSignedBytes,
   parseMessage,
   readRecord,
@@ -20,18 +19,18 @@ import {
 } from "../../protocol/codec/private-payload.ts";
 import type { Digest } from "../../protocol/consensus/types.ts";
 import { sha256 } from "../../protocol/crypto/hash.ts";
-import type { InstitutionKey } from "../chain/institution-keys.ts";
 import { findPriorSubmission, type PriorSubmission } from "../chain/message-lookup.ts";
 import type { Directory } from "../chain/participant-directory.ts";
 import { type SignedMessage, signMessage, type UnsignedMessage, zoneIndex } from "../chain/signed-message-builder.ts";
 import type { SubmitOptions, SubmitResult } from "../chain/validator-client.ts";
+import type { Payment } from "../iso20022/pacs008/validation.ts";
 import { readPrivateFields } from "../iso20022/private-fields.ts";
-import { orUnknown } from "../netting/writer-api.ts";
-import { paymentsOf } from "../store/file-record.ts";
+import type { Task } from "../runtime/tasks.ts";
+import { orUnknown } from "../store/database.ts";
+import { type FileRecord, paymentsOf } from "../store/file-record.ts";
 import type { SentMessage } from "../store/outbox.ts";
-import { claimToken } from "./fencing.ts";
-import { type BundledPayment, splitBundle } from "./payment-bundler.ts";
-import { type ClientInstitution, type Sender, type SubmissionOptions, signingKeysOf } from "./pre-signing-checks.ts";
+import { type ClientInstitution, claimToken, type Sender, type SubmissionOptions, signingKeysOf } from "./attempt.ts";
+import { type BundledPayment, type BundlePlace, splitBundle } from "./payment-bundler.ts";
 import { adoptedFrom, reconcileMessage } from "./reconciliation.ts";
 import type { SentEntry, TrackedMessage } from "./resubmission.ts";
 
@@ -47,6 +46,9 @@ const isExecuted = (outcome: SubmitResult, appliedHeight: number): boolean =>
  */
 const mayBeExecuted = (outcome: SubmitResult): boolean =>
   outcome.kind === "accepted" ? outcome.isDisputed : outcome.kind === "refused" && outcome.code === "DU03";
+
+export const hintsAtExecution = (outcome: SubmitResult, appliedHeight: number): boolean =>
+  mayBeExecuted(outcome) || isExecuted(outcome, appliedHeight);
 
 /** What identifies a message and its payments on the chain. */
 type MessageIdentity = Pick<SignedMessage, "key" | "fingerprint">;
@@ -67,10 +69,9 @@ export async function adoptIfExecuted(
   outcome: SubmitResult,
   isRetry: boolean,
 ): Promise<Adoption | undefined> {
-  const isHint = mayBeExecuted(outcome);
-  if (!isHint && !isExecuted(outcome, sender.options.store.appliedHeight)) return undefined;
+  if (!hintsAtExecution(outcome, sender.options.store.appliedHeight)) return undefined;
   const prior = await adoptPriorOutcome(sender, validators, message, isRetry);
-  return isHint && prior.kind === "unknown" ? undefined : prior;
+  return mayBeExecuted(outcome) && prior.kind === "unknown" ? undefined : prior;
 }
 
 async function adoptPriorOutcome(
@@ -91,33 +92,30 @@ async function adoptPriorOutcome(
   return typeof result === "object" ? prior : { kind: result === "matched" ? "settled" : "unknown" };
 }
 
-/** Makes a bundle entry where possible, and otherwise signs. Undefined if the key is unusable. */
-export async function signOrBundle(
-  { options, client, directory }: Sender,
-  unsigned: UnsignedMessage,
-  key: InstitutionKey,
-) {
-  const entry = options.bundles.entryFor(unsigned, directory);
+/** True if the payment goes into a bundle. None: a refusal. */
+export function isBundled({ options, client, directory, institution }: Sender, payment: Payment | undefined): boolean {
+  if (!options.bundles.maySign(directory, institution, payment)) return false;
   // Validators accept a bundle for the sake of its other banks, so only its own message tells this one to retry.
-  if (entry && !options.resubmitter.isAtShare(client.bic)) return entry;
-  return (await signMessage(unsigned, key.signer)) ?? entry;
+  return !options.resubmitter.isAtShare(client.bic) || !client.keys.usable();
 }
 
-/** Submits a signed message, or queues a bundle entry. `isTracked`: again, until its part has an outcome. */
-export function submitMessage(
+/** Submits a message under its bank's own signature. `isTracked`: again, until its part has an outcome. */
+export function submitSigned(sender: Sender, one: SignedMessage, submitOptions: SubmitOptions, isTracked = true) {
+  const tracked = new TrackedSignedMessage(sender, isTracked ? toHex(one.key) : "", one.fingerprint);
+  return sender.options.resubmitter.submit(one, [tracked], submitOptions);
+}
+
+/** Queues an entry for the next bundle. `file` is recorded with the bundle's others. */
+export function joinBundle(
   sender: Sender,
-  one: SignedMessage,
+  entry: SignedMessage,
   submitOptions: SubmitOptions,
-  isTracked = true,
-): Promise<SubmitResult> {
+  { file, isTracked = true }: { readonly file?: FileRecord; readonly isTracked?: boolean } = {},
+): Task<BundlePlace> {
   const { options, client, directory, institution } = sender;
-  const { message: entry, leaves: leaf, privatePayload } = one;
-  const key = isTracked ? toHex(one.key) : "";
-  if (entry.length !== entryLength)
-    return options.resubmitter.submit(one, [new TrackedSignedMessage(sender, key, one.fingerprint)], submitOptions);
   const zone = zoneIndex({ zone: client.zone, directory });
-  const track = (sent: SentEntry) => new TrackedEntry(sender, key, sent);
-  return options.bundles.submit({ institution, zone, entry, leaf, privatePayload, submitOptions, track });
+  const track = (sent: SentEntry) => new TrackedEntry(sender, isTracked ? toHex(entry.key) : "", sent);
+  return options.bundles.join({ institution, zone, entry, file, submitOptions, track });
 }
 
 /** A class, because there is one for each open payment. It keeps no reference to the message's file. */
@@ -212,7 +210,7 @@ class TrackedEntry extends Tracked implements BundledPayment {
   private toMessage(): UnsignedMessage {
     const { entry, item, zone } = this.sent;
     const own = readEntryFields(entry);
-    const chainId = toHex(this.sender.directory.chainId) as Digest;
+    const chainId = this.sender.directory.chainDigest;
     const records = entry.subarray(0, recordLength);
     return {
       key: own.messageKey,
@@ -230,7 +228,7 @@ class TrackedEntry extends Tracked implements BundledPayment {
     const [own] = signingKeysOf(this.sender);
     const signed = own && (await signMessage(this.toMessage(), own.signer));
     if (signed === undefined) return { kind: "unavailable", reason: "the institution's key cannot be used now" };
-    return submitMessage(this.sender, signed, submitOptions, this.key !== "");
+    return submitSigned(this.sender, signed, submitOptions, this.key !== "");
   }
 
   async resubmitUnbundled(): Promise<boolean> {

@@ -9,7 +9,7 @@ import type { Finding } from "../iso20022/reason-codes.ts";
 import { MAX_SIGNED_BYTES } from "../iso20022/signature/forms.ts";
 import type { GatewayConfig } from "../runtime/config.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
-import type { ClientInstitution } from "./pre-signing-checks.ts";
+import type { ClientInstitution } from "./attempt.ts";
 
 /** Bytes of a file that are parsed in one step: about a millisecond for the densest markup. */
 const SLICE_BYTES = 4 * 1024;

@@ -1,33 +1,32 @@
 /**
- * Bundles the single payments of all institutions that named this gateway's key as their delegate: one signature for
- * all payments that arrived while the previous bundle was in flight. Payments that a bundle cannot make are signed with
- * their institution's own key.
+ * Bundles the single payments of all institutions that named this gateway's key as their delegate. Those that arrive
+ * while the previous bundle is in flight share one record, one signature and one submission. Payments that a bundle
+ * cannot make are signed with their institution's own key.
  */
 
-import { concat, toHex } from "../../protocol/codec/binary-reader-writer.ts";
-import { hashEntries, merkleRoot, nodeAt } from "../../protocol/codec/merkle.ts";
-import { buildUnsignedBundle, recordToEntry } from "../../protocol/codec/payment-bundle.ts";
+import { bytesEqual, toHex } from "../../protocol/codec/binary-reader-writer.ts";
+import { hashEntries, merkleRoot } from "../../protocol/codec/merkle.ts";
+import { buildUnsignedBundle } from "../../protocol/codec/payment-bundle.ts";
 import {
   entryLength,
   maxBundleEntries,
   messageSignedBytes,
-  readRecord,
   withSignature,
 } from "../../protocol/codec/payment-message.ts";
 import { decodePrivatePayload, joinPrivatePayloads, type PrivateItem } from "../../protocol/codec/private-payload.ts";
-import type { Digest } from "../../protocol/consensus/types.ts";
+import { sha256 } from "../../protocol/crypto/hash.ts";
 import { currencyByNumber } from "../../protocol/ledger/accounts/currencies.ts";
-import type { Keys } from "../chain/institution-keys.ts";
+import type { InstitutionKey, Keys } from "../chain/institution-keys.ts";
 import type { Directory } from "../chain/participant-directory.ts";
-import {
-  maxPrivateBytes,
-  type SignedMessage,
-  toSigned,
-  type UnsignedMessage,
-} from "../chain/signed-message-builder.ts";
+import { maxPrivateBytes, type SignedMessage } from "../chain/signed-message-builder.ts";
 import type { SubmitOptions, SubmitResult } from "../chain/validator-client.ts";
+import type { Payment } from "../iso20022/pacs008/validation.ts";
 import { type Batcher, createBatcher } from "../runtime/batcher.ts";
+import { runAsInstitution } from "../runtime/fair-cpu-scheduler.ts";
 import { createLinger } from "../runtime/linger.ts";
+import { type Task, wait } from "../runtime/tasks.ts";
+import type { FileRecord, FileState } from "../store/file-record.ts";
+import type { Store } from "../store/idempotency-store.ts";
 import type { Resubmitter, SentEntry, TrackedMessage } from "./resubmission.ts";
 
 export interface BundledPayment extends TrackedMessage {
@@ -40,107 +39,135 @@ interface PendingEntry {
   readonly institution: number;
   /** Index of the payment's zone, as in messages. */
   readonly zone: number;
-  /** 128 bytes. */
-  readonly entry: Uint8Array;
-  /** A private payload of one item, and that item's leaf. */
-  readonly privatePayload: Uint8Array;
-  readonly leaf: Uint8Array;
+  readonly entry: SignedMessage;
+  /** Present if its file is to be recorded with the bundle. */
+  readonly file: FileRecord | undefined;
   readonly submitOptions: SubmitOptions;
   readonly track: (sent: SentEntry) => BundledPayment;
 }
 
+/** An entry in a bundle that has been recorded, and is being submitted. */
+export interface BundlePlace {
+  readonly state: FileState | undefined;
+  readonly answers: Promise<readonly SubmitResult[]>;
+  readonly at: number;
+}
+
+export function* answerAt({ answers, at }: BundlePlace): Task<SubmitResult> {
+  return (yield* wait(answers))[at]!;
+}
+
 export interface Bundles {
-  /** Returns the message as a bundle entry; undefined if its institution's own key must sign it. */
-  entryFor(message: UnsignedMessage, directory: Directory): SignedMessage | undefined;
-  submit(pending: PendingEntry): Promise<SubmitResult>;
+  /** True if this gateway holds the institution's delegate key, and that may sign the payment. None: a refusal. */
+  maySign(directory: Directory, institution: number, payment: Payment | undefined): boolean;
+  /** Throws a `StorageError` if the entry's file cannot be recorded. */
+  join(pending: PendingEntry): Task<BundlePlace>;
 }
 
 /** Returns the payments of a bundle with these entries and private items. */
 export function splitBundle(entries: Uint8Array, items: readonly PrivateItem[], zone: number): readonly SentEntry[] {
-  const hashes = hashEntries(entries);
-  return items.map((item, i) => {
-    return {
-      name: toHex(nodeAt(hashes, i)),
-      entry: entries.subarray(i * entryLength, (i + 1) * entryLength),
-      item,
-      zone,
-    };
-  });
-}
-
-/** Copies queued payments into their bundle's memory, so that tracking them retains nothing else. */
-function joinEntries(queued: readonly PendingEntry[], zone: number) {
-  const entries = concat(...queued.map(({ entry }) => entry));
-  const privatePayload = joinPrivatePayloads(queued.map((one) => one.privatePayload));
-  const items = decodePrivatePayload(privatePayload);
-  if (items.kind === "refused") throw new Error(items.error.reason);
-  const payments = splitBundle(entries, items.value, zone).map((sent, i) => queued[i]!.track(sent));
-  return { entries, privatePayload, payments };
+  const names = toHex(hashEntries(entries));
+  return items.map((item, at) => ({
+    name: names.slice(64 * at, 64 * (at + 1)),
+    entry: entries.subarray(at * entryLength, (at + 1) * entryLength),
+    item,
+    zone,
+  }));
 }
 
 export interface BundlesOptions {
   /** Keys of the delegate; undefined when the configuration names none. */
   readonly keys: Keys | undefined;
   readonly directory: () => Directory | undefined;
+  readonly store: Pick<Store, "addAll">;
   readonly resubmitter: Pick<Resubmitter, "submit">;
   readonly now: () => number;
 }
 
-export function createBundles({ keys, directory, resubmitter, now }: BundlesOptions): Bundles {
-  /** Batchers by zone and delegate, since a bundle has one of each. */
-  const batchers = new Map<string, Batcher<PendingEntry, SubmitResult>>();
-  const signerOf = (key: Uint8Array) =>
-    keys?.all().find(({ signer }) => Buffer.compare(signer.publicKey, key) === 0)?.signer;
-
-  async function sendBundle(queued: readonly PendingEntry[], delegate?: Uint8Array): Promise<readonly SubmitResult[]> {
-    const { zone, submitOptions } = queued[0]!;
-    const { entries, privatePayload, payments } = joinEntries(queued, zone);
-    const submitUnbundled = () => Promise.all(payments.map((one, i) => one.submitUnbundled(queued[i]!.submitOptions)));
-    const signer = delegate && signerOf(delegate);
-    const known = directory();
-    if (signer === undefined || known === undefined) return submitUnbundled();
-    const chainId = toHex(known.chainId) as Digest;
-    const privateRoot = merkleRoot(Buffer.concat(queued.map(({ leaf }) => leaf)));
-    const unsigned = buildUnsignedBundle(
-      { chainId, zone, delegate: signer.publicKey, signedAt: now(), privateRoot },
-      entries,
-    );
-    const signed = await signer.sign(messageSignedBytes(unsigned));
-    if (signed.kind === "failed") return submitUnbundled();
-    const message = withSignature(unsigned, signed.signature);
-    const answer = await resubmitter.submit({ message, privatePayload }, payments, submitOptions);
-    // Small volumes turn a whole bundle away for one of its banks.
-    if (answer.kind === "refused" || (answer.kind === "unavailable" && answer.isBankLimited)) return submitUnbundled();
-    // No block had the bundle before it was sent, so its outcomes come with later blocks and need not be looked up.
-    const asNew = answer.kind === "accepted" ? { ...answer, height: 0, isDisputed: false } : answer;
-    return queued.map(() => asNew);
+export function createBundles(options: BundlesOptions): Bundles {
+  /** By delegate and zone, since a bundle has one of each. */
+  const queues = new Map<InstitutionKey | undefined, Batcher<PendingEntry, BundlePlace | Error>[]>();
+  function delegateOf(directory: Directory | undefined, institution: number): InstitutionKey | undefined {
+    const named = directory?.institutions.get(institution)?.delegate;
+    return named && options.keys?.all().find(({ signer }) => bytesEqual(signer.publicKey, named.key));
   }
-
-  const createBundleBatcher = (delegate: Uint8Array | undefined) =>
-    createBatcher<PendingEntry, SubmitResult>({
-      maxItems: maxBundleEntries,
-      maxBytes: maxPrivateBytes,
-      sizeOf: ({ privatePayload }) => privatePayload.length + entryLength,
-      linger: createLinger(),
-      send: (queued) => sendBundle(queued, delegate),
-    });
-
   return {
-    entryFor(unsigned, { institutions }) {
-      const { count, fields, records } = unsigned;
-      const delegate = institutions.get(fields.institution)?.delegate;
-      if (count > 1 || !delegate || !signerOf(delegate.key)) return undefined;
-      const { currency, amount, refused } = readRecord(records, 0);
-      if (!refused && BigInt(amount) > (delegate.limits.get(currencyByNumber(currency)?.code ?? "") ?? -1n))
-        return undefined;
-      const entry = recordToEntry(fields, records, Buffer.allocUnsafe(entryLength).fill(0));
-      return toSigned(unsigned, entry, hashEntries(entry, Buffer.allocUnsafe(32)));
+    maySign(directory, institution, payment) {
+      if (delegateOf(directory, institution) === undefined) return false;
+      const { limits } = directory.institutions.get(institution)!.delegate!;
+      return !payment || payment.amount <= (limits.get(currencyByNumber(payment.currency)?.code ?? "") ?? -1n);
     },
-    submit(pending) {
-      const delegate = directory()?.institutions.get(pending.institution)?.delegate?.key;
-      const name = `${pending.zone}/${delegate && toHex(delegate)}`;
-      if (!batchers.has(name)) batchers.set(name, createBundleBatcher(delegate));
-      return batchers.get(name)!.add(pending);
+    *join(pending) {
+      const delegate = delegateOf(options.directory(), pending.institution);
+      const byZone = queues.get(delegate) ?? queues.set(delegate, []).get(delegate)!;
+      byZone[pending.zone] ??= createQueue(options, delegate);
+      const { answers, at } = byZone[pending.zone]!.join(pending);
+      const place = (yield* wait(answers))[at]!;
+      if (place instanceof Error) throw place;
+      return place;
     },
   };
+}
+
+function createQueue(options: BundlesOptions, delegate: InstitutionKey | undefined) {
+  const linger = createLinger();
+  let inFlight: Promise<unknown> | undefined;
+
+  async function recordAndSubmit(queued: readonly PendingEntry[]): Promise<readonly (BundlePlace | Error)[]> {
+    const files = queued.flatMap(({ file }) => file ?? []);
+    const states = files.length === 0 ? [] : await options.store.addAll(files).catch((error: Error) => error);
+    // The refusals that end open files have no record, and must leave even while the store is full.
+    const leaving = states instanceof Error ? queued.filter(({ file }) => !file) : queued;
+    const answers = signAndSubmit(options, delegate, leaving);
+    inFlight = answers.catch(() => {});
+    let recorded = 0;
+    let at = 0;
+    return queued.map(({ file }) => {
+      if (!file) return { state: undefined, answers, at: at++ };
+      return states instanceof Error ? states : { state: states[recorded++], answers, at: at++ };
+    });
+  }
+
+  return createBatcher<PendingEntry, BundlePlace | Error>({
+    maxItems: maxBundleEntries,
+    maxBytes: maxPrivateBytes,
+    sizeOf: ({ entry }) => entry.privatePayload.length + entryLength,
+    async linger(queued) {
+      await inFlight;
+      await linger(queued);
+    },
+    send: (queued) => runAsInstitution("bundles", () => recordAndSubmit(queued)),
+  });
+}
+
+async function signAndSubmit(
+  { directory, resubmitter, now }: BundlesOptions,
+  delegate: InstitutionKey | undefined,
+  queued: readonly PendingEntry[],
+): Promise<readonly SubmitResult[]> {
+  if (queued.length === 0) return [];
+  const { zone, submitOptions } = queued[0]!;
+  // Tracking gets views of the bundle's memory, so that it retains nothing else.
+  const entries = Buffer.concat(queued.map(({ entry }) => entry.message));
+  const privatePayload = joinPrivatePayloads(queued.map(({ entry }) => entry.privatePayload));
+  const items = decodePrivatePayload(privatePayload);
+  if (items.kind === "refused") throw new Error(items.error.reason);
+  const payments = splitBundle(entries, items.value, zone).map((sent, at) => queued[at]!.track(sent));
+  const submitUnbundled = () => Promise.all(payments.map((one, at) => one.submitUnbundled(queued[at]!.submitOptions)));
+
+  const chainId = directory()?.chainDigest;
+  if (delegate === undefined || chainId === undefined) return submitUnbundled();
+  const { publicKey, sign } = delegate.signer;
+  const privateRoot = merkleRoot(Buffer.concat(queued.map(({ entry }) => entry.leaves)));
+  const unsigned = buildUnsignedBundle({ chainId, zone, delegate: publicKey, signedAt: now(), privateRoot }, entries);
+  const signed = await sign(messageSignedBytes(unsigned, sha256));
+  if (signed.kind === "failed") return submitUnbundled();
+
+  const message = withSignature(unsigned, signed.signature);
+  const answer = await resubmitter.submit({ message, privatePayload }, payments, submitOptions);
+  // Small volumes turn a whole bundle away for one of its banks.
+  if (answer.kind === "refused" || (answer.kind === "unavailable" && answer.isBankLimited)) return submitUnbundled();
+  // No block had the bundle before it was sent, so its outcomes come with later blocks and need not be looked up.
+  const asNew = answer.kind === "accepted" ? { ...answer, height: 0, isDisputed: false } : answer;
+  return queued.map(() => asNew);
 }

@@ -1,20 +1,17 @@
 /** Checks before signing: message type, idempotency, and validation of each payment. */
 
-import type { Validator } from "../../client/validator-pool.ts";
-import { bytesEqual, toHex } from "../../protocol/codec/binary-reader-writer.ts";
+import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { currencyOf } from "../../protocol/ledger/accounts/currencies.ts";
 import { isReceived } from "../../protocol/ledger/payments/receipt-codes.ts";
-import type { InstitutionKey, Keys } from "../chain/institution-keys.ts";
+import type { InstitutionKey } from "../chain/institution-keys.ts";
 import { archiveScope, findPriorSubmission } from "../chain/message-lookup.ts";
-import { type Directory, missingZoneError } from "../chain/participant-directory.ts";
-import type { RecentBlocks } from "../chain/recent-blocks.ts";
+import { missingZoneError } from "../chain/participant-directory.ts";
 import {
   buildMessages,
   fitsPrivateContent,
   type MessageSummary,
   type UnsignedMessage,
 } from "../chain/signed-message-builder.ts";
-import type { Archive } from "../chain/validator-client.ts";
 import { DATE_SPAN_MS, endOfDate, formatDate, parseDate, parseDateTime } from "../iso20022/field-validation.ts";
 import type { ParseResult } from "../iso20022/message-from-xml-events.ts";
 import { type CreditTransfer, keysAt, referencesAt } from "../iso20022/message-type.ts";
@@ -28,27 +25,23 @@ import {
 import type { KeyProfile } from "../iso20022/payment-keys.ts";
 import { type Finding, REASONS, reasonOfFinding } from "../iso20022/reason-codes.ts";
 import { checkHorizon, lastDateOf, statedExpiry } from "../iso20022/settlement-times.ts";
-import type { VerifySignature } from "../iso20022/signature/forms.ts";
-import type { Netting } from "../netting/netting.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
-import type { Metrics } from "../runtime/metrics.ts";
-import type { ScreeningService } from "../screening/service.ts";
-import type { FilePayment, FileRecord, FileState, ScreeningResult } from "../store/file-record.ts";
-import type { Store } from "../store/idempotency-store.ts";
+import { type Task, wait } from "../runtime/tasks.ts";
+import { type FilePayment, type FileRecord, type FileState, firstKeyOf } from "../store/file-record.ts";
 import { hasLapsed, isDone, type MessageState } from "../store/message-state.ts";
 import {
-  type IdempotencyScope,
-  NO_VERDICT,
-  OVERRIDING_REASONS,
-  type Question,
-  reviewReport,
-  type Verdict,
-  wasSettled,
-} from "./idempotency.ts";
-import type { Bundles } from "./payment-bundler.ts";
+  awaitBlocks,
+  lookupScopeOf,
+  type PreparedFile,
+  type ReceivedFile,
+  type Sender,
+  type SubmissionAttempt,
+  type SubmissionOptions,
+  signingKeysOf,
+} from "./attempt.ts";
+import { OVERRIDING_REASONS, type Question, reviewReport, type Verdict, wasSettled } from "./idempotency.ts";
 import { reconcileIndeterminate } from "./reconciliation.ts";
-import { type CheckedFile, type PaymentCheck, refusePayments } from "./refuse-payments.ts";
-import type { Resubmitter } from "./resubmission.ts";
+import { type PaymentCheck, refusePayments } from "./refuse-payments.ts";
 import { checkReturns } from "./return-originals.ts";
 import { buildStatusReport, type ReportTime } from "./status-report-builder.ts";
 import {
@@ -61,117 +54,9 @@ import {
   rejectAllPayments,
   rejectFile,
   toFileResult,
+  UNDECIDED,
+  unavailable,
 } from "./submission-results.ts";
-
-/** A file as received. */
-export interface ReceivedFile {
-  readonly parsed: ParseResult;
-  /** SHA-256 of the file's bytes, hexadecimal. */
-  readonly digest: string;
-  /** All payments or none, which is possible only for a file that fits one message. */
-  readonly atomic: boolean;
-}
-
-/** An institution that this gateway signs for. */
-export interface ClientInstitution extends KeyProfile {
-  readonly keys: Keys;
-  readonly screening?: ScreeningService | undefined;
-  /** Present if the institution has registered certificates for signed headers. */
-  readonly verifySignature?: VerifySignature | undefined;
-  readonly zone: string | undefined;
-}
-
-export interface SubmissionOptions {
-  readonly validators: readonly Validator[];
-  readonly directory: () => Directory | undefined;
-  readonly archives: readonly Archive[];
-  readonly recent: RecentBlocks;
-  readonly store: Store;
-  readonly metrics: Metrics;
-  readonly bundles: Bundles;
-  readonly netting: Netting;
-  readonly resubmitter: Resubmitter;
-  readonly messageLifetimeMs: number;
-  readonly submitTimeoutMs: number;
-  readonly now: () => number;
-}
-
-/** An institution that the chain knows, and for which this gateway submits messages. */
-export interface Sender {
-  readonly options: SubmissionOptions;
-  readonly client: ClientInstitution;
-  readonly directory: Directory;
-  readonly institution: number;
-}
-
-export function lookupScopeOf({ options, directory, institution }: Sender): IdempotencyScope {
-  const { validators, archives, store, netting, submitTimeoutMs: timeoutMs } = options;
-  return { validators, archives, directory, institution, timeoutMs, store, netting };
-}
-
-/** One attempt of such an institution to submit a payment order. */
-export interface SubmissionAttempt extends Sender {
-  readonly kind: "attempt";
-  readonly messageId: string;
-  readonly transfer: CreditTransfer;
-  readonly file: ReceivedFile;
-  /** The latest settlement date, yyyymmdd; undefined if none is readable. */
-  readonly lastDate: number | undefined;
-  /** The group that the file names as its clearing system, `NG/` and the name. */
-  readonly nettingGroup: string | undefined;
-  /** By position in the file, once it has been screened. */
-  screened?: readonly (ScreeningResult | undefined)[];
-}
-
-/** Returns the client as the chain knows it, or the result that asks for a retry. */
-export function senderOf(options: SubmissionOptions, client: ClientInstitution): Sender | FileResult {
-  const directory = options.directory();
-  const institution = directory?.institution(client.bic);
-  if (directory === undefined) return { kind: "unavailable", reason: "the chain's directory is not known yet" };
-  if (institution === undefined)
-    return { kind: "unavailable", reason: "the institution is not in the chain's directory yet" };
-  return { options, client, directory, institution };
-}
-
-/** Resolves with the first truthy answer, asking after each block; with the last one after a submission's timeout. */
-export async function awaitBlocks<Found>(
-  { recent, submitTimeoutMs }: SubmissionOptions,
-  find: () => Found,
-): Promise<Found> {
-  const signal = AbortSignal.timeout(submitTimeoutMs);
-  for (;;) {
-    const found = find();
-    if (found || signal.aborted) return found;
-    await recent.waitFor(recent.height + 1, signal);
-  }
-}
-
-/** Starts an attempt, or returns the result for a file that cannot be submitted. */
-export function beginAttempt(
-  { options, client, directory, institution }: Sender,
-  file: ReceivedFile,
-): SubmissionAttempt | FileResult {
-  const order = extractPaymentOrder(file.parsed, options.now());
-  if (order.kind !== "order") return order;
-  const { transfer, lastDate } = order;
-  const messageId = transfer.group.messageId ?? "";
-  const nettingGroup = /^\s*NG\/(.*)/is
-    .exec(transfer.group.clearingSystem ?? "")?.[1]
-    ?.trim()
-    .toLowerCase();
-  return {
-    kind: "attempt",
-    options,
-    client,
-    directory,
-    institution,
-    messageId,
-    transfer,
-    file,
-    lastDate,
-    nettingGroup,
-  };
-}
 
 /** Returns the payment order in a file, or the rejection (dated `now`) of a file without one. */
 export function extractPaymentOrder(
@@ -218,43 +103,39 @@ export function isSameFile(first: FileFingerprint, retry: FileFingerprint): bool
   return first.digest === retry.digest || first.content === retry.content;
 }
 
-/** A file with payments that may be signed. */
-export interface PreparedFile {
-  readonly kind: "prepared";
-  readonly checked: CheckedFile;
-  /** ms since the Unix epoch. */
-  readonly expiry: number;
-  /** Of the netting writer that has reserved the payments' keys. */
-  readonly fencingToken?: number;
-  /** Record of an earlier attempt that got no answer. */
+/** A file that may be validated. `record`: that of an earlier attempt that got no answer. */
+interface AdmittedFile {
+  readonly kind: "admitted";
   readonly record: FileState | undefined;
 }
 
-/** Runs the idempotency check against earlier attempts, then validates the file. */
-export async function prepareFile(attempt: SubmissionAttempt): Promise<PreparedFile | FileResult> {
-  const { options, client, directory, transfer } = attempt;
-  const existing = await findRecord(attempt);
-  if (existing !== undefined && !isSameFile(existing, fingerprintOf(attempt))) return answerAfter(attempt, existing);
-  if (existing !== undefined && outlivesRejection(attempt, existing))
-    return declineUsedId(options.now(), attempt.messageId);
+/** Answers a file by this gateway's record of an earlier one with its id, unless this attempt has to complete that. */
+export function* admitFile(attempt: SubmissionAttempt): Task<AdmittedFile | FileResult> {
+  const { options, client, directory, institution, messageId } = attempt;
+  const record = options.store.mayHave(institution, firstKeyOf(messageId))
+    ? yield* wait(findRecord(attempt))
+    : undefined;
+  if (record && !isSameFile(record, fingerprintOf(attempt))) return yield* wait(answerAfter(attempt, record));
+  if (record && outlivesRejection(attempt, record)) return declineUsedId(options.now(), messageId);
   // A part may have settled although the rest was never submitted.
-  if (existing !== undefined && (existing.answered || isDone(existing.parts))) return replayResult(attempt, existing);
+  if (record && (record.answered || isDone(record.parts))) return yield* wait(replayResult(attempt, record));
   // Its messages would have no zone, and recording them would block the file after the configuration is fixed.
   const zoneError = missingZoneError(directory, client.zone);
-  if (zoneError !== undefined) return { kind: "unavailable", reason: zoneError };
+  return zoneError === undefined ? { kind: "admitted", record } : unavailable(zoneError);
+}
 
-  // Dates are validated as of the first attempt.
-  const isTooSplit =
-    transfer.transactions.length > MAX_DEADLINE_RUNS && (await runCooperatively(hasTooManyDeadlines(attempt)));
-  const valid = isTooSplit ? TOO_MANY_DEADLINES : await validateFile(attempt, existing?.received ?? options.now());
+/** Returns the file with its faulty payments refused, or its result if none is left. Dates count as of `record`. */
+export function* validateFile(attempt: SubmissionAttempt, record?: FileState): Task<PreparedFile | FileResult> {
+  const { options, transfer } = attempt;
+  const isTooSplit = transfer.transactions.length > MAX_DEADLINE_RUNS && (yield* hasTooManyDeadlines(attempt));
+  const valid = isTooSplit ? TOO_MANY_DEADLINES : yield* applyRules(attempt, record?.received ?? options.now());
   const isReturn = transfer.type.recordType === "return";
-  const checked = isReturn ? await checkReturns(lookupScopeOf(attempt), transfer, valid, existing) : valid;
-  if (checked === undefined) return { kind: "unavailable", reason: "the original payment cannot be looked up now" };
+  const checked = isReturn ? yield* wait(checkReturns(lookupScopeOf(attempt), transfer, valid, record)) : valid;
+  if (checked === undefined) return unavailable("the original payment cannot be looked up now");
   const isValid = checked.kind === "checked" && checked.refused.length === 0 && checked.payments.length > 0;
-  const reviewed = isValid ? checked : await reviewRefusals(attempt, checked);
+  const reviewed = isValid ? checked : yield* wait(reviewRefusals(attempt, checked));
   if (reviewed.kind !== "checked") return reviewed;
-  const expiry = existing?.expiry ?? expiryOf(attempt, transfer.group);
-  return { kind: "prepared", checked: reviewed, expiry, record: existing };
+  return { kind: "prepared", checked: reviewed, expiry: record?.expiry ?? expiryOf(attempt, transfer.group), record };
 }
 
 /** Returns this gateway's record of an earlier file with the attempt's id. */
@@ -353,8 +234,6 @@ export function* hasTooManyDeadlines({ file, transfer }: SubmissionAttempt): Gen
   return runs > MAX_DEADLINE_RUNS;
 }
 
-export const UNDECIDED: FileResult = { kind: "unavailable", reason: NO_VERDICT };
-
 /** Lists the payments that validation keeps from the ledger: for their own fault, the header's, or another's. */
 function* refusalsOf(
   { options, client, transfer, file }: SubmissionAttempt,
@@ -448,12 +327,16 @@ export async function reviewedResult(
   return reviewed ? asFinal(toFileResult(record.messageId, reviewed, isRepeated)) : UNDECIDED;
 }
 
-/** Validates the file. Dates are checked against `now` (ms since the Unix epoch). */
-function validateFile(attempt: SubmissionAttempt, now: number): Promise<ValidationResult> {
-  const { client, directory, transfer } = attempt;
-  const fits = (transaction: CreditTransfer["transactions"][number]): boolean =>
-    fitsPrivateContent(transfer, transaction);
-  return runCooperatively(validateIncrementally(transfer, client.bic, directory, fits, now, client));
+/** Dates are checked against `now`, ms since the Unix epoch. */
+function applyRules({ client, directory, transfer }: SubmissionAttempt, now: number) {
+  return validateIncrementally(
+    transfer,
+    client.bic,
+    directory,
+    (one) => fitsPrivateContent(transfer, one),
+    now,
+    client,
+  );
 }
 
 /**
@@ -471,7 +354,7 @@ async function replayResult(attempt: SubmissionAttempt, state: FileState): Promi
 /** True if the file was corrected: a payment that was rejected at the first attempt is now valid. */
 async function isCorrected(attempt: SubmissionAttempt, { payments, received }: FileRecord): Promise<boolean> {
   if (payments.every(({ refused }) => refused === undefined)) return false;
-  const checked = await validateFile(attempt, received);
+  const checked = await runCooperatively(applyRules(attempt, received));
   // A return refused for its original passes validation, and any correction changes the file's fingerprint.
   const wasInvalid = (index: number) => !["AM09", "AG09"].includes(payments[index]?.refused?.code ?? "AM09");
   return (
@@ -490,14 +373,6 @@ export function expiryOf({ options, directory }: Sender, group: Partial<GroupHea
   const isRecent = created >= now - lifetime / 2 && created <= now + lifetime / 20;
   const deadline = group.expiry === undefined ? undefined : parseDateTime(group.expiry);
   return Math.min((isRecent ? created : now) + lifetime, deadline ?? Number.POSITIVE_INFINITY);
-}
-
-/** Returns the keys, the one registered on chain first: the key file may name the next key already, or an old one. */
-export function signingKeysOf({ client, directory, institution }: Omit<Sender, "options">): readonly InstitutionKey[] {
-  const known = directory.institutions.get(institution)?.key;
-  const isKnown = ({ signer }: InstitutionKey) => known !== undefined && bytesEqual(signer.publicKey, known);
-  const keys = client.keys.all();
-  return keys.length < 2 ? keys : [...keys.filter(isKnown), ...keys.filter((key) => !isKnown(key))];
 }
 
 /** Builds a file's messages deterministically: every gateway of the institution gets the same bytes. */

@@ -2,24 +2,41 @@
  * Puts this gateway's refusals to the ledger. Another gateway may accept a copy of the same file, so a refusal is
  * reported only once it has used up the message's id (docs/decisions/gateway.md, Final answers).
  */
+import { createKeyedMutex } from "../../lib/async/keyed-mutex.ts";
 import { bytesEqual, toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { messageKey } from "../../protocol/codec/payment-message.ts";
 import { sha256 } from "../../protocol/crypto/hash.ts";
 import { dateAt } from "../../protocol/ledger/executed-keys/duplicate-window.ts";
-import { findPriorSubmission, isMessageKnown, NETTED_FILE, type PriorSubmission } from "../chain/message-lookup.ts";
+import { findPriorSubmission, isMessageKnown, OFF_LEDGER_FILE, type PriorSubmission } from "../chain/message-lookup.ts";
 import { missingZoneError } from "../chain/participant-directory.ts";
 import { hasClosed } from "../chain/settlement-date.ts";
-import { buildRefusal, fileFingerprint, type SignedMessage } from "../chain/signed-message-builder.ts";
+import {
+  buildRefusal,
+  fileFingerprint,
+  type SignedMessage,
+  signMessage,
+  toEntry,
+} from "../chain/signed-message-builder.ts";
+import type { SubmitResult } from "../chain/validator-client.ts";
 import { orderTypeOf } from "../iso20022/message-table.ts";
 import { REASONS } from "../iso20022/reason-codes.ts";
 import type { StatusReason } from "../iso20022/writers/pacs002-status.ts";
-import type { ClosingResult } from "../netting/closing.ts";
-import { type NettedFile, orUnknown, WriterUnavailable } from "../netting/writer-api.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
+import { runTask, type Task } from "../runtime/tasks.ts";
+import { orUnknown } from "../store/database.ts";
 import { type FilePart, type FileRecord, paymentsOf, stateOf } from "../store/file-record.ts";
-import { claimToken } from "./fencing.ts";
-import { signOrBundle, submitMessage } from "./message-tracking.ts";
-import { awaitBlocks, lookupScopeOf, type Sender, signingKeysOf } from "./pre-signing-checks.ts";
+import {
+  awaitBlocks,
+  type ClientInstitution,
+  claimToken,
+  lookupScopeOf,
+  type Sender,
+  type SubmissionOptions,
+  senderOf,
+  signingKeysOf,
+} from "./attempt.ts";
+import { isBundled, joinBundle, submitSigned } from "./message-tracking.ts";
+import { answerAt } from "./payment-bundler.ts";
 import { type FileResult, NO_KEY, NOT_EXECUTED_YET, unavailable } from "./submission-results.ts";
 
 /** How long a refusal may wait for its block, ms. It is never resubmitted: the next try signs a new one. */
@@ -32,15 +49,15 @@ type Decided = { readonly kind: "final"; readonly height?: number } | Executed;
 type Refusal = Pick<Parameters<typeof buildRefusal>[0], "key" | "payments" | "fields">;
 
 const timeOf = ({ options }: Sender) => Math.max(options.now(), options.recent.time);
-const expiryOf = (sender: Sender) =>
+export const refusalExpiryOf = (sender: Sender) =>
   timeOf(sender) + Math.min(LIFETIME_MS, Math.floor(0.9 * sender.directory.expiryWindow));
 
 /** Signs the refusal of one of a file's messages, by its number from 0. That of the first holds for the whole file. */
 async function signRefusal(sender: Sender, file: FileRecord, part: number, reason: StatusReason) {
   const { messageId, version } = file;
-  const expiry = expiryOf(sender);
+  const expiry = refusalExpiryOf(sender);
   const fencingToken = await claimToken(sender, { messageId, version, payments: [], expiry });
-  if (fencingToken === undefined) return NETTED_FILE;
+  if (fencingToken === undefined) return OFF_LEDGER_FILE;
   const refusal = {
     key: messageKey(messageId, part + 1, sha256),
     payments: part === 0 ? file.payments : paymentsOf(file, part),
@@ -49,7 +66,8 @@ async function signRefusal(sender: Sender, file: FileRecord, part: number, reaso
   return signRecord(sender, refusal, file.lastDate, { fencingToken, expiry });
 }
 
-async function signRecord(
+/** Signs a message of one refused record. `lastDate`: yyyymmdd, until whose close the id must be remembered. */
+export async function signRecord(
   sender: Sender,
   content: Refusal,
   lastDate: number | undefined,
@@ -67,13 +85,18 @@ async function signRecord(
     keep: lastDate === undefined,
   };
   const header = { institution, directory, zone: client.zone, atomic: false, fencingToken, expiry, salts: key.salts };
-  return (await signOrBundle(sender, await runCooperatively(buildRefusal(refusal, header)), key)) ?? NO_KEY;
+  const unsigned = await runCooperatively(buildRefusal(refusal, header));
+  return isBundled(sender, undefined) ? toEntry(unsigned) : ((await signMessage(unsigned, key.signer)) ?? NO_KEY);
 }
 
 /** Returns undefined if validators have this refusal, or another message with its id. */
 async function submitRefusal(sender: Sender, refusal: SignedMessage): Promise<Retry | undefined> {
   const { submitTimeoutMs: timeoutMs, metrics } = sender.options;
-  const answer = await submitMessage(sender, refusal, { traceparent: "", timeoutMs, first: refusal.hash[0]! }, false);
+  const submitOptions = { traceparent: "", timeoutMs, first: refusal.hash[0]! };
+  function* submitEntry(): Task<SubmitResult> {
+    return yield* answerAt(yield* joinBundle(sender, refusal, submitOptions, { isTracked: false }));
+  }
+  const answer = await (refusal.isEntry ? runTask(submitEntry()) : submitSigned(sender, refusal, submitOptions, false));
   metrics.gateway_submissions_total.inc({ outcome: answer.kind });
   if (answer.kind === "busy" || answer.kind === "unavailable") return answer;
   if (answer.kind === "accepted" || answer.code === "DU01") return undefined;
@@ -82,27 +105,13 @@ async function submitRefusal(sender: Sender, refusal: SignedMessage): Promise<Re
 
 /**
  * Asks the ledger to reject a whole file, and waits for the block. Returns `final` once no copy of it can settle, or else
- * what has used up its id first. Rejects with a `StorageError` while the bank's netting writer cannot answer.
+ * what has used up its id first. Rejects with a `StorageError` while the bank's other books cannot answer.
  */
 export const proposeRefusal = (sender: Sender, file: FileRecord, reason: StatusReason): Promise<Decided | Retry> =>
   useUpId(sender, file, () => signRefusal(sender, file, 0, reason));
 
-/** Uses up the id of a netted file for its writer, with a record that says nothing about its payments. */
-export async function closeNettedFile(sender: Sender, file: NettedFile, fencingToken: number): Promise<ClosingResult> {
-  const { messageId, version, lastDate } = file;
-  const reason = { code: "DU01", message: "a netted file has this message id" };
-  const fields = { version, messageId, fingerprint: "", reason, netted: true } as const;
-  const record = { key: messageKey(messageId, 1, sha256), payments: [], fields };
-  const first = await useUpId(sender, file, () =>
-    signRecord(sender, record, lastDate, { fencingToken, expiry: expiryOf(sender) }),
-  );
-  if (first.kind === "busy") throw new WriterUnavailable("the validators are busy");
-  if (first.kind === "unavailable") throw new WriterUnavailable(first.reason);
-  const isCopy = first.kind === "settled" || (first.kind === "other" && first.isSameFile && !first.isNetted);
-  return isCopy ? "overtaken" : "closed";
-}
-
-async function useUpId(
+/** Submits the message that `sign` makes, unless the id is used up already. Returns like `proposeRefusal`. */
+export async function useUpId(
   sender: Sender,
   file: Pick<FileRecord, "messageId" | "digest" | "content" | "lastDate">,
   sign: () => Promise<SignedMessage | Executed | Retry>,
@@ -131,12 +140,32 @@ async function useUpId(
 }
 
 /** Asks the ledger to reject a message that has expired. A later block ends it, or has this called again. */
-export async function proposeExpiry(sender: Sender, part: FilePart): Promise<void> {
+async function proposeExpiry(sender: Sender, part: FilePart): Promise<void> {
   const refusal = await orUnknown(signRefusal(sender, part.file, part.part, { code: "AB03", message: REASONS.AB03 }));
   const state = stateOf(part);
-  // The writer answers for this id from now on.
-  if (refusal === NETTED_FILE) sender.options.store.apply(part, { kind: "lapsed" });
+  // The bank's other books answer for this id from now on.
+  if (refusal === OFF_LEDGER_FILE) sender.options.store.apply(part, { kind: "lapsed" });
   if (refusal === undefined || "kind" in refusal || state.kind !== "pending") return;
   sender.options.store.apply(part, { ...state, refusal: toHex(refusal.hash) });
   await submitRefusal(sender, refusal);
+}
+
+/** Refusals of one bank's expired messages that are in flight at once. Those of a delegate share a bundle. */
+const EXPIRY_CONCURRENCY = 64;
+
+/** Each bank has its own queue, so that one whose key or zone is down delays no other. `clients`: by BIC. */
+export function createExpiryQueue(options: SubmissionOptions, clients: ReadonlyMap<string, ClientInstitution>) {
+  const queued = new Set<string>();
+  const withLane = createKeyedMutex();
+  return (part: FilePart): void => {
+    if (queued.has(part.hash)) return;
+    queued.add(part.hash);
+    const lane = Number.parseInt(part.key.slice(0, 4), 16) % EXPIRY_CONCURRENCY;
+    void withLane(part.institution * EXPIRY_CONCURRENCY + lane, async () => {
+      const client = clients.get(options.directory()?.institutions.get(part.institution)?.bic ?? "");
+      const sender = client && senderOf(options, client);
+      if (sender && !("kind" in sender)) await proposeExpiry(sender, part);
+      queued.delete(part.hash);
+    });
+  };
 }

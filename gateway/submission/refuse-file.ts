@@ -4,19 +4,10 @@ import { isReasonCode } from "../iso20022/reason-codes.ts";
 import type { StatusReason, StatusReport } from "../iso20022/writers/pacs002-status.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import type { FilePayment, FileRecord } from "../store/file-record.ts";
-import { claimToken } from "./fencing.ts";
-import {
-  expiryOf,
-  findRecord,
-  hasTooManyDeadlines,
-  refuseAll,
-  reviewedResult,
-  type Sender,
-  type SubmissionAttempt,
-} from "./pre-signing-checks.ts";
+import { claimToken, type PreparedFile, type Sender, type SubmissionAttempt } from "./attempt.ts";
+import { expiryOf, findRecord, hasTooManyDeadlines, refuseAll, reviewedResult } from "./pre-signing-checks.ts";
 import { EMPTY_RECORD } from "./rebuild-file-from-chain.ts";
 import { proposeRefusal } from "./refusals.ts";
-import { sendFile, type Turn } from "./send-file.ts";
 import { answerOtherFile, declineUsedId, type FileResult } from "./submission-results.ts";
 
 type Rejection = FileResult & { readonly kind: "rejected" };
@@ -44,8 +35,8 @@ export async function refuseUnreadable(sender: Sender, digest: string, rejection
   return first.kind === "final" || first.kind === "refused" ? rejection : declineUsedId(report.time, messageId);
 }
 
-/** Returns the answer to a file that this gateway would reject. */
-export async function refuseFile(attempt: SubmissionAttempt, rejection: Rejection, turn: Turn): Promise<FileResult> {
+/** Returns the answer to a file that this gateway would reject or, if a copy was executed, the file to send after it. */
+export async function refuseFile(attempt: SubmissionAttempt, rejection: Rejection): Promise<FileResult | PreparedFile> {
   const { options } = attempt;
   const file = await runCooperatively(refusedFileOf(attempt, rejection.report));
   const reason = summarize(rejection.report);
@@ -61,21 +52,20 @@ export async function refuseFile(attempt: SubmissionAttempt, rejection: Rejectio
       if (first.code === reason.code) return { ...rejection, repeated: true };
       return reviewedResult(attempt, file, [first], "accepted", true);
     case "other":
-      return first.isSameFile ? followCopy(attempt, reason, turn) : answerOtherFile(attempt, first.lastDate);
+      return first.isSameFile ? followCopy(attempt, reason) : answerOtherFile(attempt, first.lastDate);
     case "settled":
     case "forgotten":
-      return followCopy(attempt, reason, turn);
+      return followCopy(attempt, reason);
     default:
       return first;
   }
 }
 
-/** Adopts the outcome of each message that a copy has had executed, and refuses the payments of the others. */
+/** Sending it adopts the outcome of each message that a copy has had executed, and refuses the payments of the others. */
 async function followCopy(
   attempt: SubmissionAttempt,
   { code, message }: StatusReason,
-  turn: Turn,
-): Promise<FileResult> {
+): Promise<FileResult | PreparedFile> {
   const { options, messageId, transfer } = attempt;
   if (transfer.transactions.length === 0 || (await runCooperatively(hasTooManyDeadlines(attempt))))
     return declineUsedId(options.now(), messageId);
@@ -83,9 +73,7 @@ async function followCopy(
   const expiry = expiryOf(attempt, {});
   const fencingToken = await claimToken(attempt, { messageId, version: transfer.version, payments: [], expiry });
   if (fencingToken === undefined) return declineUsedId(options.now(), messageId);
-  const prepared = { kind: "prepared", checked, expiry, fencingToken, record: await findRecord(attempt) } as const;
-  const result = await sendFile(attempt, prepared, turn);
-  return result.kind === "rejected" && !result.isFinal ? declineUsedId(options.now(), messageId) : result;
+  return { kind: "prepared", checked, expiry, fencingToken, record: await findRecord(attempt) };
 }
 
 function* refusedFileOf(

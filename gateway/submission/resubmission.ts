@@ -26,6 +26,9 @@ const CHECK_BACKOFF_MS = { first: 1_000, last: 60_000 };
  */
 const INCLUSION_DEADLINE_MS = { unknown: 1_000, known: 10_000 };
 
+/** How long a bundle's private data outlasts its tracking, ms: feeds deliver from it without asking validators. */
+const DELIVERY_GRACE_MS = 1_000;
+
 /** Receipts of a bundle entry after which it is resubmitted under its bank's own key, or its first outcome adopted. */
 const retryUnbundledReceipts: ReadonlySet<number> = new Set(
   (["bad-signature", "delegate-limit", "fenced", "share-full", "repeated-message"] as const).map(receiptCode),
@@ -80,7 +83,7 @@ export interface Resubmitter {
   hasOpen(): boolean;
   /** True if the bank's share or its part of the volumes was full, and no message of its own was accepted since. */
   isAtShare(bic: string): boolean;
-  /** Entries of tracked bundles by name. They stay until the first check after their outcome. */
+  /** Entries of tracked bundles by name. They stay for a few seconds after their outcome. */
   readonly entries: ReadonlyMap<string, SentEntry>;
 }
 
@@ -137,6 +140,7 @@ export function createResubmitter(options: ResubmitterOptions, backoffMs = CHECK
     // A leftover outbox row is cleaned up after the next start.
     await outbox.remove(hash).catch(() => {});
     tracked.delete(name);
+    await delay(DELIVERY_GRACE_MS, undefined, { ref: false });
     for (const one of contents) if (one?.sent) entries.delete(one.sent.name);
   }
 

@@ -10,7 +10,6 @@ import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { decisionRecord } from "../../protocol/codec/decision-record.ts";
 import { creditTransfer, readRecord, recordLength, writeRecord } from "../../protocol/codec/payment-message.ts";
 import { encodePrivatePayload, privateLeaf } from "../../protocol/codec/private-payload.ts";
-import type { Digest } from "../../protocol/consensus/types.ts";
 import { sha256 } from "../../protocol/crypto/hash.ts";
 import type { PendingPayment } from "../../protocol/proto/validator/v1/validator_pb.js";
 import {
@@ -26,9 +25,9 @@ import { fetchMessage } from "../chain/private-payload-fetcher.ts";
 import { reasonOf } from "../chain/receipt-reason-codes.ts";
 import { signMessage, zoneIndex } from "../chain/signed-message-builder.ts";
 import { submitWithFailover } from "../chain/validator-client.ts";
+import { type ClientInstitution, signingKeysOf } from "./attempt.ts";
 import { decisionKey } from "./decisions.ts";
 import { validatorsFor } from "./message-tracking.ts";
-import { type ClientInstitution, signingKeysOf } from "./pre-signing-checks.ts";
 
 export const reviewDecision = z.object({
   action: z.enum(["release", "reject"]),
@@ -96,7 +95,7 @@ function signDecision(
   writeRecord(records, 0, { ...record, commitment: leaves });
   const expiry = Date.parse(decision.time) + Math.min(LIFETIME_MS, Math.floor(0.9 * directory.expiryWindow));
   const zone = zoneIndex({ zone: client.zone, directory });
-  const chainId = toHex(directory.chainId) as Digest;
+  const chainId = directory.chainDigest;
   const fields = { kind: creditTransfer, atomic: false, messageKey: key, institution, zone, chainId, expiry };
   const privatePayload = encodePrivatePayload([item]);
   const [own] = signingKeysOf({ client, directory, institution });

@@ -6,7 +6,8 @@ import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import { paymentSubject } from "../screening/payment-subject.ts";
 import type { Subject } from "../screening/schema.ts";
 import type { ScreeningResult } from "../store/file-record.ts";
-import { type PreparedFile, replayExecuted, reviewRefusals, type SubmissionAttempt } from "./pre-signing-checks.ts";
+import type { PreparedFile, SubmissionAttempt } from "./attempt.ts";
+import { replayExecuted, reviewRefusals } from "./pre-signing-checks.ts";
 import { type CheckedFile, type PaymentCheck, refusePayments } from "./refuse-payments.ts";
 import type { FileResult } from "./submission-results.ts";
 
@@ -18,8 +19,8 @@ const NO_SERVICE: FileResult = {
   reason: "your screening service gives no verdict: send the document again",
 };
 
-const mayWait = ({ file, nettingGroup }: SubmissionAttempt, { instant }: Payment) =>
-  !instant && !file.atomic && nettingGroup === undefined;
+const mayWait = ({ file, offLedgerRoute }: SubmissionAttempt, { instant }: Payment) =>
+  !instant && !file.atomic && offLedgerRoute === undefined;
 
 /** Returns the file with its refused and held payments marked, or its result if nothing is to be paid. */
 export async function screenFile(

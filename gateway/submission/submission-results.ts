@@ -8,6 +8,7 @@ import type { MessageReject } from "../iso20022/writers/admi002-reject.ts";
 import type { StatusReport, TransactionStatus } from "../iso20022/writers/pacs002-status.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import type { Metrics } from "../runtime/metrics.ts";
+import { NO_VERDICT } from "./idempotency.ts";
 import { buildRejectionReport } from "./status-report-builder.ts";
 
 export type FileResult =
@@ -25,6 +26,7 @@ export const NO_KEY = unavailable("the institution's key cannot be used now");
 export const ID_IN_USE = unavailable(
   "another file with this message id has no outcome yet: send that one again, or use a new id",
 );
+export const UNDECIDED = unavailable(NO_VERDICT);
 export const NOT_EXECUTED_YET = unavailable(
   "the answer needs a block, and none has come yet: send it again, unchanged",
 );
@@ -125,11 +127,12 @@ export function rejectFile(
 }
 
 /** Counts a file once, when its result is final: a file that must be retried is counted on the retry. */
-export function* recordFileMetrics(metrics: Metrics, answer: FileResult): Generator<void, void> {
+export function* recordFileMetrics(metrics: Metrics, answer: FileResult, tookMs: number): Generator<void, void> {
   if (answer.kind === "declined") metrics.gateway_files_total.inc({ result: "declined" });
   if (answer.kind !== "accepted" && answer.kind !== "rejected") return;
   const { report, repeated } = answer;
   if (repeated) return metrics.gateway_files_total.inc({ result: "repeated" });
+  if (answer.kind === "accepted") metrics.gateway_acceptance_seconds.observe(tookMs / 1000);
   metrics.gateway_files_total.inc({
     result: report.status === "RJCT" ? "rejected" : report.status === "PART" ? "partial" : "accepted",
   });

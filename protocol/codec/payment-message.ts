@@ -293,9 +293,12 @@ export function messageHash(message: Uint8Array, hash: Sha256 = pureSha256): Uin
   return new Uint8Array(hash(message.subarray(0, messageHeaderLength)));
 }
 
-/** Returns `sha256(MsgId)`, or that of `MsgId#n` for part n ≥ 2 of a split file. */
+/** Returns the MsgId, or `MsgId#n` for part n ≥ 2 of a split file. */
+export const partName = (messageId: string, part: number): string => (part === 1 ? messageId : `${messageId}#${part}`);
+
+/** Returns the sha256 of `partName`. */
 export function messageKey(messageId: string, part = 1, hash: Sha256 = pureSha256): Uint8Array {
-  return hash(Buffer.from(part === 1 ? messageId : `${messageId}#${part}`));
+  return hash(Buffer.from(partName(messageId, part)));
 }
 
 /** Checks layout, reserved fields and the records' root, but not the signature. Reads in place. */

@@ -434,32 +434,25 @@ export enum EntryKind {
   DOCUMENT = 1,
 
   /**
-   * The content waits for a residency zone. Read this entry again later, from the cursor before it.
-   *
-   * @generated from enum value: ENTRY_KIND_DELAYED = 2;
-   */
-  DELAYED = 2,
-
-  /**
    * The content is no longer kept.
    *
-   * @generated from enum value: ENTRY_KIND_ERASED = 3;
+   * @generated from enum value: ENTRY_KIND_ERASED = 2;
    */
-  ERASED = 3,
+  ERASED = 2,
 
   /**
    * The pacs.008 of a held payment. No money has moved.
    *
-   * @generated from enum value: ENTRY_KIND_REQUEST = 4;
+   * @generated from enum value: ENTRY_KIND_REQUEST = 3;
    */
-  REQUEST = 4,
+  REQUEST = 3,
 
   /**
    * The final pacs.002 of a request to the institution.
    *
-   * @generated from enum value: ENTRY_KIND_OUTCOME = 5;
+   * @generated from enum value: ENTRY_KIND_OUTCOME = 4;
    */
-  OUTCOME = 5,
+  OUTCOME = 4,
 }
 
 /**

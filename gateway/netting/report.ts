@@ -2,10 +2,10 @@
 import { hash } from "node:crypto";
 import type { Directory } from "../chain/participant-directory.ts";
 import type { StatusReport } from "../iso20022/writers/pacs002-status.ts";
-import type { NettedPayment, NettedPayments } from "../netting/writer-api.ts";
 import type { FileRecord } from "../store/file-record.ts";
-import { EMPTY_RECORD } from "./rebuild-file-from-chain.ts";
-import { groupStatus, type Outcome, outcomeOfResolution } from "./status-report-builder.ts";
+import { EMPTY_RECORD } from "../submission/rebuild-file-from-chain.ts";
+import { groupStatus, type Outcome, outcomeOfResolution } from "../submission/status-report-builder.ts";
+import type { NettedPayment, NettedPayments } from "./writer-api.ts";
 
 export const VOIDED = {
   code: "AB03",

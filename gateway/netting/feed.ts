@@ -4,31 +4,38 @@ import { sleep } from "../../lib/async/sleep.ts";
 import { currencyByNumber } from "../../protocol/ledger/accounts/currencies.ts";
 import { businessDayAt } from "../../protocol/ledger/payments/business-days.ts";
 import type { LookupScope } from "../chain/message-lookup.ts";
+import type { ReadFeed } from "../delivery/feed.ts";
+import { placeOf } from "../delivery/feed-cursor.ts";
+import { buildEntry, buildReportEntry, type FeedEntry, toSettledPayment } from "../delivery/feed-entry-builder.ts";
+import { type FeedSources, recipientFor } from "../delivery/feed-page.ts";
 import type { Recipient } from "../iso20022/bank-profiles.ts";
 import { writeDelivery } from "../iso20022/output.ts";
 import { uuidToBytes } from "../iso20022/uetr.ts";
-import type { Netting } from "../netting/netting.ts";
-import { type NettedEntry, orUnknown } from "../netting/writer-api.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
-import { buildNettedReport } from "../submission/netted-report.ts";
-import { placeOf } from "./feed-cursor.ts";
-import { buildEntry, buildReportEntry, type FeedEntry, toSettledPayment } from "./feed-entry-builder.ts";
-
-interface Reader {
-  readonly netting: Netting;
-  readonly scopeOf: (institution: number) => LookupScope;
-  readonly institution: number;
-  readonly after: bigint;
-  readonly signal: AbortSignal;
-}
+import { orUnknown } from "../store/database.ts";
+import type { Netting } from "./netting.ts";
+import { buildNettedReport } from "./report.ts";
+import type { NettedEntry } from "./writer-api.ts";
 
 const POLL_MS = 250;
 
-/** Yields the events of `ReadFeed`. It waits for a writer that does not answer. */
-export async function* readNettingFeed(
-  { netting, scopeOf, institution, after, signal }: Reader,
-  to: Recipient | undefined,
+/** Adds this feed to those that the chain has. */
+export const withNettingFeed =
+  (readFeed: ReadFeed, netting: Netting, sources: FeedSources): ReadFeed =>
+  (institution, name, after, signal, delayMs) =>
+    name === "netting"
+      ? readNettingFeed(netting, sources, institution, after.cursor, signal)
+      : readFeed(institution, name, after, signal, delayMs);
+
+/** Waits for a writer that does not answer. */
+async function* readNettingFeed(
+  netting: Netting,
+  { scopeOf, institutions }: FeedSources,
+  institution: number,
+  after: bigint,
+  signal: AbortSignal,
 ) {
+  const to = recipientFor({ institution, institutions }, scopeOf(institution).directory);
   for (let cursor = after; !signal.aborted; ) {
     const writer = netting.ofMember(institution);
     const page = writer ? await orUnknown(writer.readFeed({ after: `${cursor}` })) : { entries: [], prunedUntil: "0" };

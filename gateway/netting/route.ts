@@ -1,4 +1,4 @@
-/** Hands a file for a netting group to the bank's writer, and claims the keys of ordinary payments there. */
+/** The route of files for a netting group: the bank's writer journals their payments, and signs a head for each cycle. */
 
 import { messageKey } from "../../protocol/codec/payment-message.ts";
 import { sha256 } from "../../protocol/crypto/hash.ts";
@@ -7,33 +7,37 @@ import { encodeContent } from "../../protocol/netting/content.ts";
 import type { Payment } from "../iso20022/pacs008/validation.ts";
 import { writePrivateFields } from "../iso20022/private-fields.ts";
 import type { Finding } from "../iso20022/reason-codes.ts";
-import { DUPLICATE_REASONS } from "../netting/admission.ts";
-import { isIdUsed } from "../netting/chain-reads.ts";
-import {
-  CLAIM_MARGIN_MS,
-  MAX_NETTED_FILE_PAYMENTS,
-  type NettedPayments,
-  type Offer,
-  type WriterApi,
-} from "../netting/writer-api.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
-import { checkNettedKeys, reviewReport, type Verdict, wasSettled } from "./idempotency.ts";
-import { buildNettedReport, VOIDED } from "./netted-report.ts";
+import { type Task, wait } from "../runtime/tasks.ts";
+import { lookupScopeOf, type PreparedFile, type Route, type SubmissionAttempt } from "../submission/attempt.ts";
+import { reviewReport, type Verdict, wasSettled } from "../submission/idempotency.ts";
 import {
   applyCheck,
   buildFileRecord,
   fingerprintOf,
   isSameFile,
-  lookupScopeOf,
-  type PreparedFile,
-  prepareFile,
   replayExecuted,
   reviewRefusals,
-  type SubmissionAttempt,
+} from "../submission/pre-signing-checks.ts";
+import {
+  asFinal,
+  declineUsedId,
+  type FileResult,
+  ID_IN_USE,
+  toFileResult,
   UNDECIDED,
-} from "./pre-signing-checks.ts";
-import { screenFile } from "./screen-file.ts";
-import { asFinal, declineFile, declineUsedId, type FileResult, ID_IN_USE, toFileResult } from "./submission-results.ts";
+  unavailable,
+} from "../submission/submission-results.ts";
+import { DUPLICATE_REASONS } from "./admission.ts";
+import { isIdUsed } from "./chain-reads.ts";
+import { buildNettedReport, VOIDED } from "./report.ts";
+import {
+  type FileOffer,
+  MAX_NETTED_FILE_PAYMENTS,
+  type NettedPayments,
+  type Offer,
+  type WriterApi,
+} from "./writer-api.ts";
 
 const OUTSIDER: Finding = {
   code: "AG01",
@@ -41,45 +45,66 @@ const OUTSIDER: Finding = {
   message: "you are not a member of an open netting group of this name",
 };
 
-export async function acceptNettedFile(attempt: SubmissionAttempt, isDryRun: boolean): Promise<FileResult> {
-  const { options, client, messageId } = attempt;
-  const writer = options.netting.of(client.bic);
-  const scope = lookupScopeOf(attempt);
-  const earlier = await writer.findFile({ messageId });
-  const known = await followWriter(attempt, earlier);
-  if (known) return known;
-  const finding = checkFile(attempt);
-  if (finding) return (await reviewRefusals(attempt, { kind: "refused", findings: [finding] })) as FileResult;
-  const { token, closesAt } = earlier.fence;
-  if (options.now() < closesAt) return { kind: "unavailable", reason: "the netting writer has just started" };
-  const valid = await prepareFile(attempt);
-  if (valid.kind !== "prepared") return valid;
-  if (valid.record) return ID_IN_USE;
-  const prepared = client.screening && !isDryRun ? await screenFile(attempt, valid) : valid;
-  if (prepared.kind !== "prepared") return prepared;
+type Offered = { readonly kind: "signed"; readonly prepared: PreparedFile; readonly offer: FileOffer };
+type Journaled = { readonly kind: "recorded"; readonly accepted: NettedPayments };
 
-  const checkedAt = options.now();
-  // Only a ledger that has passed the fence knows all ordinary payments and refusals that this writer has not reserved.
-  const times = { since: checkedAt, deadline: closesAt };
-  const questions = prepared.checked.payments.map(({ uetr, reference }) => ({ uetr, reference, ...times }));
-  const [verdicts, isClosed] = await Promise.all([
-    wasSettled({ ...scope, netting: undefined, awaitsPending: true }, questions),
-    isIdUsed(scope, messageKey(messageId, 1, sha256), { height: scope.store.appliedHeight, time: closesAt }),
+/** Returns the route of one attempt. `writerOf` takes a BIC. */
+export function createNettingRoute(group: string, writerOf: (bic: string) => WriterApi): Route<Offered, Journaled> {
+  let earlier: Awaited<ReturnType<WriterApi["findFile"]>>;
+  return {
+    *admit(attempt) {
+      earlier = yield* wait(writerOf(attempt.client.bic).findFile({ messageId: attempt.messageId }));
+      const known = yield* wait(followWriter(attempt, earlier));
+      if (known) return known;
+      const finding = checkFile(attempt);
+      if (finding)
+        return (yield* wait(reviewRefusals(attempt, { kind: "refused", findings: [finding] }))) as FileResult;
+      const isFenced = attempt.options.now() >= earlier.fence.closesAt;
+      return isFenced ? undefined : unavailable("the netting writer has just started");
+    },
+
+    *sign(attempt, prepared): Task<Offered | FileResult> {
+      if (prepared.record) return ID_IN_USE;
+      const { token, closesAt } = earlier.fence;
+      const checkedAt = attempt.options.now();
+      const [verdicts, isClosed] = yield* wait(askLedger(attempt, prepared, checkedAt, closesAt));
+      if (verdicts === undefined || isClosed === undefined) return UNDECIDED;
+      if (isClosed && !earlier.file) return yield* wait(followLedger(attempt, writerOf(attempt.client.bic)));
+      const { file, offers: judged } = yield* buildOffers(attempt, prepared, verdicts);
+      // What a rebuilt writer lacks of a closed file may have been reported as rejected.
+      const offers = isClosed
+        ? judged.map(({ references }) => ({ references: { refused: VOIDED, ...references } }))
+        : judged;
+      const offer = { file, offers, group, token, checkedAt, isDryRun: attempt.file.isDryRun };
+      return { kind: "signed", prepared, offer };
+    },
+
+    *record(attempt, { prepared, offer }): Task<Journaled | FileResult> {
+      const accepted = yield* wait(writerOf(attempt.client.bic).accept(offer));
+      if (accepted === "outsider") return (yield* wait(applyCheck(attempt, prepared, () => OUTSIDER))) as FileResult;
+      if (accepted === "other-file") return declineUsedId(attempt.options.now(), attempt.messageId);
+      return { kind: "recorded", accepted };
+    },
+
+    // The journal is what the group's agent submits.
+    submit: () => wait(Promise.resolve(undefined)),
+
+    report: (attempt, { accepted }) => wait(resultOf(attempt, accepted, false)),
+  };
+}
+
+/** Only a ledger that has passed the fence knows all ordinary payments and refusals that the writer has not reserved. */
+function askLedger(attempt: SubmissionAttempt, { checked }: PreparedFile, since: number, closesAt: number) {
+  const scope = lookupScopeOf(attempt);
+  const questions = checked.payments.map(({ uetr, reference }) => ({ uetr, reference, since, deadline: closesAt }));
+  return Promise.all([
+    wasSettled({ ...scope, books: undefined, awaitsPending: true }, questions),
+    isIdUsed(scope, messageKey(attempt.messageId, 1, sha256), { height: scope.store.appliedHeight, time: closesAt }),
   ]);
-  if (verdicts === undefined || isClosed === undefined) return UNDECIDED;
-  if (isClosed && !earlier.file) return followLedger(attempt, writer);
-  const { file, offers: judged } = await runCooperatively(buildOffers(attempt, prepared, verdicts));
-  // What a rebuilt writer lacks of a closed file may have been reported as rejected.
-  const offers = isClosed
-    ? judged.map(({ references }) => ({ references: { refused: VOIDED, ...references } }))
-    : judged;
-  const accepted = await writer.accept({ file, offers, group: attempt.nettingGroup!, token, checkedAt, isDryRun });
-  if (accepted === "outsider") return (await applyCheck(attempt, prepared, () => OUTSIDER)) as FileResult;
-  return accepted === "other-file" ? declineUsedId(options.now(), messageId) : resultOf(attempt, accepted, false);
 }
 
 /** Answers a file, of either route, by the writer's file with its id. Undefined if there is none, or only a part. */
-async function followWriter(attempt: SubmissionAttempt, found: NettedPayments): Promise<FileResult | undefined> {
+export async function followWriter(attempt: SubmissionAttempt, found: NettedPayments): Promise<FileResult | undefined> {
   if (!found.file) return undefined;
   // A copy with a later date would still be valid when the id is forgotten, so it must not inherit a rejection.
   const isLater = (attempt.lastDate ?? 0) > (found.file.lastDate ?? 0);
@@ -157,27 +182,4 @@ function* buildOffers(attempt: SubmissionAttempt, prepared: PreparedFile, verdic
     yield;
   }
   return { offers, file: { messageId, digest, content, version, received, original, lastDate, total: offers.length } };
-}
-
-/** Reserves an ordinary file's id and keys until it expires. Returns it with its netted payments refused, or its result. */
-export async function claimKeys(
-  attempt: SubmissionAttempt,
-  prepared: PreparedFile,
-  writer: WriterApi,
-): Promise<PreparedFile | FileResult> {
-  const { options, messageId } = attempt;
-  const { payments } = prepared.checked;
-  const { fence, ...netted } = await writer.findFile({ messageId });
-  if (netted.file) return (await followWriter(attempt, netted)) ?? declineUsedId(options.now(), messageId);
-  const claim = { messageId, until: prepared.expiry + CLAIM_MARGIN_MS, token: fence.token };
-  const verdicts = await checkNettedKeys(writer, payments, claim);
-  const pending = payments[verdicts.indexOf("pending")];
-  if (pending) {
-    const description = `nothing was executed: transaction ${pending.index + 1} repeats a netted payment that waits for its cycle`;
-    return declineFile(options.now(), messageId, { reason: "PENDING", description });
-  }
-  const claimed = { ...prepared, fencingToken: fence.token };
-  if (!verdicts.includes("settled")) return claimed;
-  const finding = { ...DUPLICATE_REASONS.settled, element: "" };
-  return applyCheck(attempt, claimed, (payment, at) => (verdicts[at] === "settled" ? finding : payment));
 }

@@ -1,0 +1,351 @@
+/** Reads some blocks of a feed: finds its bookings, fetches their payloads ahead within bounds, and writes the entries. */
+
+import { setMaxListeners } from "node:events";
+import { sleep } from "../../lib/async/sleep.ts";
+import { createCache } from "../../lib/cache.ts";
+import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
+import { maxHoldMs } from "../../protocol/codec/pending-payment.ts";
+import { type HistoryPage, readHistory } from "../chain/block-history.ts";
+import type { LookupScope } from "../chain/message-lookup.ts";
+import { type Directory, recipientOf } from "../chain/participant-directory.ts";
+import { readFirstHoldHeight } from "../chain/pending-lookup.ts";
+import { type MessageWithPayload, openEntry } from "../chain/private-payload-fetcher.ts";
+import type { RecentBlocks } from "../chain/recent-blocks.ts";
+import type { Recipient } from "../iso20022/bank-profiles.ts";
+import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
+import type { Metrics } from "../runtime/metrics.ts";
+import type { FilePart } from "../store/file-record.ts";
+import type { LocalReport, Store } from "../store/idempotency-store.ts";
+import type { ClientInstitution, OffLedger } from "../submission/attempt.ts";
+import { reviewReport } from "../submission/idempotency.ts";
+import { rebuildRecord, sliceRecord } from "../submission/rebuild-file-from-chain.ts";
+import type { SentEntry } from "../submission/resubmission.ts";
+import { buildStatusReport } from "../submission/status-report-builder.ts";
+import { bookingsOf, type ChainPosition, type FeedName, type Placed, placeBlock } from "./block-places.ts";
+import { cursorOf, heightAfter, placeOf } from "./feed-cursor.ts";
+import {
+  buildDeliveryEntry,
+  buildFinalReport,
+  buildNotice,
+  buildReportEntry,
+  type FeedEntry,
+} from "./feed-entry-builder.ts";
+import type { PageEvent, PageRequest, ReadPage } from "./lanes.ts";
+import { type FetchedMessage, fetchSettled, groupMessages, MAX_GROUP_PAYMENTS } from "./message-fetcher.ts";
+import { buildOutcomes, buildRequests, mayBeHeld } from "./pending-entries.ts";
+
+export interface FeedSources {
+  readonly scopeOf: (institution: number) => LookupScope;
+  readonly recent: RecentBlocks;
+  readonly store: Store;
+  readonly offLedger: OffLedger;
+  readonly metrics: Metrics;
+  /** By BIC. */
+  readonly institutions: ReadonlyMap<string, ClientInstitution>;
+  /** Bundle entries that this gateway has just submitted, by name. */
+  readonly sentEntries: ReadonlyMap<string, SentEntry>;
+}
+
+const RETRY_MS = 250;
+/** How long the other senders wait for a fetch, ms. */
+const PATIENCE_MS = { requests: 250, others: 1_000 };
+/** A validator that hangs must leave time to ask the next one before a request's deadline, ms. */
+const REQUEST_TIMEOUT_MS = 2_000;
+const MIB = 2 ** 20;
+/** Groups of messages that are fetched at once, and their bytes: a round trip may take longer than a block. */
+const READ_AHEAD = { groups: 16, bytes: 8 * MIB };
+/** Sizes are not known before fetching. A group that exceeds its reservation is fetched again, message by message. */
+const RESERVED_BYTES = { group: 64 * 1024, payment: 2_048, largestMessage: 17 * MIB };
+/**
+ * `held`: bytes that all readers of a feed, or of one sender's lane, may reserve before they wait for each other.
+ * `payments`: of a group. `maxReserved`: payments that it reserves bytes for; lanes are many, and may wait for long.
+ */
+const LIMITS = {
+  main: { held: 48 * MIB, payments: MAX_GROUP_PAYMENTS, maxReserved: Number.POSITIVE_INFINITY },
+  lane: { held: MIB, payments: 200, maxReserved: 200 },
+};
+
+/** Payloads of requests are kept for their deliveries and outcomes, which follow within seconds. */
+const REQUESTED = { bytes: 16 * MIB, ms: 2 * maxHoldMs };
+
+export const createPayloadCache = () =>
+  createCache<string, MessageWithPayload>(REQUESTED.bytes, ({ items = [] }) =>
+    items.reduce((sum, { content }) => sum + 512 + content.length, 512),
+  );
+
+interface Feed extends FeedSources {
+  readonly institution: number;
+  readonly name: FeedName;
+  readonly delayMs: (() => number) | undefined;
+  /** By recipient and message name. */
+  readonly payloads: ReturnType<typeof createPayloadCache>;
+  /** Reserved bytes, by feed and share. */
+  readonly heldBy: Map<string, number>;
+}
+
+interface Reader extends Feed, PageRequest {
+  readonly limits: (typeof LIMITS)["main"];
+}
+
+/** Work that makes consecutive entries. Its result is incomplete if the reader's signal has aborted. */
+interface Step {
+  readonly first: ChainPosition;
+  readonly senders: readonly number[];
+  readonly bytes: number;
+  /** Resolves with the work that writes them, or with the steps that replace this one if it needs more than its bytes. */
+  readonly fetch: () => Promise<Generator<void, readonly FeedEntry[]> | { readonly steps: readonly Step[] }>;
+}
+
+export function createPageReader(feed: Feed): ReadPage {
+  const { institution, name, store, recent } = feed;
+  return async function* (request) {
+    const { after, senders, signal } = request;
+    // Each fetch that waits for its retry listens.
+    setMaxListeners(0, signal);
+    const isLane = typeof senders === "number";
+    const reader = { ...feed, ...request, limits: isLane ? LIMITS.lane : LIMITS.main };
+    const { height, position } = placeOf(after);
+    const first = heightAfter(after);
+    let page = await readBlocks(reader, first, 0);
+    for (let failures = 1; page.last < first; failures++) {
+      await sleep(RETRY_MS, signal);
+      if (signal.aborted) return;
+      page = await readBlocks(reader, first, failures);
+    }
+    const { last } = page;
+    const isWanted = (sender: number) => (isLane ? sender === senders : !senders.has(sender));
+    const isUnread = (one: ChainPosition, span: number) => one.height > height || one.position + span - 1 > position;
+    const items: (Placed | LocalReport)[] = [];
+    for (const block of page.blocks)
+      for (const one of placeBlock(block, institution, name))
+        if (
+          isWanted(one.outcome.institution) &&
+          isUnread(one, one.span) &&
+          (name !== "requests" || mayBeHeld(recent, one))
+        )
+          items.push(one);
+    const hasLocal = (name === "reports" || name === "local-reports") && isWanted(institution);
+    const reports = hasLocal ? await store.reportsBetween(institution, first, last) : [];
+    for (const report of reports) if (isUnread(report, 1)) items.push(report);
+    if (reports.length > 0) items.sort((a, b) => a.height - b.height || a.position - b.position);
+    if (items.length > 0 && !(page.isGap && after > 0n))
+      yield* runSteps(reader, planSteps(reader, items), isLane ? `${senders}` : "groups");
+    if (!signal.aborted) yield { kind: page.isGap ? "gap" : "end", first, last };
+  };
+}
+
+async function readBlocks(reader: Reader, from: number, failures: number): Promise<HistoryPage> {
+  const { institution, name, scopeOf, recent, signal } = reader;
+  if (name === "local-reports") return { blocks: [], last: recent.height };
+  const scope = scopeOf(institution);
+  if (name !== "requests" || from >= recent.first) return readHistory(scope, recent, from, signal, failures);
+  // Older blocks have no open request, however old the cursor is.
+  const firstHold = await readFirstHoldHeight(scope);
+  const start = Math.max(from, Math.min(firstHold ?? from, recent.first));
+  if (firstHold === undefined || start > from) return { blocks: [], last: start - 1 };
+  const { blocks, last } = await readHistory(scope, recent, from, signal, failures);
+  return { blocks, last };
+}
+
+/** Groups consecutive messages with one role, also of several blocks. */
+function planSteps(reader: Reader, items: readonly (Placed | LocalReport)[]): readonly Step[] {
+  const steps: Step[] = [];
+  const run: Placed[] = [];
+  function endRun(): void {
+    for (const { group, senders, payments } of groupMessages(run.splice(0), reader.limits.payments)) {
+      const bytes = RESERVED_BYTES.group + Math.min(payments, reader.limits.maxReserved) * RESERVED_BYTES.payment;
+      steps.push(planGroup(reader, group, [...senders], bytes));
+    }
+  }
+  for (const item of items) {
+    if ("state" in item || item.role !== run[0]?.role) endRun();
+    if ("role" in item) run.push(item);
+    else
+      steps.push({
+        first: item,
+        senders: [item.institution],
+        bytes: RESERVED_BYTES.group,
+        fetch: () => reviewLocalReport(reader, item),
+      });
+  }
+  endRun();
+  return steps;
+}
+
+function planGroup(reader: Reader, group: readonly Placed[], senders: readonly number[], bytes: number): Step {
+  const planMessage = (one: Placed): Step => ({
+    first: one,
+    senders: [one.outcome.institution],
+    bytes: RESERVED_BYTES.largestMessage,
+    fetch: async () => (await fetchGroup(reader, [one], 0))!,
+  });
+  const fetch = async () => (await fetchGroup(reader, group, bytes)) ?? { steps: group.map(planMessage) };
+  return { first: group[0]!, senders, bytes, fetch };
+}
+
+/** `share` names the reserved bytes. Single messages have their own, because their readers already hold groups. */
+async function* runSteps(reader: Reader, steps: readonly Step[], share: string): AsyncGenerator<PageEvent, void> {
+  const { institution, name, heldBy, signal, delayMs } = reader;
+  const key = `${institution}/${name}/${share}`;
+  const maxHeld = share === "messages" ? LIMITS.main.held : reader.limits.held;
+  const running: ReturnType<Step["fetch"]>[] = [];
+  let next = 0;
+  let bytes = 0;
+  const hold = (more: number) => {
+    bytes += more;
+    if (heldBy.set(key, (heldBy.get(key) ?? 0) + more).get(key) === 0) heldBy.delete(key);
+  };
+  const hasRoom = () =>
+    running.length < READ_AHEAD.groups && bytes < READ_AHEAD.bytes && (heldBy.get(key) ?? 0) < maxHeld;
+  try {
+    for (const { first, senders, bytes: reserved } of steps) {
+      while (running.length === 0 && !hasRoom() && !signal.aborted) await sleep(RETRY_MS, signal);
+      if (signal.aborted) return;
+      for (; next < steps.length && hasRoom(); next++) {
+        hold(steps[next]!.bytes);
+        running.push(steps[next]!.fetch());
+        // The reader gets the error when it reaches this step.
+        running.at(-1)?.catch(() => {});
+      }
+      const patienceMs = name === "requests" ? PATIENCE_MS.requests + (delayMs?.() ?? 0) : PATIENCE_MS.others;
+      if (typeof reader.senders !== "number" && (await isLate(running[0]!, patienceMs)))
+        yield { kind: "late", cursor: cursorOf(first) - 1n, senders };
+      const result = await running.shift()!;
+      if (signal.aborted) return;
+      if ("steps" in result) yield* runSteps(reader, result.steps, "messages");
+      else {
+        const entries = await runCooperatively(result);
+        if (entries.length > 0) yield { kind: "entries", entries };
+      }
+      hold(-reserved);
+    }
+  } finally {
+    // Fetches outlive a reader that has left.
+    if (bytes > 0) void Promise.allSettled(running).then(() => hold(-bytes));
+  }
+}
+
+function isLate(promise: Promise<unknown>, ms: number): Promise<boolean> {
+  return new Promise((resolve) => {
+    // An answer that arrived while this process was busy is read before the immediate.
+    const timer = setTimeout(() => setImmediate(resolve, true), ms);
+    const settle = () => resolve(Boolean(clearTimeout(timer)));
+    promise.then(settle, settle);
+  });
+}
+
+/** What entries are written from. A report on a file of this gateway needs no private payload. */
+type EntrySource = FetchedMessage | FilePart | undefined;
+
+/** Finds what this gateway has of a message in memory. The hash that validators agreed on commits to it. */
+function findOwn(
+  { institution, store, sentEntries, payloads }: Reader,
+  { outcome, name, role, resolutions }: Placed,
+): EntrySource {
+  if (role === "report") return store.cachedPart(institution, toHex(outcome.messageKey));
+  const requested = (resolutions || role === "requests") && payloads.get(`${institution}/${name}`);
+  if (requested) return requested;
+  const sent = sentEntries.get(name);
+  // A larger one is fetched, so that it counts against the reader's bytes.
+  if (!sent || sent.item.content.length > RESERVED_BYTES.payment) return undefined;
+  return { message: openEntry(sent.entry), items: [sent.item] };
+}
+
+/** Returns the work that writes the entries of messages with one role; undefined if they exceed `maxBytes`, unless that is 0. */
+async function fetchGroup(reader: Reader, all: readonly Placed[], maxBytes: number) {
+  const { institution, scopeOf, recent, store, signal } = reader;
+  const { role, time } = all.at(-1)!;
+  const delayMs = reader.delayMs?.() ?? 0;
+  if (delayMs > 0) await sleep(Math.max(0, delayMs - Math.max(0, Date.now() - time)), signal);
+  const group = role === "requests" ? all.filter((one) => mayBeHeld(recent, one)) : all;
+  const own: EntrySource[] = [];
+  for (const one of group) {
+    let source = findOwn(reader, one);
+    // This loads the message's whole record, which has the next ones too.
+    if (!source && role === "report" && store.mayHave(institution, toHex(one.outcome.messageKey)))
+      source = await store.part(institution, toHex(one.outcome.messageKey));
+    own.push(typeof source === "object" && "file" in source && source.hash !== one.name ? undefined : source);
+  }
+  const others = group.filter((_, at) => !own[at]).map(({ outcome, origin }) => ({ outcome, height: origin }));
+  if (others.length === 0) return writeEntries(reader, group, own);
+  const fetched = await fetchSettled(() => scopeOf(institution), others, signal, {
+    isRecipient: role !== "report",
+    maxBytes,
+    awaitsZone: true,
+    patienceMs: role === "requests" ? REQUEST_TIMEOUT_MS : Number.POSITIVE_INFINITY,
+    isWanted: () => role !== "requests" || group.some((one) => mayBeHeld(recent, one)),
+  });
+  return (
+    fetched &&
+    writeEntries(
+      reader,
+      group,
+      group.map(({ name }, at) => own[at] ?? fetched.get(name)),
+    )
+  );
+}
+
+function* writeEntries(
+  reader: Reader,
+  group: readonly Placed[],
+  sources: readonly EntrySource[],
+): Generator<void, readonly FeedEntry[]> {
+  const { institution, scopeOf, recent, payloads } = reader;
+  const { directory } = scopeOf(institution);
+  const bank = { institution, directory, recent, to: recipientFor(reader, directory) };
+  const after = placeOf(reader.after);
+  const entries: (FeedEntry | undefined)[] = [];
+  for (const [at, place] of group.entries()) {
+    const source = sources[at];
+    const { outcome, name, role } = place;
+    if (source === undefined) continue;
+    const bookings = bookingsOf(place, after);
+    const opened = typeof source === "object" && "items" in source ? source : undefined;
+    if (role === "outcomes") entries.push(...(yield* buildOutcomes(bank, bookings, opened)));
+    else if (role === "requests") {
+      // A bank cannot decide without the payload, so the hold times out.
+      if (opened === undefined) continue;
+      payloads.set(`${institution}/${name}`, opened, { ttl: REQUESTED.ms });
+      entries.push(...(yield* buildRequests(bank, bookings, opened)));
+    } else if (typeof source === "string" && !(role === "report" && place.resolutions))
+      entries.push(buildNotice("erased", outcome.institution, bookings.at(-1)!, directory));
+    else if (role === "delivery") entries.push(yield* buildDeliveryEntry(bank, bookings, opened!));
+    else {
+      const own = typeof source === "object" && "file" in source ? sliceRecord(source.file, source.part) : undefined;
+      const file = opened ? yield* rebuildRecord(opened, name) : own;
+      entries.push(yield* buildFinalReport(bank, bookings, file));
+    }
+  }
+  return entries.filter((entry) => entry !== undefined);
+}
+
+export function recipientFor(
+  { institution, institutions }: Pick<Feed, "institution" | "institutions">,
+  directory: Directory,
+): Recipient | undefined {
+  const bank = institutions.get(directory.institutions.get(institution)?.bic ?? "");
+  return bank && recipientOf(bank, directory);
+}
+
+/** The ledger never judged an expired message, whose payments may be copies of settled ones. Waits for a verdict. */
+async function reviewLocalReport(reader: Reader, report: LocalReport) {
+  const { institution, store, offLedger, scopeOf, signal } = reader;
+  const none = { steps: [] };
+  const part = await store.part(institution, report.key);
+  // Another file may have the message id by now.
+  if (part === undefined || (part.file.receivedAfter ?? 0) > report.height) return none;
+  const file = sliceRecord(part.file, part.part);
+  const built = await runCooperatively(buildStatusReport(file, { parts: [report.state] }, "now"));
+  for (; !signal.aborted; await sleep(RETRY_MS, signal)) {
+    const scope = { ...scopeOf(institution), store, books: offLedger.booksOf(institution) };
+    const reviewed = await reviewReport(scope, { ...file, received: report.time }, built);
+    const { directory } = scope;
+    if (reviewed) return written(buildReportEntry(file, reviewed, report, directory, recipientFor(reader, directory)));
+  }
+  return none;
+}
+
+function* written(entry: FeedEntry): Generator<void, readonly FeedEntry[]> {
+  yield;
+  return [entry];
+}

@@ -1,0 +1,230 @@
+/**
+ * The order of a feed. It is that of the chain while payloads arrive promptly. Otherwise the senders that are waited for
+ * continue in lanes of their own, so that each delays only itself. No entry of a lane passes the main one, which takes
+ * its sender back once the lane has caught up. Cursors name the lanes that have been overtaken.
+ */
+import { createCondition } from "../../lib/async/condition.ts";
+import type { RecentBlocks } from "../chain/recent-blocks.ts";
+import {
+  cursorOf,
+  type Gone,
+  heightAfter,
+  lastCursorOfBlock,
+  MAX_LANES,
+  type Resume,
+  resumeAt,
+} from "./feed-cursor.ts";
+import type { FeedEntry } from "./feed-entry-builder.ts";
+
+/**
+ * `entries`: in the order of their senders' payments. `progress`: where a reader would continue now. `isCurrent`: it is
+ * at the newest block, except for lanes that it need not wait for.
+ */
+export type FeedEvent =
+  | { readonly kind: "entries"; readonly entries: readonly FeedEntry[] }
+  | Gone
+  | ({ readonly kind: "progress"; readonly isCurrent: boolean } & Resume);
+
+/** What reading some blocks yields. `late`: the next payments follow `cursor`, and their senders' payloads are overdue. */
+export type PageEvent =
+  | { readonly kind: "entries"; readonly entries: readonly FeedEntry[] }
+  | { readonly kind: "late"; readonly cursor: bigint; readonly senders: readonly number[] }
+  | { readonly kind: "end" | "gap"; readonly first: number; readonly last: number };
+
+export interface PageRequest {
+  readonly after: bigint;
+  /** The one sender whose entries are wanted, or those that are left out. Only the latter are ever `late`. */
+  readonly senders: number | ReadonlySet<number>;
+  readonly signal: AbortSignal;
+}
+
+/** Yields the entries of the next blocks. Its last event is no `entries`, unless the signal aborts. */
+export type ReadPage = (request: PageRequest) => AsyncGenerator<PageEvent, void>;
+
+/** How long lanes keep a poll from ending: while it is empty, and after its first entry, ms. */
+const LINGER_MS = { empty: 1_000, filled: 50 };
+
+/** Reads one page, one event ahead of its consumer. */
+export class Lane {
+  /** All its entries up to here have been taken. */
+  cursor: bigint;
+  event: PageEvent | { readonly kind: "failed"; readonly error: unknown } | undefined;
+  onEvent: (() => void) | undefined;
+  private page: { readonly events: ReturnType<ReadPage>; readonly stop: AbortController } | undefined;
+
+  constructor(cursor: bigint) {
+    this.cursor = cursor;
+  }
+
+  get isIdle(): boolean {
+    return this.page === undefined;
+  }
+
+  open(readPage: ReadPage, senders: PageRequest["senders"]): void {
+    const stop = new AbortController();
+    this.page = { events: readPage({ after: this.cursor, senders, signal: stop.signal }), stop };
+    this.advance();
+  }
+
+  advance(): void {
+    const { page } = this;
+    const show = (event: Lane["event"]) => {
+      if (this.page !== page) return;
+      this.event = event;
+      this.onEvent?.();
+    };
+    this.event = undefined;
+    page?.events.next().then(
+      ({ value }) => show(value ?? undefined),
+      (error: unknown) => show({ kind: "failed", error }),
+    );
+  }
+
+  close(): void {
+    // Aborting makes an error with its stack, and a page that has ended has nothing to stop.
+    if (this.event?.kind !== "end") this.page?.stop.abort();
+    this.page?.events.return().catch(() => {});
+    this.page = this.event = undefined;
+  }
+
+  passTo(cursor: bigint): void {
+    if (cursor > this.cursor) this.cursor = cursor;
+  }
+}
+
+export interface LaneSource {
+  readonly recent: Pick<RecentBlocks, "height" | "waitFor">;
+  readonly readPage: ReadPage;
+  /** True if a poll must end, so that the next can start, although a lane may have the feed's very next entry. */
+  readonly isUrgent: boolean;
+  /** Keep a lane's fetch going between polls: each of them may be shorter than it. */
+  readonly park: (sender: number, lane: Lane) => void;
+  readonly unpark: (sender: number, cursor: bigint) => Lane | undefined;
+}
+
+export class LaneReader {
+  private readonly source: LaneSource;
+  private readonly main: Lane;
+  /** By sender. */
+  private readonly lanes = new Map<number, Lane>();
+  private readonly changed = createCondition();
+  /** The greatest cursor of an entry that the client has. */
+  private newest: bigint;
+  private lingersUntil = performance.now() + LINGER_MS.empty;
+
+  /** `searchedTo`: a later cursor, up to which the feed is known to have no entry. */
+  constructor(source: LaneSource, { cursor, behind = [] }: Resume, searchedTo?: bigint) {
+    this.source = source;
+    this.newest = cursor;
+    this.main = new Lane(searchedTo ?? cursor);
+    this.main.onEvent = this.changed.notify;
+    if (searchedTo === undefined) for (const [sender, at] of new Map(behind)) this.addLane(sender, at);
+  }
+
+  async *read(signal: AbortSignal): AsyncGenerator<FeedEvent> {
+    const { recent, park } = this.source;
+    const { main, lanes, changed } = this;
+    let awaited = 0;
+    let timer: NodeJS.Timeout | undefined;
+    signal.addEventListener("abort", changed.notify);
+    try {
+      while (!signal.aborted) {
+        const event = this.takeEvent();
+        if (event?.kind === "gone") return yield event;
+        if (event?.kind === "entries") {
+          yield event;
+          continue;
+        }
+        const wake = changed.wait();
+        const isAtHead = this.openPages();
+        const lingerMs = lanes.size > 0 ? this.lingerMs() : 0;
+        if (event || isAtHead)
+          yield { kind: "progress", ...this.resumeAt(main.cursor), isCurrent: isAtHead && lingerMs <= 0 };
+        if (event && lanes.size > 0) continue;
+        if (isAtHead && awaited < heightAfter(main.cursor)) {
+          awaited = heightAfter(main.cursor);
+          void recent.waitFor(awaited, signal).then(changed.notify);
+        }
+        if (lingerMs > 0 && Number.isFinite(lingerMs)) timer = setTimeout(changed.notify, lingerMs);
+        await wake;
+        clearTimeout(timer);
+      }
+    } finally {
+      signal.removeEventListener("abort", changed.notify);
+      main.close();
+      for (const [sender, lane] of lanes) if (!lane.isIdle) park(sender, lane);
+    }
+  }
+
+  private addLane(sender: number, cursor: bigint): void {
+    const lane = this.source.unpark(sender, cursor) ?? new Lane(cursor);
+    lane.onEvent = this.changed.notify;
+    this.lanes.set(sender, lane);
+    const { recent, readPage } = this.source;
+    if (lane.isIdle && heightAfter(cursor) <= recent.height) lane.open(readPage, sender);
+  }
+
+  /** Starts every lane that has blocks to read. Returns true if the main one has none. */
+  private openPages(): boolean {
+    const { recent, readPage } = this.source;
+    const { main, lanes } = this;
+    if (main.isIdle)
+      for (const [sender, lane] of lanes) if (lane.isIdle && lane.cursor >= main.cursor) lanes.delete(sender);
+    if (main.isIdle && heightAfter(main.cursor) <= recent.height) main.open(readPage, new Set(lanes.keys()));
+    for (const [sender, lane] of lanes)
+      if (lane.isIdle && lane.cursor < main.cursor && heightAfter(lane.cursor) <= recent.height)
+        lane.open(readPage, sender);
+    return main.isIdle;
+  }
+
+  /** Acts on the next event that is due; older entries come first. */
+  private takeEvent(): Exclude<FeedEvent, { kind: "progress" }> | { readonly kind: "moved" } | undefined {
+    const { main } = this;
+    const isDue = ({ event }: Lane) =>
+      event && (event.kind !== "entries" || cursorOf(event.entries.at(-1)!) <= main.cursor);
+    const lane = this.lanes.values().find(isDue) ?? main;
+    const { event } = lane;
+    if (event === undefined) return undefined;
+    if (event.kind === "failed") throw event.error;
+    if (event.kind === "entries") return this.takeEntries(lane, event.entries);
+    if (event.kind === "gap" && this.newest > 0n) return this.goneUpTo(event);
+    if (event.kind === "late" && this.lanes.size + event.senders.length > MAX_LANES) lane.advance();
+    else {
+      lane.close();
+      lane.passTo(event.kind === "late" ? event.cursor : lastCursorOfBlock(event.last));
+      if (event.kind === "late") for (const sender of event.senders) this.addLane(sender, main.cursor);
+    }
+    return { kind: "moved" };
+  }
+
+  private takeEntries(lane: Lane, entries: readonly FeedEntry[]) {
+    // Without lanes, an entry's own place is its cursor.
+    for (const entry of this.lanes.size > 0 ? entries : entries.slice(-1)) {
+      lane.cursor = cursorOf(entry);
+      if (lane.cursor > this.newest) this.newest = lane.cursor;
+      if (this.lanes.size > 0) entry.resume = this.resumeAt(this.newest);
+    }
+    this.lingersUntil = Math.min(this.lingersUntil, performance.now() + LINGER_MS.filled);
+    lane.advance();
+    return { kind: "entries", entries } as const;
+  }
+
+  private resumeAt(cursor: bigint, floor = 0n): Resume {
+    return resumeAt(
+      cursor,
+      Array.from(this.lanes, ([sender, lane]) => [sender, lane.cursor > floor ? lane.cursor : floor]),
+    );
+  }
+
+  private goneUpTo({ first, last }: PageEvent & { readonly kind: "end" | "gap" }): Gone {
+    const detail = `blocks ${first} to ${last} are no longer kept: their payments are not in this feed`;
+    const end = lastCursorOfBlock(last);
+    return { kind: "gone", detail, ...this.resumeAt(end > this.newest ? end : this.newest, end) };
+  }
+
+  /** A client takes an empty page for "no entries", unless its cursor names a lane. */
+  private lingerMs(): number {
+    const isTold = this.source.isUrgent || this.resumeAt(this.newest).behind !== undefined;
+    return isTold ? this.lingersUntil - performance.now() : Number.POSITIVE_INFINITY;
+  }
+}

@@ -1,0 +1,121 @@
+/** Netting as the rest of the gateway sees it: a route, and books that fence ordinary payments (docs/decisions/netting.md). */
+import { messageKey } from "../../protocol/codec/payment-message.ts";
+import { sha256 } from "../../protocol/crypto/hash.ts";
+import type { LookupScope } from "../chain/message-lookup.ts";
+import type { PaymentKeys } from "../iso20022/payment-keys.ts";
+import { orUnknown } from "../store/database.ts";
+import type {
+  FencedMessage,
+  OffLedger,
+  OffLedgerBooks,
+  PreparedFile,
+  Sender,
+  SubmissionAttempt,
+} from "../submission/attempt.ts";
+import type { Verdict } from "../submission/idempotency.ts";
+import { applyCheck } from "../submission/pre-signing-checks.ts";
+import { refusalExpiryOf, signRecord, useUpId } from "../submission/refusals.ts";
+import { declineFile, declineUsedId, type FileResult } from "../submission/submission-results.ts";
+import { DUPLICATE_REASONS } from "./admission.ts";
+import type { ClosingResult } from "./closing.ts";
+import type { Netting } from "./netting.ts";
+import { buildNettedReport } from "./report.ts";
+import { createNettingRoute, followWriter } from "./route.ts";
+import {
+  CLAIM_MARGIN_MS,
+  type Claim,
+  type NettedFile,
+  type NettedPayments,
+  type WriterApi,
+  WriterUnavailable,
+} from "./writer-api.ts";
+
+export const asOffLedger = (netting: Netting, scopeOf: (institution: number) => LookupScope): OffLedger => ({
+  routeOf({ group: { clearingSystem = "" } }) {
+    const group = /^\s*NG\/(.*)/is.exec(clearingSystem)?.[1];
+    return group === undefined ? undefined : createNettingRoute(group.trim().toLowerCase(), (bic) => netting.of(bic));
+  },
+  booksOf(institution) {
+    const writer = netting.ofMember(institution);
+    return writer && booksOf(writer, scopeOf(institution));
+  },
+});
+
+function booksOf(writer: WriterApi, scope: LookupScope): OffLedgerBooks {
+  const withReport = (found: NettedPayments) => ({ ...found, report: () => buildNettedReport(found, scope) });
+  return {
+    checkKeys: (payments) => orUnknown(checkKeys(writer, payments)),
+    claimKeys: (attempt, prepared) => claimKeys(attempt, prepared, writer),
+    claimToken: (message) => claimToken(writer, message),
+    findFile: (messageId) => orUnknown(writer.findFile({ messageId }).then(withReport)),
+    findPayment: (keys) => orUnknown(writer.findPayment(keys).then(withReport)),
+  };
+}
+
+const KEYS_PER_CALL = 2_000;
+
+/** Calls `WriterApi.checkKeys` for any number of payments. */
+async function checkKeys(writer: WriterApi, payments: readonly PaymentKeys[], claim?: Claim) {
+  const verdicts: Verdict[] = [];
+  // A claim without payments still reserves its message id.
+  for (let at = 0; at < Math.max(payments.length, claim ? 1 : 0); at += KEYS_PER_CALL) {
+    const keys = payments.slice(at, at + KEYS_PER_CALL).map(({ uetr, reference }) => ({ uetr, reference }));
+    verdicts.push(...(await writer.checkKeys({ keys, claim })));
+  }
+  return verdicts;
+}
+
+async function claimToken(writer: WriterApi, { messageId, version, payments, expiry }: FencedMessage) {
+  if (!version.startsWith("pacs.008")) return 0;
+  const { fence, file } = await writer.findFile({ messageId });
+  if (file) return undefined;
+  const verdicts = await checkKeys(writer, payments, {
+    messageId,
+    until: expiry + CLAIM_MARGIN_MS,
+    token: fence.token,
+  });
+  return verdicts.every((verdict) => verdict === "not-settled") ? fence.token : undefined;
+}
+
+async function claimKeys(
+  attempt: SubmissionAttempt,
+  prepared: PreparedFile,
+  writer: WriterApi,
+): Promise<PreparedFile | FileResult> {
+  const { options, messageId } = attempt;
+  const { payments } = prepared.checked;
+  if (attempt.transfer.type.kind !== "pacs.008") return prepared;
+  const { fence, ...netted } = await writer.findFile({ messageId });
+  if (netted.file) return (await followWriter(attempt, netted)) ?? declineUsedId(options.now(), messageId);
+  const claim = { messageId, until: prepared.expiry + CLAIM_MARGIN_MS, token: fence.token };
+  const verdicts = await checkKeys(writer, payments, claim);
+  const pending = payments[verdicts.indexOf("pending")];
+  if (pending) {
+    const description = `nothing was executed: transaction ${pending.index + 1} repeats a netted payment that waits for its cycle`;
+    return declineFile(options.now(), messageId, { reason: "PENDING", description });
+  }
+  const claimed = { ...prepared, fencingToken: fence.token };
+  if (!verdicts.includes("settled")) return claimed;
+  const finding = { ...DUPLICATE_REASONS.settled, element: "" };
+  return applyCheck(attempt, claimed, (payment, at) => (verdicts[at] === "settled" ? finding : payment));
+}
+
+/** Uses up the id of a netted file for its writer, with a record that says nothing about its payments. */
+export async function closeFile(
+  sender: Sender | FileResult,
+  file: NettedFile,
+  fencingToken: number,
+): Promise<ClosingResult> {
+  if ("kind" in sender) throw new WriterUnavailable("the chain's directory is not known yet");
+  const { messageId, version, lastDate } = file;
+  const reason = { code: "DU01", message: "a netted file has this message id" };
+  const fields = { version, messageId, fingerprint: "", reason, closed: true } as const;
+  const record = { key: messageKey(messageId, 1, sha256), payments: [], fields };
+  const first = await useUpId(sender, file, () =>
+    signRecord(sender, record, lastDate, { fencingToken, expiry: refusalExpiryOf(sender) }),
+  );
+  if (first.kind === "busy") throw new WriterUnavailable("the validators are busy");
+  if (first.kind === "unavailable") throw new WriterUnavailable(first.reason);
+  const isCopy = first.kind === "settled" || (first.kind === "other" && first.isSameFile && !first.isOffLedger);
+  return isCopy ? "overtaken" : "closed";
+}

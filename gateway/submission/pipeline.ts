@@ -1,0 +1,176 @@
+/**
+ * The path of every payment order: admit, validate, screen, sign, record, submit, report. A rejection at any step goes
+ * to the ledger before it goes to the bank.
+ *
+ * The steps are tasks (`runtime/tasks.ts`), so documents that arrive together pass them together, and share each wait:
+ * one record, one signature and one submission for a bundle. Only a document that needs a lookup waits by itself.
+ */
+
+import { type Task, wait } from "../runtime/tasks.ts";
+import { withSpan } from "../runtime/telemetry.ts";
+import { type FilePart, keyOf } from "../store/file-record.ts";
+import {
+  type ClientInstitution,
+  type PreparedFile,
+  type ReceivedFile,
+  type Route,
+  type SubmissionAttempt,
+  type SubmissionOptions,
+  senderOf,
+} from "./attempt.ts";
+import { predictFile } from "./dry-run.ts";
+import { isBundled, restoreTracking } from "./message-tracking.ts";
+import {
+  admitFile,
+  extractPaymentOrder,
+  type FileFingerprint,
+  fingerprintOf,
+  isSameFile,
+  validateFile,
+} from "./pre-signing-checks.ts";
+import { createExpiryQueue } from "./refusals.ts";
+import { refuseFile, refuseUnreadable } from "./refuse-file.ts";
+import { bundleRoute } from "./routes/bundle.ts";
+import { ownSignatureRoute } from "./routes/own-signature.ts";
+import { screenFile } from "./screen-file.ts";
+import { declineUsedId, type FileResult, ID_IN_USE, recordFileMetrics } from "./submission-results.ts";
+
+function* acceptFile(attempt: SubmissionAttempt): Task<FileResult> {
+  const { client, file, offLedgerRoute } = attempt;
+
+  const admitted = (offLedgerRoute?.admit && (yield* offLedgerRoute.admit(attempt))) ?? (yield* admitFile(attempt));
+  if (admitted.kind !== "admitted") return admitted;
+
+  const valid = yield* validateFile(attempt, admitted.record);
+  if (valid.kind !== "prepared") return valid;
+  if (file.isDryRun)
+    return yield* offLedgerRoute ? send(attempt, valid, offLedgerRoute) : wait(predictFile(attempt, valid));
+
+  // The verdicts of an earlier attempt stand, even if the service has been removed since.
+  const screened = client.screening || valid.record ? yield* wait(screenFile(attempt, valid)) : valid;
+  if (screened.kind !== "prepared") return screened;
+
+  return yield* send(attempt, screened, offLedgerRoute ?? ledgerRouteOf(attempt, screened));
+}
+
+function ledgerRouteOf(attempt: SubmissionAttempt, { checked }: PreparedFile): Route {
+  const isSingle = attempt.transfer.transactions.length === 1;
+  return isSingle && isBundled(attempt, checked.payments[0]) ? bundleRoute : ownSignatureRoute;
+}
+
+function send(attempt: SubmissionAttempt, prepared: PreparedFile, route: Route): Task<FileResult> {
+  return withSpan("gateway.file", { "payment.count": prepared.checked.payments.length }, function* (traceparent) {
+    const signed = yield* route.sign(attempt, prepared, traceparent);
+    if (signed.kind !== "signed") return signed;
+
+    const recorded = yield* route.record(attempt, signed);
+    if (recorded.kind !== "recorded") return recorded;
+
+    const failure = yield* route.submit(attempt, recorded);
+    if (failure) return failure;
+
+    return yield* route.report(attempt, recorded);
+  });
+}
+
+/** Returns the file's answer: a rejection only once the ledger has made it final. */
+function* answerFile(attempt: SubmissionAttempt): Task<FileResult> {
+  const { options, messageId } = attempt;
+  const result = yield* acceptFile(attempt);
+  if (result.kind !== "rejected") return result;
+  const refused = yield* wait(refuseFile(attempt, result));
+  if (refused.kind !== "prepared") return refused;
+  // A copy of the file was executed first. Sending this one, with every payment refused, adopts that outcome.
+  const adopted = yield* send(attempt, refused, ledgerRouteOf(attempt, refused));
+  return adopted.kind === "rejected" && !adopted.isFinal ? declineUsedId(options.now(), messageId) : adopted;
+}
+
+/** Submits the files of this gateway's institutions. */
+export interface Pipeline {
+  receive(client: ClientInstitution, file: ReceivedFile): Task<FileResult>;
+  /** Asks the ledger, in the background, to reject a message that has expired. */
+  refuseExpired(part: FilePart): void;
+  /** True while a file with this institution and message id is being processed. */
+  isInFlight(institution: number, messageId: string): boolean;
+  /** Resumes tracking of messages that had no outcome when the gateway stopped. */
+  resume(): Promise<void>;
+  /** Returns true while a payment that a validator accepted has no outcome. */
+  hasOpen(): boolean;
+}
+
+interface InFlightFile extends FileFingerprint, Pick<SubmissionAttempt, "lastDate"> {
+  /** Present once a retry waits for the answer. */
+  shared?: PromiseWithResolvers<FileResult>;
+}
+
+/** `clients`: by BIC. */
+export function createPipeline(options: SubmissionOptions, clients: ReadonlyMap<string, ClientInstitution>): Pipeline {
+  /** By institution and MsgId. */
+  const inFlight = new Map<string, InFlightFile>();
+  let turns = 0;
+
+  function* counted(result: FileResult, startedAt: number): Task<FileResult> {
+    yield* recordFileMetrics(options.metrics, result, performance.now() - startedAt);
+    return result;
+  }
+
+  /** A concurrent retry shares the first attempt's answer. */
+  function* answerOnce(attempt: SubmissionAttempt, startedAt: number): Task<FileResult> {
+    const key = keyOf(attempt.institution, attempt.messageId);
+    const first = inFlight.get(key);
+    if (first) return yield* followFirst(first, attempt);
+    const own: InFlightFile = { ...fingerprintOf(attempt), lastDate: attempt.lastDate };
+    inFlight.set(key, own);
+    try {
+      const result = yield* counted(yield* answerFile(attempt), startedAt);
+      own.shared?.resolve(result);
+      return result;
+    } catch (error) {
+      own.shared?.reject(error);
+      throw error;
+    } finally {
+      inFlight.delete(key);
+    }
+  }
+
+  return {
+    *receive(client, file) {
+      const startedAt = performance.now();
+      const sender = senderOf(options, client);
+      if ("kind" in sender) return sender;
+      const order = extractPaymentOrder(file.parsed, options.now());
+      if (order.kind !== "order") {
+        if (file.isDryRun) return order;
+        const result = order.kind === "rejected" ? yield* wait(refuseUnreadable(sender, file.digest, order)) : order;
+        return yield* counted(result, startedAt);
+      }
+      const { transfer, lastDate } = order;
+      const attempt: SubmissionAttempt = {
+        kind: "attempt",
+        options,
+        client,
+        directory: sender.directory,
+        institution: sender.institution,
+        messageId: transfer.group.messageId ?? "",
+        transfer,
+        file,
+        lastDate,
+        turn: file.isDryRun ? 0 : turns++,
+        offLedgerRoute: options.offLedger.routeOf(transfer),
+      };
+      return yield* file.isDryRun ? acceptFile(attempt) : answerOnce(attempt, startedAt);
+    },
+    refuseExpired: createExpiryQueue(options, clients),
+    isInFlight: (institution, messageId) => inFlight.has(keyOf(institution, messageId)),
+    resume: () => options.resubmitter.resume((sent) => restoreTracking(options, clients, sent)),
+    hasOpen: options.resubmitter.hasOpen,
+  };
+}
+
+function* followFirst(first: InFlightFile, retry: SubmissionAttempt): Task<FileResult> {
+  // A copy with a later date would still be valid when the id is forgotten, so it must not share a rejection.
+  const isLater = (retry.lastDate ?? 0) > (first.lastDate ?? 0);
+  if (isLater || !isSameFile(first, fingerprintOf(retry))) return ID_IN_USE;
+  first.shared ??= Promise.withResolvers();
+  return yield* wait(first.shared.promise);
+}

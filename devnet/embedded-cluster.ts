@@ -30,8 +30,8 @@ export interface EmbeddedClusterOptions extends Pick<KubeletOptions, "backoff" |
   readonly fixedPorts?: Readonly<Record<string, number>>;
   /** Members dial each other directly and bypass the links. */
   readonly direct?: boolean;
-  /** Programs that replace those of the sources, by container name. */
-  readonly programs?: Readonly<Record<string, string>>;
+  /** Files of the pods' programs, by container name (`bundled-programs.ts`). */
+  readonly programs: Readonly<Record<string, string>>;
   /** Variables that every pod's process gets. */
   readonly env?: Readonly<Record<string, string>>;
   /** Auditor of swarms that name none: a public HPKE key in base64. */
@@ -76,14 +76,6 @@ export type OpenClusterResult =
 const namespace = "default";
 /** Name of the API server's port, which follows the fixed ones in the range from `portBase` on. */
 const apiPortName = "api server";
-const sources = {
-  validator: join(import.meta.dirname, "../validator/main.ts"),
-  gateway: join(import.meta.dirname, "../gateway/main.ts"),
-  checkpoint: join(import.meta.dirname, "../validator/checkpoint/main.ts"),
-  archiver: join(import.meta.dirname, "../validator/archive/main.ts"),
-  exporter: join(import.meta.dirname, "../exporter/main.ts"),
-  netting: join(import.meta.dirname, "../netting/main.ts"),
-};
 
 /** Format of the directory. Raised when stored objects or volumes of the previous format would be misread. */
 const directoryFormat = 1;
@@ -103,7 +95,7 @@ async function lockDirectory(directory: string) {
 
 export async function openEmbeddedCluster(options: EmbeddedClusterOptions): Promise<OpenClusterResult> {
   const { direct = false, onProblem, onAction, auditorKey, operated = true, env = {}, secured = false } = options;
-  const programs = { ...sources, ...options.programs };
+  const { programs } = options;
   const directory = resolve(options.directory);
   const lock = await lockDirectory(directory);
   if (typeof lock === "string") return failed(lock);

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
-import { bundledPrograms, sharedCompileCache } from "../devnet/bundled-programs.ts";
+import { bundledPrograms } from "../devnet/bundled-programs.ts";
 import { readSeeds } from "../devnet/development-keys.ts";
 import type { PodOverrides } from "../devnet/kubelet/pod/reconciler-dependencies.ts";
 import type { SwarmObserver } from "../devnet/live-swarm-state.ts";
@@ -165,7 +165,6 @@ async function openSwarm(
     portBase: options.portBase ?? resources.adopt(await reservePorts(), ({ release }) => release()).base,
     direct: !options.linked,
     programs: { ...programs, ...options.programs },
-    env: { NODE_COMPILE_CACHE: await sharedCompileCache(), ...options.env },
     overrides: overridePods(held, options),
   });
   resources.defer(site.close);

@@ -1,4 +1,5 @@
 /** Environment and arguments of a container's process. */
+import { getSourceMapsSupport } from "node:module";
 import { type StoredObject, textAt } from "../../operator/kube/object-types-and-accessors.ts";
 import { contentsOf, rewritePath, type VolumeSources } from "./mounts.ts";
 import type { ContainerSpec, PodPlan } from "./pod/spec.ts";
@@ -74,12 +75,10 @@ function expandVariables(text: string, env: ReadonlyMap<string, string>): string
   );
 }
 
-/**
- * Returns the part of our own environment that processes get: enough to run Node. Compiled code is cached in the
- * directory `compiled`, because many processes run the same program.
- */
-export function hostEnvironment(compiled: string): Readonly<Record<string, string>> {
+/** Returns the part of our own environment that processes get: enough to run Node, and its choice of source maps. */
+export function hostEnvironment(): Readonly<Record<string, string>> {
   const names = ["PATH", "HOME", "TMPDIR", "TZ", "LANG", "LC_ALL", "SystemRoot"];
   const own = names.flatMap((name) => (process.env[name] ? [[name, process.env[name]]] : []));
-  return { ...Object.fromEntries(own), NODE_COMPILE_CACHE: compiled };
+  const sourceMaps = getSourceMapsSupport().enabled && { NODE_OPTIONS: "--enable-source-maps" };
+  return { ...Object.fromEntries(own), ...sourceMaps };
 }

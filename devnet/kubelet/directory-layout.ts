@@ -16,8 +16,6 @@ export interface KubeletLayout {
   readonly run: string;
   /** Bundles by digest: `images.ts`. */
   readonly bundles: string;
-  /** Node's cache of compiled programs. */
-  readonly compiled: string;
   /** Returns the parent of a swarm's claim directories. */
   readonly volumes: (swarm: string) => string;
   readonly volumeOf: (claim: StoredObject) => string;
@@ -47,7 +45,6 @@ export function kubeletLayout(base: string): KubeletLayout {
     pods,
     run: join(root, "run"),
     bundles: join(root, "bundles"),
-    compiled: join(root, "compiled"),
     volumes,
     volumeOf: (claim) => join(volumes(swarmOf(claim)), claim.metadata.name),
     logOf: (pod) => join(swarmLayout(swarmOf(pod) || defaultSwarm, root).logs, `${pod.metadata.name}.log`),

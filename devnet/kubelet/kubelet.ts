@@ -95,7 +95,7 @@ export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
   const stop = new AbortController();
   const { signal } = stop;
   const writes = createKubeletWriter(api, signal, onProblem);
-  const runtime = createProcessRuntime(layout.run, { ...hostEnvironment(layout.compiled), ...options.env });
+  const runtime = createProcessRuntime(layout.run, { ...hostEnvironment(), ...options.env });
   const podsIn = (namespace: string | undefined) => inNamespace(objects, podKind, namespace);
   const usersOf = (kind: "claims" | "configMaps" | "secrets", key: ObjectKey, namespace: string | undefined) =>
     podsIn(namespace)

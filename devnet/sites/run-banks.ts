@@ -4,7 +4,7 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { swarmDirectory } from "../../cli/client/devnet-directory-layout.ts";
 import { cyan, dim, green, red } from "../../cli/client/terminal-formatting.ts";
-import { bundledPrograms } from "../bundled-programs.ts";
+import type { Programs } from "../bundled-programs.ts";
 import { startConsole } from "../console/server.ts";
 import { startLiveStats } from "../live-stats.ts";
 import { createConsoleSource } from "../view/console-source.ts";
@@ -19,6 +19,7 @@ export interface BanksOptions {
   readonly portBase: number;
   readonly once: boolean;
   readonly sample: boolean;
+  readonly programs: Programs;
   readonly progress: (line: string) => void;
   readonly signal: AbortSignal;
 }
@@ -27,14 +28,13 @@ const portsPerSite = 200;
 
 /** Runs until the signal aborts, or with `once` until the payments are delivered. Rejects with a message for the user. */
 export async function runBanks(options: BanksOptions): Promise<void> {
-  const { banks, portBase, progress, signal } = options;
+  const { banks, portBase, programs, progress, signal } = options;
   const stopped = once(signal, "abort");
   const root = join(swarmDirectory(), "banks");
   // The chain has the sites' addresses, and cannot learn new ones if all of them change at once.
   const [file, wanted] = [join(root, "arguments"), `--banks ${banks} --port-base ${portBase}`];
   const founded = existsSync(file) ? readFileSync(file, "utf8") : wanted;
   if (founded !== wanted) throw new Error(`${root} was started with ${founded}. Use the same, or remove the folder.`);
-  const programs = await bundledPrograms();
   await using running = new AsyncDisposableStack();
   const sites: DevnetSite[] = [];
   running.defer(async () => void (await Promise.all(sites.map((site) => site.close()))));

@@ -7,11 +7,11 @@ import { mkdirSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { join, relative } from "node:path";
 import { promisify } from "node:util";
 import type { Plugin } from "esbuild";
-import { sharedCompileCache } from "../../devnet/bundled-programs.ts";
 import { hostEnvironment } from "../../devnet/kubelet/container-env-and-args.ts";
 import { kubeletLayout } from "../../devnet/kubelet/directory-layout.ts";
 import { digestOfBundle } from "../../devnet/kubelet/images.ts";
 import { type Edit, patch } from "../../lib/testing/source-text-patch.ts";
+import { compileCacheOf } from "../../devnet/program-cache/compiled-code.ts";
 import { bundleInto, root } from "../../tools/image/bundle.ts";
 
 const entry = "validator/main.ts";
@@ -182,10 +182,10 @@ export async function buildReleaseImage(
   rmSync(directory, { recursive: true, force: true });
   renameSync(staging, directory);
   const program = join(directory, "validator.mjs");
-  const compiled = await sharedCompileCache();
+  const env = { ...hostEnvironment(), NODE_COMPILE_CACHE: compileCacheOf(program) };
   // Fills the compile cache before many processes start at once on two cores under load. A release that crashes at its
   // start also does so here.
-  await promisify(execFile)(process.execPath, [program, "--help"], { env: hostEnvironment(compiled) }).catch(() => {});
+  await promisify(execFile)(process.execPath, [program, "--help"], { env }).catch(() => {});
   return { image: `sha256:${digest}`, program, durationMs: Math.round(performance.now() - began) };
 }
 

@@ -25,6 +25,8 @@ export interface BundleOptions {
   readonly plugins?: Plugin[];
   /** Expressions that are replaced by constants. */
   readonly define?: Record<string, string>;
+  /** Directory in which the files will be. If given, each program has a source map that is relative to it. */
+  readonly sourceMapsFor?: string;
 }
 
 /** Replaces the path of Koffi's native module, which it computes at run time, by that for this machine. */
@@ -54,9 +56,9 @@ const separateVerifier: Plugin = {
 /** `programs` are folders with a `main.ts`. The same sources give the same bytes. Throws when a build fails. */
 export async function bundlePrograms(
   programs: readonly string[],
-  { sources = root, plugins = [], define = {} }: BundleOptions = {},
+  { sources = root, plugins = [], define = {}, sourceMapsFor }: BundleOptions = {},
 ): Promise<Bundle> {
-  const outdir = join(root, "dist");
+  const outdir = sourceMapsFor ?? join(root, "dist");
   const { outputFiles, metafile } = await build({
     absWorkingDir: root,
     entryPoints: programs.flatMap((program) => [
@@ -72,18 +74,22 @@ export async function bundlePrograms(
     target: "node24",
     write: false,
     metafile: true,
+    sourcemap: sourceMapsFor !== undefined,
+    sourcesContent: false,
     logLevel: "silent",
     plugins: [koffi, separateVerifier, ...plugins],
     define,
     // The default entry of the Kafka client's helpers reads its WebAssembly from a file of the package.
     alias: { "@platformatic/wasm-utils": "@platformatic/wasm-utils/bundled" },
-    // Fabric's client loads it only for keys in an HSM.
-    external: ["pkcs11js"],
+    // Fabric's client loads pkcs11js only for keys in an HSM. The devnet's console runs esbuild, which cannot be bundled.
+    external: ["pkcs11js", "esbuild"],
     loader: { ".node": "copy" },
     assetNames: "[name]",
-    // CommonJS dependencies expect `require`, `__dirname` and `__filename`.
+    // CommonJS dependencies expect `require`, `__dirname` and `__filename`. Node writes its compile cache, if it has
+    // one, only at an orderly exit: a program that is going to be killed must do that itself.
     banner: {
-      js: `import { createRequire as require_ } from "node:module";
+      js: `import { createRequire as require_, flushCompileCache as flush_ } from "node:module";
+flush_();
 const require = require_(import.meta.url), { dirname: __dirname, filename: __filename } = import.meta;`,
     },
   });
@@ -110,12 +116,12 @@ export function packagesOf({ inputs }: Metafile): readonly string[] {
   return [...new Set(folders)].sort();
 }
 
-/** Writes each program to `NAME.mjs` in an existing directory, with the native modules that it loads. */
+/** Writes each program to `NAME.mjs` in an existing directory, with the native modules that it loads, durably. */
 export async function bundleInto(
   directory: string,
   programs: readonly string[],
   options: BundleOptions = {},
 ): Promise<void> {
   const { files } = await bundlePrograms(programs, options);
-  for (const { name, contents } of files) writeFileSync(join(directory, name), contents);
+  for (const { name, contents } of files) writeFileSync(join(directory, name), contents, { flush: true });
 }

@@ -4,6 +4,7 @@
  */
 import { toMillionths } from "../../../operator/api/rules/quantities.ts";
 import { readLogTail } from "../../log-tail.ts";
+import { compileCacheOf } from "../../program-cache/compiled-code.ts";
 import type { Backoff } from "../../restart-backoff.ts";
 import type { Command } from "../container-env-and-args.ts";
 import { watchHealth } from "../container-health-monitor.ts";
@@ -90,7 +91,8 @@ export function createProcesses(options: ProcessesOptions) {
     runtime.create({
       name: run.process,
       program,
-      ...command,
+      args: command.args,
+      env: { ...command.env, ...(program.endsWith(".mjs") && { NODE_COMPILE_CACHE: compileCacheOf(program) }) },
       directory,
       logFile: run.log,
       restart: false,

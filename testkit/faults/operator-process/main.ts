@@ -3,7 +3,6 @@
  * prints the last. Arguments: the swarm's name, the kubeconfig, the first port for pods, and the number of writes.
  */
 import { readFileSync, writeSync } from "node:fs";
-import { flushCompileCache } from "node:module";
 import { parse } from "yaml";
 import { createAddresses } from "../../../devnet/addresses.ts";
 import { startDevnetOperator } from "../../../devnet/operator.ts";
@@ -15,8 +14,6 @@ import { createMetrics } from "../../../operator/kube/metrics.ts";
 import { isRecord, pathOf, textAt } from "../../../operator/kube/object-types-and-accessors.ts";
 import { operatorName } from "../../../operator/objects/names.ts";
 
-// A killed process never writes its compile cache, so write it now.
-flushCompileCache();
 // It ends with the test, however that ends.
 process.stdin.resume().on("end", () => process.exit(1));
 

@@ -1,0 +1,251 @@
+/** The work of `npm start`: runs the operator and a swarm on this machine, sends first payments, and shows both live. */
+
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { applyManifest } from "../cli/client/apply-manifest.ts";
+import { makeAuditorKeys } from "../cli/client/auditor-key-folder.ts";
+import { developmentAuditorDirectory, swarmDirectory } from "../cli/client/devnet-directory-layout.ts";
+import { bold, cyan, dim, green, paymentTable, red, table, yellow } from "../cli/client/terminal-formatting.ts";
+import { parseValidatorSwarm, type ValidatorSwarm } from "../operator/api/validator-swarm.ts";
+import { waitForAbort } from "../operator/kube/clock.ts";
+import { gatewayName } from "../operator/objects/names.ts";
+import type { Programs } from "./bundled-programs.ts";
+import { startConsole } from "./console/server.ts";
+import { claimClusterDirectory, type EmbeddedCluster, openEmbeddedCluster } from "./embedded-cluster.ts";
+import { type LiveStats, startLiveStats } from "./live-stats.ts";
+import { openSwarmView, type SwarmObserver, type SwarmView } from "./live-swarm-state.ts";
+import { type DemoPlan, planDemo, runDemo } from "./region-outage-demo.ts";
+import { exit, progress, reportFailure, usageError } from "./start-output.ts";
+import { awaitDeliveries, expectedDeliveries } from "./view/await-creditor-deliveries.ts";
+import { createConsoleSource } from "./view/console-source.ts";
+import { creditor, debtor, hasSampleBanks, sendInstantPayments } from "./view/send-instant-payments.ts";
+import { awaitAgreement, type SampleResult, sendSamples } from "./view/send-sample-payments.ts";
+import { showDashboard } from "./view/terminal-dashboard.ts";
+import { waitUntilAwake, waitUntilReady } from "./wait-for-swarm-ready.ts";
+
+/** Time after which the validators' agreement counts as stuck, however busy the machine is. */
+const agreementTimeoutMs = 60_000;
+const deliveryTimeoutMs = 30_000;
+
+export interface StartOptions {
+  readonly file: string;
+  readonly portBase: number;
+  readonly once: boolean;
+  readonly sample: boolean;
+  readonly demo: boolean;
+  readonly banks?: number;
+}
+
+interface RunOptions extends StartOptions {
+  readonly plan: DemoPlan | undefined;
+}
+
+/** Runs until the work is done or `stopping` aborts, and returns the exit code. */
+export async function runDevnet(options: StartOptions, programs: Programs, stopping: AbortSignal): Promise<number> {
+  if (options.banks !== undefined) return startConsortium({ ...options, banks: options.banks }, programs, stopping);
+  let text: string;
+  try {
+    text = readFileSync(options.file, "utf8");
+  } catch {
+    return usageError(`${options.file} cannot be read. Name a manifest with --file.`);
+  }
+  const parsed = parseValidatorSwarm(text);
+  if (parsed.kind === "invalid") {
+    for (const { field, message } of parsed.problems) console.error(`${field === "" ? "" : `${field}: `}${message}`);
+    return exit.usage;
+  }
+  const { swarm } = parsed;
+  const plan = options.demo ? planDemo(swarm) : undefined;
+  if (plan?.kind === "impossible") return usageError(plan.reason);
+
+  const gateway = gatewayName(swarm.metadata.name);
+  const auditor = developmentAuditorDirectory();
+  const problem = await prepareDirectory(auditor).catch((error: Error) => error.message);
+  if (problem !== "") return reportFailure("The operator did not start.", problem);
+  const opened = await openEmbeddedCluster({
+    directory: swarmDirectory(),
+    programs,
+    auditorKey: readFileSync(join(auditor, "trail.pub"), "utf8"),
+    portBase: options.portBase,
+    fixedPorts: {
+      [`${gateway} clients`]: swarm.spec.gateway.port ?? options.portBase,
+      page: options.portBase + 1,
+      [`${gateway} grpc`]: swarm.spec.gateway.grpcPort ?? options.portBase + 2,
+    },
+    onProblem: (message) => progress(red(message)),
+  });
+  if (opened.kind === "failed") return reportFailure("The operator did not start.", opened.reason);
+  const { cluster } = opened;
+  try {
+    return await Promise.race([runSwarm(cluster, swarm, text, { ...options, plan }, stopping), cluster.failed]);
+  } finally {
+    if (!options.once || stopping.aborted) progress("ending every process");
+    await cluster.close();
+  }
+}
+
+async function startConsortium(options: StartOptions & { readonly banks: number }, programs: Programs, signal: AbortSignal): Promise<number> {
+  const { runBanks } = await import("./sites/run-banks.ts");
+  const code = await runBanks({ ...options, programs, progress, signal }).then(
+    () => exit.ok,
+    (error: Error) => reportFailure("The consortium failed.", error.message),
+  );
+  // Every process has ended, but an interrupted step may still be polling.
+  return process.exit(code);
+}
+
+/** Creates the directory and the auditor's keys in it. Returns why it must stay untouched; "" if it is ready. */
+async function prepareDirectory(auditor: string): Promise<string> {
+  const refusal = await claimClusterDirectory(swarmDirectory());
+  if (refusal !== "") return `${refusal} SWARM_DIR names the directory.`;
+  await makeAuditorKeys(auditor);
+  return "";
+}
+
+async function runSwarm(
+  cluster: EmbeddedCluster,
+  swarm: ValidatorSwarm,
+  text: string,
+  options: RunOptions,
+  stopping: AbortSignal,
+): Promise<number> {
+  const { namespace, directory } = cluster;
+  const api = cluster.api("npm start");
+  const { name } = swarm.metadata;
+  const applied = await applyManifest(api, namespace, name, text, stopping);
+  if (stopping.aborted) return exit.ok;
+  if (applied.kind === "refused") {
+    for (const problem of applied.problems) console.error(problem);
+    return exit.usage;
+  }
+  if (applied.kind === "kept")
+    progress(
+      yellow(
+        `${applied.fields.join(", ")}: modified by another field manager, so the manifest was not applied. ` +
+          `npx swarm apply -f ${options.file} --force-conflicts takes it over`,
+      ),
+    );
+
+  const port = cluster.ports.port("page");
+  const opened = openSwarmView({ api, namespace, swarm, directory, console: `http://127.0.0.1:${port}` });
+  const { view } = opened;
+  const logs = `Logs: ${view.layout.logs}`;
+  const crashes = reportCrashes(opened);
+  try {
+    if (!options.once) await waitUntilAwake(opened, progress, stopping);
+    const outcome = await waitUntilReady(opened, progress, stopping);
+    if (outcome.kind === "failed") {
+      if (stopping.aborted) return exit.ok;
+      return reportFailure("The swarm did not start.", `${outcome.reason}\n${logs}`);
+    }
+    const live = startLiveStats(view);
+    const source = createConsoleSource(opened, live);
+    const page = await startConsole(source, port).catch((error: NodeJS.ErrnoException) => error);
+    if (page instanceof Error) {
+      source.close();
+      await live.close();
+      return reportFailure(`The page cannot listen on port ${port}`, `(${page.code}). Choose others with --port-base.`);
+    }
+    progress(`the console is at ${cyan(page.url)}`);
+    const stopped = waitForAbort(stopping).then(() => exit.ok);
+    const code = await Promise.race([serve(cluster, opened, live, options, stopping), stopped]);
+    source.close();
+    await Promise.all([page.close(), live.close()]);
+    if (!options.once || code !== exit.ok || crashes.length === 0) return code;
+    return reportFailure("The sample settled, but processes exited unexpectedly:", `${crashes.join(", ")}.\n${logs}`);
+  } finally {
+    await opened.close();
+  }
+}
+
+/** Reports unexpected exits, which the automatic restarts would otherwise hide. */
+function reportCrashes(opened: SwarmObserver): readonly string[] {
+  const seen: string[] = [];
+  opened.onCrash(({ pod, cause }) => {
+    seen.push(pod);
+    progress(red(`${pod} ended (${cause}) and starts again; see ${join(opened.view.layout.logs, `${pod}.log`)}`));
+  });
+  return seen;
+}
+
+async function serve(
+  cluster: EmbeddedCluster,
+  opened: SwarmObserver,
+  live: LiveStats,
+  { once, sample, plan }: RunOptions,
+  stopping: AbortSignal,
+): Promise<number> {
+  if (sample) {
+    let code = await settleSample(opened.view, live);
+    if (code === exit.ok && hasSampleBanks(opened.view.swarm)) code = await showInstantPayments(opened.view, stopping);
+    if (once) return code;
+  } else if (once) return exit.ok;
+  if (stopping.aborted) return exit.ok;
+  const stop = showDashboard(opened, live);
+  if (plan) await runDemo({ plan, cluster, view: opened.view, live, progress, signal: stopping });
+  await waitForAbort(stopping);
+  stop();
+  return exit.ok;
+}
+
+async function settleSample(view: SwarmView, live: LiveStats): Promise<number> {
+  const logs = `Logs: ${view.layout.logs}`;
+  const sent = await sendSamples(view, live, printResult);
+  if (sent.kind === "failed") return reportFailure("The sample did not settle.", `${sent.reason}\n${logs}`);
+  const all = sent.results.flatMap(({ status }) => status.payments);
+  const settled = all.filter(({ status }) => status === "ACSC").length;
+  const rejected = all.filter(({ status }) => status === "RJCT").length;
+  const agreement = await awaitAgreement(view, sent.results, agreementTimeoutMs);
+  switch (agreement.kind) {
+    case "late":
+      return reportFailure("The sample did not settle everywhere:", `${agreement.reason}\n${logs}`);
+    case "differs":
+      return reportFailure("Validators disagree:", `their state roots differ at block ${agreement.height}.\n${logs}`);
+    case "agreed":
+      if (settled === 0) return reportFailure("No payment of the sample settled.", logs);
+      console.log();
+      progress(
+        `${green("settled")} ${settled} payments, rejected ${rejected} with a reason; ` +
+          `${view.seats.length} validators have the same state root at block ${agreement.height}`,
+      );
+      await printDeliveries(view, sent.results);
+      return exit.ok;
+  }
+}
+
+/** Prints what the creditors' banks have received, the last step of a payment. */
+async function printDeliveries(view: SwarmView, results: readonly SampleResult[]): Promise<void> {
+  const deliveries = await awaitDeliveries(view.endpoints.gateway, expectedDeliveries(results), deliveryTimeoutMs);
+  const summaries = deliveries.map(({ institution, delivered, expected }) =>
+    delivered === expected ? `${institution} ${delivered}` : red(`${institution} ${delivered} of ${expected}`),
+  );
+  progress(`delivered as pacs.008 to ${summaries.join(", ")}`);
+}
+
+async function showInstantPayments(view: SwarmView, stopping: AbortSignal): Promise<number> {
+  console.log();
+  progress(`${bold("instant payments")} from ${debtor.bic}, which ${creditor.bic} decides ${dim("(examples/bank)")}`);
+  const results = await sendInstantPayments(view.endpoints.gateway, stopping).catch((error: Error) => error);
+  if (stopping.aborted) return exit.ok;
+  if (results instanceof Error)
+    return reportFailure("An instant payment failed.", `${results.message}\nLogs: ${view.layout.logs}`);
+  const columns = [{ title: "UETR" }, { title: "amount", right: true }, { title: "outcome" }, { title: "status" }];
+  const rows = results.map(({ uetr, amount, name, expected, story, attempts }) => [
+    uetr,
+    `${amount} EUR`,
+    (expected === "ACSC" ? green : red)(name),
+    `${expected}: ${story}${attempts > 1 ? dim(` (${attempts - 1} before it missed the deadline)`) : ""}`,
+  ]);
+  for (const line of table(columns, rows)) console.log(`  ${line}`);
+  progress("the sample banks have stopped; to run your own, see docs/integration/connect-a-bank.md");
+  return exit.ok;
+}
+
+function printResult({ file, institution, messageId, payments, status, repeated, finalityMs }: SampleResult): void {
+  console.log();
+  progress(`${bold(file)} from ${institution}, message ${messageId}: pacs.002 ${bold(status.status)}`);
+  if (repeated)
+    console.log("           An earlier start sent this file: these are its results, and no money moves again.");
+  for (const { code, message } of status.reasons) console.log(`           ${red(`${code} ${message}`)}`);
+  for (const line of paymentTable(payments, status, finalityMs)) console.log(`  ${line}`);
+}

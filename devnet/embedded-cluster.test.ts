@@ -23,6 +23,7 @@ test("an orphan of an earlier start is killed, not reported as a port conflict",
   writePidFile(join(directory, "run"), "orphan", orphan.pid!);
   const problems: string[] = [];
   const opened = await openEmbeddedCluster({
+    programs: {},
     directory,
     portBase: 7_400,
     fixedPorts: { page: Number(line), "api server": await findFreePort() },
@@ -38,7 +39,7 @@ test("validator pods with ports of another base are recreated", async () => {
   const directory = temporaryFolder();
   const openCluster = async (portBase: number) => {
     const fixedPorts = { "api server": await findFreePort() };
-    const opened = await openEmbeddedCluster({ directory, portBase, fixedPorts, operated: false, onProblem: () => {} });
+    const opened = await openEmbeddedCluster({ directory, portBase, fixedPorts, programs: {}, operated: false, onProblem: () => {} });
     if (opened.kind === "failed") throw new Error(opened.reason);
     return opened.cluster;
   };

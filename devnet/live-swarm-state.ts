@@ -107,6 +107,7 @@ export function openSwarmView(options: ViewOptions): SwarmObserver {
   let { swarm } = options;
   let status: ValidatorSwarmStatus | undefined;
   let seats: readonly Seat[] = [];
+  let lastRead: StoredObject | undefined;
   let dirty = false;
 
   const watched = startInformers({
@@ -143,7 +144,9 @@ export function openSwarmView(options: ViewOptions): SwarmObserver {
 
   function refresh(): void {
     const object = objects.get(validatorSwarms, key);
-    if (object) {
+    // Most changes are those of pods, and checking the spec takes longer than all the rest.
+    if (object && object !== lastRead) {
+      lastRead = object;
       const { status: rawStatus, ...document } = object;
       const checked = checkValidatorSwarm(document);
       if (checked.kind === "ok") ({ swarm } = checked);

@@ -3,13 +3,14 @@
  * this process is gone. Therefore the file is copied and truncated, not renamed.
  */
 import { copyFile, stat, truncate } from "node:fs/promises";
+import { checkEvery } from "./shared-interval.ts";
 
 const checkIntervalMs = 2_000;
 
 /** Moves the content to `<file>.1` whenever the file exceeds `maxBytes`. The returned function stops this. */
 export function watchLogSize(file: string, maxBytes: number): () => void {
   let busy = false;
-  const timer = setInterval(() => {
+  return checkEvery(checkIntervalMs, () => {
     if (busy) return;
     busy = true;
     rotateWhenLarge(file, maxBytes)
@@ -18,9 +19,7 @@ export function watchLogSize(file: string, maxBytes: number): () => void {
       .finally(() => {
         busy = false;
       });
-  }, checkIntervalMs);
-  timer.unref();
-  return () => clearInterval(timer);
+  });
 }
 
 /** Returns whether it rotated. Lines written between copying and truncating are lost. */

@@ -2,6 +2,7 @@
 
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { setFlagsFromString } from "node:v8";
 import { applyManifest } from "../cli/client/apply-manifest.ts";
 import { makeAuditorKeys } from "../cli/client/auditor-key-folder.ts";
 import { developmentAuditorDirectory, swarmDirectory } from "../cli/client/devnet-directory-layout.ts";
@@ -18,7 +19,6 @@ import { type DemoPlan, planDemo, runDemo } from "./region-outage-demo.ts";
 import { exit, progress, reportFailure, usageError } from "./start-output.ts";
 import { awaitDeliveries, expectedDeliveries } from "./view/await-creditor-deliveries.ts";
 import { createConsoleSource } from "./view/console-source.ts";
-import { creditor, debtor, hasSampleBanks, sendInstantPayments } from "./view/send-instant-payments.ts";
 import { awaitAgreement, type SampleResult, sendSamples } from "./view/send-sample-payments.ts";
 import { showDashboard } from "./view/terminal-dashboard.ts";
 import { waitUntilAwake, waitUntilReady } from "./wait-for-swarm-ready.ts";
@@ -42,6 +42,8 @@ interface RunOptions extends StartOptions {
 
 /** Runs until the work is done or `stopping` aborts, and returns the exit code. */
 export async function runDevnet(options: StartOptions, programs: Programs, stopping: AbortSignal): Promise<number> {
+  // On the command line, this would make Node reject the compiled code of its own modules.
+  setFlagsFromString("--heap-growing-percent=30");
   if (options.banks !== undefined) return startConsortium({ ...options, banks: options.banks }, programs, stopping);
   let text: string;
   try {
@@ -177,7 +179,7 @@ async function serve(
 ): Promise<number> {
   if (sample) {
     let code = await settleSample(opened.view, live);
-    if (code === exit.ok && hasSampleBanks(opened.view.swarm)) code = await showInstantPayments(opened.view, stopping);
+    if (code === exit.ok) code = await showInstantPayments(opened.view, stopping);
     if (once) return code;
   } else if (once) return exit.ok;
   if (stopping.aborted) return exit.ok;
@@ -223,6 +225,9 @@ async function printDeliveries(view: SwarmView, results: readonly SampleResult[]
 }
 
 async function showInstantPayments(view: SwarmView, stopping: AbortSignal): Promise<number> {
+  // The sample banks' HTTP client is a quarter of this program, and the swarm need not wait for it.
+  const { creditor, debtor, hasSampleBanks, sendInstantPayments } = await import("./view/send-instant-payments.ts");
+  if (!hasSampleBanks(view.swarm)) return exit.ok;
   console.log();
   progress(`${bold("instant payments")} from ${debtor.bic}, which ${creditor.bic} decides ${dim("(examples/bank)")}`);
   const results = await sendInstantPayments(view.endpoints.gateway, stopping).catch((error: Error) => error);

@@ -1,5 +1,6 @@
 /** A memory limit like that of a container: a process that exceeds it is killed. */
 import { readFileSync } from "node:fs";
+import { checkEvery } from "./shared-interval.ts";
 
 /** Interval between checks, ms: a leak of 100 MB/s exceeds the limit by 50 MB at most. */
 const checkIntervalMs = 500;
@@ -8,13 +9,12 @@ const pageBytes = 4_096;
 
 /** Calls `exceeded` once. The returned function ends the watch. */
 export function watchMemory(pid: number, limitBytes: number, exceeded: () => void): () => void {
-  const timer = setInterval(() => {
+  const stop = checkEvery(checkIntervalMs, () => {
     if (residentBytes(pid) <= limitBytes) return;
-    clearInterval(timer);
+    stop();
     exceeded();
-  }, checkIntervalMs);
-  timer.unref();
-  return () => clearInterval(timer);
+  });
+  return stop;
 }
 
 /** Returns 0 for a process that is gone, and on systems that do not report memory. */

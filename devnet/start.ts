@@ -2,13 +2,13 @@
  * `npm start`: reads the arguments, and runs `main.ts` from the kept bundles. What this file imports is loaded from
  * sources at every start, so it imports little.
  */
-import { once } from "node:events";
 import { enableCompileCache } from "node:module";
 import { join, relative } from "node:path";
 import { pathToFileURL } from "node:url";
 import { Command, InvalidArgumentError, Option } from "commander";
 import { stopSignal } from "../cli/client/stop-signal.ts";
 import { bold, dim } from "../cli/client/terminal-formatting.ts";
+import { waitForAbort } from "../operator/kube/clock.ts";
 import { bundledPrograms, type Programs, programCache } from "./bundled-programs.ts";
 import { systemErrorMessage } from "./kubelet/system-errors.ts";
 import type { StartOptions } from "./main.ts";
@@ -59,10 +59,10 @@ async function start(options: StartOptions): Promise<number> {
   const subject = banks === undefined ? relative(process.cwd(), file) : `a consortium of ${banks} banks`;
   console.log(`\n  ${bold("Validator Swarm")}  ${dim(subject)}\n`);
 
-  const programs = await Promise.race([preparePrograms().catch((error: Error) => error), once(stopping, "abort")]);
+  const programs = await Promise.race([preparePrograms().catch((error: Error) => error), waitForAbort(stopping)]);
   // The bundler may still be at work.
-  if (stopping.aborted || Array.isArray(programs)) return process.exit(exit.ok);
-  if (programs instanceof Error) return reportBundlingFailure(programs);
+  if (!programs) return process.exit(exit.ok);
+  if (programs instanceof Error) return stopping.aborted ? exit.ok : reportBundlingFailure(programs);
   enableCompileCache(compileCacheOf(programs.devnet));
   const { runDevnet }: typeof import("./main.ts") = await import(pathToFileURL(programs.devnet).href);
   return stopping.aborted ? exit.ok : runDevnet(options, programs, stopping);

@@ -23,8 +23,8 @@ export interface RpcEndpoint {
 }
 
 const rpcTimeoutMs = 5_000;
-/** Maximum and minimum interval between statuses; the minimum throttles a busy chain. */
-const statusTimes = { intervalMs: 250, closestMs: 100 };
+/** Maximum and minimum interval between statuses. Changes are sent as they happen; the minimum throttles a busy chain. */
+const statusTimes = { intervalMs: 2_000, closestMs: 100 };
 /** Delays between attempts, ms, short because a process on this machine is either there or starting. */
 const retryMs = { initial: 20, max: 500 };
 

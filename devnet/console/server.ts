@@ -3,7 +3,7 @@
 import { once } from "node:events";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import { checkHostAndOrigin } from "../../lib/net/host-origin-check.ts";
-import { buildAssets } from "./assets.ts";
+import { type Asset, buildAssets } from "./assets.ts";
 import type { ConsoleEvent, ConsoleSource } from "./data-source.ts";
 
 export interface ConsoleServer {
@@ -31,7 +31,7 @@ const headers = {
 
 /** Listens on 127.0.0.1; rejects with the system's error when it cannot. */
 export async function startConsole(source: ConsoleSource, port: number): Promise<ConsoleServer> {
-  const assets = buildAssets();
+  let assets: Promise<ReadonlyMap<string, Asset>> | undefined;
   const streams = new Set<ServerResponse>();
   const server = createServer({ requestTimeout: 10_000, maxHeaderSize: 16_384 }, (request, response) => {
     handleRequest(request, response).catch(() => {
@@ -50,9 +50,10 @@ export async function startConsole(source: ConsoleSource, port: number): Promise
     const url = URL.parse(request.url ?? "/", "http://localhost");
     if (!url) return sendResponse(response, 400, "text/plain", "The path is not valid.\n");
     const { pathname } = url;
-    const asset = assets.get(pathname);
-    if (asset) return sendResponse(response, 200, asset.type, asset.content);
     if (pathname === "/events") return subscribe(request, response);
+    assets ??= buildAssets();
+    const asset = (await assets).get(pathname);
+    if (asset) return sendResponse(response, 200, asset.type, asset.content);
     if (pathname === "/desks") return sendJson(response, 200, await source.desks());
     return serveProof(source, url, response);
   };

@@ -41,7 +41,6 @@ export function createConsoleSource(opened: SwarmObserver, live: LiveStats): Clo
   const stats: ConsoleStats[] = [];
   const payments = createPaymentHistory((payment) => emit({ kind: "payment", payment }));
   let liquidity: ConsoleLiquidity | null = null;
-  const changed = new Set<string>();
 
   const emit = (event: ConsoleEvent) => {
     for (const listener of listeners) listener(event);
@@ -66,13 +65,16 @@ export function createConsoleSource(opened: SwarmObserver, live: LiveStats): Clo
   refreshRollout();
   const trails = followAudit(swarmView, isWatched, () => emit({ kind: "audit", audit: trails.audit() }));
 
+  const seats = throttleSeats(swarmView, (seat) => emit({ kind: "seat", seat }));
+
   const stops = [
+    seats.close,
     shadows.close,
     trails.close,
     opened.watch(refreshRollout),
     opened.watch(() => emit({ kind: "sites", sites: describeSites(opened.status()) })),
     swarmView.state.watch((event) => {
-      if (event.kind === "seat") changed.add(event.view.seat.name);
+      if (event.kind === "seat" && isWatched()) seats.markChanged(event.view.seat.name);
       else if (event.kind === "seats") emit({ kind: "snapshot", snapshot: snapshot() });
     }),
     live.onFinal(addBlock),
@@ -85,11 +87,6 @@ export function createConsoleSource(opened: SwarmObserver, live: LiveStats): Clo
       emit({ kind: "liquidity", liquidity });
     }),
   ];
-  // Seats may change a hundred times a second under load; the page gets their newest state ten times a second.
-  const seatsTimer = setInterval(() => {
-    for (const view of swarmView.state.seats())
-      if (changed.delete(view.seat.name)) emit({ kind: "seat", seat: describeSeat(view) });
-  }, seatsIntervalMs).unref();
   const timer = setInterval(() => {
     const current = describeStats(swarmView, live);
     pushBounded(stats, current, historyLimits.stats);
@@ -121,9 +118,26 @@ export function createConsoleSource(opened: SwarmObserver, live: LiveStats): Clo
     proofBytes: (uetr) => fetchProofBytes(swarmView, uetr),
     close: () => {
       clearInterval(timer);
-      clearInterval(seatsTimer);
       for (const stop of stops) stop();
     },
+  };
+}
+
+/** Seats may change a hundred times a second under load; the page gets their newest state ten times a second. */
+function throttleSeats({ state }: SwarmView, send: (seat: ConsoleSeat) => void) {
+  const changed = new Set<string>();
+  let timer: NodeJS.Timeout | undefined;
+  function flush(): void {
+    timer = undefined;
+    for (const view of state.seats()) if (changed.has(view.seat.name)) send(describeSeat(view));
+    changed.clear();
+  }
+  return {
+    markChanged(seat: string) {
+      changed.add(seat);
+      timer ??= setTimeout(flush, seatsIntervalMs).unref();
+    },
+    close: () => clearTimeout(timer),
   };
 }
 

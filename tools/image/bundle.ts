@@ -96,18 +96,20 @@ const require = require_(import.meta.url), { dirname: __dirname, filename: __fil
   return {
     files: outputFiles.map((file) => ({
       name: relative(outdir, file.path),
-      contents: file.path.endsWith(".mjs") ? replaceWideCharacters(file.text) : file.contents,
+      contents: file.path.endsWith(".mjs") ? escapeComments(file.text) : file.contents,
     })),
     packages: packagesOf(metafile),
   };
 }
 
 /**
- * Replaces characters beyond Latin-1 in comments. V8 keeps a program's text in memory, with two bytes for each character
- * if there is one of these. esbuild has escaped those of strings, so a line with one cannot be a string's.
+ * Escapes characters beyond ASCII in comments, as esbuild does in strings. With a single one of them, Node decodes a
+ * program slowly, and keeps its text in memory with two bytes for each character.
  */
-function replaceWideCharacters(program: string): Uint8Array {
-  return Buffer.from(program.replace(/^ *(?:\/\/|\* ).*$/gm, (comment) => comment.replace(/[\u0100-\uffff]/g, "?")));
+function escapeComments(program: string): Uint8Array {
+  const inComment = /[\u0080-\uffff](?<=(?:\/\/|^ *\(?\*[ !]).*)/gm;
+  const escaped = (character: string) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`;
+  return Buffer.from(program.replace(inComment, escaped));
 }
 
 /** Returns the folders of the bundled packages, relative to the repository's root. */

@@ -83,7 +83,7 @@ async function preparePrograms(): Promise<Programs> {
 
 function reportBundlingFailure(error: Error): number {
   if (systemErrorMessage(error) === undefined) return reportFailure("The programs cannot be bundled.", error.message);
-  const advice = `${programCache} must be writable, with 100 MB free. It may be a link to another disk.`;
+  const advice = `${programCache} must be writable, with 100 MB free.`;
   return reportFailure("The programs cannot be kept.", `${error.message}\n${advice}`);
 }
 

@@ -1,7 +1,7 @@
 /** The page's files, bundled at its first visit from the sources in this folder. */
 import { readFileSync } from "node:fs";
+import { createRequire } from "node:module";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
 
 export interface Asset {
   readonly type: string;
@@ -9,22 +9,24 @@ export interface Asset {
 }
 
 const pageDirectory = join(import.meta.dirname, "page");
+/** Finds packages from the sources, wherever the bundle of this program is. */
+const packages = createRequire(pageDirectory);
 
 /** Returns the assets by path. They come only from this package and its dependencies; the page loads nothing else. */
-export async function buildAssets(): Promise<ReadonlyMap<string, Asset>> {
-  const plotStyle = fileURLToPath(import.meta.resolve("uplot/dist/uPlot.min.css"));
+export function buildAssets(): ReadonlyMap<string, Asset> {
+  const plotStyle = packages.resolve("uplot/dist/uPlot.min.css");
   const read = (name: string) => readFileSync(join(pageDirectory, name));
   const style = Buffer.concat([readFileSync(plotStyle), Buffer.from("\n"), read("style.css")]);
   return new Map<string, Asset>([
     ["/", { type: "text/html; charset=utf-8", content: read("index.html") }],
     ["/style.css", { type: "text/css; charset=utf-8", content: style }],
-    ["/main.js", { type: "text/javascript; charset=utf-8", content: await bundleScript() }],
+    ["/main.js", { type: "text/javascript; charset=utf-8", content: bundleScript() }],
     ["/icon.svg", { type: "image/svg+xml", content: read("icon.svg") }],
   ]);
 }
 
-async function bundleScript(): Promise<Uint8Array> {
-  const { buildSync, stop } = await import("esbuild");
+function bundleScript(): Uint8Array {
+  const { buildSync, stop }: typeof import("esbuild") = packages("esbuild");
   const { outputFiles } = buildSync({
     entryPoints: [join(pageDirectory, "main.ts")],
     bundle: true,

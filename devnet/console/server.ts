@@ -31,7 +31,7 @@ const headers = {
 
 /** Listens on 127.0.0.1; rejects with the system's error when it cannot. */
 export async function startConsole(source: ConsoleSource, port: number): Promise<ConsoleServer> {
-  let assets: Promise<ReadonlyMap<string, Asset>> | undefined;
+  let assets: ReadonlyMap<string, Asset> | undefined;
   const streams = new Set<ServerResponse>();
   const server = createServer({ requestTimeout: 10_000, maxHeaderSize: 16_384 }, (request, response) => {
     handleRequest(request, response).catch(() => {
@@ -50,10 +50,10 @@ export async function startConsole(source: ConsoleSource, port: number): Promise
     const url = URL.parse(request.url ?? "/", "http://localhost");
     if (!url) return sendResponse(response, 400, "text/plain", "The path is not valid.\n");
     const { pathname } = url;
-    if (pathname === "/events") return subscribe(request, response);
     assets ??= buildAssets();
-    const asset = (await assets).get(pathname);
+    const asset = assets.get(pathname);
     if (asset) return sendResponse(response, 200, asset.type, asset.content);
+    if (pathname === "/events") return subscribe(request, response);
     if (pathname === "/desks") return sendJson(response, 200, await source.desks());
     return serveProof(source, url, response);
   };

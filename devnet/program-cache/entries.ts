@@ -18,9 +18,9 @@ const draftPattern = /^draft-(\d+)-/;
  */
 export async function openEntry(cache: string, key: string, fill: (draft: string) => Promise<void>): Promise<string> {
   const entry = join(cache, key);
-  ifPossible(() => addUser(entry));
   // Before building, because it may free the space for that.
   ifPossible(() => sweep(cache, key));
+  ifPossible(() => addUser(entry));
   if (existsSync(entry)) return entry;
 
   const draft = createDraft(cache);

@@ -81,8 +81,8 @@ export async function bundlePrograms(
     define,
     // The default entry of the Kafka client's helpers reads its WebAssembly from a file of the package.
     alias: { "@platformatic/wasm-utils": "@platformatic/wasm-utils/bundled" },
-    // Fabric's client loads pkcs11js only for keys in an HSM. The devnet's console runs esbuild, which cannot be bundled.
-    external: ["pkcs11js", "esbuild"],
+    // Fabric's client loads it only for keys in an HSM.
+    external: ["pkcs11js"],
     loader: { ".node": "copy" },
     assetNames: "[name]",
     // CommonJS dependencies expect `require`, `__dirname` and `__filename`. Node writes its compile cache, if it has

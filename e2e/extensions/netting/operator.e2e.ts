@@ -20,7 +20,6 @@ import { readManifest } from "../../../testkit/swarm/manifests.ts";
 import { objectsOf } from "../../../testkit/swarm/objects.ts";
 import { banks } from "../../../testkit/swarm/three-banks.ts";
 import { eventually } from "../../../testkit/wait.ts";
-import { bundleInto } from "../../../tools/image/bundle.ts";
 import { agentPort, clientOf, fileOf, genesis, groupOf, payment } from "./netting-swarm.ts";
 
 const prover = await developmentProver();
@@ -31,10 +30,8 @@ const keyFileOf = (name: string) => `${hash("sha256", name)}\nml-dsa-65:${hash("
 const institutions = genesis.institutions.map((each) => ({ ...each, key: hybridKey(each.bic).key }));
 const spec = { genesis: { ...genesis, institutions, delegate: null }, gateway: { replicas: 0 } };
 const shared = useSwarm("quickstart", spec, {
-  programs: { netting: join(programs, "netting.mjs") },
   env: { PATH: `${programs}:${process.env["PATH"]}` },
   async prepare(cluster) {
-    await bundleInto(programs, ["netting"]);
     const keys = Object.fromEntries(banks.map((bic) => [`${bic}.hex`, keyFileOf(bic)]));
     await objectsOf(cluster).createSecret(institutionKeys("quickstart"), keys);
   },

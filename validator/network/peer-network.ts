@@ -1,6 +1,6 @@
 /** The network of one member: a libp2p host that talks only to the peers on its list. */
 
-import { generateKeyPairFromSeed } from "@libp2p/crypto/keys";
+import { privateKeyFromRaw } from "@libp2p/crypto/keys";
 import { peerIdFromPrivateKey } from "@libp2p/peer-id";
 import { multiaddr } from "@multiformats/multiaddr";
 import { deadline } from "../../lib/async/timeout-after-io.ts";
@@ -58,10 +58,13 @@ const noGossip: Readonly<GossipCounters> = {
   directFailed: 0,
 };
 
+/** libp2p would derive the public key in JavaScript, which takes a tenth of a second. */
+const peerKeyOf = (seed: Uint8Array) => privateKeyFromRaw(Uint8Array.of(...seed, ...ed25519Signer(seed).publicKey));
+
 /** Listens, and dials the peers set by `setPeers`. Rejects with the reason if an address cannot be bound. */
 export async function createNetwork({ gossipOnly = false, ...options }: NetworkOptions): Promise<RunningNetwork> {
   const limits: NetworkLimits = { ...defaultNetworkLimits, ...options.limits };
-  const privateKey = await generateKeyPairFromSeed("Ed25519", options.peerKeySeed);
+  const privateKey = peerKeyOf(options.peerKeySeed);
   const self = peerIdFromPrivateKey(privateKey).toString();
   const sealing = createGossipCipher(options.chainId, self);
   const reach = createConnectivity(self);

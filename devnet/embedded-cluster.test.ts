@@ -39,7 +39,14 @@ test("validator pods with ports of another base are recreated", async () => {
   const directory = temporaryFolder();
   const openCluster = async (portBase: number) => {
     const fixedPorts = { "api server": await findFreePort() };
-    const opened = await openEmbeddedCluster({ directory, portBase, fixedPorts, programs: {}, operated: false, onProblem: () => {} });
+    const opened = await openEmbeddedCluster({
+      directory,
+      portBase,
+      fixedPorts,
+      programs: {},
+      operated: false,
+      onProblem: () => {},
+    });
     if (opened.kind === "failed") throw new Error(opened.reason);
     return opened.cluster;
   };

@@ -86,7 +86,11 @@ export async function runDevnet(options: StartOptions, programs: Programs, stopp
   }
 }
 
-async function startConsortium(options: StartOptions & { readonly banks: number }, programs: Programs, signal: AbortSignal): Promise<number> {
+async function startConsortium(
+  options: StartOptions & { readonly banks: number },
+  programs: Programs,
+  signal: AbortSignal,
+): Promise<number> {
   const { runBanks } = await import("./sites/run-banks.ts");
   const code = await runBanks({ ...options, programs, progress, signal }).then(
     () => exit.ok,

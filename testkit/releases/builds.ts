@@ -10,8 +10,8 @@ import type { Plugin } from "esbuild";
 import { hostEnvironment } from "../../devnet/kubelet/container-env-and-args.ts";
 import { kubeletLayout } from "../../devnet/kubelet/directory-layout.ts";
 import { digestOfBundle } from "../../devnet/kubelet/images.ts";
-import { type Edit, patch } from "../../lib/testing/source-text-patch.ts";
 import { compileCacheOf } from "../../devnet/program-cache/compiled-code.ts";
+import { type Edit, patch } from "../../lib/testing/source-text-patch.ts";
 import { bundleInto, root } from "../../tools/image/bundle.ts";
 
 const entry = "validator/main.ts";

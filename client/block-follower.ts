@@ -28,6 +28,8 @@ export interface FollowOptions {
   readonly onGap: (first: number, last: number) => void;
   /** Returns how long a gap may stay the same before that, ms: validators may still be fetching its blocks. */
   readonly gapDeadlineMs: () => number;
+  /** Returns whether something waits for a later block time. An idle chain is then kept from resting. */
+  readonly awaitsBlocks?: () => boolean;
   readonly signal: AbortSignal;
 }
 
@@ -53,7 +55,11 @@ export async function followSettlements(options: FollowOptions): Promise<void> {
   const stop = new AbortController();
   const signal = AbortSignal.any([options.signal, stop.signal]);
   signal.addEventListener("abort", changes.notify);
-  const refreshTimer = setInterval(() => changes.notify(), REFRESH_INTERVAL_MS);
+  const requestBlocks = createBlockRequester(options, quorum);
+  const refreshTimer = setInterval(() => {
+    changes.notify();
+    requestBlocks();
+  }, REFRESH_INTERVAL_MS);
   const streams = new Map<Validator, Promise<void>>();
   /** The last block that too few validators retain, and when that height last changed. */
   let missing: { readonly last: number | undefined; readonly since: number } = { last: undefined, since: 0 };
@@ -84,6 +90,20 @@ export async function followSettlements(options: FollowOptions): Promise<void> {
     stop.abort();
     await Promise.all(streams.values());
   }
+}
+
+/** Returns a function that asks for blocks if one is awaited and none has come since it was last called. */
+function createBlockRequester({ validators, awaitsBlocks, signal }: FollowOptions, quorum: BlockQuorum<Uint8Array>) {
+  let before = { height: quorum.height, isAwaited: false };
+  return (): void => {
+    const now = { height: quorum.height, isAwaited: awaitsBlocks?.() ?? false };
+    const isLate = now.isAwaited && before.isAwaited && now.height === before.height;
+    before = now;
+    if (!isLate) return;
+    // All are asked, because the one that accepted a message may be the one that withholds it.
+    for (const { client } of validators)
+      client.requestBlocks({}, { signal, timeoutMs: REFRESH_INTERVAL_MS }).catch(() => {});
+  };
 }
 
 /** Keeps one validator's stream open, starting above the agreed height. */

@@ -574,6 +574,13 @@ spec:
                     idleInterval:
                       description: How long an idle leader waits before it proposes an empty block, ms.
                       type: integer
+                      default: 10000
+                      format: int32
+                      minimum: 50
+                      maximum: 60000
+                    tickInterval:
+                      description: How long an idle leader waits while something counts on blocks, such as a deadline, a rollout or a missing member, ms.
+                      type: integer
                       default: 1000
                       format: int32
                       minimum: 50
@@ -585,6 +592,13 @@ spec:
                       format: int32
                       minimum: 10
                       maximum: 60000
+                    maxPace:
+                      description: Longest time for which a leader gathers payments under a steady, light load. With 0, blocks are not paced, ms. On a running chain, values outside 0 to 500 need the governance keys.
+                      type: integer
+                      default: 400
+                      format: int32
+                      minimum: 0
+                      maximum: 2000
                     maxClockDrift:
                       description: How far a block's time may be ahead of a validator's clock or, if it carries payments, behind. Keep clocks within half of it, ms. On a running chain, values outside 500 to 1000 need the governance keys.
                       type: integer
@@ -908,7 +922,7 @@ spec:
                         - rule: self.matches('^(\\*|([1-5]?[0-9])(-([1-5]?[0-9]))?)(\\/([1-9]|[1-5][0-9]|60))?(,(\\*|([1-5]?[0-9])(-([1-5]?[0-9]))?)(\\/([1-9]|[1-5][0-9]|60))?)* (\\*|(1?[0-9]|2[0-3])(-(1?[0-9]|2[0-3]))?)(\\/([1-9]|1[0-9]|2[0-4]))?(,(\\*|(1?[0-9]|2[0-3])(-(1?[0-9]|2[0-3]))?)(\\/([1-9]|1[0-9]|2[0-4]))?)* (\\*|([1-9]|[12][0-9]|3[01])(-([1-9]|[12][0-9]|3[01]))?)(\\/([1-9]|[12][0-9]|3[01]))?(,(\\*|([1-9]|[12][0-9]|3[01])(-([1-9]|[12][0-9]|3[01]))?)(\\/([1-9]|[12][0-9]|3[01]))?)* (\\*|([1-9]|1[0-2])(-([1-9]|1[0-2]))?)(\\/([1-9]|1[0-2]))?(,(\\*|([1-9]|1[0-2])(-([1-9]|1[0-2]))?)(\\/([1-9]|1[0-2]))?)* (\\*|([0-7])(-([0-7]))?)(\\/([1-7]))?(,(\\*|([0-7])(-([0-7]))?)(\\/([1-7]))?)*$') && self.findAll('[0-9]+-[0-9]+').all(range, int(range.split('-')[0]) <= int(range.split('-')[1]))
                           message: "Must be a schedule of five fields in UTC: minute, hour, day of month, month, day of week, such as 0 */6 * * *."
                     everyBlocks:
-                      description: "Number of blocks after which a checkpoint is made. Default: not by number of blocks."
+                      description: "Number of blocks after which a checkpoint is made, or of seconds if blocks are rarer. Default: not by number of blocks."
                       type: integer
                       format: int32
                       minimum: 100

@@ -272,6 +272,7 @@ async function followChain(gateway: Running): Promise<void> {
     onStream: (seat, open) => metrics.gateway_validator_streams.set({ seat }, open ? 1 : 0),
     onWarning: (seat, reason) => log.warn({ seat, reason }, "settlements cannot be followed"),
     gapDeadlineMs: () => (store.hasOpen() && store.height > 0 && gateway.archives.length === 0 ? GAP_DEADLINE_MS : 0),
+    awaitsBlocks: () => store.hasOpen(),
     onGap(first, last) {
       log.warn({ first, last }, "no validator keeps these blocks: the outcomes of open files are looked up one by one");
       recent.skipTo(last, gateway.now());

@@ -79,8 +79,6 @@ type Closer = () => Promise<void> | void;
 
 /** Interval at which the volume is checked, ms. */
 const volumeCheckMs = 1_000;
-/** Interval at which silent members are looked for, ms. */
-const reachabilityCheckMs = 250;
 
 /** Starts the process and serves its ports. Pushes cleanup functions to `closers`, to be run in reverse order. */
 async function run(config: ValidatorConfig, log: Log, closers: Closer[], runtime: Runtime): Promise<void> {
@@ -238,8 +236,7 @@ async function run(config: ValidatorConfig, log: Log, closers: Closer[], runtime
   const ports = await startServers(config, host, instruments, closers);
   log("started", { version: packageJson.version, ...ports, p2pAddresses: config.p2p.listen.join(" ") });
 
-  const ticking = setInterval(() => observation?.tick(), reachabilityCheckMs);
-  closers.push(() => clearInterval(ticking));
+  closers.push(watchReachability(() => observation?.tick() ?? config.unreachableAfterMs));
 
   const file = config.genesis === undefined ? undefined : readNamedFile(config.genesis, "genesis");
   const known = document ?? file;
@@ -252,6 +249,16 @@ async function run(config: ValidatorConfig, log: Log, closers: Closer[], runtime
   if (!document) await saveGenesis(disk, dataDir, known);
   document = known;
   await start(checked.chain);
+}
+
+/** Calls `check` at once, and again after the ms that it returns. The result stops that. */
+function watchReachability(check: () => number): Closer {
+  let timer: NodeJS.Timeout;
+  const run = () => {
+    timer = setTimeout(run, check());
+  };
+  run();
+  return () => clearTimeout(timer);
 }
 
 /** Throws an `ExitError` if another process has the volume, or its format is unknown. */

@@ -89,6 +89,8 @@ export type SubmitResult =
       readonly height: number;
       /** True when another validator says that a block has this message, or another one with its id. */
       readonly isDisputed: boolean;
+      /** The validator's advice while blocks are paced: a message that follows within this time would only wait, ms. */
+      readonly gatherMs?: number;
     }
   | { readonly kind: "refused"; readonly code: string; readonly reason: string }
   /** The queues of several validators, or of the only one that answers, are full. */
@@ -159,7 +161,7 @@ export async function submitWithFailover(
       if (answer.outcome === SubmitResponse_Outcome.ACCEPTED) {
         const isDisputed = executed !== undefined;
         const accepted = { kind: "accepted", seat, height: Number(answer.height), isDisputed } as const;
-        if (accepted.height === 0) return accepted;
+        if (accepted.height === 0) return answer.gatherMs ? { ...accepted, gatherMs: answer.gatherMs } : accepted;
         executed ??= accepted;
         return undefined;
       }

@@ -23,3 +23,14 @@ test.each([
   }
   expect(checks - 1).toBe(waits);
 });
+
+test("a validator's advice delays a bundle until it is full, and at most for a moment", async () => {
+  async function waitOf(queued: number, adviceMs: number): Promise<number> {
+    const start = performance.now();
+    await createLinger()(() => queued, start + adviceMs);
+    return performance.now() - start;
+  }
+  expect(await waitOf(1, 100)).toBeGreaterThanOrEqual(100);
+  expect(await waitOf(512, 3_600_000)).toBeLessThan(400);
+  expect(await waitOf(1, 3_600_000)).toBeLessThan(3_000);
+});

@@ -1,6 +1,6 @@
 /**
  * Validators pay by the bundle and the block. A gateway whose CPU is saturated has payments waiting anyway, so it sends
- * them in fewer, larger bundles. With spare CPU or few payments, it never waits.
+ * them in fewer, larger bundles. With spare CPU or few payments, it waits only as long as the next block does.
  */
 import { performance } from "node:perf_hooks";
 import { setTimeout as delay } from "node:timers/promises";
@@ -18,10 +18,18 @@ const MIN_RATE = 150;
 /** More payments in a bundle gain little. */
 const MAX_PAYMENTS = 512;
 
-/** Returns the `linger` of one batcher. `minRate`: items a second; the default suits bundles. */
-export function createLinger(minRate = MIN_RATE): (queued: () => number) => Promise<void> {
+/** The most that a validator's advice delays a bundle, ms. */
+const MAX_GATHER_MS = 400;
+
+/**
+ * Returns the `linger` of one batcher. `minRate`: items a second; the default suits bundles. `gatherUntil`: until when
+ * a batch would reach no earlier block, as `performance.now()`.
+ */
+export function createLinger(minRate = MIN_RATE): (queued: () => number, gatherUntil?: number) => Promise<void> {
   let last = { rate: 0, loop: performance.eventLoopUtilization() };
-  return async (queued) => {
+  return async (queued, gatherUntil = 0) => {
+    const end = Math.min(gatherUntil, performance.now() + MAX_GATHER_MS);
+    while (performance.now() < end && queued() < MAX_PAYMENTS) await delay(Math.min(end - performance.now(), 5 * CHECK_MS));
     for (; ; await delay(CHECK_MS)) {
       const payments = queued();
       const { active, idle, utilization } = performance.eventLoopUtilization(last.loop);

@@ -111,7 +111,8 @@ export function createBundles(options: BundlesOptions): Bundles {
 
 function createQueue(options: BundlesOptions, delegate: InstitutionKey | undefined) {
   const linger = createLinger();
-  let inFlight: Promise<unknown> | undefined;
+  /** Resolves when the last bundle is submitted, with the time until which the next may gather payments. */
+  let inFlight: Promise<number> | undefined;
 
   async function recordAndSubmit(queued: readonly PendingEntry[]): Promise<readonly (BundlePlace | Error)[]> {
     const files = queued.flatMap(({ file }) => file ?? []);
@@ -119,7 +120,10 @@ function createQueue(options: BundlesOptions, delegate: InstitutionKey | undefin
     // The refusals that end open files have no record, and must leave even while the store is full.
     const leaving = states instanceof Error ? queued.filter(({ file }) => !file) : queued;
     const answers = signAndSubmit(options, delegate, leaving);
-    inFlight = answers.catch(() => {});
+    inFlight = answers.then(
+      ([first]) => performance.now() + (first?.kind === "accepted" ? (first.gatherMs ?? 0) : 0),
+      () => 0,
+    );
     let recorded = 0;
     let at = 0;
     return queued.map(({ file }) => {
@@ -132,10 +136,7 @@ function createQueue(options: BundlesOptions, delegate: InstitutionKey | undefin
     maxItems: maxBundleEntries,
     maxBytes: maxPrivateBytes,
     sizeOf: ({ entry }) => entry.privatePayload.length + entryLength,
-    async linger(queued) {
-      await inFlight;
-      await linger(queued);
-    },
+    linger: async (queued) => linger(queued, await inFlight),
     send: (queued) => runAsInstitution("bundles", () => recordAndSubmit(queued)),
   });
 }

@@ -45,7 +45,7 @@ export function computeSizing(spec: ValidatorSwarmSpec, duplicateWindowDays = si
   const paymentsPerDay = spec.capacity.paymentsPerDay;
   const keys = keysInWindow(paymentsPerDay, duplicateWindowDays);
   const keyBytes = mostKeys(paymentsPerDay, duplicateWindowDays) * bytesOf.key * keyFileOverhead;
-  // An idle chain makes a block every second.
+  // An idle chain makes up to a block a second.
   const dayBytes = paymentsPerDay * bytesOf.payment + (busyBlocksPerDay(paymentsPerDay) + 86_400) * bytesOf.block;
   const openBytes = (paymentsPerDay / 86_400) * openSeconds * bytesOf.openPayment;
   // A trail grows to twice its quota while the archive is away.

@@ -96,6 +96,7 @@ export function createValidatorClients(options: ValidatorClientsOptions): Valida
       collector.setDirectory(subscription.directory);
       forks.follow({ targets, others: seatsOfOthers(nameOf(swarm), subscription.directory, credentialsOf(swarm)) });
       governor.follow(transaction);
+      collector.keepTicking(watch !== undefined);
       sampler.measure(watch && { every: watch.every, targets, ...sourceOf(watch) });
     },
     samples: (swarm) => swarms.get(swarm)?.sampler.samples() ?? { windows: [], problem: "" },

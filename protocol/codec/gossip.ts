@@ -78,6 +78,8 @@ export type Gossip =
   | CertifiedBatch
   | { readonly kind: "batch"; readonly batch: BatchAnnouncement }
   | { readonly kind: "governance"; readonly transaction: Uint8Array }
+  /** The sender asks that the chain does not rest for a while. */
+  | { readonly kind: "wake" }
   /** A message signed by another member, as the sender received it. */
   | { readonly kind: "relayed"; readonly statement: Statement };
 
@@ -133,6 +135,8 @@ function toWireContent(message: Gossip): NonNullable<MessageInitShape<typeof Bro
     }
     case "governance":
       return { case: "governance", value: { transaction: message.transaction } };
+    case "wake":
+      return { case: "wake", value: {} };
     case "relayed":
       return {
         case: "relayed",
@@ -175,6 +179,8 @@ export function fromWireGossip(wire: WireBroadcast): Decoded<Gossip> {
     }
     case "relayed":
       return map(decodeStatement(wire.content.value), (statement) => ({ kind: "relayed", statement }));
+    case "wake":
+      return decoded({ kind: "wake" });
     case undefined:
       return refused("gossip: a kind not known here", "unknown");
   }

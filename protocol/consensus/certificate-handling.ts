@@ -19,6 +19,7 @@ import { clockOffsetMs, trackStall } from "./clock-skew.ts";
 import { dropGovernance } from "./governance/selection.ts";
 import { recordSigners } from "./member-activity.ts";
 import { observeView } from "./pacemaker.ts";
+import { mayPaceUntil } from "./pacing.ts";
 import { lateViews } from "./parameters.ts";
 import {
   addFinalBlocks,
@@ -193,10 +194,14 @@ function assertSameBlock(other: Certificate | undefined, certificate: Certificat
  */
 function measureView(draft: Draft, { view }: Certificate): void {
   const { state, time } = draft;
-  const parent = state.rounds.get(view)?.proposal?.block.header.parent;
-  const since = parent === undefined ? undefined : proposableSince(state, parent);
-  if (view !== state.view || since === undefined) return;
-  const start = Math.max(state.enteredAt, since);
+  const { proposal, proposalAt = 0 } = roundOf(state, view);
+  if (view !== state.view || !proposal) return;
+  const { parent, parentView } = proposal.block.header;
+  const since = proposableSince(state, parent);
+  if (since === undefined) return;
+  // Only the leader knows how long it has paced. A proposal takes about as long as the votes on it.
+  const paced = mayPaceUntil(state, { hash: parent, view: parentView }) ?? 0;
+  const start = Math.max(state.enteredAt, since, Math.min(paced, 2 * proposalAt - time.monotonic));
   if (time.monotonic > start)
     state.pacemaker = observeView(state.pacemaker, state.config, state.self, time.monotonic - start);
 }
@@ -216,6 +221,7 @@ export function enterView(draft: Draft, next: number): void {
   state.busyFrom = undefined;
   state.viewDeadline = undefined;
   state.idleDeadline = undefined;
+  state.leaderWokeAt = undefined;
   state.resends = undefined;
   state.fetchingViews = false;
   // Unanswered fetches may be tried again in the new view.

@@ -5,6 +5,7 @@
  */
 
 import { isOrder } from "./governance/transaction-header.ts";
+import { tickMs } from "./parameters.ts";
 import { type ClockSample, type Draft, roundOf, type State } from "./state.ts";
 import type { Block, EpochConfig, Header, SeatIndex, Time } from "./types.ts";
 import type { Round } from "./view-state.ts";
@@ -177,7 +178,7 @@ export function trackStall({ state }: Draft, { leader, proposal }: Round, isCert
  * that is gone, or silent for longer than a view can take, has no say: its last sample could support a faulty leader.
  */
 function memberSkews({ config, clocks, activity, gone, self }: State, time: Time) {
-  const since = time.monotonic - config.parameters.idleInterval - config.parameters.maxTimeout;
+  const since = time.monotonic - tickMs(config.parameters) - config.parameters.maxTimeout;
   return config.members.map(({ power }, seat) => {
     const sample = clocks.get(seat as SeatIndex);
     const isRunning =

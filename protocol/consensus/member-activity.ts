@@ -4,7 +4,7 @@
  * With aggregators a member receives few votes, and the signers of finalizations count instead.
  */
 import { usesAggregators } from "./aggregation/aggregators.ts";
-import { livenessWindowViews } from "./parameters.ts";
+import { livenessWindowViews, tickMs } from "./parameters.ts";
 import { type Draft, roundOf, type State } from "./state.ts";
 import type { Certificate, SeatIndex, Verified, View, Vote } from "./types.ts";
 import { view as toView } from "./types.ts";
@@ -17,7 +17,7 @@ export const maxUnseenViews = livenessWindowViews - 2;
 
 /** Returns whether the member's unverified votes count as signs of life. `now`: monotonic ms. */
 export function isVouchedFor({ config, self, verifiedAt }: State, seat: SeatIndex, now: number): boolean {
-  const validMs = vouchMs + (usesAggregators(config) ? config.parameters.idleInterval : 0);
+  const validMs = vouchMs + (usesAggregators(config) ? tickMs(config.parameters) : 0);
   return seat === self || now - (verifiedAt.get(seat) ?? Number.NEGATIVE_INFINITY) < validMs;
 }
 
@@ -33,7 +33,7 @@ function isSeenByAggregators({ state, time }: Draft, seat: SeatIndex, view: View
   const last = state.activity.get(seat);
   if (!last || !usesAggregators(state.config)) return false;
   return (
-    view - last.view < maxUnseenViews - 1 && time.monotonic - last.at < vouchMs + state.config.parameters.idleInterval
+    view - last.view < maxUnseenViews - 1 && time.monotonic - last.at < vouchMs + tickMs(state.config.parameters)
   );
 }
 

@@ -43,11 +43,25 @@ export const parameterTable: readonly ParameterRow[] = [
     help: "How long an idle leader waits before it proposes an empty block.",
   },
   {
+    name: "tickInterval",
+    range: [50, 60_000],
+    unit: "ms",
+    scope: "rolling",
+    help: "How long an idle leader waits while something counts on blocks, such as a deadline, a rollout or a missing member.",
+  },
+  {
     name: "settleInterval",
     range: [10, 60_000],
     unit: "ms",
     scope: "rolling",
     help: "How long an idle leader waits while a final block is not settled yet.",
+  },
+  {
+    name: "maxPace",
+    range: [0, 2_000],
+    unit: "ms",
+    scope: "governed",
+    help: "Longest time for which a leader gathers payments under a steady, light load. With 0, blocks are not paced.",
   },
   {
     name: "maxClockDrift",
@@ -156,6 +170,7 @@ export const parameterTable: readonly ParameterRow[] = [
 export const operatorRanges: { readonly [Name in keyof Parameters]?: readonly [number, number] } = {
   minTimeout: [50, 2_000],
   maxTimeout: [5_000, 60_000],
+  maxPace: [0, 500],
   maxClockDrift: [500, 1_000],
   maxTimeGap: [1, 30],
   maxBlockBatches: [16, 320],
@@ -175,8 +190,10 @@ export const defaultParameters: Parameters = {
   timeoutPolicy: "jacobson",
   minTimeout: 150,
   maxTimeout: 10_000,
-  idleInterval: 1_000,
+  idleInterval: 10_000,
+  tickInterval: 1_000,
   settleInterval: 200,
+  maxPace: 400,
   maxClockDrift: 500,
   maxTimeGap: 30,
   maxBlockBatches: 256,
@@ -192,6 +209,10 @@ export const defaultParameters: Parameters = {
   revealInterval: 32,
   minReveals: 4,
 };
+
+/** Returns the time between the empty blocks of a chain that does not rest, ms. */
+export const tickMs = ({ idleInterval, tickInterval }: Pick<Parameters, "idleInterval" | "tickInterval">): number =>
+  Math.min(idleInterval, tickInterval);
 
 /**
  * Number of views below the finalized one whose finalize votes are still accepted: signatures of slow regions arrive

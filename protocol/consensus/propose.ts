@@ -6,12 +6,14 @@ import { ancestry, justifiedParent, mustClose, type Parent } from "./block-tree.
 import { fetchBlock, fetchViews } from "./certificate-handling.ts";
 import { areGovernorsWaiting, selectGovernance } from "./governance/selection.ts";
 import { isOrder } from "./governance/transaction-header.ts";
+import { emptyBlockAt } from "./idling.ts";
+import { paceWaitMs } from "./pacing.ts";
 import { regionsIn } from "./regions/bitmap.ts";
 import { isRegionPresent } from "./regions/coverage.ts";
 import { type Draft, maySign, newestExecuted, roundOf, type State, updateRound } from "./state.ts";
 import { mayReach } from "./time-gap.ts";
 import { reportTurn } from "./turn-timing.ts";
-import type { Block, Body, CoverageChange, Header } from "./types.ts";
+import type { Block, Body, CoverageChange, Header, Time } from "./types.ts";
 import { height as toHeight, view as toView } from "./types.ts";
 import { currentTimeout, isOverdue } from "./view-timers.ts";
 import { powerOf } from "./voting-power.ts";
@@ -42,10 +44,10 @@ export function proposeCurrent(draft: Draft): void {
   const body = isStalled ? governanceFirst(full) : full;
   const wanted = body.batches.length > 0 || body.governance.length > 0 || body.coverage.length > 0;
   if (!wanted) {
-    const wait = payloadWaitMs(state, parent, lagging, time.monotonic);
+    const wait = payloadWaitMs(state, parent, lagging, time);
     if (wait > 0) return setIdleTimer(draft, wait);
   } else {
-    const wait = parentWaitMs(state, parent, body, time.monotonic);
+    const wait = paceWaitMs(state, parent, body, time.monotonic) || parentWaitMs(state, parent, body, time.monotonic);
     if (wait > 0) return setIdleTimer(draft, wait);
   }
 
@@ -150,8 +152,9 @@ function coverageChanges(state: State, chain: readonly Block[]): readonly Covera
 }
 
 /** Returns how long to wait for batches before an empty block, in milliseconds; 0 when an empty block is due. */
-function payloadWaitMs(state: State, parent: Parent, lagging: boolean, now: number): number {
-  const { idleInterval, settleInterval, minTimeout } = state.config.parameters;
+function payloadWaitMs(state: State, parent: Parent, lagging: boolean, time: Time): number {
+  const { minTimeout } = state.config.parameters;
+  const now = time.monotonic;
   // Beyond the execution lag batches are no reason to propose: rapid empty blocks would only add to the lag.
   const ready = lagging
     ? Number.POSITIVE_INFINITY
@@ -159,13 +162,12 @@ function payloadWaitMs(state: State, parent: Parent, lagging: boolean, now: numb
   // An unfinalized parent normally becomes final one message delay later, so wait a part of the timeout before adding a
   // block to push it. Beyond the lag this would happen in each view, and timeouts would grow with their own parts.
   const pushing = parent.hash !== state.finalized.hash;
-  const payments = state.coverage.unsettled.some((entry) => entry.payments);
-  const idle = payments ? Math.min(settleInterval, idleInterval) : idleInterval;
   const isSteady = lagging || isOverdue(state, parent) || (pushing && isStuck(state, parent));
-  let maxWaitMs = idle;
+  let maxWaitMs: number;
   if (isSteady) maxWaitMs = minTimeout / 3;
   else if (pushing) maxWaitMs = currentTimeout(state) / 3;
   else if (areGovernorsWaiting(state)) maxWaitMs = 0;
+  else maxWaitMs = emptyBlockAt(state, parent, time) - state.enteredAt;
   return Math.max(0, Math.min(state.enteredAt + maxWaitMs, Math.max(ready, now)) - now);
 }
 

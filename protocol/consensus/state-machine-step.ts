@@ -21,9 +21,11 @@ import {
 import { onShareTimer } from "./certificate-relay.ts";
 import { carryOverClocks, noStall, recordClockSample } from "./clock-skew.ts";
 import { dropGovernance, poolGovernance } from "./governance/selection.ts";
+import { discountRest, onWake } from "./idling.ts";
 import { ImmutableBoundedMap } from "./immutable-bounded-map.ts";
 import { recordActivity } from "./member-activity.ts";
 import { initialPacemaker, observeRoundTrip } from "./pacemaker.ts";
+import { recordBlockCost } from "./pacing.ts";
 import { lateViews } from "./parameters.ts";
 import { proposeCurrent } from "./propose.ts";
 import { initialCoverage, pruneOtherModes } from "./regions/coverage.ts";
@@ -114,6 +116,10 @@ export function startEpoch(
     coverage: initialCoverage(config, previous?.coverage),
     pacemaker: { ...(previous?.pacemaker ?? initialPacemaker), roundTrips: new Map() },
     turns: { recent: previous?.turns.recent ?? [] },
+    blockCost: previous?.blockCost ?? 0,
+    wokenAt: 0,
+    leaderWokeAt: undefined,
+    restedUntil: 0,
     pacedFrom: toView(0),
     finalAt: 0,
     graceViews: new Set(),
@@ -143,6 +149,7 @@ export function startEpoch(
 /** Applies one input and every rule that follows from it. Pure: equal arguments give equal results. */
 export function step(state: State, input: Input, time: Time): Step {
   const draft: Draft = { state: { ...state }, effects: [], time };
+  discountRest(draft);
   handleInput(draft, input);
   if (draft.state.started) applyRules(draft);
   assertProgress(state, draft.state);
@@ -223,27 +230,25 @@ function handleInput(draft: Draft, input: Input): void {
       return receiveBlocks(draft, input);
     case "executed":
       return onExecuted(draft, input);
-    case "date-confirmed":
-      draft.state.confirmedDate = input.date;
-      return;
+    case "wake":
+      return onWake(draft, input.from);
     case "timer":
       return onTimer(draft, input);
-    case "round-trip":
-    case "write-delay":
-    case "presence":
-    case "space":
-    case "disk":
-      return recordMeasurement(draft, input);
     default:
-      input satisfies never;
+      return recordMeasurement(draft, input);
   }
 }
 
-type Measurement = Extract<Input, { kind: "round-trip" | "write-delay" | "presence" | "space" | "disk" }>;
+type Measurement = Extract<Input, { kind: "block-cost" | "date-confirmed" | "round-trip" | "write-delay" | "presence" | "space" | "disk" }>;
 
 function recordMeasurement(draft: Draft, input: Measurement): void {
   const { state } = draft;
   switch (input.kind) {
+    case "block-cost":
+      return recordBlockCost(draft, input.milliseconds);
+    case "date-confirmed":
+      state.confirmedDate = input.date;
+      return;
     case "write-delay":
       state.pacemaker = { ...state.pacemaker, writeDelay: input.milliseconds };
       return;
@@ -286,6 +291,8 @@ function start(draft: Draft): void {
   enterView(draft, state.view);
   const now = time.monotonic;
   state.finalAt = now;
+  // After a restart it may lack the blocks from which the others expect a tick.
+  state.wokenAt = now;
   // Every member starts as active, so it counts as silent only for what it omits from now on.
   state.activity = new Map(
     state.config.members.map((_, seat) => [seat as SeatIndex, { at: now, view: state.view, currentAt: now }]),
@@ -399,14 +406,14 @@ function isAwaited(state: State, hash: Digest): boolean {
 
 function onExecuted(
   draft: Draft,
-  { height, root, coverage, closesEpoch, lacking = [] }: Extract<Input, { kind: "executed" }>,
+  { height, root, coverage, closesEpoch, dueAt, lacking = [] }: Extract<Input, { kind: "executed" }>,
 ): void {
   const { state } = draft;
   if (height <= (newestExecuted(state)?.height ?? -1)) return ignoreInput(draft, "executed-known");
   const oldest = oldestRootNeeded(state);
   state.executed = [
     ...state.executed.filter((entry) => entry.height >= oldest),
-    { height, root, coverage, closesEpoch },
+    { height, root, coverage, closesEpoch, dueAt },
   ];
   state.coverage = pruneOtherModes(state.coverage, coverage.modeSeq);
   pruneAwaitedBatches(draft, height, lacking);

@@ -149,6 +149,13 @@ export interface State {
   readonly coverage: CoverageTracker;
   readonly pacemaker: Pacemaker;
   readonly turns: TurnTiming;
+  /** Smoothed CPU time of a small block here, ms; 0 until one was measured. */
+  readonly blockCost: number;
+  /** Monotonic time when any member last asked for blocks, and when the leader first did in this view. */
+  readonly wokenAt: number;
+  readonly leaderWokeAt: number | undefined;
+  /** Monotonic time up to which rest is discounted in `activity`, `verifiedAt` and `clocks` (`idling.ts`). */
+  readonly restedUntil: number;
   /** Timeouts double from this view on, or from the finalized one if that is later (`view-timers.ts`). */
   readonly pacedFrom: View;
   /** Monotonic time when a block last became final here. */

@@ -1,6 +1,6 @@
 /**
  * Measures leaders' turns, so that the next leader can report each in its header (internals/leader-reputation.md). The
- * monotonic clock runs from when a block was due, so neither clock errors nor idling count.
+ * monotonic clock runs from when a block was due, so clock errors, idling and pacing do not count.
  */
 import { type Draft, roundOf, type State, type Turn } from "./state.ts";
 import type { Header } from "./types.ts";
@@ -14,7 +14,7 @@ const maxDelayMs = 600_000;
 /** Measures the current view, which this member leaves for `next`. */
 export function measureTurn({ state, time }: Draft, next: number): void {
   const { recent } = state.turns;
-  const { leader, proposal, nullification, giveUp } = roundOf(state, state.view);
+  const { leader, proposal, proposalAt, nullification, giveUp } = roundOf(state, state.view);
   const milliseconds = time.monotonic - (state.busyFrom ?? time.monotonic);
   const bytes = proposal?.block.body.batches.reduce((sum, batch) => sum + batch.bytes, 0) ?? 0;
   if (next !== state.view + 1) state.turns = { recent };
@@ -24,7 +24,10 @@ export function measureTurn({ state, time }: Draft, next: number): void {
     state.turns = { recent, delay: isExcused ? undefined : milliseconds };
   } else {
     const turn = { leader, milliseconds, bytes };
-    state.turns = { recent: [...recent, turn].slice(-maxRecentTurns), delay: delayOf(turn, recent) };
+    // Of a block that came before it was due only the votes were timed. Whole turns must not look slow beside it.
+    const isEarly = proposalAt !== undefined && proposalAt > state.enteredAt && proposalAt === state.busyFrom;
+    const whole = isEarly ? { ...turn, milliseconds: 2 * milliseconds } : turn;
+    state.turns = { recent: [...recent, whole].slice(-maxRecentTurns), delay: delayOf(turn, recent) };
   }
 }
 

@@ -50,8 +50,12 @@ export interface Parameters {
   readonly minTimeout: number;
   readonly maxTimeout: number;
   readonly idleInterval: number;
+  /** Takes the place of `idleInterval`, if it is shorter, while something counts on blocks. */
+  readonly tickInterval: number;
   /** Milliseconds until an empty block follows while a final block still waits for coverage. */
   readonly settleInterval: number;
+  /** Every member lets the leader of a paced view wait this long. 0: no pacing. */
+  readonly maxPace: number;
   /** A proposal's time may be this far ahead of the validator's clock or, with payments, behind. */
   readonly maxClockDrift: number;
   /** Days by which block time may advance at once without a confirmed date. */
@@ -308,6 +312,8 @@ export interface ExecutedState {
   readonly coverage: CoverageState;
   /** True if a block that names this root closes the epoch, to change the demoted seats. */
   readonly closesEpoch?: boolean | undefined;
+  /** Block time from which this state needs a block even if nothing is submitted; absent: at every tick. */
+  readonly dueAt?: number | undefined;
 }
 
 /** Every input of the core. `from` is the sender's seat, authenticated by the network. */
@@ -370,14 +376,11 @@ export type Input =
    * The ledger executed the final block at this height. `lacking`: batches up to it that are here without the private
    * part that this member should hold; absent: none.
    */
-  | {
-      readonly kind: "executed";
-      readonly height: Height;
-      readonly root: Digest;
-      readonly coverage: CoverageState;
-      readonly closesEpoch?: boolean | undefined;
-      readonly lacking?: readonly Digest[];
-    }
+  | (ExecutedState & { readonly kind: "executed"; readonly lacking?: readonly Digest[] })
+  /** A member, possibly this one, asks that the chain does not rest for a while. */
+  | { readonly kind: "wake"; readonly from: SeatIndex }
+  /** A small block took this much of this process's CPU time. */
+  | { readonly kind: "block-cost"; readonly milliseconds: number }
   | { readonly kind: "timer"; readonly timer: Timer; readonly view: View }
   /** `gone`: no peer of this member is connected to the seat either, so its turns are not waited for. */
   | { readonly kind: "presence"; readonly seat: SeatIndex; readonly gone: boolean }

@@ -3,10 +3,12 @@
 import { usesAggregators } from "./aggregation/aggregators.ts";
 import { fallbackMs, isUnanswered, resendRecipients } from "./aggregation/vote-routing.ts";
 import { dueSince } from "./batch-index.ts";
-import { justifiedParent, type Parent } from "./block-tree.ts";
+import { ancestry, justifiedParent, type Parent } from "./block-tree.ts";
 import { selectGovernance } from "./governance/selection.ts";
+import { mayIdleUntil } from "./idling.ts";
 import { isLeaderSilent } from "./member-activity.ts";
 import { viewTimeout } from "./pacemaker.ts";
+import { mayPaceUntil } from "./pacing.ts";
 import { type Draft, maySign, roundOf, type State } from "./state.ts";
 import { capTimeout } from "./timeout-cap.ts";
 import type { Broadcast, View } from "./types.ts";
@@ -42,8 +44,8 @@ export function isOverdue({ view, finalized }: State, parent: Parent): boolean {
 }
 
 /**
- * Returns the monotonic time until which the swarm may idle, or undefined if it may not. A batch, an unfinalized block
- * or a closing epoch ends idling (internals/consensus.md, Idling).
+ * Returns the monotonic time until which the swarm may idle, or undefined if it may not. Governance or a closing epoch
+ * ends idling. So does a batch or an unfinalized block, once pacing is over (internals/consensus.md, Idling).
  */
 function idleUntil(state: State): number | undefined {
   if (roundOf(state, state.view).proposal) return undefined;
@@ -51,12 +53,17 @@ function idleUntil(state: State): number | undefined {
   if (justified.kind === "unjustified") return undefined;
   const { parent } = justified;
   if (isOverdue(state, parent)) return undefined;
-  if (parent.hash !== state.finalized.hash || parent.closing) return undefined;
-  if (selectGovernance(state, parent.hash, []).length > 0) return undefined;
-  const { idleInterval, settleInterval } = state.config.parameters;
-  const payments = state.coverage.unsettled.some((entry) => entry.payments);
-  const idle = state.enteredAt + (payments ? Math.min(settleInterval, idleInterval) : idleInterval);
-  return Math.min(idle, dueSince(state, parent.hash) ?? idle);
+  if (parent.closing || isGovernanceDue(state, parent)) return undefined;
+  const paced = mayPaceUntil(state, parent);
+  if (parent.hash !== state.finalized.hash) return paced;
+  const idle = mayIdleUntil(state, parent);
+  return Math.max(Math.min(idle, dueSince(state, parent.hash) ?? idle), paced ?? 0);
+}
+
+function isGovernanceDue(state: State, parent: Parent): boolean {
+  if (state.governance.length === 0) return false;
+  const chain = ancestry(state, parent.hash);
+  return selectGovernance(state, parent.hash, chain.kind === "whole" ? chain.blocks : []).length > 0;
 }
 
 /** Returns when this member gives up on the view: one timeout after the leader had reason to propose. */

@@ -23,6 +23,7 @@ import { dropExpiredLiabilities } from "./membership/accountability.ts";
 import { advanceBeacon, mixReveal } from "./membership/leader-election-beacon.ts";
 import { applyStandings, demotedIn, isDemotionDue, scoreTurn } from "./membership/leader-reputation.ts";
 import { pruneFormerKeys, slashOffenders } from "./membership/validator-set-changes.ts";
+import { nextBlockDue } from "./next-block.ts";
 import { openPayments, type Payments } from "./payments/message-execution.ts";
 import { closeDays } from "./payments/open-days.ts";
 import { commitResolutions, followGovernance } from "./pending/execution.ts";
@@ -140,7 +141,7 @@ export function openLedger(
   const keptIds = new KeptIds(content.keptIds);
   let { state, height, time, times, anchor, height: governanceHeight } = content;
   const { record, ...recentProofs } = createRecentStates(history, accounts, table, keptIds);
-  const executedNow = () => recordExecuted(record, state, { height, time, times, anchor });
+  const executedNow = () => recordExecuted(record, state, table, { height, time, times, anchor });
   let executed = executedNow();
   // The anchor contains the root of its own height, which cannot be part of that root.
   if (anchor.height === height) anchor = { ...anchor, root: executed.root };
@@ -273,6 +274,7 @@ export function openTables(content: SnapshotContent) {
 function recordExecuted(
   record: (state: ChainState, position: Position) => Digest,
   state: ChainState,
+  table: PendingTable,
   position: Position,
 ): Ledger["executed"] {
   const { height, time, anchor } = position;
@@ -281,6 +283,7 @@ function recordExecuted(
     height: toHeight(height),
     root: record(state, position),
     coverage: state.coverage,
+    dueAt: nextBlockDue(state, table, time),
     ...(closesEpoch && { closesEpoch }),
   };
 }

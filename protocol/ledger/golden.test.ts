@@ -15,6 +15,7 @@ test("the bytes of docs/reference/formats.md and docs/internals/state-root.md st
     ...{ maxClockDrift: 5_000, maxBlockBatches: 256, hintTimeout: 50, maxExecutionLag: 64, silentViews: 3 },
     ...{ suspectBlocks: 8, suspectAfter: 1_500, epochBlocks: 100_000, checkpointInterval: 1_000 },
     ...{ revealInterval: 32, minReveals: 4, aggregators: 4, reputationMargin: 100, maxTimeGap: 30 },
+    ...{ tickInterval: 1_000, maxPace: 400 },
   };
   const chain = testChain({ parameters });
   const roots: string[] = [chain.ledger.executed.root];

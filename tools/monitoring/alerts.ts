@@ -47,6 +47,7 @@ const swarm = "{{ $labels.swarm }}";
 const rejectedSubmissions = of("gateway_submissions_total", { outcome: ["busy", "unavailable"] });
 const condition = (name: string) =>
   `max by (swarm) (${of("operator_swarm_condition", { condition: name, status: "False" })})`;
+const webhookLag = `max by (swarm, bic) (${of("gateway_webhook_lag_blocks")})`;
 const noQuorum = of("operator_swarm_condition", { condition: "QuorumAvailable", status: ["False", "Unknown"] });
 
 export const alerts: readonly Alert[] = [
@@ -202,7 +203,8 @@ or ${of("storage_available_bytes")} < 1.5 * ${of("storage_reserve_bytes")})`,
   {
     alert: "WebhookStalled",
     severity: "warning",
-    expr: `max by (swarm, bic) (${of("gateway_webhook_lag_blocks")}) > 300`,
+    // An idle chain makes few blocks, so a lag also counts if it is more than those of the last five minutes.
+    expr: `${webhookLag} > 300 or (${webhookLag} > 5) > on (swarm) group_left () delta(swarm:settled_height[5m])`,
     forMinutes: 10,
     summary: `The webhook of {{ $labels.bic }} at ${swarm} is behind`,
     description: "The bank learns of settled payments late, unless it reads its feeds.",

@@ -208,7 +208,7 @@ spec:
             description: Above 60 %, the writer takes no netted payments.
             runbook_url: /d/swarm-runbooks#nettingstorefillingup
         - alert: WebhookStalled
-          expr: max by (swarm, bic) (gateway_webhook_lag_blocks) > 300
+          expr: max by (swarm, bic) (gateway_webhook_lag_blocks) > 300 or (max by (swarm, bic) (gateway_webhook_lag_blocks) > 5) > on (swarm) group_left () delta(swarm:settled_height[5m])
           for: 10m
           labels:
             severity: warning

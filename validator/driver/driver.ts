@@ -7,6 +7,7 @@ import { createCooperativeScheduler } from "../../lib/async/cooperative-schedule
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { createSigningGuard } from "../signing/double-sign-guard.ts";
 import { createAuditLogger } from "./audit-logger.ts";
+import { createCostMeter } from "./block-cost.ts";
 import { type CatchUp, createCatchUp } from "./catch-up/catch-up.ts";
 import { recoverCore } from "./catch-up/crash-recovery.ts";
 import { chooseJoinAnchor } from "./catch-up/join-anchor.ts";
@@ -64,13 +65,15 @@ export async function startDriver({ clock, ...rest }: DriverOptions): Promise<Dr
   const mempool: Mempool = createMempool(context, { guard, answers: () => answers, catchUp: () => catchUp });
   const sealing = { ...context, guard, voting, hasStopped: () => stopped, settled: (): number => settlement.height };
   const sealer = options.signers.seal && (await createSealer({ ...sealing, onLink: () => answers.status.changed() }));
+  const cost = createCostMeter(context);
   const execution: Execution = await createExecution(context, {
     signing,
     mempool,
     advanceEpoch: (closing, executed) =>
       beginNextEpoch(context, { signing, mempool, execution, answers, peers }, closing, executed),
-    onExecuted({ header }) {
-      sealer?.executed(header);
+    onExecuted(block) {
+      cost.executed(block);
+      sealer?.executed(block.header);
       answers.status.changed();
     },
   });
@@ -93,9 +96,8 @@ export async function startDriver({ clock, ...rest }: DriverOptions): Promise<Dr
     commits,
     peers: () => peers,
   });
-  const { timers } = core;
-  const perform = createEffectDispatcher(context, { signing, mempool, execution, answers, catchUp, commits, timers });
-  core.start(perform, (error) => signing.equivocationDetector.relayBeforeExit(error, context.onFatal));
+  const parts = { signing, mempool, execution, answers, catchUp, commits, cost, timers: core.timers };
+  core.start(createEffectDispatcher(context, parts), (error) => signing.equivocationDetector.relayBeforeExit(error, context.onFatal));
 
   const peers: Peers = connectPeers(context, signing, mempool, catchUp, status);
   signing.listen();

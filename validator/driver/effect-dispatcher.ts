@@ -1,5 +1,6 @@
 /** Dispatches the core's effects to the components that perform them. */
 import type { Effect } from "../../protocol/consensus/types.ts";
+import type { CostMeter } from "./block-cost.ts";
 import type { CatchUp } from "./catch-up/catch-up.ts";
 import type { CoreLoop } from "./core-loop.ts";
 import type { Execution } from "./execution/execution.ts";
@@ -20,11 +21,12 @@ export interface EffectsOptions {
   readonly catchUp: Pick<CatchUp, "blocks" | "fetchViews">;
   readonly timers: CoreLoop["timers"];
   readonly commits: Commits;
+  readonly cost: Pick<CostMeter, "voted">;
 }
 
 export function createEffectDispatcher(
   { observe, onFatal, auditLogger }: DriverContext,
-  { signing, mempool, execution, answers, catchUp, timers, commits }: EffectsOptions,
+  { signing, mempool, execution, answers, catchUp, timers, commits, cost }: EffectsOptions,
 ): (effect: Effect) => void {
   const { outbox } = signing;
   const { status } = answers;
@@ -32,6 +34,7 @@ export function createEffectDispatcher(
     switch (effect.kind) {
       case "cast":
         if (effect.block) auditLogger.logUsed(effect.block);
+        if (effect.block && effect.ballot.kind === "notarize") cost.voted(effect.block);
         return outbox.cast(effect);
       case "cast-region":
         return outbox.castRegion(effect.ballot);

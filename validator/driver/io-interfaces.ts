@@ -8,6 +8,8 @@ export interface Clock {
   now(): Time;
   /** Returns for how long the machine was suspended in all, ms. The monotonic clock may leave that out. */
   suspendedMs?(): number;
+  /** Returns the CPU time that the process has used, ms. Without it this member paces no blocks. */
+  cpuMs?(): number;
   /** Calls `call` once after the delay. The function that it returns cancels the call. */
   after(milliseconds: number, call: () => void): () => void;
   /** Resolves after all pending work (votes, replies) has run. Long work yields between slices. */

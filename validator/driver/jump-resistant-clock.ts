@@ -44,6 +44,7 @@ export function createGuardedClock(clock: Clock, observe: Observer): Clock {
       if (Math.abs(offset - trusted) <= maxStepMs || monotonic - since >= confirmJumpMs) trusted = offset;
       return { monotonic, wall: Math.min(wall, monotonic + trusted) };
     },
+    cpuMs: () => clock.cpuMs?.() ?? 0,
     after: (milliseconds, call) => clock.after(milliseconds, call),
     yield: () => clock.yield(),
   };

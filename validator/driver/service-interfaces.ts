@@ -341,6 +341,8 @@ export interface ValidatorStatus {
   readonly timeouts: number;
   /** Time of the newest final block. */
   readonly blockTime: number;
+  /** Time since then in which the chain has rested, ms. */
+  readonly restedMs: number;
   readonly block: Digest;
   readonly blockPayments: number;
   readonly blockView: number;
@@ -435,6 +437,10 @@ export interface ValidatorServices {
    * Returns the response of `submit` if there is no capacity for an institution's message of this size; else undefined.
    */
   shed(header: { readonly institution: number; readonly count: number }): Overloaded | undefined;
+  /** Returns how long a client may gather payments without missing a paced block, ms. */
+  gatherMs(): number;
+  /** Keeps an idle chain from resting for some seconds. */
+  requestBlocks(): void;
   /**
    * Streams settled blocks from a height on (0: from the next one), each once, ascending, without end. Blocks without
    * messages are included for their time: a message that expires before a block's time and has not settled never will.
@@ -620,6 +626,8 @@ export type DriverEvent =
   /** The executed keys of the blocks (from, to] are still to be fetched for a peer's checkpoint. */
   | { readonly kind: "checkpoint-keys"; readonly from: number; readonly to: number }
   | { readonly kind: "checkpoint"; readonly height: number }
+  /** The CPU time of a small block, and the pace that follows from it and earlier ones. Both in ms. */
+  | { readonly kind: "block-cost"; readonly milliseconds: number; readonly pace: number }
   /**
    * Payments of settled blocks from height `from` on can be answered for and proven here. `bytes`: size of the blocks
    * that moved from the log to the history.

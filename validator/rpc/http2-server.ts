@@ -81,8 +81,6 @@ const maxCertificateFraction = 1 / 4;
 /** The room for the clients of many sites must not let one caller cause more work. */
 const maxCallerConnections = 64;
 
-/** Interval at which connections without new calls follow a change of sites, ms. */
-const sitesCheckMs = 250;
 /** Memory of a chunk besides its bytes. */
 const chunkOverheadBytes = 256;
 
@@ -174,7 +172,6 @@ export async function startRpcServer(options: RpcServerOptions): Promise<RpcServ
   metrics.beforeScrape(() => metrics.set("ingress_in_flight_bytes", {}, budget.used()));
 
   await once(server.listen(options.port, listenHost(options.host)), "listening");
-  const following = setInterval(callers.refresh, sitesCheckMs).unref();
 
   return {
     port: (server.address() as AddressInfo).port,
@@ -183,7 +180,6 @@ export async function startRpcServer(options: RpcServerOptions): Promise<RpcServ
       callers.renew(tls.ca);
     },
     close: async () => {
-      clearInterval(following);
       shutdown.abort(new ConnectError("the validator is stopping", Code.Unavailable));
       const closed = new Promise<void>((resolve) => server.close(() => resolve()));
       for (const session of sessions.keys()) session.close();

@@ -61,12 +61,13 @@ export interface AuditedCommand {
 
 export interface Connection {
   readonly target: ReportTarget;
-  /** These five reject with `ConnectError`. */
+  /** These six reject with `ConnectError`. */
   readonly chainReport: (trustedEpoch: number, transactions: readonly Uint8Array[]) => Promise<GetChainReportResponse>;
   readonly provideGenesis: (document: Uint8Array, anchor: string) => Promise<void>;
   readonly submitGovernance: (transaction: Uint8Array) => Promise<void>;
   readonly confirmDate: (date: string) => Promise<void>;
   readonly recordCommand: (order: AuditedCommand) => Promise<void>;
+  readonly requestBlocks: () => Promise<void>;
   /** Resolves when everything has ended. */
   readonly close: () => Promise<void>;
 }
@@ -159,6 +160,7 @@ export function connect(target: ReportTarget, handlers: ConnectionHandlers, opti
       await admin.submitGovernance({ transaction }, call);
     },
     confirmDate: async (date) => void (await admin.confirmDate({ date }, call)),
+    requestBlocks: async () => void (await link.settlement.requestBlocks({}, call)),
     async recordCommand(order) {
       await admin.recordCommand(order, call);
     },

@@ -23,7 +23,7 @@ export interface ClaimedStatus extends Pick<Report, "archive" | "awaitsSeal" | "
   readonly height: number;
   /** Height of the newest block with a governance transaction. */
   readonly governanceHeight?: number;
-  /** Time of the newest final block, ms since the Unix epoch. */
+  /** Time of the newest final block plus the rest since, ms since the Unix epoch. */
   readonly blockTime?: number;
   /** State root after its newest executed block, hexadecimal. */
   readonly root: string;
@@ -77,7 +77,7 @@ export function readStatus(status: GetStatusResponse): ClaimedStatus {
     view: toSafeInteger(status.view),
     height: toSafeInteger(status.finalizedHeight),
     governanceHeight: toSafeInteger(status.governanceHeight),
-    blockTime: toSafeInteger(status.blockTime),
+    blockTime: toSafeInteger(status.blockTime + BigInt(status.restedMs)),
     root: hex(status.stateRoot.subarray(0, 32)),
     liveMembers: [...new Set(status.liveMembers.slice(0, maxMembers).filter((id) => memberName.test(id)))].sort(),
     protocolVersions: status.protocolVersions.slice(0, maxVersions),

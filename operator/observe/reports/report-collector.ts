@@ -7,6 +7,7 @@
 import { type LightClient, openLightClient, type TrackedTransaction } from "../../../client/light-client.ts";
 import { sanitizeText } from "../../../client/sanitize-text.ts";
 import { trustAnchorFile } from "../../../client/trusted-chain.ts";
+import { awakeMs } from "../../../protocol/consensus/idling.ts";
 import { checkExpiry } from "../../../protocol/ledger/proofs/trust-anchor.ts";
 import { type Clock, systemClock } from "../../kube/clock.ts";
 import { seatOfIdentity } from "../../objects/names.ts";
@@ -79,6 +80,8 @@ export interface ReportCollector {
   readonly recordCommand: (order: AuditedCommand) => Promise<CallResult>;
   /** Confirms the date to every validator that waits for that; `done` when one of them accepted it. */
   readonly confirmDate: (date: string) => Promise<CallResult>;
+  /** Sets whether the chain is kept from resting, as a canary needs views to compare. */
+  readonly keepTicking: (isWanted: boolean) => void;
   readonly close: () => Promise<void>;
 }
 
@@ -126,6 +129,8 @@ export function createReportCollector(options: ReportCollectorOptions): ReportCo
     isFollowed: () => pods.values().some(followsChain),
     onChange: () => options.onChange(""),
   });
+
+  const keepTicking = createTicker(clock, pods);
 
   function notifyIfChanged(pod: Pod): void {
     const digest = digestOf(reportOf(pod.state, lightClient, site)) + provenHourOf(pod);
@@ -226,14 +231,32 @@ export function createReportCollector(options: ReportCollectorOptions): ReportCo
     submitGovernance: (transaction) => submitToAll(others.recipients() ?? recipientsOf(pods.values()), transaction),
     recordCommand: (order) => callAll(pods.values(), (each) => each.recordCommand(order)),
     confirmDate: (date) => callAll(pods.values().filter(awaitsDate), (each) => each.confirmDate(date)),
+    keepTicking,
     async close() {
       closed = true;
+      keepTicking(false);
       poller.close();
       others.setSeats([]);
       transition.cancel();
       for (const [identity, pod] of [...pods]) disconnect(identity, pod);
       await Promise.all(closings);
     },
+  };
+}
+
+/** Returns the switch of a timer that asks for blocks before the last request has run out. */
+function createTicker(clock: Clock, pods: ReadonlyMap<string, Pod>): (isWanted: boolean) => void {
+  let cancel: (() => void) | undefined;
+  function request(): void {
+    // Each validator that is asked tells all others. While the first ones are down, the chain ticks anyway.
+    const asked = pods.values().filter(({ state }) => state.status?.role === "validator");
+    void callAll(asked.take(2), (each) => each.requestBlocks());
+    cancel = clock.after(awakeMs - 1_000, request);
+  }
+  return (isWanted) => {
+    if (isWanted) return cancel ? undefined : request();
+    cancel?.();
+    cancel = undefined;
   };
 }
 

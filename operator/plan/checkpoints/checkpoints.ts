@@ -6,7 +6,7 @@ import type { SwarmCheckpointStatus } from "../../api/swarm-checkpoint.ts";
 import { parseCron } from "../disruption/maintenance-windows.ts";
 import type { CheckpointSummary, Condition } from "../observed-state-types.ts";
 import { formatTime } from "../time.ts";
-import type { CheckpointSnapshot, ObservedCheckpoint, ObservedRun, RunResult } from "./input.ts";
+import type { CheckpointPolicy, CheckpointSnapshot, ObservedCheckpoint, ObservedRun, RunResult } from "./input.ts";
 import { conditionOf, maxAttempts, notPruned, statusAfter } from "./status.ts";
 
 export type CheckpointAction =
@@ -168,29 +168,26 @@ function planDueCheckpoints(
     if (!snapshot.checkpoints.some((each) => each.name === name))
       actions.push({ kind: "create", name, verify: policy.verify, message });
   };
-  const moment = lastScheduledTime(snapshot, scheduled, now);
-  if (moment !== undefined)
-    add(
-      `${swarm}-${formatTime(moment).replaceAll(/[-:]/g, "").toLowerCase()}`,
-      `The schedule asks for a checkpoint at ${formatTime(moment)}.`,
-    );
+  const since = scheduled.reduce((latest, each) => Math.max(latest, each.createdAt), snapshot.createdAt);
+  const moment = lastScheduledTime(policy, since, now);
+  const nameAt = (time: number) => `${swarm}-${formatTime(time).replaceAll(/[-:]/g, "").toLowerCase()}`;
+  if (moment !== undefined) add(nameAt(moment), `The schedule asks for a checkpoint at ${formatTime(moment)}.`);
   const height = dueHeight(snapshot, checkpoints);
   if (height !== undefined && actions.length === 0)
     add(
       `${swarm}-h${height}`,
       `The chain has passed height ${height}, and a checkpoint is made every ${policy.everyBlocks} blocks.`,
     );
+  // A chain that rests would take many times as long to reach the next height.
+  const latest = since + (policy.everyBlocks ?? Number.POSITIVE_INFINITY) * 1_000;
+  if (latest <= now && actions.length === 0)
+    add(nameAt(latest), `No checkpoint was made for ${policy.everyBlocks} seconds.`);
   return actions;
 }
 
 /** The newest moment of the schedule since the last scheduled checkpoint; earlier ones that were missed are skipped. */
-function lastScheduledTime(
-  { policy, createdAt }: CheckpointSnapshot,
-  scheduled: readonly ObservedCheckpoint[],
-  now: number,
-): number | undefined {
-  const cron = policy?.schedule === undefined ? undefined : parseCron(policy.schedule);
-  const since = scheduled.reduce((latest, each) => Math.max(latest, each.createdAt), createdAt);
+function lastScheduledTime({ schedule }: CheckpointPolicy, since: number, now: number): number | undefined {
+  const cron = schedule === undefined ? undefined : parseCron(schedule);
   const [moment] = cron?.previousRuns(1, new Date(now)) ?? [];
   return moment && moment.getTime() > since && moment.getTime() <= now ? moment.getTime() : undefined;
 }

@@ -4,7 +4,7 @@
  * the other sites notice. The schedule follows from chain state and the clock: no site can hold or skip a turn.
  */
 
-import { defaultParameters, livenessWindowViews } from "../../../protocol/consensus/parameters.ts";
+import { defaultParameters, livenessWindowViews, tickMs } from "../../../protocol/consensus/parameters.ts";
 import { coversResidency } from "../../../protocol/consensus/voting-power.ts";
 import { weightOf } from "../../../protocol/ledger/sites/site.ts";
 import { type Chain, freshReports } from "../chain-state.ts";
@@ -65,7 +65,9 @@ export function turnOf(facts: Facts): Turn | undefined {
   if (!chain || !desired.takesTurns) return undefined;
   const weights = new Map(chain.current.sites?.map(({ name, regions }) => [name, weightOf(regions)]));
   if (weights.size < 2 || !weights.has(desired.name)) return undefined;
-  const idleMs = Number(chain.current.parameters["idleInterval"] ?? defaultParameters.idleInterval);
+  // A chain ticks while a member is missing.
+  const { idleInterval, tickInterval } = { ...defaultParameters, ...chain.current.parameters };
+  const idleMs = tickMs({ idleInterval, tickInterval });
   const turnMs = openMs + livenessWindowViews * Math.ceil(idleMs / 1_000) * 1_000 + marginMs;
   const sitesOf = scheduleOf(weights, chain.fault);
   const isKept = (at: number) => at === memory.turnAt && (now >= at || !isBudgetSpentElsewhere(chain));

@@ -8,6 +8,7 @@ import {
   isSupersededNetting,
   matureNetting,
   type NettingCrypto,
+  nextMaturity,
 } from "../netting/execution.ts";
 import type { PendingTable } from "../pending/table.ts";
 
@@ -17,6 +18,8 @@ export type ExtensionCrypto = NettingCrypto;
 export const extensionRules = {
   /** Returns the state after what is due at the block's time. Runs before its transactions, and adjusts holds itself. */
   beginBlock: matureNetting,
+  /** Returns the first block time at which `beginBlock` has work that must not wait for a payment, ms. */
+  nextDue: nextMaturity,
   /** Executes an authorized action of an extension. */
   apply: applyNettingAction,
   /** Returns the state with the effects that a granted action of any kind has on the sections. */

@@ -268,6 +268,12 @@ function decideCycle(
     : { ...next, notBefore: nextRequestTime(rates.agent, time, group.notBefore) };
 }
 
+/** Returns the block time at which the next notice matures, ms; infinite if there is none. */
+export function nextMaturity({ netting = [] }: ChainState): number {
+  const notices = netting.flatMap(({ change, members }) => [change, ...members.map(({ notice }) => notice)]);
+  return Math.min(...notices.flatMap((each) => each?.maturesAt ?? []));
+}
+
 /** Returns the state after the notices that are due at this block time, ms, and releases their holds. */
 export function matureNetting(state: ChainState, accounts: Accounts, table: PendingTable, time: number): ChainState {
   const { netting: before } = state;

@@ -106,6 +106,14 @@ export class PendingTable {
     };
   }
 
+  /** The earliest deadline, ms since the Unix epoch; infinite if nothing is pending. */
+  get firstDeadline(): number {
+    let deadline = Number.POSITIVE_INFINITY;
+    for (const { bySender } of [this.lanes.holds, this.lanes.waiting])
+      for (const { first } of bySender.values()) deadline = Math.min(deadline, first!.deadline);
+    return deadline;
+  }
+
   /** Number of slots in use. */
   get size(): number {
     return this.slots.length - this.free.size;

@@ -64,8 +64,8 @@ export async function replayBlocks(
       rest.push(final.block);
       continue;
     }
-    const { height, root, coverage, closesEpoch } = await execute(final.block);
-    executed = [...executed, { height, root, coverage, closesEpoch }].slice(-maxExecutedStates);
+    const { height, root, coverage, closesEpoch, dueAt } = await execute(final.block);
+    executed = [...executed, { height, root, coverage, closesEpoch, dueAt }].slice(-maxExecutedStates);
   }
   return { executed, rest };
 }

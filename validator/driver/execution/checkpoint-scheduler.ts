@@ -1,8 +1,9 @@
 /**
- * Saves checkpoints every `checkpointInterval` blocks, at the end of an epoch, and earlier when the log would fill the
- * volume: it can drop only blocks below a checkpoint. A checkpoint is proven once a final header names its root.
+ * Saves checkpoints every `checkpointInterval` blocks or as many ticks, at the end of an epoch, and earlier when the log
+ * would fill the volume: it can drop only blocks below a checkpoint. A checkpoint is proven once a final header names
+ * its root.
  */
-import type { Block, Certificate, Height } from "../../../protocol/consensus/types.ts";
+import type { Block, Certificate, Height, Parameters } from "../../../protocol/consensus/types.ts";
 import { height as toHeight } from "../../../protocol/consensus/types.ts";
 import type { ExecutedBlock } from "../../../protocol/ledger/types.ts";
 import type { Checkpoint, Entry, Store } from "../../storage/types.ts";
@@ -25,7 +26,7 @@ export interface Checkpoints {
 
 export interface CheckpointsOptions extends Pick<DriverContext, "store" | "ledger" | "state" | "observe" | "onFatal"> {
   readonly guard: DiskGuard;
-  readonly interval: () => number;
+  readonly parameters: () => Parameters;
   readonly settled: () => Height;
 }
 
@@ -39,6 +40,10 @@ const maxCachedHeaders = 256;
 /** Returns whether the log is larger than the room for payments. That is at about a third of its space. */
 const isLowOnSpace = ({ space }: Pick<Store, "space">): boolean => space.log > space.left - space.reserve;
 
+/** Returns whether a chain that rests would have had a checkpoint in so many ms of block time, had it ticked. */
+const isOverdue = ({ checkpointInterval, tickInterval, idleInterval }: Parameters, elapsed: number): boolean =>
+  idleInterval > tickInterval && elapsed > checkpointInterval * tickInterval;
+
 export function createCheckpoints(options: CheckpointsOptions): Checkpoints {
   const { store, guard, ledger, state, observe } = options;
   const proofs = new Map<Height, { readonly block: Block; readonly finalization: Certificate }>();
@@ -46,6 +51,7 @@ export function createCheckpoints(options: CheckpointsOptions): Checkpoints {
   const recovered = store.recovered.checkpoint;
   let unproven: Checkpoint | undefined = recovered?.proof ? undefined : recovered;
   let newest: number = recovered?.height ?? 0;
+  let newestTime = recovered?.proof?.block.header.time;
   let saving: Promise<void> = Promise.resolve();
   let pruning: Promise<void> = Promise.resolve();
   let isPruning = false;
@@ -65,7 +71,7 @@ export function createCheckpoints(options: CheckpointsOptions): Checkpoints {
   function prune(height: Height, isProven: boolean): void {
     // Peers that lack older blocks can take a proven checkpoint instead.
     const intervals = isProven && isLowOnSpace(store) ? 0 : retainedIntervals;
-    const below = Math.min(height, options.settled()) - intervals * options.interval();
+    const below = Math.min(height, options.settled()) - intervals * options.parameters().checkpointInterval;
     if (below <= 0) return;
     isPruning = true;
     pruning = enqueue(pruning, async () => {
@@ -90,8 +96,12 @@ export function createCheckpoints(options: CheckpointsOptions): Checkpoints {
     async executed(block, { height, root }) {
       // Unsettled blocks stay in the log, so a checkpoint above them would free no space.
       const isEarly = !isPruning && isLowOnSpace(store) && options.settled() >= newest + earlyInterval;
-      if (height % options.interval() !== 0 && !block.header.closing && !isEarly) return;
-      newest = height;
+      const { time, closing } = block.header;
+      const parameters = options.parameters();
+      newestTime ??= time;
+      const isDue = height % parameters.checkpointInterval === 0 || isOverdue(parameters, time - newestTime);
+      if (!isDue && !closing && !isEarly) return;
+      [newest, newestTime] = [height, time];
       const checkpoint: Checkpoint = { height, root, proof: undefined, parts: ledger().snapshot() };
       // Only one save is under way at a time. Execution does not wait for this one: until it is durable, a restart
       // executes from the previous checkpoint, across the end of the epoch if necessary.
@@ -107,7 +117,7 @@ export function createCheckpoints(options: CheckpointsOptions): Checkpoints {
     },
     async install(checkpoint, chain) {
       unproven = undefined;
-      newest = checkpoint.height;
+      [newest, newestTime] = [checkpoint.height, undefined];
       await saving;
       await writeDurably(() => store.saveCheckpoint(checkpoint), chain);
     },

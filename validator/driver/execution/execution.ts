@@ -89,7 +89,7 @@ export async function createExecution(context: DriverContext, options: Execution
     ledger,
     state,
     guard,
-    interval: () => membership().config.parameters.checkpointInterval,
+    parameters: () => membership().config.parameters,
     settled: () => settlement.height,
   });
   const watchSpace = createSpaceWatch(context);
@@ -97,13 +97,13 @@ export async function createExecution(context: DriverContext, options: Execution
   async function executed(block: Block, result: ExecutedBlock): Promise<void> {
     context.passed(block);
     const before = state().executed.at(-1)?.coverage.degraded ?? [];
-    const { height, root, coverage, closesEpoch, resolutions } = result;
+    const { height, root, coverage, closesEpoch, dueAt, resolutions } = result;
     settlement.executed(block, result);
     neededPayloads.resolved(resolutions, block.header.time);
     const { calendars } = ledger().state;
     observe({ kind: "pending-payments", counts: ledger().pending.counts, resolutions, calendars });
     const lacking = [...state().awaitedBatches.keys()].filter((digest) => batches.lacks(digest) !== undefined);
-    feed({ kind: "executed", height, root, coverage, closesEpoch, lacking });
+    feed({ kind: "executed", height, root, coverage, closesEpoch, dueAt, lacking });
     // After a restart only reading a batch shows what is missing, so it has not been requested yet.
     for (const batch of block.body.batches) if (lacking.includes(batch.digest)) batchFetcher.fetchFinal(batch);
     governance.executed(block, result);

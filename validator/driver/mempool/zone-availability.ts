@@ -2,13 +2,14 @@
  * Estimates whether a residency zone can certify batches, from this validator's view. It only affects replies to
  * clients and probes; no vote depends on it.
  */
+import { tickMs } from "../../../protocol/consensus/parameters.ts";
 import type { State } from "../../../protocol/consensus/state.ts";
 import type { SeatIndex } from "../../../protocol/consensus/types.ts";
 import { coversZone, seatsInZone } from "../../../protocol/consensus/voting-power.ts";
 
 type Presence = Pick<State, "config" | "gone" | "activity" | "finalAt">;
 
-/** Time beyond `idleInterval` for which blocks become final without any vote of a member before it counts as absent. */
+/** Time beyond a tick for which blocks become final without any vote of a member before it counts as absent. */
 const maxSilenceMs = 2_000;
 
 /** Returns the zone's members that are unreachable or silent, if it cannot do without them; otherwise undefined. */
@@ -16,7 +17,7 @@ export function absentSeats(
   { config, gone, activity, finalAt }: Presence,
   zone: string,
 ): readonly SeatIndex[] | undefined {
-  const since = finalAt - config.parameters.idleInterval - maxSilenceMs;
+  const since = finalAt - tickMs(config.parameters) - maxSilenceMs;
   const isAbsent = (seat: SeatIndex) => gone.has(seat) || (activity.get(seat)?.at ?? finalAt) < since;
   const inside = seatsInZone(config, zone);
   const present = inside.filter((seat) => !isAbsent(seat));

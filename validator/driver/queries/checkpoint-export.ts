@@ -18,6 +18,7 @@ export interface BackupsOptions extends Pick<DriverContext, "clock" | "chain" | 
   readonly sealer?: Sealer | undefined;
   readonly status: Pick<Status, "watch">;
   readonly guard: Pick<DiskGuard, "persist">;
+  readonly requestBlocks: () => void;
 }
 
 /** Longest wait for the requested number of blocks, ms. An idle chain makes few, and one is enough. */
@@ -60,6 +61,7 @@ export function createBackups(options: BackupsOptions) {
     for (;;) {
       const final = await finalBlock(toHeight(height + blocks.length + 1));
       if (!final) {
+        options.requestBlocks();
         if (await waitForChange(options, deadline - clock.now().monotonic, signal)) continue;
         return best ?? none("the chain did not go on above its checkpoint");
       }

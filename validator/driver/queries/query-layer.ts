@@ -5,9 +5,11 @@
  * needs them. Read-only: submissions and governance are delegated to the components that own them.
  */
 
+import { gatherMs } from "../../../protocol/consensus/pacing.ts";
 import { isCoveredBy } from "../../../protocol/consensus/time-gap.ts";
 import type { Height } from "../../../protocol/consensus/types.ts";
 import { sectionNames } from "../../../protocol/ledger/extensions/sections.ts";
+import { type BlockDemand, createBlockDemand } from "../block-demand.ts";
 import type { Execution } from "../execution/execution.ts";
 import type { Mempool } from "../mempool/mempool.ts";
 import type { DriverContext } from "../options.ts";
@@ -48,7 +50,8 @@ export function createQueryLayer(context: DriverContext, options: QueryLayerOpti
   const { sealer } = options;
   const proofSources = { clock, store, auditLogger, onFatal, chain, keys, ledger, guard, batches, settlement };
   const proofs = createProofs(proofSources);
-  const status = watchComponents(context, options);
+  const demand = createBlockDemand(context, governance.hasDeferred);
+  const status = watchComponents(context, options, demand);
   const queries = createQueries({ clock, store, ledger, state, batches, index, settlement, chain: view });
   const services: ValidatorServices = {
     ...queries,
@@ -62,6 +65,8 @@ export function createQueryLayer(context: DriverContext, options: QueryLayerOpti
     refreshBlockProof: createBlockProver({ store, ledger }, proofs),
     submit: payload.submit,
     shed: payload.shed,
+    gatherMs: () => gatherMs(state(), clock.now().monotonic),
+    requestBlocks: demand.request,
     settlements: settlement.stream,
     horizon: view.horizon,
     directory: view.directory,
@@ -81,7 +86,7 @@ export function createQueryLayer(context: DriverContext, options: QueryLayerOpti
     confirmDate: (date) => confirmDate(context, date),
     submitGovernance: (transaction) =>
       Promise.resolve(withKnownOutcome(governance.submit(transaction), transaction, governanceOutcomes)),
-    backup: createBackups({ clock, store, chain, guard, sealer, proofs, status }),
+    backup: createBackups({ clock, store, chain, guard, sealer, proofs, status, requestBlocks: demand.request }),
     finality: createFinalityProver(store, proofs),
     chainReport: createChainReports({ store, membership, ledger, shadow, governanceOutcomes, rehearsal, proofs }),
   };
@@ -112,7 +117,8 @@ function confirmDate({ clock, feed }: DriverContext, date: number): string {
 }
 
 /** Creates the validator's status from what each component knows. */
-function watchComponents(context: DriverContext, { signing, mempool, execution, target, sealer }: QueryLayerOptions) {
+function watchComponents(context: DriverContext, options: QueryLayerOptions, demand: BlockDemand) {
+  const { signing, mempool, execution, target, sealer } = options;
   const { clock, network, membership, ledger, state } = context;
   const { voting, staleStateCheck } = signing;
   const { submissions, dissemination, zoneOutage } = mempool;
@@ -134,6 +140,7 @@ function watchComponents(context: DriverContext, { signing, mempool, execution, 
       return [...names].map((name) => ({ name, outage: zoneOutage(name) }));
     },
     awaitsSeal: () => sealer?.awaitsSeal() ?? false,
+    onCheck: demand.check,
     isStaleCheckPending: () => staleStateCheck.isOverdue,
   });
 }

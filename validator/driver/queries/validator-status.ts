@@ -1,5 +1,7 @@
 /** The status of this validator: readiness with its reason, counters, peers. */
 
+import { restedUntil } from "../../../protocol/consensus/idling.ts";
+import { tickMs } from "../../../protocol/consensus/parameters.ts";
 import { roundOf, type State } from "../../../protocol/consensus/state.ts";
 import { findDateProblem } from "../../../protocol/consensus/time-gap.ts";
 import type { Block, DateProblem, Digest, Height } from "../../../protocol/consensus/types.ts";
@@ -48,6 +50,8 @@ export interface StatusOptions extends Pick<DriverContext, "clock" | "network" |
   readonly isStaleCheckPending: () => boolean;
   readonly awaitsSeal: () => boolean;
   readonly zones: () => ValidatorStatus["zones"];
+  /** Called once a second. */
+  readonly onCheck: () => void;
 }
 
 /** Blocks that a validator may be behind its peers, or in execution, and still be ready. */
@@ -56,13 +60,12 @@ const maxReadyLagBlocks = 64;
 const smoothing = 1 / 8;
 
 export function createStatus(options: StatusOptions): Status {
-  const { clock, membership, state, settlement, submissions, waitingSince } = options;
+  const { clock, membership, state, settlement, submissions } = options;
   const connected = new Set<PeerName>();
   const roundTrips = new Map<PeerName, number>();
   const watchers = new Set<() => void>();
   const liveness = createLivenessTracker();
-  const idleInterval = () => membership().config.parameters.idleInterval;
-  const stallDetector = createStallDetector({ clock, waitingSince, idleInterval, onChange: changed });
+  const stallDetector = watchProgress(options, changed);
   let timeouts = 0;
   let newest: Block | undefined;
   /** True after voting resumed, until the next block shows whether it helps. */
@@ -177,10 +180,24 @@ export function createStatus(options: StatusOptions): Status {
         leader: seats[roundOf(now, now.view).leader]?.member.id ?? "",
         timeouts,
         ...describeBlock(newest ?? now.blocks.get(now.finalized.hash), now),
+        restedMs: Math.max(0, Math.floor(restedUntil(now, clock.now().monotonic) - now.finalAt)),
         liveMembers: liveness.liveMembers(now),
       };
     },
   };
+}
+
+function watchProgress({ clock, membership, state, waitingSince, onCheck }: StatusOptions, onChange: () => void) {
+  // Without a quorum it is known that the next block will not come.
+  const lacksQuorum = ({ config, gone, totals }: State) => powerOf(config, gone) > totals.fault;
+  return createStallDetector({
+    clock,
+    waitingSince,
+    onChange,
+    onCheck,
+    tickMs: () => tickMs(membership().config.parameters),
+    restedUntil: () => (lacksQuorum(state()) ? 0 : restedUntil(state(), clock.now().monotonic)),
+  });
 }
 
 /** The newest block of a validator that is far behind says nothing about the chain's time. */

@@ -8,7 +8,7 @@ import { type Header, height as toHeight } from "../../../protocol/consensus/typ
 import { provenSet } from "../../../protocol/ledger/membership/validator-set-handover.ts";
 import { decodeDirectory, type ProvenDirectory } from "../../../protocol/ledger/proofs/proven-directory.ts";
 import { defaultTrustingPeriod } from "../../../protocol/ledger/proofs/trusting-period.ts";
-import { canSeal, type Seal } from "../../../protocol/seals/seal.ts";
+import { canSeal, type Seal, sealIntervalMs } from "../../../protocol/seals/seal.ts";
 import type { SealedRoot } from "../../../protocol/seals/sealed-proof.ts";
 import { readEraLeaves } from "../execution/receipt-history-store.ts";
 import type { SealServices } from "../service-interfaces.ts";
@@ -23,7 +23,6 @@ interface Target extends Omit<SealedRoot, "seals"> {
   readonly directory: ProvenDirectory & { readonly bytes: Uint8Array };
 }
 
-const sealIntervalMs = 60_000;
 const maxRounds = 32;
 /** Block time after which a gap is taken for permanent, and the operator no longer waits for it, ms. */
 const gapWaitMs = 3_600_000;

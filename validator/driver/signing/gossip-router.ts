@@ -80,6 +80,8 @@ export function createGossipRouter(options: GossipRouterOptions): GossipRouter {
         return equivocationDetector.receiveRelayed(from, message.statement);
       case "governance":
         return runThrottled(from, () => options.governance(from, message.transaction));
+      case "wake":
+        return seat === undefined ? undefined : feed({ kind: "wake", from: seat });
       default:
         message satisfies never;
     }
@@ -188,6 +190,7 @@ function epochOf(message: Gossip): number | undefined {
     case "certified":
     case "batch":
     case "governance":
+    case "wake":
       return undefined;
   }
 }

@@ -33,6 +33,8 @@ export interface GovernancePoolOptions extends Pick<DriverContext, "ledger" | "s
 }
 
 export interface GovernancePool {
+  /** Returns whether a transaction waits for a later block time or epoch. */
+  hasDeferred(): boolean;
   /** Takes a client's transaction, or this validator's own evidence, and gossips it. */
   submit(transaction: Uint8Array): GovernanceResult;
   /** Takes a peer's transaction, and passes it on if it is new here. */
@@ -106,6 +108,7 @@ export function createGovernancePool(options: GovernancePoolOptions): Governance
       // A member that has a transaction times out on leaders that lack it and so see no reason for a block.
       if (isWaiting(bytes) && !relay.wasSent(bytes)) relay.broadcast(bytes);
     },
+    hasDeferred: () => deferred.all().length > 0,
     isAccused: ({ blsKey }) => isSlashedOrRemoved(blsKey, ledger().state) || hasEvidenceAgainst(blsKey),
     executed(block, result) {
       auditLogger.logGovernance(block, result);

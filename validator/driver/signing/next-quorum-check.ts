@@ -3,6 +3,7 @@
  * reports who is silent when it proposes, and checks other leaders' reports before it votes.
  */
 import { usesAggregators } from "../../../protocol/consensus/aggregation/aggregators.ts";
+import { tickMs } from "../../../protocol/consensus/parameters.ts";
 import type { State } from "../../../protocol/consensus/state.ts";
 import {
   type Block,
@@ -32,7 +33,7 @@ function hasFallenSilent({ config, gone, activity, enteredAt }: State, seat: Sea
   if (gone.has(seat)) return true;
   // Signs of life that come through aggregators are some views old.
   if (usesAggregators(config)) return false;
-  return enteredAt - (activity.get(seat)?.at ?? enteredAt) > config.parameters.idleInterval + maxSilenceMs;
+  return enteredAt - (activity.get(seat)?.at ?? enteredAt) > tickMs(config.parameters) + maxSilenceMs;
 }
 
 /** Bounds the allowance for distance, which a member could feign, ms. */

@@ -28,11 +28,15 @@ export interface SessionCallersOptions {
   readonly hasRole?: (caller: Caller) => boolean;
 }
 
+/** Interval at which connections without new calls follow a change of sites, ms. */
+const sitesCheckMs = 250;
+
 /** `ca`: the own authorities and their revocation lists, PEM. */
 export function createSessionCallers({ sites, hasRole }: SessionCallersOptions, ca = "") {
   const open = new Map<ServerHttp2Session, Authenticated>();
   let ownAuthorities = parsePemCertificates(ca);
   let known = sites?.();
+  let following: NodeJS.Timeout | undefined;
 
   /** Applies a change of sites to open connections, and ends those that have no rights left. */
   function refresh(): void {
@@ -44,6 +48,15 @@ export function createSessionCallers({ sites, hasRole }: SessionCallersOptions, 
       caller.site = siteRightsOf(path, known ?? []);
       if (hadRights && !caller.site) session.destroy();
     }
+  }
+
+  /** Refreshes for as long as a connection is open that a site may vouch for. */
+  function follow(): void {
+    following ??= setTimeout(() => {
+      following = undefined;
+      refresh();
+      if (open.values().some(({ path }) => path.length > 0)) follow();
+    }, sitesCheckMs).unref();
   }
 
   /** Returns the caller, or the reason to end the connection. */
@@ -61,6 +74,7 @@ export function createSessionCallers({ sites, hasRole }: SessionCallersOptions, 
     // The own authority is on the chain too, which must not bring a revoked certificate back.
     const isDecided = socket.authorized ? hasRole?.(own) : leadsTo(valid, ownAuthorities);
     const path = isDecided ? [] : valid;
+    if (path.length > 0) follow();
     const site = siteRightsOf(path, known ?? []);
     if (socket.authorized || site) return { caller: { ...own, site }, leaf, path };
     return `neither the own authority (${socket.authorizationError}) nor a site vouches for the client's certificate`;

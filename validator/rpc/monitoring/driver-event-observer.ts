@@ -13,8 +13,8 @@ import { createParticipationTracker } from "./vote-participation.ts";
 
 export interface Observation {
   readonly observe: Observer;
-  /** Looks for members that fell silent. Call it several times within `unreachableAfterMs`. */
-  readonly tick: () => void;
+  /** Looks for members that fell silent. Returns the time after which to call it again, ms. */
+  readonly tick: () => number;
   /** Returns percentiles in ms over the last 256 messages settled here; 0 while there are none. */
   readonly settlementLatency: () => { readonly p50: number; readonly p99: number };
 }
@@ -111,6 +111,7 @@ export function createObservation(options: ObservationOptions): Observation {
         metrics.count("network_partition_events_total", { peer: seat });
         log("peer-unreachable", { peer: seat, silentMs: Math.round(silentMs) });
       }
+      return reachability.untilNext(now());
     },
     settlementLatency: () => percentilesOf(latencies),
   };
@@ -242,6 +243,9 @@ function observeProgress(event: ProgressEvent, metrics: Metrics): void {
       metrics.set("consensus_height", { state: "executed" }, event.height);
       metrics.count("ledger_payments_total", { result: "settled" }, event.settled);
       return metrics.count("ledger_payments_total", { result: "rejected" }, event.rejected);
+    case "block-cost":
+      metrics.record("consensus_block_cpu_seconds", {}, event.milliseconds / 1000);
+      return metrics.set("consensus_pace_seconds", {}, event.pace / 1000);
     case "block-settled":
       return metrics.set("consensus_height", { state: "settled" }, event.height);
     case "pending-payments":

@@ -58,6 +58,21 @@ export const metricTable = {
     owner: "consensus",
     help: "Blocks that became final.",
   },
+  consensus_block_cpu_seconds: {
+    type: "histogram",
+    labels: {},
+    unit: "seconds",
+    owner: "consensus",
+    help: "CPU time of this process for a small block, from its vote until its execution.",
+    buckets: latencyBuckets,
+  },
+  consensus_pace_seconds: {
+    type: "gauge",
+    labels: {},
+    unit: "seconds",
+    owner: "consensus",
+    help: "How long this validator, as a leader, gathers payments under a light load. At most `maxPace`.",
+  },
   consensus_blocks_in_memory: {
     type: "gauge",
     labels: {},

@@ -13,8 +13,10 @@ export interface Reachability {
   readonly recordContact: (seat: string, now: number) => ReachabilityChange | undefined;
   /** Records a closed connection. The member's silence counts from when it was last heard. */
   readonly recordDisconnect: (seat: string, now: number) => void;
-  /** Returns the members whose silence has just crossed the bound. Must be called regularly. */
+  /** Returns the members whose silence has just crossed the bound. */
   readonly check: (now: number) => readonly ReachabilityChange[];
+  /** Returns the time before which no further member can cross it, ms. */
+  readonly untilNext: (now: number) => number;
 }
 
 /** Tracks the `expected` members from the start, and others from when each is first heard or lost. */
@@ -26,7 +28,12 @@ export function createReachability(options: {
   const members = new Map<string, { lastContactMs: number; unreachable: boolean }>(
     options.expected.map((seat) => [seat, { lastContactMs: options.now, unreachable: false }]),
   );
+  const boundMs = () => options.unreachableAfterMs + pingSpreadMs(members.size);
   return {
+    untilNext(now) {
+      const heard = members.values().filter(({ unreachable }) => !unreachable);
+      return Math.min(now, ...heard.map(({ lastContactMs }) => lastContactMs)) + boundMs() + 1 - now;
+    },
     recordContact: (seat, now) => {
       const member = members.get(seat);
       members.set(seat, { lastContactMs: now, unreachable: false });
@@ -37,9 +44,8 @@ export function createReachability(options: {
     },
     check: (now) => {
       const changes: ReachabilityChange[] = [];
-      const boundMs = options.unreachableAfterMs + pingSpreadMs(members.size);
       for (const [seat, member] of members) {
-        if (member.unreachable || now - member.lastContactMs <= boundMs) continue;
+        if (member.unreachable || now - member.lastContactMs <= boundMs()) continue;
         members.set(seat, { ...member, unreachable: true });
         changes.push({ kind: "unreachable", seat, silentMs: now - member.lastContactMs });
       }

@@ -238,7 +238,7 @@ test("one call reads 1,000 payloads of several blocks, and looks each bundle up 
   expect(contents.map(([height]) => BigInt(height!))).toEqual(heights);
   expect(lookups).toEqual([1, 2]);
   const codeOf = async (request: object) => (await errorOf(settlement.getPrivate({ messages, ...request }))).code;
-  expect(await codeOf({ heights: heights.with(700, 500n) })).toBe(Code.Unavailable);
+  expect(await codeOf({ heights: [...heights.slice(1), 500n] })).toBe(Code.Unavailable);
   expect(await codeOf({ heights: heights.slice(1) })).toBe(Code.InvalidArgument);
   expect(await codeOf({ messages: [...messages, messages[0]] })).toBe(Code.InvalidArgument);
 });

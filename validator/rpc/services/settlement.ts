@@ -75,6 +75,7 @@ export interface ReadServices
     | "privatePayload"
     | "blockRange"
   > {
+  readonly requestBlocks?: () => void;
   readonly seals?: (Pick<SealServices, "cover"> & Partial<SealServices>) | undefined;
   /** May leave out blocks that have nothing for `institution`. */
   settlements(fromHeight: number, signal: AbortSignal, institution?: number): AsyncIterable<SettledBlock>;
@@ -185,7 +186,15 @@ export function routeSettlement(router: ConnectRouter, options: SettlementOption
       metrics.count("ingress_messages_total", { outcome: result.kind });
       if (result.kind === "accepted")
         metrics.record("ingress_accept_seconds", {}, (performance.now() - started) / 1000);
-      return toSubmitResponse(result);
+      return { ...toSubmitResponse(result), gatherMs: services().gatherMs() };
+    }),
+  );
+
+  router.rpc(
+    SettlementService.method.requestBlocks,
+    unary(() => {
+      services().requestBlocks();
+      return {};
     }),
   );
 
@@ -455,6 +464,8 @@ function routeListPending(router: ConnectRouter, options: SettlementOptions): vo
 
 /** Adds the blocks that were known throughout the search, during which others may be executed or forgotten. */
 async function withHorizon<T extends object>(services: ReadOptions["services"], search: () => Promise<T>) {
+  // The caller may wait for the horizon to pass a deadline.
+  services().requestBlocks?.();
   const before = services().horizon();
   const answer = await search();
   const after = services().horizon();

@@ -208,6 +208,7 @@ export function statusMessage(
     settlementP50: latency.p50,
     settlementP99: latency.p99,
     blockTime: BigInt(status.blockTime),
+    restedMs: status.restedMs,
     block: bytesOf(status.block),
     blockPayments: status.blockPayments,
     blockView: BigInt(status.blockView),

@@ -99,6 +99,7 @@ export const status: ValidatorStatus = {
   leader: "one",
   timeouts: 2,
   blockTime: 1_700_000_000_000,
+  restedMs: 0,
   block: digest("cd".repeat(32)),
   blockPayments: 9,
   blockView: 4,
@@ -235,6 +236,8 @@ export function scriptedServices(): Script {
         return script.answerSubmit(message);
       },
       shed: () => undefined,
+      gatherMs: () => 0,
+      requestBlocks() {},
       settlements: async function* (fromHeight, signal) {
         try {
           if (fromHeight === 99) throw new BlockPrunedError(100);

@@ -74,6 +74,12 @@ export declare type Broadcast = Message<"validator.v1.Broadcast"> & {
      */
     value: CertifiedBatch;
     case: "certified";
+  } | {
+    /**
+     * @generated from field: validator.v1.Wake wake = 9;
+     */
+    value: Wake;
+    case: "wake";
   } | { case: undefined; value?: undefined };
 };
 
@@ -82,6 +88,20 @@ export declare type Broadcast = Message<"validator.v1.Broadcast"> & {
  * Use `create(BroadcastSchema)` to create a new message.
  */
 export declare const BroadcastSchema: GenMessage<Broadcast>;
+
+/**
+ * The sender asks leaders for a block every `tickInterval` in the next five seconds.
+ *
+ * @generated from message validator.v1.Wake
+ */
+export declare type Wake = Message<"validator.v1.Wake"> & {
+};
+
+/**
+ * Describes the message validator.v1.Wake.
+ * Use `create(WakeSchema)` to create a new message.
+ */
+export declare const WakeSchema: GenMessage<Wake>;
 
 /**
  * @generated from message validator.v1.Proposal

@@ -129,6 +129,14 @@ export declare type SubmitResponse = Message<"validator.v1.SubmitResponse"> & {
    * @generated from field: uint64 height = 5;
    */
   height: bigint;
+
+  /**
+   * While blocks are paced, a message that is submitted this many ms from now settles as early as one submitted at once.
+   * A client that gathers payments meanwhile saves itself and the validators work. It should bound this advice.
+   *
+   * @generated from field: uint32 gather_ms = 6;
+   */
+  gatherMs: number;
 };
 
 /**
@@ -161,6 +169,30 @@ export enum SubmitResponse_Outcome {
  * Describes the enum validator.v1.SubmitResponse.Outcome.
  */
 export declare const SubmitResponse_OutcomeSchema: GenEnum<SubmitResponse_Outcome>;
+
+/**
+ * @generated from message validator.v1.RequestBlocksRequest
+ */
+export declare type RequestBlocksRequest = Message<"validator.v1.RequestBlocksRequest"> & {
+};
+
+/**
+ * Describes the message validator.v1.RequestBlocksRequest.
+ * Use `create(RequestBlocksRequestSchema)` to create a new message.
+ */
+export declare const RequestBlocksRequestSchema: GenMessage<RequestBlocksRequest>;
+
+/**
+ * @generated from message validator.v1.RequestBlocksResponse
+ */
+export declare type RequestBlocksResponse = Message<"validator.v1.RequestBlocksResponse"> & {
+};
+
+/**
+ * Describes the message validator.v1.RequestBlocksResponse.
+ * Use `create(RequestBlocksResponseSchema)` to create a new message.
+ */
+export declare const RequestBlocksResponseSchema: GenMessage<RequestBlocksResponse>;
 
 /**
  * @generated from message validator.v1.WatchSettlementsRequest
@@ -2889,6 +2921,13 @@ export declare type GetStatusResponse = Message<"validator.v1.GetStatusResponse"
   blockTime: bigint;
 
   /**
+   * Time since then in which the chain has rested, because nothing needed a block, ms.
+   *
+   * @generated from field: uint32 rested_ms = 43;
+   */
+  restedMs: number;
+
+  /**
    * @generated from field: bytes block = 21;
    */
   block: Uint8Array;
@@ -3338,6 +3377,16 @@ export declare const SettlementService: GenService<{
     methodKind: "server_streaming";
     input: typeof WatchSettlementsRequestSchema;
     output: typeof SettledBlockSchema;
+  },
+  /**
+   * Has an idle chain make a block every `tickInterval` for five seconds, for a client that waits for a later block time.
+   *
+   * @generated from rpc validator.v1.SettlementService.RequestBlocks
+   */
+  requestBlocks: {
+    methodKind: "unary";
+    input: typeof RequestBlocksRequestSchema;
+    output: typeof RequestBlocksResponseSchema;
   },
   /**
    * @generated from rpc validator.v1.SettlementService.GetMessage

@@ -1,0 +1,60 @@
+/**
+ * Keeps the chain from resting while this validator or one of its clients counts on blocks. Reasons that follow from
+ * the chain need no message: every member knows them (`protocol/ledger/next-block.ts`).
+ */
+import { encodeGossip } from "../../protocol/codec/gossip.ts";
+import { awakeMs, mayRest } from "../../protocol/consensus/idling.ts";
+import { maySign } from "../../protocol/consensus/state.ts";
+import { versionToDeclare } from "../../protocol/ledger/rules-by-version.ts";
+import type { DriverContext } from "./options.ts";
+
+export interface BlockDemand {
+  /** Has the chain tick for at least `awakeMs`. */
+  request(): void;
+  /** Asks the members for blocks if there is a reason. Must be called about once a second. */
+  check(): void;
+}
+
+/** Time between two requests to the members, ms. However often clients ask, members get no more. */
+const repeatMs = awakeMs - 2_000;
+/** Checkpoint intervals after which the log has no erased payloads any more (docs/operations/archive.md). */
+const erasureIntervals = 5;
+
+/** Returns whether this validator waits for something that only blocks bring about. */
+function hasReason({ state, ledger, store, chain }: DriverContext): boolean {
+  const core = state();
+  const { config, self = 0 } = core;
+  // Only blocks show the others that it does not vote, and only after one does it measure its volume again.
+  if (!maySign(core) || core.reserveOnly) return true;
+  const { dropUpTo } = store.archive;
+  if (dropUpTo > 0 && core.finalized.height < dropUpTo + erasureIntervals * config.parameters.checkpointInterval)
+    return true;
+  // A leader declares the protocol version that it knows in its own blocks.
+  const { version, declared } = ledger().state.governance.protocol;
+  return versionToDeclare(version, chain.rules) !== declared?.[config.members[self]?.blsKey ?? ""];
+}
+
+/** `hasDeferred`: returns whether a governance transaction waits for a later block time. */
+export function createBlockDemand(context: DriverContext, hasDeferred: () => boolean): BlockDemand {
+  const { clock, network, state, feed } = context;
+  let requestedAt = Number.NEGATIVE_INFINITY;
+  let sentAt = Number.NEGATIVE_INFINITY;
+
+  function check(): void {
+    const { self } = state();
+    const now = clock.now().monotonic;
+    if (self === undefined || !mayRest(state()) || now - sentAt < repeatMs) return;
+    if (requestedAt <= sentAt && !hasDeferred() && !hasReason(context)) return;
+    sentAt = now;
+    network.broadcast(encodeGossip({ kind: "wake" }));
+    feed({ kind: "wake", from: self });
+  }
+
+  return {
+    check,
+    request() {
+      requestedAt = clock.now().monotonic;
+      check();
+    },
+  };
+}

@@ -2,10 +2,23 @@
 import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
+import type { Context } from "./options.ts";
 
 /** Directory of this working tree. */
 export const workingTree = join(import.meta.dirname, "..");
 const cache = join(workingTree, ".cache/bench");
+
+export const ownBuild = "this build";
+
+export interface Build {
+  readonly name: string;
+  readonly root: string;
+}
+
+/** Returns this build, and then the commit that `--peer` names, if any. */
+export function buildsOf({ peer, progress }: Context): Build[] {
+  return [{ name: ownBuild, root: workingTree }, ...(peer ? [{ name: peer, root: checkOut(peer, progress) }] : [])];
+}
 
 /** Resolves a git revision to its commit hash. Throws if there is none. */
 function resolveCommit(name: string): string {
@@ -18,7 +31,7 @@ function resolveCommit(name: string): string {
 export const describeWorkingTree = (): string => git("describe", "--always", "--exclude=*", "--dirty").stdout.trim();
 
 /** Returns the directory of the installed revision. Installs it first if necessary, which takes a minute. */
-export function checkOut(revision: string, progress: (line: string) => void): string {
+function checkOut(revision: string, progress: (line: string) => void): string {
   const commit = resolveCommit(revision);
   const finished = join(cache, commit);
   if (existsSync(finished)) return finished;

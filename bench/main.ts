@@ -8,11 +8,13 @@ import { measureLedgers } from "./ledger/figure.ts";
 import { measureOperator } from "./operator/figure.ts";
 import { type Context, type FigureName, type Options, parseOptions, usage } from "./options.ts";
 import { measureScale } from "./scale/figure.ts";
+import { measureStart } from "./start/figure.ts";
 import { measureWan } from "./wan/figure.ts";
 
 const figures: Readonly<Record<FigureName, (context: Context) => Promise<void>>> = {
   documents: measureDocuments,
   cost: measureCost,
+  start: measureStart,
   singles: (context) => measureLedgers(context, "singles"),
   files: (context) => measureLedgers(context, "files"),
   alone: (context) => measureLedgers(context, "alone"),

@@ -11,9 +11,9 @@ documents (the default)
   What a bank gets: from its pacs.008 to the final pacs.002 and the delivery. 3 runs of 5 s after 20 s.
   --scenario NAME,… ${scenarioNames.join(", ")}
                     (default: post,grpc)
-  --window N        documents in flight, instead of each scenario's number
+  --window N        documents in flight, instead of each saturating scenario's number
   --rate N          offers so many documents a second instead
-  --peer COMMIT     installs that commit, and runs its own benchmark in turns with this one
+  --peer COMMIT     installs that commit, and gives its swarm the same loads, in turns with this one
   --sweep FILE      plots latency against load as SVG instead
   --write FILE      puts the table into this Markdown file, between its two "bench" comments
 
@@ -23,6 +23,10 @@ cost
   --record          writes the counts to that file
   --sites PROGRAM   lists where the counts come from instead: ${programs.join(", ")}
   --profile DIR     lists where CPU time goes instead, and leaves a profile of each program and load there
+
+start
+  The time until \`npm start\` is ready, from its second start on. 3 runs.
+  --peer COMMIT     as above
 
 singles, files, alone
   The ledger without gateways: saturated with single payments or with files of 1,000, or one payment at a time.
@@ -49,12 +53,12 @@ operator
   --swarms N        default 300
 
 All figures
-  --runs N          each on a new chain, except in age
+  --runs N          each on a new chain, except in documents, start and age
   --seconds S       measured time
   --warmup S        time before it
   --json FILE       writes everything that was measured
   --directory DIR   for the data (default .bench): a disk, not memory
-  --profile DIR     every pod leaves a CPU profile there (not in age, scale and operator)
+  --profile DIR     every pod leaves a CPU profile there (not in start, age, scale and operator)
   --help`;
 
 const count = z.coerce.number().int().positive();
@@ -67,7 +71,18 @@ const ageSeconds = z
   .transform((text) => Number(text.slice(0, -1)) * (secondsPer[text.slice(-1)] ?? 0))
   .refine((seconds) => seconds > 0 && seconds <= 5 * 86_400, "expected a time such as 30m, 6h or 1d, at most 5d");
 
-const figureName = z.enum(["documents", "cost", "singles", "files", "alone", "wan", "age", "scale", "operator"]);
+const figureName = z.enum([
+  "documents",
+  "cost",
+  "start",
+  "singles",
+  "files",
+  "alone",
+  "wan",
+  "age",
+  "scale",
+  "operator",
+]);
 export type FigureName = z.infer<typeof figureName>;
 
 const schema = z.object({
@@ -106,6 +121,7 @@ const saturation: Settings = { seconds: 10, warmup: 20, takes: ["window", "peer"
 const settings: Readonly<Record<FigureName, Settings>> = {
   documents: { seconds: 5, warmup: 20, takes: ["scenario", "window", "rate", "peer", "sweep", "write", "profile"] },
   cost: { seconds: 0, warmup: 0, takes: ["load", "record", "sites", "profile"] },
+  start: { seconds: 0, warmup: 0, takes: ["peer"] },
   singles: saturation,
   files: saturation,
   alone: { seconds: 10, warmup: 20, takes: ["peer", "profile"] },

@@ -18,9 +18,14 @@ export function describeBuildAndHost(directory: string): string {
 }
 
 /** Measures the turns, and prints and saves the results. */
-export async function measureAndReport(context: Context, turns: readonly Turn[], labels: Labels = {}) {
-  const caption = `${describeBuildAndHost(context.directory)}; ${context.runs} × ${context.measureMs / 1000} s.`;
-  const series = await takeTurns(context, turns);
+export const measureAndReport = (context: Context, turns: readonly Turn[], labels: Labels = {}) =>
+  reportOn(context, () => takeTurns(context, turns), labels);
+
+/** Prints and saves what `measure` returns. */
+export async function reportOn(context: Context, measure: () => Promise<readonly Series[]>, labels: Labels) {
+  const { runs, measureMs } = context;
+  const caption = `${describeBuildAndHost(context.directory)}; ${runs} ${measureMs ? `× ${measureMs / 1000} s` : "runs"}.`;
+  const series = await measure();
   saveJson(context, { caption, series });
   console.log(`${formatSeries(series, labels)}\n\n${caption}`);
   return { caption, series };

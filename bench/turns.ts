@@ -15,7 +15,7 @@ export interface Turn {
   readonly run: (context: Context) => Promise<Readonly<Record<string, Values>>>;
 }
 
-/** The rounds of one scenario on one system. Other builds read `scenario` and `rounds` from the JSON output. */
+/** The rounds of one scenario on one system. */
 export interface Series {
   readonly scenario: string;
   readonly system: string;
@@ -65,8 +65,11 @@ export async function inOwnDirectory<Result>(context: Context, work: (context: C
 /** As in a cluster. The devnet's operator asks validators more often, which takes CPU time from them. */
 export const reporting = { statusEveryMs: 1_000, roundEveryMs: 3_000 };
 
+/** What of the context a swarm is started with. */
+export type SwarmContext = Pick<Context, "directory" | "signal" | "profile">;
+
 /** Returns what the test kit needs to start a turn's swarm. */
-export function swarmOptions({ directory, signal, profile }: Context): SwarmOptions {
+export function swarmOptions({ directory, signal, profile }: SwarmContext): SwarmOptions {
   const env = profile ? { NODE_OPTIONS: `--cpu-prof --cpu-prof-dir="${profile}"` } : {};
   return { directory: join(directory, "swarm"), signal, env, reporting };
 }

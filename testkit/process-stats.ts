@@ -12,6 +12,8 @@ export function cpuSeconds(pid: number): number {
   return (Number(fields[11]) + Number(fields[12])) / ticksPerSecond;
 }
 
+export const parentOf = (pid: number): number => parseProcField(readFileSync(`/proc/${pid}/status`, "utf8"), "PPid");
+
 /** Bytes of memory that only this process uses: heap, buffers, stacks. */
 export function anonymousBytes(pid: number): number {
   return parseProcField(readFileSync(`/proc/${pid}/status`, "utf8"), "RssAnon") * 1024;

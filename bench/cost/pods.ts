@@ -4,11 +4,10 @@ import { once } from "node:events";
 import { connect } from "node:net";
 import { createInterface } from "node:readline";
 import { connectValidator } from "../../client/connect.ts";
-import { sharedCompileCache } from "../../devnet/bundled-programs.ts";
 import { type SwarmOptions, startSwarm } from "../../testkit/swarm.ts";
 import { eventually } from "../../testkit/wait.ts";
 import type { BankState } from "../documents/banks.ts";
-import { banksOf, processesOf } from "../documents/load.ts";
+import { describeSwarms, stateOf } from "../documents/processes.ts";
 import { departures, gatewayHeap } from "../documents/variants.ts";
 import { reporting } from "../turns.ts";
 import { type Counts, countsOf, type Program, type Results, socketOf } from "./counters.ts";
@@ -35,7 +34,7 @@ export interface CountingOptions extends Pick<SwarmOptions, "directory" | "signa
   readonly gatewayPreload?: string;
 }
 
-function swarmOptionsOf({ isProfiled, gatewayPreload, ...rest }: CountingOptions, compileCache: string): SwarmOptions {
+function swarmOptionsOf({ isProfiled, gatewayPreload, ...rest }: CountingOptions): SwarmOptions {
   const preload = `--import=${import.meta.resolve("./preload.ts")}${isProfiled ? "?profile" : ""}`;
   const gateway = [preload, ...gatewayHeap, ...(gatewayPreload ? [`--import=${gatewayPreload}`] : [])];
   return {
@@ -44,7 +43,7 @@ function swarmOptionsOf({ isProfiled, gatewayPreload, ...rest }: CountingOptions
     ownCertificates: true,
     nodeOptions: { gateway, validator: [preload], archiver: [preload] },
     // The preload changes the programs' text, so it would displace the compiled code of other swarms.
-    env: { NODE_COMPILE_CACHE: `${compileCache}-counted` },
+    env: { NODE_DISABLE_COMPILE_CACHE: "1" },
     // Trails are copied once a minute, which would fall into any one round.
     configure: ({ program }, config) =>
       program === "archiver" ? { ...config, intervalSeconds: 1, trails: undefined } : config,
@@ -66,16 +65,14 @@ async function connectPreload(pid: number, stack: AsyncDisposableStack) {
 /** Starts the quickstart. */
 export async function startCountedSwarm(options: CountingOptions = {}): Promise<CountedSwarm> {
   await using stack = new AsyncDisposableStack();
-  const swarm = stack.use(
-    await startSwarm("quickstart", departures, swarmOptionsOf(options, await sharedCompileCache())),
-  );
+  const swarm = stack.use(await startSwarm("quickstart", departures, swarmOptionsOf(options)));
+  const description = await describeSwarms([swarm]);
   const pods = await Promise.all(
-    (await processesOf(swarm)).map(async (pod) => ({ ...pod, ask: await connectPreload(pod.pid, stack) })),
+    description.pods.map(async (pod) => ({ ...pod, ask: await connectPreload(pod.pid, stack) })),
   );
   const podsOf = (program: Program) => pods.filter(({ component }) => component === program);
   const { admin } = stack.use(connectValidator(swarm.validator(0).url, { tls: () => swarm.tls }));
   const archiver = swarm.pods("archiver")[0]!;
-  const banks = banksOf(swarm);
   // Its streams of status would be counted as the validators' work.
   await swarm.observer.close();
   stack.defer(() => archiver.signal("SIGCONT"));
@@ -86,7 +83,7 @@ export async function startCountedSwarm(options: CountingOptions = {}): Promise<
     JSON.parse(archiver.logs().findLast((line) => line.includes('"archived"')) ?? "{}").height;
   const owned = stack.move();
   return {
-    banks,
+    banks: description.banks.map(stateOf),
     ask,
     height,
     gatewayPid: podsOf("gateway")[0]!.pid,

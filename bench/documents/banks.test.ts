@@ -4,7 +4,12 @@ import { connectBanks } from "./banks.ts";
 import type { Listener } from "./transport.ts";
 
 function sendOne() {
-  const common = { currency: "EUR", ports: { clients: 0, grpc: 0 }, secureContext: createSecureContext() };
+  const common = {
+    currency: "EUR",
+    servername: "",
+    ports: { clients: 0, grpc: 0 },
+    secureContext: createSecureContext(),
+  };
   const states = ["A", "B"].map((bic) => ({ ...common, bic, cursors: { deliveries: "", reports: "" } }));
   const listeners: Listener[] = [];
   const [submit, done] = [vi.fn(), vi.fn()];

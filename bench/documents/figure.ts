@@ -1,67 +1,67 @@
 /** The figure `documents`: from a bank's pacs.008 to its final pacs.002 and the delivery, with mutual TLS. */
-import { spread } from "../../testkit/statistics.ts";
-import { checkOut, workingTree } from "../checkout.ts";
-import { formatMarkdownTable, formatNumber } from "../markdown.ts";
+import { mkdirSync } from "node:fs";
+import { join } from "node:path";
+import { type Build, buildsOf } from "../checkout.ts";
 import type { Context } from "../options.ts";
-import { measureAndReport, valuesOf, writeTable } from "../report.ts";
-import type { Series, Turn } from "../turns.ts";
-import { measureVariant, scenariosByVariant } from "./load.ts";
-import { measureBuild } from "./other-build.ts";
-import { minRampMs, type Round } from "./round.ts";
-import { type ScenarioName, scenarios } from "./scenarios.ts";
+import { reportOn, writeTable } from "../report.ts";
+import { inOwnDirectory, type Series, type Turn, takeTurns } from "../turns.ts";
+import { type Deployment, deploy } from "./deployment.ts";
+import { loadOf, scenariosByVariant, withBanks } from "./load.ts";
+import { minRampMs } from "./round.ts";
+import { type ScenarioName, scenarios, type VariantName } from "./scenarios.ts";
 import { sweepLoad } from "./sweep.ts";
-
-const ownBuild = "this build";
-
-const labels: Readonly<Record<keyof Round, string>> = {
-  rate: "documents/s",
-  p50: "p50, ms",
-  p99: "p99, ms",
-  gateways: "CPU of gateways, µs",
-  validators: "CPU of validators, µs",
-  archivers: "CPU of archivers, µs",
-  exporters: "CPU of exporters, µs",
-  generator: "CPU of banks and operator, µs",
-  throttled: "throttled",
-};
+import { formatComparison, formatMedians, labels } from "./tables.ts";
 
 export async function measureDocuments(context: Context): Promise<void> {
   if (context.sweep) return sweepLoad(context, context.sweep);
-  const turns = context.peer ? turnsOfBuilds(context, context.peer) : turnsOfVariants(context);
-  const { series, caption } = await measureAndReport(context, turns, labels);
+  const builds = buildsOf(context);
+  async function measure(): Promise<Series[]> {
+    const all: Series[] = [];
+    for (const variant of scenariosByVariant(context).keys())
+      all.push(...(await inOwnDirectory(context, (own) => measureVariant(own, variant, builds))));
+    return all;
+  }
+  const { series, caption } = await reportOn(context, measure, labels);
+  if (context.peer) console.log(`\n${formatComparison(series)}`);
   writeTable(context, `${formatMedians(context, series)}\n\nMedians. ${caption}`);
 }
 
-const loadOf = ({ rate, window }: Context, scenario: ScenarioName) =>
-  rate ? { rate } : { window: window ?? scenarios[scenario].window };
-
-function turnsOfVariants(context: Context): Turn[] {
-  return [...scenariosByVariant(context).keys()].map((variant) => ({
-    system: ownBuild,
-    run: (turn) =>
-      measureVariant(turn, variant, (run, scenario, warmupMs) =>
-        run({ load: loadOf(turn, scenario), rampMs: Math.max(minRampMs, warmupMs), measureMs: turn.measureMs }),
-      ),
-  }));
+/** Starts the variant once for each build, and measures its scenarios on them in turns. */
+async function measureVariant(context: Context, variant: VariantName, builds: readonly Build[]): Promise<Series[]> {
+  const { profile, progress, warmupMs } = context;
+  await using stack = new AsyncDisposableStack();
+  const deployments = new Map<string, Deployment>();
+  for (const [at, { name, root }] of builds.entries()) {
+    progress(`starting ${variant} of ${name}`);
+    const directory = join(context.directory, String(at));
+    mkdirSync(directory);
+    const deployment = await deploy(root, variant, { ...context, directory }, stack);
+    deployment.pause();
+    deployments.set(name, deployment);
+    if (profile)
+      progress(`profiles by process id: ${deployment.pods.map(({ name, pid }) => `${name} ${pid}`).join(", ")}`);
+  }
+  const series: Series[] = [];
+  for (const [at, name] of scenariosByVariant(context).get(variant)!.entries()) {
+    // Later scenarios find most of the code compiled.
+    const ownWarmupMs = at === 0 ? warmupMs : warmupMs / 4;
+    const turns = [...deployments].map(([system, each]) => ({ system, run: createRun(each, name, ownWarmupMs) }));
+    series.push(...(await takeTurns(context, turns)));
+  }
+  return series;
 }
 
-/** Both builds start in a new process each time, so that only the build differs. */
-function turnsOfBuilds({ progress }: Context, commit: string): Turn[] {
-  const root = checkOut(commit, progress);
-  return [
-    { system: ownBuild, run: (turn) => measureBuild(workingTree, turn) },
-    { system: commit, run: (turn) => measureBuild(root, turn) },
-  ];
-}
-
-function formatMedians(context: Context, series: readonly Series[]): string {
-  const shown = ["rate", "p50", "p99"] as const;
-  const rows = series
-    .filter(({ system }) => system === ownBuild)
-    .map((each) => {
-      const { window = Number.NaN } = loadOf(context, each.scenario as ScenarioName);
-      const medians = shown.map((name) => spread(valuesOf(each, name)).median);
-      return [each.scenario, ...[window, ...medians].map(formatNumber)];
-    });
-  return formatMarkdownTable([["scenario", "in flight", ...shown.map((name) => labels[name])], ...rows]);
+/** The deployment runs only during a round. The first round's ramp is the warm-up. */
+function createRun(deployment: Deployment, name: ScenarioName, warmupMs: number): Turn["run"] {
+  let rampMs = Math.max(minRampMs, warmupMs);
+  return async (context) => {
+    const options = {
+      load: loadOf(context, name),
+      rampMs,
+      measureMs: context.measureMs * (scenarios[name].stretch ?? 1),
+    };
+    rampMs = minRampMs;
+    deployment.resume();
+    return { [name]: await withBanks(context, deployment, name, (run) => run(options)).finally(deployment.pause) };
+  };
 }

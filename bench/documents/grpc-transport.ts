@@ -7,9 +7,9 @@ const windowBytes = 4 << 20;
 const [outcomeAccepted, outcomeReported, outcomeBusy] = [1, 3, 7];
 const requestsFeed = 3;
 
-export const grpcTransport: Transport = ({ ports, secureContext }, cursors, listener) => {
+export const grpcTransport: Transport = ({ ports, secureContext, servername }, cursors, listener) => {
   const settings = { initialWindowSize: windowBytes };
-  const session = connect(`https://127.0.0.1:${ports.grpc}`, { secureContext, servername: "localhost", settings });
+  const session = connect(`https://127.0.0.1:${ports.grpc}`, { secureContext, servername, settings });
   session.on("connect", () => session.setLocalWindowSize(windowBytes));
   session.on("error", ({ message }) => listener.failed(message));
   for (const [at, feed] of (["deliveries", "reports"] as const).entries())

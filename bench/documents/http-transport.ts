@@ -9,8 +9,8 @@ const maxOpening = 32;
 /** `poolSize`: the connections of a bank. */
 export const httpTransport =
   (poolSize: number): Transport =>
-  ({ bic, ports, secureContext }, cursors, listener) => {
-    const target = { host: "127.0.0.1", port: ports.clients, secureContext, servername: "localhost" };
+  ({ bic, ports, secureContext, servername }, cursors, listener) => {
+    const target = { host: "127.0.0.1", port: ports.clients, secureContext, servername };
     const feeds = (["deliveries", "reports"] as const).map((feed) => {
       const after = cursors[feed] && `&from=${encodeURIComponent(cursors[feed])}`;
       const path = `/institutions/${bic}/${feed === "reports" ? feed : "feed"}?follow=true${after}`;

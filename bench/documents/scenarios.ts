@@ -1,28 +1,40 @@
 /** The scenarios of the figure `documents`: one load, over a transport, on a variant of the swarm. */
+import type { Load, Round } from "./round.ts";
 
 export type VariantName = "quickstart" | "screening" | "second-keys" | "exports" | "sites" | "production";
 
-interface Scenario {
+export interface Scenario {
   readonly variant: VariantName;
   /** `instant` is gRPC with payments that the creditor's bank decides. */
   readonly transport: "http" | "grpc" | "instant";
-  /** Documents in flight, of all banks together. More give larger blocks and more latency. */
-  readonly window: number;
+  /** Every build gets the same. A larger window gives larger blocks and more latency. */
+  readonly load: Load;
+  /** What the scenario is for. Default: its rate. */
+  readonly compared?: readonly (keyof Round)[];
+  /** It is measured so many times as long as others, because little happens in it. */
+  readonly stretch?: number;
 }
 
-export const scenarios = {
-  post: { variant: "quickstart", transport: "http", window: 1_400 },
-  grpc: { variant: "quickstart", transport: "grpc", window: 3_000 },
+const saturated = (window: number, payments = 1): Load => ({ kind: "closed", window, payments });
+
+const all = {
+  post: { variant: "quickstart", transport: "http", load: saturated(1_400) },
+  grpc: { variant: "quickstart", transport: "grpc", load: saturated(3_000), compared: ["rate", "gateways"] },
+  light: { variant: "quickstart", transport: "grpc", load: { kind: "open", rate: 100 }, compared: ["cores"] },
+  alone: { variant: "quickstart", transport: "grpc", load: { kind: "alone" }, compared: ["p50"], stretch: 2 },
+  idle: { variant: "quickstart", transport: "grpc", load: { kind: "idle" }, compared: ["cores"], stretch: 2 },
+  files: { variant: "quickstart", transport: "http", load: saturated(4, 1_000) },
   // A payment that times out fails the run, so this window has to drain well within the scheme's ten seconds.
-  instant: { variant: "quickstart", transport: "instant", window: 400 },
-  screening: { variant: "screening", transport: "http", window: 1_400 },
-  "second-keys": { variant: "second-keys", transport: "http", window: 1_400 },
-  exports: { variant: "exports", transport: "http", window: 1_400 },
-  sites: { variant: "sites", transport: "http", window: 400 },
-  production: { variant: "production", transport: "http", window: 2_400 },
-  "production-grpc": { variant: "production", transport: "grpc", window: 3_000 },
+  instant: { variant: "quickstart", transport: "instant", load: saturated(400) },
+  screening: { variant: "screening", transport: "http", load: saturated(1_400) },
+  "second-keys": { variant: "second-keys", transport: "http", load: saturated(1_400) },
+  exports: { variant: "exports", transport: "http", load: saturated(1_400) },
+  sites: { variant: "sites", transport: "http", load: saturated(400) },
+  production: { variant: "production", transport: "http", load: saturated(2_400) },
+  "production-grpc": { variant: "production", transport: "grpc", load: saturated(3_000) },
 } as const satisfies Record<string, Scenario>;
 
-export type ScenarioName = keyof typeof scenarios;
+export type ScenarioName = keyof typeof all;
 
-export const scenarioNames = Object.keys(scenarios) as ScenarioName[];
+export const scenarios: Readonly<Record<ScenarioName, Scenario>> = all;
+export const scenarioNames = Object.keys(all) as ScenarioName[];

@@ -1,11 +1,13 @@
 /** Latency against load: an open loop at shares of each scenario's saturated rate. */
 import { writeFileSync } from "node:fs";
+import { workingTree } from "../checkout.ts";
 import type { Context } from "../options.ts";
 import { drawPlot } from "../plot.ts";
 import { describeBuildAndHost, saveJson } from "../report.ts";
 import { describeValues, inOwnDirectory } from "../turns.ts";
-import { measureVariant, type RunRound, scenariosByVariant } from "./load.ts";
-import { type ScenarioName, scenarios } from "./scenarios.ts";
+import { type Deployment, deploy } from "./deployment.ts";
+import { loadOf, scenariosByVariant, withBanks } from "./load.ts";
+import type { ScenarioName } from "./scenarios.ts";
 
 /** Descending, so that the connections of one step serve the next. */
 const shares = [0.9, 0.7, 0.5, 0.25, 0.05];
@@ -30,28 +32,33 @@ function drawSweep(curves: readonly Curve[], caption: string): string {
   });
 }
 
-/** Writes the plot to `file`. */
-export async function sweepLoad(context: Context, file: string): Promise<void> {
-  const { measureMs, progress } = context;
-  async function measureCurve(run: RunRound, name: ScenarioName, warmupMs: number): Promise<Curve> {
-    const window = context.window ?? scenarios[name].window;
-    const saturated = await run({ load: { window }, rampMs: warmupMs, measureMs });
+function measureCurve(context: Context, deployment: Deployment, name: ScenarioName): Promise<Curve> {
+  const { warmupMs, measureMs, progress } = context;
+  const load = loadOf(context, name);
+  if (load.kind !== "closed") throw new Error(`--sweep: the scenario ${name} does not saturate`);
+  return withBanks(context, deployment, name, async (run) => {
+    const saturated = await run({ load, rampMs: warmupMs, measureMs });
     const points = [];
     for (const share of shares) {
       const offered = Math.ceil(share * saturated.rate);
-      const round = await run({ load: { rate: offered }, rampMs, measureMs });
+      const round = await run({ load: { kind: "open", rate: offered, payments: load.payments }, rampMs, measureMs });
       progress(`${name}, ${offered} offered: ${describeValues(round)}`);
       points.push({ ...round, offered });
     }
     return { name, points };
-  }
+  });
+}
 
+/** Writes the plot to `file`. */
+export async function sweepLoad(context: Context, file: string): Promise<void> {
   const caption = describeBuildAndHost(context.directory);
   const curves: Curve[] = [];
-  for (const variant of scenariosByVariant(context).keys()) {
-    const measured = await inOwnDirectory(context, (own) => measureVariant(own, variant, measureCurve));
-    curves.push(...Object.values(measured));
-  }
+  for (const [variant, names] of scenariosByVariant(context))
+    await inOwnDirectory(context, async (own) => {
+      await using stack = new AsyncDisposableStack();
+      const deployment = await deploy(workingTree, variant, own, stack);
+      for (const name of names) curves.push(await measureCurve(own, deployment, name));
+    });
   saveJson(context, { caption, curves });
   writeFileSync(file, drawSweep(curves, caption));
 }

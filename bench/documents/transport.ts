@@ -4,7 +4,9 @@ import type { SecureContext } from "node:tls";
 export interface Endpoint {
   readonly bic: string;
   readonly secureContext: SecureContext;
-  /** The gateway's ports on 127.0.0.1. Its certificate is for `localhost`. */
+  /** The name in the gateway's certificate; "" if that has only its address. */
+  readonly servername: string;
+  /** The gateway's ports on 127.0.0.1. */
   readonly ports: { readonly clients: number; readonly grpc: number };
 }
 

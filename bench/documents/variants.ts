@@ -12,8 +12,7 @@ import { deriveManifest, frankfurt, newYork, singapore, stockholm } from "../../
 import { objectsOf } from "../../testkit/swarm/objects.ts";
 import { reservePorts } from "../../testkit/swarm/ports.ts";
 import { launchSwarm, type Swarm, type SwarmOptions } from "../../testkit/swarm.ts";
-import type { Context } from "../options.ts";
-import { swarmOptions } from "../turns.ts";
+import { type SwarmContext, swarmOptions } from "../turns.ts";
 import { startClearingService } from "./clearing-service.ts";
 import type { VariantName } from "./scenarios.ts";
 
@@ -100,8 +99,8 @@ export const departures = {
 /** Node sizes its heap by a container's memory limit, which a process here cannot see. These are its sizes for 1Gi. */
 export const gatewayHeap = ["--max-old-space-size=512", "--max-semi-space-size=16"];
 
-/** Resolves when every site is ready. They are closed with the stack. */
-export async function startVariant(name: VariantName, context: Context, stack: AsyncDisposableStack) {
+/** Resolves when every site is ready. They are closed with the stack. Later builds call it too, from `host.ts`. */
+export async function startVariant(name: VariantName, context: SwarmContext, stack: AsyncDisposableStack) {
   const launch: Launch = async (manifest, spec = {}, options = {}) => {
     const document = deriveManifest(manifest, spec);
     const directory = join(context.directory, document.metadata.name);

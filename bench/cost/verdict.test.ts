@@ -1,0 +1,63 @@
+import { expect, test } from "vitest";
+import { type Counter, type Counts, countsOf } from "./counters.ts";
+import type { Sample, Samples } from "./loads.ts";
+import { compareWithCeilings, compareWithRecord, costsOf, type Run, recordOf } from "./verdict.ts";
+
+const block: Partial<Counts> = { promises: 900, copies: 40, heapBytes: 600_000, durableWrites: 4 };
+const payment: Partial<Counts> = { promises: 4, copies: 20, heapBytes: 50_000 };
+
+interface Change {
+  readonly blocks?: number;
+  readonly forPayment?: Partial<Counts>;
+  readonly forBlock?: Partial<Counts>;
+}
+
+/** Five steps of every program. */
+function samplesOf(payments: number, blocks: number, { forPayment, forBlock }: Change): Samples {
+  const sum = (counter: Counter, base: Partial<Counts>, more?: Partial<Counts>) =>
+    (base[counter] ?? 0) + (more?.[counter] ?? 0);
+  const counts = countsOf((each) => payments * sum(each, payment, forPayment) + blocks * sum(each, block, forBlock));
+  const steps = Array<Sample>(5).fill({ payments, blocks, counts });
+  return { gateway: steps, validator: steps, archiver: steps };
+}
+
+const runOf = (change: Change = {}) => ({
+  grpc: samplesOf(1_000, change.blocks ?? 4, change),
+  lone: samplesOf(1, 1, change),
+});
+
+const record = recordOf(costsOf(runOf()));
+
+const excessOf = (run: Run, against = record) =>
+  compareWithRecord(costsOf(run), against)
+    .filter(({ program }) => program === "gateway")
+    .map(({ load, counter }) => `${load} ${counter}`);
+
+test.each([1, 4, 40])("the same work passes in %i blocks", (blocks) => {
+  expect(excessOf(runOf({ blocks }))).toEqual([]);
+});
+
+test.each<[Change, readonly string[]]>([
+  [{ forPayment: { copies: 1 } }, ["grpc copies"]],
+  [{ forPayment: { heapBytes: 7_000 } }, ["grpc heapBytes"]],
+  [{ forPayment: { rows: 1 } }, ["grpc rows", "lone rows"]],
+  [{ forBlock: { promises: 50 } }, ["lone promises"]],
+  [{ forBlock: { durableWrites: 1 } }, ["lone durableWrites"]],
+])("%j fails", (change, expected) => {
+  expect(excessOf(runOf(change))).toEqual(expected);
+});
+
+test("steps that were disturbed do not fail a run", () => {
+  const { grpc, lone } = runOf();
+  const disturbed = runOf({ forPayment: payment }).grpc.gateway.slice(1);
+  expect(excessOf({ lone, grpc: { ...grpc, gateway: [...disturbed, grpc.gateway[0]!] } })).toEqual([]);
+});
+
+test("a load without a record fails", () => {
+  expect(excessOf(runOf(), {})).toContain("grpc promises");
+});
+
+test("the ceilings include the blocks", () => {
+  const exceeded = (blocks: number) => compareWithCeilings(runOf({ blocks }).grpc).map(({ counter }) => counter);
+  expect([exceeded(4), exceeded(8)]).toEqual([["copies"], ["promises", "copies"]]);
+});

@@ -5,6 +5,8 @@ import { createCipheriv, createDecipheriv, createSecretKey } from "node:crypto";
 export interface Vault {
   /** Returns nonce (12 bytes), tag (16) and ciphertext, bound to a hexadecimal context such as a message's hash. */
   seal(context: string, content: Uint8Array): Uint8Array;
+  /** Returns the same in two pieces, nonce with tag and ciphertext, which saves a copy of a large content. */
+  sealInPieces(context: string, content: Uint8Array): readonly [head: Uint8Array, body: Uint8Array];
   /** Returns undefined if it was not sealed with this key and context. */
   open(context: string, sealed: Uint8Array): Uint8Array | undefined;
 }
@@ -16,15 +18,17 @@ const tagBytes = 16;
 export function createVault(secret: Uint8Array, random: (bytes: number) => Uint8Array): Vault {
   // Passed as bytes, the key would be imported for each payload, which costs more than sealing.
   const key = createSecretKey(secret);
+  const sealInPieces: Vault["sealInPieces"] = (context, content) => {
+    const nonce = random(nonceBytes);
+    const cipher = createCipheriv("aes-256-gcm", key, nonce);
+    cipher.setAAD(Buffer.from(context, "hex"));
+    const body = cipher.update(content);
+    cipher.final();
+    return [Buffer.concat([nonce, cipher.getAuthTag()]), body];
+  };
   return {
-    seal: (context, content) => {
-      const nonce = random(nonceBytes);
-      const cipher = createCipheriv("aes-256-gcm", key, nonce);
-      cipher.setAAD(Buffer.from(context, "hex"));
-      const body = cipher.update(content);
-      cipher.final();
-      return Buffer.concat([nonce, cipher.getAuthTag(), body]);
-    },
+    sealInPieces,
+    seal: (context, content) => Buffer.concat(sealInPieces(context, content)),
     open: (context, sealed) => {
       if (sealed.length < nonceBytes + tagBytes) return undefined;
       const decipher = createDecipheriv("aes-256-gcm", key, sealed.subarray(0, nonceBytes));

@@ -165,6 +165,17 @@ export function asUint8Array(bytes: Uint8Array): Uint8Array {
   return bytes.constructor === Uint8Array ? bytes : new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
 
+/** Memory of a byte array besides its bytes. */
+export const arrayOverheadBytes = 256;
+
+/** Returns bytes that can be kept: a copy if they are a small part of a buffer, all of which they would keep alive. */
+export function detach(bytes: Uint8Array): Uint8Array {
+  if (2 * bytes.length + arrayOverheadBytes >= bytes.buffer.byteLength) return bytes;
+  const copy = Buffer.allocUnsafeSlow(bytes.length);
+  copy.set(bytes);
+  return copy;
+}
+
 export function viewOf(bytes: Uint8Array): DataView {
   return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
@@ -215,8 +226,15 @@ export function concat(...parts: readonly Uint8Array[]): Uint8Array {
   return all;
 }
 
+/** Memory for the keys and hashes that `toHex` formats. */
+const hexScratch = Buffer.alloc(64);
+
 /** Returns lower-case hexadecimal. */
 export function toHex(bytes: Uint8Array): string {
   // Buffer returns the string in one piece. Built digit by digit, each stored hash would take a thousand bytes.
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString("hex");
+  if (bytes.length > hexScratch.length)
+    return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString("hex");
+  // V8 keeps a short array in its heap, and asking for its `buffer` would allocate one outside.
+  hexScratch.set(bytes);
+  return hexScratch.toString("hex", 0, bytes.length);
 }

@@ -2,7 +2,7 @@
  * Encodes and decodes messages of streams between members (`protocol/proto/validator/v1/peer.proto`), with all embedded layouts.
  */
 
-import { create, type DescMessage, fromBinary, type MessageShape, toBinary } from "@bufbuild/protobuf";
+import { create, type DescField, type DescMessage, fromBinary, type MessageShape, toBinary } from "@bufbuild/protobuf";
 import { BinaryWriter, WireType } from "@bufbuild/protobuf/wire";
 import { hexToBytes } from "@noble/hashes/utils.js";
 import type { Block, Certificate, Digest, Height, View } from "../consensus/types.ts";
@@ -16,9 +16,10 @@ import {
   FetchCheckpointReplySchema,
   FetchCheckpointRequestSchema,
   FetchSignedReplySchema,
+  PrivatePayloadSchema,
   type BatchPush as WireBatchPush,
 } from "../proto/validator/v1/peer_pb.js";
-import { concat, toHex } from "./binary-reader-writer.ts";
+import { asUint8Array, toHex } from "./binary-reader-writer.ts";
 import { type BlockBytes, encodeBlock } from "./block.ts";
 import { decodeCertificate, encodeCertificate } from "./certificate.ts";
 import { type Decoded, decoded, refused } from "./decode-result.ts";
@@ -93,12 +94,22 @@ const maxBlocks = 1_024;
 const maxParts = 1 << 20;
 /** A vote and a certificate, with room for additions of later releases. */
 const maxSigned = 8;
-const none = new Uint8Array(0);
 
+/** Encodes like the library, which would copy the batch and each payload several times. They may have megabytes. */
 export function encodeBatchPush({ batch, privates }: BatchPush): Uint8Array {
-  // The library would copy a batch several times, and a batch may be a large file.
-  const head = new BinaryWriter().tag(1, WireType.LengthDelimited).uint32(batch.length).finish();
-  return concat(head, batch, toBinary(BatchPushSchema, toWirePush({ batch: none, privates })));
+  const parts = bytesField(BatchPushSchema.field.batch, batch);
+  for (const { message, content } of privates) {
+    const { field } = PrivatePayloadSchema;
+    const payload = [...bytesField(field.message, message), ...bytesField(field.content, content)];
+    parts.push(...bytesField(BatchPushSchema.field.private, ...payload));
+  }
+  return asUint8Array(Buffer.concat(parts));
+}
+
+/** Returns the pieces of a field whose value is these parts. */
+function bytesField({ number }: DescField, ...parts: readonly Uint8Array[]): Uint8Array[] {
+  const length = parts.reduce((sum, part) => sum + part.length, 0);
+  return [new BinaryWriter().tag(number, WireType.LengthDelimited).uint32(length).finish(), ...parts];
 }
 
 export function decodeBatchPush(bytes: Uint8Array): Decoded<BatchPush> {

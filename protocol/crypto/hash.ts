@@ -1,11 +1,26 @@
 /** Native hashing and randomness, for everything outside the pure cores. */
 import { hash, randomBytes as nodeRandomBytes } from "node:crypto";
 
-/** Returns the hash of the concatenated parts. */
+/** Memory in which short parts are joined. No other code runs between filling and hashing it. */
+const scratch = new Uint8Array(16 * 1024);
+
+function join(parts: readonly Uint8Array[]): Uint8Array {
+  let length = 0;
+  for (const part of parts) {
+    if (length + part.length > scratch.length) return Buffer.concat(parts);
+    scratch.set(part, length);
+    length += part.length;
+  }
+  return scratch.subarray(0, length);
+}
+
+/** Returns the hash of the concatenated parts, as a view of memory that Node shares among small buffers. */
 export function sha256(...parts: readonly Uint8Array[]): Uint8Array {
-  const bytes = parts.length === 1 ? parts[0]! : Buffer.concat(parts);
   // Going through a string is faster: creating a Buffer in the library costs more than hashing a short text.
-  return Buffer.from(hash("sha256", bytes, "binary"), "binary");
+  const text = hash("sha256", parts.length === 1 ? parts[0]! : join(parts), "binary");
+  const digest = Buffer.allocUnsafe(32);
+  for (let at = 0; at < 32; at++) digest[at] = text.charCodeAt(at);
+  return digest;
 }
 
 export function randomBytes(count: number): Uint8Array {

@@ -26,6 +26,7 @@ import { enforceKeepalive } from "../../lib/net/http2-keepalive.ts";
 import { explainKeyExchangeFailure } from "../../lib/net/key-exchange.ts";
 import { listenHost } from "../../lib/net/listen-host.ts";
 import { type TlsPems, tlsOptionsOf } from "../../lib/service/tls-files.ts";
+import { arrayOverheadBytes, detach } from "../../protocol/codec/binary-reader-writer.ts";
 import { isLoopback, type ValidatorConfig } from "../config.ts";
 import { type Caller, callerKey, partyOf } from "./access/authorization.ts";
 import { createSessionCallers, type SessionCallersOptions } from "./access/session-callers.ts";
@@ -81,8 +82,6 @@ const maxCertificateFraction = 1 / 4;
 /** The room for the clients of many sites must not let one caller cause more work. */
 const maxCallerConnections = 64;
 
-/** Memory of a chunk besides its bytes. */
-const chunkOverheadBytes = 256;
 
 /** Starts listening. Rejects with the system's error (`EADDRINUSE`, …) if that fails. */
 export async function startRpcServer(options: RpcServerOptions): Promise<RpcServer> {
@@ -246,14 +245,6 @@ async function handleWithConnect(
   await universalResponseToNodeResponse(answer, response);
 }
 
-/** Node's chunk is a view of a whole socket read, which one byte of a request would keep in memory. */
-function detach(piece: Uint8Array): Uint8Array {
-  if (2 * piece.length + chunkOverheadBytes >= piece.buffer.byteLength) return piece;
-  const copy = Buffer.allocUnsafeSlow(piece.length);
-  copy.set(piece);
-  return copy;
-}
-
 /** Checks a request's bytes as they arrive, because clients need not declare a length. Returns the chunk to keep. */
 function createRequestMeter(
   options: RpcServerOptions,
@@ -267,7 +258,8 @@ function createRequestMeter(
     if (total === 0) options.shed(method, caller, piece);
     total += piece.length;
     if (total > maxBytes) throw invalid("request", `at most ${maxBytes} bytes for ${method}`);
-    if (lease.grow(Math.max(piece.length, chunkOverheadBytes))) return detach(piece);
+    // Node's chunk is a view of a whole socket read, which one byte of a request would keep in memory.
+    if (lease.grow(Math.max(piece.length, arrayOverheadBytes))) return detach(piece);
     lease.release();
     throw retryLater(Code.ResourceExhausted, "too many submissions at once", busyRetryMs);
   };

@@ -233,7 +233,7 @@ test("one call reads 1,000 payloads of several blocks, and looks each bundle up 
   });
   script.services.privatePayload = async (_, height) => entryAt(lookups.push(height));
   const messages = Array.from({ length: 1_000 }, () => new Uint8Array(32));
-  const heights = messages.map((_, at) => (at < 600 ? 1n : 2n));
+  const heights = messages.map<bigint>((_, at) => (at < 600 ? 1n : 2n));
   const { contents } = await settlement.getPrivate({ messages, heights });
   expect(contents.map(([height]) => BigInt(height!))).toEqual(heights);
   expect(lookups).toEqual([1, 2]);

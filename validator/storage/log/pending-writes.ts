@@ -36,7 +36,7 @@ export function createPendingWrites(contents: LogIndex, vault: Vault, grace: num
           const { message, content } = entry;
           // The batches of the same message share its payload, as long as that stays until the last one is final.
           if (withBatch && contents.touchPrivate(message, withBatch, after - grace / 2)) continue;
-          records.push(encodePrivate(message, vault.seal(message, content), after, withBatch));
+          records.push(encodePrivate(message, vault.sealInPieces(message, content), after, withBatch));
           updates.push({ kind: "private", message, after, batch: withBatch ?? zeroDigest });
           continue;
         }

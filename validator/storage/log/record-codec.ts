@@ -72,9 +72,14 @@ export function encodeEntry(entry: Exclude<Entry, { kind: "private" }>, after: n
   }
 }
 
-export function encodePrivate(message: string, sealed: Uint8Array, after: number, batch: Digest | undefined): Record {
+export function encodePrivate(
+  message: string,
+  sealed: readonly Uint8Array[],
+  after: number,
+  batch: Digest | undefined,
+): Record {
   const prefix = Buffer.concat([u64(after), Buffer.from(message, "hex"), Buffer.from(batch ?? zeroDigest, "hex")]);
-  return { kind: recordKind.private, payload: [prefix, sealed] };
+  return { kind: recordKind.private, payload: [prefix, ...sealed] };
 }
 
 /**

@@ -94,6 +94,18 @@ test("a bundle settles payments of many institutions, each of which can be queri
   });
 });
 
+test("a cached bundle does not keep the request that brought it in memory", async () => {
+  const swarm = await startSwarm({ seed });
+  const made = swarm.bundle(entries);
+  const request = new Uint8Array(1 << 20);
+  request.set(made.message);
+  await submit(swarm, 0, { ...made, message: request.subarray(0, made.message.length) });
+  await swarm.until(allSettled(swarm, 2), 20_000);
+  const name = hashEntry(unwrap(checkMessage(made.message)).records.subarray(0, 128));
+  const found = await awaitResult(swarm, swarm.driver(0).services.privatePayload(name));
+  expect(found.kind === "found" && found.signed.buffer.byteLength).toBe(made.message.length);
+});
+
 test("a bundle resubmitted, or with its payments in another one, changes nothing and waits for nothing", async () => {
   const swarm = await startSwarm({ seed });
   const made = swarm.bundle(entries);

@@ -2,7 +2,7 @@
 
 import { recoverHybridKey, verifySignature } from "../../../lib/keys/hybrid.ts";
 import { type Batch, checkBatchInSteps } from "../../../protocol/codec/batch.ts";
-import { bytesEqual, concat } from "../../../protocol/codec/binary-reader-writer.ts";
+import { bytesEqual, concat, detach } from "../../../protocol/codec/binary-reader-writer.ts";
 import { type Decoded, refused } from "../../../protocol/codec/decode-result.ts";
 import {
   creditBundle,
@@ -42,7 +42,8 @@ export function isSignedBy(key: Uint8Array, message: PaymentMessage): boolean {
  * hash omits the second signature, so a member could otherwise damage that, and have a genuine message's hash rejected.
  */
 export function* checkPeerBatch(bytes: Uint8Array): Generator<void, Decoded<Batch>> {
-  const checked = yield* checkBatchInSteps(bytes, sha256);
+  // A batch stays in memory for long, and the frame that brought it has its private payloads, ten times as large.
+  const checked = yield* checkBatchInSteps(detach(bytes), sha256);
   for (const message of checked.kind === "ok" ? checked.value.messages : []) {
     const secondPart = secondPartOf(message);
     if (!secondPart) continue;

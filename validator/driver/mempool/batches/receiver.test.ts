@@ -72,6 +72,24 @@ test("a copy with wrong private payloads does not prevent accepting a valid one"
   expect(stored()).toBe(1);
 });
 
+test("a kept batch does not keep the frame that brought it in memory", async () => {
+  let kept: Uint8Array | undefined;
+  const batches = {
+    isHeld: () => kept !== undefined,
+    lacks: () => undefined,
+    hasPrivate: () => true,
+    recent: () => undefined,
+    async store(stored: StoredBatch) {
+      kept = stored.batch.messages[0]?.bytes;
+    },
+  };
+  const push = encodeBatchPush(pushOf(samplePrivate));
+  const frame = new Uint8Array(1 << 20);
+  frame.set(push);
+  await createTestReceiver(new Map(), { batches }).receivePushed(seatIndex(1), frame.subarray(0, push.length));
+  expect(kept?.buffer.byteLength).toBe(batch.bytes.length);
+});
+
 test("a message that a faulty member put into a batch many times brings its private payload once", () => {
   const { privates } = pushOf(samplePrivate);
   const copies = buildBatch(samplePayments.header.zone, Array(50).fill(samplePayments));

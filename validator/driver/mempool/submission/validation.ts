@@ -1,7 +1,7 @@
 /** Checks a submitted payment message before it enters a batch. The first rule that is broken gives the reason. */
 
 import { hasSecondKey } from "../../../../lib/keys/hybrid-layout.ts";
-import { bytesEqual, toHex } from "../../../../protocol/codec/binary-reader-writer.ts";
+import { bytesEqual, detach, toHex } from "../../../../protocol/codec/binary-reader-writer.ts";
 import { institutionsOf } from "../../../../protocol/codec/payment-bundle.ts";
 import {
   checkMessage,
@@ -61,7 +61,8 @@ export function* validateSubmission(
   context: IngressContext,
 ): Generator<void, ValidationResult> {
   if (bytes.length > context.maxBatchMessageBytes) return refuse("FF01", "the message does not fit a batch");
-  const read = checkMessage(bytes);
+  // The message is cached with its batch, and must not keep the private payload of the same request in memory.
+  const read = checkMessage(detach(bytes));
   if (read.kind === "refused") return refuse("FF01", read.error.reason);
   const message = read.value;
   const { header } = message;

@@ -103,38 +103,30 @@ export function createChainView(
     directory() {
       const { height } = ledger().executed;
       if (directory?.height !== height)
-        directory = { height, value: { ...directoryOf(ledger(), getInstitutions()), restored } };
+        directory = { height, value: directoryOf(ledger(), getInstitutions(), restored) };
       return directory.value;
     },
     accounts: (institution) => accountsOf(ledger(), institution, time()),
   };
 }
 
-function directoryOf({ state, accounts }: SettlementLedger, institutions: readonly DirectoryInstitution[]): Directory {
+/** Nearly every call and every block of a stream needs the institutions, and few the accounts, which may be many. */
+function directoryOf(
+  ledger: SettlementLedger,
+  institutions: readonly DirectoryInstitution[],
+  restored: Directory["restored"],
+): Directory {
+  const { state } = ledger;
+  let accounts: Directory["accounts"] | undefined;
   const { members, faultModel } = state.set;
   return {
     chainId: state.chainId,
     institutions,
-    accounts: Array.from({ length: accounts.count }, (_, index) => {
-      const {
-        institution,
-        currency,
-        balance,
-        debitCap,
-        confirmInstant = false,
-        queue = false,
-      } = accounts.committed(index);
-      return {
-        index,
-        institution,
-        currency: currencyByNumber(currency)?.code ?? "",
-        balance: BigInt(balance),
-        debitCap: BigInt(debitCap),
-        confirmInstant,
-        queue,
-        ...labelOf(state, index),
-      };
-    }),
+    restored,
+    get accounts() {
+      accounts ??= directoryAccountsOf(ledger);
+      return accounts;
+    },
     banksWithWriter: banksWithWriter(state),
     calendars: state.calendars,
     zones: state.zones,
@@ -143,6 +135,29 @@ function directoryOf({ state, accounts }: SettlementLedger, institutions: readon
     members: members.map(({ id, power, region, zones }) => ({ seat: id, power, region, zones })),
     faultPower: computeThresholds(members, faultModel).fault,
   };
+}
+
+function directoryAccountsOf({ state, accounts }: SettlementLedger): Directory["accounts"] {
+  return Array.from({ length: accounts.count }, (_, index) => {
+    const {
+      institution,
+      currency,
+      balance,
+      debitCap,
+      confirmInstant = false,
+      queue = false,
+    } = accounts.committed(index);
+    return {
+      index,
+      institution,
+      currency: currencyByNumber(currency)?.code ?? "",
+      balance: BigInt(balance),
+      debitCap: BigInt(debitCap),
+      confirmInstant,
+      queue,
+      ...labelOf(state, index),
+    };
+  });
 }
 
 function labelOf({ accountLabels }: SettlementLedger["state"], index: number) {

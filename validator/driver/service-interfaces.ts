@@ -264,6 +264,7 @@ export interface Directory {
   readonly chainId: Digest;
   /** Position i holds the institution with index i. The same applies to accounts. */
   readonly institutions: readonly DirectoryInstitution[];
+  /** Read from the ledger when first used, so use it before the next block. */
   readonly accounts: readonly DirectoryAccount[];
   /** BICs of the banks whose gateways must check each payment with a writer. */
   readonly banksWithWriter?: readonly string[];

@@ -1,11 +1,11 @@
 /** Follows the chain through all validators, and passes each block on once a quorum has sent the same bytes. */
 import { hash } from "node:crypto";
-import { fromBinary } from "@bufbuild/protobuf";
 import { BinaryReader } from "@bufbuild/protobuf/wire";
 import { Code, ConnectError } from "@connectrpc/connect";
 import { sleep } from "../lib/async/sleep.ts";
 import { type SettledBlock, SettledBlockSchema } from "../protocol/proto/validator/v1/validator_pb.js";
 import { type BlockQuorum, createBlockQuorum } from "./block-quorum.ts";
+import { decodeSettledBlock } from "./settled-block.ts";
 import type { Trust } from "./trust.ts";
 import type { Validator } from "./validator-pool.ts";
 
@@ -80,7 +80,7 @@ export async function followSettlements(options: FollowOptions): Promise<void> {
         quorum.skipTo(last);
       }
       for (let block = quorum.next(); block !== undefined && !signal.aborted; block = quorum.next()) {
-        await options.onBlock(fromBinary(SettledBlockSchema, block));
+        await options.onBlock(decodeSettledBlock(block));
         changes.notify();
       }
       await changed;

@@ -423,9 +423,9 @@ export function main({ config: adapt = (config) => config, network }: Compositio
   void runService<Invocation<ValidatorConfig>>({
     configure: fromConfigFile(validatorProgram),
     log: ({ config }) => ({ level: adapt(config).log.level, fields: { seat: config.seat } }),
-    // Otherwise V8 collects the whole heap several times as often, because a validator frees batches as fast as they
-    // come: 4 % to 8 % more CPU time, for 10 to 15 MB less memory.
-    heapGrowthPercent: 100,
+    // Buffers count as growth, and a validator frees batches as fast as they come. With 100, full collections take a
+    // tenth of a busy one's CPU time, for 25 MB less memory.
+    heapGrowthPercent: 200,
     onCrash: markSuspectFile,
     async run({ config, reload }, { log, stopping, crash }) {
       const closers: Closer[] = [];

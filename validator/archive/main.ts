@@ -38,6 +38,7 @@ async function run({ command, config, reload }: Invocation<ArchiverConfig>, { lo
 await runService({
   configure: fromConfigFile(archiverProgram),
   log: () => ({ fields: { seat: "archiver" } }),
-  heapGrowthPercent: 50,
+  // A round's buffers count as growth. With less room, each round under load would end in a full collection.
+  heapGrowthPercent: 200,
   run,
 });

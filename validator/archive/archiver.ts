@@ -1,20 +1,20 @@
 /** The archiver: follows validators into an object store, and serves what is there (docs/operations/archive.md). */
 
 import { hexToBytes } from "@noble/hashes/utils.js";
-import { createSourceOrder, inTurn } from "../../client/source-order.ts";
+import { createSourceOrder } from "../../client/source-order.ts";
 import { createMutex } from "../../lib/async/mutex.ts";
 import { sleep } from "../../lib/async/sleep.ts";
-import { readTls } from "../../lib/service/tls-files.ts";
+import { readTls, type TlsPems } from "../../lib/service/tls-files.ts";
 import { type Failure, StoreError } from "../../protocol/checkpoint/errors.ts";
 import { followedChainOf } from "../../protocol/crypto/followed-chain.ts";
 import { mapConcurrently, type ObjectStore } from "../checkpoint/object-store.ts";
 import { archiveTrails } from "../checkpoint/trail-archive.ts";
 import type { Log } from "../rpc/monitoring/logging.ts";
 import { type ArchiverConfig, type ArchiverSettings, archiverSchema } from "./config.ts";
+import { type Connections, openConnections, renewConnections } from "./connections.ts";
 import { chooseForReading, Destination, openArchiveStores, openStore, summarize, textOf } from "./destination.ts";
-import type { RemoteSource } from "./remote-payloads.ts";
 import { startArchiveServer } from "./server.ts";
-import { type ArchiveSource, connectSource } from "./sources.ts";
+import type { ArchiveSource } from "./sources.ts";
 import { trimTrails } from "./trail-retention.ts";
 
 export interface Archiver {
@@ -32,34 +32,6 @@ const reportTimeoutMs = 10_000;
 const trailIntervalMs = 60_000;
 const trimIntervalMs = 3_600_000;
 const trailTimeoutMs = 600_000;
-
-/** Runs `work` with connections to the configured validators. Their order is random, so that no one of them sets the pace. */
-async function withSources(
-  config: ArchiverConfig,
-  signal: AbortSignal,
-  work: (sources: ArchiveSource[], remote: RemoteSource[]) => Promise<unknown>,
-): Promise<void> {
-  const pems = config.tls && readTls(config.tls);
-  const tls = () => {
-    signal.throwIfAborted();
-    return pems ?? {};
-  };
-  const own = inTurn(config.validators, Math.floor(Math.random() * config.validators.length));
-  const sources = own.map(({ identity, url }) => connectSource(identity, url, tls));
-  const { validators = [], sites = {} } = config.otherSites ?? {};
-  const remote = validators.map(({ seat, url, site, zones }) => ({
-    ...connectSource(seat, url, tls, sites[site] ?? {}),
-    zones,
-  }));
-  const close = () => {
-    for (const source of [...sources, ...remote]) source.close();
-  };
-  signal.addEventListener("abort", close);
-  await work(sources, remote).finally(() => {
-    signal.removeEventListener("abort", close);
-    close();
-  });
-}
 
 async function report(
   sources: readonly ArchiveSource[],
@@ -89,10 +61,9 @@ function createTrailFiler(
     if (epoch === last.epoch && at < last.at + trailIntervalMs) return;
     const signal = AbortSignal.any([stopping, AbortSignal.timeout(trailTimeoutMs)]);
     const onUnread = ({ message }: Failure) => log("archive-failed", { error: message });
+    using connections = openConnections(config, config.tls && readTls(config.tls), stopping);
     try {
-      await withSources(config, stopping, (trailSources) =>
-        archiveTrails({ store, chainId, trailSources, onProblem: onUnread, signal }),
-      );
+      await archiveTrails({ store, chainId, trailSources: connections.own(), onProblem: onUnread, signal });
       last = { epoch, at };
     } catch (error) {
       if (error instanceof StoreError && error.reason === "TrailRefused") onProblem(error.message);
@@ -119,17 +90,29 @@ export async function startArchiver(
   const server = await startArchiveServer(config, { chain, serving }, log);
   const slowLast = createSourceOrder();
 
+  const connectionsOf = new Map<Destination, Connections>();
+  let pems: TlsPems | undefined;
+
+  /** Parsing a genesis document or a certificate costs as much as archiving hundreds of payments. */
+  function followSettings(): void {
+    const next = readSettings();
+    if (next.genesis !== config.genesis || next.anchor !== config.anchor) chain = followedChainOf(next);
+    config = next;
+    const renewed = config.tls && readTls(config.tls, pems);
+    if (renewed && renewed !== pems) server.renew(renewed);
+    pems = renewed;
+  }
+
   async function archiveBlocks(destination: Destination): Promise<void> {
     for (let isBehind = true; isBehind && !signal.aborted; ) {
-      config = readSettings();
-      chain = followedChainOf(config);
-      if (config.tls) server.renew(readTls(config.tls));
-      await withSources(config, signal, async (sources, remote) => {
-        const otherSites = config.otherSites && { ...config.otherSites, sources: slowLast(remote) };
-        isBehind = await destination
-          .step({ config, sources: slowLast(sources), otherSites })
-          .finally(() => report(sources, chain.chainId, config, destinations));
-      });
+      followSettings();
+      const connections = renewConnections(connectionsOf.get(destination), config, pems, signal);
+      connectionsOf.set(destination, connections);
+      const sources = connections.own();
+      const otherSites = config.otherSites && { ...config.otherSites, sources: slowLast(connections.remote) };
+      isBehind = await destination
+        .step({ config, sources: slowLast(sources), otherSites })
+        .finally(() => report(sources, chain.chainId, config, destinations));
       log("archived", { height: height() });
     }
   }

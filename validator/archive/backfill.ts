@@ -63,8 +63,7 @@ export async function copyPrivatePayloads(
       const vault = owner >= head.expiredBefore && (await keys.open(owner));
       if (!vault) continue;
       for (const chunk of chunks)
-        for (const item of await readPrivateChunk(blobs, vault, chunk))
-          if (isWanted(item.height)) await writer.add(owner, item.height, item.position, item);
+        await writer.add((await readPrivateChunk(blobs, vault, chunk)).filter(({ height }) => isWanted(height)));
     }
   }
   return missing.flat();

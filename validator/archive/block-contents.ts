@@ -1,6 +1,6 @@
 /** Derives outcomes, payments and index entries from archived blocks. */
 
-import { isZero, viewOf } from "../../protocol/codec/binary-reader-writer.ts";
+import { matchesAt, viewOf } from "../../protocol/codec/binary-reader-writer.ts";
 import { entryOffset } from "../../protocol/codec/payment-bundle.ts";
 import {
   creditBundle,
@@ -16,7 +16,6 @@ import { idOf, pendingId, type Resolution } from "../../protocol/codec/pending-p
 import { isVerdict, recordFlag, recordTypes } from "../../protocol/codec/record-types.ts";
 import { sha256 } from "../../protocol/crypto/hash.ts";
 import { isUndecided } from "../../protocol/ledger/payments/bundle-execution.ts";
-import type { PaymentKeys } from "../../protocol/ledger/payments/keys.ts";
 import {
   consumesMessageId,
   consumesNoKey,
@@ -29,7 +28,7 @@ import type { ProvenDirectory } from "../../protocol/ledger/proofs/proven-direct
 import { rebuildOutcome } from "../driver/catch-up/outcome-verification.ts";
 import { recordBytes } from "../driver/queries/pending-queries.ts";
 import { institutionBit } from "./catalog.ts";
-import { indexEntryBytes, indexHashBytes, writeIndexHit } from "./key-index.ts";
+import { IndexEntries } from "./key-index.ts";
 
 /** Returns the outcomes of a block's messages, as validators report them. */
 export const blockOutcomes = ({ messages }: RangeBlock, { owners }: ProvenDirectory) =>
@@ -37,49 +36,67 @@ export const blockOutcomes = ({ messages }: RangeBlock, { owners }: ProvenDirect
     rebuildOutcome(signed, messageHash(signed.bytes, sha256), codes, (account) => owners[account] ?? 0),
   );
 
+/** A payment's place and result. It has no views of its bytes, because archiving makes one for each payment. */
 export interface DecidedPayment {
   readonly message: RangeMessage;
   /** Position in its message, and in its block. */
   readonly offset: number;
   readonly position: number;
+  /** Where its record begins in the message's records, bytes. */
+  readonly start: number;
   readonly sender: number;
+  /** The credited account. */
+  readonly creditor: number;
   readonly code: number;
+}
+
+/** Returns the payments whose result stands. The others may be forged copies, which say nothing about their sender. */
+export function decidedPayments({ messages }: RangeBlock): DecidedPayment[] {
+  const payments: DecidedPayment[] = [];
+  let first = 0;
+  for (const message of messages) {
+    const { signed, codes } = message;
+    const isBundle = signed.header.kind === creditBundle;
+    const isOpen = isUndecided(message);
+    const view = viewOf(signed.records);
+    for (let offset = 0; offset < codes.length; offset++) {
+      const code = codes[offset]!;
+      if (isBundle ? consumesNoKey(code) : isOpen) continue;
+      const start = offset * strideOf(signed.header.kind);
+      const sender = isBundle ? view.getUint32(start + entryOffset.institution, true) : signed.header.institution;
+      const creditor = creditorOf(view, start);
+      payments.push({ message, offset, start, position: first + offset, sender, creditor, code });
+    }
+    first += codes.length;
+  }
+  return payments;
+}
+
+/** Returns the payment's 80 bytes, as a view. */
+export const recordOf = ({ message, start }: DecidedPayment): Uint8Array =>
+  message.signed.records.subarray(start, start + recordLength);
+
+/** A receipt that names a payment: that of its message, or its resolution. */
+export interface PaymentReceipt extends Pick<DecidedPayment, "position" | "sender" | "code"> {
   readonly messageKey: Uint8Array;
   /** 80 bytes. */
   readonly record: Uint8Array;
-}
-
-/** Yields the payments whose result stands. The others may be forged copies, which say nothing about their sender. */
-export function* decidedPayments({ messages }: RangeBlock): Generator<DecidedPayment> {
-  let position = -1;
-  for (const message of messages) {
-    const { header, records } = message.signed;
-    const isBundle = header.kind === creditBundle;
-    const isOpen = isUndecided(message);
-    const view = viewOf(records);
-    for (const [offset, code] of message.codes.entries()) {
-      position += 1;
-      if (isBundle ? consumesNoKey(code) : isOpen) continue;
-      const at = offset * strideOf(header.kind);
-      const sender = isBundle ? view.getUint32(at + entryOffset.institution, true) : header.institution;
-      const messageKey = isBundle
-        ? records.subarray(at + entryOffset.messageKey, at + entryOffset.institution)
-        : header.messageKey;
-      yield { message, offset, position, sender, code, messageKey, record: records.subarray(at, at + recordLength) };
-    }
-  }
-}
-
-/** A receipt that names a payment: that of its message, or its resolution. */
-export interface PaymentReceipt extends Omit<DecidedPayment, "message" | "offset"> {
   /** Present if the payment is or was pending. */
   readonly id?: Uint8Array;
   readonly resolution?: Resolution;
 }
 
 export function* paymentReceipts(block: RangeBlock): Generator<PaymentReceipt> {
-  for (const payment of decidedPayments(block))
-    yield isPending(payment.code) ? { ...payment, id: pendingIdOf(payment) } : payment;
+  for (const payment of decidedPayments(block)) {
+    const { message, start, position, sender, code } = payment;
+    const { header, records } = message.signed;
+    const messageKey =
+      header.kind === creditBundle
+        ? records.subarray(start + entryOffset.messageKey, start + entryOffset.institution)
+        : header.messageKey;
+    const receipt = { position, sender, code, messageKey, record: recordOf(payment) };
+    yield isPending(code) ? { ...receipt, id: pendingIdOf(payment) } : receipt;
+  }
   let position = block.messages.reduce((sum, { codes }) => sum + codes.length, 0);
   for (const resolution of block.resolutions) {
     const { payment, code } = resolution;
@@ -101,58 +118,65 @@ function pendingIdOf({ message: { signed }, offset }: DecidedPayment): Uint8Arra
   return pendingId(messageHash(signed.bytes, sha256), offset);
 }
 
-export const paymentKeyOf = ({ record }: PaymentReceipt, kind: keyof PaymentKeys): Uint8Array =>
-  record.subarray(recordOffset[kind], recordOffset[kind] + 16);
-
-const keyKinds = { uetr: 1, reference: 2, message: 3, pending: 4 } as const;
-
-/** The sender is not part of the hash, so that receivers can search too. */
-export const indexHash = (kind: keyof typeof keyKinds, key: Uint8Array): Uint8Array =>
-  sha256(Uint8Array.of(keyKinds[kind]), key).subarray(0, indexHashBytes);
+const refused = receiptCode("refused");
+const forgottenDate = receiptCode("forgotten-date");
 
 /** Returns whether the message may hide an earlier one with its id. A copy from before the duplicate window may not. */
-export const supersedes = (code: number): boolean => consumesMessageId(code) && code !== receiptCode("forgotten-date");
+export const supersedes = (code: number): boolean => consumesMessageId(code) && code !== forgottenDate;
 
 /** Returns a block's index entries: for each payment its two keys and any pending id, and for each message its id. */
 export function indexEntriesOf(block: RangeBlock): Buffer {
-  const entries = Buffer.alloc(
-    indexEntryBytes *
-      block.messages.reduce((sum, { codes }) => sum + 4 * codes.length + 1, 3 * block.resolutions.length),
+  const payments = decidedPayments(block);
+  const index = new IndexEntries(
+    block.height,
+    4 * payments.length + 3 * block.resolutions.length + block.messages.length,
   );
-  let at = 0;
-  const add = (kind: keyof typeof keyKinds, key: Uint8Array, sender: number, settled: boolean) => {
-    entries.set(indexHash(kind, key), at);
-    writeIndexHit(entries, at, { height: block.height, sender, settled });
-    at += indexEntryBytes;
-  };
-  for (const payment of paymentReceipts(block)) {
-    const { sender, code, id } = payment;
-    const reference = paymentKeyOf(payment, "reference");
-    // A decision has no keys: its reference is a reason code, which thousands share.
-    if (isVerdict(recordTypes[payment.record[recordOffset.flags]! & recordFlag.type])) continue;
-    const uetr = paymentKeyOf(payment, "uetr");
-    // Nor has the refusal of a whole file.
-    if (code === receiptCode("refused") && isZero(uetr)) continue;
-    add("uetr", uetr, sender, isReceived(code));
-    if (!isZero(reference)) add("reference", reference, sender, isReceived(code));
-    if (id) add("pending", id, sender, !isPending(code));
+  for (const payment of payments) {
+    const { message, offset, start, sender, code } = payment;
+    const { header, records } = message.signed;
+    addPaymentKeys(index, records, start, payment, isPending(code) ? pendingIdOf(payment) : undefined);
+    if (header.kind === creditBundle)
+      index.add("message", records, start + entryOffset.messageKey, sender, supersedes(code));
+    else if (offset === 0) index.add("message", header.messageKey, 0, sender, message.codes.some(supersedes));
   }
-  for (const { message, offset, sender, code, messageKey } of decidedPayments(block)) {
-    if (message.signed.header.kind === creditBundle) add("message", messageKey, sender, supersedes(code));
-    else if (offset === 0) add("message", messageKey, sender, message.codes.some(supersedes));
-  }
+  for (const { payment, code } of block.resolutions)
+    addPaymentKeys(index, recordBytes(payment), 0, { sender: payment.sender, code }, idOf(payment));
   for (const { signed, codes } of block.messages)
     if (signed.header.kind === creditBundle)
-      add("message", messageHash(signed.bytes, sha256), multipleInstitutions, codes.some(supersedes));
-  return entries.subarray(0, at);
+      index.add("message", messageHash(signed.bytes, sha256), 0, multipleInstitutions, codes.some(supersedes));
+  return index.finish();
+}
+
+const noKey = new Uint8Array(16);
+
+/** Adds the keys of the record that begins at byte `start`. `id`: its pending id, if it is or was pending. */
+function addPaymentKeys(
+  index: IndexEntries,
+  records: Uint8Array,
+  start: number,
+  { sender, code }: Pick<DecidedPayment, "sender" | "code">,
+  id: Uint8Array | undefined,
+): void {
+  const uetr = start + recordOffset.uetr;
+  const reference = start + recordOffset.reference;
+  // A decision has no keys: its reference is a reason code, which thousands share.
+  if (isVerdict(recordTypes[records[start + recordOffset.flags]! & recordFlag.type])) return;
+  // Nor has the refusal of a whole file.
+  if (code === refused && matchesAt(records, uetr, noKey, 16)) return;
+  index.add("uetr", records, uetr, sender, isReceived(code));
+  if (!matchesAt(records, reference, noKey, 16)) index.add("reference", records, reference, sender, isReceived(code));
+  if (id) index.add("pending", id, 0, sender, !isPending(code));
 }
 
 /** Returns `HeightSpan.institutions` for these blocks. */
 export function institutionMask(blocks: readonly RangeBlock[], { owners }: ProvenDirectory): string {
   const involved = new Set<number>();
-  for (const { sender, code, record, id } of blocks.values().flatMap(paymentReceipts)) {
-    involved.add(sender);
-    if (id || isReceived(code)) involved.add(owners[creditorOf(viewOf(record), 0)] ?? 0);
+  for (const block of blocks) {
+    for (const { sender, creditor, code } of decidedPayments(block)) {
+      involved.add(sender);
+      if (isPending(code) || isReceived(code)) involved.add(owners[creditor] ?? 0);
+    }
+    for (const { payment } of block.resolutions) involved.add(payment.sender).add(owners[payment.record.creditor] ?? 0);
   }
   return involved
     .values()

@@ -3,8 +3,15 @@ import { expect, test } from "vitest";
 import { openDirectoryStore } from "../checkpoint/directory-store.ts";
 import type { ObjectStore } from "../checkpoint/object-store.ts";
 import { createBlobReader } from "./blobs.ts";
-import { indexHash } from "./block-contents.ts";
-import { checkIndex, extendIndex, type IndexRef, indexEntryBytes, searchIndex, writeIndexHit } from "./key-index.ts";
+import {
+  checkIndex,
+  extendIndex,
+  type IndexRef,
+  indexEntryBytes,
+  indexHash,
+  searchIndex,
+  writeIndexHit,
+} from "./key-index.ts";
 
 test("after 600 runs every key is found with a few reads, and no replaced object is left", async () => {
   const objects = new Map<string, Uint8Array>();

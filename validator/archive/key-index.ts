@@ -5,12 +5,13 @@
  */
 
 import { copyWords, matchesAt, viewOf } from "../../protocol/codec/binary-reader-writer.ts";
+import { hashChunks } from "../../protocol/codec/merkle.ts";
 import { mapConcurrently, type ObjectStore } from "../checkpoint/object-store.ts";
 import { type BlobReader, type BlobRef, checkBlob, createPack } from "./blobs.ts";
 
 /** An entry: hash 8, height u40, settled u8, sender u16. */
 export const indexEntryBytes = 16;
-export const indexHashBytes = 8;
+const indexHashBytes = 8;
 
 export interface IndexHit {
   readonly height: number;
@@ -52,6 +53,60 @@ export function writeIndexHit(entries: Buffer, at: number, { height, settled, se
   entries.writeUIntLE(height, at + 8, 5);
   entries.writeUInt8(settled ? 1 : 0, at + 13);
   entries.writeUInt16LE(sender & 0xffff, at + 14);
+}
+
+const keyKinds = {
+  uetr: { number: 1, length: 16 },
+  reference: { number: 2, length: 16 },
+  message: { number: 3, length: 32 },
+  pending: { number: 4, length: 16 },
+} as const;
+type KeyKind = keyof typeof keyKinds;
+
+/** What is hashed: the key, zeros, and its kind's number. Thousands of such chunks take one call of `hashChunks`. */
+const chunkBytes = 64;
+
+/** Writes the key that begins at `start` of `source` into the zeros from `at` on. */
+function writeChunk(chunks: Uint8Array, at: number, kind: KeyKind, source: Uint8Array, start: number): void {
+  const { number, length } = keyKinds[kind];
+  for (let i = 0; i < length; i++) chunks[at + i] = source[start + i]!;
+  chunks[at + chunkBytes - 1] = number;
+}
+
+/** The sender is not part of the hash, so that receivers can search too. */
+export function indexHash(kind: KeyKind, key: Uint8Array): Uint8Array {
+  const chunk = new Uint8Array(chunkBytes);
+  writeChunk(chunk, 0, kind, key, 0);
+  return hashChunks(chunk).subarray(0, indexHashBytes);
+}
+
+/** Collects at most `capacity` entries of one block, and hashes their keys together. */
+export class IndexEntries {
+  readonly #height: number;
+  readonly #entries: Buffer;
+  readonly #chunks: Uint8Array;
+  #count = 0;
+
+  constructor(height: number, capacity: number) {
+    this.#height = height;
+    this.#entries = Buffer.alloc(indexEntryBytes * capacity);
+    this.#chunks = new Uint8Array(chunkBytes * capacity);
+  }
+
+  /** Adds the key that begins at byte `start` of `source`. */
+  add(kind: KeyKind, source: Uint8Array, start: number, sender: number, settled: boolean): void {
+    writeChunk(this.#chunks, chunkBytes * this.#count, kind, source, start);
+    writeIndexHit(this.#entries, indexEntryBytes * this.#count, { height: this.#height, sender, settled });
+    this.#count += 1;
+  }
+
+  finish(): Buffer {
+    const entries = this.#entries.subarray(0, indexEntryBytes * this.#count);
+    const hashes = hashChunks(this.#chunks.subarray(0, chunkBytes * this.#count));
+    for (let entry = 0; entry < this.#count; entry++)
+      for (let i = 0; i < indexHashBytes; i++) entries[indexEntryBytes * entry + i] = hashes[32 * entry + i]!;
+    return entries;
+  }
 }
 
 const readNode = async (blobs: BlobReader, ref: IndexRef | undefined): Promise<IndexNode> =>

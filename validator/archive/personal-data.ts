@@ -7,12 +7,13 @@ import { randomBytes } from "node:crypto";
 import { createVault, type Vault } from "../../lib/keys/vault.ts";
 import { utcDayOf } from "../../lib/utc-day.ts";
 import { StoreError } from "../../protocol/checkpoint/errors.ts";
-import { createReader, createWriter } from "../../protocol/codec/binary-reader-writer.ts";
+import { createReader, viewOf, writeU64 } from "../../protocol/codec/binary-reader-writer.ts";
 import type { PrivateItem } from "../../protocol/codec/private-payload.ts";
+import type { RangeBlock } from "../../protocol/ledger/proofs/block-range-codec.ts";
 import type { ProvenDirectory } from "../../protocol/ledger/proofs/proven-directory.ts";
-import { writeSized } from "../../protocol/ledger/proofs/settlement-proof-codec.ts";
 import { mapConcurrently, type ObjectStore } from "../checkpoint/object-store.ts";
 import { ArchiveDamageError, type BlobReader, compressBlob, createPack, expandBlob } from "./blobs.ts";
+import type { DecidedPayment } from "./block-contents.ts";
 import type { PrivateChunk } from "./catalog.ts";
 import { createSecret, readSecret } from "./stored-secrets.ts";
 
@@ -72,33 +73,78 @@ const chunkBytes = 256 << 10;
 const objectBytes = 16 << 20;
 const contextOf = (owner: string) => Buffer.from(owner).toString("hex");
 
-interface OpenChunk {
-  readonly items: Uint8Array[];
-  first: number;
-  last: number;
-  bytes: number;
+/** The private payload of the payment at this position of a block. */
+export interface OwnedItem extends PrivateItem {
+  readonly owner: string;
+  readonly height: number;
+  readonly position: number;
 }
 
-/** Collects the payloads of one segment. An item is: height u64, position u32, salt 16, length u32, content. */
+/** An item is: height u64, position u32, salt 16, length u32, content. */
+const itemHeaderBytes = 32;
+
+/** Packs one owner's items into compressed chunks. The plaintext of all of them takes the same memory. */
+class ChunkPacker {
+  readonly #full: (Pick<PrivateChunk, "first" | "last"> & { readonly compressed: Uint8Array })[] = [];
+  #plain = new Uint8Array(0);
+  #view = viewOf(this.#plain);
+  #length = 0;
+  #first = Number.POSITIVE_INFINITY;
+  #last = 0;
+
+  add({ height, position, salt, content }: OwnedItem): void {
+    const start = this.#reserve(itemHeaderBytes + content.length);
+    writeU64(this.#view, start, height);
+    this.#view.setUint32(start + 8, position, true);
+    this.#plain.set(salt, start + 12);
+    this.#view.setUint32(start + 28, content.length, true);
+    this.#plain.set(content, start + itemHeaderBytes);
+    this.#first = Math.min(this.#first, height);
+    this.#last = Math.max(this.#last, height);
+  }
+
+  /** Ends the open chunk, and returns all chunks. */
+  close() {
+    if (this.#length > 0) {
+      const compressed = compressBlob(this.#plain.subarray(0, this.#length));
+      this.#full.push({ first: this.#first, last: this.#last, compressed });
+    }
+    this.#length = 0;
+    this.#first = Number.POSITIVE_INFINITY;
+    this.#last = 0;
+    return this.#full;
+  }
+
+  /** Returns where an item of this size begins. One that exceeds a chunk has a chunk of its own. */
+  #reserve(bytes: number): number {
+    if (this.#length + bytes > chunkBytes) this.close();
+    const start = this.#length;
+    this.#length += bytes;
+    if (this.#length > this.#plain.length) {
+      const grown = new Uint8Array(Math.max(this.#length, Math.min(chunkBytes, 2 * this.#length)));
+      grown.set(this.#plain.subarray(0, start));
+      this.#plain = grown;
+      this.#view = viewOf(grown);
+    }
+    return start;
+  }
+}
+
+/** Collects the payloads of one segment. */
 export function createPrivateWriter(store: ObjectStore, keys: DataKeys, newKey: () => string) {
   const written: PrivateChunk[] = [];
-  const waiting = new Map<string, OpenChunk[]>();
+  const waiting = new Map<string, ChunkPacker>();
   let waitingBytes = 0;
 
   /** Stores what waits, and returns all chunks. */
   async function flush(): Promise<readonly PrivateChunk[]> {
     const pack = createPack(newKey());
     const before = written.length;
-    await mapConcurrently([...waiting], async ([owner, chunks]) => {
+    await mapConcurrently([...waiting], async ([owner, packer]) => {
       const vault = await keys.openOrCreate(owner);
       if (!vault) return;
-      for (const { first, last, items } of chunks)
-        written.push({
-          owner,
-          first,
-          last,
-          ref: pack.addRaw(vault.seal(contextOf(owner), compressBlob(Buffer.concat(items)))),
-        });
+      for (const { first, last, compressed } of packer.close())
+        written.push({ owner, first, last, ref: pack.addRaw(vault.seal(contextOf(owner), compressed)) });
     });
     waiting.clear();
     waitingBytes = 0;
@@ -106,37 +152,44 @@ export function createPrivateWriter(store: ObjectStore, keys: DataKeys, newKey: 
     return written;
   }
 
-  async function add(owner: string, height: number, position: number, { salt, content }: PrivateItem): Promise<void> {
-    const bytes = 32 + content.length;
-    const out = createWriter(bytes);
-    out.u64(height);
-    out.u32(position);
-    out.bytes(salt);
-    writeSized(out, content);
-    const chunks = waiting.get(owner) ?? [];
-    waiting.set(owner, chunks);
-    if ((chunks.at(-1)?.bytes ?? chunkBytes) >= chunkBytes)
-      chunks.push({ items: [], first: height, last: height, bytes: 0 });
-    const chunk = chunks.at(-1)!;
-    chunk.items.push(out.finish());
-    chunk.first = Math.min(chunk.first, height);
-    chunk.last = Math.max(chunk.last, height);
-    chunk.bytes += bytes;
-    waitingBytes += bytes;
+  /** Takes the items of a message or a chunk. Await it before the next call. */
+  async function add(items: readonly OwnedItem[]): Promise<void> {
+    for (const item of items) {
+      if (!waiting.has(item.owner)) waiting.set(item.owner, new ChunkPacker());
+      waiting.get(item.owner)!.add(item);
+      waitingBytes += itemHeaderBytes + item.content.length;
+    }
     if (waitingBytes >= objectBytes) await flush();
   }
   return { add, flush };
 }
 export type PrivateWriter = Pick<ReturnType<typeof createPrivateWriter>, "add">;
 
+/** Pairs payments of the block with their items, which `itemOf` gets for each. */
+export function ownedItems(
+  { height, time }: Pick<RangeBlock, "height" | "time">,
+  payments: readonly DecidedPayment[],
+  directory: ProvenDirectory,
+  itemOf: (payment: DecidedPayment, at: number) => PrivateItem,
+): OwnedItem[] {
+  const owners: string[] = [];
+  return payments.map((payment, at) => {
+    const { sender, position } = payment;
+    const { salt, content } = itemOf(payment, at);
+    owners[sender] ??= dataOwner(time, sender, directory);
+    return { owner: owners[sender], height, position, salt, content };
+  });
+}
+
 /** Decrypts a chunk. Rejects with `ArchiveDamageError` or `StoreError`. */
 export async function readPrivateChunk(blobs: BlobReader, vault: Vault, { owner, ref }: PrivateChunk) {
   const plain = vault.open(contextOf(owner), await blobs.raw(ref));
   if (!plain) throw new ArchiveDamageError(ref.key, `cannot be decrypted with data-keys/${owner}`);
   const input = createReader(expandBlob(plain));
-  const items: (PrivateItem & { readonly height: number; readonly position: number })[] = [];
+  const items: OwnedItem[] = [];
   while (input.remaining > 0 && !input.failed)
     items.push({
+      owner,
       height: input.u64(),
       position: input.u32(),
       salt: input.bytes(16),

@@ -52,9 +52,9 @@ import {
 import { withheld } from "../rpc/access/payload-redaction.ts";
 import { retryLater } from "../rpc/errors.ts";
 import { ArchiveDamageError, createLoader } from "./blobs.ts";
-import { blockOutcomes, indexHash, type PaymentReceipt, paymentReceipts, supersedes } from "./block-contents.ts";
+import { blockOutcomes, type PaymentReceipt, paymentReceipts, supersedes } from "./block-contents.ts";
 import { type HeightSpan, mayInvolve, walkCatalog } from "./catalog.ts";
-import { searchIndex } from "./key-index.ts";
+import { indexHash, searchIndex } from "./key-index.ts";
 import { type DataKeys, dataOwner, readPrivateChunk } from "./personal-data.ts";
 import { type ArchiveSnapshot, segmentAt } from "./snapshot.ts";
 

@@ -12,7 +12,6 @@ import {
   creditBundle,
   entryLength,
   messageHash,
-  readRecord,
   recordOffset,
 } from "../../protocol/codec/payment-message.ts";
 import { decodePrivatePayload, maxPrivateQueries, privateLeaf } from "../../protocol/codec/private-payload.ts";
@@ -23,8 +22,8 @@ import type { ProvenDirectory } from "../../protocol/ledger/proofs/proven-direct
 import type { SettlementService } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { mapConcurrently } from "../checkpoint/object-store.ts";
 import { withheld } from "../rpc/access/payload-redaction.ts";
-import type { DecidedPayment } from "./block-contents.ts";
-import { dataOwner, type PrivateWriter } from "./personal-data.ts";
+import { type DecidedPayment, recordOf } from "./block-contents.ts";
+import { ownedItems, type PrivateWriter } from "./personal-data.ts";
 
 export interface RemoteSource {
   readonly name: string;
@@ -72,9 +71,8 @@ function servedParts(use: MessageUse) {
 
 function isPaymentOf(institutions: readonly string[], directory: ProvenDirectory) {
   const isOwnBank = (index = -1) => institutions.includes(directory.institutions[index]?.bic ?? "");
-  return ({ sender, code, record }: DecidedPayment) =>
-    isOwnBank(sender) ||
-    ((isReceived(code) || isPending(code)) && isOwnBank(directory.owners[readRecord(record, 0).creditor]));
+  return ({ sender, code, creditor }: DecidedPayment) =>
+    isOwnBank(sender) || ((isReceived(code) || isPending(code)) && isOwnBank(directory.owners[creditor]));
 }
 
 /** Stores the own banks' items. Returns their messages that are still missing. */
@@ -97,17 +95,15 @@ export async function fetchFromOtherSites(
     if (items.kind === "refused" || items.value.length !== payments.length) return false;
     const isForged = (payment: DecidedPayment, at: number) =>
       isOwn(payment) &&
-      !matchesAt(payment.record, recordOffset.commitment, privateLeaf(items.value[at]!, sha256), commitmentLength);
+      !matchesAt(recordOf(payment), recordOffset.commitment, privateLeaf(items.value[at]!, sha256), commitmentLength);
     if (payments.some(isForged)) return false;
     if (!wanted.delete(part)) return true;
     if (wanted.size === 0) complete.abort();
-    // The writer takes one item at a time.
-    writing = writing.then(async () => {
-      for (const [at, payment] of payments.entries()) {
-        const owner = dataOwner(block.time, payment.sender, directory);
-        await writer.add(owner, block.height, payment.position, isOwn(payment) ? items.value[at]! : withheld);
-      }
-    });
+    const owned = ownedItems(block, payments, directory, (payment, at) =>
+      isOwn(payment) ? items.value[at]! : withheld,
+    );
+    // The writer takes one call at a time.
+    writing = writing.then(() => writer.add(owned));
     return writing.then(() => true);
   }
 

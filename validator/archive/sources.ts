@@ -26,7 +26,7 @@ import { provesComponent } from "../../protocol/ledger/state-root.ts";
 import type { GetBlockRangeResponse } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { type TrailSource, trailReaderOf } from "../checkpoint/validator-checkpoint-reader.ts";
 import { decidedPayments } from "./block-contents.ts";
-import { dataOwner, type PrivateWriter } from "./personal-data.ts";
+import { ownedItems, type PrivateWriter } from "./personal-data.ts";
 import type { MessageUse } from "./remote-payloads.ts";
 import { hasAlteredSignature } from "./second-signatures.ts";
 
@@ -171,8 +171,7 @@ export async function fetchFromOwnSite(
         )
           continue;
         for (const { block, payments } of uses)
-          for (const { sender, position, offset } of payments)
-            await writer.add(dataOwner(block.time, sender, directory), block.height, position, items.value[offset]!);
+          await writer.add(ownedItems(block, payments, directory, ({ offset }) => items.value[offset]!));
         wanted.delete(toHex(message));
       }
     } catch (error) {

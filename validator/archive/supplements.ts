@@ -14,7 +14,7 @@ import {
   walkCatalog,
 } from "./catalog.ts";
 import { type ArchiveHead, archiveFolder } from "./head.ts";
-import { createPrivateWriter, dataOwner, type PrivateWriter } from "./personal-data.ts";
+import { createPrivateWriter, dataOwner, type OwnedItem, type PrivateWriter } from "./personal-data.ts";
 import { type Attempt, fetchFromOtherSites, type MessageUse } from "./remote-payloads.ts";
 import { type ArchiveSnapshot, findSegment } from "./snapshot.ts";
 import { describeFailures, fetchFromOwnSite, messagesWithPayload } from "./sources.ts";
@@ -96,9 +96,7 @@ async function fetchMissing(
     uniqueKey(`${archiveFolder(chain.chainId)}/private`, segment.last),
   );
   const writer: PrivateWriter = {
-    async add(owner, height, position, item) {
-      if (missing.delete(nameOf([height, position]))) await supplement.add(owner, height, position, item);
-    },
+    add: (items) => supplement.add(items.filter(({ height, position }) => missing.delete(nameOf([height, position])))),
   };
   const stillMissing = (uses: readonly MessageUse[]) =>
     uses.flatMap((use) => {
@@ -133,10 +131,10 @@ async function copySupplements(
   if (!other?.snapshot) return;
   const { blobs, head } = other.snapshot;
   // Nothing is written before all is read, or a failure could leave half of a message.
-  const items: Parameters<PrivateWriter["add"]>[] = [];
+  const collected: OwnedItem[][] = [];
   const collector: PrivateWriter = {
-    async add(owner, height, position, item) {
-      if (missing.has(nameOf([height, position]))) items.push([owner, height, position, item]);
+    async add(items) {
+      collected.push(items.filter(({ height, position }) => missing.has(nameOf([height, position]))));
     },
   };
   try {
@@ -150,5 +148,5 @@ async function copySupplements(
     if (isStoreFault(error)) return;
     throw error;
   }
-  for (const item of items) await writer.add(...item);
+  for (const items of collected) await writer.add(items);
 }

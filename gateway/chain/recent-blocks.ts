@@ -137,6 +137,12 @@ export class RecentBlocks {
     return undefined;
   }
 
+  /** Calls back after each block. Returns the function that ends this. */
+  onBlock(listener: () => void): () => void {
+    this.events.on("block", listener);
+    return () => this.events.off("block", listener);
+  }
+
   /** Resolves when the block at this height is published, or the signal aborts. */
   async waitFor(height: number, signal: AbortSignal): Promise<void> {
     while (this.height < height && !signal.aborted) await once(this.events, "block", { signal }).catch(() => {});

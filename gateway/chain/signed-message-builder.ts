@@ -10,21 +10,21 @@ import {
   type MessageFields,
   maxMessagePayments,
   messageHash,
-  messageKey,
   messageSignedBytes,
   type PaymentRecord,
+  partName,
   recordLength,
   withSignature,
   writeRecord,
 } from "../../protocol/codec/payment-message.ts";
 import {
+  decodePrivatePayload,
   encodePrivatePayload,
   maxPrivateContentBytes,
-  type PrivateItem,
   privateLeaf,
 } from "../../protocol/codec/private-payload.ts";
 import { accountMask } from "../../protocol/codec/record-types.ts";
-import { sha256 } from "../../protocol/crypto/hash.ts";
+import { digestOf, sha256 } from "../../protocol/crypto/hash.ts";
 import { endOfDate } from "../iso20022/field-validation.ts";
 import type { CreditTransfer } from "../iso20022/message-type.ts";
 import { keysAt, referencesAt } from "../iso20022/message-type.ts";
@@ -111,8 +111,11 @@ type Checked = ValidationResult & { readonly kind: "checked" };
 /** A transaction with its verdict and its private content. */
 interface Judged {
   readonly payment: Payment | RefusedPayment;
-  readonly content: Uint8Array;
+  readonly content: Content;
 }
+
+/** A large file's contents wait as bytes, outside the heap. */
+type Content = Uint8Array | string;
 
 type UncommittedRecord = Omit<PaymentRecord, "commitment">;
 
@@ -141,7 +144,7 @@ export function* buildMessages(
       if (!("finding" in payment)) return recordOf(payment, keep && at === 0);
       return refusedRecord(keysAt(options.bank, transfer, payment.index), transfer.type.recordType, lastDate);
     };
-    const key = messageKey(group.messageId ?? "", messages.length + 1, sha256);
+    const key = digestOf(partName(group.messageId ?? "", messages.length + 1));
     messages.push(yield* assemble({ key, fingerprint, expiry: expiryOf(valid, options) }, contents, recordAt, options));
   }
   return messages;
@@ -150,7 +153,7 @@ export function* buildMessages(
 /** Cuts by the document alone, so that gateways with different verdicts put each payment into the same part. */
 function* cutFile(transfer: CreditTransfer, { payments, refused }: Checked, options: BuildOptions) {
   // A first item is written once the cut is known.
-  if (transfer.transactions.length === 1) return [[{ payment: payments[0] ?? refused[0]!, content: NO_CONTENT }]];
+  if (transfer.transactions.length === 1) return [[{ payment: payments[0] ?? refused[0]!, content: "" }]];
   const parts: Judged[][] = [];
   let bytes = 0;
   let valid = 0;
@@ -167,15 +170,13 @@ function* cutFile(transfer: CreditTransfer, { payments, refused }: Checked, opti
       parts.push([]);
       bytes = 0;
     }
-    parts.at(-1)!.push({ payment, content: isRefused ? contentOf(transfer, options, payment) : whole });
+    parts.at(-1)!.push({ payment, content: isRefused ? Buffer.from(contentOf(transfer, options, payment)) : whole });
     bytes += whole.length + 20;
     lastExpiry = expiry;
     yield;
   }
   return parts;
 }
-
-const NO_CONTENT: Uint8Array = new Uint8Array(0);
 
 function contentOf(
   transfer: CreditTransfer,
@@ -184,8 +185,7 @@ function contentOf(
   more?: FirstItemFields,
 ) {
   const withCreationTime = bank.profile !== undefined;
-  if (!("finding" in payment))
-    return Buffer.from(writePrivateFields(transfer, payment.transaction, withCreationTime, more));
+  if (!("finding" in payment)) return writePrivateFields(transfer, payment.transaction, withCreationTime, more);
   const { version, group } = transfer;
   const fields = {
     version,
@@ -194,7 +194,7 @@ function contentOf(
     reason: reasonOfFinding(payment.finding),
     ...more,
   };
-  return Buffer.from(writeRefusedFields(referencesAt(transfer, payment.index, {}), fields));
+  return writeRefusedFields(referencesAt(transfer, payment.index, {}), fields);
 }
 
 function expiryOf(payments: readonly Payment[], { expiry: ofFile }: BuildOptions): number {
@@ -254,14 +254,14 @@ export function buildRefusal(
   options: HeaderOptions,
 ): Generator<void, UnsignedMessage> {
   const references = payments.length === 1 ? payments[0]! : {};
-  const content = Buffer.from(writeRefusedFields(references, { ...fields, standsFor: payments.length }));
+  const content = writeRefusedFields(references, { ...fields, standsFor: payments.length });
   const record = { ...refusedRecord(references, type, valueDate), keep };
   return assemble({ key, fingerprint: fields.fingerprint, expiry: options.expiry }, [content], () => record, options);
 }
 
 function* assemble(
   { key, fingerprint, expiry }: Omit<MessageSummary, "count">,
-  contents: readonly Uint8Array[],
+  contents: readonly Content[],
   recordAt: (at: number) => UncommittedRecord,
   options: HeaderOptions,
 ): Generator<void, UnsignedMessage> {
@@ -270,13 +270,15 @@ function* assemble(
   // Every byte is written below. Node's pool saves a single payment an allocation.
   const records = Buffer.allocUnsafe(recordLength * count);
   const leaves = new Uint8Array(32 * count);
-  const items: PrivateItem[] = [];
-  for (const [at, content] of contents.entries()) {
-    const item = { salt: salts.subarray(16 * at, 16 * at + 16), content };
+  const privatePayload = encodePrivatePayload(
+    contents.map((content, at) => ({ salt: salts.subarray(16 * at, 16 * at + 16), content })),
+  );
+  const items = decodePrivatePayload(privatePayload);
+  if (items.kind === "refused") throw new RangeError(items.error.reason);
+  for (const [at, item] of items.value.entries()) {
     // Hashing the private content is most of the work here.
     const commitment = privateLeaf(item, sha256);
     leaves.set(commitment, 32 * at);
-    items.push(item);
     writeRecord(records, at, Object.assign(recordAt(at), { commitment }));
     yield;
   }
@@ -290,7 +292,7 @@ function* assemble(
     chainId: options.directory.chainDigest,
     expiry,
   };
-  return { key, count, fingerprint, expiry, fields, records, leaves, privatePayload: encodePrivatePayload(items) };
+  return { key, count, fingerprint, expiry, fields, records, leaves, privatePayload };
 }
 
 /** Returns a message's canonical bytes, with zeros in place of its signature. */

@@ -88,6 +88,7 @@ export function paymentTo(
   { place, index }: Booking,
   { message, items }: MessageWithPayload,
 ) {
+  if (index >= message.header.count) return undefined;
   const record = readRecord(message.records, index);
   if (directory.accounts.get(record.creditor)?.institution !== institution) return undefined;
   return { record, payment: toSettledPayment(record, items?.[index], place.outcome.institution, directory) };

@@ -93,7 +93,7 @@ interface Step {
   readonly senders: readonly number[];
   readonly bytes: number;
   /** Resolves with the work that writes them, or with the steps that replace this one if it needs more than its bytes. */
-  readonly fetch: () => Promise<Generator<void, readonly FeedEntry[]> | { readonly steps: readonly Step[] }>;
+  readonly fetch: () => Promise<Generator<void, FeedEntry[]> | { readonly steps: readonly Step[] }>;
 }
 
 export function createPageReader(feed: Feed): ReadPage {
@@ -289,7 +289,7 @@ function* writeEntries(
   reader: Reader,
   group: readonly Placed[],
   sources: readonly EntrySource[],
-): Generator<void, readonly FeedEntry[]> {
+): Generator<void, FeedEntry[]> {
   const { institution, scopeOf, recent, payloads } = reader;
   const { directory } = scopeOf(institution);
   const bank = { institution, directory, recent, to: recipientFor(reader, directory) };
@@ -345,7 +345,7 @@ async function reviewLocalReport(reader: Reader, report: LocalReport) {
   return none;
 }
 
-function* written(entry: FeedEntry): Generator<void, readonly FeedEntry[]> {
+function* written(entry: FeedEntry): Generator<void, FeedEntry[]> {
   yield;
   return [entry];
 }

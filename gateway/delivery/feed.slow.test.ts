@@ -137,7 +137,7 @@ test("readers that do not read hold a bounded part of a feed", async () => {
   await pay(1);
   const fetches = vi.spyOn(it.gateway.validators[0]!.client, "getPrivate");
   const readers = [1, 2, 3, 4].map(() => it.gateway.readFeed(3, "feed", { cursor: 0n }, new AbortController().signal));
-  const entries = readers.map((reader) => reader.next().then(() => reader.next()));
+  const entries = readers.map((reader) => reader.next());
   await Promise.all(entries.slice(0, 3));
   expect(fetches).toHaveBeenCalledTimes(3);
   await readers[0]?.return(undefined);

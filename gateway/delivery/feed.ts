@@ -52,7 +52,7 @@ export function createFeedReader(sources: FeedSources, stopped: AbortSignal): Re
     for (const key of parked.keys()) take(key)?.close();
   });
 
-  return async function* (institution, name, after, signal, delayMs) {
+  return (institution, name, after, signal, delayMs) => {
     const feed = `${institution}/${name}`;
     let resume = after;
     const reader = new LaneReader(
@@ -60,20 +60,18 @@ export function createFeedReader(sources: FeedSources, stopped: AbortSignal): Re
         recent,
         readPage: createPageReader({ ...shared, institution, name, delayMs }),
         isUrgent: name === "requests",
+        onEntries(entries) {
+          resume = resumeAfter(entries.at(-1)!);
+          for (const [kind, { length }] of Map.groupBy(entries, (entry) => entry.kind))
+            metrics.gateway_deliveries_total.inc({ kind }, length);
+        },
+        onSearched: (cursor) => void searched.set(`${feed}/${formatResume(resume)}`, cursor),
         park: (sender, lane) => park(`${feed}/${sender}`, lane),
         unpark: (sender, cursor) => unpark(`${feed}/${sender}`, cursor),
       },
       after,
       searched.get(`${feed}/${formatResume(after)}`),
     );
-    for await (const event of reader.read(signal)) {
-      if (event.kind === "progress" && !event.behind) searched.set(`${feed}/${formatResume(resume)}`, event.cursor);
-      if (event.kind === "entries") {
-        resume = resumeAfter(event.entries.at(-1)!);
-        for (const [kind, { length }] of Map.groupBy(event.entries, (entry) => entry.kind))
-          metrics.gateway_deliveries_total.inc({ kind }, length);
-      }
-      yield event;
-    }
+    return reader.read(signal);
   };
 }

@@ -33,8 +33,16 @@ function pagesOf(chain: readonly Payment[], height: number, withheld: readonly n
 
 /** Returns what a new reader yields until nothing moves. */
 async function poll(chain: readonly Payment[], height: number, withheld: readonly number[], from: Resume) {
-  const recent = { height, waitFor: () => never };
-  const source = { recent, readPage: pagesOf(chain, height, withheld), isUrgent: false, park() {}, unpark: () => undefined };
+  const recent = { height, onBlock: () => () => {} };
+  const source = {
+    recent,
+    readPage: pagesOf(chain, height, withheld),
+    isUrgent: false,
+    onEntries() {},
+    onSearched() {},
+    park() {},
+    unpark: () => undefined,
+  };
   const left = new AbortController();
   const entries: FeedEntry[] = [];
   void setImmediate().then(() => left.abort());
@@ -46,7 +54,9 @@ async function poll(chain: readonly Payment[], height: number, withheld: readonl
 test("from any entry's cursor, each payment comes once, in its sender's order, and waits for no other sender", async () => {
   const sender = fc.nat(3);
   const blocks = fc.array(fc.array(sender, { maxLength: 5 }), { minLength: 1, maxLength: 8 });
-  const polls = fc.array(fc.record({ withheld: fc.array(sender, { maxLength: 3 }), limit: fc.nat(12), grows: fc.nat(4) }));
+  const polls = fc.array(
+    fc.record({ withheld: fc.array(sender, { maxLength: 3 }), limit: fc.nat(12), grows: fc.nat(4) }),
+  );
   const holds = fc.asyncProperty(blocks, polls, async (blocks, polls) => {
     const chain = chainOf(blocks);
     const read: Payment[] = [];

@@ -17,17 +17,17 @@ import {
 import type { FeedEntry } from "./feed-entry-builder.ts";
 
 /**
- * `entries`: in the order of their senders' payments. `progress`: where a reader would continue now. `isCurrent`: it is
+ * `entries`: in the order of their senders' payments; emptied at the next event. `progress`: where a reader would continue now. `isCurrent`: it is
  * at the newest block, except for lanes that it need not wait for.
  */
 export type FeedEvent =
-  | { readonly kind: "entries"; readonly entries: readonly FeedEntry[] }
+  | { readonly kind: "entries"; readonly entries: FeedEntry[] }
   | Gone
   | ({ readonly kind: "progress"; readonly isCurrent: boolean } & Resume);
 
 /** What reading some blocks yields. `late`: the next payments follow `cursor`, and their senders' payloads are overdue. */
 export type PageEvent =
-  | { readonly kind: "entries"; readonly entries: readonly FeedEntry[] }
+  | { readonly kind: "entries"; readonly entries: FeedEntry[] }
   | { readonly kind: "late"; readonly cursor: bigint; readonly senders: readonly number[] }
   | { readonly kind: "end" | "gap"; readonly first: number; readonly last: number };
 
@@ -44,7 +44,7 @@ export type ReadPage = (request: PageRequest) => AsyncGenerator<PageEvent, void>
 /** How long lanes keep a poll from ending: while it is empty, and after its first entry, ms. */
 const LINGER_MS = { empty: 1_000, filled: 50 };
 
-/** Reads one page, one event ahead of its consumer. */
+/** Reads one page, event by event. */
 export class Lane {
   /** All its entries up to here have been taken. */
   cursor: bigint;
@@ -82,8 +82,10 @@ export class Lane {
 
   close(): void {
     // Aborting makes an error with its stack, and a page that has ended has nothing to stop.
-    if (this.event?.kind !== "end") this.page?.stop.abort();
-    this.page?.events.return().catch(() => {});
+    if (this.event?.kind !== "end") {
+      this.page?.stop.abort();
+      this.page?.events.return().catch(() => {});
+    }
     this.page = this.event = undefined;
   }
 
@@ -93,10 +95,13 @@ export class Lane {
 }
 
 export interface LaneSource {
-  readonly recent: Pick<RecentBlocks, "height" | "waitFor">;
+  readonly recent: Pick<RecentBlocks, "height" | "onBlock">;
   readonly readPage: ReadPage;
   /** True if a poll must end, so that the next can start, although a lane may have the feed's very next entry. */
   readonly isUrgent: boolean;
+  readonly onEntries: (entries: readonly FeedEntry[]) => void;
+  /** Is told that the client has all entries up to this cursor. */
+  readonly onSearched: (cursor: bigint) => void;
   /** Keep a lane's fetch going between polls: each of them may be shorter than it. */
   readonly park: (sender: number, lane: Lane) => void;
   readonly unpark: (sender: number, cursor: bigint) => Lane | undefined;
@@ -110,6 +115,8 @@ export class LaneReader {
   private readonly changed = createCondition();
   /** The greatest cursor of an entry that the client has. */
   private newest: bigint;
+  /** The lane whose entries the consumer has now. */
+  private taken: Lane | undefined;
   private lingersUntil = performance.now() + LINGER_MS.empty;
 
   /** `searchedTo`: a later cursor, up to which the feed is known to have no entry. */
@@ -124,7 +131,7 @@ export class LaneReader {
   async *read(signal: AbortSignal): AsyncGenerator<FeedEvent> {
     const { recent, park } = this.source;
     const { main, lanes, changed } = this;
-    let awaited = 0;
+    const unsubscribe = recent.onBlock(changed.notify);
     let timer: NodeJS.Timeout | undefined;
     signal.addEventListener("abort", changed.notify);
     try {
@@ -133,26 +140,32 @@ export class LaneReader {
         if (event?.kind === "gone") return yield event;
         if (event?.kind === "entries") {
           yield event;
+          // A suspended generator retains its last values, and a reader may wait for long.
+          event.entries.length = 0;
+          // Only now, because their bytes stay reserved until then.
+          this.taken!.advance();
+          this.taken = undefined;
           continue;
         }
         const wake = changed.wait();
         const isAtHead = this.openPages();
+        if (event && lanes.size === 0) this.source.onSearched(main.cursor);
         const lingerMs = lanes.size > 0 ? this.lingerMs() : 0;
         if (event || isAtHead)
           yield { kind: "progress", ...this.resumeAt(main.cursor), isCurrent: isAtHead && lingerMs <= 0 };
         if (event && lanes.size > 0) continue;
-        if (isAtHead && awaited < heightAfter(main.cursor)) {
-          awaited = heightAfter(main.cursor);
-          void recent.waitFor(awaited, signal).then(changed.notify);
-        }
         if (lingerMs > 0 && Number.isFinite(lingerMs)) timer = setTimeout(changed.notify, lingerMs);
         await wake;
         clearTimeout(timer);
       }
     } finally {
       signal.removeEventListener("abort", changed.notify);
+      unsubscribe();
       main.close();
-      for (const [sender, lane] of lanes) if (!lane.isIdle) park(sender, lane);
+      for (const [sender, lane] of lanes) {
+        if (lane === this.taken) lane.close();
+        if (!lane.isIdle) park(sender, lane);
+      }
     }
   }
 
@@ -197,7 +210,7 @@ export class LaneReader {
     return { kind: "moved" };
   }
 
-  private takeEntries(lane: Lane, entries: readonly FeedEntry[]) {
+  private takeEntries(lane: Lane, entries: FeedEntry[]) {
     // Without lanes, an entry's own place is its cursor.
     for (const entry of this.lanes.size > 0 ? entries : entries.slice(-1)) {
       lane.cursor = cursorOf(entry);
@@ -205,7 +218,8 @@ export class LaneReader {
       if (this.lanes.size > 0) entry.resume = this.resumeAt(this.newest);
     }
     this.lingersUntil = Math.min(this.lingersUntil, performance.now() + LINGER_MS.filled);
-    lane.advance();
+    this.source.onEntries(entries);
+    this.taken = lane;
     return { kind: "entries", entries } as const;
   }
 

@@ -22,7 +22,7 @@ import {
 } from "../api/documents.ts";
 import { Exchange } from "../api/exchange.ts";
 import { SMALL_BYTES } from "../api/quotas.ts";
-import { runAsInstitution, runCooperatively, yieldToEventLoop } from "../runtime/fair-cpu-scheduler.ts";
+import { runAsInstitution, runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import { type HttpResponse, problem } from "../runtime/http-responses.ts";
 import { runTasks, type Task, wait } from "../runtime/tasks.ts";
 import { type Call, checkCaller, RESPONSE_BYTES, startField, WASTE_COST, writeText } from "./call.ts";
@@ -73,11 +73,20 @@ export class DocumentStream {
       if (this.unsent.length > 0) await this.sendResults();
       else {
         await this.changed.wait();
-        // The results of one bundle arrive together.
-        await yieldToEventLoop();
+        await new Promise<void>((resolve) => this.whenComplete(resolve));
       }
     }
     this.call.intake.signal.throwIfAborted();
+  }
+
+  /** The results of one bundle arrive in consecutive iterations of the event loop, and go into one response. */
+  private whenComplete(resume: () => void): void {
+    const before = this.unsent.length;
+    setImmediate(() => {
+      const isGrowing = this.unsent.length > before && this.unsent.length < MAX_UNSENT && this.unanswered > 0;
+      if (isGrowing) this.whenComplete(resume);
+      else resume();
+    });
   }
 
   private async sendResults(): Promise<void> {

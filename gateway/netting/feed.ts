@@ -50,9 +50,9 @@ async function* readNettingFeed(
     for (const entry of page?.entries ?? []) {
       if (entry.payments.length > 0)
         yield {
-          kind: "entries",
+          kind: "entries" as const,
           entries: [await runCooperatively(toFeedEntry(entry, scopeOf(institution), to))],
-        } as const;
+        };
       cursor = BigInt(entry.cursor);
     }
     yield { kind: "progress", cursor, isCurrent: page?.entries.length === 0 } as const;

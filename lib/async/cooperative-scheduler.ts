@@ -31,6 +31,8 @@ export interface SchedulerClock {
   worked?(): number;
   /** Yields to the event loop. */
   yield(): Promise<void>;
+  /** The same with a callback, which saves each iteration two promises. */
+  defer?(resume: () => void): void;
 }
 
 interface Work {
@@ -108,7 +110,8 @@ export function createCooperativeScheduler(clock: SchedulerClock, busyMs = TIME_
 
   function yieldAndResume(): void {
     yieldedAt = now();
-    void clock.yield().then(runQueued);
+    if (clock.defer) clock.defer(runQueued);
+    else void clock.yield().then(runQueued);
   }
 
   function runQueued(): void {

@@ -1,5 +1,5 @@
 /** Private payloads, which never enter a block. Messages commit to them by salted hashes (docs/reference/formats.md). */
-import { bytesEqual, concat, createReader, createWriter, matchesAt, viewOf } from "./binary-reader-writer.ts";
+import { asUint8Array, bytesEqual, concat, createReader, matchesAt, viewOf } from "./binary-reader-writer.ts";
 import { type Decoded, decoded, refused } from "./decode-result.ts";
 import { merkleRoot } from "./merkle.ts";
 import {
@@ -46,15 +46,22 @@ export function privateRoot(items: readonly PrivateItem[]): Uint8Array {
   return merkleRoot(concat(...items.map((item) => privateLeaf(item))));
 }
 
-export function encodePrivatePayload(items: readonly PrivateItem[]): Uint8Array {
-  const out = createWriter(4 + items.reduce((sum, item) => sum + 20 + item.content.length, 0));
-  out.u32(items.length);
+/** A content that is text is written as UTF-8. */
+export function encodePrivatePayload(items: readonly { salt: Uint8Array; content: Uint8Array | string }[]): Uint8Array {
+  const size = items.reduce((sum, { content }) => sum + saltLength + 4 + Buffer.byteLength(content), 4);
+  // Every byte is written below. Node's pool saves a single payment an allocation.
+  const out = Buffer.allocUnsafe(size);
+  let at = out.writeUInt32LE(items.length);
   for (const { salt, content } of items) {
-    out.bytes(salt);
-    out.u32(content.length);
-    out.bytes(content);
+    if (salt.length !== saltLength) throw new RangeError(`a salt has ${saltLength} bytes`);
+    out.set(salt, at);
+    at += saltLength + 4;
+    const length = typeof content === "string" ? out.write(content, at) : content.length;
+    if (typeof content !== "string") out.set(content, at);
+    out.writeUInt32LE(length, at - 4);
+    at += length;
   }
-  return out.finish();
+  return asUint8Array(out);
 }
 
 /** Joins encoded payloads of one item each into one payload. */

@@ -15,9 +15,13 @@ function join(parts: readonly Uint8Array[]): Uint8Array {
 }
 
 /** Returns the hash of the concatenated parts, as a view of memory that Node shares among small buffers. */
-export function sha256(...parts: readonly Uint8Array[]): Uint8Array {
+export const sha256 = (...parts: readonly Uint8Array[]): Uint8Array =>
+  digestOf(parts.length === 1 ? parts[0]! : join(parts));
+
+/** The same for one part, which may be text: it is hashed as UTF-8. */
+export function digestOf(data: Uint8Array | string): Uint8Array {
   // Going through a string is faster: creating a Buffer in the library costs more than hashing a short text.
-  const text = hash("sha256", parts.length === 1 ? parts[0]! : join(parts), "binary");
+  const text = hash("sha256", data, "binary");
   const digest = Buffer.allocUnsafe(32);
   for (let at = 0; at < 32; at++) digest[at] = text.charCodeAt(at);
   return digest;

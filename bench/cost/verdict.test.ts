@@ -3,7 +3,7 @@ import { type Counter, type Counts, countsOf } from "./counters.ts";
 import type { Sample, Samples } from "./loads.ts";
 import { compareWithCeilings, compareWithRecord, costsOf, type Run, recordOf } from "./verdict.ts";
 
-const block: Partial<Counts> = { promises: 900, copies: 40, heapBytes: 600_000, durableWrites: 4 };
+const block: Partial<Counts> = { promises: 900, copies: 40, heapBytes: 600_000, signatures: 1, durableWrites: 4 };
 const payment: Partial<Counts> = { promises: 4, copies: 20, heapBytes: 50_000 };
 
 interface Change {
@@ -45,6 +45,12 @@ test.each<[Change, readonly string[]]>([
   [{ forBlock: { durableWrites: 1 } }, ["lone durableWrites"]],
 ])("%j fails", (change, expected) => {
   expect(excessOf(runOf(change))).toEqual(expected);
+});
+
+test("empty blocks do not hide a copy", () => {
+  const { grpc, lone } = runOf({ forPayment: { copies: 1 } });
+  const gateway = grpc.gateway.map((step) => ({ ...step, blocks: 40 }));
+  expect(excessOf({ lone, grpc: { ...grpc, gateway } })).toEqual(["grpc copies"]);
 });
 
 test("steps that were disturbed do not fail a run", () => {

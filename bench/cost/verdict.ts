@@ -35,14 +35,22 @@ export interface Excess {
 /** What the gateway may spend on a gRPC document, blocks included, whatever the record says. */
 export const ceilings = { promises: 10, copies: 2, heapBytes: 60_000 } as const satisfies Partial<Counts>;
 
-const tolerance = 0.05;
-/** What is allocated depends on what has been optimized by then. */
-const heapTolerance = 0.1;
+/** Returns the share by which a count may exceed its record. The larger ones come from runs on a loaded machine. */
+function toleranceOf({ program, load }: Cost, counter: Counter): number {
+  // It has one sample, into which a second round may fall.
+  if (program === "archiver") return 0.2;
+  // These grow with the number of bundles and with time. `file` and `lone` hold them to the usual share.
+  const hasBundles = load === "grpc" || load === "post";
+  if (program === "validator" && hasBundles && (counter === "hashes" || counter === "copiedBytes")) return 0.25;
+  // What is allocated depends on what has been optimized by then.
+  return counter === "heapBytes" ? 0.1 : 0.05;
+}
+
 /** A full block has more bundles and readers than a lone payment's, so the subtraction is only this exact. */
 const blockTolerance = 0.25;
 /** For each payment. Timing also decides how often a bundle is closed or a socket is read. */
 const leastTolerance = 0.05;
-/** However many there are, one more for each payment must not pass. */
+/** However many the gateway makes, one more for each payment must not pass. */
 const mostCopiesTolerance = 0.5;
 
 const median = (values: readonly number[]) => spread(values).median;
@@ -50,11 +58,20 @@ const cheap = (values: readonly number[]) => quantile(new Float64Array(values).s
 
 export const keyOf = ({ program, load }: Pick<Cost, "program" | "load">) => `${program} ${load}`;
 
+/**
+ * Returns the blocks that are charged for. A gateway copies next to nothing for a block without a bundle, and signs each
+ * bundle once. Charging for the many empty blocks of a slow machine would hide a further copy of each document.
+ */
+const blocksOf = ({ blocks, counts }: Sample, program: Program, counter: Counter) =>
+  program === "gateway" && counter === "copies" ? Math.min(blocks, counts.signatures) : blocks;
+
 function costOf(load: LoadName, program: Program, samples: readonly Sample[], lone: readonly Sample[]): Cost {
-  const blocksOfLone = Math.max(1, median(lone.map(({ blocks }) => blocks)));
-  const block = countsOf((counter) => median(lone.map(({ counts }) => counts[counter])) / blocksOfLone);
-  const ofBlocks = (counter: Counter) =>
-    samples.map(({ blocks, payments }) => (load === "lone" ? 0 : (blocks * block[counter]) / payments));
+  /** Returns what each step spent on blocks, for each payment. */
+  function ofBlocks(counter: Counter): number[] {
+    const blocks = (sample: Sample) => blocksOf(sample, program, counter);
+    const block = median(lone.map(({ counts }) => counts[counter])) / Math.max(1, median(lone.map(blocks)));
+    return samples.map((sample) => (load === "lone" ? 0 : (blocks(sample) * block) / sample.payments));
+  }
   const rest = (counter: Counter) =>
     ofBlocks(counter).map((share, at) => Math.max(0, samples[at]!.counts[counter] / samples[at]!.payments - share));
   return {
@@ -76,10 +93,11 @@ export const costsOf = (run: Run): Cost[] =>
 export const recordOf = (costs: readonly Cost[]): CostRecord =>
   Object.fromEntries(costs.map((cost) => [keyOf(cost), countsOf((name) => Number(cost.median[name].toPrecision(4)))]));
 
-function allowance({ load, ofBlocks }: Cost, counter: Counter, recorded: number): number {
-  const share = counter === "heapBytes" ? heapTolerance : tolerance;
-  const all = share * recorded + blockTolerance * ofBlocks[counter] + leastTolerance;
-  return counter === "copies" && load !== "lone" ? Math.min(all, mostCopiesTolerance) : all;
+function allowance(cost: Cost, counter: Counter, recorded: number): number {
+  const { load, program, ofBlocks } = cost;
+  const all = toleranceOf(cost, counter) * recorded + blockTolerance * ofBlocks[counter] + leastTolerance;
+  const isCapped = program === "gateway" && counter === "copies" && load !== "lone";
+  return isCapped ? Math.min(all, mostCopiesTolerance) : all;
 }
 
 /** Returns the counts that have risen by more than their tolerance. One without a record has risen from 0. */

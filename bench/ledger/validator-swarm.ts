@@ -12,7 +12,7 @@ import { swarmOptions } from "../turns.ts";
 import { ledgerManifest } from "./manifest.ts";
 import type { System } from "./system.ts";
 
-/** Time allowed for a later block to commit to a payment's state root. An idle swarm produces one per second. */
+/** Time allowed for a later block to commit to a payment's state root. An idle swarm makes it after a second. */
 const proofTimeoutMs = 10_000;
 
 export const validatorSwarm: System = {

@@ -52,7 +52,7 @@ test("a gossip-only swarm settles 1,000 payments, and 1,000 more after its leade
 });
 
 test("by default proposals arrive by gossip and votes on direct streams", async () => {
-  await using swarm = await startSwarm("quickstart", validatorsOnly);
+  await using swarm = await startSwarm("quickstart", { ...validatorsOnly, consensus: { idleInterval: 1_000 } });
   const readAll = () => Promise.all(swarm.validators().map(readCounts));
   // Votes are gossiped too while links are missing, so the count starts once all are up.
   await expect.poll(readAll, polling).toMatchObject(Array(4).fill({ peers: 3 }));

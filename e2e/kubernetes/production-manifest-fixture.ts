@@ -72,7 +72,7 @@ export async function openBank({ kubectl }: Suite, terminal: Terminal): Promise<
   spec.resources = { requests, limits: { memory: "1Gi" } };
   spec.gateway = { ...spec.gateway, replicas: 2, resources: { requests, limits: { memory: "512Mi" } } };
   // Few empty blocks: while a release is replaced, each block costs sixteen validators processor time.
-  spec.consensus = { ...spec.consensus, idleInterval: 10_000 };
+  spec.consensus = { ...spec.consensus, tickInterval: 10_000 };
   // There are few files, so all are traced.
   spec.monitoring.tracing.samplePercent = 100;
   // This suite has no object store; `faults` has one.

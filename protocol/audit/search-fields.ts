@@ -73,6 +73,7 @@ function extractMessageFields(message: Gossip): SearchFields {
     case "certified":
     case "batch":
     case "governance":
+    case "wake":
       return { what: message.kind };
   }
 }

@@ -14,7 +14,7 @@ const burstBlocks = 3;
 /** Newest blocks among which they are counted. */
 const countedBlocks = 16;
 /** A block's cost times this is the time between blocks, so their fixed costs take that part of a core. */
-const pacePerCost = 12;
+const pacePerCost = 16;
 
 /** Takes the CPU time of a small block, ms. One sample may include a garbage collection, so it counts at most twice. */
 export function recordBlockCost({ state }: Draft, milliseconds: number): void {
@@ -86,7 +86,7 @@ export function paceWaitMs(state: State, parent: Parent, body: Body, now: number
 }
 
 /** Part of the interval in which a message gets from a client to the leader, beyond the network's delay. */
-const leadShare = 1 / 4;
+const leadShare = 1 / 5;
 
 /** Returns how long a client may gather payments from now on and still reach the next block that it can, ms. */
 export function gatherMs(state: State, now: number): number {

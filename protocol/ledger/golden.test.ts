@@ -42,23 +42,23 @@ test("the bytes of docs/reference/formats.md and docs/internals/state-root.md st
     beacon: chain.ledger.epochConfig.beacon,
   }).toMatchInlineSnapshot(`
     {
-      "anchor": "9efc5e2f28ffc314de2e2823766565374850cad42d34e01ee6676a88d26a7837",
-      "beacon": "92589cae03b6de99f2b0175400e48da54270f0dc12b2f655788e75a907eaf861",
-      "chainId": "74c29b6832a0055c2ca66485bb0d4f99aa6cbb14a6330c22ed59ca2e00da09dd",
-      "leaf": "6cc5f9993474dfb9094065d8821cd4fa3786013288275412aed19bbb581179a4",
+      "anchor": "aa5c3148d8ea5c1302cd6c9eb69c94f7bd052aff3c8d1d3fb73395a19a7e6aaa",
+      "beacon": "f6352f604e3845a52113ae095f25c7ac6816971417988b74498228eb86971f29",
+      "chainId": "c35b01b9fcbce4bfb4db7e7c121f20060710ca9e92e9cb9a904b013a5c8da45d",
+      "leaf": "ce0a90749814c42954f52148fa847bbf78c86a288913c2de3f68d525540487c3",
       "receipts": [
-        "9896fcfaf83b9d947359e6f2a7b91a5cdb188643593dee02014a08e3e0e0c3dd",
-        "3a1a0e9dd1ddaa977675bea693024f0e93469169728007c8473d6778b7dc2ab6",
+        "1ff33c48d6c3d8e3b15f2015dceae4c929b2de4b3de2388ff2343ccd0b68ba06",
+        "59a24dfa58773cf858e335747075b8c1a5bcdb724bda86c8130e418d6fb60c07",
       ],
       "roots": [
-        "73e4d5741319df87a1b59b8fcea2084708c09bd2076f97b764a43b11adc320e2",
-        "723a94c3a276f6780acae0e77de04edcd4a71b7ddd7ca251447d3de482905e6a",
-        "26f952be6625ee53b1606e27635fd2d6e55c3d95e3379cb07ab6b52531101819",
+        "99ea317b73225d2c61b3461acaa1ba4b30f55fe8fbb0346fe7d2b7b62197fd8b",
+        "44578fa86ea65fd10475cffc4278e5011a210abcaa254183fc9cecaed643fbcd",
+        "f58b24b430753e97e055985274bd2b24484812008d33cb4486f2b5f674976d9d",
       ],
       "snapshot": [
-        "accd251230453c28d421b2985f02264046ca27c95b247f0e3150529e4a533489",
+        "ca1a6a8a0e145124d6b27b4decaa0b6f4c4d7dcb158d03a08ddcebb78f589765",
       ],
-      "transaction": "70c236ab380e5ceef67f40608444603a3c874dbe48425b7216c26c209b318b3f",
+      "transaction": "05fd460f4b9fab68004f07783fd4916d84a4b2de1ef51858762f89eccb6d6aab",
     }
   `);
 });

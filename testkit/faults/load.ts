@@ -27,8 +27,11 @@ export interface LoadFigures {
   readonly summary: string;
 }
 
-/** Resolves when some seat has finalized this many more blocks. `ms`: scaled time. */
-export async function waitForBlocks({ view: { state } }: Swarm, count: number, ms?: number): Promise<void> {
+/** Resolves when some seat has finalized this many more blocks, which an idle chain is asked for. `ms`: scaled time. */
+export async function waitForBlocks({ view: { state, links } }: Swarm, count: number, ms?: number): Promise<void> {
+  // Some validators may be down.
+  const request = () => Promise.allSettled(links.map(({ settlement }) => settlement.requestBlocks({}, { timeoutMs: 1_000 })));
+  using _ = setInterval(request, 1_000);
   const height = () => Math.max(...state.seats().map(({ status }) => status?.finalizedHeight ?? 0));
   const wanted = height() + count;
   await eventually(() => assert(height() >= wanted, `the chain stands at block ${height()}`), ms);

@@ -214,7 +214,7 @@ test("a waiting payment settles once governance moves its zone, and the new memb
 });
 
 test("members outside a zone keep its waiting batch only for as long as somebody attests it", async () => {
-  const swarm = await startSwarm({ seed: 9, zones, parameters: { idleInterval: 60_000 } });
+  const swarm = await startSwarm({ seed: 9, zones, parameters: { idleInterval: 60_000, tickInterval: 60_000 } });
   swarm.crash(3);
   pay(swarm, 0, eu);
   await swarm.world.runFor(10_000);

@@ -122,6 +122,8 @@ export type Fact = { readonly at: number } & (
   | { readonly kind: "clock-step"; readonly milliseconds: number }
   /** Links, clocks and disks work from now on. The message was submitted afterwards. */
   | { readonly kind: "healed"; readonly message: string }
+  /** Nothing more is submitted, and a payment is scheduled for this block time. */
+  | { readonly kind: "quiet"; readonly dueAt: number }
   /** Height that the member had settled when everything acknowledged had settled. */
   | { readonly kind: "caught-up"; readonly node: number; readonly height: number }
   /** Why the member was not ready at that time, "" if it was. Absent for a learner. */

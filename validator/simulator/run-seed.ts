@@ -17,6 +17,7 @@ import type { Workload } from "./features/feature.ts";
 import { submitLoad } from "./ordinary-load.ts";
 import { bicOf } from "./parties.ts";
 import { type History, livenessBoundMs, type Violation } from "./run-history-types.ts";
+import { runQuietPhase } from "./quiet-phase.ts";
 import { createTrace } from "./run-log.ts";
 import { describeScenario } from "./scenario.ts";
 import { diceFor, drawScenario, type ScenarioOptions } from "./scenario-generator.ts";
@@ -114,6 +115,8 @@ async function runChain(world: HostileWorld, run: Run): Promise<Violation | unde
     const [lost] = checkPayments(history());
     if (lost) return world.violation() ?? lost;
     for (const { finish } of run.workloads) if (!world.violation()) await finish?.(world, () => playRound(world, run));
+    // Byzantine leaders may delay any block by their timeouts.
+    if (scenario.faulty.size === 0 && !world.violation()) await runQuietPhase(world);
     await closeBooks(world);
   }
   for (const { name, tookEffect } of run.workloads) if (tookEffect(world)) run.effective.add(name);

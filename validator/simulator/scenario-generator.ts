@@ -71,6 +71,7 @@ function drawSwarm(seed: number, options: ScenarioOptions): Scenario {
   const drawn = drawFaulty(powers, isHonest ? [] : options.strategies, random);
   const faulty = options.strategies === undefined ? withWithholding(drawn, createRandom(seed ^ 0x2e0)) : drawn;
   const { rounds = 12 } = options;
+  const pacing = diceFor(seed, "pacing");
   const scenario = {
     seed,
     powers,
@@ -80,7 +81,11 @@ function drawSwarm(seed: number, options: ScenarioOptions): Scenario {
     regions: drawRegions(count, createRandom(seed ^ 0x4e61)),
     zone: [],
     divided: random() < 0.5,
-    clocks: drawClocks(count, createRandom(seed ^ 0xc10c)() < 0.2, random),
+    clocks: drawClocks(count, createRandom(seed ^ 0xc10c)() < 0.2, random).map((clock) => ({
+      ...clock,
+      // From machines that hardly pace to those that take all that they are allowed.
+      cpu: pacing.pick([0.1, 1, 10]),
+    })),
     syncDelays: powers.map(() => draw([0, 0, 2, 10, 40])),
     parameters: {
       timeoutPolicy: draw(["jacobson", "jacobson", "ema", "learned"]),
@@ -90,6 +95,7 @@ function drawSwarm(seed: number, options: ScenarioOptions): Scenario {
       revealInterval: draw([1, 4, 32]),
       minReveals: draw([1, 4]),
       suspectBlocks: draw([4, 8]),
+      maxPace: pacing.pick([0, 100, 400, 400]),
     },
     segmentBytes: draw([1 << 14, 1 << 16, 1 << 18]),
     rounds,
@@ -114,7 +120,8 @@ function drawLargeSwarm(seed: number, options: ScenarioOptions): Scenario {
   );
   const scenario = drawSwarm(seed, { members, strategies: played, rounds: 6, ...options });
   // Members learn of wrong clocks from blocks, so a set in which all are wrong would spend the run on that.
-  const clocks = [...scenario.clocks.slice(0, 2), ...drawClocks(scenario.clocks.length - 2, false, random)];
+  const right = drawClocks(scenario.clocks.length - 2, false, random);
+  const clocks = scenario.clocks.map((clock, seat) => ({ ...clock, ...right[seat - 2] }));
   return { ...scenario, clocks, aged: false };
 }
 

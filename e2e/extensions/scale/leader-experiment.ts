@@ -54,7 +54,8 @@ const withFault = (seat: number, port: Network): Network => ({
 const swarm: Swarm = createSwarm({
   seed,
   members,
-  parameters,
+  // Under this light load, a leader that is late by less than `maxPace` could not be told from one that paces.
+  parameters: { ...(fault && { maxPace: 0 }), ...parameters },
   clock: (seat) => (afterwards === "turbulence" ? { offset: 250 * (seat % 2) } : {}),
   port: (seat, port) => withFault(seat, large?.portOf(seat, port) ?? port),
   observe(seat, event) {

@@ -20,8 +20,10 @@ const analysis = [
   { metric: "FinalityLatency", maxIncreasePercent: 50, minSamples: 60 },
 ];
 
-// Reputation would demote the distant leader, whose views tell the policies apart.
-const shared = useSwarm("quickstart", { ...validatorsOnly, consensus: { reputationMargin: 0 } }, { linked: true });
+// Reputation would demote the distant leader, whose views tell the policies apart. The wait that pacing allows
+// would hide their timeouts.
+const consensus = { reputationMargin: 0, maxPace: 0 };
+const shared = useSwarm("quickstart", { ...validatorsOnly, consensus }, { linked: true });
 
 /** Runs a trial until its verdict is carried out, and returns `status.canary`. */
 async function runTrial(swarm: Swarm, distanceMs: number, settings: object, verdict: "Aborted" | "Promoted") {

@@ -22,6 +22,7 @@ function withByzantineMember(shows: (cluster: Cluster, view: number) => boolean,
   const cluster: Cluster = createCluster({
     powers: [1, 1, 1, 1],
     seed,
+    parameters: { maxPace: 0 },
     intercept(from, _, message): Broadcast | undefined {
       if (from !== byzantine) return message;
       if (message.kind === "region-vote") return undefined;

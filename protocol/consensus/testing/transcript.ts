@@ -146,7 +146,9 @@ function createInterpreter(): (line: string) => readonly string[] {
     `${certificateNames[kind as keyof typeof certificateNames]} of ${of === zeroDigest ? `view ${at}` : blockName(of)}`;
 
   function batchOf(name: string): BatchReference {
-    const known = batches.get(name) ?? { digest: hashOf(name), payments: 1, bytes: 300, zone: "" };
+    // A name may end with the number of payments.
+    const payments = Number(/\d+$/.exec(name)?.[0] ?? 1);
+    const known = batches.get(name) ?? { digest: hashOf(name), payments, bytes: 300, zone: "" };
     batches.set(name, known);
     return known;
   }
@@ -209,6 +211,7 @@ function createInterpreter(): (line: string) => readonly string[] {
       (holder = "", name = "") =>
         feed({ kind: "batch-hinted", digest: batchOf(name).digest, holders: [seatOf(holder)] }),
     ],
+    [/^a block costs it (\d+) ms$/, (ms) => feed({ kind: "block-cost", milliseconds: Number(ms) })],
     [/^([abd]) is gone$/, (name = "") => feed({ kind: "presence", seat: seatOf(name), gone: true })],
   ];
 

@@ -20,7 +20,7 @@ import {
 
 /** No peer serves blocks below this height any more. */
 const lowest = 20;
-const swarmOptions = { learners: 1, parameters: { checkpointInterval: 5, idleInterval: 10_000 } };
+const swarmOptions = { learners: 1, parameters: { checkpointInterval: 5, tickInterval: 10_000 } };
 
 const refused = ({ nodes }: Swarm) => nodes[4]!.events.filter(({ kind }) => kind === "checkpoint-refused");
 
@@ -145,7 +145,7 @@ test("a learner follows although peers drop the checkpoint and its blocks while 
     learners: 1,
     segmentBytes: 1 << 13,
     limits: { replyBlocks: 8 },
-    parameters: { checkpointInterval: interval, idleInterval: 5_000 },
+    parameters: { checkpointInterval: interval, idleInterval: 5_000, tickInterval: 5_000 },
     store: (_, store) => Object.create(store, { stageKeys: { value: () => slow(store.stageKeys()) } }),
   });
   for (const i of allMembers) await swarm.start(i);

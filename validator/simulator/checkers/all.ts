@@ -17,6 +17,7 @@ import { checkCheckpoints } from "./no-needless-checkpoint-sync.ts";
 import { checkRetries, checkStarvation } from "./no-starvation.ts";
 import { checkPaidOnce } from "./paid-once.ts";
 import { checkPendingPayments } from "./pending-payments.ts";
+import { checkQuiet } from "./quiet.ts";
 import { checkReadiness } from "./readiness.ts";
 import { checkCoverage, checkPrivates } from "./region-coverage.ts";
 import { checkRevokedKeys } from "./revoked-keys.ts";
@@ -51,6 +52,7 @@ export function checkAll(history: History, livenessBoundMs: number): readonly Vi
     ...checkCoverage(history),
     ...checkPrivates(history),
     ...checkReadiness(history),
+    ...checkQuiet(history),
     ...checkPayments(history),
     ...checkPaidOnce(history),
     ...checkPendingPayments(history),

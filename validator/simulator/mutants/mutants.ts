@@ -10,6 +10,7 @@ import { keyMutants } from "./catalog/key.ts";
 import { leaderMutants } from "./catalog/leader.ts";
 import { ledgerMutants } from "./catalog/ledger.ts";
 import { nettingMutants } from "./catalog/netting.ts";
+import { pacingMutants } from "./catalog/pacing.ts";
 import { peerMutants } from "./catalog/peer.ts";
 import { pendingMutants } from "./catalog/pending.ts";
 import { reputationMutants } from "./catalog/reputation.ts";
@@ -240,6 +241,7 @@ export const mutants: readonly Mutant[] = [
   ...batchMutants,
   ...singleMemberMutants,
   ...reputationMutants,
+  ...pacingMutants,
   ...keyMutants,
   ...zoneMutants,
   ...worldMutants,

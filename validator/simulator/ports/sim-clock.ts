@@ -97,6 +97,8 @@ export interface SimClockOptions {
   readonly offset?: number;
   /** Speed of both clocks and of timers; 1 is true time. */
   readonly rate?: number;
+  /** CPU time that the process seems to use in each ms; absent: none, so that it paces no blocks. */
+  readonly cpu?: number;
 }
 
 /** One process's clocks. */
@@ -113,6 +115,7 @@ export function createSimClock(world: SimWorld, options: SimClockOptions = {}): 
       monotonic: world.now() * rate,
       wall: simEpochMs + world.now() * rate + offset + world.suspendedMs(),
     }),
+    cpuMs: () => world.now() * (options.cpu ?? 0),
     suspendedMs: () => asleep + world.suspendedMs(),
     after: (milliseconds, call) => world.schedule(milliseconds / rate, guarded(call)),
     yield: () => new Promise((resolve) => world.schedule(0, guarded(resolve))),

@@ -59,6 +59,7 @@ export async function openArchiveProgress(disk: Disk, path: string, isExpected: 
   const lowest = (field: "height" | "highest" | "time") =>
     Math.min(...zones().map((zone) => reportOf(zone)?.[field] ?? 0));
   const writes = createMutex();
+  let written = "";
   return {
     get height() {
       return isExpected || reports.length > 0 ? lowest("height") : Number.POSITIVE_INFINITY;
@@ -94,7 +95,14 @@ export async function openArchiveProgress(disk: Disk, path: string, isExpected: 
         { ...(known ?? report), highest, problem: report.problem },
       ];
       reports = reports.filter(({ zone }) => zones().includes(zone));
-      await writes(() => replaceFile(disk, path, [Buffer.from(JSON.stringify(reports))]));
+      await writes(async () => {
+        // On an idle chain most reports repeat the last one.
+        const text = JSON.stringify(reports);
+        if (text === written) return;
+        written = "";
+        await replaceFile(disk, path, [Buffer.from(text)]);
+        written = text;
+      });
     },
   };
 }

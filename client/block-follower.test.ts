@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { create, toBinary } from "@bufbuild/protobuf";
 import { BinaryWriter, WireType } from "@bufbuild/protobuf/wire";
 import type { Transport } from "@connectrpc/connect";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { SettledBlockSchema } from "../protocol/proto/validator/v1/validator_pb.js";
 import { followSettlements } from "./block-follower.ts";
 import { clientsOver, type SettlementClient } from "./connect.ts";
@@ -66,4 +66,36 @@ test.each<[string, (height: number) => Uint8Array, number]>([
     signal: stop.signal,
   });
   expect(agreed).toEqual([{ bytes: trueBlock.length, pulled: bound }]);
+});
+
+test("all validators are asked for blocks once something has waited for one for a second", async () => {
+  vi.useFakeTimers({ toFake: ["setInterval", "clearInterval"] });
+  onTestFinished(() => void vi.useRealTimers());
+  const stop = new AbortController();
+  async function* silent(): AsyncGenerator<Uint8Array> {
+    await once(stop.signal, "abort");
+    yield* [];
+  }
+  const requestBlocks = vi.fn(() => Promise.reject(new Error("it is down")));
+  const validators = ["a", "b"].map((seat) => ({ seat, client: { ...clientStreaming(silent), requestBlocks } }));
+  let isAwaited = false;
+  const following = followSettlements({
+    validators,
+    height: 0,
+    institution: 0,
+    directory: () => equalTrust(["a", "b"]),
+    onBlock: async () => {},
+    onGap: () => {},
+    gapDeadlineMs: () => 0,
+    awaitsBlocks: () => isAwaited,
+    signal: stop.signal,
+  });
+  await vi.advanceTimersByTimeAsync(5_000);
+  isAwaited = true;
+  await vi.advanceTimersByTimeAsync(1_000);
+  expect(requestBlocks).not.toHaveBeenCalled();
+  await vi.advanceTimersByTimeAsync(1_000);
+  expect(requestBlocks).toHaveBeenCalledTimes(2);
+  stop.abort();
+  await following;
 });

@@ -27,11 +27,15 @@ export interface LoadFigures {
   readonly summary: string;
 }
 
+/** Keeps an idle chain from resting for some seconds, if any validator answers. */
+export function requestBlocks({ view }: Pick<Swarm, "view">): void {
+  for (const { settlement } of view.links) settlement.requestBlocks({}, { timeoutMs: 1_000 }).catch(() => {});
+}
+
 /** Resolves when some seat has finalized this many more blocks, which an idle chain is asked for. `ms`: scaled time. */
-export async function waitForBlocks({ view: { state, links } }: Swarm, count: number, ms?: number): Promise<void> {
-  // Some validators may be down.
-  const request = () => Promise.allSettled(links.map(({ settlement }) => settlement.requestBlocks({}, { timeoutMs: 1_000 })));
-  using _ = setInterval(request, 1_000);
+export async function waitForBlocks(swarm: Swarm, count: number, ms?: number): Promise<void> {
+  const { state } = swarm.view;
+  using _ = setInterval(requestBlocks, 1_000, swarm);
   const height = () => Math.max(...state.seats().map(({ status }) => status?.finalizedHeight ?? 0));
   const wanted = height() + count;
   await eventually(() => assert(height() >= wanted, `the chain stands at block ${height()}`), ms);

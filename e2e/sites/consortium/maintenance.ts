@@ -1,5 +1,6 @@
 /** What a site's platform team does to it, and a monitor of the effect on the chain. */
 import { expect } from "vitest";
+import { requestBlocks } from "../../../testkit/faults/load.ts";
 import type { Site } from "../../../testkit/sites.ts";
 import { waitUntilReconciled } from "../../../testkit/swarm/changes.ts";
 
@@ -47,7 +48,10 @@ export function monitorChain(sites: readonly Site[]) {
     if (height > newest.height) newest = { height, at: performance.now() };
   }
   const stops = sites.map(({ view }) => view.state.watch(sample));
+  // A pause of the payments must not count as a gap.
+  const ticking = setInterval(() => requestBlocks(sites[0]!), 1_000).unref();
   return () => {
+    clearInterval(ticking);
     for (const stop of stops) stop();
     sample();
     return worst;

@@ -250,6 +250,12 @@ describe("by the clock and by count", () => {
     const waiting = { ...start, checkpoints: [manualCheckpoint("demo-h200", { scheduled: true })] };
     expect(planCheckpoints(waiting, noon).actions).toMatchObject([{ kind: "start", checkpoint: "demo-h200" }]);
   });
+
+  test("after as many seconds if the chain rests", () => {
+    const resting = { ...base, height: 20, policy: { ...policy, everyBlocks: 100 } };
+    expect(planCheckpoints(resting, noon + 39_000).actions).toEqual([]);
+    expect(planCheckpoints(resting, noon + 45_000).actions).toMatchObject([{ name: "demo-20261123t120040z" }]);
+  });
 });
 
 describe("retention and freshness", () => {

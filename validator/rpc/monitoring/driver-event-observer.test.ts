@@ -187,6 +187,14 @@ describe("partitions", () => {
     ]);
   });
 
+  test("the next check is due when the longest silence crosses the bound", () => {
+    const reachability = createReachability({ unreachableAfterMs: 1_000, expected: ["two", "three"], now: 0 });
+    reachability.recordContact("two", 300);
+    expect(reachability.untilNext(400)).toBe(601);
+    expect(reachability.check(1_001)).toMatchObject([{ seat: "three" }]);
+    expect(reachability.untilNext(1_001)).toBe(300);
+  });
+
   test("a member that only flaps within the bound is no partition", () => {
     const reachability = createReachability({ unreachableAfterMs: 1_000, expected: [], now: 0 });
     for (let now = 0; now < 10_000; now += 500) {

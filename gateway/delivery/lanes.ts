@@ -233,7 +233,8 @@ export class LaneReader {
   private goneUpTo({ first, last }: PageEvent & { readonly kind: "end" | "gap" }): Gone {
     const detail = `blocks ${first} to ${last} are no longer kept: their payments are not in this feed`;
     const end = lastCursorOfBlock(last);
-    return { kind: "gone", detail, ...this.resumeAt(end > this.newest ? end : this.newest, end) };
+    if (end > this.newest) this.newest = end;
+    return { kind: "gone", detail, ...this.resumeAt(this.newest, end) };
   }
 
   /** A client takes an empty page for "no entries", unless its cursor names a lane. */

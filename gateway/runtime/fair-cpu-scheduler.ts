@@ -22,7 +22,13 @@ function cpuTimeMs(): number {
 
 /** Files and their payments are the gateway's main work, which a busy event loop would otherwise starve. */
 const schedule = createCooperativeScheduler(
-  { now: () => ({ monotonic: performance.now() }), worked: cpuTimeMs, yield: yieldToEventLoop, defer: setImmediate },
+  {
+    now: () => ({ monotonic: performance.now() }),
+    worked: cpuTimeMs,
+    yield: yieldToEventLoop,
+    defer: setImmediate,
+    within: (request, slice) => requests.run(request, slice),
+  },
   8,
 );
 

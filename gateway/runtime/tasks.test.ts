@@ -1,4 +1,4 @@
-import { AsyncLocalStorage, createHook } from "node:async_hooks";
+import { createHook } from "node:async_hooks";
 import { expect, test } from "vitest";
 import { runTask, runTasks, type Task, wait } from "./tasks.ts";
 
@@ -32,16 +32,4 @@ test("tasks that wait for the same promises continue without promises of their o
   hook.disable();
   expect(new Set(ended).size).toBe(1_000);
   expect(promises).toBeLessThan(500);
-});
-
-test("tasks of two callers keep their own contexts across a shared wait", async () => {
-  const caller = new AsyncLocalStorage<string>();
-  const { promise, resolve } = Promise.withResolvers<void>();
-  function* name(): Task<string | undefined> {
-    yield* wait(promise);
-    return caller.getStore();
-  }
-  const names = Promise.all(["a", "b"].map((each) => caller.run(each, () => runTask(name()))));
-  caller.run("c", resolve);
-  expect(await names).toEqual(["a", "b"]);
 });

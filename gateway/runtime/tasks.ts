@@ -2,7 +2,6 @@
  * Coroutines for work on many documents at once. A promise for each step of each document would cost more than the
  * steps. So a document's work is a generator, and all those that wait for the same promise continue together.
  */
-import { AsyncLocalStorage } from "node:async_hooks";
 import { runCooperatively } from "./fair-cpu-scheduler.ts";
 
 // biome-ignore lint/suspicious/noConfusingVoidType: cooperative generators yield `void`.
@@ -18,8 +17,6 @@ export function* wait<Value>(promise: Promise<Value>): Task<Value> {
 
 /** Runs tasks one after the other, each until it waits, on the caller's share of CPU time. They must not throw. */
 export function runTasks(tasks: readonly Task<void>[]): void {
-  // A time slice runs in the context of whoever scheduled it, but what a task starts belongs to the task's caller.
-  const inContext = AsyncLocalStorage.snapshot();
   const waiting = new Map<Promise<unknown>, Task<void>[]>();
 
   function suspend(task: Task<void>, promise: Promise<unknown>): void {
@@ -28,7 +25,7 @@ export function runTasks(tasks: readonly Task<void>[]): void {
     const resumeAll = (resume: Resume) => {
       const group = waiting.get(promise)!;
       waiting.delete(promise);
-      inContext(() => runCooperatively(advance(group, resume)));
+      void runCooperatively(advance(group, resume));
     };
     promise.then(
       (value) => resumeAll((each) => each.next(value)),
@@ -38,8 +35,8 @@ export function runTasks(tasks: readonly Task<void>[]): void {
 
   function* advance(group: readonly Task<void>[], resume: Resume): Generator<void, void> {
     for (const task of group) {
-      let step = inContext(resume, task);
-      for (; !step.done && step.value === undefined; step = inContext(proceed, task)) yield;
+      let step = resume(task);
+      for (; !step.done && step.value === undefined; step = task.next()) yield;
       if (step.value) suspend(task, step.value);
       yield;
     }

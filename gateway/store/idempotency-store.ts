@@ -25,7 +25,7 @@ import {
   type StoredRecord,
   stateOf,
 } from "./file-record.ts";
-import { indexKeyOf, indexKeysOf, KeyIndex, MAX_RECORDS_PER_KEY, referenceKeyOf } from "./key-index.ts";
+import { indexKeyOf, KeyIndex, MAX_RECORDS_PER_KEY, messageKeysOf, referenceKeyOf, unpaidKeysOf } from "./key-index.ts";
 import { isDone, type MessageState, nextMessageState } from "./message-state.ts";
 import { isOpenRecord, RecordCache } from "./record-cache.ts";
 import { RETENTION_MS, type Tables } from "./tables.ts";
@@ -148,6 +148,7 @@ export class Store {
       await this.tables.insert(
         0.7,
         ["INSERT INTO records VALUES (?, ?, ?)", record.id, Math.max(...files.map(({ expiry }) => expiry)), packed],
+        ["INSERT INTO states (id, keys) VALUES (?, ?)", record.id, this.indexed(record, messageKeysOf(files))],
         this.saveStates(record),
         // With other files open, only `saveChanges` may advance the height.
         ...(this.hasOpen() ? [] : [saveHeight(this.height)]),
@@ -181,13 +182,16 @@ export class Store {
     return record;
   }
 
-  /** Enters a record into the index, and returns the statement that saves its keys and states. */
+  /** Enters a record into the index, and returns its keys as they are saved. */
+  private indexed({ id }: StoredRecord, keys: readonly number[]): string {
+    for (const key of keys) this.index.add(key, id);
+    return JSON.stringify(keys);
+  }
+
   private saveStates(record: StoredRecord): Statement {
     const { id, files } = record;
-    const keys = indexKeysOf(files);
-    for (const key of keys) this.index.add(key, id);
-    const sql = "REPLACE INTO states SELECT id, ?, ?, ? FROM records WHERE id = ?";
-    return [sql, Number(isOpenRecord(record)), JSON.stringify(keys), encodeStates(files), id];
+    const sql = "UPDATE states SET open = ?, unpaid = ?, states = ? WHERE id = ?";
+    return [sql, Number(isOpenRecord(record)), this.indexed(record, unpaidKeysOf(files)), encodeStates(files), id];
   }
 
   private isRetained({ expiry, parts }: FileState): boolean {
@@ -376,11 +380,12 @@ const saveHeight = (height: number): Statement => ["REPLACE INTO progress VALUES
 
 async function readIndex(tables: Tables): Promise<KeyIndex> {
   const index = new KeyIndex(tables.keptBytes);
-  const sql = "SELECT id, keys FROM states WHERE id > ? ORDER BY id LIMIT 1024";
+  const sql = "SELECT id, keys, unpaid FROM states WHERE id > ? ORDER BY id LIMIT 1024";
   for (let after = 0; ; ) {
-    const rows = await tables.run<{ id: number; keys: string }>([sql, after]);
+    const rows = await tables.run<{ id: number; keys: string; unpaid: string }>([sql, after]);
     if (rows.length === 0) return index;
-    for (const { id, keys } of rows) for (const key of JSON.parse(keys)) index.add(key, id);
+    for (const { id, keys, unpaid } of rows)
+      for (const key of [keys, unpaid].flatMap((text) => JSON.parse(text))) index.add(key, id);
     after = rows.at(-1)!.id;
   }
 }

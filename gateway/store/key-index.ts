@@ -4,7 +4,7 @@
  */
 import { hash, randomInt } from "node:crypto";
 import { type FileState, REFERENCES, unpaidPayments } from "./file-record.ts";
-import { isDone } from "./message-state.ts";
+import { isDone, type MessageState } from "./message-state.ts";
 
 /** Returns the index key of a message's key, hexadecimal: a positive integer of 48 bits. A collision costs one read. */
 export const indexKeyOf = (institution: number, key: string): number =>
@@ -16,19 +16,25 @@ export const referenceKeyOf = (institution: number, name: string): number =>
 /** Unpaid payments of one file that are found by their references. The others are found through the file. */
 const MAX_INDEXED_PAYMENTS = 1_000;
 
-/** Returns the index keys of these files. The chain and the archive find their paid payments. */
-export function indexKeysOf(files: readonly FileState[]): readonly number[] {
+export const messageKeysOf = (files: readonly FileState[]): readonly number[] =>
+  files.flatMap(({ institution, messages }) => messages.map(({ key }) => indexKeyOf(institution, key)));
+
+/** Returns the keys of finished files' unpaid payments. The chain and the archive find the paid ones. */
+export function unpaidKeysOf(files: readonly FileState[]): readonly number[] {
   const keys: number[] = [];
   for (const file of files) {
-    const { institution, messageId, messages, parts } = file;
-    for (const { key } of messages) keys.push(indexKeyOf(institution, key));
-    const unpaid = isDone(parts) ? unpaidPayments(file, MAX_INDEXED_PAYMENTS) : [];
+    const unpaid =
+      isDone(file.parts) && !(file.parts.length > 0 && file.parts.every(isPaid))
+        ? unpaidPayments(file, MAX_INDEXED_PAYMENTS)
+        : [];
     if (unpaid.length === 0) continue;
-    const names = new Set(unpaid.flatMap((one) => REFERENCES.flatMap((name) => one[name] ?? []))).add(messageId);
-    for (const name of names) keys.push(referenceKeyOf(institution, name));
+    const names = new Set(unpaid.flatMap((one) => REFERENCES.flatMap((name) => one[name] ?? []))).add(file.messageId);
+    for (const name of names) keys.push(referenceKeyOf(file.institution, name));
   }
   return keys;
 }
+
+const isPaid = (state: MessageState): boolean => state.kind === "settled" && state.reasons.length === 0;
 
 /** The newest records that are found under one key. */
 export const MAX_RECORDS_PER_KEY = 16;

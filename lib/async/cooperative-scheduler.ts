@@ -33,6 +33,8 @@ export interface SchedulerClock {
   yield(): Promise<void>;
   /** The same with a callback, which saves each iteration two promises. */
   defer?(resume: () => void): void;
+  /** Runs a queued slice in its request's asynchronous context, for work that starts more. */
+  within?<Result>(request: Request, slice: () => Result): Result;
 }
 
 interface Work {
@@ -124,7 +126,7 @@ export function createCooperativeScheduler(clock: SchedulerClock, busyMs = TIME_
         isScheduled = false;
         return;
       }
-      const begun = runSlice(work);
+      const begun = clock.within ? clock.within(work.request, () => runSlice(work)) : runSlice(work);
       if (begun !== undefined) enqueue(work, begun.took);
     } while (now() - began < budgetMs);
     yieldAndResume();

@@ -22,7 +22,8 @@ export function onWake({ state, time }: Draft, from: SeatIndex): void {
 export function mayIdleUntil(state: State, parent: Parent): number {
   const { enteredAt, leaderWokeAt = Number.POSITIVE_INFINITY } = state;
   const { idleInterval, settleInterval } = state.config.parameters;
-  if (state.coverage.unsettled.some((entry) => entry.payments)) return enteredAt + Math.min(settleInterval, idleInterval);
+  if (state.coverage.unsettled.some((entry) => entry.payments))
+    return enteredAt + Math.min(settleInterval, idleInterval);
   // Counted from the parent's time, so that members agree whatever their clocks show.
   const due = Math.min(enteredAt + dueTime(state, parent) - parent.time, enteredAt + idleInterval, leaderWokeAt);
   return Math.max(due, enteredAt + tickMs(state.config.parameters));
@@ -63,7 +64,9 @@ function hasOwnReason(state: State, parent: Parent): boolean {
   // Signs of life that come through aggregators are some views old.
   const maxViews = 1 + (usesAggregators(state.config) ? maxUnseenViews + 1 : 0);
   const isMissing = (seat: SeatIndex) => state.gone.has(seat) || viewsSinceSigned(state, seat) > maxViews;
-  return state.config.members.some(({ power }, seat) => power > 0 && seat !== state.self && isMissing(seat as SeatIndex));
+  return state.config.members.some(
+    ({ power }, seat) => power > 0 && seat !== state.self && isMissing(seat as SeatIndex),
+  );
 }
 
 const viewsSinceSigned = ({ view, activity }: State, seat: SeatIndex): number => view - (activity.get(seat)?.view ?? 0);

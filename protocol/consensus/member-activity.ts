@@ -32,9 +32,7 @@ export function needsSignOfLife(state: State, seat: SeatIndex, view: View): bool
 function isSeenByAggregators({ state, time }: Draft, seat: SeatIndex, view: View): boolean {
   const last = state.activity.get(seat);
   if (!last || !usesAggregators(state.config)) return false;
-  return (
-    view - last.view < maxUnseenViews - 1 && time.monotonic - last.at < vouchMs + tickMs(state.config.parameters)
-  );
+  return view - last.view < maxUnseenViews - 1 && time.monotonic - last.at < vouchMs + tickMs(state.config.parameters);
 }
 
 /** Counts an unverified vote as a sign of life, or has it verified first. Repeating an old vote proves nothing. */

@@ -95,7 +95,8 @@ export function gatherMs(state: State, now: number): number {
   const rhythm = rhythmAfter(state, roundOf(state, state.view).proposal?.block ?? parent);
   if (!rhythm || now >= rhythm.from + 2 * rhythm.interval) return 0;
   const { from, interval } = rhythm;
-  const lead = leadShare * interval + quorumRoundTrip(state.pacemaker, state.config, state.self, ({ mean }) => mean) / 2;
+  const lead =
+    leadShare * interval + quorumRoundTrip(state.pacemaker, state.config, state.self, ({ mean }) => mean) / 2;
   // An overdue block is proposed as soon as there is a payment.
   const next = Math.max(now, from + interval);
   return Math.floor(Math.max(0, (next - lead > now ? next : next + interval) - lead - now));

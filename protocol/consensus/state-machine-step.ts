@@ -239,7 +239,10 @@ function handleInput(draft: Draft, input: Input): void {
   }
 }
 
-type Measurement = Extract<Input, { kind: "block-cost" | "date-confirmed" | "round-trip" | "write-delay" | "presence" | "space" | "disk" }>;
+type Measurement = Extract<
+  Input,
+  { kind: "block-cost" | "date-confirmed" | "round-trip" | "write-delay" | "presence" | "space" | "disk" }
+>;
 
 function recordMeasurement(draft: Draft, input: Measurement): void {
   const { state } = draft;

@@ -97,7 +97,9 @@ export async function startDriver({ clock, ...rest }: DriverOptions): Promise<Dr
     peers: () => peers,
   });
   const parts = { signing, mempool, execution, answers, catchUp, commits, cost, timers: core.timers };
-  core.start(createEffectDispatcher(context, parts), (error) => signing.equivocationDetector.relayBeforeExit(error, context.onFatal));
+  core.start(createEffectDispatcher(context, parts), (error) =>
+    signing.equivocationDetector.relayBeforeExit(error, context.onFatal),
+  );
 
   const peers: Peers = connectPeers(context, signing, mempool, catchUp, status);
   signing.listen();

@@ -62,7 +62,11 @@ test("a scheduled payment settles on time, although the chain rests until then",
 test("a day closes on time", async () => {
   const swarm = await restingSwarm();
   const closesAt = trueTime(swarm.world) + 14_500;
-  const { bytes } = swarm.governance(0, { kind: "set-calendar", currency: "EUR", days: [{ date: 20260101, closesAt }] });
+  const { bytes } = swarm.governance(0, {
+    kind: "set-calendar",
+    currency: "EUR",
+    days: [{ date: 20260101, closesAt }],
+  });
   expect(await swarm.driver(0).services.submitGovernance(bytes)).toMatchObject({ kind: "accepted" });
   await swarm.until(() => swarm.status(0).blockTime >= closesAt, dayMs);
   expect(swarm.status(0).blockTime - closesAt).toBeLessThan(100);

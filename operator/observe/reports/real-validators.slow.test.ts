@@ -138,3 +138,21 @@ test("an idle swarm costs only its statuses", async () => {
   expect(changes.slice(notified)).toEqual([]);
   expect(collector.lightClient()!.checked()).toBeLessThanOrEqual(checked + collector.reports().length);
 });
+
+test("the chain is kept from resting for a canary", async () => {
+  const { swarm, collector, genesis } = await connect();
+  collector.setGenesis(genesis);
+  await provenSet(collector);
+  const status = () => swarm.validator(0).admin.getStatus({});
+  await eventually(async () => expect((await status()).restedMs).toBeGreaterThan(2_000));
+  collector.keepTicking(true);
+  const { finalizedHeight } = await status();
+  // One request lasts for five blocks, so a rest would show before these are made.
+  let longestRestMs = 0;
+  await eventually(async () => {
+    const now = await status();
+    if (now.finalizedHeight > finalizedHeight) longestRestMs = Math.max(longestRestMs, now.restedMs);
+    expect(now.finalizedHeight).toBeGreaterThan(finalizedHeight + 10n);
+  });
+  expect(longestRestMs).toBeLessThan(5_000);
+});

@@ -36,7 +36,7 @@ export function createSessionCallers({ sites, hasRole }: SessionCallersOptions, 
   const open = new Map<ServerHttp2Session, Authenticated>();
   let ownAuthorities = parsePemCertificates(ca);
   let known = sites?.();
-  let following: NodeJS.Timeout | undefined;
+  let isFollowing = false;
 
   /** Applies a change of sites to open connections, and ends those that have no rights left. */
   function refresh(): void {
@@ -52,8 +52,10 @@ export function createSessionCallers({ sites, hasRole }: SessionCallersOptions, 
 
   /** Refreshes for as long as a connection is open that a site may vouch for. */
   function follow(): void {
-    following ??= setTimeout(() => {
-      following = undefined;
+    if (isFollowing) return;
+    isFollowing = true;
+    setTimeout(() => {
+      isFollowing = false;
       refresh();
       if (open.values().some(({ path }) => path.length > 0)) follow();
     }, sitesCheckMs).unref();

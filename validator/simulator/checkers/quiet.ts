@@ -9,7 +9,10 @@ export function checkQuiet({ facts, blocks }: Pick<History, "facts" | "blocks">)
   const times = facts.flatMap((fact) => (fact.kind === "final" ? (blocks.get(fact.block)?.header.time ?? []) : []));
   return facts.flatMap((fact) => {
     if (fact.kind !== "quiet") return [];
-    const late = times.reduce((first, time) => (time >= fact.dueAt ? Math.min(first, time) : first), Infinity) - fact.dueAt;
-    return late > maxLateMs ? [{ rule: "quiet", detail: `a scheduled payment waits ${late} ms too long`, at: fact.at }] : [];
+    const late =
+      times.reduce((first, time) => (time >= fact.dueAt ? Math.min(first, time) : first), Infinity) - fact.dueAt;
+    return late > maxLateMs
+      ? [{ rule: "quiet", detail: `a scheduled payment waits ${late} ms too long`, at: fact.at }]
+      : [];
   });
 }

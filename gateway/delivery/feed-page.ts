@@ -1,6 +1,7 @@
 /** Reads some blocks of a feed: finds its bookings, fetches their payloads ahead within bounds, and writes the entries. */
 
 import { setMaxListeners } from "node:events";
+import { createKeyedMutex } from "../../lib/async/keyed-mutex.ts";
 import { sleep } from "../../lib/async/sleep.ts";
 import { createCache } from "../../lib/cache.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
@@ -12,7 +13,7 @@ import { readFirstHoldHeight } from "../chain/pending-lookup.ts";
 import { type MessageWithPayload, openEntry } from "../chain/private-payload-fetcher.ts";
 import type { RecentBlocks } from "../chain/recent-blocks.ts";
 import type { Recipient } from "../iso20022/bank-profiles.ts";
-import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
+import { runCooperatively, yieldToEventLoop } from "../runtime/fair-cpu-scheduler.ts";
 import type { Metrics } from "../runtime/metrics.ts";
 import type { FilePart } from "../store/file-record.ts";
 import type { LocalReport, Store } from "../store/idempotency-store.ts";
@@ -68,19 +69,24 @@ const LIMITS = {
 /** Payloads of requests are kept for their deliveries and outcomes, which follow within seconds. */
 const REQUESTED = { bytes: 16 * MIB, ms: 2 * maxHoldMs };
 
-export const createPayloadCache = () =>
-  createCache<string, MessageWithPayload>(REQUESTED.bytes, ({ items = [] }) =>
-    items.reduce((sum, { content }) => sum + 512 + content.length, 512),
-  );
+const LANE_PAGES = { count: 16, ms: 10_000 };
 
-interface Feed extends FeedSources {
+/** Creates what the readers of all feeds share. */
+export const createFeedMemory = () => ({
+  /** By recipient and message name. */
+  payloads: createCache<string, MessageWithPayload>(REQUESTED.bytes, ({ items = [] }) =>
+    items.reduce((sum, { content }) => sum + 512 + content.length, 512),
+  ),
+  /** Reserved bytes, by feed and share. */
+  heldBy: new Map<string, number>(),
+  laneTurns: { old: createKeyedMutex(), recent: createKeyedMutex() },
+  lanePages: createCache<string, HistoryPage & { readonly from: number }>(LANE_PAGES.count),
+});
+
+interface Feed extends FeedSources, ReturnType<typeof createFeedMemory> {
   readonly institution: number;
   readonly name: FeedName;
   readonly delayMs: (() => number) | undefined;
-  /** By recipient and message name. */
-  readonly payloads: ReturnType<typeof createPayloadCache>;
-  /** Reserved bytes, by feed and share. */
-  readonly heldBy: Map<string, number>;
 }
 
 interface Reader extends Feed, PageRequest {
@@ -106,11 +112,11 @@ export function createPageReader(feed: Feed): ReadPage {
     const reader = { ...feed, ...request, limits: isLane ? LIMITS.lane : LIMITS.main };
     const { height, position } = placeOf(after);
     const first = heightAfter(after);
-    let page = await readBlocks(reader, first, 0);
+    let page = await (isLane ? readBlocksInTurn : readBlocks)(reader, first, 0);
     for (let failures = 1; page.last < first; failures++) {
       await sleep(RETRY_MS, signal);
       if (signal.aborted) return;
-      page = await readBlocks(reader, first, failures);
+      page = await (isLane ? readBlocksInTurn : readBlocks)(reader, first, failures);
     }
     const { last } = page;
     const isWanted = (sender: number) => (isLane ? sender === senders : !senders.has(sender));
@@ -132,6 +138,23 @@ export function createPageReader(feed: Feed): ReadPage {
       yield* runSteps(reader, planSteps(reader, items), isLane ? `${senders}` : "groups");
     if (!signal.aborted) yield { kind: page.isGap ? "gap" : "end", first, last };
   };
+}
+
+/** A cursor may name many lanes. A bank's lanes therefore read one at a time, and share a page of old blocks. */
+function readBlocksInTurn(reader: Reader, from: number, failures: number): Promise<HistoryPage> {
+  const { institution, name, recent, laneTurns, lanePages, signal } = reader;
+  const isOld = from < recent.first;
+  return laneTurns[isOld ? "old" : "recent"](institution, async () => {
+    await yieldToEventLoop();
+    if (signal.aborted) return { blocks: [], last: from - 1 };
+    const key = `${institution}/${name}`;
+    const kept = lanePages.get(key);
+    if (kept && kept.from <= from && from <= kept.last)
+      return { blocks: kept.blocks.filter(({ height }) => height >= from), last: kept.last };
+    const page = await readBlocks(reader, from, failures);
+    if (isOld && !page.isGap) lanePages.set(key, { ...page, from }, { ttl: LANE_PAGES.ms });
+    return page;
+  });
 }
 
 async function readBlocks(reader: Reader, from: number, failures: number): Promise<HistoryPage> {
@@ -187,7 +210,7 @@ function planGroup(reader: Reader, group: readonly Placed[], senders: readonly n
 async function* runSteps(reader: Reader, steps: readonly Step[], share: string): AsyncGenerator<PageEvent, void> {
   const { institution, name, heldBy, signal, delayMs } = reader;
   const key = `${institution}/${name}/${share}`;
-  const maxHeld = share === "messages" ? LIMITS.main.held : reader.limits.held;
+  const maxHeld = share.endsWith("messages") ? LIMITS.main.held : reader.limits.held;
   const running: ReturnType<Step["fetch"]>[] = [];
   let next = 0;
   let bytes = 0;
@@ -212,7 +235,8 @@ async function* runSteps(reader: Reader, steps: readonly Step[], share: string):
         yield { kind: "late", cursor: cursorOf(first) - 1n, senders };
       const result = await running.shift()!;
       if (signal.aborted) return;
-      if ("steps" in result) yield* runSteps(reader, result.steps, "messages");
+      if ("steps" in result)
+        yield* runSteps(reader, result.steps, typeof reader.senders === "number" ? "lanes' messages" : "messages");
       else {
         const entries = await runCooperatively(result);
         if (entries.length > 0) yield { kind: "entries", entries };

@@ -3,7 +3,7 @@
 import { createCache } from "../../lib/cache.ts";
 import type { FeedName } from "./block-places.ts";
 import { formatResume, type Resume, resumeAfter } from "./feed-cursor.ts";
-import { createPageReader, createPayloadCache, type FeedSources } from "./feed-page.ts";
+import { createFeedMemory, createPageReader, type FeedSources } from "./feed-page.ts";
 import { type FeedEvent, type Lane, LaneReader } from "./lanes.ts";
 
 /**
@@ -18,8 +18,8 @@ export type ReadFeed = (
   delayMs?: () => number,
 ) => AsyncGenerator<FeedEvent>;
 
-/** How long a lane goes on after its reader has left, ms, and how many do. */
-const PARKED = { ms: 30_000, lanes: 256 };
+/** How long a lane goes on after its reader has left, ms, and how many of one bank do. */
+const PARKED = { ms: 30_000, lanes: 32 };
 
 /** Reads the feeds that the chain has. `stopped` ends the lanes that have no reader. */
 export function createFeedReader(sources: FeedSources, stopped: AbortSignal): ReadFeed {
@@ -27,7 +27,7 @@ export function createFeedReader(sources: FeedSources, stopped: AbortSignal): Re
   /** The cursor up to which another one has no entry, so that a quiet bank's polls read each block once. */
   const searched = createCache<string, bigint>(2_000_000, (_, key) => 100 + key.length);
   const parked = new Map<string, { readonly lane: Lane; readonly timer: NodeJS.Timeout }>();
-  const shared = { ...sources, payloads: createPayloadCache(), heldBy: new Map() };
+  const shared = { ...sources, ...createFeedMemory() };
 
   function take(key: string): Lane | undefined {
     const { lane, timer } = parked.get(key) ?? {};
@@ -37,7 +37,9 @@ export function createFeedReader(sources: FeedSources, stopped: AbortSignal): Re
   }
 
   function park(key: string, lane: Lane): void {
-    take(parked.size < PARKED.lanes || parked.has(key) ? key : parked.keys().next().value!)?.close();
+    const bank = key.slice(0, key.indexOf("/") + 1);
+    const own = [...parked.keys().filter((each) => each.startsWith(bank))];
+    take(own.length < PARKED.lanes || parked.has(key) ? key : own[0]!)?.close();
     lane.onEvent = undefined;
     if (stopped.aborted) lane.close();
     else parked.set(key, { lane, timer: setTimeout(() => take(key)?.close(), PARKED.ms) });

@@ -1,9 +1,9 @@
 import { setImmediate } from "node:timers/promises";
 import fc from "fast-check";
-import { expect, test } from "vitest";
-import { cursorOf, heightAfter, MAX_LANES, type Resume, resumeAfter } from "./feed-cursor.ts";
+import { expect, test, vi } from "vitest";
+import { cursorOf, heightAfter, lastCursorOfBlock, MAX_LANES, type Resume, resumeAfter } from "./feed-cursor.ts";
 import type { FeedEntry } from "./feed-entry-builder.ts";
-import { LaneReader, type ReadPage } from "./lanes.ts";
+import { LaneReader, type LaneSource, type ReadPage } from "./lanes.ts";
 
 type Payment = Pick<FeedEntry, "height" | "position" | "sender">;
 
@@ -31,18 +31,19 @@ function pagesOf(chain: readonly Payment[], height: number, withheld: readonly n
   };
 }
 
+const sourceOf = (chain: readonly Payment[], height: number, withheld: readonly number[]): LaneSource => ({
+  recent: { height, onBlock: () => () => {} },
+  readPage: pagesOf(chain, height, withheld),
+  isUrgent: false,
+  onEntries() {},
+  onSearched() {},
+  park() {},
+  unpark: () => undefined,
+});
+
 /** Returns what a new reader yields until nothing moves. */
 async function poll(chain: readonly Payment[], height: number, withheld: readonly number[], from: Resume) {
-  const recent = { height, onBlock: () => () => {} };
-  const source = {
-    recent,
-    readPage: pagesOf(chain, height, withheld),
-    isUrgent: false,
-    onEntries() {},
-    onSearched() {},
-    park() {},
-    unpark: () => undefined,
-  };
+  const source = sourceOf(chain, height, withheld);
   const left = new AbortController();
   const entries: FeedEntry[] = [];
   void setImmediate().then(() => left.abort());
@@ -89,4 +90,20 @@ test("a cursor names a lane only while that is behind, and at most so many", asy
   const crowd = chainOf([slow.slice(0, MAX_LANES), [], [-1], [], slow.slice(MAX_LANES), [], [-1]]);
   const entries = await poll(crowd, 7, slow, { cursor: 0n });
   expect(entries.map(({ height, resume }) => [height, resume?.behind?.length])).toEqual([[3, MAX_LANES]]);
+});
+
+test("a lane that has met a gap is not kept for the next reader, which asks the sources again", async () => {
+  const readPage: ReadPage = async function* () {
+    yield { kind: "gap", first: 1, last: 1 };
+  };
+  const park = vi.fn();
+  const source = { ...sourceOf([], 2, []), readPage, park };
+  const reader = new LaneReader(source, { cursor: lastCursorOfBlock(2), behind: [[0, lastCursorOfBlock(0)]] });
+  const events = await Array.fromAsync(reader.read(new AbortController().signal));
+  expect(events.at(-1)).toMatchObject({
+    kind: "gone",
+    cursor: lastCursorOfBlock(2),
+    behind: [[0, lastCursorOfBlock(1)]],
+  });
+  expect(park).not.toHaveBeenCalled();
 });

@@ -117,6 +117,7 @@ export class LaneReader {
   private newest: bigint;
   /** The lane whose entries the consumer has now. */
   private taken: Lane | undefined;
+  private hasEntries = false;
   private lingersUntil = performance.now() + LINGER_MS.empty;
 
   /** `searchedTo`: a later cursor, up to which the feed is known to have no entry. */
@@ -163,7 +164,8 @@ export class LaneReader {
       unsubscribe();
       main.close();
       for (const [sender, lane] of lanes) {
-        if (lane === this.taken) lane.close();
+        // The next reader has to ask again after a failure or a gap.
+        if (lane === this.taken || lane.event?.kind === "failed" || lane.event?.kind === "gap") lane.close();
         if (!lane.isIdle) park(sender, lane);
       }
     }
@@ -220,6 +222,7 @@ export class LaneReader {
     this.lingersUntil = Math.min(this.lingersUntil, performance.now() + LINGER_MS.filled);
     this.source.onEntries(entries);
     this.taken = lane;
+    this.hasEntries = true;
     return { kind: "entries", entries } as const;
   }
 
@@ -239,7 +242,7 @@ export class LaneReader {
 
   /** A client takes an empty page for "no entries", unless its cursor names a lane. */
   private lingerMs(): number {
-    const isTold = this.source.isUrgent || this.resumeAt(this.newest).behind !== undefined;
+    const isTold = this.hasEntries || this.source.isUrgent || this.resumeAt(this.newest).behind !== undefined;
     return isTold ? this.lingersUntil - performance.now() : Number.POSITIVE_INFINITY;
   }
 }

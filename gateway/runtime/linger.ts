@@ -29,7 +29,8 @@ export function createLinger(minRate = MIN_RATE): (queued: () => number, gatherU
   let last = { rate: 0, loop: performance.eventLoopUtilization() };
   return async (queued, gatherUntil = 0) => {
     const end = Math.min(gatherUntil, performance.now() + MAX_GATHER_MS);
-    while (performance.now() < end && queued() < MAX_PAYMENTS) await delay(Math.min(end - performance.now(), 5 * CHECK_MS));
+    for (let left = end - performance.now(); left > 0 && queued() < MAX_PAYMENTS; left = end - performance.now())
+      await delay(Math.min(left, 5 * CHECK_MS));
     for (; ; await delay(CHECK_MS)) {
       const payments = queued();
       const { active, idle, utilization } = performance.eventLoopUtilization(last.loop);

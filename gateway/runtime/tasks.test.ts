@@ -24,7 +24,11 @@ test("tasks that wait for the same promises continue without promises of their o
     if (ended.push(at) === 1_000) done!.resolve();
   }
   let promises = 0;
-  const hook = createHook({ init: (_, type) => void (promises += Number(type === "PROMISE")) }).enable();
+  const hook = createHook({
+    init: (_, type) => {
+      if (type === "PROMISE") promises += 1;
+    },
+  }).enable();
   runTasks(Array.from({ length: 1_000 }, (_, at) => document(at)));
   recorded!.resolve();
   submitted!.resolve();

@@ -21,7 +21,7 @@ interface ApplyOptions extends ExpiryOptions {
   readonly institutions: ReadonlyMap<string, unknown>;
 }
 
-/** First positions of a block's local reports. A block has fewer than 2^21 messages, whose reports come before. */
+/** First positions of a block's local reports. A block has fewer than 2^21 bookings, which come before. */
 const POSITIONS = { expired: 2 ** 21, conflicting: 2 ** 22, disputed: 3 * 2 ** 21 };
 
 /**

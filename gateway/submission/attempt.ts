@@ -99,7 +99,7 @@ export interface PreparedFile {
 type Stage<Kind> = { readonly kind: Kind };
 
 /**
- * A way into settlement: under the bank's own signature, in its delegate's bundle, or by netting. A step that returns a
+ * A way into settlement: under the bank's own signature, in its delegate's bundle, or off the ledger. A step that returns a
  * `FileResult` ends the attempt with it. Steps throw a `StorageError` while their store cannot be used.
  */
 export interface Route<Signed extends Stage<"signed"> = Stage<"signed">, Recorded = Stage<"recorded">> {

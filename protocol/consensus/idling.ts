@@ -61,15 +61,22 @@ function dueTime({ view, blocks, executed }: State, parent: Parent): number {
 function hasOwnReason(state: State, parent: Parent): boolean {
   if (state.wokenAt + awakeMs > state.enteredAt || state.governance.length > 0) return true;
   if (state.coverage.unsettled.length > 0 || newestExecuted(state)?.height !== parent.height) return true;
-  // Signs of life that come through aggregators are some views old.
-  const maxViews = 1 + (usesAggregators(state.config) ? maxUnseenViews + 1 : 0);
-  const isMissing = (seat: SeatIndex) => state.gone.has(seat) || viewsSinceSigned(state, seat) > maxViews;
+  const isMissing = (seat: SeatIndex) => state.gone.has(seat) || viewsSinceSigned(state, seat) > freshViews(state);
   return state.config.members.some(
     ({ power }, seat) => power > 0 && seat !== state.self && isMissing(seat as SeatIndex),
   );
 }
 
+/** Signs of life that come through aggregators are some views old. */
+const freshViews = ({ config }: State): number => 1 + (usesAggregators(config) ? maxUnseenViews + 1 : 0);
+
 const viewsSinceSigned = ({ view, activity }: State, seat: SeatIndex): number => view - (activity.get(seat)?.view ?? 0);
+
+/** Returns the ids of members that have lost their connection and missed a view. A faulty leader may make the next slow. */
+export const departedMembers = (state: State): readonly string[] =>
+  [...state.gone].flatMap(
+    (seat) => (viewsSinceSigned(state, seat) > freshViews(state) && state.config.members[seat]?.id) || [],
+  );
 
 /** Returns whether the parameters let the chain rest at all. */
 export const mayRest = ({ config: { parameters } }: Pick<State, "config">): boolean =>

@@ -63,6 +63,9 @@ export function createCheckpoints(options: CheckpointsOptions): Checkpoints {
       await work();
     });
 
+  /** Of the last checkpoint that was due by time. */
+  let timedHeight = -1;
+
   /** Queues the work after the last. */
   function enqueue(queue: Promise<void>, work: () => Promise<void>): Promise<void> {
     return queue.then(() => writeDurably(work)).catch(options.onFatal);
@@ -99,7 +102,11 @@ export function createCheckpoints(options: CheckpointsOptions): Checkpoints {
       const { time, closing } = block.header;
       const parameters = options.parameters();
       newestTime ??= time;
-      const isDue = height % parameters.checkpointInterval === 0 || isOverdue(parameters, time - newestTime);
+      // Headers may pass over a root that is due by time alone. One of a later empty block replaces it.
+      const wasSkipped = unproven?.height === timedHeight && block.header.rootHeight > timedHeight + 1;
+      const isTimed = isOverdue(parameters, time - newestTime) || (wasSkipped && block.body.batches.length === 0);
+      if (isTimed) timedHeight = height;
+      const isDue = height % parameters.checkpointInterval === 0 || isTimed;
       if (!isDue && !closing && !isEarly) return;
       [newest, newestTime] = [height, time];
       const checkpoint: Checkpoint = { height, root, proof: undefined, parts: ledger().snapshot() };

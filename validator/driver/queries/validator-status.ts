@@ -1,6 +1,6 @@
 /** The status of this validator: readiness with its reason, counters, peers. */
 
-import { restedUntil } from "../../../protocol/consensus/idling.ts";
+import { departedMembers, restedUntil } from "../../../protocol/consensus/idling.ts";
 import { tickMs } from "../../../protocol/consensus/parameters.ts";
 import { roundOf, type State } from "../../../protocol/consensus/state.ts";
 import { findDateProblem } from "../../../protocol/consensus/time-gap.ts";
@@ -181,7 +181,7 @@ export function createStatus(options: StatusOptions): Status {
         timeouts,
         ...describeBlock(newest ?? now.blocks.get(now.finalized.hash), now),
         restedMs: Math.max(0, Math.floor(restedUntil(now, clock.now().monotonic) - now.finalAt)),
-        liveMembers: liveness.liveMembers(now),
+        liveMembers: liveness.liveMembers(now).filter((id) => !departedMembers(now).includes(id)),
       };
     },
   };

@@ -16,6 +16,7 @@ export interface SiteRights {
 const siteMethods: ReadonlySet<string> = new Set([
   "Submit",
   "WatchSettlements",
+  "RequestBlocks",
   "GetMessage",
   "GetPayment",
   "GetReceivedPayment",

@@ -56,7 +56,7 @@ export const duplicateMutants: readonly Mutant[] = [
   {
     name: "parts sent together",
     breaks: "later parts wait for the first",
-    edits: [{ file: "gateway/submission/send-file.ts", search: "return hasOutcome ?", replace: "return true ?" }],
+    edits: [{ file: "gateway/submission/routes/own-signature.ts", search: "if (!isCutFixed)", replace: "if (false)" }],
     test: { file: "gateway/submission/final-answers.slow.test.ts", title: "split at the same places" },
   },
   {

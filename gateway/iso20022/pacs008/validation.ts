@@ -78,8 +78,7 @@ export function* validateIncrementally(
     fits,
     groupDate: group.settlementDate === undefined ? undefined : parseDate(group.settlementDate),
     times: timeContextAt(now),
-    sums: [],
-    unreadableAmounts: 0,
+    sum: 0n,
   };
   const payments: Payment[] = [];
   const refused: RefusedPayment[] = [];
@@ -94,11 +93,6 @@ export function* validateIncrementally(
   return { kind: "checked", payments, refused };
 }
 
-interface Sum {
-  readonly currency: string;
-  total: Scaled;
-}
-
 interface Context {
   readonly transfer: CreditTransfer;
   readonly group: GroupHeader;
@@ -108,9 +102,8 @@ interface Context {
   readonly fits: (transaction: Transaction) => boolean;
   readonly groupDate: number | undefined;
   readonly times: TimeContext;
-  readonly sums: Sum[];
-  /** Number of payments with unreadable amounts; with any, the sums cannot be checked. */
-  unreadableAmounts: number;
+  /** Of the amounts so far, whatever their currencies; undefined once one is unreadable. */
+  sum: Scaled | undefined;
 }
 
 /** Checks what the schema cannot express about a group header; all its required elements are present. */
@@ -146,17 +139,15 @@ function checkGroup(context: Context): Finding[] {
 
 type AddFinding = (code: ReasonCode, element: string, message: string) => void;
 
-function checkSums(context: Context, addFinding: AddFinding): void {
-  const { group, sums } = context;
+function checkSums({ group, transfer, sum }: Context, addFinding: AddFinding): void {
   // Payments with unreadable amounts are refused by themselves, but the correct sums are unknown then.
-  if (context.unreadableAmounts > 0) return;
+  if (sum === undefined) return;
 
-  const sum = sums.reduce((all, { total: one }) => all + one, 0n);
   if (group.controlSum !== undefined && parseDecimal(group.controlSum) !== sum)
     addFinding("AM10", "CtrlSum", "the control sum is not the sum of the payments");
   if (group.totalAmount === undefined) return;
-  const total = `Ttl${context.transfer.type.paths.amount}`;
-  if (sums.length !== 1 || sums[0]!.currency !== group.totalCurrency) {
+  const total = `Ttl${transfer.type.paths.amount}`;
+  if (transfer.transactions.some(({ currency = "" }) => currency !== group.totalCurrency)) {
     addFinding("AM03", total, "the total is not in the currency of the payments");
   } else if (parseDecimal(group.totalAmount) !== sum) {
     addFinding("AM09", total, "the total is not the sum of the payments");
@@ -237,10 +228,10 @@ function readAmount(
 ): Amount | RefusedPayment {
   const scaled = transaction.amount === undefined ? undefined : parseDecimal(transaction.amount);
   if (scaled === undefined) {
-    context.unreadableAmounts += 1;
+    context.sum = undefined;
     return refuse("AM12", element, "the amount cannot be read");
   }
-  addToSums(context.sums, transaction.currency ?? "", scaled);
+  if (context.sum !== undefined) context.sum += scaled;
   const currency = currencyOf(transaction.currency ?? "");
   if (currency === undefined || currency.isFormer)
     return refuse("AM03", `${element}/@Ccy`, "there is no such currency");
@@ -250,15 +241,4 @@ function readAmount(
   if (minor === 0n) return refuse("AM01", element, "the amount is zero");
   if (minor > MAX_MINOR_UNITS) return refuse("AM02", element, "the amount is above what can be settled at once");
   return { minor, currency };
-}
-
-function addToSums(sums: Sum[], currency: string, amount: Scaled): void {
-  for (const sum of sums) {
-    if (sum.currency !== currency) continue;
-    sum.total += amount;
-    return;
-  }
-  // Real files have a handful of currencies; in a hostile one, those beyond the 63rd share a slot.
-  if (sums.length < 64) sums.push({ currency, total: amount });
-  else sums[63]!.total += amount;
 }

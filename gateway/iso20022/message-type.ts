@@ -1,6 +1,6 @@
 /** What a module of `messages/` defines. */
 import type { RecordType } from "../../protocol/codec/record-types.ts";
-import type { Participants, Route } from "./agent-routing.ts";
+import type { routePayment } from "./agent-routing.ts";
 import type { BankProfile } from "./bank-profiles.ts";
 import type { Mappings } from "./field-mapping.ts";
 import type { Profile } from "./market-profiles.ts";
@@ -48,13 +48,7 @@ export interface OrderType extends ReadableType {
   readonly check?: (transaction: Transaction, group: GroupHeader) => Finding | undefined;
   /** `place` returns the file's MsgId with the transaction's position. */
   readonly keys: (bank: KeyProfile, transaction: Transaction, place: () => string) => PaymentKeys;
-  /** See `routePayment`. */
-  readonly route: (
-    participants: Participants,
-    sender: number | undefined,
-    transaction: Transaction,
-    currency: string | undefined,
-  ) => Route | Finding;
+  readonly route: typeof routePayment;
   /** Writes the root element of the document that the receiver gets. */
   readonly write: (delivery: Delivery, profile: BankProfile | undefined) => Iterable<string>;
 }

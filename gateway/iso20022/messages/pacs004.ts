@@ -20,13 +20,14 @@ import { parseDecimal } from "../money.ts";
 import { checkOriginalIsNamed } from "../original-payment.ts";
 import type { Transaction } from "../pacs008/types.ts";
 import { type KeyProfile, keyByIdentifier, typedKey, withoutPlaceholder } from "../payment-keys.ts";
-import { type SettledPayment, writePayments } from "../writers/delivery.ts";
+import { paymentType, type SettledPayment } from "../writers/delivery.ts";
 
 const kind = "pacs.004";
 
 const layout = {
   root: "PmtRtr",
   transaction: "TxInf",
+  identifier: "RtrId",
   amount: "RtrdIntrBkSttlmAmt",
   identify: ({ fields }: SettledPayment) => optionalXml("RtrId", fields?.transactionId),
   placeholders: () => ({ terms: "", parties: "" }),
@@ -50,20 +51,13 @@ export function keyOfOriginal(transaction: Transaction): string | undefined {
 }
 
 export const pacs004: OrderType = {
+  ...paymentType(layout),
   kind,
   versions: [9, 10, 11, 12, 13],
   usualVersion: 10,
   // The gateway asks validators for each original.
   maxTransactions: 1_000,
   recordType: "return",
-  answer: "pacs.002",
-  paths: {
-    messageId: "GrpHdr/MsgId",
-    transaction: layout.transaction,
-    identifier: "RtrId",
-    amount: layout.amount,
-    date: "IntrBkSttlmDt",
-  },
   mapping: {
     GrpHdr: GROUP_HEADER,
     OrgnlGrpInf: { role: "group-details", children: originalMessage(group) },
@@ -93,5 +87,4 @@ export const pacs004: OrderType = {
       message: "neither this agent nor the original's DbtrAgt is a participant or paid through one",
     };
   },
-  write: (delivery, profile) => writePayments(layout, delivery, profile),
 };

@@ -7,13 +7,14 @@ import { profileOf } from "../market-profiles.ts";
 import type { OrderType } from "../message-type.ts";
 import { keysOf } from "../payment-keys.ts";
 import { debtorAgentIn } from "../private-fields.ts";
-import { referencesXml, type SettledPayment, writePayments } from "../writers/delivery.ts";
+import { paymentType, referencesXml, type SettledPayment } from "../writers/delivery.ts";
 
 const FIRST_VERSION_WITH_UETR = "pacs.008.001.08";
 
 const layout = {
   root: "FIToFICstmrCdtTrf",
   transaction: "CdtTrfTxInf",
+  identifier: "PmtId",
   amount: "IntrBkSttlmAmt",
   identify: ({ fields, version, uetr }: SettledPayment) =>
     `<PmtId>${referencesXml(fields, version >= FIRST_VERSION_WITH_UETR ? uetr : undefined)}</PmtId>`,
@@ -24,18 +25,11 @@ const layout = {
 };
 
 export const pacs008: OrderType = {
+  ...paymentType(layout),
   kind: "pacs.008",
   versions: [2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13],
   usualVersion: 8,
   recordType: "customer-transfer",
-  answer: "pacs.002",
-  paths: {
-    messageId: "GrpHdr/MsgId",
-    transaction: layout.transaction,
-    identifier: "PmtId",
-    amount: layout.amount,
-    date: "IntrBkSttlmDt",
-  },
   mapping: {
     GrpHdr: GROUP_HEADER,
     CdtTrfTxInf: payment(layout.amount, {
@@ -61,5 +55,4 @@ export const pacs008: OrderType = {
   check: checkCrossElementRules,
   keys: keysOf,
   route: routePayment,
-  write: (delivery, profile) => writePayments(layout, delivery, profile),
 };

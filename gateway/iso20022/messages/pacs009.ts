@@ -5,13 +5,14 @@ import { agentXml } from "../envelope.ts";
 import { AGENTS, accountId, agent, GROUP_HEADER, PAYMENT_ID, payment, text, within } from "../field-mapping.ts";
 import type { OrderType } from "../message-type.ts";
 import { type KeyProfile, keysOf, type PaymentKeys, type PaymentReferences, typedKey } from "../payment-keys.ts";
-import { referencesXml, type SettledPayment, writePayments } from "../writers/delivery.ts";
+import { paymentType, referencesXml, type SettledPayment } from "../writers/delivery.ts";
 
 const kind = "pacs.009";
 
 const layout = {
   root: "FICdtTrf",
   transaction: "CdtTrfTxInf",
+  identifier: "PmtId",
   amount: "IntrBkSttlmAmt",
   identify: ({ fields }: SettledPayment) => `<PmtId>${referencesXml(fields, fields?.statedUetr)}</PmtId>`,
   placeholders: ({ instructingAgent, instructedAgent }: SettledPayment) => ({
@@ -26,18 +27,11 @@ export function institutionTransferKeys(bank: KeyProfile, references: PaymentRef
 }
 
 export const pacs009: OrderType = {
+  ...paymentType(layout),
   kind,
   versions: [8, 9, 10, 11, 12],
   usualVersion: 8,
   recordType: "institution-transfer",
-  answer: "pacs.002",
-  paths: {
-    messageId: "GrpHdr/MsgId",
-    transaction: layout.transaction,
-    identifier: "PmtId",
-    amount: layout.amount,
-    date: "IntrBkSttlmDt",
-  },
   mapping: {
     GrpHdr: GROUP_HEADER,
     CdtTrfTxInf: payment(layout.amount, {
@@ -56,5 +50,4 @@ export const pacs009: OrderType = {
   check: checkCrossElementRules,
   keys: institutionTransferKeys,
   route: routePayment,
-  write: (delivery, profile) => writePayments(layout, delivery, profile),
 };

@@ -48,17 +48,28 @@ export interface Delivery {
 interface Layout {
   readonly root: string;
   readonly transaction: string;
+  readonly identifier: string;
   readonly amount: string;
   readonly identify: (payment: SettledPayment) => string;
   /** Returns what the schema demands of a payment without private fields. */
   readonly placeholders: (payment: SettledPayment) => Pick<PrivateFields, "terms" | "parties">;
 }
 
+/** Returns the members of an `OrderType` that follow from its layout. */
+export function paymentType(layout: Layout) {
+  const { transaction, identifier, amount } = layout;
+  return {
+    answer: "pacs.002",
+    paths: { messageId: "GrpHdr/MsgId", transaction, identifier, amount, date: "IntrBkSttlmDt" },
+    write: (delivery: Delivery, profile: BankProfile | undefined) => writePayments(layout, delivery, profile),
+  } as const;
+}
+
 /**
  * Writes payments. The rules of the messages require that agents, and a settlement date given with the total, stand in
  * the group header alone when all payments share them. Schemes with a header want them in the transaction.
  */
-export function writePayments(
+function writePayments(
   layout: Layout,
   { messageId, time, payments }: Delivery,
   profile: BankProfile | undefined,

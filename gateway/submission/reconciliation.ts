@@ -14,6 +14,7 @@ import {
 import {
   archiveScope,
   compareExecuted,
+  type LookupScope,
   mayOutliveId,
   type PriorSubmission,
   readMessageOutcome,
@@ -169,21 +170,22 @@ export async function reconcileMessage(
   part: FilePart,
   block: Pick<SettledBlock, "height" | "time">,
 ): Promise<ReconciliationResult> {
-  const { store } = options;
+  const { validators, archives = [], store, recent, submitTimeoutMs: timeoutMs } = options;
   const directory = options.directory();
-  const known = directory && (await readSettlementUpTo(options, directory, part, block.height));
-  if (directory === undefined || known === undefined) return "no-quorum";
-  const found = await completeFromArchive(options, directory, part, known);
+  if (directory === undefined) return "no-quorum";
+  const scope = { validators, archives, directory, institution: part.institution, timeoutMs, recent };
+  const known = await readSettlementUpTo(scope, part, block.height);
+  if (known === undefined) return "no-quorum";
+  const found = await completeFromArchive(scope, part, known);
   if (found === "unsettled") return "unsettled";
   if (found.height > block.height) {
     store.apply(part, { ...stateOf(part), kind: "pending", until: Number(found.height) });
     return "settled-later";
   }
   const time = Number(block.time);
-  const outcome = await resolveOutcome(options, directory, part, found);
+  const outcome = await resolveOutcome(scope, part, found);
   if (outcome === "no-quorum") return outcome;
   if (part.part === 0 && isRejectedForId(outcome)) {
-    const scope = { ...options, directory, institution: part.institution, timeoutMs: options.submitTimeoutMs };
     const outlives = await mayOutliveId(scope, Buffer.from(part.key, "hex"), part.file.lastDate, time);
     if (outlives === undefined) return "no-quorum";
     // An accepted file is owed a verdict: its refusal for expiry once the id is free, or this one after its dates.
@@ -205,19 +207,8 @@ const isRejectedForId = (outcome: AdoptedOutcome | Displaced): boolean =>
     : outcome.reasons.includes(REPEATED_MESSAGE) || (outcome.reasons.includes(NO_RECEIPT) && isAllRejected(outcome));
 
 /** Asks the archive about a message that validators have pruned, or may have forgotten while the gateway was down. */
-async function completeFromArchive(
-  options: ReconciliationOptions,
-  directory: Directory,
-  part: FilePart,
-  known: FoundSettlement | "unsettled",
-) {
-  const archive = archiveScope({
-    validators: options.validators,
-    archives: options.archives ?? [],
-    directory,
-    institution: part.institution,
-    timeoutMs: options.submitTimeoutMs,
-  });
+async function completeFromArchive(scope: LookupScope, part: FilePart, known: FoundSettlement | "unsettled") {
+  const archive = archiveScope(scope);
   if (!archive || (known === "unsettled" ? stateOf(part).kind !== "indeterminate" : known.outcome)) return known;
   const found = await readMessageOutcome(archive, Buffer.from(part.key, "hex"));
   return found && (known === "unsettled" ? toHex(found.outcome.message) === part.hash : found.height === known.height)
@@ -247,9 +238,8 @@ type FoundSettlement = Pick<SettledOutcome, "height"> & Partial<SettledOutcome>;
  * a later block: a copy of the file sent by another gateway may expire later.
  */
 function readSettlementUpTo(
-  { validators, submitTimeoutMs: timeoutMs }: ReconciliationOptions,
-  directory: Directory,
-  { institution, key }: FilePart,
+  { validators, directory, institution, timeoutMs }: LookupScope,
+  { key }: FilePart,
   last: bigint,
 ): Promise<FoundSettlement | "unsettled" | undefined> {
   const messageKey = Buffer.from(key, "hex");
@@ -268,14 +258,12 @@ function readSettlementUpTo(
 }
 
 async function resolveOutcome(
-  options: ReconciliationOptions,
-  directory: Directory,
+  scope: LookupScope & { readonly recent: RecentBlocks },
   part: FilePart,
   { height, outcome }: FoundSettlement,
 ): Promise<AdoptedOutcome | Displaced | "no-quorum"> {
   const hash = outcome ? toHex(outcome.message) : part.hash;
   if (outcome && hash === part.hash) return { reasons: outcome.reasons };
-  const scope = { ...options, timeoutMs: options.submitTimeoutMs };
   const copy = { fingerprint: part.fingerprint ?? "", lastDate: part.file.lastDate };
   const prior = outcome && (await compareExecuted(scope, { height, outcome }, copy));
   if (prior?.kind === "settled") return adoptedFrom(prior);
@@ -283,21 +271,19 @@ async function resolveOutcome(
   // Without its content, a first part does not show where the file was cut.
   const ended = endedBy({ kind: "forgotten" }, part);
   if (ended.kind === "lapsed" || (outcome && isRefusal(outcome))) return ended;
-  const reasons = await readReasonsPerPayment(options, directory, { ...part, hash }, height);
+  const reasons = await readReasonsPerPayment({ ...scope, archives: [] }, { ...part, hash }, height);
   return reasons === "no-quorum" ? reasons : { reasons, adopted: hash };
 }
 
 /** Looks up each payment individually: validators may retain its settled status for longer than its block. */
 async function readReasonsPerPayment(
-  { validators, recent, submitTimeoutMs: timeoutMs }: ReconciliationOptions,
-  directory: Directory,
-  { institution, file: record, part, hash }: FilePart,
+  scope: LookupScope & { readonly recent: RecentBlocks },
+  { file: record, part, hash }: FilePart,
   height: bigint,
 ): Promise<Uint8Array | "no-quorum"> {
   const payments = paymentsOf(record, part);
   // Another file used the id before this one came. Equal UETRs do not show that it had these amounts and creditors.
   const isOtherFile = height <= (record.receivedAfter ?? 0);
-  const scope = { validators, directory, institution, timeoutMs, recent };
   const heights = await readExecutedHeights(
     scope,
     payments.map(({ uetr, reference }) => (isOtherFile ? { uetr, reference } : { uetr })),

@@ -47,9 +47,6 @@ export function reportOutput(report: StatusReport, to?: Recipient): Output {
   return outputOf(isSplit ? transactions.length : 1, messageAt, to);
 }
 
-export const writeStatusReport = (report: StatusReport, to?: Recipient): Iterable<string> =>
-  reportOutput(report, to).xml;
-
 function reportMessage(report: StatusReport, to: Recipient | undefined): OutgoingMessage {
   const {
     messageId,

@@ -3,7 +3,7 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Writable } from "node:stream";
 import type { Recipient } from "../iso20022/bank-profiles.ts";
-import { writeStatusReport } from "../iso20022/output.ts";
+import { reportOutput } from "../iso20022/output.ts";
 import { type MessageReject, writeMessageReject } from "../iso20022/writers/admi002-reject.ts";
 import type { StatusReport } from "../iso20022/writers/pacs002-status.ts";
 import { encodeChunks, encodeText, stringifyChunks } from "./fair-cpu-scheduler.ts";
@@ -116,7 +116,7 @@ export function rejectResponse(status: number, reject: MessageReject, xml: boole
 }
 
 export function* xmlReport(status: number, report: StatusReport, to?: Recipient): Generator<void, HttpResponse> {
-  const body = yield* encodeText(writeStatusReport(report, to));
+  const body = yield* encodeText(reportOutput(report, to).xml);
   return { status, type: "application/xml; charset=utf-8", body };
 }
 

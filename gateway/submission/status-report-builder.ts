@@ -12,7 +12,7 @@ import type { Resolved } from "../chain/recent-blocks.ts";
 import { settlementDateOf } from "../chain/settlement-date.ts";
 import { formatTime } from "../iso20022/field-validation.ts";
 import { REASONS } from "../iso20022/reason-codes.ts";
-import type { Status, StatusReason, StatusReport, TransactionStatus } from "../iso20022/writers/pacs002-status.ts";
+import type { Status, StatusReport, TransactionStatus } from "../iso20022/writers/pacs002-status.ts";
 import type { FilePayment, FileRecord } from "../store/file-record.ts";
 import type { MessageState } from "../store/message-state.ts";
 
@@ -43,15 +43,8 @@ export function* buildStatusReport(
     if (statuses.length > 4_096) statuses = hash("sha256", statuses);
     yield;
   }
-  return {
-    messageId: reportId(record, moment === "accepted" ? moment : statuses),
-    time: moment === "accepted" ? record.received : lastChange(record, state),
-    version: record.version,
-    original: originalOf(record),
-    status: groupStatus(transactions),
-    reasons: [],
-    transactions,
-  };
+  if (moment === "accepted") return reportOn(record, moment, record.received, transactions);
+  return reportOn(record, statuses, lastChange(record, state), transactions);
 }
 
 function* transactionsOf(
@@ -200,15 +193,7 @@ export function* buildResolutionReport(
     transactions.push({ instructionId, endToEndId, transactionId, uetr, statedUetr, ...outcome });
     yield;
   }
-  return {
-    messageId: reportId(record, `resolved in ${height}`),
-    time,
-    version: record.version,
-    original: originalOf(record),
-    status: groupStatus(transactions),
-    reasons: [],
-    transactions,
-  };
+  return reportOn(record, `resolved in ${height}`, time, transactions);
 }
 
 /** Reports to the creditor's bank on the requests with these MsgIds. `version` is a bank's claim. */
@@ -230,26 +215,19 @@ export function buildRequestReport(
   } satisfies StatusReport;
 }
 
-/** Reports on a file that was refused before anything was signed. */
-export function buildRejectionReport(
-  original: StatusReport["original"],
-  version: string | undefined,
-  reasons: readonly StatusReason[],
-  transactions: readonly TransactionStatus[],
-  time: number,
-): StatusReport {
-  const id = hash("sha256", JSON.stringify([original, reasons, time]));
-  return { messageId: `R${id.slice(0, 34)}`, time, version, original, status: "RJCT", reasons, transactions };
-}
-
-function originalOf({ messageId, original }: FileRecord): StatusReport["original"] {
-  const { creationTime, numberOfTransactions, controlSum } = original;
-  return { messageId, creationTime, numberOfTransactions, controlSum };
-}
-
 /** Derives the id from the file and, where they may change, its payments' statuses: equal reports have equal ids. */
-function reportId({ institution, messageId, digest }: FileRecord, statuses: string): string {
-  return `S${hash("sha256", `${institution}/${digest}/${statuses}/${messageId}`).slice(0, 34)}`;
+function reportOn(record: FileRecord, statuses: string, time: number, transactions: TransactionStatus[]): StatusReport {
+  const { institution, messageId, digest, version } = record;
+  const { creationTime, numberOfTransactions, controlSum } = record.original;
+  return {
+    messageId: `S${hash("sha256", `${institution}/${digest}/${statuses}/${messageId}`).slice(0, 34)}`,
+    time,
+    version,
+    original: { messageId, creationTime, numberOfTransactions, controlSum },
+    status: groupStatus(transactions),
+    reasons: [],
+    transactions,
+  };
 }
 
 function lastChange(record: FileRecord, state: MessageStates): number {

@@ -1,15 +1,14 @@
 /** Results of submitting a file, and the rejections that a gateway proposes. */
 
+import { hash } from "node:crypto";
 import type { CreditTransfer } from "../iso20022/message-type.ts";
 import type { RefusedPayment } from "../iso20022/pacs008/validation.ts";
-import type { Finding } from "../iso20022/reason-codes.ts";
-import { reasonOfFinding } from "../iso20022/reason-codes.ts";
+import { type Finding, reasonOfFinding } from "../iso20022/reason-codes.ts";
 import type { MessageReject } from "../iso20022/writers/admi002-reject.ts";
 import type { StatusReport, TransactionStatus } from "../iso20022/writers/pacs002-status.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import type { Metrics } from "../runtime/metrics.ts";
 import { NO_VERDICT } from "./idempotency.ts";
-import { buildRejectionReport } from "./status-report-builder.ts";
 
 export type FileResult =
   /** Every message of the file was accepted, or has an outcome. */
@@ -113,6 +112,7 @@ function* statusesOf(
   return statuses;
 }
 
+/** Rejects a file before anything was signed. */
 export function rejectFile(
   time: number,
   group: StatusReport["original"],
@@ -122,7 +122,9 @@ export function rejectFile(
 ): FileResult {
   const { messageId, creationTime, numberOfTransactions, controlSum } = group;
   const original = { messageId, creationTime, numberOfTransactions, controlSum };
-  const report = buildRejectionReport(original, version, findings.map(reasonOfFinding), transactions, time);
+  const reasons = findings.map(reasonOfFinding);
+  const id = `R${hash("sha256", JSON.stringify([original, reasons, time])).slice(0, 34)}`;
+  const report = { messageId: id, time, version, original, status: "RJCT", reasons, transactions } as const;
   return { kind: "rejected", report };
 }
 

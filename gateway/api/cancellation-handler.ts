@@ -46,7 +46,7 @@ export async function answerCancellation(
     return rejectResponse(422, { reference: recall.messageId, ...DECLINED[result], time: Date.now() }, xml, to);
   const { bic } = exchange.caller.institution;
   const body = xml
-    ? writeCancellation({ recall, bic, time: Date.now(), outcome: "cancelled" }, to)
+    ? writeCancellation({ recall, bic, time: Date.now() }, to)
     : `${JSON.stringify({ messageId: recall.messageId, status: "CNCL" })}\n`;
   const type = xml ? "application/xml; charset=utf-8" : "application/json";
   return { status: 200, type, body, repeated: result === "repeated" || undefined };

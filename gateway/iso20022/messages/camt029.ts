@@ -39,13 +39,12 @@ interface Cancellation {
   readonly bic: string;
   /** ms since the Unix epoch. */
   readonly time: number;
-  readonly outcome: "cancelled" | "pending";
 }
 
-/** Writes the gateway's own answer to a recall: CNCL or PDCR. */
-export function writeCancellation({ recall, bic, time, outcome }: Cancellation, to?: Recipient): string {
+/** Writes the gateway's own answer to a recall that has cancelled its payment. */
+export function writeCancellation({ recall, bic, time }: Cancellation, to?: Recipient): string {
   const { original } = recall;
-  const messageId = messageIdFor(to, `C${hash("sha256", `${bic}/${outcome}/${recall.messageId}`).slice(0, 34)}`, time);
+  const messageId = messageIdFor(to, `C${hash("sha256", `${bic}/cancelled/${recall.messageId}`).slice(0, 34)}`, time);
   const bank = to?.agent ?? bic;
   const message =
     optionalXml("OrgnlMsgId", original.messageId ?? "NOTPROVIDED") +
@@ -53,7 +52,7 @@ export function writeCancellation({ recall, bic, time, outcome }: Cancellation, 
   const body = [
     `<RsltnOfInvstgtn>${assignmentXml(messageId, time, to?.profile.header?.operator ?? "NOTPROVIDED", bank)}`,
     `<RslvdCase>${optionalXml("Id", recall.caseId ?? recall.cancellationId ?? recall.messageId)}<Cretr>${agentXml("Agt", bank)}</Cretr></RslvdCase>`,
-    `<Sts><Conf>${outcome === "cancelled" ? "CNCL" : "PDCR"}</Conf></Sts><CxlDtls><TxInfAndSts>`,
+    "<Sts><Conf>CNCL</Conf></Sts><CxlDtls><TxInfAndSts>",
     `<OrgnlGrpInf>${message}${optionalXml("OrgnlCreDtTm", recall.originalCreationTime)}</OrgnlGrpInf>`,
     optionalXml("OrgnlInstrId", original.instructionId),
     optionalXml("OrgnlEndToEndId", original.endToEndId),

@@ -17,8 +17,7 @@ import { uuidFromBytes } from "../iso20022/uetr.ts";
 import type { StatusReason, TransactionStatus } from "../iso20022/writers/pacs002-status.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import type { ReserveCapacity } from "../runtime/http-responses.ts";
-import type { FilePayment, FileRecord } from "../store/file-record.ts";
-import { paymentsOf } from "../store/file-record.ts";
+import { type FilePayment, type FileRecord, paymentsOf } from "../store/file-record.ts";
 import type { MessageState } from "../store/message-state.ts";
 
 /** Returns a settled message as a single-message file record; undefined if no gateway built it. */
@@ -55,10 +54,10 @@ export function* rebuildRecord(
   }
   if (first === undefined) return undefined;
   const { messageId, version, creationTime, filePayments: total = count } = first;
-  const original = { ...offChainFields.original, creationTime };
+  const original = { ...EMPTY_RECORD.original, creationTime };
   const messages = [{ key: toHex(key), hash, count }];
   return {
-    ...offChainFields,
+    ...EMPTY_RECORD,
     original,
     institution,
     messageId,
@@ -78,7 +77,7 @@ export function sliceRecord(record: FileRecord, part: number): FileRecord {
   const { institution, messageId, version, expiry } = record;
   return {
     ...EMPTY_RECORD,
-    original: { ...offChainFields.original, creationTime: record.original.creationTime },
+    original: { ...EMPTY_RECORD.original, creationTime: record.original.creationTime },
     institution,
     messageId,
     version,
@@ -89,13 +88,6 @@ export function sliceRecord(record: FileRecord, part: number): FileRecord {
     messages: [message],
   };
 }
-
-/** Fields of a file that the chain does not hold. */
-const offChainFields = {
-  received: 0,
-  content: undefined,
-  original: { creationTime: undefined, numberOfTransactions: undefined, controlSum: undefined },
-} as const;
 
 /** A file's messages, by quorum read. */
 export interface RebuiltFile {
@@ -205,9 +197,11 @@ async function collectMessages(
   };
 }
 
-/** Placeholder for a message whose payments are not known. */
+/** Placeholder for a message whose payments are not known, and for the fields that the chain does not hold. */
 export const EMPTY_RECORD: FileRecord = {
-  ...offChainFields,
+  received: 0,
+  content: undefined,
+  original: { creationTime: undefined, numberOfTransactions: undefined, controlSum: undefined },
   institution: 0,
   messageId: "",
   digest: "",

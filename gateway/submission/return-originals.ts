@@ -130,14 +130,9 @@ async function readReceived(
   };
   const record = await quorumRead(validators, directory, recordAt, toHex);
   if (record !== undefined) return readRecord(record, 0);
-  for (const verdict of ["pruned", "unpaid"] as const) {
+  for (const verdict of ["pruned", "unpaid", "unknown"] as const) {
     const agrees = async (client: Validator["client"]) => verdictOf(await ask(client)) === verdict || undefined;
     if (await quorumRead(validators, directory, agrees, String)) return verdict;
   }
-  return quorumRead(
-    validators,
-    directory,
-    async (client) => (verdictOf(await ask(client)) === "unknown" ? "unknown" : undefined),
-    String,
-  );
+  return undefined;
 }

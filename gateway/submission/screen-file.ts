@@ -9,15 +9,12 @@ import type { ScreeningResult } from "../store/file-record.ts";
 import type { PreparedFile, SubmissionAttempt } from "./attempt.ts";
 import { replayExecuted, reviewRefusals } from "./pre-signing-checks.ts";
 import { type CheckedFile, type PaymentCheck, refusePayments } from "./refuse-payments.ts";
-import type { FileResult } from "./submission-results.ts";
+import { type FileResult, unavailable } from "./submission-results.ts";
 
 /** By position in the file; undefined for a payment that is not screened. */
 type Results = readonly (ScreeningResult | undefined)[];
 
-const NO_SERVICE: FileResult = {
-  kind: "unavailable",
-  reason: "your screening service gives no verdict: send the document again",
-};
+const NO_SERVICE = unavailable("your screening service gives no verdict: send the document again");
 
 const mayWait = ({ file, offLedgerRoute }: SubmissionAttempt, { instant }: Payment) =>
   !instant && !file.atomic && offLedgerRoute === undefined;

@@ -19,12 +19,7 @@ import { runArchiver, settingsFor } from "./testing/archive-fixture.ts";
 
 /** Settles a payment of a zone and a bundle, funds an account, and changes the epoch. */
 async function settleSamples() {
-  const swarm = createSwarm({
-    seed: 1,
-    zones: [["EU"], [], [], ["EU"]],
-    trails: true,
-    parameters: { idleInterval: 1_000 },
-  });
+  const swarm = createSwarm({ seed: 1, zones: [["EU"], [], [], ["EU"]], trails: true });
   await swarm.startAll();
   const { genesis, chainId } = swarm.chain;
   const { services } = swarm.driver(1);

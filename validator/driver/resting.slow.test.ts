@@ -1,12 +1,15 @@
 import { expect, test } from "vitest";
 import { decodeGossip, encodeGossip } from "../../protocol/codec/gossip.ts";
+import { defaultParameters } from "../../protocol/consensus/parameters.ts";
 import { dayMs } from "../../protocol/ledger/executed-keys/duplicate-window.ts";
 import { type Swarm, type SwarmOptions, startSwarm, trueTime } from "./testing/swarm.ts";
 import { allMembers, allSettled } from "./testing/swarm-helpers.ts";
 
+const { idleInterval } = defaultParameters;
+
 /** Returns a swarm that has just begun to rest. */
 async function restingSwarm(options: Partial<SwarmOptions> = {}): Promise<Swarm> {
-  const swarm = await startSwarm({ seed: 1, ...options });
+  const swarm = await startSwarm({ seed: 1, ...options, parameters: { idleInterval, ...options.parameters } });
   await swarm.world.runFor(10_000);
   await swarm.until(() => swarm.status(0).restedMs > 1_500 && swarm.status(0).restedMs < 2_500, 30_000);
   return swarm;
@@ -122,7 +125,7 @@ test("a request that reaches only some members costs the leader nothing", async 
 });
 
 test("the chain ticks while a learner shadows it, and while erased data may be in a log", async () => {
-  const shadowed = await startSwarm({ seed: 1, learners: 1 });
+  const shadowed = await startSwarm({ seed: 1, learners: 1, parameters: { idleInterval } });
   expect(await blocksIn(shadowed, 25_000)).toBeGreaterThanOrEqual(24);
 
   const swarm = await restingSwarm({ parameters: { checkpointInterval: 4 } });

@@ -94,6 +94,8 @@ function describeFact(fact: Fact): string {
       return `healed; message ${shortHash(fact.message)} has to settle`;
     case "caught-up":
       return `${fact.node} has settled up to ${fact.height}`;
+    case "quiet":
+      return `all is quiet until a payment is due at ${fact.dueAt}`;
     case "readiness":
       return `${fact.node} is ${fact.reason === "" ? "ready" : `not ready: ${fact.reason}`}`;
     case "jumped":

@@ -5,6 +5,7 @@
 
 import { createRandom } from "../../lib/random.ts";
 import { maxAllToAllMembers } from "../../protocol/consensus/aggregation/aggregators.ts";
+import { defaultParameters } from "../../protocol/consensus/parameters.ts";
 import type { FaultModel } from "../../protocol/consensus/types.ts";
 import { seeded } from "../driver/testing/payment-messages.ts";
 import { createDice, type Dice } from "./dice.ts";
@@ -95,6 +96,7 @@ function drawSwarm(seed: number, options: ScenarioOptions): Scenario {
       revealInterval: draw([1, 4, 32]),
       minReveals: draw([1, 4]),
       suspectBlocks: draw([4, 8]),
+      idleInterval: defaultParameters.idleInterval,
       maxPace: pacing.pick([0, 100, 400, 400]),
     },
     segmentBytes: draw([1 << 14, 1 << 16, 1 << 18]),

@@ -20,7 +20,7 @@ import {
 
 /** No peer serves blocks below this height any more. */
 const lowest = 20;
-const swarmOptions = { learners: 1, parameters: { checkpointInterval: 5, tickInterval: 10_000 } };
+const swarmOptions = { learners: 1, parameters: { checkpointInterval: 5, idleInterval: 10_000, tickInterval: 10_000 } };
 
 const refused = ({ nodes }: Swarm) => nodes[4]!.events.filter(({ kind }) => kind === "checkpoint-refused");
 

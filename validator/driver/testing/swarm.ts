@@ -6,6 +6,7 @@ import { fail } from "node:assert";
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { type Ed25519Signer, ed25519Signer } from "../../../lib/keys/ed25519.ts";
 import { mlDsaSigner } from "../../../lib/keys/ml-dsa.ts";
+import { defaultParameters } from "../../../protocol/consensus/parameters.ts";
 import type { EpochConfig, GovernanceTransaction } from "../../../protocol/consensus/types.ts";
 import { blsSigner } from "../../../protocol/crypto/bls.ts";
 import { memberSigners, type Signers } from "../../../protocol/crypto/quorum-certificate-verification.ts";
@@ -57,6 +58,7 @@ export interface SwarmOptions {
   readonly governors?: GenesisDocument["governance"];
   /** True to give every node a seal key. */
   readonly seals?: boolean;
+  /** Without an `idleInterval` the chain never rests, so that a test can wait for empty blocks. */
   readonly parameters?: Record<string, number | string>;
   readonly limits?: Partial<Limits>;
   /** Residency zones of each member. */
@@ -467,7 +469,7 @@ function genesisOf(options: SwarmOptions, keys: Keys, start: number): GenesisDoc
       options.sites,
     ),
     zones: [...new Set(options.zones?.flat() ?? [])],
-    parameters: options.parameters ?? {},
+    parameters: { idleInterval: defaultParameters.tickInterval, ...options.parameters },
     institutions: institutions.map((signer, i) => ({
       bic: `QSW${"ABCDE"[i]}DEFFXXX`,
       key: bytesToHex(signer.publicKey),

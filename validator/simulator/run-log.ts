@@ -94,8 +94,6 @@ function describeFact(fact: Fact): string {
       return `healed; message ${shortHash(fact.message)} has to settle`;
     case "caught-up":
       return `${fact.node} has settled up to ${fact.height}`;
-    case "quiet":
-      return `all is quiet until a payment is due at ${fact.dueAt}`;
     case "readiness":
       return `${fact.node} is ${fact.reason === "" ? "ready" : `not ready: ${fact.reason}`}`;
     case "jumped":
@@ -127,6 +125,8 @@ function describePartyFact(fact: Exclude<Fact, { node: number } | FactOf<"clock-
       return `message ${shortHash(fact.message)} is void in block ${fact.height}: ${fact.reason}`;
     case "owed":
       return `message "${fact.id}" has to be ${fact.receipt}`;
+    case "quiet":
+      return `all is quiet until a payment is due at ${fact.dueAt}`;
     case "time-passed":
       return `${(fact.milliseconds / 3_600_000).toFixed(1)} hours pass`;
   }

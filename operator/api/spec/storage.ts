@@ -111,12 +111,10 @@ export const checkpoints = z.strictObject({
   schedule: cronSchedule()
     .optional()
     .meta({ description: "When checkpoints are made, as five cron fields in UTC. Default: at no fixed times." }),
-  everyBlocks: integer(100, 1_000_000_000)
-    .optional()
-    .meta({
-      description:
-        "Number of blocks after which a checkpoint is made, or of seconds if blocks are rarer. Default: not by number of blocks.",
-    }),
+  everyBlocks: integer(100, 1_000_000_000).optional().meta({
+    description:
+      "Number of blocks after which a checkpoint is made, or of seconds if blocks are rarer. Default: not by number of blocks.",
+  }),
   destination: destination().meta({ description: "Where checkpoints are written: exactly one of pvc and s3." }),
   retention: integer(1, 10_000).default(14).meta({
     description: "How many checkpoints made by `schedule` or `everyBlocks` are kept. Older ones are deleted.",

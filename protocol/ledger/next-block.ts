@@ -1,10 +1,12 @@
 /** When the state needs a block although nothing is submitted, so that an idle chain may rest until then. */
-import { sealIntervalMs } from "../seals/seal.ts";
 import type { ChainState } from "./chain-state.ts";
 import { extensionRules } from "./extensions/rules.ts";
 import { demotedIn } from "./membership/leader-reputation.ts";
 import { openDaysAt } from "./payments/open-days.ts";
 import type { PendingTable } from "./pending/table.ts";
+
+/** The first block of each such period of block time is sealed, ms. */
+export const sealIntervalMs = 60_000;
 
 /** Returns that block time, ms since the Unix epoch; 0 while something counts blocks. `time`: the newest block's. */
 export function nextBlockDue(state: ChainState, table: PendingTable, time: number): number {

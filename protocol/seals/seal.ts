@@ -153,6 +153,3 @@ export function decodeSeals(bytes: Uint8Array): Seal[] | undefined {
   }
   return seals;
 }
-
-/** The first block of each such period of block time is sealed, ms. */
-export const sealIntervalMs = 60_000;

@@ -19,7 +19,7 @@ test("no count of work has risen over the record", async () => {
   expect(excess.map(describeExcess), "see `npm run bench -- --figure cost --sites PROGRAM`").toEqual([]);
 });
 
-test("a gRPC document costs the gateway at most 10 promises, 2 copies and 60 kB of heap", () => {
+test("a gRPC document costs the gateway at most 10 promises and 2 copies", () => {
   expect(compareWithCeilings(run.grpc!).map(describeExcess)).toEqual([]);
 });
 

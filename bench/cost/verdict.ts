@@ -32,8 +32,8 @@ export interface Excess {
   readonly allowed: number;
 }
 
-/** What the gateway may spend on a gRPC document, blocks included, whatever the record says. */
-export const ceilings = { promises: 10, copies: 2, heapBytes: 60_000 } as const satisfies Partial<Counts>;
+/** What the gateway may spend on a gRPC document, blocks included, whatever the record says. Only that bounds its heap. */
+export const ceilings = { promises: 10, copies: 2 } as const satisfies Partial<Counts>;
 
 /** Returns the share by which a count may exceed its record. The larger ones come from runs on a loaded machine. */
 function toleranceOf({ program, load }: Cost, counter: Counter): number {

@@ -132,6 +132,7 @@ export function* buildMessages(
   const lastDate = lastDateOf(group, transactions) ?? 0;
   const messages: UnsignedMessage[] = [];
   for (const part of parts) {
+    if (messages.length > 0) yield;
     const contents = part.map(({ content }) => content);
     // Other gateways know the file only from the chain, and must not take a part for the whole.
     const filePayments = cut ? transactions.length : undefined;
@@ -276,11 +277,11 @@ function* assemble(
   const items = decodePrivatePayload(privatePayload);
   if (items.kind === "refused") throw new RangeError(items.error.reason);
   for (const [at, item] of items.value.entries()) {
+    if (at > 0) yield;
     // Hashing the private content is most of the work here.
     const commitment = privateLeaf(item, sha256);
     leaves.set(commitment, 32 * at);
     writeRecord(records, at, Object.assign(recordAt(at), { commitment }));
-    yield;
   }
   const fields = {
     kind: creditTransfer,

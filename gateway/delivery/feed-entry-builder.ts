@@ -104,7 +104,7 @@ export function* buildDeliveryEntry(
   for (const booking of bookings) {
     const own = isReceived(booking.code) && paymentTo(bank, booking, opened);
     if (own) payments.push(own.payment);
-    yield;
+    if (bookings.length > 1) yield;
   }
   if (payments.length === 0) return undefined;
   const last = bookings.at(-1)!;

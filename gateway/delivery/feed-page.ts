@@ -323,6 +323,7 @@ function* writeEntries(
     const source = sources[at];
     const { outcome, name, role } = place;
     if (source === undefined) continue;
+    yield;
     const bookings = bookingsOf(place, after);
     const opened = typeof source === "object" && "items" in source ? source : undefined;
     if (role === "outcomes") entries.push(...(yield* buildOutcomes(bank, bookings, opened)));

@@ -6,8 +6,8 @@ test.each([
   { when: "the gateway has spare CPU", utilization: 0.5, queued: [200], waits: 0 },
   { when: "other work keeps it busy", utilization: 1, queued: [1], waits: 0 },
   { when: "the bundle fills up", utilization: 1, queued: [200, 300, 512], waits: 2 },
-  { when: "the interval ends", utilization: 1, queued: [200], waits: 5 },
-  { when: "a trickle follows a wave", utilization: 1, before: [600, 1], queued: [1], waits: 5 },
+  { when: "the interval ends", utilization: 1, queued: [200], waits: 8 },
+  { when: "a trickle follows a wave", utilization: 1, before: [600, 1], queued: [1], waits: 8 },
 ])("a bundle is sent after $waits waits when $when", async ({ utilization, before = [], queued, waits }) => {
   let checks = 0;
   // Each wait counts as 50 ms.

@@ -6,7 +6,7 @@ import { performance } from "node:perf_hooks";
 import { setTimeout as delay } from "node:timers/promises";
 
 /** Longest time from one bundle to the next, and between two checks, ms. */
-const MAX_INTERVAL_MS = 250;
+const MAX_INTERVAL_MS = 400;
 const CHECK_MS = 10;
 /** Share of the time since the last bundle that the event loop must have been busy. */
 const MIN_UTILIZATION = 0.7;
@@ -18,9 +18,6 @@ const MIN_RATE = 150;
 /** More payments in a bundle gain little. */
 const MAX_PAYMENTS = 512;
 
-/** The most that a validator's advice delays a bundle, ms. */
-const MAX_GATHER_MS = 400;
-
 /**
  * Returns the `linger` of one batcher. `minRate`: items a second; the default suits bundles. `gatherUntil`: until when
  * a batch would reach no earlier block, as `performance.now()`.
@@ -28,7 +25,7 @@ const MAX_GATHER_MS = 400;
 export function createLinger(minRate = MIN_RATE): (queued: () => number, gatherUntil?: number) => Promise<void> {
   let last = { rate: 0, loop: performance.eventLoopUtilization() };
   return async (queued, gatherUntil = 0) => {
-    const end = Math.min(gatherUntil, performance.now() + MAX_GATHER_MS);
+    const end = Math.min(gatherUntil, performance.now() + MAX_INTERVAL_MS);
     for (let left = end - performance.now(); left > 0 && queued() < MAX_PAYMENTS; left = end - performance.now())
       await delay(Math.min(left, 5 * CHECK_MS));
     for (; ; await delay(CHECK_MS)) {

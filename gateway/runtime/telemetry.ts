@@ -1,5 +1,5 @@
 /** OpenTelemetry: spans are exported by OTLP when `OTEL_EXPORTER_OTLP_ENDPOINT` is set, and cost nothing otherwise. */
-import { context, propagation, SpanStatusCode, trace } from "@opentelemetry/api";
+import { type Attributes, context, propagation, SpanStatusCode, trace } from "@opentelemetry/api";
 import { OTLPTraceExporter } from "@opentelemetry/exporter-trace-otlp-http";
 import { resourceFromAttributes } from "@opentelemetry/resources";
 import { BatchSpanProcessor, NodeTracerProvider } from "@opentelemetry/sdk-trace-node";
@@ -21,12 +21,19 @@ export function startTelemetry(environment: NodeJS.ProcessEnv): () => Promise<vo
 }
 
 /** Runs work in a span and passes it the W3C traceparent for calls elsewhere, empty when nothing is traced. */
-export function* withSpan<Result>(
+export function withSpan<Result>(
   name: string,
-  attributes: Record<string, string | number>,
+  attributes: Attributes,
   work: (traceparent: string) => Task<Result>,
 ): Task<Result> {
-  if (!isExporting) return yield* work("");
+  return isExporting ? traced(name, attributes, work) : work("");
+}
+
+function* traced<Result>(
+  name: string,
+  attributes: Attributes,
+  work: (traceparent: string) => Task<Result>,
+): Task<Result> {
   const span = trace.getTracer("gateway").startSpan(name, { attributes });
   const carrier: { traceparent?: string } = {};
   propagation.inject(trace.setSpan(context.active(), span), carrier);

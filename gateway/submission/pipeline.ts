@@ -119,7 +119,7 @@ export function createPipeline(options: SubmissionOptions, clients: ReadonlyMap<
     const key = keyOf(attempt.institution, attempt.messageId);
     const first = inFlight.get(key);
     if (first) return yield* followFirst(first, attempt);
-    const own: InFlightFile = { ...fingerprintOf(attempt), lastDate: attempt.lastDate };
+    const own: InFlightFile = Object.assign(fingerprintOf(attempt), { lastDate: attempt.lastDate });
     inFlight.set(key, own);
     try {
       const result = yield* counted(yield* answerFile(attempt), startedAt);

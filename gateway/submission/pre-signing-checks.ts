@@ -404,6 +404,7 @@ export function* buildFileRecord(
   let valid = 0;
   let refused = 0;
   for (const index of transactions.keys()) {
+    if (index > 0) yield;
     const finding = checked.refused[refused]?.index === index ? checked.refused[refused++]?.finding : undefined;
     const payment = finding === undefined ? checked.payments[valid++]! : undefined;
     const references = referencesAt(transfer, index, payment ?? keysAt(client, transfer, index));
@@ -412,12 +413,11 @@ export function* buildFileRecord(
     const currency = payment?.currency ?? currencyOf(transactions[index]!.currency ?? "")?.numeric;
     if (finding !== undefined) payments.push({ ...references, currency, refused: reasonOfFinding(finding) });
     else payments.push(Object.assign(references, { note: payment?.note, currency, valueDate: payment?.valueDate }));
-    yield;
   }
   const hashed: FileRecord["messages"][number][] = [];
   for (const { key, hash = new Uint8Array(0), count, fingerprint, expiry } of messages) {
+    if (hashed.length > 0) yield;
     hashed.push({ key: toHex(key), hash: toHex(hash), count, fingerprint, expiry });
-    yield;
   }
   return {
     institution,

@@ -37,11 +37,11 @@ export function* buildStatusReport(
   const transactions: TransactionStatus[] = [];
   let statuses = "";
   for (const transaction of transactionsOf(record, state, moment, isOrdered)) {
+    if (transactions.length > 0) yield;
     transactions.push(transaction);
     statuses += transaction.status;
     // Hashing those of a large file at once would take many time slices.
     if (statuses.length > 4_096) statuses = hash("sha256", statuses);
-    yield;
   }
   if (moment === "accepted") return reportOn(record, moment, record.received, transactions);
   return reportOn(record, statuses, lastChange(record, state), transactions);

@@ -142,6 +142,6 @@ export function* recordFileMetrics(metrics: Metrics, answer: FileResult, tookMs:
   for (const { status, reason } of report.transactions) {
     metrics.gateway_payments_total.inc({ result: status === "RJCT" ? "rejected" : "accepted" });
     if (reason !== undefined) metrics.gateway_refusals_total.inc({ code: reason.code });
-    yield;
+    if (report.transactions.length > 1) yield;
   }
 }

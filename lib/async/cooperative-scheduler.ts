@@ -12,6 +12,8 @@ import { FairQueue } from "./fair-queue.ts";
 const TIME_SLICE_MS = 0.5;
 /** A sender that is ahead of the others by less than this starts at once, unless its own work waits already, ms. */
 const SHORT_MS = 2;
+/** Waiting senders from which on slices are longer. All wait anyway, and each switch leaves the CPU's caches cold. */
+const CROWD = 4;
 /** Work after which a request counts as long, ms. */
 const LONG_MS = 5;
 
@@ -83,11 +85,11 @@ export function createCooperativeScheduler(clock: SchedulerClock, busyMs = TIME_
   const shareOf = (request: Request) => ((request.spent ?? 0) < LONG_MS ? undefined : request);
 
   /** Runs one time slice; undefined when the work is finished. */
-  function runSlice({ request, step }: Work): { readonly took: number } | undefined {
+  function runSlice({ request, step }: Work, sliceMs = TIME_SLICE_MS): { readonly took: number } | undefined {
     const began = meter.begin();
     let isDone: boolean;
     do isDone = step();
-    while (!isDone && now() - began < TIME_SLICE_MS);
+    while (!isDone && now() - began < sliceMs);
     const took = meter.since(began);
     senders.charge(request.sender, took);
     request.spent = (request.spent ?? 0) + took;
@@ -120,13 +122,14 @@ export function createCooperativeScheduler(clock: SchedulerClock, busyMs = TIME_
     const began = now();
     otherWorkMs += (began - yieldedAt - otherWorkMs) / 16;
     const budgetMs = Math.max(TIME_SLICE_MS, Math.min(otherWorkMs, began - yieldedAt, busyMs));
+    const sliceMs = senders.waitingParties() < CROWD ? TIME_SLICE_MS : Math.max(TIME_SLICE_MS, busyMs / 2);
     do {
       const work = senders.next()?.next();
       if (work === undefined) {
         isScheduled = false;
         return;
       }
-      const begun = clock.within ? clock.within(work.request, () => runSlice(work)) : runSlice(work);
+      const begun = clock.within ? clock.within(work.request, () => runSlice(work, sliceMs)) : runSlice(work, sliceMs);
       if (begun !== undefined) enqueue(work, begun.took);
     } while (now() - began < budgetMs);
     yieldAndResume();

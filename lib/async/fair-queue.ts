@@ -32,6 +32,13 @@ export class FairQueue<Party, Item> {
     return (this.queues.get(party)?.waiting.length ?? 0) > 0;
   }
 
+  /** Counts the parties that have queued items. */
+  waitingParties(): number {
+    let count = 0;
+    for (const { waiting } of this.queues.values()) if (waiting.length > 0) count += 1;
+    return count;
+  }
+
   /** Takes out the first item of the party that was served least. */
   next(): Item | undefined {
     const least = this.leastServed();

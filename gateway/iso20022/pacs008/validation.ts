@@ -83,10 +83,10 @@ export function* validateIncrementally(
   const payments: Payment[] = [];
   const refused: RefusedPayment[] = [];
   for (let index = 0; index < transfer.transactions.length; index++) {
+    if (index > 0) yield;
     const outcome = checkTransaction(context, transfer.transactions[index]!, index);
     if ("finding" in outcome) refused.push(outcome);
     else payments.push(outcome);
-    yield;
   }
   const findings = transfer.findings.length > 0 ? transfer.findings : checkGroup(context);
   if (findings.length > 0) return { kind: "refused", findings };

@@ -77,7 +77,10 @@ test("a fetch that takes longer than each poll still ends, while another sender 
 test("a cursor between two payments of a message continues with the second, under another MsgId", async () => {
   await it.post(writeFile({ payments: [1, 2, 3].map((n) => ({ uetr: uetrAt(n) })) }));
   await it.settle();
-  for (const [bic, feed] of [[payee, "feed"], [BANKS[0], "reports"]] as const) {
+  for (const [bic, feed] of [
+    [payee, "feed"],
+    [BANKS[0], "reports"],
+  ] as const) {
     const [whole] = await it.feedOf(bic, "", feed);
     const from = whole!.cursor.replace(/\d+$/, (last) => `${BigInt(last) - 2n}`);
     const [rest] = await it.feedOf(bic, `?from=${from}`, feed);

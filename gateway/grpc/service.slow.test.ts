@@ -1,5 +1,4 @@
 import { once } from "node:events";
-import { wait } from "../runtime/tasks.ts";
 import { connect, constants } from "node:http2";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
@@ -7,6 +6,7 @@ import { Code } from "@connectrpc/connect";
 import { encodeEnvelope } from "@connectrpc/connect/protocol";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { EntryKind, Feed, Outcome } from "../../protocol/proto/gateway/v1/gateway_pb.js";
+import { wait } from "../runtime/tasks.ts";
 import { frameDocuments, openFeed, openSubmission } from "../testing/grpc-client.ts";
 import { asSender, harness, until } from "../testing/harness.ts";
 import { longestRemittance, uetrAt, writeFile } from "../testing/pacs008-fixtures.ts";

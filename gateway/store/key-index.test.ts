@@ -3,7 +3,10 @@ import { expect, test } from "vitest";
 import { KeyIndex, MAX_RECORDS_PER_KEY } from "./key-index.ts";
 
 test("it finds the newest records of each key, like a map", () => {
-  const key = fc.oneof(fc.integer({ min: 1, max: 3 }), fc.maxSafeNat().map((each) => 1 + (each % 2 ** 48)));
+  const key = fc.oneof(
+    fc.integer({ min: 1, max: 3 }),
+    fc.maxSafeNat().map((each) => 1 + (each % 2 ** 48)),
+  );
   const agrees = fc.property(fc.array(key, { maxLength: 200, size: "max" }), (keys) => {
     const index = new KeyIndex(2 ** 20);
     // A record is entered again whenever its states are saved.

@@ -82,7 +82,6 @@ const maxCertificateFraction = 1 / 4;
 /** The room for the clients of many sites must not let one caller cause more work. */
 const maxCallerConnections = 64;
 
-
 /** Starts listening. Rejects with the system's error (`EADDRINUSE`, …) if that fails. */
 export async function startRpcServer(options: RpcServerOptions): Promise<RpcServer> {
   if (!options.tls && !isLoopback(options.host))

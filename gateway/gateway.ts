@@ -134,8 +134,9 @@ function assembleGateway(
   void watch.outdated.then(() => stop.abort());
   const directory = () => watch.served;
   const scopeOf = (institution: number) => ({ validators, archives, directory: watch.newest!, institution, timeoutMs });
+  const shared = { scopeOf, recent, metrics, log, now, signal, config, institutions };
   const netting: Netting = new Netting({
-    ...{ scopeOf, recent, metrics, log, now, signal, config, institutions },
+    ...shared,
     closeFile: (bic, file, token) => closeFile(senderOf(submission, institutions.get(bic)!), file, token),
   });
   const offLedger = asOffLedger(netting, scopeOf);

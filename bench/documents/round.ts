@@ -3,7 +3,6 @@ import { setTimeout as delay } from "node:timers/promises";
 import { cpuSeconds } from "../../testkit/process-stats.ts";
 import { percentiles } from "../../testkit/statistics.ts";
 import type { Banks } from "./banks.ts";
-import type { Deployment } from "./deployment.ts";
 import type { PodProcess } from "./processes.ts";
 
 /** `payments`: those of each document, by default one. */
@@ -16,6 +15,9 @@ export type Load = { readonly payments?: number | undefined } /** Keeps so many 
   /** Only follows the feeds. */
   | { readonly kind: "idle" }
 );
+
+/** `hostPid`: the process of the operator and the kubelet. */
+type Measured = { readonly pods: readonly PodProcess[]; readonly hostPid: number };
 
 export interface RoundOptions {
   readonly load: Load;
@@ -59,7 +61,7 @@ interface Sample {
 }
 
 /** Rejects if a payment is lost or wrong, or if a pod's process has ended. */
-export async function runRound(banks: Banks, { pods, hostPid }: Deployment, options: RoundOptions): Promise<Round> {
+export async function runRound(banks: Banks, { pods, hostPid }: Measured, options: RoundOptions): Promise<Round> {
   const { load, rampMs, measureMs } = options;
   const signal = AbortSignal.any([options.signal, banks.failure]);
   const wait = (ms: number) => delay(ms, undefined, { signal }).catch(() => signal.throwIfAborted());

@@ -142,7 +142,8 @@ test.each([1, 2, 3])(
       contexts.push(context);
       return context;
     };
-    const swarm = await startSwarm({ seed, regions: ["one", "one", "one", "one"], wrapContext });
+    // The genesis document fixes the order of leaders. One run in eight takes longer (docs/reference/known-limits.md).
+    const swarm = await startSwarm({ seed, regions: ["a", "a", "a", "a"], wrapContext });
     const { world } = swarm;
     await submitUntilSettled(swarm, 0, "before", 1);
     swarm.crash(3);

@@ -77,7 +77,8 @@ test("a chain that is ahead of its clocks is not ready", async () => {
 });
 
 test("a needed member whose clock alone is a year ahead votes for the others' time", async () => {
-  const { swarm, chainDay, restartOnDay } = await start({ regions: ["one", "one", "one", "one"] });
+  // The genesis document fixes the order of leaders. Others take minutes (docs/reference/known-limits.md).
+  const { swarm, chainDay, restartOnDay } = await start({ regions: ["r4", "r4", "r4", "r4"] });
   await restartOnDay(365, [2]);
   swarm.crash(3);
   await submitUntilSettled(swarm, 0, "after");

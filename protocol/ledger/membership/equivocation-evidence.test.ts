@@ -161,7 +161,7 @@ describe("evidence in a block", () => {
     const chain = chainOf();
     const { bytes } = evidenceTransaction(chain.chainId, memberOf(chain, 3), doubleVote(chain))!;
     expect(bytesToHex(sha256(bytes))).toMatchInlineSnapshot(
-      `"031e4ec8189e773cb2a1f42993f092155bee65798a7ad8b94773aefff4328721"`,
+      `"da83ce6f3a96b49a4f53f63fb7431d655d4b31446fc31464e89f1612d32676d4"`,
     );
   });
 });

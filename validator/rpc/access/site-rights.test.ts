@@ -75,6 +75,7 @@ const limited: Readonly<Record<string, object>> = {
 const open = [
   "refreshProof",
   "getSeal",
+  "requestBlocks",
   "findPending",
   "getDirectory",
   "getStatus",

@@ -209,6 +209,8 @@ test("an idle call keeps neither its last request nor its last response in memor
   await it.post(writeFile({ payments: [{ after: longestRemittance }] }));
   await it.settle();
   await until(() => received > 8 * longestRemittance.length && unread.every((bytes) => bytes === 0));
+  // The validators' record of what they were sent is no memory of the gateway.
+  it.swarm.submissions.length = 0;
   await expect.poll(() => measure() - before, { timeout: 5_000 }).toBeLessThan(4_000_000);
 });
 

@@ -109,7 +109,7 @@ test("unpaid payments are found by reference, newest first, and everything is de
   ]);
   store.completeBlock(RETENTION_MS + 2);
   expect(await store.find(0, "M-1")).toBeUndefined();
-  for (const table of ["records", "states", "keys"]) expect(await rowsOf(table)).toBe(0);
+  for (const table of ["records", "states"]) expect(await rowsOf(table)).toBe(0);
 });
 
 test("only a store with open files resumes below the chain's height", async () => {

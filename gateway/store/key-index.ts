@@ -47,10 +47,12 @@ const MAX_SEGMENTS = 20;
 /** What a key takes on disk with its share of a record, at least, bytes. */
 const MIN_STORED_BYTES = 100;
 
+const createSegment = () => ({ keys: new Float64Array(SLOTS), ids: new Uint32Array(SLOTS), size: 0 });
+
 /** Hash tables with linear probing. Nothing is deleted but the oldest table, so an id may be of a record that is gone. */
 export class KeyIndex {
   /** Newest first. */
-  private readonly segments: { readonly keys: Float64Array; readonly ids: Uint32Array; size: number }[] = [];
+  private readonly segments = [createSegment()];
   private readonly maxSegments: number;
   /** A bank chooses its keys, but must not choose their slots. */
   private readonly factors = { low: randomInt(2 ** 32) | 1, high: randomInt(2 ** 32) | 1 };
@@ -61,8 +63,8 @@ export class KeyIndex {
   }
 
   add(key: number, id: number): void {
-    if ((this.segments[0]?.size ?? KEYS_PER_SEGMENT) === KEYS_PER_SEGMENT) {
-      this.segments.unshift({ keys: new Float64Array(SLOTS), ids: new Uint32Array(SLOTS), size: 0 });
+    if (this.segments[0]!.size === KEYS_PER_SEGMENT) {
+      this.segments.unshift(createSegment());
       this.segments.splice(this.maxSegments);
     }
     const segment = this.segments[0]!;

@@ -76,6 +76,25 @@ test("before genesis only statuses and keys are reported; with it, everything is
   expect(Math.abs(Date.now() - report.observedAt)).toBeLessThan(15_000);
 });
 
+// Before the learner is admitted, which keeps the chain ticking too.
+test("the chain is kept from resting for a canary", async () => {
+  const { swarm, collector, genesis } = await connect();
+  collector.setGenesis(genesis);
+  await provenSet(collector);
+  const status = () => swarm.validator(0).admin.getStatus({});
+  await eventually(async () => expect((await status()).restedMs).toBeGreaterThan(2_000));
+  collector.keepTicking(true);
+  const { finalizedHeight } = await status();
+  // One request lasts for five blocks, so a rest would show before these are made.
+  let longestRestMs = 0;
+  await eventually(async () => {
+    const now = await status();
+    if (now.finalizedHeight > finalizedHeight) longestRestMs = Math.max(longestRestMs, now.restedMs);
+    expect(now.finalizedHeight).toBeGreaterThan(finalizedHeight + 10n);
+  });
+  expect(longestRestMs).toBeLessThan(5_000);
+});
+
 test("a learner is admitted only in the current epoch, and the outcome is proven", async () => {
   const { collector, governor, set } = await govern();
   const learner = "quickstart-eu-west-0-g2";
@@ -137,22 +156,4 @@ test("an idle swarm costs only its statuses", async () => {
   // Eight blocks bring nothing that a planner acts on, and no certificate is checked after the current round.
   expect(changes.slice(notified)).toEqual([]);
   expect(collector.lightClient()!.checked()).toBeLessThanOrEqual(checked + collector.reports().length);
-});
-
-test("the chain is kept from resting for a canary", async () => {
-  const { swarm, collector, genesis } = await connect();
-  collector.setGenesis(genesis);
-  await provenSet(collector);
-  const status = () => swarm.validator(0).admin.getStatus({});
-  await eventually(async () => expect((await status()).restedMs).toBeGreaterThan(2_000));
-  collector.keepTicking(true);
-  const { finalizedHeight } = await status();
-  // One request lasts for five blocks, so a rest would show before these are made.
-  let longestRestMs = 0;
-  await eventually(async () => {
-    const now = await status();
-    if (now.finalizedHeight > finalizedHeight) longestRestMs = Math.max(longestRestMs, now.restedMs);
-    expect(now.finalizedHeight).toBeGreaterThan(finalizedHeight + 10n);
-  });
-  expect(longestRestMs).toBeLessThan(5_000);
 });

@@ -133,6 +133,7 @@ export class LaneReader {
     const { recent, park } = this.source;
     const { main, lanes, changed } = this;
     const unsubscribe = recent.onBlock(changed.notify);
+    let isCurrent = false;
     let timer: NodeJS.Timeout | undefined;
     signal.addEventListener("abort", changed.notify);
     try {
@@ -152,8 +153,10 @@ export class LaneReader {
         const isAtHead = this.openPages();
         if (event && lanes.size === 0) this.source.onSearched(main.cursor);
         const lingerMs = lanes.size > 0 ? this.lingerMs() : 0;
-        if (event || isAtHead)
-          yield { kind: "progress", ...this.resumeAt(main.cursor), isCurrent: isAtHead && lingerMs <= 0 };
+        // A consumer that stops once it is current has to learn of a new block before that block's entries are ready.
+        const isNews = event !== undefined || isAtHead || isCurrent;
+        isCurrent = isAtHead && lingerMs <= 0;
+        if (isNews) yield { kind: "progress", ...this.resumeAt(main.cursor), isCurrent };
         if (event && lanes.size > 0) continue;
         if (lingerMs > 0 && Number.isFinite(lingerMs)) timer = setTimeout(changed.notify, lingerMs);
         await wake;

@@ -257,7 +257,7 @@ test("a member that rejoins by checkpoint reports a payment as settled only afte
   const { status } = swarm;
   const stateAt = async (index: number) => (await swarm.driver(index).services.message(0, messageKey(message.id))).kind;
   swarm.crash(late);
-  await swarm.until(() => status(present).settledHeight >= 40, 20_000);
+  await swarm.until(() => status(present).settledHeight >= 80, 20_000);
   swarm.crash(away);
   swarm.submit(present, swarm.message(message), swarm.privateOf(message));
   await swarm.world.runFor(1_000);

@@ -1,6 +1,8 @@
 /** The figure `documents`: from a bank's pacs.008 to its final pacs.002 and the delivery, with mutual TLS. */
+
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
 import { type Build, buildsOf } from "../checkout.ts";
 import type { Context } from "../options.ts";
 import { reportOn, writeTable } from "../report.ts";
@@ -11,6 +13,8 @@ import { minRampMs } from "./round.ts";
 import { type ScenarioName, scenarios, type VariantName } from "./scenarios.ts";
 import { sweepLoad } from "./sweep.ts";
 import { formatComparison, formatMedians, labels } from "./tables.ts";
+
+const recoveryMs = 3_000;
 
 export async function measureDocuments(context: Context): Promise<void> {
   if (context.sweep) return sweepLoad(context, context.sweep);
@@ -62,6 +66,8 @@ function createRun(deployment: Deployment, name: ScenarioName, warmupMs: number)
     };
     rampMs = minRampMs;
     deployment.resume();
+    // Validators that were stopped refuse payments until their next block, and would recover inside the window.
+    await delay(recoveryMs, undefined, { signal: context.signal });
     return { [name]: await withBanks(context, deployment, name, (run) => run(options)).finally(deployment.pause) };
   };
 }

@@ -6,15 +6,17 @@ import type { Banks } from "./banks.ts";
 import type { PodProcess } from "./processes.ts";
 
 /** `payments`: those of each document, by default one. */
-export type Load = { readonly payments?: number | undefined } /** Keeps so many documents in flight. */ & (
+export type Load = Arrivals & { readonly payments?: number | undefined };
+
+type Arrivals =
+  /** Keeps so many documents in flight. */
   | { readonly kind: "closed"; readonly window: number }
   /** Sends so many documents a second, whatever comes back. */
   | { readonly kind: "open"; readonly rate: number }
   /** Sends one document at a time, with a pause after each. */
   | { readonly kind: "alone" }
   /** Only follows the feeds. */
-  | { readonly kind: "idle" }
-);
+  | { readonly kind: "idle" };
 
 /** `hostPid`: the process of the operator and the kubelet. */
 type Measured = { readonly pods: readonly PodProcess[]; readonly hostPid: number };

@@ -3,6 +3,7 @@
 import { setMaxListeners } from "node:events";
 import { createKeyedMutex } from "../../lib/async/keyed-mutex.ts";
 import { sleep } from "../../lib/async/sleep.ts";
+import { setTimeoutAfterIo } from "../../lib/async/timeout-after-io.ts";
 import { createCache } from "../../lib/cache.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { maxHoldMs } from "../../protocol/codec/pending-payment.ts";
@@ -112,11 +113,12 @@ export function createPageReader(feed: Feed): ReadPage {
     const reader = { ...feed, ...request, limits: isLane ? LIMITS.lane : LIMITS.main };
     const { height, position } = placeOf(after);
     const first = heightAfter(after);
-    let page = await (isLane ? readBlocksInTurn : readBlocks)(reader, first, 0);
+    const read = isLane ? readBlocksInTurn : readBlocks;
+    let page = await read(reader, first, 0);
     for (let failures = 1; page.last < first; failures++) {
       await sleep(RETRY_MS, signal);
       if (signal.aborted) return;
-      page = await (isLane ? readBlocksInTurn : readBlocks)(reader, first, failures);
+      page = await read(reader, first, failures);
     }
     const { last } = page;
     const isWanted = (sender: number) => (isLane ? sender === senders : !senders.has(sender));
@@ -251,9 +253,11 @@ async function* runSteps(reader: Reader, steps: readonly Step[], share: string):
 
 function isLate(promise: Promise<unknown>, ms: number): Promise<boolean> {
   return new Promise((resolve) => {
-    // An answer that arrived while this process was busy is read before the immediate.
-    const timer = setTimeout(() => setImmediate(resolve, true), ms);
-    const settle = () => resolve(Boolean(clearTimeout(timer)));
+    const cancel = setTimeoutAfterIo(ms, () => resolve(true));
+    function settle(): void {
+      cancel();
+      resolve(false);
+    }
     promise.then(settle, settle);
   });
 }

@@ -30,7 +30,7 @@ export function createSigning(context: DriverContext, { announced, attested, ahe
   const voting = createVotingEligibility({ clock, store, observe, onEnd, onVoting });
   const { guard, shadow } = voting;
   const evidence = createEvidenceStore(store, guard);
-  const nextQuorum = createNextQuorumCheck({ ledger, state });
+  const nextQuorum = createNextQuorumCheck(context);
   const governance = createGovernancePool({
     network,
     auditLogger,

@@ -150,8 +150,11 @@ function createRelay(network: GovernancePoolOptions["network"]) {
 /** Judges a transaction by the ledger, and by the members that this validator sees voting. */
 function statusOf({ ledger, nextQuorum }: GovernancePoolOptions, transaction: GovernanceTransaction): AdmissionStatus {
   const status = ledger().admissionStatus(transaction);
-  const reason = status.kind === "waits" ? nextQuorum.checkTransaction(transaction) : "";
-  return reason === "" ? status : { kind: "void", reason };
+  if (status.kind !== "waits") return status;
+  const reason = nextQuorum.checkTransaction(transaction);
+  if (reason !== "") return { kind: "void", reason };
+  // A deferred transaction makes the chain tick, and the next block shows who votes.
+  return nextQuorum.awaitsVotes(transaction) ? { ...status, kind: "early", notBefore: 0 } : status;
 }
 
 /** Interval in block time at which a pool is checked again without a new transaction on the chain, ms. */

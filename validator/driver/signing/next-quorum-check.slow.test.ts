@@ -83,6 +83,22 @@ test.each([
   expect(swarm.status(0).epoch).toBe(0);
 });
 
+test.each([true, false])("on a resting chain, an expulsion waits for a needed member's vote: %s", async (votes) => {
+  const swarm = await startSwarm({ ...options, learners: 0, parameters: { idleInterval: 10_000 } });
+  await swarm.world.runFor(10_000);
+  await swarm.until(() => swarm.status(0).restedMs > 1_500 && swarm.status(0).restedMs < 2_500, 30_000);
+  // It still answers pings, so that it stays connected.
+  const isConsensus = (bytes: Uint8Array) => decodeGossip(bytes).kind === "ok";
+  swarm.network.tap((from, _, bytes) =>
+    !votes && from === swarm.nodes[2]!.name && isConsensus(bytes) ? undefined : bytes,
+  );
+  await swarm.world.runFor(5_000);
+  expect(await submit(swarm, swarm.governance(0, expulsion))).toMatchObject({ kind: "accepted" });
+  await swarm.world.runFor(votes ? 1_500 : 20_000);
+  expect(swarm.status(0).epoch).toBe(Number(votes));
+  await expectPayment(swarm, [0, 1]);
+});
+
 test("a distant member counts as live while the others are many views ahead of its votes", async () => {
   const swarm = await startSwarm({ ...options, learners: 0 });
   const far = swarm.nodes[2]!.name;

@@ -3,6 +3,7 @@
  * reports who is silent when it proposes, and checks other leaders' reports before it votes.
  */
 import { usesAggregators } from "../../../protocol/consensus/aggregation/aggregators.ts";
+import { restedUntil } from "../../../protocol/consensus/idling.ts";
 import { tickMs } from "../../../protocol/consensus/parameters.ts";
 import type { State } from "../../../protocol/consensus/state.ts";
 import {
@@ -21,6 +22,8 @@ export interface NextQuorumCheck {
   silentSeats(): readonly SeatIndex[];
   /** Returns why the transaction would leave no quorum that this validator sees voting; "" if it would leave one. */
   checkTransaction(transaction: GovernanceTransaction): string;
+  /** Returns whether that quorum needs a member that has not signed since the chain rested, and so may have stopped. */
+  awaitsVotes(transaction: GovernanceTransaction): boolean;
   /** Returns why this validator does not vote for a verified block; "" if it may. */
   checkBlock(block: Block): string;
   epochEnds(): void;
@@ -51,7 +54,14 @@ function isVoteInTransit({ verifiedAt, activity, rounds, pacemaker, enteredAt }:
   return unanswered.length > 0 && enteredAt - Math.min(...unanswered) < transitMs;
 }
 
-export function createNextQuorumCheck({ ledger, state }: Pick<DriverContext, "ledger" | "state">): NextQuorumCheck {
+function unseenSinceRest(state: State, now: number): readonly SeatIndex[] {
+  const until = restedUntil(state, now);
+  const seats = state.config.members.map((_, at) => seatIndex(at));
+  return seats.filter((seat) => seat !== state.self && (state.activity.get(seat)?.at ?? until) < until);
+}
+
+export function createNextQuorumCheck(context: Pick<DriverContext, "clock" | "ledger" | "state">): NextQuorumCheck {
+  const { clock, ledger, state } = context;
   const liveness = createLivenessTracker("blsKey");
 
   function silentSeats(): readonly SeatIndex[] {
@@ -72,6 +82,10 @@ export function createNextQuorumCheck({ ledger, state }: Pick<DriverContext, "le
   return {
     silentSeats,
     checkTransaction: (transaction) => (transaction.closesEpoch ? check(transaction, silentSeats()) : ""),
+    awaitsVotes(transaction) {
+      const unseen = transaction.closesEpoch ? unseenSinceRest(state(), clock.now().monotonic) : [];
+      return unseen.length > 0 && check(transaction, [...new Set([...silentSeats(), ...unseen])]) !== "";
+    },
     checkBlock({ header, body }) {
       const closing = body.governance.at(-1);
       if (!closing?.closesEpoch) return "";

@@ -45,7 +45,7 @@ function formatCosts(run: Run, record: CostRecord): string {
   const table = formatMarkdownTable([
     ["for each payment", ...Object.values(counterTitles)],
     ...(run.grpc ? [row("gateway grpc, with blocks", grossOf(run.grpc))] : []),
-    ...costsOf(run).map((cost) => row(keyOf(cost), cost.median)),
+    ...costsOf(run).map((cost) => row(keyOf(cost), cost.usual)),
   ]);
   return `${table}\n\nOf one process. Only "lone" includes its block. In brackets: the record, where it differs.`;
 }

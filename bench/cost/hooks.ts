@@ -28,6 +28,18 @@ function observe(owner: Any, methods: readonly string[], after: (result: Any, fi
   }
 }
 
+/** The same for methods of at most four parameters, which are called so often that `arguments` would count as heap. */
+function observeHot(owner: Any, methods: readonly string[], after: (result: Any, first: Any) => void): void {
+  for (const method of methods) {
+    const original = owner[method];
+    owner[method] = function (this: unknown, first: unknown, second: unknown, third: unknown, fourth: unknown) {
+      const result = original.call(this, first, second, third, fourth);
+      after(result, first);
+      return result;
+    };
+  }
+}
+
 /** Call it before the thread's program is loaded. */
 export async function installHooks(add: Add): Promise<void> {
   countCopies(add);
@@ -46,8 +58,8 @@ function countCopies(add: Add): void {
     add("copies", 1);
     add("copiedBytes", byteLength);
   }
-  observe(Buffer, ["from", "concat", "copyBytesFrom"], (made, source) => isView(source) || copied(made));
-  observe(typedArray, ["slice"], copied);
+  observeHot(Buffer, ["from", "concat", "copyBytesFrom"], (made, source) => isView(source) || copied(made));
+  observeHot(typedArray, ["slice"], copied);
   observe(typedArray.constructor, ["from"], copied);
   observe(ArrayBuffer.prototype, ["slice"], copied);
   observe(TextEncoder.prototype, ["encode"], copied);
@@ -59,8 +71,8 @@ function countCopies(add: Add): void {
     },
   });
   // These fill a buffer that exists.
-  observe(typedArray, ["set"], (_, source) => add("copiedBytes", source.byteLength ?? source.length));
-  observe(Buffer.prototype, ["copy", "write"], (bytes) => add("copiedBytes", bytes));
+  observeHot(typedArray, ["set"], (_, source) => add("copiedBytes", source.byteLength ?? source.length));
+  observeHot(Buffer.prototype, ["copy", "write"], (bytes) => add("copiedBytes", bytes));
   observe(TextEncoder.prototype, ["encodeInto"], ({ written }) => add("copiedBytes", written));
 }
 
@@ -71,7 +83,7 @@ function onNativeModule(loaded: (exports: Any) => void): void {
 
 function countHashes(add: Add): void {
   const countHash = () => add("hashes", 1);
-  observe(crypto, ["hash"], countHash);
+  observeHot(crypto, ["hash"], countHash);
   for (const { prototype } of [crypto.Hash, crypto.Hmac]) observe(prototype, ["digest"], countHash);
   // hashtree hashes each 64 bytes of its input.
   onNativeModule((exports) => observe(exports, ["hash", "hashInto"], (_, input) => add("hashes", input.length / 64)));

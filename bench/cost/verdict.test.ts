@@ -59,6 +59,12 @@ test("steps that were disturbed do not fail a run", () => {
   expect(excessOf({ lone, grpc: { ...grpc, gateway: [...disturbed, grpc.gateway[0]!] } })).toEqual([]);
 });
 
+test("the empty blocks of a slow machine do not count against the archiver", () => {
+  const { grpc, lone } = runOf();
+  const archiver = samplesOf(24, 40, { forPayment: { promises: -4, copies: -20, heapBytes: -50_000 } }).archiver;
+  expect(compareWithRecord(costsOf({ grpc, lone: { ...lone, archiver } }), record)).toEqual([]);
+});
+
 test("a load without a record fails", () => {
   expect(excessOf(runOf(), {})).toContain("grpc promises");
 });

@@ -2,9 +2,9 @@
  * Turns samples into costs that do not depend on the machine's speed, and compares them with the record.
  *
  * Timing decides how many blocks a step takes, so what those cost under a lone payment is subtracted. Timers and probes
- * only ever add to a step, so the record keeps the median step, and a run is judged by its cheap steps.
+ * only ever add to a step, so the record keeps a usual step, and a run is judged by its cheapest.
  */
-import { quantile, spread } from "../../testkit/statistics.ts";
+import { quantile } from "../../testkit/statistics.ts";
 import { type Counter, type Counts, counters, countsOf, type LoadName, type Program, programs } from "./counters.ts";
 import type { Sample, Samples } from "./loads.ts";
 
@@ -15,13 +15,13 @@ export type Run = Readonly<Partial<Record<LoadName, Samples>>> & { readonly lone
 export interface Cost {
   readonly load: LoadName;
   readonly program: Program;
-  readonly median: Counts;
+  readonly usual: Counts;
   readonly cheap: Counts;
-  /** The median of what was subtracted for blocks. */
+  /** What was usually subtracted for blocks. */
   readonly ofBlocks: Counts;
 }
 
-/** Medians by `PROGRAM LOAD`. */
+/** Usual counts by `PROGRAM LOAD`. */
 export type CostRecord = Readonly<Record<string, Counts>>;
 
 export interface Excess {
@@ -53,8 +53,9 @@ const leastTolerance = 0.05;
 /** However many the gateway makes, one more for each payment must not pass. */
 const mostCopiesTolerance = 0.5;
 
-const median = (values: readonly number[]) => spread(values).median;
-const cheap = (values: readonly number[]) => quantile(new Float64Array(values).sort(), 0.2);
+/** The lower quartile: on a slow machine, background work falls into every other step. */
+const usual = (values: readonly number[]) => quantile(new Float64Array(values).sort(), 0.25);
+const cheap = (values: readonly number[]) => Math.min(...values);
 
 export const keyOf = ({ program, load }: Pick<Cost, "program" | "load">) => `${program} ${load}`;
 
@@ -69,17 +70,19 @@ function costOf(load: LoadName, program: Program, samples: readonly Sample[], lo
   /** Returns what each step spent on blocks, for each payment. */
   function ofBlocks(counter: Counter): number[] {
     const blocks = (sample: Sample) => blocksOf(sample, program, counter);
-    const block = median(lone.map(({ counts }) => counts[counter])) / Math.max(1, median(lone.map(blocks)));
+    const block = usual(lone.map(({ counts }) => counts[counter])) / Math.max(1, usual(lone.map(blocks)));
     return samples.map((sample) => (load === "lone" ? 0 : (blocks(sample) * block) / sample.payments));
   }
+  // The archiver's one sample also has the empty blocks between payments, of which a slow machine makes more.
+  const unitsOf = ({ payments, blocks }: Sample) => (program === "archiver" && load === "lone" ? blocks : payments);
   const rest = (counter: Counter) =>
-    ofBlocks(counter).map((share, at) => Math.max(0, samples[at]!.counts[counter] / samples[at]!.payments - share));
+    ofBlocks(counter).map((share, at) => Math.max(0, samples[at]!.counts[counter] / unitsOf(samples[at]!) - share));
   return {
     load,
     program,
-    median: countsOf((counter) => median(rest(counter))),
+    usual: countsOf((counter) => usual(rest(counter))),
     cheap: countsOf((counter) => cheap(rest(counter))),
-    ofBlocks: countsOf((counter) => median(ofBlocks(counter))),
+    ofBlocks: countsOf((counter) => usual(ofBlocks(counter))),
   };
 }
 
@@ -91,7 +94,7 @@ export const costsOf = (run: Run): Cost[] =>
   );
 
 export const recordOf = (costs: readonly Cost[]): CostRecord =>
-  Object.fromEntries(costs.map((cost) => [keyOf(cost), countsOf((name) => Number(cost.median[name].toPrecision(4)))]));
+  Object.fromEntries(costs.map((cost) => [keyOf(cost), countsOf((name) => Number(cost.usual[name].toPrecision(4)))]));
 
 function allowance(cost: Cost, counter: Counter, recorded: number): number {
   const { load, program, ofBlocks } = cost;
@@ -112,7 +115,7 @@ export function compareWithRecord(costs: readonly Cost[], record: CostRecord): E
   );
 }
 
-/** Returns what the gateway's cheap steps spend on a payment, blocks included. */
+/** Returns what the gateway's cheapest step spends on a payment, blocks included. */
 export const grossOf = ({ gateway }: Samples): Counts =>
   countsOf((counter) => cheap(gateway.map(({ counts, payments }) => counts[counter] / payments)));
 

@@ -44,6 +44,11 @@ async function processesOf(swarm: Swarm): Promise<PodProcess[]> {
   );
 }
 
+export const portsOf = (gateway: ReturnType<Swarm["gateway"]>) => ({
+  clients: gateway.port("clients"),
+  grpc: gateway.port("grpc"),
+});
+
 /** Spreads the banks over the gateways. Each pays in the currency of its first account. */
 function banksOf(swarm: Swarm): BankDescription[] {
   const { institutions, accounts } = swarm.view.swarm.spec.genesis;
@@ -55,7 +60,7 @@ function banksOf(swarm: Swarm): BankDescription[] {
       // A site's accounts are in the terms of its chain.
       currency: accounts.find(({ institution }) => institution === bic)?.currency ?? "EUR",
       tls: swarm.site.gateway(at).tls,
-      ports: { clients: gateway.port("clients"), grpc: gateway.port("grpc") },
+      ports: portsOf(gateway),
     };
   });
 }

@@ -4,63 +4,71 @@ import type { IncomingMessage } from "node:http";
 import { request } from "node:https";
 import { setTimeout as delay } from "node:timers/promises";
 import { expect } from "vitest";
+import { type BankState, connectBanks } from "../../bench/documents/banks.ts";
+import { grpcTransport } from "../../bench/documents/grpc-transport.ts";
+import { describeSwarms, portsOf, stateOf } from "../../bench/documents/processes.ts";
+import type { Connection, Listener } from "../../bench/documents/transport.ts";
 import { withScaledTimeout } from "../../lib/testing/cpu-speed-clock.ts";
 import { paymentFile } from "../../testkit/bank/payments.ts";
-import type { Bank } from "../../testkit/bank.ts";
 import { scenario, useSwarm } from "../../testkit/scenario.ts";
-import { frankfurt, newYork, singapore, stockholm } from "../../testkit/swarm/manifests.ts";
+import { frankfurt, newYork, stockholm } from "../../testkit/swarm/manifests.ts";
 import { type Swarm, startSwarm } from "../../testkit/swarm.ts";
 import { eventually } from "../../testkit/wait.ts";
 
 const twoGateways = { gateway: { replicas: 2 } };
-const bics = [frankfurt, newYork, singapore, stockholm];
 /** Of all banks together, and by the wall clock, like the time away: a slow host gets no less to catch up on. */
 const paymentsPerSecond = 100;
 const awayMs = 20_000;
 
-/** Follows both feeds of each bank from their start, until the swarm closes. Collects each feed's UETRs. */
-function followFeeds(banks: readonly Bank[]) {
-  const feeds = banks.flatMap((bank) => ["feed", "reports"].map((name) => ({ bank, name, uetrs: [] as string[] })));
-  let failure: unknown;
-  for (const { bank, name, uetrs } of feeds)
-    (async () => {
-      for await (const entry of bank.follow(name)) uetrs.push(...entry.uetrs);
-    })().catch((error) => (failure = error));
-  return {
-    uetrs: feeds.map(({ uetrs }) => uetrs),
-    /** Each payment is in two feeds. */
-    payments(): number {
-      if (failure) throw failure;
-      return feeds.reduce((sum, { uetrs }) => sum + uetrs.length, 0) / 2;
-    },
-  };
+/**
+ * Connects four banks that pay at one gateway and read there, and returns a function that connects them once more to
+ * read from the start. They use gRPC with a minimal client, because they share the swarm's cores.
+ */
+function connectTwice(at: readonly BankState[], lateAt: readonly BankState[]) {
+  const counts = { prompt: 0, late: 0 };
+  const late: (() => Connection)[] = [];
+  // The banks check the late reader's entries: each must come once, with its payment's details.
+  const banks = connectBanks(at, (endpoint, cursors, listener) => {
+    const bank = lateAt.find(({ bic }) => bic === endpoint.bic)!;
+    late.push(() => grpcTransport(bank, bank.cursors, listener));
+    const entry: Listener["entry"] = (feed) => {
+      if (feed === "deliveries") counts.prompt += 1;
+    };
+    return grpcTransport(endpoint, cursors, { ...listener, entry });
+  });
+  return { banks, counts, connectLate: () => late.map((connect) => connect()) };
 }
 
 for (const [gateway, where] of ["the gateway that took the payments", "another gateway"].entries())
   scenario(`a late reader catches up in a tenth of the time that it was away, at ${where}`, async () => {
-    await using swarm = await startSwarm("quickstart", twoGateways);
-    const banksAt = (ordinal: number) => bics.map((bic) => swarm.bank(bic).at(ordinal));
-    const prompt = followFeeds(banksAt(0));
-    const options = {
-      count: Number.POSITIVE_INFINITY,
-      intervalMs: (1_000 * bics.length) / paymentsPerSecond,
-      concurrency: 64,
-    };
-    const runs = banksAt(0).map((bank, at) => bank.pay(bics[(at + 1) % bics.length]!, options));
+    await using swarm = await startSwarm("quickstart", twoGateways, { ownCertificates: true });
+    using stack = new DisposableStack();
+    const { banks: described } = await describeSwarms([swarm]);
+    const banksAt = (ordinal: number) =>
+      described.map((bank) => stateOf({ ...bank, ports: portsOf(swarm.gateway(ordinal)) }));
+    const { banks, counts, connectLate } = connectTwice(banksAt(0), banksAt(gateway));
+    stack.defer(banks.close);
+    const began = performance.now();
+    let sent = 0;
+    const paying = stack.use(
+      setInterval(() => {
+        while (sent < (paymentsPerSecond * (performance.now() - began)) / 1_000)
+          banks.send(sent++ % banks.count, () => (counts.late += 1));
+      }, 5),
+    );
     await delay(awayMs);
 
-    const backlog = prompt.payments();
+    const backlog = counts.prompt;
     const returnedAt = performance.now();
-    const late = followFeeds(banksAt(gateway));
+    for (const { close } of connectLate()) stack.defer(close);
     // It has caught up when it is at most half a second behind a reader that never left.
-    await eventually(() => expect(prompt.payments() - late.payments()).toBeLessThanOrEqual(paymentsPerSecond / 2));
+    await eventually(() => expect(counts.prompt - counts.late).toBeLessThanOrEqual(paymentsPerSecond / 2));
     const tookMs = Math.round(performance.now() - returnedAt);
     const figures = `${backlog} payments behind, caught up in ${tookMs} ms`;
 
-    await Promise.all(runs.map((run) => run.stop()));
-    const sent = runs.flatMap(({ uetrs }) => uetrs).length;
-    await eventually(() => expect([prompt.payments(), late.payments()]).toEqual([sent, sent]));
-    expect(late.uetrs).toEqual(prompt.uetrs);
+    clearInterval(paying);
+    await eventually(() => expect([counts.prompt, counts.late]).toEqual([sent, sent]));
+    banks.failure.throwIfAborted();
     expect(backlog, "the load was too low to tell").toBeGreaterThan((paymentsPerSecond * awayMs) / 1_000 / 2);
     expect(tookMs, figures).toBeLessThanOrEqual(awayMs / 10);
     return figures;

@@ -12,7 +12,7 @@ import { createInterface } from "node:readline";
 import { DatabaseSync } from "node:sqlite";
 import { inflateSync } from "node:zlib";
 import { expect } from "vitest";
-import { decodeFiles } from "../../gateway/store/file-record.ts";
+import { decodeFiles, linesOf } from "../../gateway/store/file-record.ts";
 import { writeFile } from "../../gateway/testing/pacs008-fixtures.ts";
 import { runToCompletion } from "../../lib/async/cooperative-scheduler.ts";
 import type { FeedEntry } from "../../testkit/bank/connection.ts";
@@ -71,7 +71,7 @@ async function payRound(bank: Bank): Promise<void> {
 function countStoredPayments(dataDir: string): number {
   using database = new DatabaseSync(join(dataDir, readdirSync(dataDir).find((name) => name.endsWith(".sqlite"))!));
   const rows = database.prepare("SELECT files FROM records").all();
-  const files = rows.flatMap((row) => runToCompletion(decodeFiles(inflateSync(row["files"] as Uint8Array))));
+  const files = rows.flatMap((row) => runToCompletion(decodeFiles(linesOf(inflateSync(row["files"] as Uint8Array)))));
   return files.reduce((sum, { payments }) => sum + payments.length, 0);
 }
 

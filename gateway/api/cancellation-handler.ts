@@ -13,7 +13,7 @@ import { keysOfOriginal, type Recall } from "../iso20022/messages/camt056.ts";
 import type { KeyProfile } from "../iso20022/payment-keys.ts";
 import { timeContextAt } from "../iso20022/settlement-times.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
-import { type HttpResponse, rejectResponse } from "../runtime/http-responses.ts";
+import { type HttpResponse, jsonResponse, rejectResponse, XML_TYPE } from "../runtime/http-responses.ts";
 import { decisionKey } from "../submission/decisions.ts";
 import { type IdempotencyScope, wasSettled } from "../submission/idempotency.ts";
 import type { Exchange } from "./exchange.ts";
@@ -45,11 +45,10 @@ export async function answerCancellation(
   if (result === "under-review" || result === "forgotten")
     return rejectResponse(422, { reference: recall.messageId, ...DECLINED[result], time: Date.now() }, xml, to);
   const { bic } = exchange.caller.institution;
-  const body = xml
-    ? writeCancellation({ recall, bic, time: Date.now() }, to)
-    : `${JSON.stringify({ messageId: recall.messageId, status: "CNCL" })}\n`;
-  const type = xml ? "application/xml; charset=utf-8" : "application/json";
-  return { status: 200, type, body, repeated: result === "repeated" || undefined };
+  const answer = xml
+    ? { status: 200, type: XML_TYPE, body: writeCancellation({ recall, bic, time: Date.now() }, to) }
+    : jsonResponse({ messageId: recall.messageId, status: "CNCL" });
+  return { ...answer, repeated: result === "repeated" || undefined };
 }
 
 async function cancel({ gateway, caller: { index: institution, institution: client } }: Exchange, recall: Recall) {

@@ -20,7 +20,7 @@ import {
   xmlReport,
 } from "../runtime/http-responses.ts";
 import { parseFrom } from "../submission/parse-from.ts";
-import { buildRequestReport, outcomeOfResolution } from "../submission/status-report-builder.ts";
+import { buildRequestReport, outcomeOfResolution, statusOf } from "../submission/status-report-builder.ts";
 import type { Caller } from "./authentication.ts";
 import type { GatewayContext } from "./handler-context.ts";
 
@@ -68,19 +68,9 @@ export async function answerDecisions(
   const ends = await Promise.all(holds.map((hold, at) => decide(creditor, hold, document.decisions[at]!)));
   if (ends.some((end, at) => !end && document.decisions[at]!.verdict)) return NO_OUTCOME;
   const transactions = holds.map(({ id, original, record }, at): TransactionStatus => {
-    const { instructionId, endToEndId, transactionId } = original;
     const uetr = record ? uuidFromBytes(record.uetr) : original.uetr;
     const outcome = ends[at] && outcomeOfResolution(directory, ends[at], record?.currency);
-    return {
-      instructionId,
-      endToEndId,
-      transactionId,
-      uetr,
-      pendingId: id,
-      status: "PDNG",
-      reason: undefined,
-      ...outcome,
-    };
+    return statusOf({ ...original, uetr }, { pendingId: id, status: "PDNG", reason: undefined, ...outcome });
   });
   const time = Math.max(...ends.map((end) => end?.time ?? Date.now()));
   const requestIds = holds.map(({ original }) => original.messageId!);

@@ -3,6 +3,7 @@
 import { createHash, hash } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
 import type { Logger } from "pino";
+import { andThen, type Work } from "../../lib/async/slices.ts";
 import { recipientOf } from "../chain/participant-directory.ts";
 import { pendingIdIn } from "../chain/pending-lookup.ts";
 import type { ParseResult } from "../iso20022/message-from-xml-events.ts";
@@ -19,6 +20,7 @@ import {
 import { type Task, wait } from "../runtime/tasks.ts";
 import { StorageError } from "../store/database.ts";
 import { createParserFor, parseSlices } from "../submission/parse-from.ts";
+import type { FileResult } from "../submission/submission-results.ts";
 import { awaitOutcome } from "./await-outcome.ts";
 import { answerCancellation } from "./cancellation-handler.ts";
 import { answerDecisions } from "./decision-handler.ts";
@@ -80,10 +82,10 @@ export function createLargeDocumentReader({ gateway, quotas, caller }: Exchange)
 }
 
 /** Parses a document of at most `SMALL_BYTES`. */
-export function* parseSmallDocument({ gateway, caller }: Exchange, bytes: Uint8Array): Generator<void, ParsedDocument> {
+export function parseSmallDocument({ gateway, caller }: Exchange, bytes: Uint8Array): Work<ParsedDocument> {
   const parser = createParserFor(caller.institution, gateway.config);
-  yield* parseSlices(parser, bytes);
-  return { parsed: parser.end(), digest: hash("sha256", bytes), size: bytes.length };
+  const conclude = () => ({ parsed: parser.end(), digest: hash("sha256", bytes), size: bytes.length });
+  return andThen(parseSlices(parser, bytes), conclude);
 }
 
 /** Submits an order or a decision, or answers a status request. The exchange must hold the document's slot. */
@@ -108,13 +110,10 @@ export function* answerDocument(
   // An empty element is a refused payment, and far larger in its message than in its document.
   const signedBytes = result.kind === "accepted" ? MIN_RECORD_BYTES * result.report.transactions.length : 0;
   if (signedBytes > size) exchange.quotas.bulk.charge(institution.bic, signedBytes - size);
-  if (waitMs && result.kind === "accepted" && !isDryRun) {
-    const { messageId, repeated } = result;
-    // There are fewer streams than slots, so waiting payments leave the institution room for its decisions.
-    if (size <= SMALL_BYTES && exchange.takeStream()) yield* wait(awaitOutcome(exchange, messageId, waitMs));
-    const current = yield* wait(runStatusQuery(exchange, xml, (query) => getFileStatus(query, messageId)));
-    if (current.status === 200) return { ...current, messageId, repeated };
-  }
+  const outcome =
+    waitMs && result.kind === "accepted" && !isDryRun && answerWithOutcome(exchange, result, size, options);
+  const current = outcome && (yield* wait(outcome));
+  if (current) return current;
   const to = recipientOf(institution, exchange.gateway.directory());
   switch (result.kind) {
     case "accepted":
@@ -131,6 +130,19 @@ export function* answerDocument(
     case "unavailable":
       return retryLater(503, 1000, result.reason);
   }
+}
+
+/** Returns the status of an accepted file after the wait that its sender has asked for; undefined if there is none. */
+async function answerWithOutcome(
+  exchange: Exchange,
+  { messageId, repeated }: FileResult & { readonly kind: "accepted" },
+  size: number,
+  { xml, waitMs = 0 }: DocumentOptions,
+): Promise<HttpResponse | undefined> {
+  // There are fewer streams than slots, so waiting payments leave the institution room for its decisions.
+  if (size <= SMALL_BYTES && exchange.takeStream()) await awaitOutcome(exchange, messageId, waitMs);
+  const current = await runStatusQuery(exchange, xml, (query) => getFileStatus(query, messageId));
+  return current.status === 200 ? { ...current, messageId, repeated } : undefined;
 }
 
 /** Answers a document about earlier payments. */

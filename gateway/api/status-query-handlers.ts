@@ -1,6 +1,5 @@
 /** Status queries: of a file by message id, and of a payment by its keys. */
 
-import { createHash } from "node:crypto";
 import { failOver } from "../../client/failover.ts";
 import { isBelieved } from "../../client/trust.ts";
 import { bytesEqual, toHex } from "../../protocol/codec/binary-reader-writer.ts";
@@ -13,6 +12,7 @@ import { HELD, isRefusal } from "../chain/message-outcome.ts";
 import { recipientOf } from "../chain/participant-directory.ts";
 import { type AgreedPayment, readPayment } from "../chain/payment-lookup.ts";
 import type { RecentBlocks } from "../chain/recent-blocks.ts";
+import { deriveMessageId } from "../iso20022/envelope.ts";
 import type { KeyProfile } from "../iso20022/payment-keys.ts";
 import { normalizeUuid } from "../iso20022/uetr.ts";
 import type { StatusReport, TransactionStatus } from "../iso20022/writers/pacs002-status.ts";
@@ -20,6 +20,7 @@ import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import {
   type HttpResponse,
   jsonReport,
+  jsonResponse,
   problem,
   type ReserveCapacity,
   retryLater,
@@ -383,13 +384,12 @@ function withUnlisted({ record, unlisted, total, refused }: RebuiltFile, report:
 /** Narrows a file to one payment. The report gets its own id, or banks would discard such reports as duplicates. */
 async function narrow(query: StatusQuery, { record, parts, report }: Found, at: number): Promise<Found | undefined> {
   const transactions = report.transactions.slice(at, at + 1);
-  const id = createHash("sha256").update(`${report.messageId}/${at}`).digest("hex");
   const one = await resolve(query, {
     record: { ...record, payments: record.payments.slice(at, at + 1) },
     parts,
     report: {
       ...report,
-      messageId: `P${id.slice(0, 34)}`,
+      messageId: deriveMessageId("P", `${report.messageId}/${at}`),
       status: groupStatus(transactions),
       note: undefined,
       transactions,
@@ -433,7 +433,7 @@ async function ledgerStatus(
   const timeline =
     agreed && timelineOnLedger(agreed, agreed.pending && recent.resolutionOf(toHex(agreed.pending.id))?.time);
   const body = { uetr, type: kind, ...outcome, heights: agreed ? [agreed.height] : [], from, timeline };
-  if (!xml) return { status: 200, type: "application/json", body: `${JSON.stringify(body)}\n` };
+  if (!xml) return jsonResponse(body);
   const report = {
     messageId: `L${outcome.status[0]}${(uetr ?? reference)?.replaceAll("-", "")}`,
     time: Date.now(),

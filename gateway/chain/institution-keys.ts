@@ -9,6 +9,7 @@ import type { Keyring } from "../../lib/keys/keyring.ts";
 import type { Signer } from "../../lib/keys/signer.ts";
 import { bytesEqual, toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { domain } from "../../protocol/codec/certificate.ts";
+import { digestBytes } from "../../protocol/crypto/hash.ts";
 
 /** An institution's signing key, with the salts that are derived from it. */
 export interface InstitutionKey {
@@ -28,8 +29,8 @@ export function deriveSalts(secret: Uint8Array): Salts {
   const prefix = createHmac("sha256", secret).update("salts of private payloads").digest("hex");
   return {
     for(institution, messageKey, count) {
-      const options = { outputLength: 16 * count, outputEncoding: "hex" } as const;
-      return Buffer.from(hash("shake256", `${prefix}${institution}:${toHex(messageKey)}`, options), "hex");
+      const options = { outputLength: 16 * count, outputEncoding: "binary" } as const;
+      return digestBytes(hash("shake256", `${prefix}${institution}:${toHex(messageKey)}`, options));
     },
   };
 }
@@ -78,7 +79,8 @@ export async function watchKeyFile(
   const previous = await watchOptionalKeyFile(`${file}.previous`, keyring, log, intervals);
   const keys: Keys = {
     // The previous key never stands in for one whose device is unreachable.
-    all: () => (current.all().length === 0 ? [] : [...current.all(), ...previous.all()]),
+    all: () =>
+      current.all().length === 0 || previous.all().length === 0 ? current.all() : [...current.all(), ...previous.all()],
     usable: current.usable,
     close() {
       current.close();

@@ -63,7 +63,7 @@ export interface Directory extends Participants, Trust {
   /** BICs of the banks that have a netting writer. */
   readonly nettingMembers: readonly string[];
   /** The chain that this one continues, and the newest block that both have; undefined if it began empty. */
-  readonly restored: { readonly chainId: Uint8Array; readonly height: number } | undefined;
+  readonly restored: { readonly chainDigest: Digest; readonly height: number } | undefined;
 }
 
 /** Returns an error if the chain lacks the residency zone; undefined if it has it, or none is requested. */
@@ -160,7 +160,10 @@ export function readDirectory(response: GetDirectoryResponse): Directory {
     ...statedTrust(response),
     regionOf: new Map(response.members.map(({ seat, region }) => [seat, region])),
     zonesOf: new Map(response.members.map(({ seat, zones }) => [seat, zones])),
-    restored: response.restored && { chainId: response.restored.chainId, height: Number(response.restored.height) },
+    restored: response.restored && {
+      chainDigest: toHex(response.restored.chainId) as Digest,
+      height: Number(response.restored.height),
+    },
     institution: (bic) => byBic.get(bic),
     agent: (name) => (name.includes("/") ? findMember(byParty, name) : findBank(byParty, name)),
     clearingSystems: [...new Set(byParty.keys().flatMap((party) => party.match(/^[^/]+(?=\/)/) ?? []))],

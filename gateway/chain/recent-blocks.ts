@@ -11,8 +11,8 @@ const MAX_OUTCOMES = 20_000;
 const MAX_KEYS = 250_000;
 
 /** 30 bits, which a Set holds without allocating. A collision costs one lookup on the chain. */
-const fingerprintOf = (institution: number, [a = 0, b = 0, c = 0, d = 0]: Uint8Array): number =>
-  ((a | (b << 8) | (c << 16) | (d << 24)) ^ institution) & 0x3fff_ffff;
+const fingerprintOf = (institution: number, key: Uint8Array): number =>
+  ((key[0]! | (key[1]! << 8) | (key[2]! << 16) | (key[3]! << 24)) ^ institution) & 0x3fff_ffff;
 
 const weightOf = ({ messages, resolutions }: SettledBlock): number =>
   messages.reduce((sum, { reasons }) => sum + 1 + (reasons.length >> 9), 2 + resolutions.length);

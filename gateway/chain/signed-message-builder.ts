@@ -1,5 +1,6 @@
 /** Packs validated payments into numbered, signed messages with their private payloads. */
 import { hash } from "node:crypto";
+import { mapSliced, type Work } from "../../lib/async/slices.ts";
 import type { Signer } from "../../lib/keys/signer.ts";
 import { hashEntries, merkleRoot } from "../../protocol/codec/merkle.ts";
 import { recordToEntry } from "../../protocol/codec/payment-bundle.ts";
@@ -18,9 +19,10 @@ import {
   writeRecord,
 } from "../../protocol/codec/payment-message.ts";
 import {
-  decodePrivatePayload,
   encodePrivatePayload,
+  itemOverheadBytes,
   maxPrivateContentBytes,
+  type PrivateItem,
   privateLeaf,
 } from "../../protocol/codec/private-payload.ts";
 import { accountMask } from "../../protocol/codec/record-types.ts";
@@ -54,18 +56,26 @@ export interface MessageSummary {
 export interface UnsignedMessage extends MessageSummary {
   readonly fields: Omit<MessageFields, "privateRoot">;
   readonly records: Uint8Array;
-  /** The private payload's leaves, 32 bytes each. */
+  readonly items: readonly PrivateItem[];
+  /** The items' leaves, 32 bytes each. */
   readonly leaves: Uint8Array;
+}
+
+export interface SignedMessage extends MessageSummary {
+  /** Canonical bytes. */
+  readonly message: Uint8Array;
+  /** Identifies the message in settlements. */
+  readonly hash: Uint8Array;
   readonly privatePayload: Uint8Array;
 }
 
-export interface SignedMessage extends MessageSummary, Pick<UnsignedMessage, "leaves" | "privatePayload"> {
-  /** Canonical bytes. Those of a bundle entry (`entryLength`) are signed as part of their bundle. */
-  readonly message: Uint8Array;
-  /** Identifies the message in settlements: its hash, or its name as a bundle entry. */
-  readonly hash: Uint8Array;
-  readonly isEntry: boolean;
+/** A message of one payment as an entry, which the signature of its bundle will cover. */
+export interface EntryMessage extends Omit<SignedMessage, "privatePayload"> {
+  readonly item: PrivateItem;
+  readonly leaf: Uint8Array;
 }
+
+export type Submittable = SignedMessage | EntryMessage;
 
 interface HeaderOptions {
   readonly institution: number;
@@ -111,13 +121,9 @@ type Checked = ValidationResult & { readonly kind: "checked" };
 /** A transaction with its verdict and its private content. */
 interface Judged {
   readonly payment: Payment | RefusedPayment;
-  readonly content: Content;
+  /** A large file's contents wait as bytes, outside the heap. That of a part's first is written once the cut is known. */
+  readonly content?: Uint8Array;
 }
-
-/** A large file's contents wait as bytes, outside the heap. */
-type Content = Uint8Array | string;
-
-type UncommittedRecord = Omit<PaymentRecord, "commitment">;
 
 /** Builds the messages of a file, with a record for every transaction. The same input gives the same bytes. */
 export function* buildMessages(
@@ -125,36 +131,50 @@ export function* buildMessages(
   checked: Checked,
   options: BuildOptions,
 ): Generator<void, readonly UnsignedMessage[]> {
-  const { group, transactions } = transfer;
-  const parts = yield* cutFile(transfer, checked, options);
+  const isSingle = transfer.transactions.length === 1;
+  const parts = isSingle
+    ? [[{ payment: checked.payments[0] ?? checked.refused[0]! }]]
+    : yield* cutFile(transfer, checked, options);
   const cut = parts.length > 1 ? hash("sha256", parts.map(({ length }) => length).join()) : "";
   const fingerprint = fileFingerprint(transfer) + cut.slice(0, FINGERPRINT_LENGTH);
-  const lastDate = lastDateOf(group, transactions) ?? 0;
-  const messages: UnsignedMessage[] = [];
-  for (const part of parts) {
-    if (messages.length > 0) yield;
-    const contents = part.map(({ content }) => content);
-    // Other gateways know the file only from the chain, and must not take a part for the whole.
-    const filePayments = cut ? transactions.length : undefined;
-    contents[0] = contentOf(transfer, options, part[0]!.payment, { fingerprint, filePayments });
-    const valid = part.flatMap(({ payment }) => ("finding" in payment ? [] : payment));
-    // The ledger sees only this part's dates, and must not forget it while another part is valid.
-    const keep = valid.length === part.length && valid.every(({ valueDate }) => valueDate < lastDate);
-    const recordAt = (at: number) => {
-      const { payment } = part[at]!;
-      if (!("finding" in payment)) return recordOf(payment, keep && at === 0);
-      return refusedRecord(keysAt(options.bank, transfer, payment.index), transfer.type.recordType, lastDate);
-    };
-    const key = digestOf(partName(group.messageId ?? "", messages.length + 1));
-    messages.push(yield* assemble({ key, fingerprint, expiry: expiryOf(valid, options) }, contents, recordAt, options));
+  // Other gateways know the file only from the chain, and must not take a part for the whole.
+  const file = { fingerprint, filePayments: cut ? transfer.transactions.length : undefined };
+  const lastDate = lastDateOf(transfer.group, transfer.transactions) ?? 0;
+  const messages = new Array<UnsignedMessage>(parts.length);
+  for (let at = 0; at < parts.length; at++) {
+    if (at > 0) yield;
+    messages[at] = yield* buildPart(transfer, parts[at]!, at + 1, lastDate, file, options);
   }
   return messages;
 }
 
+/** `lastDate`: the whole file's. */
+function buildPart(
+  transfer: CreditTransfer,
+  part: readonly Judged[],
+  number: number,
+  lastDate: number,
+  file: FirstItemFields & { readonly fingerprint: string },
+  options: BuildOptions,
+): Work<UnsignedMessage> {
+  // The ledger sees only this part's dates, and must not forget it while another part is valid.
+  const keep = part.every(({ payment }) => !("finding" in payment) && payment.valueDate < lastDate);
+  const key = digestOf(partName(transfer.group.messageId ?? "", number));
+  const summary = { key, count: part.length, fingerprint: file.fingerprint, expiry: expiryOf(part, options) };
+  const contentAt = (at: number) =>
+    at === 0 ? Buffer.from(contentOf(transfer, options, part[0]!.payment, file)) : part[at]!.content!;
+  return assemble(summary, options, contentAt, (at, commitment) => {
+    const { payment } = part[at]!;
+    if (!("finding" in payment)) return recordOf(payment, keep && at === 0, commitment);
+    return {
+      ...refusedRecord(keysAt(options.bank, transfer, payment.index), transfer.type.recordType, lastDate),
+      commitment,
+    };
+  });
+}
+
 /** Cuts by the document alone, so that gateways with different verdicts put each payment into the same part. */
 function* cutFile(transfer: CreditTransfer, { payments, refused }: Checked, options: BuildOptions) {
-  // A first item is written once the cut is known.
-  if (transfer.transactions.length === 1) return [[{ payment: payments[0] ?? refused[0]!, content: "" }]];
   const parts: Judged[][] = [];
   let bytes = 0;
   let valid = 0;
@@ -172,7 +192,7 @@ function* cutFile(transfer: CreditTransfer, { payments, refused }: Checked, opti
       bytes = 0;
     }
     parts.at(-1)!.push({ payment, content: isRefused ? Buffer.from(contentOf(transfer, options, payment)) : whole });
-    bytes += whole.length + 20;
+    bytes += whole.length + itemOverheadBytes;
     lastExpiry = expiry;
     yield;
   }
@@ -198,16 +218,20 @@ function contentOf(
   return writeRefusedFields(referencesAt(transfer, payment.index, {}), fields);
 }
 
-function expiryOf(payments: readonly Payment[], { expiry: ofFile }: BuildOptions): number {
+function expiryOf(part: readonly Judged[], { expiry: ofFile }: BuildOptions): number {
+  let first = ofFile;
+  let firstDate = 9999_12_31;
+  for (const { payment } of part) {
+    if ("finding" in payment) continue;
+    first = Math.min(first, payment.expiry ?? first);
+    firstDate = Math.min(firstDate, payment.valueDate);
+  }
   // A payment that is refused for its date must not settle afterwards through an earlier attempt.
-  const firstDate = payments.reduce((first, { valueDate }) => Math.min(first, valueDate), 9999_12_31);
-  return payments.reduce(
-    (first, { expiry = first }) => Math.min(first, expiry),
-    Math.min(ofFile, endOfDate(firstDate)),
-  );
+  return Math.min(first, endOfDate(firstDate));
 }
 
-const recordOf = (payment: Payment, keep: boolean): UncommittedRecord => ({
+const recordOf = (payment: Payment, keep: boolean, commitment: Uint8Array): PaymentRecord => ({
+  commitment,
   uetr: uuidToBytes(payment.uetr),
   reference: payment.reference === undefined ? undefined : uuidToBytes(payment.reference),
   type: payment.type,
@@ -229,7 +253,7 @@ const refusedRecord = (
   { uetr, reference }: RecordedReferences,
   type: PaymentRecord["type"],
   valueDate: number,
-): UncommittedRecord => ({
+): Omit<PaymentRecord, "commitment"> => ({
   uetr: uetr === undefined ? new Uint8Array(16) : uuidToBytes(uetr),
   reference: reference === undefined ? undefined : uuidToBytes(reference),
   type,
@@ -257,69 +281,57 @@ export function buildRefusal(
   const references = payments.length === 1 ? payments[0]! : {};
   const content = writeRefusedFields(references, { ...fields, standsFor: payments.length });
   const record = { ...refusedRecord(references, type, valueDate), keep };
-  return assemble({ key, fingerprint: fields.fingerprint, expiry: options.expiry }, [content], () => record, options);
+  const summary = { key, count: 1, fingerprint: fields.fingerprint, expiry: options.expiry };
+  return assemble(
+    summary,
+    options,
+    () => Buffer.from(content),
+    (_, commitment) => ({ ...record, commitment }),
+  );
 }
 
-function* assemble(
-  { key, fingerprint, expiry }: Omit<MessageSummary, "count">,
-  contents: readonly Content[],
-  recordAt: (at: number) => UncommittedRecord,
+function assemble(
+  { key, count, fingerprint, expiry }: MessageSummary,
   options: HeaderOptions,
-): Generator<void, UnsignedMessage> {
-  const count = contents.length;
-  const salts = options.salts.for(options.institution, key, count);
-  // Every byte is written below. Node's pool saves a single payment an allocation.
+  contentAt: (at: number) => Uint8Array,
+  recordAt: (at: number, commitment: Uint8Array) => PaymentRecord,
+): Work<UnsignedMessage> {
+  const { institution, atomic, fencingToken, directory } = options;
+  const salts = options.salts.for(institution, key, count);
+  // Every byte is written below. Node's pool saves a single payment these allocations.
   const records = Buffer.allocUnsafe(recordLength * count);
-  const leaves = new Uint8Array(32 * count);
-  const privatePayload = encodePrivatePayload(
-    contents.map((content, at) => ({ salt: salts.subarray(16 * at, 16 * at + 16), content })),
-  );
-  const items = decodePrivatePayload(privatePayload);
-  if (items.kind === "refused") throw new RangeError(items.error.reason);
-  for (const [at, item] of items.value.entries()) {
-    if (at > 0) yield;
+  const leaves = Buffer.allocUnsafe(32 * count);
+  function itemAt(at: number): PrivateItem {
+    const item = { salt: count === 1 ? salts : salts.subarray(16 * at, 16 * at + 16), content: contentAt(at) };
     // Hashing the private content is most of the work here.
-    const commitment = privateLeaf(item, sha256);
-    leaves.set(commitment, 32 * at);
-    writeRecord(records, at, Object.assign(recordAt(at), { commitment }));
+    const leaf = privateLeaf(item, sha256);
+    leaves.set(leaf, 32 * at);
+    writeRecord(records, at, recordAt(at, leaf));
+    return item;
   }
-  const fields = {
-    kind: creditTransfer,
-    institution: options.institution,
-    zone: zoneIndex(options),
-    atomic: options.atomic,
-    fencingToken: options.fencingToken,
-    messageKey: key,
-    chainId: options.directory.chainDigest,
-    expiry,
-  };
-  return { key, count, fingerprint, expiry, fields, records, leaves, privatePayload };
+  const zone = zoneIndex(options);
+  const chainId = directory.chainDigest;
+  const fields = { kind: creditTransfer, institution, zone, atomic, fencingToken, messageKey: key, chainId, expiry };
+  return mapSliced(count, itemAt, (items) => ({ key, count, fingerprint, expiry, fields, records, items, leaves }));
 }
 
 /** Returns a message's canonical bytes, with zeros in place of its signature. */
 export const encodeUnsigned = ({ fields, records, leaves }: UnsignedMessage): Uint8Array =>
   buildUnsigned({ ...fields, privateRoot: merkleRoot(leaves) }, records);
 
-/** Gives a message the bytes and the hash under which it is submitted. */
-function toSigned(unsigned: UnsignedMessage, message: Uint8Array, hash: Uint8Array): SignedMessage {
-  const { key, count, fingerprint, expiry, leaves, privatePayload } = unsigned;
-  return {
-    key,
-    count,
-    fingerprint,
-    expiry,
-    leaves,
-    privatePayload,
-    message,
-    hash,
-    isEntry: message.length === entryLength,
-  };
-}
-
-/** Makes a message of one payment an entry, which the signature of its bundle will cover. */
-export function toEntry(unsigned: UnsignedMessage): SignedMessage {
-  const entry = recordToEntry(unsigned.fields, unsigned.records, Buffer.allocUnsafe(entryLength).fill(0));
-  return toSigned(unsigned, entry, hashEntries(entry, Buffer.allocUnsafe(32)));
+export function toEntry({
+  key,
+  count,
+  fingerprint,
+  expiry,
+  fields,
+  records,
+  items,
+  leaves,
+}: UnsignedMessage): EntryMessage {
+  const message = recordToEntry(fields, records, Buffer.allocUnsafe(entryLength));
+  const hash = hashEntries(message, Buffer.allocUnsafe(32));
+  return { key, count, fingerprint, expiry, message, hash, item: items[0]!, leaf: leaves };
 }
 
 /** Signs all payments at once, because a device makes few signatures per second. Undefined if signing fails. */
@@ -328,7 +340,9 @@ export async function signMessage(unsigned: UnsignedMessage, { sign }: Signer): 
   const signed = await sign(messageSignedBytes(bytes, sha256));
   if (signed.kind === "failed") return undefined;
   const message = withSignature(bytes, signed.signature);
-  return toSigned(unsigned, message, messageHash(message, sha256));
+  const { key, count, fingerprint, expiry, items } = unsigned;
+  const privatePayload = encodePrivatePayload(items);
+  return { key, count, fingerprint, expiry, message, hash: messageHash(message, sha256), privatePayload };
 }
 
 /** Returns a zone's index in messages: zones count from 1, and 0 means none. */

@@ -50,11 +50,13 @@ export interface Booking extends ChainPosition {
 /** Returns the bookings that follow a place in the feed. */
 export function bookingsOf(place: Placed, after: Omit<ChainPosition, "time">): readonly Booking[] {
   const { height, time, position, span, outcome, resolutions } = place;
-  const bookings: Booking[] = [];
-  for (let at = height > after.height ? 0 : Math.max(0, after.position + 1 - position); at < span; at++) {
+  const first = height > after.height ? 0 : Math.max(0, after.position + 1 - position);
+  const bookings = new Array<Booking>(Math.max(0, span - first));
+  for (let at = first; at < span; at++) {
     const resolution = resolutions?.[at];
     const index = resolution ? resolution.payment!.index : at;
-    bookings.push({ height, time, position: position + at, place, index, code: receiptAt(outcome, index), resolution });
+    const code = receiptAt(outcome, index);
+    bookings[at - first] = { height, time, position: position + at, place, index, code, resolution };
   }
   return bookings;
 }

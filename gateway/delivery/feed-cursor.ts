@@ -1,5 +1,4 @@
 /** Feed cursors. A cursor is the place of a payment in a chain, so a reader can resume at any gateway without gaps or duplicates. */
-import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import type { Directory } from "../chain/participant-directory.ts";
 
 /** Enough for a block's payments and for the local reports that it causes. */
@@ -19,7 +18,7 @@ export const lastCursorOfBlock = (height: number): bigint => cursorOf({ height: 
 export const heightAfter = (cursor: bigint): number => Math.max(1, Number((cursor + 1n) / CURSORS_PER_BLOCK));
 
 /** A restored or recreated chain uses the same heights again, so each cursor names its chain. */
-export const chainPrefix = ({ chainId }: Pick<Directory, "chainId">): string => toHex(chainId.subarray(0, 4));
+export const chainPrefix = ({ chainDigest }: Pick<Directory, "chainDigest">): string => chainDigest.slice(0, 8);
 
 /** Where a reader continues. `behind`: the senders that are read only up to an earlier place, each with that place. */
 export interface Resume {

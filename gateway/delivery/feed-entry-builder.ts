@@ -1,6 +1,6 @@
 /** Feed entries: the payments that a message credited to one institution, or the final report to its sender. */
 
-import { hash } from "node:crypto";
+import { andThen, finished, mapSliced, type Work } from "../../lib/async/slices.ts";
 import { type PaymentRecord, readRecord } from "../../protocol/codec/payment-message.ts";
 import type { PrivateItem } from "../../protocol/codec/private-payload.ts";
 import { currencyByNumber } from "../../protocol/ledger/accounts/currencies.ts";
@@ -9,8 +9,10 @@ import type { Resolution } from "../../protocol/proto/validator/v1/validator_pb.
 import type { Directory } from "../chain/participant-directory.ts";
 import type { MessageWithPayload } from "../chain/private-payload-fetcher.ts";
 import { isProfileId, type Recipient } from "../iso20022/bank-profiles.ts";
+import { deriveMessageId } from "../iso20022/envelope.ts";
 import { agentName, formatTime } from "../iso20022/field-validation.ts";
 import { type Output, reportOutput, writeDelivery } from "../iso20022/output.ts";
+import type { PaymentKeys } from "../iso20022/payment-keys.ts";
 import { readPrivateFields } from "../iso20022/private-fields.ts";
 import { isDeliverable, usualVersionOf } from "../iso20022/received-fields.ts";
 import { uuidFromBytes } from "../iso20022/uetr.ts";
@@ -69,10 +71,9 @@ export function buildReportEntry(
 ): FeedEntry {
   // Other gateways know the creation time only for a bank with a profile, and all must write the same entry.
   const original = to ? report.original : { ...report.original, creationTime: undefined };
-  const uetrs = file.payments.map(({ uetr }) => uetr).filter((uetr) => uetr !== undefined);
   const isExcerpt = report.transactions.length < (file.total ?? 0);
   const output = reportOutput(isExcerpt ? { ...report, original, isExcerpt } : { ...report, original }, to);
-  return buildEntry(output, uetrs, file.institution, at, directory);
+  return buildEntry(output, uetrsOf(file.payments), file.institution, at, directory);
 }
 
 /** The institution that reads a feed. */
@@ -95,39 +96,42 @@ export function paymentTo(
 }
 
 /** Delivers the bookings of one message to their creditor, in the message and version that the payments came in. */
-export function* buildDeliveryEntry(
+export function buildDeliveryEntry(
   bank: Bank,
   bookings: readonly Booking[],
   opened: MessageWithPayload,
-): Generator<void, FeedEntry | undefined> {
-  const payments: SettledPayment[] = [];
-  for (const booking of bookings) {
-    const own = isReceived(booking.code) && paymentTo(bank, booking, opened);
-    if (own) payments.push(own.payment);
-    if (bookings.length > 1) yield;
-  }
-  if (payments.length === 0) return undefined;
-  const last = bookings.at(-1)!;
-  const output = writeDelivery(
-    { messageId: deliveryId(bookings[0]!, bank.institution), time: last.time, payments },
-    bank.to,
-  );
+): Work<FeedEntry | undefined> {
+  const paymentAt = (at: number) =>
+    isReceived(bookings[at]!.code) ? paymentTo(bank, bookings[at]!, opened)?.payment : undefined;
+  return mapSliced(bookings.length, paymentAt, (all) => {
+    const payments = all.every(isDefined) ? all : all.filter(isDefined);
+    if (payments.length === 0) return undefined;
+    const last = bookings.at(-1)!;
+    const messageId = deliveryId(bookings[0]!, bank.institution);
+    const output = writeDelivery({ messageId, time: last.time, payments }, bank.to);
+    return buildEntry(output, uetrsOf(payments), last.place.outcome.institution, last, bank.directory);
+  });
+}
+
+const isDefined = <Value>(value: Value | undefined): value is Value => value !== undefined;
+
+function uetrsOf(payments: readonly PaymentKeys[]): readonly string[] {
   const uetrs = payments.map(({ uetr }) => uetr);
-  return buildEntry(output, uetrs, last.place.outcome.institution, last, bank.directory);
+  return uetrs.every(isDefined) ? uetrs : uetrs.filter(isDefined);
 }
 
 /**
  * Reports the bookings of one message to their sender. `file` has that message alone. Without it, as after a restore,
  * pending payments that have ended are reported by their keys.
  */
-export function* buildFinalReport(
+export function buildFinalReport(
   { directory, to }: Bank,
   bookings: readonly Booking[],
   file: FileRecord | undefined,
-): Generator<void, FeedEntry | undefined> {
+): Work<FeedEntry | undefined> {
   const last = bookings.at(-1)!;
   const { height, time, name, span, outcome } = last.place;
-  if (file === undefined && last.resolution === undefined) return undefined;
+  if (file === undefined && last.resolution === undefined) return finished(undefined);
   const whole = file ?? { ...EMPTY_RECORD, institution: outcome.institution, messageId: "NOTPROVIDED", digest: name };
   // The id of a report follows from its file's digest.
   const digest = bookings.length < span ? `${whole.digest}/${bookings[0]!.index}` : whole.digest;
@@ -135,21 +139,17 @@ export function* buildFinalReport(
     const payments = bookings.map(({ index, resolution }) => whole.payments[index] ?? keysOfPending(resolution!));
     const record = { ...whole, digest, payments };
     const resolutions = bookings.map(({ resolution }) => resolution!);
-    return buildReportEntry(
-      record,
-      yield* buildResolutionReport(record, resolutions, last, directory),
-      last,
-      directory,
-      to,
-    );
+    const building = buildResolutionReport(record, resolutions, last, directory);
+    return andThen(building, (report) => buildReportEntry(record, report, last, directory, to));
   }
   const state = { parts: [{ kind: "settled", height, time, reasons: outcome.reasons }], directory } as const;
   if (bookings.length === span)
-    return buildReportEntry(whole, yield* buildStatusReport(whole, state, "now"), last, directory, to);
-  const report = yield* buildStatusReport({ ...whole, digest }, state, "now");
-  const transactions = report.transactions.slice(-bookings.length);
-  const rest = { ...whole, payments: whole.payments.slice(-bookings.length), total: whole.total ?? span };
-  return buildReportEntry(rest, { ...report, status: groupStatus(transactions), transactions }, last, directory, to);
+    return andThen(buildStatusReport(whole, state, "now"), (all) => buildReportEntry(whole, all, last, directory, to));
+  return andThen(buildStatusReport({ ...whole, digest }, state, "now"), (report) => {
+    const transactions = report.transactions.slice(-bookings.length);
+    const rest = { ...whole, payments: whole.payments.slice(-bookings.length), total: whole.total ?? span };
+    return buildReportEntry(rest, { ...report, status: groupStatus(transactions), transactions }, last, directory, to);
+  });
 }
 
 function keysOfPending({ payment }: Resolution) {
@@ -196,5 +196,5 @@ export const isDeliveryId = (messageId: string): boolean => /^D[0-9a-f]{34}$/.te
 
 /** Derives the delivery's MsgId: always the same for one message, institution and place. Pending payments come later. */
 function deliveryId({ place, height, position }: Booking, creditor: number): string {
-  return `D${hash("sha256", `delivery${place.name}${creditor}/${height}/${position}`).slice(0, 34)}`;
+  return deriveMessageId("D", `delivery${place.name}${creditor}/${height}/${position}`);
 }

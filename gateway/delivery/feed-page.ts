@@ -3,6 +3,7 @@
 import { setMaxListeners } from "node:events";
 import { createKeyedMutex } from "../../lib/async/keyed-mutex.ts";
 import { sleep } from "../../lib/async/sleep.ts";
+import { finished } from "../../lib/async/slices.ts";
 import { setTimeoutAfterIo } from "../../lib/async/timeout-after-io.ts";
 import { createCache } from "../../lib/cache.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
@@ -58,13 +59,21 @@ const MIB = 2 ** 20;
 const READ_AHEAD = { groups: 16, bytes: 8 * MIB };
 /** Sizes are not known before fetching. A group that exceeds its reservation is fetched again, message by message. */
 const RESERVED_BYTES = { group: 64 * 1024, payment: 2_048, largestMessage: 17 * MIB };
-/**
- * `held`: bytes that all readers of a feed, or of one sender's lane, may reserve before they wait for each other.
- * `payments`: of a group. `maxReserved`: payments that it reserves bytes for; lanes are many, and may wait for long.
- */
+/** `payments`: of a group. `maxReserved`: payments that it reserves bytes for; lanes are many, and may wait for long. */
 const LIMITS = {
-  main: { held: 48 * MIB, payments: MAX_GROUP_PAYMENTS, maxReserved: Number.POSITIVE_INFINITY },
-  lane: { held: MIB, payments: 200, maxReserved: 200 },
+  main: { payments: MAX_GROUP_PAYMENTS, maxReserved: Number.POSITIVE_INFINITY },
+  lane: { payments: 200, maxReserved: 200 },
+};
+
+/** Bytes that all readers of a feed may reserve for one purpose, before they wait for each other. */
+type Share = { readonly name: string; readonly bytes: number };
+
+/** Single messages have their own, because their readers already hold groups. */
+const SHARES = {
+  groups: { name: "groups", bytes: 48 * MIB },
+  messages: { name: "messages", bytes: 48 * MIB },
+  lane: (sender: number) => ({ name: `${sender}`, bytes: MIB }),
+  laneMessages: { name: "lanes' messages", bytes: 48 * MIB },
 };
 
 /** Payloads of requests are kept for their deliveries and outcomes, which follow within seconds. */
@@ -137,7 +146,7 @@ export function createPageReader(feed: Feed): ReadPage {
     for (const report of reports) if (isUnread(report, 1)) items.push(report);
     if (reports.length > 0) items.sort((a, b) => a.height - b.height || a.position - b.position);
     if (items.length > 0 && !(page.isGap && after > 0n))
-      yield* runSteps(reader, planSteps(reader, items), isLane ? `${senders}` : "groups");
+      yield* runSteps(reader, planSteps(reader, items), isLane ? SHARES.lane(senders) : SHARES.groups);
     if (!signal.aborted) yield { kind: page.isGap ? "gap" : "end", first, last };
   };
 }
@@ -208,11 +217,9 @@ function planGroup(reader: Reader, group: readonly Placed[], senders: readonly n
   return { first: group[0]!, senders, bytes, fetch };
 }
 
-/** `share` names the reserved bytes. Single messages have their own, because their readers already hold groups. */
-async function* runSteps(reader: Reader, steps: readonly Step[], share: string): AsyncGenerator<PageEvent, void> {
+async function* runSteps(reader: Reader, steps: readonly Step[], share: Share): AsyncGenerator<PageEvent, void> {
   const { institution, name, heldBy, signal, delayMs } = reader;
-  const key = `${institution}/${name}/${share}`;
-  const maxHeld = share.endsWith("messages") ? LIMITS.main.held : reader.limits.held;
+  const key = `${institution}/${name}/${share.name}`;
   const running: ReturnType<Step["fetch"]>[] = [];
   let next = 0;
   let bytes = 0;
@@ -221,7 +228,7 @@ async function* runSteps(reader: Reader, steps: readonly Step[], share: string):
     if (heldBy.set(key, (heldBy.get(key) ?? 0) + more).get(key) === 0) heldBy.delete(key);
   };
   const hasRoom = () =>
-    running.length < READ_AHEAD.groups && bytes < READ_AHEAD.bytes && (heldBy.get(key) ?? 0) < maxHeld;
+    running.length < READ_AHEAD.groups && bytes < READ_AHEAD.bytes && (heldBy.get(key) ?? 0) < share.bytes;
   try {
     for (const { first, senders, bytes: reserved } of steps) {
       while (running.length === 0 && !hasRoom() && !signal.aborted) await sleep(RETRY_MS, signal);
@@ -238,7 +245,11 @@ async function* runSteps(reader: Reader, steps: readonly Step[], share: string):
       const result = await running.shift()!;
       if (signal.aborted) return;
       if ("steps" in result)
-        yield* runSteps(reader, result.steps, typeof reader.senders === "number" ? "lanes' messages" : "messages");
+        yield* runSteps(
+          reader,
+          result.steps,
+          typeof reader.senders === "number" ? SHARES.laneMessages : SHARES.messages,
+        );
       else {
         const entries = await runCooperatively(result);
         if (entries.length > 0) yield { kind: "entries", entries };
@@ -323,7 +334,8 @@ function* writeEntries(
   const bank = { institution, directory, recent, to: recipientFor(reader, directory) };
   const after = placeOf(reader.after);
   const entries: (FeedEntry | undefined)[] = [];
-  for (const [at, place] of group.entries()) {
+  for (let at = 0; at < group.length; at++) {
+    const place = group[at]!;
     const source = sources[at];
     const { outcome, name, role } = place;
     if (source === undefined) continue;
@@ -369,12 +381,8 @@ async function reviewLocalReport(reader: Reader, report: LocalReport) {
     const scope = { ...scopeOf(institution), store, books: offLedger.booksOf(institution) };
     const reviewed = await reviewReport(scope, { ...file, received: report.time }, built);
     const { directory } = scope;
-    if (reviewed) return written(buildReportEntry(file, reviewed, report, directory, recipientFor(reader, directory)));
+    if (reviewed)
+      return finished([buildReportEntry(file, reviewed, report, directory, recipientFor(reader, directory))]);
   }
   return none;
-}
-
-function* written(entry: FeedEntry): Generator<void, FeedEntry[]> {
-  yield;
-  return [entry];
 }

@@ -1,12 +1,11 @@
 /** What the parts of the gRPC transport share about one call. */
 import { setTimeout as delay } from "node:timers/promises";
-import { type DescField, ScalarType } from "@bufbuild/protobuf";
-import { type BinaryWriter, WireType } from "@bufbuild/protobuf/wire";
 import { Code, ConnectError } from "@connectrpc/connect";
 import type { Logger } from "pino";
 import { type Refusal, reauthenticate } from "../api/authentication.ts";
 import type { Exchange } from "../api/exchange.ts";
 import { yieldToEventLoop } from "../runtime/fair-cpu-scheduler.ts";
+import type { ResponseWriter } from "./response-writer.ts";
 
 export interface Call {
   readonly exchange: Exchange;
@@ -16,8 +15,8 @@ export interface Call {
   /** Aborted when the stream has closed. */
   readonly closed: AbortSignal;
   readonly pacer: Pacer;
-  /** Sends an encoded response. Resolves when the stream takes more, or has closed. */
-  readonly send: (message: Uint8Array) => Promise<void>;
+  /** Resolves when the stream takes more, or has closed. */
+  readonly send: (response: ResponseWriter) => Promise<void>;
 }
 
 const CODES = {
@@ -37,35 +36,6 @@ export function checkCaller({ exchange, intake }: Call): void {
 }
 
 export const STOPPING = new ConnectError("this gateway is stopping: continue at another", Code.Unavailable);
-
-/** A message's compression flag and length. */
-export const PREFIX_BYTES = 5;
-
-/**
- * Starts a field of a response. Results and entries are written field by field, because a generated message takes its
- * XML only as bytes: one more copy of each document.
- */
-export const startField = (out: BinaryWriter, field: DescField): BinaryWriter => {
-  const isNumber = field.enum !== undefined || (field.scalar !== undefined && !TEXT_TYPES.includes(field.scalar));
-  return out.tag(field.number, isNumber ? WireType.Varint : WireType.LengthDelimited);
-};
-
-const TEXT_TYPES = [ScalarType.STRING, ScalarType.BYTES];
-
-/** Writes the value of a `bytes` field, and returns about its size. */
-export function writeText(out: BinaryWriter, text: string | readonly Buffer[]): number {
-  if (typeof text === "string") {
-    out.string(text);
-    return text.length;
-  }
-  const length = text.reduce((sum, chunk) => sum + chunk.length, 0);
-  out.uint32(length);
-  for (const chunk of text) out.raw(chunk);
-  return length;
-}
-
-/** A response is cut after the result or entry that reaches this size. */
-export const RESPONSE_BYTES = 512 * 1024;
 
 /** Time in which a client has to send the rest of a message, or read some of a response, ms. As over HTTP. */
 export const STALLED_MS = 120_000;

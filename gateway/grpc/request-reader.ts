@@ -5,7 +5,8 @@ import { Code, ConnectError } from "@connectrpc/connect";
 import { createCondition } from "../../lib/async/condition.ts";
 import { scanFields } from "../../lib/net/protobuf-scan.ts";
 import { MAX_MESSAGE_BYTES, SMALL_BYTES } from "../api/quotas.ts";
-import { type Call, PREFIX_BYTES, STALLED_MS } from "./call.ts";
+import { type Call, STALLED_MS } from "./call.ts";
+import { PREFIX_BYTES } from "./response-writer.ts";
 
 /** An empty document takes two bytes on the wire and a hundred times that in memory. */
 const MAX_DOCUMENTS = 1_000;

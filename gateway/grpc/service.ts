@@ -16,17 +16,8 @@ import { TOO_MANY_STREAMS } from "../api/feeds.ts";
 import type { ApiContext } from "../api/handler-context.ts";
 import { runAsInstitution } from "../runtime/fair-cpu-scheduler.ts";
 import { awaitDrain } from "../runtime/http-responses.ts";
-import {
-  type Call,
-  checkCaller,
-  createPacer,
-  errorOf,
-  type Pacer,
-  PREFIX_BYTES,
-  RESPONSE_BYTES,
-  STALLED_MS,
-  STOPPING,
-} from "./call.ts";
+import { type Call, checkCaller, createPacer, errorOf, type Pacer, STALLED_MS, STOPPING } from "./call.ts";
+import { RESPONSE_BYTES, type ResponseWriter } from "./response-writer.ts";
 import { DocumentStream } from "./submit-documents.ts";
 import { watchFeed } from "./watch-feed.ts";
 
@@ -96,7 +87,7 @@ export function createService({ gateway, quotas, log }: ApiContext, stopWaiting:
       intake,
       closed: closed.signal,
       pacer: pacers.get(bic)!,
-      send: (message: Uint8Array) => send(stream, message),
+      send: (response: ResponseWriter) => send(stream, response.finish()),
     };
     intake.signal.addEventListener("abort", quotas.released.notify);
     stream.once("close", () => {
@@ -136,12 +127,6 @@ async function unlessStalled(stream: ServerHttp2Stream, progress: Promise<unknow
 }
 
 async function send(stream: ServerHttp2Stream, message: Uint8Array): Promise<void> {
-  const prefix = Buffer.allocUnsafe(PREFIX_BYTES).fill(0);
-  prefix.writeUInt32BE(message.length, 1);
-  // One write for both, and so one frame.
-  stream.cork();
-  if (stream.writable) stream.write(prefix);
-  process.nextTick(() => stream.uncork());
   for (let at = 0; at < message.length && stream.writable; at += RESPONSE_BYTES)
     if (!stream.write(message.subarray(at, at + RESPONSE_BYTES))) await unlessStalled(stream, awaitDrain(stream));
 }

@@ -1,6 +1,5 @@
 /** `SubmitDocuments`: takes documents as the quota allows, and returns their results in batches. */
 import type { ServerHttp2Stream } from "node:http2";
-import { BinaryWriter } from "@bufbuild/protobuf/wire";
 import { Code, ConnectError } from "@connectrpc/connect";
 import { createCondition } from "../../lib/async/condition.ts";
 import type { KeyedMutex } from "../../lib/async/keyed-mutex.ts";
@@ -25,8 +24,9 @@ import { SMALL_BYTES } from "../api/quotas.ts";
 import { runAsInstitution, runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import { type HttpResponse, problem } from "../runtime/http-responses.ts";
 import { runTasks, type Task, wait } from "../runtime/tasks.ts";
-import { type Call, checkCaller, RESPONSE_BYTES, startField, WASTE_COST, writeText } from "./call.ts";
+import { type Call, checkCaller, WASTE_COST } from "./call.ts";
 import { readRequests } from "./request-reader.ts";
+import { ResponseWriter } from "./response-writer.ts";
 
 const MAX_ID_LENGTH = 128;
 const ID_TOO_LONG = problem(400, `nothing was executed: an id has at most ${MAX_ID_LENGTH} characters`);
@@ -49,6 +49,8 @@ interface Taken extends DocumentOptions {
   readonly id: string;
   readonly exchange: Exchange;
 }
+
+type Unparsed = { readonly taken: Taken; readonly xml: Uint8Array };
 
 export class DocumentStream {
   private readonly call: Call;
@@ -90,17 +92,17 @@ export class DocumentStream {
   }
 
   private async sendResults(): Promise<void> {
-    const out = new BinaryWriter();
+    const out = new ResponseWriter(this.unsent.length);
     const outcomes: Outcome[] = [];
-    for (let bytes = 0; bytes < RESPONSE_BYTES && outcomes.length < this.unsent.length; ) {
+    while (!out.isFull && outcomes.length < this.unsent.length) {
       const { taken, answer } = this.unsent[outcomes.length]!;
       outcomes.push(outcomeOf(answer, taken.isDryRun));
-      bytes += writeResult(out, taken.id, outcomes.at(-1)!, answer);
+      writeResult(out, taken.id, outcomes.at(-1)!, answer);
     }
     const { gateway_grpc_documents_total: documents } = this.call.exchange.gateway.metrics;
     for (const [outcome, { length }] of Map.groupBy(outcomes, (each) => each))
       documents.inc({ outcome: Outcome[outcome]!.toLowerCase() }, length);
-    await this.call.send(out.finish());
+    await this.call.send(out);
     this.release(outcomes.length);
   }
 
@@ -130,7 +132,7 @@ export class DocumentStream {
     const { intake, pacer } = this.call;
     const { gateway, quotas, caller } = this.call.exchange;
     const { signal } = intake;
-    const batch: [Taken, Uint8Array][] = [];
+    const batch: Unparsed[] = [];
     const start = () => runAsInstitution(caller.institution.bic, () => this.start(batch.splice(0)));
     let timer: NodeJS.Timeout | undefined;
     let isLate = false;
@@ -158,7 +160,7 @@ export class DocumentStream {
       const shortId = refusal === ID_TOO_LONG ? structuredClone(id.slice(0, MAX_ID_LENGTH)) : id;
       const taken = { id: shortId, exchange, isDryRun: dryRun, atomic, xml: true };
       if (refusal) this.complete(taken, refusal);
-      else if (xml.length <= SMALL_BYTES) batch.push([taken, xml]);
+      else if (xml.length <= SMALL_BYTES) batch.push({ taken, xml });
       else runAsInstitution(caller.institution.bic, () => this.startLarge(taken, xml));
     }
     clearTimeout(timer);
@@ -166,13 +168,13 @@ export class DocumentStream {
   }
 
   /** Resolves once the documents are parsed, so that their message can be dropped. */
-  private async start(batch: readonly [Taken, Uint8Array][]): Promise<void> {
+  private async start(batch: readonly Unparsed[]): Promise<void> {
     if (batch.length > 0) runTasks(await runCooperatively(this.parseAll(batch)));
   }
 
-  private *parseAll(batch: readonly [Taken, Uint8Array][]): Generator<void, readonly Task<void>[]> {
+  private *parseAll(batch: readonly Unparsed[]): Generator<void, readonly Task<void>[]> {
     const tasks: Task<void>[] = [];
-    for (const [taken, xml] of batch) {
+    for (const { taken, xml } of batch) {
       try {
         tasks.push(this.answer(taken, yield* parseSmallDocument(taken.exchange, xml)));
       } catch (error) {
@@ -215,16 +217,14 @@ function outcomeOf({ status, isDeclined }: HttpResponse, isDryRun: boolean): Out
   return isDryRun ? Outcome.REPORTED : Outcome.REJECTED;
 }
 
-/** Returns about the size of the result. */
-function writeResult(out: BinaryWriter, id: string, outcome: Outcome, answer: HttpResponse): number {
+function writeResult(out: ResponseWriter, id: string, outcome: Outcome, answer: HttpResponse): void {
   const { status, body, detail, repeated, retryAfterMs = status >= 500 ? 1_000 : 0 } = answer;
   const { field } = DocumentResultSchema;
-  startField(out, SubmitDocumentsResponseSchema.field.results).fork();
-  startField(out, field.id).string(id);
-  startField(out, field.outcome).int32(outcome);
-  const size = writeText(startField(out, detail === undefined ? field.xml : field.detail), detail ?? body);
-  if (repeated) startField(out, field.repeated).bool(true);
-  if (retryAfterMs > 0) startField(out, field.retryAfterMs).uint32(Math.min(Math.ceil(retryAfterMs), 60_000));
-  out.join();
-  return size + id.length;
+  const start = out.open(SubmitDocumentsResponseSchema.field.results);
+  out.text(field.id, id);
+  out.number(field.outcome, outcome);
+  out.text(detail === undefined ? field.xml : field.detail, detail ?? body);
+  if (repeated) out.number(field.repeated, 1);
+  if (retryAfterMs > 0) out.number(field.retryAfterMs, Math.min(Math.ceil(retryAfterMs), 60_000));
+  out.close(start);
 }

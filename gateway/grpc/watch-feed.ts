@@ -1,10 +1,9 @@
 /** `WatchFeed`: a feed's entries in batches. */
 
 import type { ServerHttp2Stream } from "node:http2";
-import { create, type MessageInitShape, toBinary } from "@bufbuild/protobuf";
-import { BinaryWriter } from "@bufbuild/protobuf/wire";
 import { Code, ConnectError } from "@connectrpc/connect";
 import {
+  CursorGoneSchema,
   EntryKind,
   Feed,
   FeedEntrySchema,
@@ -19,8 +18,9 @@ import { PUBLIC_FEEDS } from "../delivery/block-places.ts";
 import { formatCursor, resumeAfter } from "../delivery/feed-cursor.ts";
 import type { FeedEntry } from "../delivery/feed-entry-builder.ts";
 import { encodeText, runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
-import { type Call, errorOf, RESPONSE_BYTES, STOPPING, startField, writeText } from "./call.ts";
+import { type Call, errorOf, STOPPING } from "./call.ts";
 import { readRequests } from "./request-reader.ts";
+import { ResponseWriter } from "./response-writer.ts";
 
 const KINDS: Readonly<Record<string, EntryKind>> = {
   erased: EntryKind.ERASED,
@@ -41,8 +41,6 @@ export async function watchFeed(stream: ServerHttp2Stream, call: Call, stopWaiti
     throw new ConnectError(`feed must be one of ${names.join(", ")}`, Code.InvalidArgument);
   }
   const chain = exchange.gateway.scopeOf(exchange.caller.index).directory;
-  const send = (response: MessageInitShape<typeof WatchFeedResponseSchema>) =>
-    call.send(toBinary(WatchFeedResponseSchema, create(WatchFeedResponseSchema, response)));
   let caughtUp = false;
   for await (const event of readCallerFeed(exchange, { name, from: cursor || "0", signal, stopWaiting })) {
     switch (event.kind) {
@@ -50,20 +48,11 @@ export async function watchFeed(stream: ServerHttp2Stream, call: Call, stopWaiti
         await sendEntries(call, chain, event.entries);
         break;
       case "progress":
-        if (event.isCurrent && !caughtUp) await send({ caughtUp: true });
+        if (event.isCurrent && !caughtUp) await sendCaughtUp(call);
         caughtUp ||= event.isCurrent;
         break;
-      case "gone": {
-        const { detail, from, restoredHeight } = describeGone(chain, event);
-        await send({
-          gone: {
-            detail,
-            cursor: from,
-            ...(restoredHeight !== undefined && { restoredHeight: BigInt(restoredHeight) }),
-          },
-        });
-        throw new ConnectError(detail, Code.OutOfRange);
-      }
+      case "gone":
+        throw await sendGone(call, describeGone(chain, event));
       case "refused":
         throw errorOf(event);
     }
@@ -82,34 +71,54 @@ async function readOnlyRequest(stream: ServerHttp2Stream, call: Call): Promise<W
   return only;
 }
 
-async function sendEntries(call: Call, chain: Directory, entries: readonly FeedEntry[]): Promise<void> {
-  let next = 0;
-  function* encodeResponse(): Generator<void, Uint8Array> {
-    const out = new BinaryWriter();
-    for (let bytes = 0; next < entries.length && bytes < RESPONSE_BYTES; next++) {
-      bytes += writeEntry(out, chain, entries[next]!, yield* encodeText(entries[next]!.xml));
-      yield;
-    }
-    return out.finish();
-  }
-  while (next < entries.length) await call.send(await runCooperatively(encodeResponse()));
+function sendCaughtUp(call: Call): Promise<void> {
+  const out = new ResponseWriter();
+  out.number(WatchFeedResponseSchema.field.caughtUp, 1);
+  return call.send(out);
 }
 
-/** Returns about the size of the entry. */
-function writeEntry(out: BinaryWriter, chain: Directory, entry: FeedEntry, xml: string | readonly Buffer[]): number {
+/** Returns the error that ends the call. */
+async function sendGone(call: Call, { detail, from, restoredHeight }: ReturnType<typeof describeGone>) {
+  const out = new ResponseWriter();
+  const start = out.open(WatchFeedResponseSchema.field.gone);
+  out.text(CursorGoneSchema.field.detail, detail);
+  out.text(CursorGoneSchema.field.cursor, from);
+  if (restoredHeight !== undefined) out.number(CursorGoneSchema.field.restoredHeight, restoredHeight);
+  out.close(start);
+  await call.send(out);
+  return new ConnectError(detail, Code.OutOfRange);
+}
+
+async function sendEntries(call: Call, chain: Directory, entries: readonly FeedEntry[]): Promise<void> {
+  for (let next = 0; next < entries.length; ) {
+    const out = new ResponseWriter(entries.length - next);
+    next = await runCooperatively(fillResponse(out, chain, entries, next));
+    await call.send(out);
+  }
+}
+
+/** Returns the position of the first entry that is left. */
+function* fillResponse(out: ResponseWriter, chain: Directory, entries: readonly FeedEntry[], from: number) {
+  let at = from;
+  for (; at < entries.length && !out.isFull; at++) {
+    writeEntry(out, chain, entries[at]!, yield* encodeText(entries[at]!.xml));
+    yield;
+  }
+  return at;
+}
+
+function writeEntry(out: ResponseWriter, chain: Directory, entry: FeedEntry, xml: string | readonly Buffer[]): void {
   const { field } = FeedEntrySchema;
-  const cursor = formatCursor(chain, resumeAfter(entry));
-  startField(out, WatchFeedResponseSchema.field.entries).fork();
-  startField(out, field.cursor).string(cursor);
-  for (const uetr of entry.uetrs) startField(out, field.uetrs).string(uetr);
-  const size = writeText(startField(out, field.xml), xml);
-  startField(out, field.kind).int32(KINDS[entry.kind] ?? EntryKind.DOCUMENT);
-  startField(out, field.name).string(entry.name);
-  startField(out, field.messageId).string(entry.messageId);
-  startField(out, field.sender).string(entry.from);
-  startField(out, field.height).uint64(entry.height);
-  startField(out, field.settled).string(entry.settled);
-  if (entry.deadline) startField(out, field.deadline).string(entry.deadline);
-  out.join();
-  return size + cursor.length;
+  const start = out.open(WatchFeedResponseSchema.field.entries);
+  out.text(field.cursor, formatCursor(chain, resumeAfter(entry)));
+  for (const uetr of entry.uetrs) out.text(field.uetrs, uetr);
+  out.text(field.xml, xml);
+  out.number(field.kind, KINDS[entry.kind] ?? EntryKind.DOCUMENT);
+  out.text(field.name, entry.name);
+  out.text(field.messageId, entry.messageId);
+  out.text(field.sender, entry.from);
+  out.number(field.height, entry.height);
+  out.text(field.settled, entry.settled);
+  if (entry.deadline) out.text(field.deadline, entry.deadline);
+  out.close(start);
 }

@@ -5,7 +5,7 @@ import type { GatewayContext } from "../api/handler-context.ts";
 import { readAccounts } from "../chain/account-lookup.ts";
 import { formatDate } from "../iso20022/field-validation.ts";
 import { formatMinorUnits } from "../iso20022/money.ts";
-import { type HttpResponse, retryLater } from "../runtime/http-responses.ts";
+import { type HttpResponse, jsonResponse, retryLater } from "../runtime/http-responses.ts";
 
 export async function getAccountsResponse(gateway: GatewayContext, institution: number): Promise<HttpResponse> {
   const states = await readAccounts(gateway.validators, gateway.directory, institution);
@@ -36,5 +36,5 @@ export async function getAccountsResponse(gateway: GatewayContext, institution: 
     share: Number(share),
   }));
   const body = { height: Number(states.height), time: new Date(Number(states.time)).toISOString(), accounts, shares };
-  return { status: 200, type: "application/json", body: `${JSON.stringify(body)}\n` };
+  return jsonResponse(body);
 }

@@ -12,7 +12,7 @@ import { fetchMessage } from "../chain/private-payload-fetcher.ts";
 import { formatTime } from "../iso20022/field-validation.ts";
 import { readPrivateFields } from "../iso20022/private-fields.ts";
 import { uuidFromBytes } from "../iso20022/uetr.ts";
-import { type HttpResponse, problem, retryLater } from "../runtime/http-responses.ts";
+import { type HttpResponse, jsonResponse, problem, retryLater } from "../runtime/http-responses.ts";
 import { paymentSubject } from "../screening/payment-subject.ts";
 import { DIRECTORY_OVERDUE_MS } from "../screening/watch.ts";
 import type { PaymentQuery } from "../store/file-record.ts";
@@ -21,11 +21,6 @@ import { type ReviewDecision, readReviewDecision, submitReviewDecision } from ".
 import { describePending } from "./pending-payments-handler.ts";
 
 const UNKNOWN = retryLater(503, 1_000, "the answer is not known yet: repeat the request");
-const json = (body: object): HttpResponse => ({
-  status: 200,
-  type: "application/json",
-  body: `${JSON.stringify(body)}\n`,
-});
 
 /** Asks the service again, since lists change and a payment that was held in an outage has had no verdict. */
 export async function listHolds(
@@ -54,7 +49,7 @@ export async function listHolds(
       screening: results[at],
     };
   });
-  return json({ holds, next: page.next });
+  return jsonResponse({ holds, next: page.next });
 }
 
 /** Leaves out the payments whose private fields are not served. */
@@ -120,7 +115,7 @@ export async function getDecision({ gateway, caller }: Exchange, id: string, wan
   const code = state?.kind === "resolved" ? state.code : state?.payment?.reason;
   // These validators are behind the decision's block.
   if (state?.kind !== "unknown" && (code === undefined || code === UNDER_REVIEW)) return UNKNOWN;
-  return json({ pendingId: id, ...decision, outcome: receiptOf(code ?? -1)?.name });
+  return jsonResponse({ pendingId: id, ...decision, outcome: receiptOf(code ?? -1)?.name });
 }
 
 export async function listVerdicts({ gateway, caller }: Exchange, query: PaymentQuery): Promise<HttpResponse> {
@@ -133,11 +128,11 @@ export async function listVerdicts({ gateway, caller }: Exchange, query: Payment
   const verdicts = attempts.flatMap(({ uetr, screening, received }) =>
     screening ? { uetr, time: formatTime(received), ...screening } : [],
   );
-  return json({ verdicts });
+  return jsonResponse({ verdicts });
 }
 
 export async function getParticipants({ caller }: Exchange): Promise<HttpResponse> {
   const run = caller.institution.screening!.directoryRun;
   const overdue = run === undefined || Date.now() > run.time + DIRECTORY_OVERDUE_MS;
-  return json({ screenedAt: run && formatTime(run.time), overdue, hits: run?.hits });
+  return jsonResponse({ screenedAt: run && formatTime(run.time), overdue, hits: run?.hits });
 }

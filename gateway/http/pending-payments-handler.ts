@@ -10,7 +10,7 @@ import { readPendingPage, requestIdOf } from "../chain/pending-lookup.ts";
 import { formatTime } from "../iso20022/field-validation.ts";
 import { formatMinorUnits } from "../iso20022/money.ts";
 import { uuidFromBytes } from "../iso20022/uetr.ts";
-import { type HttpResponse, problem, retryLater } from "../runtime/http-responses.ts";
+import { type HttpResponse, jsonResponse, problem, retryLater } from "../runtime/http-responses.ts";
 import { outcomeOfPending } from "../submission/status-report-builder.ts";
 
 export async function getPendingResponse(
@@ -23,7 +23,7 @@ export async function getPendingResponse(
   if (page === "invalid") return problem(400, "`after`: not the `next` of a page");
   const { directory } = gateway.scopeOf(institution);
   const body = { ...page, payments: page.payments.map((one) => describePending(directory, one)) };
-  return { status: 200, type: "application/json", body: `${JSON.stringify(body)}\n` };
+  return jsonResponse(body);
 }
 
 export function describePending({ institutions }: Directory, payment: PendingPayment) {

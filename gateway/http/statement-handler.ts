@@ -5,7 +5,14 @@ import type { Exchange } from "../api/exchange.ts";
 import type { Directory } from "../chain/participant-directory.ts";
 import { formatCursor, heightAfter, lastCursorOfBlock, parseCursor } from "../delivery/feed-cursor.ts";
 import { encodeChunks, runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
-import { type HttpResponse, onResponseClosed, problem, retryLater, writeChunks } from "../runtime/http-responses.ts";
+import {
+  type HttpResponse,
+  onResponseClosed,
+  problem,
+  retryLater,
+  writeChunks,
+  XML_TYPE,
+} from "../runtime/http-responses.ts";
 import { openAccountHistory, StatementError } from "../statements/account-history.ts";
 import { writePeriod } from "../statements/document.ts";
 import {
@@ -71,7 +78,7 @@ async function sendDocument({ gateway, caller }: Exchange, query: StatementQuery
     "x-cursor": formatCursor(directory, { cursor: lastCursorOfBlock(period.last) }),
   };
   if (!period.day && period.bookings === 0) return response.writeHead(204, headers).end();
-  response.writeHead(200, { ...headers, "content-type": "application/xml; charset=utf-8" });
+  response.writeHead(200, { ...headers, "content-type": XML_TYPE });
   for await (const pieces of writePeriod(scope, books, period, query.details !== "false")) {
     const chunks = await runCooperatively(encodeChunks(pieces));
     const stalled = setTimeout(() => response.destroy(), STALLED_MS);

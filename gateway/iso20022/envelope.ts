@@ -1,6 +1,7 @@
 /** Puts a message's root element into its document and, where the recipient's profile has one, under a header. */
+import { hash } from "node:crypto";
 import type { Recipient } from "./bank-profiles.ts";
-import { escapeXml, xmlText } from "./escape.ts";
+import { elementXml, escapeXml, optionalXml, xmlText } from "./escape.ts";
 import { formatTime } from "./field-validation.ts";
 import { namespaceOf, type Version } from "./pacs008/types.ts";
 
@@ -51,7 +52,7 @@ function messageXml(
   const { version, body } = message;
   const header = to ? headerXml(message, to) : "";
   const start = `${before}${header && "<Envelope>"}${header}<Document xmlns="${namespaceOf(version)}">`;
-  const end = `</Document>${header && "</Envelope>"}${after}`;
+  const end = header ? `</Document></Envelope>${after}` : `</Document>${after}`;
   return Array.isArray(body) ? [start + body.join("") + end] : enclose(start, body, end);
 }
 
@@ -73,6 +74,9 @@ function headerXml({ version, messageId, time }: OutgoingMessage, { profile: { h
   return `<AppHdr xmlns="${namespaceOf(header.version)}"><Fr>${party(header.operator)}</Fr><To>${party(agent)}</To><BizMsgIdr>${escapeXml(messageId)}</BizMsgIdr><MsgDefIdr>${version}</MsgDefIdr>${header.service}<CreDt>${formatTime(time)}</CreDt></AppHdr>`;
 }
 
+/** Returns a MsgId of 35 characters. Banks discard a document whose id they have seen, so `seed` has all that may differ. */
+export const deriveMessageId = (letter: string, seed: string): string => letter + hash("sha256", seed).slice(0, 34);
+
 /** Returns an identifier in the form of the recipient's profile. That of a decision request names a hold, and stays. */
 export const messageIdFor = (to: Recipient | undefined, id: string, time: number): string =>
   to?.profile.messageId === undefined || /^\d{8}RQ/.test(id) ? id : to.profile.messageId(id, time);
@@ -87,7 +91,7 @@ export function agentXml(name: string, agent: string, bicElement = "BICFI"): str
   const system = slash > 0 ? `<ClrSysId><Cd>${escapeXml(agent.slice(0, slash))}</Cd></ClrSysId>` : "";
   const id =
     slash < 0
-      ? `<${bicElement}>${escapeXml(agent)}</${bicElement}>`
+      ? optionalXml(bicElement, agent)
       : `<ClrSysMmbId>${system}<MmbId>${xmlText(agent.slice(slash + 1), 35)}</MmbId></ClrSysMmbId>`;
-  return `<${name}><FinInstnId>${id}</FinInstnId></${name}>`;
+  return elementXml(name, `<FinInstnId>${id}</FinInstnId>`);
 }

@@ -23,12 +23,15 @@ export const unescapeXml = (xml: string): string =>
 /** By name. Building them for each value would be a fifth of a report's garbage. */
 const tags = new Map<string, { readonly start: string; readonly end: string }>();
 
-/** Writes an element with this text, or nothing without one. `name` is a constant of the program. */
-export function optionalXml(name: string, value: string | undefined): string {
-  if (value === undefined) return "";
+/** Writes an element around XML. `name` is a constant of the program. */
+export function elementXml(name: string, inner: string): string {
   const { start, end } = tags.get(name) ?? tags.set(name, { start: `<${name}>`, end: `</${name}>` }).get(name)!;
-  return start + escapeXml(value) + end;
+  return start + inner + end;
 }
+
+/** Writes an element with this text, or nothing without one. */
+export const optionalXml = (name: string, value: string | undefined): string =>
+  value === undefined ? "" : elementXml(name, escapeXml(value));
 
 const FORBIDDEN = /[^\t\n\r\u0020-\uD7FF\uE000-\uFFFD\u{10000}-\u{10FFFF}]/gu;
 

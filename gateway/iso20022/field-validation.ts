@@ -59,16 +59,21 @@ export const DATE_SPAN_MS = 50 * HOUR_MS;
 export const endOfDate = (date: number): number =>
   Date.UTC(Math.floor(date / 10_000), (Math.floor(date / 100) % 100) - 1, date % 100, 36);
 
-let lastTime = { time: Number.NaN, text: "" };
-
-/** Formats ms since the Unix epoch as an ISO date and time. The last result is cached: a block's payments share it. */
-export function formatTime(time: number): string {
-  if (time !== lastTime.time) lastTime = { time, text: new Date(time).toISOString() };
-  return lastTime.text;
+/** Remembers the newest result: a block's payments share their times and dates. */
+function keepingLast(format: (value: number) => string): (value: number) => string {
+  let last = { value: Number.NaN, text: "" };
+  return (value) => {
+    if (value !== last.value) last = { value, text: format(value) };
+    return last.text;
+  };
 }
+
+/** Formats ms since the Unix epoch as an ISO date and time. */
+export const formatTime = keepingLast((time) => new Date(time).toISOString());
 
 /** Formats yyyymmdd as an ISO date. */
-export function formatDate(date: number): string {
-  const text = String(date).padStart(8, "0");
-  return `${text.slice(0, 4)}-${text.slice(4, 6)}-${text.slice(6)}`;
-}
+export const formatDate = keepingLast((date) =>
+  String(date)
+    .padStart(8, "0")
+    .replace(/(\d{4})(\d\d)/, "$1-$2-"),
+);

@@ -15,7 +15,7 @@ import { subjectOf, withoutPlaceholder } from "./payment-keys.ts";
 import type { Finding, ReasonCode } from "./reason-codes.ts";
 import { collapse } from "./schema/simple-type-validation.ts";
 import { type Element, treeOf, UNKNOWN } from "./schema-element-tree.ts";
-import { type Attribute, declaredPrefix, NO_ATTRIBUTES, type Tag } from "./tokenizers/tag.ts";
+import { type Attribute, declaredPrefix, type Tag } from "./tokenizers/tag.ts";
 import { MAX_DETAILS, XmlBuffer } from "./xml-buffer.ts";
 
 /** Deeper than any ISO 20022 message, supplementary data included. */
@@ -147,9 +147,9 @@ export class Reader {
     else this.openSchemaElement(tag, attributes, depth);
   }
 
-  /** Like `openTag`, for a tag without attributes that is a child of `current` and in its namespace. */
-  openChild(child: Element): void {
-    if (this.descend(child.name)) this.openKnownElement(child, NO_ATTRIBUTES, this.depth);
+  /** Like `openTag`, for a child of `current` that is in its namespace, and declares none. */
+  openChild(child: Element, attributes: readonly Attribute[]): void {
+    if (this.descend(child.name)) this.openKnownElement(child, attributes, this.depth);
   }
 
   /** Begins an element that is unknown so far; false if it is too deep. */
@@ -430,7 +430,9 @@ function identityOf(transaction: Transaction): string {
   const { debtorIban, creditorAgent, creditorIban, creditorNumber, creditorProxy, creditorName } = transaction;
   const account = creditorIban ?? creditorNumber ?? creditorProxy;
   const payee = agentName(transaction.instructedAgent ?? creditorAgent ?? "");
-  return `${instructionId}\0${endToEndId}\0${transactionId}\0${uetr}\0${amount}\0${currency}\0${debtorIban}\0${payee}\0${creditorAgent}\0${account}\0${creditorName}\0${findings[0]?.element}\0`;
+  // biome-ignore format: one list of fields.
+  return [instructionId, endToEndId, transactionId, uetr, amount, currency, debtorIban,
+    payee, creditorAgent, account, creditorName, findings[0]?.element, ""].join("\0");
 }
 
 /** True for white space only: XML allows no other characters up to code 32. */

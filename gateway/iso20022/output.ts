@@ -1,7 +1,6 @@
 /** Chooses the messages in which a report or a delivery goes out: by the table of types and the recipient's profile. */
-import { hash } from "node:crypto";
 import type { Recipient } from "./bank-profiles.ts";
-import { messageIdFor, type OutgoingMessage, writeBatch, writeMessage } from "./envelope.ts";
+import { deriveMessageId, messageIdFor, type OutgoingMessage, writeBatch, writeMessage } from "./envelope.ts";
 import { orderTypeOf } from "./message-table.ts";
 import { pacs008 } from "./messages/pacs008.ts";
 import { type Version, versionOf } from "./pacs008/types.ts";
@@ -30,7 +29,7 @@ function outputOf(count: number, messageAt: (at: number) => OutgoingMessage, to:
 }
 
 /** Returns the id of a batch's message, in the form of the first. */
-const idAt = (id: string, at: number): string => (at === 0 ? id : id[0] + hash("sha256", `${id}/${at}`).slice(0, 34));
+const idAt = (id: string, at: number): string => (at === 0 ? id : deriveMessageId(id[0]!, `${id}/${at}`));
 
 /** Writes the report on a document: pacs.002, or the receipt that its type has instead. */
 export function reportOutput(report: StatusReport, to?: Recipient): Output {
@@ -47,15 +46,17 @@ export function reportOutput(report: StatusReport, to?: Recipient): Output {
   return outputOf(isSplit ? transactions.length : 1, messageAt, to);
 }
 
+const outgoing = ({ messageId, time }: StatusReport, version: Version, body: Iterable<string>): OutgoingMessage => ({
+  version,
+  messageId,
+  time,
+  body,
+});
+
 function reportMessage(report: StatusReport, to: Recipient | undefined): OutgoingMessage {
-  const {
-    messageId,
-    time,
-    status,
-    transactions: [first],
-  } = report;
+  const { messageId, time, status } = report;
+  const first = report.transactions[0];
   const type = orderTypeOf(report.version) ?? pacs008;
-  const message = (version: Version, body: Iterable<string>) => ({ version, messageId, time, body });
   const isNotice = type.recordType === "notice";
   if (to?.profile.hasFedwireReports && (isNotice || type.answer === "pacs.002")) {
     // Fedwire's pacs.002 is about a payment with a UETR. It rejects anything else by admi.002.
@@ -69,13 +70,14 @@ function reportMessage(report: StatusReport, to: Recipient | undefined): Outgoin
       version: report.version?.length === 15 ? report.version : versionOf(type.kind, type.usualVersion),
     };
     return isNotice
-      ? message("admi.007.001.01", [acknowledgementXml(named)])
-      : message("pacs.002.001.10", [transactionReportXml(named, to)]);
+      ? outgoing(report, "admi.007.001.01", [acknowledgementXml(named)])
+      : outgoing(report, "pacs.002.001.10", [transactionReportXml(named, to)]);
   }
-  if (type.answer === "camt.025") return message("camt.025.001.05", [receiptXml(report, isNotice, to?.profile)]);
-  if (to?.profile.header) return message("pacs.002.001.10", [transactionReportXml(report, to)]);
+  if (type.answer === "camt.025")
+    return outgoing(report, "camt.025.001.05", [receiptXml(report, isNotice, to?.profile)]);
+  if (to?.profile.header) return outgoing(report, "pacs.002.001.10", [transactionReportXml(report, to)]);
   const isNewer = to === undefined && type === pacs008 && (report.version ?? "") >= "pacs.008.001.10";
-  return message(isNewer ? "pacs.002.001.12" : "pacs.002.001.10", groupReportXml(report, to));
+  return outgoing(report, isNewer ? "pacs.002.001.12" : "pacs.002.001.10", groupReportXml(report, to));
 }
 
 /** Writes at least one payment for its receiver, each in the version that it came in. */

@@ -10,6 +10,7 @@ import { ORDER_TYPES, orderTypeOf } from "./message-table.ts";
 import { namespaceOf, type Version, versionOf } from "./pacs008/types.ts";
 import type { PrivateFields } from "./private-fields.ts";
 import { childAt, type Element, treeOf } from "./schema-element-tree.ts";
+import { CURRENCY } from "./tokenizers/tag.ts";
 
 interface Layout {
   readonly recordType: RecordType;
@@ -40,7 +41,6 @@ export function usualVersionOf(recordType: RecordType): Version {
 
 /** Entities that this gateway does not write. */
 const UNKNOWN_ENTITY = /&(?!amp;|lt;|gt;|quot;|#13;)/;
-const CURRENCY = / Ccy="[A-Z]{3}">/y;
 
 /**
  * True if the fields are of a message that fits the record's type, and their XML is well-formed and has only elements
@@ -60,38 +60,39 @@ export function isDeliverable(fields: PrivateFields, recordType: RecordType): bo
 }
 
 /** Returns a child of the innermost open element, if it may stand there: those of the first must belong to `part`. */
-function admitted(child: Element | undefined, open: readonly Element[], part: string): Element | undefined {
-  return open.length > 1 || (child?.use.part ?? child?.use.role) === part ? child : undefined;
+function admitted(child: Element | undefined, depth: number, part: string): Element | undefined {
+  return depth > 0 || (child?.use.part ?? child?.use.role) === part ? child : undefined;
 }
+
+/** The elements that are open in a fragment, by depth. All scans share it. */
+const opened: Element[] = [];
 
 /** Scans the plain tags that the reader keeps, which costs a fraction of parsing them. */
 function isFragment(xml: string, parent: Element, part: string): boolean {
   if (xml === "") return true;
   if (xml[0] !== "<") return false;
-  const open = [parent];
   const units = codeUnitsOf(xml);
   const { length } = xml;
+  let depth = 0;
+  opened[0] = parent;
   for (let at = 0; at < length; at++) {
     if (units[at] !== LESS_THAN) continue;
-    const inner = open[open.length - 1]!;
+    const inner = opened[depth]!;
     if (units[at + 1] === SLASH) {
-      if (open.length === 1 || !isAt(units, at + 2, inner.units)) return false;
+      if (depth-- === 0 || !isAt(units, at + 2, inner.units)) return false;
       at += 2 + inner.units.length;
       if (units[at] !== GREATER_THAN) return false;
-      open.pop();
       continue;
     }
-    const child = admitted(childAt(inner, units, at + 1), open, part);
+    const child = admitted(childAt(inner, units, at + 1), depth, part);
     if (child === undefined) return false;
     at += 1 + child.units.length;
     CURRENCY.lastIndex = at;
     if (units[at] !== GREATER_THAN && !CURRENCY.test(xml)) return false;
     if (child.content.isOpen) return isFragmentWithSupplement(xml, parent, part);
-    open.push(child);
+    opened[++depth] = child;
   }
-  return (
-    open.length === 1 && !NOT_XML.test(xml) && !xml.includes("]]>") && !(xml.includes("&") && UNKNOWN_ENTITY.test(xml))
-  );
+  return depth === 0 && !NOT_XML.test(xml) && !xml.includes("]]>") && !(xml.includes("&") && UNKNOWN_ENTITY.test(xml));
 }
 
 /** Deeper than the reader admits. */
@@ -105,7 +106,9 @@ function isFragmentWithSupplement(xml: string, parent: Element, part: string): b
   sax.on("opentag", ({ name, uri }) => {
     const inner = open.at(-1);
     if (inner === undefined) return void open.push(parent);
-    const child = inner.content.isOpen ? inner : uri === "" && admitted(inner.content.children.get(name), open, part);
+    const child = inner.content.isOpen
+      ? inner
+      : uri === "" && admitted(inner.content.children.get(name), open.length - 1, part);
     if (!child || open.push(child) > MAX_DEPTH) sax.fail("the element is not admitted");
   });
   sax.on("closetag", () => void open.pop());

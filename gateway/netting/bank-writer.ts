@@ -160,8 +160,8 @@ export class BankWriter implements WriterApi, MemberBank {
     const keys = [bankKey(), ...heldKeys()];
     const names = keys.map(({ signer }) => toHex(signer.publicKey)).join();
     if (names === this.loadedKeys) return;
-    const { chainId, restored } = this.scope().directory;
-    await tables.followChain(toHex(chainId), restored && { ...restored, chainId: toHex(restored.chainId) });
+    const { chainDigest, restored } = this.scope().directory;
+    await tables.followChain(chainDigest, restored);
     const seeds = keys.map((each) => secretOf(each, "writer"));
     await tables.unlock({ present: seeds.slice(0, 2), earlier: seeds.slice(2) }, now());
     if (this.awaitsKey) this.log.warn({ reason: MISSING_KEY }, "the netting writer cannot read all of its volume");

@@ -1,5 +1,5 @@
 /** The `netting` feed: deliveries and final reports of netted payments. The chain has neither, so the writer serves them. */
-import { hash } from "node:crypto";
+
 import { sleep } from "../../lib/async/sleep.ts";
 import { currencyByNumber } from "../../protocol/ledger/accounts/currencies.ts";
 import { businessDayAt } from "../../protocol/ledger/payments/business-days.ts";
@@ -9,6 +9,7 @@ import { placeOf } from "../delivery/feed-cursor.ts";
 import { buildEntry, buildReportEntry, type FeedEntry, toSettledPayment } from "../delivery/feed-entry-builder.ts";
 import { type FeedSources, recipientFor } from "../delivery/feed-page.ts";
 import type { Recipient } from "../iso20022/bank-profiles.ts";
+import { deriveMessageId } from "../iso20022/envelope.ts";
 import { writeDelivery } from "../iso20022/output.ts";
 import { uuidToBytes } from "../iso20022/uetr.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
@@ -81,7 +82,7 @@ function* toFeedEntry(entry: NettedEntry, scope: LookupScope, to: Recipient | un
     yield;
   }
   // A rebuilt writer delivers under the same id.
-  const messageId = `D${hash("sha256", `netted/${sender}/${time}/${entry.credits[0]!.leaf}`).slice(0, 34)}`;
+  const messageId = deriveMessageId("D", `netted/${sender}/${time}/${entry.credits[0]!.leaf}`);
   const uetrs = payments.map(({ uetr }) => uetr);
   return buildEntry(writeDelivery({ messageId, time, payments }, to), uetrs, sender, place, directory);
 }

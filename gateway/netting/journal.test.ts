@@ -327,7 +327,7 @@ test.for([
   await pay("F", [1, 1], [2, 1]);
   await settle(await cut(1));
   const { head } = journal;
-  await tables.followChain("second", { chainId: "first", height });
+  await tables.followChain("second", { chainDigest: "first", height });
   await journal.load();
   await journal.enter(groupIn(0));
   expect([await verdicts(1, 2), journal.tip]).toEqual([`${verdict},not-settled`, height < 10 ? terms.head : head]);

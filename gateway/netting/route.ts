@@ -14,7 +14,6 @@ import { reviewReport, type Verdict, wasSettled } from "../submission/idempotenc
 import {
   applyCheck,
   buildFileRecord,
-  fingerprintOf,
   isSameFile,
   replayExecuted,
   reviewRefusals,
@@ -111,7 +110,7 @@ export async function followWriter(attempt: SubmissionAttempt, found: NettedPaym
   const isPaid = found.payments.filter(({ state }) => state === "settled").length === found.file.total;
   if (isLater && !isPaid) return declineUsedId(attempt.options.now(), attempt.messageId);
   // Only the writer's volume may know this id, so a rejection would not be final.
-  if (!isSameFile(found.file, fingerprintOf(attempt))) return declineUsedId(attempt.options.now(), attempt.messageId);
+  if (!isSameFile(found.file, attempt)) return declineUsedId(attempt.options.now(), attempt.messageId);
   return found.payments.length === found.file.total ? resultOf(attempt, found, true) : undefined;
 }
 

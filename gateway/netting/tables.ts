@@ -189,12 +189,15 @@ export class WriterTables {
   }
 
   /** Moves to the current chain: undoes what a restore has undone, or drops the records of an unrelated chain. */
-  async followChain(chainId: string, restored?: { readonly chainId: string; readonly height: number }): Promise<void> {
+  async followChain(
+    chainId: string,
+    restored?: { readonly chainDigest: string; readonly height: number },
+  ): Promise<void> {
     const known = await this.setting("chain");
     if (known === chainId) return;
     const kept = "FROM cycles WHERE cycles.journal = journals.journal AND cycles.cycle <= journals.cycle";
     const changes: Statement[] =
-      restored && restored.chainId === known
+      restored && restored.chainDigest === known
         ? [
             ["DELETE FROM payments WHERE state = 'received' AND height > ?", restored.height],
             ["UPDATE payments SET state = 'open', cycle = NULL, height = 0 WHERE height > ?", restored.height],

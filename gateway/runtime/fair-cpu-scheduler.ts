@@ -1,6 +1,7 @@
 /** Cooperative scheduling of long work: institutions share CPU time equally, and so do the requests of each. */
-import { AsyncLocalStorage } from "node:async_hooks";
+import { AsyncLocalStorage, AsyncResource } from "node:async_hooks";
 import { createCooperativeScheduler, type Request } from "../../lib/async/cooperative-scheduler.ts";
+import { finished, type Work } from "../../lib/async/slices.ts";
 
 /** UTF-16 units of a long text that are encoded at once. */
 const CHUNK_LENGTH = 64 * 1024;
@@ -20,6 +21,14 @@ function cpuTimeMs(): number {
   return (user + system) / 1000;
 }
 
+const scopes = new WeakMap<Request, AsyncResource>();
+
+/** A scope is entered for free, whereas `run` copies the context twice for each time slice. */
+function scopeOf(request: Request): AsyncResource {
+  if (!scopes.has(request)) requests.run(request, () => scopes.set(request, new AsyncResource("request")));
+  return scopes.get(request)!;
+}
+
 /** Files and their payments are the gateway's main work, which a busy event loop would otherwise starve. */
 const schedule = createCooperativeScheduler(
   {
@@ -27,7 +36,7 @@ const schedule = createCooperativeScheduler(
     worked: cpuTimeMs,
     yield: yieldToEventLoop,
     defer: setImmediate,
-    within: (request, slice) => requests.run(request, slice),
+    within: (request, slice) => scopeOf(request).runInAsyncScope(slice),
   },
   8,
 );
@@ -52,8 +61,8 @@ export function* encodeChunks(text: Iterable<string>): Generator<void, readonly 
 }
 
 /** Like `encodeChunks`, but leaves a text of one piece to be encoded where it is written. */
-export function* encodeText(text: Iterable<string>): Generator<void, string | readonly Buffer[]> {
-  return Array.isArray(text) && text.length === 1 ? text[0] : yield* encodeChunks(text);
+export function encodeText(text: Iterable<string>): Work<string | readonly Buffer[]> {
+  return Array.isArray(text) && text.length === 1 ? finished(text[0]) : encodeChunks(text);
 }
 
 /** Returns `JSON.stringify(value)` in pieces, with each item of its arrays on its own. */

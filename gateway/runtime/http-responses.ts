@@ -2,6 +2,7 @@
 
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Writable } from "node:stream";
+import { andThen, type Work } from "../../lib/async/slices.ts";
 import type { Recipient } from "../iso20022/bank-profiles.ts";
 import { reportOutput } from "../iso20022/output.ts";
 import { type MessageReject, writeMessageReject } from "../iso20022/writers/admi002-reject.ts";
@@ -112,13 +113,19 @@ export function wantsJson(request: IncomingMessage): boolean {
 /** Responds to a file that is not a payment order: with admi.002, or with a problem if the client wants only JSON. */
 export function rejectResponse(status: number, reject: MessageReject, xml: boolean, to?: Recipient): HttpResponse {
   if (!xml) return problem(status, reject.description);
-  return { status, type: "application/xml; charset=utf-8", body: writeMessageReject(reject, to), isDeclined: true };
+  return { status, type: XML_TYPE, body: writeMessageReject(reject, to), isDeclined: true };
 }
 
-export function* xmlReport(status: number, report: StatusReport, to?: Recipient): Generator<void, HttpResponse> {
-  const body = yield* encodeText(reportOutput(report, to).xml);
-  return { status, type: "application/xml; charset=utf-8", body };
-}
+export const XML_TYPE = "application/xml; charset=utf-8";
+
+export const xmlReport = (status: number, report: StatusReport, to?: Recipient): Work<HttpResponse> =>
+  andThen(encodeText(reportOutput(report, to).xml), (body) => ({ status, type: XML_TYPE, body }));
+
+export const jsonResponse = (body: object, status = 200): HttpResponse => ({
+  status,
+  type: "application/json",
+  body: `${JSON.stringify(body)}\n`,
+});
 
 export function* jsonReport(
   status: number,
@@ -137,7 +144,7 @@ export function* jsonReport(
     ...more,
   };
   // The report on one payment is short.
-  if (transactions.length <= 1) return { status, type: "application/json", body: `${JSON.stringify(body)}\n` };
+  if (transactions.length <= 1) return jsonResponse(body, status);
   return {
     status,
     type: "application/json",

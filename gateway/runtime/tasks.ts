@@ -15,50 +15,46 @@ export function* wait<Value>(promise: Promise<Value>): Task<Value> {
   return yield promise;
 }
 
-/** Runs tasks one after the other, each until it waits, on the caller's share of CPU time. They must not throw. */
-export function runTasks(tasks: readonly Task<void>[]): void {
-  const waiting = new Map<Promise<unknown>, Task<void>[]>();
-
-  function suspend(task: Task<void>, promise: Promise<unknown>): void {
-    if (waiting.get(promise)?.push(task)) return;
-    waiting.set(promise, [task]);
-    const resumeAll = (resume: Resume) => {
-      const group = waiting.get(promise)!;
-      waiting.delete(promise);
-      void runCooperatively(advance(group, resume));
-    };
-    promise.then(
-      (value) => resumeAll((each) => each.next(value)),
-      (error) => resumeAll((each) => each.throw(error)),
-    );
-  }
-
-  function* advance(group: readonly Task<void>[], resume: Resume): Generator<void, void> {
-    for (const task of group) {
-      let step = resume(task);
-      for (; !step.done && step.value === undefined; step = task.next()) yield;
-      if (step.value) suspend(task, step.value);
-      yield;
-    }
-  }
-
-  void runCooperatively(advance(tasks, proceed));
-}
-
+/** By the promise that they wait for. */
+type Waiting = Map<Promise<unknown>, Task<void>[]>;
 type Resume = (task: Task<void>) => IteratorResult<Step, void>;
 
-const proceed: Resume = (task) => task.next();
+/** Runs tasks one after the other, each until it waits, on the caller's share of CPU time. They must not throw. */
+export function runTasks(tasks: readonly Task<void>[]): void {
+  void runCooperatively(advance(tasks, (task) => task.next(), new Map()));
+}
+
+// Generator functions stay at the top level: V8 gives each closure of one a prototype and hidden classes of its own.
+function* advance(group: readonly Task<void>[], resume: Resume, waiting: Waiting): Generator<void, void> {
+  for (const task of group) {
+    let step = resume(task);
+    for (; !step.done && step.value === undefined; step = task.next()) yield;
+    if (step.value && !waiting.get(step.value)?.push(task)) beginGroup(task, step.value, waiting);
+    yield;
+  }
+}
+
+function beginGroup(first: Task<void>, promise: Promise<unknown>, waiting: Waiting): void {
+  const group = [first];
+  waiting.set(promise, group);
+  function resumeAll(resume: Resume): void {
+    waiting.delete(promise);
+    void runCooperatively(advance(group, resume, waiting));
+  }
+  promise.then(
+    (value) => resumeAll((task) => task.next(value)),
+    (error) => resumeAll((task) => task.throw(error)),
+  );
+}
 
 /** Runs one task. Rejects with what it throws. */
-export function runTask<Result>(task: Task<Result>): Promise<Result> {
-  const { promise, resolve, reject } = Promise.withResolvers<Result>();
-  function* settle(): Task<void> {
-    try {
-      resolve(yield* task);
-    } catch (error) {
-      reject(error);
-    }
+export const runTask = <Result>(task: Task<Result>): Promise<Result> =>
+  new Promise((resolve, reject) => runTasks([settle(task, resolve, reject)]));
+
+function* settle<Result>(task: Task<Result>, resolve: (value: Result) => void, reject: (error: unknown) => void) {
+  try {
+    resolve(yield* task);
+  } catch (error) {
+    reject(error);
   }
-  runTasks([settle()]);
-  return promise;
 }

@@ -23,7 +23,7 @@ test.each([
     },
   };
   const directory = {
-    chainId: new Uint8Array(32),
+    chainDigest: "00000000",
     accounts: new Map(accounts.map(({ currency }, at) => [at, { currency, institution: at }])),
     institutions: new Map(accounts.map(({ institution }, at) => [at, { bic: institution }])),
   };

@@ -112,6 +112,7 @@ export function partOf(file: FileState, part: number): FilePart {
 
 /** Returns the payments of one of a file's messages. */
 export function paymentsOf({ payments, messages }: FileRecord, part: number): readonly FilePayment[] {
+  if (messages.length === 1 && messages[0]!.count === payments.length) return payments;
   const from = messages.slice(0, part).reduce((sum, { count }) => sum + count, 0);
   return payments.slice(from, from + messages[part]!.count);
 }
@@ -149,68 +150,79 @@ export function unpaidPayments({ payments, messages, parts, hasUnpaidHold }: Fil
 
 const ITEMS_PER_LINE = 256;
 
+const PENDING: MessageState = { kind: "pending" };
+
+/** Some payments and messages of a file. `isRest`: they follow those of the previous piece. */
+type Piece = FileRecord & { readonly isRest?: boolean };
+
 /** Encodes files as lines of JSON, each short enough to parse in one time slice. */
-export function* encodeFiles(records: readonly FileRecord[], receivedAfter: number): Generator<string> {
-  for (const record of records) {
-    const { institution, messageId, digest, content = "", version, received, expiry, original } = record;
-    const more = { lastDate: record.lastDate, refusedIn: record.refusedIn };
-    const head = [institution, messageId, digest, content, version, received, receivedAfter, expiry, original, more];
+export function* encodeFiles(records: readonly FileRecord[]): Generator<string> {
+  const pieces: Piece[] = [];
+  let items = 0;
+  for (const record of records)
     for (let at = 0; at === 0 || at < record.payments.length; at += ITEMS_PER_LINE) {
-      const payments = record.payments.slice(at, at + ITEMS_PER_LINE);
-      const messages = record.messages.slice(at, at + ITEMS_PER_LINE);
-      yield `${JSON.stringify([at === 0 ? head : null, payments, messages])}\n`;
+      pieces.push(record.payments.length > ITEMS_PER_LINE ? pieceOf(record, at) : record);
+      items += 3 + pieces.at(-1)!.payments.length;
+      if (items < ITEMS_PER_LINE) continue;
+      yield JSON.stringify(pieces.splice(0));
+      items = 0;
     }
-  }
+  if (pieces.length > 0) yield JSON.stringify(pieces);
+}
+
+function pieceOf(record: FileRecord, at: number): Piece {
+  const payments = record.payments.slice(at, at + ITEMS_PER_LINE);
+  return { ...record, payments, messages: record.messages.slice(at, at + ITEMS_PER_LINE), isRest: at > 0 };
+}
+
+export const LINE_END = Buffer.from("\n");
+
+export function* linesOf(bytes: Buffer): Generator<string> {
+  for (let at = 0, end = bytes.indexOf(LINE_END); end >= 0; at = end + 1, end = bytes.indexOf(LINE_END, at))
+    yield bytes.toString("utf8", at, end);
 }
 
 /** Decodes consecutive files, with all their messages pending. */
-export function* decodeFiles(bytes: Buffer): Generator<void, readonly FileState[]> {
+export function* decodeFiles(lines: Iterable<string>, receivedAfter = 0): Generator<void, readonly FileState[]> {
   const files: (FileState & { payments: FilePayment[]; messages: FileMessage[] })[] = [];
-  for (let at = 0, end = bytes.indexOf(10); end >= 0; at = end + 1, end = bytes.indexOf(10, at)) {
-    const [head, payments, messages] = JSON.parse(bytes.toString("utf8", at, end));
-    const parts = messages.map(() => ({ kind: "pending" }));
-    if (head) {
-      const [institution, messageId, digest, content, version, received, receivedAfter, expiry, original, more] = head;
-      files.push({
-        institution,
-        messageId,
-        digest,
-        content: content || undefined,
-        version,
-        received,
-        receivedAfter,
-        expiry,
-        lastDate: more.lastDate,
-        refusedIn: more.refusedIn,
-        original,
-        payments,
-        messages,
-        parts,
-        answered: false,
-        hasUnpaidHold: false,
-        stored: undefined,
-      });
-    } else {
-      files.at(-1)?.payments.push(...payments);
-      files.at(-1)?.messages.push(...messages);
-      files.at(-1)?.parts.push(...parts);
+  for (const line of lines) {
+    for (const piece of JSON.parse(line)) {
+      const parts = new Array(piece.messages.length).fill(PENDING);
+      if (piece.isRest) {
+        files.at(-1)!.payments.push(...piece.payments);
+        files.at(-1)!.messages.push(...piece.messages);
+        files.at(-1)!.parts.push(...parts);
+      } else files.push(Object.assign(piece, { receivedAfter, parts, answered: false, stored: undefined }));
     }
     yield;
   }
   return files;
 }
 
+const hasSameState = (file: FileState, other: FileState): boolean =>
+  file.answered === other.answered &&
+  file.hasUnpaidHold === other.hasUnpaidHold &&
+  file.parts.length === 1 &&
+  other.parts.length === 1 &&
+  file.parts[0] === other.parts[0];
+
+const encodeState = (state: MessageState) =>
+  state.kind === "settled" ? { ...state, reasons: Buffer.from(state.reasons).toString("base64") } : state;
+
+/** Writes runs of files with one state, which nearly all of a bundle share. */
 export function encodeStates(files: readonly FileState[]): string {
-  const encode = (state: MessageState) =>
-    state.kind === "settled"
-      ? { ...state, reasons: state.reasons.length === 0 ? "" : Buffer.from(state.reasons).toString("base64") }
-      : state;
-  return JSON.stringify(
-    files.map(({ answered, hasUnpaidHold, parts }) => [answered, hasUnpaidHold, parts.map(encode)]),
-  );
+  const runs: [count: number, ...state: unknown[]][] = [];
+  files.forEach((file, at) => {
+    if (at > 0 && hasSameState(file, files[at - 1]!)) runs.at(-1)![0] += 1;
+    else runs.push([1, file.answered, file.hasUnpaidHold ?? false, file.parts.map(encodeState)]);
+  });
+  return JSON.stringify(runs);
 }
 
 export function restoreStates(files: readonly FileState[], text: string): void {
-  const states = JSON.parse(text, (name, value) => (name === "reasons" ? Buffer.from(value, "base64") : value));
-  for (const [at, file] of files.entries()) [file.answered, file.hasUnpaidHold, file.parts] = states[at];
+  const runs = JSON.parse(text, (name, value) => (name === "reasons" ? Buffer.from(value, "base64") : value));
+  let at = 0;
+  for (const [count, answered, hasUnpaidHold, parts] of runs)
+    for (const end = at + count; at < end; at++)
+      Object.assign(files[at]!, { answered, hasUnpaidHold, parts: [...parts] });
 }

@@ -140,7 +140,7 @@ test("memory holds a bounded number of finished files, and one bank's open files
     cache.release(record);
   };
   for (let id = 0; id < 60; id++) add(id, outcome());
-  expect([cache.records.size, cache.parts.size, cache.hasRoomFor(0)]).toEqual([5, 5, true]);
+  expect([cache.records.size, cache.partsOf(0).size, cache.hasRoomFor(0)]).toEqual([5, 5, true]);
   for (let id = 60; id < 120; id++) add(id, { kind: "pending" });
   expect([cache.hasRoomFor(0), cache.hasRoomFor(1)]).toEqual([false, true]);
 });

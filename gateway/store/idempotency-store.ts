@@ -6,7 +6,7 @@ import { promisify } from "node:util";
 import { deflate, inflate } from "node:zlib";
 import { createKeyedMutex } from "../../lib/async/keyed-mutex.ts";
 import { createBatcher } from "../runtime/batcher.ts";
-import { encodeChunks, runAsInstitution, runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
+import { runAsInstitution, runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import { type Statement, StorageError } from "./database.ts";
 import {
   decodeFiles,
@@ -16,7 +16,8 @@ import {
   type FileRecord,
   type FileState,
   firstKeyOf,
-  keyOf,
+  LINE_END,
+  linesOf,
   matchesQuery,
   type PaymentQuery,
   partOf,
@@ -136,18 +137,23 @@ export class Store {
   /** Makes one durable record. Returns the store's copies, because strings from the parser retain their document. */
   async addAll(records: readonly FileRecord[]): Promise<readonly FileState[]> {
     this.time = Math.max(this.time, ...records.map(({ received }) => received));
-    const bytes = Buffer.concat(await runCooperatively(encodeChunks(encodeFiles(records, this.appliedHeight))));
-    const [files, packed] = await Promise.all([
-      runCooperatively(decodeFiles(bytes)),
-      promisify(deflate)(bytes, { level: 1 }),
-    ]);
+    const { appliedHeight: height } = this;
+    const chunks: Buffer[] = [];
+    const lines = encodeFiles(records).map((line) => {
+      chunks.push(Buffer.from(line), LINE_END);
+      return line;
+    });
+    const files = await runCooperatively(decodeFiles(lines, height));
+    const bytes = Buffer.concat(chunks);
+    const packed = await promisify(deflate)(bytes, { level: 1 });
+    const expiry = files.reduce((last, file) => Math.max(last, file.expiry), 0);
     const record = { id: ++this.newestId, files };
     this.untrimmedBytes += bytes.length;
     if (this.failure !== undefined || this.untrimmedBytes > TRIM_BYTES) this.trim();
     try {
       await this.tables.insert(
         0.7,
-        ["INSERT INTO records VALUES (?, ?, ?)", record.id, Math.max(...files.map(({ expiry }) => expiry)), packed],
+        ["INSERT INTO records VALUES (?, ?, ?, ?)", record.id, expiry, height, packed],
         ["INSERT INTO states (id, keys) VALUES (?, ?)", record.id, this.indexed(record, messageKeysOf(files))],
         this.saveStates(record),
         // With other files open, only `saveChanges` may advance the height.
@@ -171,10 +177,11 @@ export class Store {
 
   private async load(id: number): Promise<StoredRecord | undefined> {
     if (this.cache.records.has(id)) return this.cache.records.get(id);
-    const sql = "SELECT files, states FROM records JOIN states USING (id) WHERE id = ?";
-    const [row] = await this.tables.run<{ files: Uint8Array; states: string }>([sql, id]);
+    const sql = "SELECT height, files, states FROM records JOIN states USING (id) WHERE id = ?";
+    const [row] = await this.tables.run<{ height: number; files: Uint8Array; states: string }>([sql, id]);
     if (row === undefined) return undefined;
-    const record = { id, files: await runCooperatively(decodeFiles(await promisify(inflate)(row.files))) };
+    const lines = linesOf(await promisify(inflate)(row.files));
+    const record = { id, files: await runCooperatively(decodeFiles(lines, row.height)) };
     if (this.cache.records.has(id)) return this.cache.records.get(id);
     restoreStates(record.files, row.states);
     this.cache.pin(record);
@@ -200,7 +207,7 @@ export class Store {
 
   /** Finds a message in memory, where all those of open files are. */
   cachedPart(institution: number, key: string): FilePart | undefined {
-    const part = this.cache.parts.get(keyOf(institution, key));
+    const part = this.cache.partsOf(institution).get(key);
     return part && this.isRetained(part.file) ? part : undefined;
   }
 
@@ -266,7 +273,8 @@ export class Store {
     const before = stateOf(part);
     if (nextMessageState(before, event) === before) return false;
     // A view of the reasons would retain their whole block.
-    part.file.parts[part.part] = event.kind === "settled" ? { ...event, reasons: copyReasons(event.reasons) } : event;
+    const hasView = event.kind === "settled" && event.reasons.buffer.byteLength > 0;
+    part.file.parts[part.part] = hasView ? { ...event, reasons: new Uint8Array(event.reasons) } : event;
     // The other parts are submitted only after the first has been executed.
     if (part.part === 0 && event.kind !== "settled" && event.kind !== before.kind) part.file.parts.fill(event);
     this.markChanged(part.file);
@@ -304,11 +312,12 @@ export class Store {
     const expired: FilePart[] = [];
     for (const { files } of this.cache.pinned)
       for (const file of files)
-        file.parts.forEach((state, part) => {
-          if (state.kind !== "pending" || (part > 0 && file.parts[0]?.kind === "pending")) return;
+        for (let part = 0; part < file.parts.length; part++) {
+          const state = file.parts[part]!;
+          if (state.kind !== "pending" || (part > 0 && file.parts[0]?.kind === "pending")) continue;
           const isExpired = (state.retryAt ?? file.messages[part]?.expiry ?? file.expiry) < time;
           if (isExpired && (state.until ?? 0) <= height) expired.push(partOf(file, part));
-        });
+        }
     return expired;
   }
 
@@ -368,9 +377,6 @@ export class Store {
     for (const record of records) if (!this.changed.has(record)) this.cache.release(record);
   }
 }
-
-const NO_REASONS = new Uint8Array(0);
-const copyReasons = (reasons: Uint8Array) => (reasons.length === 0 ? NO_REASONS : new Uint8Array(reasons));
 
 const SAVE_REPORTS = `INSERT OR IGNORE INTO reports
   SELECT value ->> '$[1].institution', value ->> '$[1].height', value ->> '$[1].position', records.id, value ->> 1

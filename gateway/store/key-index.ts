@@ -16,17 +16,19 @@ export const referenceKeyOf = (institution: number, name: string): number =>
 /** Unpaid payments of one file that are found by their references. The others are found through the file. */
 const MAX_INDEXED_PAYMENTS = 1_000;
 
-export const messageKeysOf = (files: readonly FileState[]): readonly number[] =>
-  files.flatMap(({ institution, messages }) => messages.map(({ key }) => indexKeyOf(institution, key)));
+export function messageKeysOf(files: readonly FileState[]): readonly number[] {
+  const keys: number[] = [];
+  for (const { institution, messages } of files)
+    for (const { key } of messages) keys.push(indexKeyOf(institution, key));
+  return keys;
+}
 
 /** Returns the keys of finished files' unpaid payments. The chain and the archive find the paid ones. */
 export function unpaidKeysOf(files: readonly FileState[]): readonly number[] {
   const keys: number[] = [];
   for (const file of files) {
-    const unpaid =
-      isDone(file.parts) && !(file.parts.length > 0 && file.parts.every(isPaid))
-        ? unpaidPayments(file, MAX_INDEXED_PAYMENTS)
-        : [];
+    if (!isDone(file.parts) || (file.parts.length > 0 && file.parts.every(isPaid))) continue;
+    const unpaid = unpaidPayments(file, MAX_INDEXED_PAYMENTS);
     if (unpaid.length === 0) continue;
     const names = new Set(unpaid.flatMap((one) => REFERENCES.flatMap((name) => one[name] ?? []))).add(file.messageId);
     for (const name of names) keys.push(referenceKeyOf(file.institution, name));

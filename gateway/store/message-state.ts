@@ -40,12 +40,11 @@ export function nextMessageState(before: MessageState, event: MessageState): Mes
   return isOpen || (before.kind === "indeterminate" && event.kind === "settled") ? event : before;
 }
 
+const isLapsed = ({ kind }: MessageState): boolean => kind === "lapsed";
+const isPending = ({ kind }: MessageState): boolean => kind === "pending";
+
 /** True if one of the file's messages will get no verdict here, so that only the chain can answer for the file. */
-export function hasLapsed(parts: readonly MessageState[]): boolean {
-  return parts.some(({ kind }) => kind === "lapsed");
-}
+export const hasLapsed = (parts: readonly MessageState[]): boolean => parts.some(isLapsed);
 
 /** True when no message of the file waits for an outcome. */
-export function isDone(parts: readonly MessageState[]): boolean {
-  return parts.every(({ kind }) => kind !== "pending");
-}
+export const isDone = (parts: readonly MessageState[]): boolean => !parts.some(isPending);

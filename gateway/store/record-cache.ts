@@ -1,5 +1,5 @@
 /** The records in memory: all that are open or have unsaved changes, and the newest others. */
-import { type FilePart, type FileState, keyOf, partOf, type StoredRecord } from "./file-record.ts";
+import { type FilePart, type FileState, partOf, type StoredRecord } from "./file-record.ts";
 import { isDone } from "./message-state.ts";
 
 const MAX_FINISHED_BYTES = 16 * 2 ** 20;
@@ -16,13 +16,18 @@ export class RecordCache {
   /** By id. */
   readonly records = new Map<number, StoredRecord>();
   readonly pinned = new Set<StoredRecord>();
-  /** By institution and message key. */
-  readonly parts = new Map<string, FilePart>();
+  /** By institution. */
+  private readonly parts = new Map<number, Map<string, FilePart>>();
   /** Oldest first. */
   private readonly finished = new Set<StoredRecord>();
   private finishedBytes = 0;
   private pinnedBytes = 0;
   private readonly pinnedBy = new Map<number, number>();
+
+  /** Returns an institution's messages by their keys. */
+  partsOf(institution: number): Map<string, FilePart> {
+    return this.parts.get(institution) ?? this.parts.set(institution, new Map()).get(institution)!;
+  }
 
   hasRoomFor(institution: number): boolean {
     return this.pinnedBytes < MAX_OPEN_BYTES || (this.pinnedBy.get(institution) ?? 0) < RESERVED_BYTES;
@@ -37,11 +42,11 @@ export class RecordCache {
     this.records.set(record.id, record);
     for (const file of record.files) {
       file.stored = record;
-      for (const [at, { key }] of file.messages.entries()) {
-        const name = keyOf(file.institution, key);
-        const other = this.parts.get(name);
+      const parts = this.partsOf(file.institution);
+      for (let at = 0; at < file.messages.length; at++) {
+        const { key } = file.messages[at]!;
         // A message id may be used again after its retention.
-        if (!other || other.file.stored!.id <= record.id) this.parts.set(name, partOf(file, at));
+        if ((parts.get(key)?.file.stored?.id ?? 0) <= record.id) parts.set(key, partOf(file, at));
       }
     }
   }
@@ -62,8 +67,8 @@ export class RecordCache {
     if (this.records.get(record.id) === record) this.records.delete(record.id);
     for (const file of record.files) {
       this.finishedBytes -= bytesOf(file);
-      for (const name of file.messages.map(({ key }) => keyOf(file.institution, key)))
-        if (this.parts.get(name)?.file === file) this.parts.delete(name);
+      const parts = this.partsOf(file.institution);
+      for (const { key } of file.messages) if (parts.get(key)?.file === file) parts.delete(key);
     }
   }
 

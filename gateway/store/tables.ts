@@ -5,7 +5,7 @@ import { type Database, openDatabase, PAGE_BYTES, type Statement } from "./datab
 
 /** A record holds the files of a bundle, or others that came together. What changes is in a small row of its own. */
 const SCHEMA = `
-  CREATE TABLE IF NOT EXISTS records (id INTEGER PRIMARY KEY, expiry INTEGER, files BLOB);
+  CREATE TABLE IF NOT EXISTS records (id INTEGER PRIMARY KEY, expiry INTEGER, height INTEGER, files BLOB);
   CREATE TABLE IF NOT EXISTS states (
     id INTEGER PRIMARY KEY REFERENCES records ON DELETE CASCADE, open INTEGER, keys TEXT, unpaid TEXT, states TEXT);
   CREATE INDEX IF NOT EXISTS open_states ON states (id) WHERE open;

@@ -38,7 +38,10 @@ export async function applyBlock(options: ApplyOptions, block: SettledBlock, mis
   store.appliedHeight = height;
   let includedUpTo = 0;
   const conflicting: (readonly [FilePart, number])[] = [];
-  for (const [at, { institution, messageKey, message, reasons }] of store.hasOpen() ? block.messages.entries() : []) {
+  // One state for all that are paid, which the store then saves as a run.
+  const paid = { kind: "settled", height, time, reasons: new Uint8Array(0) } as const;
+  for (let at = 0; at < block.messages.length && store.hasOpen(); at++) {
+    const { institution, messageKey, message, reasons } = block.messages[at]!;
     const part = store.cachedPart(institution, toHex(messageKey));
     if (part === undefined) continue;
     const state = stateOf(part);
@@ -46,7 +49,7 @@ export async function applyBlock(options: ApplyOptions, block: SettledBlock, mis
     if (state.kind === "pending" && state.refusal && state.refusal === toHex(message))
       store.report(part, { height, time, position, state: { kind: "expired", height, time } });
     else if (part.hash !== toHex(message)) conflicting.push([part, position]);
-    else if (store.apply(part, { kind: "settled", height, time, reasons })) {
+    else if (store.apply(part, reasons.length === 0 ? paid : { ...paid, reasons })) {
       metrics.gateway_settlement_seconds.observe(Math.max(0, (Date.now() - part.file.received) / 1000));
       includedUpTo = Math.max(includedUpTo, part.file.received);
     }

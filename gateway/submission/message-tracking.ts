@@ -11,17 +11,18 @@ import {
   recordLength,
   withSignature,
 } from "../../protocol/codec/payment-message.ts";
-import {
-  decodePrivatePayload,
-  encodePrivatePayload,
-  type PrivateItem,
-  privateLeaf,
-} from "../../protocol/codec/private-payload.ts";
+import { decodePrivatePayload, type PrivateItem, privateLeaf } from "../../protocol/codec/private-payload.ts";
 import type { Digest } from "../../protocol/consensus/types.ts";
 import { sha256 } from "../../protocol/crypto/hash.ts";
 import { findPriorSubmission, type PriorSubmission } from "../chain/message-lookup.ts";
 import type { Directory } from "../chain/participant-directory.ts";
-import { type SignedMessage, signMessage, type UnsignedMessage, zoneIndex } from "../chain/signed-message-builder.ts";
+import {
+  type EntryMessage,
+  type SignedMessage,
+  signMessage,
+  type UnsignedMessage,
+  zoneIndex,
+} from "../chain/signed-message-builder.ts";
 import type { SubmitOptions, SubmitResult } from "../chain/validator-client.ts";
 import type { Payment } from "../iso20022/pacs008/validation.ts";
 import { readPrivateFields } from "../iso20022/private-fields.ts";
@@ -30,7 +31,7 @@ import { orUnknown } from "../store/database.ts";
 import { type FileRecord, paymentsOf } from "../store/file-record.ts";
 import type { SentMessage } from "../store/outbox.ts";
 import { type ClientInstitution, claimToken, type Sender, type SubmissionOptions, signingKeysOf } from "./attempt.ts";
-import { type BundledPayment, type BundlePlace, splitBundle } from "./payment-bundler.ts";
+import { answerAt, type BundledPayment, type BundlePlace, splitBundle } from "./payment-bundler.ts";
 import { adoptedFrom, reconcileMessage } from "./reconciliation.ts";
 import type { SentEntry, TrackedMessage } from "./resubmission.ts";
 
@@ -108,14 +109,20 @@ export function submitSigned(sender: Sender, one: SignedMessage, submitOptions: 
 /** Queues an entry for the next bundle. `file` is recorded with the bundle's others. */
 export function joinBundle(
   sender: Sender,
-  entry: SignedMessage,
+  entry: EntryMessage,
   submitOptions: SubmitOptions,
-  { file, isTracked = true }: { readonly file?: FileRecord; readonly isTracked?: boolean } = {},
+  file: FileRecord | undefined,
+  isTracked = true,
 ): Task<BundlePlace> {
   const { options, client, directory, institution } = sender;
   const zone = zoneIndex({ zone: client.zone, directory });
   const track = (sent: SentEntry) => new TrackedEntry(sender, isTracked ? toHex(entry.key) : "", sent);
   return options.bundles.join({ institution, zone, entry, file, submitOptions, track });
+}
+
+/** Submits an entry with the next bundle. */
+export function* submitEntry(sender: Sender, entry: EntryMessage, submitOptions: SubmitOptions, isTracked = true) {
+  return yield* answerAt(yield* joinBundle(sender, entry, submitOptions, undefined, isTracked));
 }
 
 /** A class, because there is one for each open payment. It keeps no reference to the message's file. */
@@ -220,7 +227,7 @@ class TrackedEntry extends Tracked implements BundledPayment {
       fields: { ...own, kind: creditTransfer, atomic: false, zone, chainId },
       records,
       leaves: privateLeaf(item, sha256),
-      privatePayload: encodePrivatePayload([item]),
+      items: [item],
     };
   }
 

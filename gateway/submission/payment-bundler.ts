@@ -13,12 +13,17 @@ import {
   messageSignedBytes,
   withSignature,
 } from "../../protocol/codec/payment-message.ts";
-import { decodePrivatePayload, joinPrivatePayloads, type PrivateItem } from "../../protocol/codec/private-payload.ts";
+import {
+  decodePrivatePayload,
+  encodePrivatePayload,
+  itemOverheadBytes,
+  type PrivateItem,
+} from "../../protocol/codec/private-payload.ts";
 import { sha256 } from "../../protocol/crypto/hash.ts";
 import { currencyByNumber } from "../../protocol/ledger/accounts/currencies.ts";
 import type { InstitutionKey, Keys } from "../chain/institution-keys.ts";
 import type { Directory } from "../chain/participant-directory.ts";
-import { maxPrivateBytes, type SignedMessage } from "../chain/signed-message-builder.ts";
+import { type EntryMessage, maxPrivateBytes } from "../chain/signed-message-builder.ts";
 import type { SubmitOptions, SubmitResult } from "../chain/validator-client.ts";
 import type { Payment } from "../iso20022/pacs008/validation.ts";
 import { type Batcher, createBatcher } from "../runtime/batcher.ts";
@@ -39,7 +44,7 @@ interface PendingEntry {
   readonly institution: number;
   /** Index of the payment's zone, as in messages. */
   readonly zone: number;
-  readonly entry: SignedMessage;
+  readonly entry: EntryMessage;
   /** Present if its file is to be recorded with the bundle. */
   readonly file: FileRecord | undefined;
   readonly submitOptions: SubmitOptions;
@@ -115,7 +120,7 @@ function createQueue(options: BundlesOptions, delegate: InstitutionKey | undefin
   let inFlight: Promise<number> | undefined;
 
   async function recordAndSubmit(queued: readonly PendingEntry[]): Promise<readonly (BundlePlace | Error)[]> {
-    const files = queued.flatMap(({ file }) => file ?? []);
+    const files = queued.map(({ file }) => file).filter((file) => file !== undefined);
     const states = files.length === 0 ? [] : await options.store.addAll(files).catch((error: Error) => error);
     // The refusals that end open files have no record, and must leave even while the store is full.
     const leaving = states instanceof Error ? queued.filter(({ file }) => !file) : queued;
@@ -135,7 +140,7 @@ function createQueue(options: BundlesOptions, delegate: InstitutionKey | undefin
   return createBatcher<PendingEntry, BundlePlace | Error>({
     maxItems: maxBundleEntries,
     maxBytes: maxPrivateBytes,
-    sizeOf: ({ entry }) => entry.privatePayload.length + entryLength,
+    sizeOf: ({ entry }) => entry.item.content.length + itemOverheadBytes + entryLength,
     linger: async (queued) => linger(queued, await inFlight),
     send: (queued) => runAsInstitution("bundles", () => recordAndSubmit(queued)),
   });
@@ -150,7 +155,7 @@ async function signAndSubmit(
   const { zone, submitOptions } = queued[0]!;
   // Tracking gets views of the bundle's memory, so that it retains nothing else.
   const entries = Buffer.concat(queued.map(({ entry }) => entry.message));
-  const privatePayload = joinPrivatePayloads(queued.map(({ entry }) => entry.privatePayload));
+  const privatePayload = encodePrivatePayload(queued.map(({ entry }) => entry.item));
   const items = decodePrivatePayload(privatePayload);
   if (items.kind === "refused") throw new Error(items.error.reason);
   const payments = splitBundle(entries, items.value, zone).map((sent, at) => queued[at]!.track(sent));
@@ -159,7 +164,7 @@ async function signAndSubmit(
   const chainId = directory()?.chainDigest;
   if (delegate === undefined || chainId === undefined) return submitUnbundled();
   const { publicKey, sign } = delegate.signer;
-  const privateRoot = merkleRoot(Buffer.concat(queued.map(({ entry }) => entry.leaves)));
+  const privateRoot = merkleRoot(Buffer.concat(queued.map(({ entry }) => entry.leaf)));
   const unsigned = buildUnsignedBundle({ chainId, zone, delegate: publicKey, signedAt: now(), privateRoot }, entries);
   const signed = await sign(messageSignedBytes(unsigned, sha256));
   if (signed.kind === "failed") return submitUnbundled();

@@ -6,6 +6,7 @@
  * one record, one signature and one submission for a bundle. Only a document that needs a lookup waits by itself.
  */
 
+import { finished } from "../../lib/async/slices.ts";
 import { type Task, wait } from "../runtime/tasks.ts";
 import { withSpan } from "../runtime/telemetry.ts";
 import { type FilePart, keyOf } from "../store/file-record.ts";
@@ -14,26 +15,20 @@ import {
   type PreparedFile,
   type ReceivedFile,
   type Route,
+  type Sender,
   type SubmissionAttempt,
   type SubmissionOptions,
   senderOf,
 } from "./attempt.ts";
 import { predictFile } from "./dry-run.ts";
 import { isBundled, restoreTracking } from "./message-tracking.ts";
-import {
-  admitFile,
-  extractPaymentOrder,
-  type FileFingerprint,
-  fingerprintOf,
-  isSameFile,
-  validateFile,
-} from "./pre-signing-checks.ts";
+import { admitFile, extractPaymentOrder, isSameFile, validateFile } from "./pre-signing-checks.ts";
 import { createExpiryQueue } from "./refusals.ts";
 import { refuseFile, refuseUnreadable } from "./refuse-file.ts";
 import { bundleRoute } from "./routes/bundle.ts";
 import { ownSignatureRoute } from "./routes/own-signature.ts";
 import { screenFile } from "./screen-file.ts";
-import { declineUsedId, type FileResult, ID_IN_USE, recordFileMetrics } from "./submission-results.ts";
+import { countFile, declineUsedId, type FileResult, ID_IN_USE } from "./submission-results.ts";
 
 function* acceptFile(attempt: SubmissionAttempt): Task<FileResult> {
   const { client, file, offLedgerRoute } = attempt;
@@ -59,26 +54,35 @@ function ledgerRouteOf(attempt: SubmissionAttempt, { checked }: PreparedFile): R
 }
 
 function send(attempt: SubmissionAttempt, prepared: PreparedFile, route: Route): Task<FileResult> {
-  return withSpan("gateway.file", { "payment.count": prepared.checked.payments.length }, function* (traceparent) {
-    const signed = yield* route.sign(attempt, prepared, traceparent);
-    if (signed.kind !== "signed") return signed;
-
-    const recorded = yield* route.record(attempt, signed);
-    if (recorded.kind !== "recorded") return recorded;
-
-    const failure = yield* route.submit(attempt, recorded);
-    if (failure) return failure;
-
-    return yield* route.report(attempt, recorded);
-  });
+  const attributes = { "payment.count": prepared.checked.payments.length };
+  return withSpan("gateway.file", attributes, (traceparent) => followRoute(attempt, prepared, route, traceparent));
 }
 
-/** Returns the file's answer: a rejection only once the ledger has made it final. */
-function* answerFile(attempt: SubmissionAttempt): Task<FileResult> {
+function* followRoute(
+  attempt: SubmissionAttempt,
+  prepared: PreparedFile,
+  route: Route,
+  traceparent: string,
+): Task<FileResult> {
+  const signed = yield* route.sign(attempt, prepared, traceparent);
+  if (signed.kind !== "signed") return signed;
+
+  const recorded = yield* route.record(attempt, signed);
+  if (recorded.kind !== "recorded") return recorded;
+
+  const failure = yield* route.submit(attempt, recorded);
+  if (failure) return failure;
+
+  return yield* route.report(attempt, recorded);
+}
+
+/** Returns the answer to a rejected file: the rejection only once the ledger has made it final. */
+function* makeFinal(
+  attempt: SubmissionAttempt,
+  rejection: FileResult & { readonly kind: "rejected" },
+): Task<FileResult> {
   const { options, messageId } = attempt;
-  const result = yield* acceptFile(attempt);
-  if (result.kind !== "rejected") return result;
-  const refused = yield* wait(refuseFile(attempt, result));
+  const refused = yield* wait(refuseFile(attempt, rejection));
   if (refused.kind !== "prepared") return refused;
   // A copy of the file was executed first. Sending this one, with every payment refused, adopts that outcome.
   const adopted = yield* send(attempt, refused, ledgerRouteOf(attempt, refused));
@@ -98,9 +102,10 @@ export interface Pipeline {
   hasOpen(): boolean;
 }
 
-interface InFlightFile extends FileFingerprint, Pick<SubmissionAttempt, "lastDate"> {
+interface InFlightFile {
+  readonly attempt: SubmissionAttempt;
   /** Present once a retry waits for the answer. */
-  shared?: PromiseWithResolvers<FileResult>;
+  shared: undefined | PromiseWithResolvers<FileResult>;
 }
 
 /** `clients`: by BIC. */
@@ -109,20 +114,17 @@ export function createPipeline(options: SubmissionOptions, clients: ReadonlyMap<
   const inFlight = new Map<string, InFlightFile>();
   let turns = 0;
 
-  function* counted(result: FileResult, startedAt: number): Task<FileResult> {
-    yield* recordFileMetrics(options.metrics, result, performance.now() - startedAt);
-    return result;
-  }
-
   /** A concurrent retry shares the first attempt's answer. */
   function* answerOnce(attempt: SubmissionAttempt, startedAt: number): Task<FileResult> {
     const key = keyOf(attempt.institution, attempt.messageId);
     const first = inFlight.get(key);
     if (first) return yield* followFirst(first, attempt);
-    const own: InFlightFile = Object.assign(fingerprintOf(attempt), { lastDate: attempt.lastDate });
+    const own: InFlightFile = { attempt, shared: undefined };
     inFlight.set(key, own);
     try {
-      const result = yield* counted(yield* answerFile(attempt), startedAt);
+      const accepted = yield* acceptFile(attempt);
+      const result = accepted.kind === "rejected" ? yield* makeFinal(attempt, accepted) : accepted;
+      countFile(options.metrics, result, startedAt);
       own.shared?.resolve(result);
       return result;
     } catch (error) {
@@ -134,16 +136,13 @@ export function createPipeline(options: SubmissionOptions, clients: ReadonlyMap<
   }
 
   return {
-    *receive(client, file) {
+    receive(client, file) {
       const startedAt = performance.now();
       const sender = senderOf(options, client);
-      if ("kind" in sender) return sender;
+      if ("kind" in sender) return finished(sender);
       const order = extractPaymentOrder(file.parsed, options.now());
-      if (order.kind !== "order") {
-        if (file.isDryRun) return order;
-        const result = order.kind === "rejected" ? yield* wait(refuseUnreadable(sender, file.digest, order)) : order;
-        return yield* counted(result, startedAt);
-      }
+      if (order.kind !== "order")
+        return file.isDryRun ? finished(order) : wait(answerUnreadable(sender, file, order, startedAt));
       const { transfer, lastDate } = order;
       const attempt: SubmissionAttempt = {
         kind: "attempt",
@@ -158,7 +157,7 @@ export function createPipeline(options: SubmissionOptions, clients: ReadonlyMap<
         turn: file.isDryRun ? 0 : turns++,
         offLedgerRoute: options.offLedger.routeOf(transfer),
       };
-      return yield* file.isDryRun ? acceptFile(attempt) : answerOnce(attempt, startedAt);
+      return file.isDryRun ? acceptFile(attempt) : answerOnce(attempt, startedAt);
     },
     refuseExpired: createExpiryQueue(options, clients),
     isInFlight: (institution, messageId) => inFlight.has(keyOf(institution, messageId)),
@@ -167,10 +166,17 @@ export function createPipeline(options: SubmissionOptions, clients: ReadonlyMap<
   };
 }
 
+async function answerUnreadable(sender: Sender, { digest }: ReceivedFile, proposed: FileResult, startedAt: number) {
+  const result = proposed.kind === "rejected" ? await refuseUnreadable(sender, digest, proposed) : proposed;
+  countFile(sender.options.metrics, result, startedAt);
+  return result;
+}
+
 function* followFirst(first: InFlightFile, retry: SubmissionAttempt): Task<FileResult> {
   // A copy with a later date would still be valid when the id is forgotten, so it must not share a rejection.
-  const isLater = (retry.lastDate ?? 0) > (first.lastDate ?? 0);
-  if (isLater || !isSameFile(first, fingerprintOf(retry))) return ID_IN_USE;
+  const { lastDate = 0, file, transfer } = first.attempt;
+  const isLater = (retry.lastDate ?? 0) > lastDate;
+  if (isLater || !isSameFile({ digest: file.digest, content: transfer.content }, retry)) return ID_IN_USE;
   first.shared ??= Promise.withResolvers();
   return yield* wait(first.shared.promise);
 }

@@ -1,5 +1,6 @@
 /** Checks before signing: message type, idempotency, and validation of each payment. */
 
+import { finished, mapSliced, type Work } from "../../lib/async/slices.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { currencyOf } from "../../protocol/ledger/accounts/currencies.ts";
 import { isReceived } from "../../protocol/ledger/payments/receipt-codes.ts";
@@ -88,19 +89,12 @@ export function extractPaymentOrder(
   return { kind: "order", transfer: parsed.transfer, lastDate };
 }
 
-/** Idempotency fingerprint: digests of a file's bytes and of its payments. */
-export interface FileFingerprint {
-  readonly digest: string;
-  readonly content?: string | undefined;
-}
-
-export function fingerprintOf({ file, transfer }: SubmissionAttempt): FileFingerprint {
-  return { digest: file.digest, content: transfer.content };
-}
-
 /** True for the same bytes, or the same payments in another envelope, version, copy mark or creation time. */
-export function isSameFile(first: FileFingerprint, retry: FileFingerprint): boolean {
-  return first.digest === retry.digest || first.content === retry.content;
+export function isSameFile(
+  first: Pick<FileRecord, "digest" | "content">,
+  { file, transfer }: SubmissionAttempt,
+): boolean {
+  return first.digest === file.digest || first.content === transfer.content;
 }
 
 /** A file that may be validated. `record`: that of an earlier attempt that got no answer. */
@@ -110,15 +104,21 @@ interface AdmittedFile {
 }
 
 /** Answers a file by this gateway's record of an earlier one with its id, unless this attempt has to complete that. */
-export function* admitFile(attempt: SubmissionAttempt): Task<AdmittedFile | FileResult> {
-  const { options, client, directory, institution, messageId } = attempt;
-  const record = options.store.mayHave(institution, firstKeyOf(messageId))
-    ? yield* wait(findRecord(attempt))
-    : undefined;
-  if (record && !isSameFile(record, fingerprintOf(attempt))) return yield* wait(answerAfter(attempt, record));
-  if (record && outlivesRejection(attempt, record)) return declineUsedId(options.now(), messageId);
+export function admitFile(attempt: SubmissionAttempt): Task<AdmittedFile | FileResult> {
+  const { options, institution, messageId } = attempt;
+  const mayBeRecorded = options.store.mayHave(institution, firstKeyOf(messageId));
+  return mayBeRecorded ? wait(admitByRecord(attempt)) : finished(admit(attempt, undefined));
+}
+
+async function admitByRecord(attempt: SubmissionAttempt): Promise<AdmittedFile | FileResult> {
+  const record = await findRecord(attempt);
+  if (record && !isSameFile(record, attempt)) return answerAfter(attempt, record);
+  if (record && outlivesRejection(attempt, record)) return declineUsedId(attempt.options.now(), attempt.messageId);
   // A part may have settled although the rest was never submitted.
-  if (record && (record.answered || isDone(record.parts))) return yield* wait(replayResult(attempt, record));
+  return record && (record.answered || isDone(record.parts)) ? replayResult(attempt, record) : admit(attempt, record);
+}
+
+function admit({ client, directory }: SubmissionAttempt, record: FileState | undefined): AdmittedFile | FileResult {
   // Its messages would have no zone, and recording them would block the file after the configuration is fixed.
   const zoneError = missingZoneError(directory, client.zone);
   return zoneError === undefined ? { kind: "admitted", record } : unavailable(zoneError);
@@ -392,38 +392,38 @@ type RecordInput = Pick<SubmissionAttempt, "institution" | "messageId" | "transf
 };
 
 /** Builds a file's record for the store. */
-export function* buildFileRecord(
+export function buildFileRecord(
   { options, client, institution, messageId, transfer, file, lastDate, screened }: RecordInput,
   { checked, expiry }: Pick<PreparedFile, "checked" | "expiry">,
   messages: readonly (MessageSummary & { readonly hash?: Uint8Array })[],
-): Generator<void, FileRecord> {
-  const { group, transactions, version } = transfer;
+): Work<FileRecord> {
+  const { group, transactions, version, content } = transfer;
   const { creationTime, numberOfTransactions, controlSum } = group;
-  const payments: FilePayment[] = [];
+  const hashed = new Array<FileRecord["messages"][number]>(messages.length);
   // `checked` lists valid and refused payments separately, each in the order of the file.
   let valid = 0;
-  let refused = 0;
-  for (const index of transactions.keys()) {
-    if (index > 0) yield;
-    const finding = checked.refused[refused]?.index === index ? checked.refused[refused++]?.finding : undefined;
-    const payment = finding === undefined ? checked.payments[valid++]! : undefined;
-    const references = referencesAt(transfer, index, payment ?? keysAt(client, transfer, index));
-    if (screened) Object.assign(references, { screening: screened[index] });
+  function paymentAt(at: number): FilePayment {
+    // No file has more messages than payments, so they share these steps.
+    if (at < messages.length) hashed[at] = toFileMessage(messages[at]!);
+    const finding = checked.refused[at - valid]?.index === at ? checked.refused[at - valid]!.finding : undefined;
+    const payment = finding ? undefined : checked.payments[valid++]!;
+    const { instructionId, endToEndId, transactionId, debtorAgent, uetr, reference, kind, statedUetr } = referencesAt(
+      transfer,
+      at,
+      payment ?? keysAt(client, transfer, at),
+    );
     // A copy may make a payment that is refused here.
-    const currency = payment?.currency ?? currencyOf(transactions[index]!.currency ?? "")?.numeric;
-    if (finding !== undefined) payments.push({ ...references, currency, refused: reasonOfFinding(finding) });
-    else payments.push(Object.assign(references, { note: payment?.note, currency, valueDate: payment?.valueDate }));
+    const currency = payment?.currency ?? currencyOf(transactions[at]!.currency ?? "")?.numeric;
+    const refused = finding && reasonOfFinding(finding);
+    // biome-ignore format: references, then what this gateway has made of them.
+    return { instructionId, endToEndId, transactionId, debtorAgent, uetr, reference, kind, statedUetr,
+      currency, valueDate: payment?.valueDate, note: payment?.note, screening: screened?.[at], refused };
   }
-  const hashed: FileRecord["messages"][number][] = [];
-  for (const { key, hash = new Uint8Array(0), count, fingerprint, expiry } of messages) {
-    if (hashed.length > 0) yield;
-    hashed.push({ key: toHex(key), hash: toHex(hash), count, fingerprint, expiry });
-  }
-  return {
+  return mapSliced(transactions.length, paymentAt, (payments) => ({
     institution,
     messageId,
     digest: file.digest,
-    content: transfer.content,
+    content,
     version,
     received: options.now(),
     expiry,
@@ -431,5 +431,9 @@ export function* buildFileRecord(
     original: { creationTime, numberOfTransactions, controlSum },
     payments,
     messages: hashed,
-  };
+  }));
+}
+
+function toFileMessage({ key, hash, count, fingerprint, expiry }: MessageSummary & { readonly hash?: Uint8Array }) {
+  return { key: toHex(key), hash: hash ? toHex(hash) : "", count, fingerprint, expiry };
 }

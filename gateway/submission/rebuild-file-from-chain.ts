@@ -76,8 +76,8 @@ export function sliceRecord(record: FileRecord, part: number): FileRecord {
   const payments = paymentsOf(record, part);
   const { institution, messageId, version, expiry } = record;
   return {
-    ...EMPTY_RECORD,
-    original: { ...EMPTY_RECORD.original, creationTime: record.original.creationTime },
+    received: 0,
+    original: { creationTime: record.original.creationTime, numberOfTransactions: undefined, controlSum: undefined },
     institution,
     messageId,
     version,

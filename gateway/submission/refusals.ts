@@ -13,16 +13,15 @@ import { hasClosed } from "../chain/settlement-date.ts";
 import {
   buildRefusal,
   fileFingerprint,
-  type SignedMessage,
+  type Submittable,
   signMessage,
   toEntry,
 } from "../chain/signed-message-builder.ts";
-import type { SubmitResult } from "../chain/validator-client.ts";
 import { orderTypeOf } from "../iso20022/message-table.ts";
 import { REASONS } from "../iso20022/reason-codes.ts";
 import type { StatusReason } from "../iso20022/writers/pacs002-status.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
-import { runTask, type Task } from "../runtime/tasks.ts";
+import { runTask } from "../runtime/tasks.ts";
 import { orUnknown } from "../store/database.ts";
 import { type FilePart, type FileRecord, paymentsOf, stateOf } from "../store/file-record.ts";
 import {
@@ -35,8 +34,7 @@ import {
   senderOf,
   signingKeysOf,
 } from "./attempt.ts";
-import { isBundled, joinBundle, submitSigned } from "./message-tracking.ts";
-import { answerAt } from "./payment-bundler.ts";
+import { isBundled, submitEntry, submitSigned } from "./message-tracking.ts";
 import { type FileResult, NO_KEY, NOT_EXECUTED_YET, unavailable } from "./submission-results.ts";
 
 /** How long a refusal may wait for its block, ms. It is never resubmitted: the next try signs a new one. */
@@ -72,7 +70,7 @@ export async function signRecord(
   content: Refusal,
   lastDate: number | undefined,
   { fencingToken, expiry }: { readonly fencingToken: number; readonly expiry: number },
-): Promise<SignedMessage | Retry> {
+): Promise<Submittable | Retry> {
   const { client, directory, institution } = sender;
   const zoneError = missingZoneError(directory, client.zone);
   if (zoneError !== undefined) return unavailable(zoneError);
@@ -90,13 +88,12 @@ export async function signRecord(
 }
 
 /** Returns undefined if validators have this refusal, or another message with its id. */
-async function submitRefusal(sender: Sender, refusal: SignedMessage): Promise<Retry | undefined> {
+async function submitRefusal(sender: Sender, refusal: Submittable): Promise<Retry | undefined> {
   const { submitTimeoutMs: timeoutMs, metrics } = sender.options;
   const submitOptions = { traceparent: "", timeoutMs, first: refusal.hash[0]! };
-  function* submitEntry(): Task<SubmitResult> {
-    return yield* answerAt(yield* joinBundle(sender, refusal, submitOptions, { isTracked: false }));
-  }
-  const answer = await (refusal.isEntry ? runTask(submitEntry()) : submitSigned(sender, refusal, submitOptions, false));
+  const answer = await ("item" in refusal
+    ? runTask(submitEntry(sender, refusal, submitOptions, false))
+    : submitSigned(sender, refusal, submitOptions, false));
   metrics.gateway_submissions_total.inc({ outcome: answer.kind });
   if (answer.kind === "busy" || answer.kind === "unavailable") return answer;
   if (answer.kind === "accepted" || answer.code === "DU01") return undefined;
@@ -114,7 +111,7 @@ export const proposeRefusal = (sender: Sender, file: FileRecord, reason: StatusR
 export async function useUpId(
   sender: Sender,
   file: Pick<FileRecord, "messageId" | "digest" | "content" | "lastDate">,
-  sign: () => Promise<SignedMessage | Executed | Retry>,
+  sign: () => Promise<Submittable | Executed | Retry>,
 ): Promise<Decided | Retry> {
   const { options, directory, institution } = sender;
   // The refusal would also hide what the archive knows under this id.

@@ -9,7 +9,7 @@ import { tryParseJson } from "../../lib/json.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { decisionRecord } from "../../protocol/codec/decision-record.ts";
 import { creditTransfer, readRecord, recordLength, writeRecord } from "../../protocol/codec/payment-message.ts";
-import { encodePrivatePayload, privateLeaf } from "../../protocol/codec/private-payload.ts";
+import { privateLeaf } from "../../protocol/codec/private-payload.ts";
 import { sha256 } from "../../protocol/crypto/hash.ts";
 import type { PendingPayment } from "../../protocol/proto/validator/v1/validator_pb.js";
 import {
@@ -97,9 +97,8 @@ function signDecision(
   const zone = zoneIndex({ zone: client.zone, directory });
   const chainId = directory.chainDigest;
   const fields = { kind: creditTransfer, atomic: false, messageKey: key, institution, zone, chainId, expiry };
-  const privatePayload = encodePrivatePayload([item]);
   const [own] = signingKeysOf({ client, directory, institution });
   return (
-    own && signMessage({ key, count: 1, fingerprint: "", expiry, fields, records, leaves, privatePayload }, own.signer)
+    own && signMessage({ key, count: 1, fingerprint: "", expiry, fields, records, leaves, items: [item] }, own.signer)
   );
 }

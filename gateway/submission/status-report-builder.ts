@@ -1,6 +1,7 @@
 /** Makes status reports from a file's record and the state of its messages. */
 
 import { hash } from "node:crypto";
+import { mapSliced, type Work } from "../../lib/async/slices.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { pendingId } from "../../protocol/codec/pending-payment.ts";
 import { isPending, isRejection, receiptCode } from "../../protocol/ledger/payments/receipt-codes.ts";
@@ -10,7 +11,9 @@ import type { Directory } from "../chain/participant-directory.ts";
 import { reasonOf } from "../chain/receipt-reason-codes.ts";
 import type { Resolved } from "../chain/recent-blocks.ts";
 import { settlementDateOf } from "../chain/settlement-date.ts";
+import { deriveMessageId } from "../iso20022/envelope.ts";
 import { formatTime } from "../iso20022/field-validation.ts";
+import type { RecordedReferences } from "../iso20022/payment-keys.ts";
 import { REASONS } from "../iso20022/reason-codes.ts";
 import type { Status, StatusReport, TransactionStatus } from "../iso20022/writers/pacs002-status.ts";
 import type { FilePayment, FileRecord } from "../store/file-record.ts";
@@ -26,53 +29,50 @@ export type IsOrdered = (part: number) => boolean;
 type MessageStates = { readonly parts: readonly MessageState[]; readonly directory?: Directory | undefined };
 
 /** Reports on a recorded file. The report for `accepted` never changes. */
-export function* buildStatusReport(
+export function buildStatusReport(
   record: FileRecord,
   file: MessageStates,
   moment: ReportTime,
-  isOrdered: IsOrdered = () => false,
-): Generator<void, StatusReport> {
-  // The state is copied, so that changes during the work do not mix into this report.
-  const state = { parts: [...file.parts], directory: file.directory };
-  const transactions: TransactionStatus[] = [];
-  let statuses = "";
-  for (const transaction of transactionsOf(record, state, moment, isOrdered)) {
-    if (transactions.length > 0) yield;
-    transactions.push(transaction);
-    statuses += transaction.status;
-    // Hashing those of a large file at once would take many time slices.
-    if (statuses.length > 4_096) statuses = hash("sha256", statuses);
-  }
-  if (moment === "accepted") return reportOn(record, moment, record.received, transactions);
-  return reportOn(record, statuses, lastChange(record, state), transactions);
-}
-
-function* transactionsOf(
-  record: FileRecord,
-  state: MessageStates,
-  moment: ReportTime,
-  isOrdered: IsOrdered,
-): Generator<TransactionStatus> {
+  isOrdered?: IsOrdered,
+): Work<StatusReport> {
+  const { payments, messages } = record;
+  // The states are copied, so that changes during the work do not mix into this report.
+  const parts = file.parts.slice();
   let part = 0;
-  let position = 0;
-  for (const payment of record.payments) {
-    const { instructionId, endToEndId, transactionId, uetr, statedUetr } = payment;
-    while (position >= (record.messages[part]?.count ?? Number.POSITIVE_INFINITY)) {
-      part += 1;
-      position = 0;
-    }
-    const own = state.parts[part];
-    const reason = refusalOf(payment, own, position);
+  let first = 0;
+  let statuses = "";
+  function statusAt(at: number): TransactionStatus {
+    while (at - first >= (messages[part]?.count ?? Number.POSITIVE_INFINITY)) first += messages[part++]!.count;
+    const payment = payments[at]!;
+    const state = parts[part];
+    const reason = refusalOf(payment, state, at - first);
     const outcome = reason
       ? ({ status: "RJCT", reason } as const)
-      : own?.kind === "settled" && moment === "now"
-        ? outcomeInBlock(own, record.messages[part]?.hash ?? "", position, payment.currency, state.directory)
-        : outcomeOf(own, position, moment, () => isOrdered(part));
+      : state?.kind === "settled" && moment === "now"
+        ? outcomeInBlock(state, messages[part]?.hash ?? "", at - first, payment.currency, file.directory)
+        : outcomeOf(state, at - first, moment, isOrdered?.(part));
+    statuses += outcome.status;
+    // Hashing those of a large file at once would take many time slices.
+    if (statuses.length > 4_096) statuses = hash("sha256", statuses);
     // Later reports are the same at every gateway, and only this one has the note.
-    const note = moment === "now" || reason ? undefined : payment.note;
-    yield { instructionId, endToEndId, transactionId, uetr, statedUetr, ...outcome, note };
-    position += 1;
+    return statusOf(payment, outcome, moment === "now" || reason ? undefined : payment.note);
   }
+  return mapSliced(payments.length, statusAt, (transactions) =>
+    moment === "accepted"
+      ? reportOn(record, moment, record.received, transactions)
+      : reportOn(record, statuses, parts.reduce(laterChange, record.received), transactions),
+  );
+}
+
+/** Lists every field, because merging objects by spread is slow. */
+export function statusOf(
+  { instructionId, endToEndId, transactionId, uetr, statedUetr }: RecordedReferences,
+  { status, reason, settlementDate, pendingId, pending }: Outcome,
+  note?: string,
+): TransactionStatus {
+  // biome-ignore format: references, then the outcome.
+  return { instructionId, endToEndId, transactionId, uetr, statedUetr,
+    status, reason, settlementDate, pendingId, pending, note };
 }
 
 /** Returns why the copy that was executed refused a payment. Without a message, the record's own reason stands. */
@@ -148,18 +148,13 @@ function outcomeInBlock(
     : outcome;
 }
 
-function outcomeOf(
-  part: MessageState | undefined,
-  position: number,
-  moment: ReportTime,
-  ordered: () => boolean,
-): Outcome {
+function outcomeOf(part: MessageState | undefined, position: number, moment: ReportTime, isOrdered = false): Outcome {
   if (part?.kind === "refused") return { status: "RJCT", reason: { code: part.code, message: part.message } };
   if (part === undefined || moment === "accepted") return { status: "ACTC", reason: undefined };
   switch (part.kind) {
     case "lapsed":
     case "pending":
-      return { status: ordered() ? "ACSP" : "ACTC", reason: undefined };
+      return { status: isOrdered ? "ACSP" : "ACTC", reason: undefined };
     case "indeterminate":
       return INDETERMINATE;
     case "expired":
@@ -173,6 +168,7 @@ function outcomeOf(
 
 /** Returns a file's status: the one that all payments share, `PART` if only some are rejected, else the earliest. */
 export function groupStatus(transactions: readonly Pick<TransactionStatus, "status">[]): Status {
+  if (transactions.length === 1) return transactions[0]!.status;
   const has = (wanted: Status) => transactions.some(({ status }) => status === wanted);
   const earliest = (["ACTC", "ACSP", "PDNG", "ACSC"] as const).find(has);
   if (earliest === undefined) return "RJCT";
@@ -180,20 +176,18 @@ export function groupStatus(transactions: readonly Pick<TransactionStatus, "stat
 }
 
 /** Reports on the payments of one message that a block has resolved. `record` has those payments alone. */
-export function* buildResolutionReport(
+export function buildResolutionReport(
   record: FileRecord,
   resolutions: readonly Resolution[],
   { height, time }: { readonly height: number; readonly time: number },
   directory: Directory,
-): Generator<void, StatusReport> {
-  const transactions: TransactionStatus[] = [];
-  for (const [at, { code, reasonCode }] of resolutions.entries()) {
-    const { instructionId, endToEndId, transactionId, uetr, statedUetr, currency } = record.payments[at]!;
-    const outcome = outcomeOfResolution(directory, { height, time, code, reasonCode }, currency);
-    transactions.push({ instructionId, endToEndId, transactionId, uetr, statedUetr, ...outcome });
-    yield;
+): Work<StatusReport> {
+  function statusAt(at: number): TransactionStatus {
+    const { code, reasonCode } = resolutions[at]!;
+    const payment = record.payments[at]!;
+    return statusOf(payment, outcomeOfResolution(directory, { height, time, code, reasonCode }, payment.currency));
   }
-  return reportOn(record, `resolved in ${height}`, time, transactions);
+  return mapSliced(resolutions.length, statusAt, (all) => reportOn(record, `resolved in ${height}`, time, all));
 }
 
 /** Reports to the creditor's bank on the requests with these MsgIds. `version` is a bank's claim. */
@@ -205,7 +199,7 @@ export function buildRequestReport(
 ) {
   const messageId = requestIds.length === 1 ? requestIds[0] : undefined;
   return {
-    messageId: `O${hash("sha256", `${requestIds}/${transactions.map(({ status }) => status)}`).slice(0, 34)}`,
+    messageId: deriveMessageId("O", `${requestIds}/${transactions.map(({ status }) => status)}`),
     time,
     version: /^pacs\.008\.001\.\d\d$/.exec(version ?? "")?.[0] ?? "pacs.008.001.08",
     original: { messageId, creationTime: undefined, numberOfTransactions: undefined, controlSum: undefined },
@@ -220,7 +214,7 @@ function reportOn(record: FileRecord, statuses: string, time: number, transactio
   const { institution, messageId, digest, version } = record;
   const { creationTime, numberOfTransactions, controlSum } = record.original;
   return {
-    messageId: `S${hash("sha256", `${institution}/${digest}/${statuses}/${messageId}`).slice(0, 34)}`,
+    messageId: deriveMessageId("S", `${institution}/${digest}/${statuses}/${messageId}`),
     time,
     version,
     original: { messageId, creationTime, numberOfTransactions, controlSum },
@@ -230,9 +224,5 @@ function reportOn(record: FileRecord, statuses: string, time: number, transactio
   };
 }
 
-function lastChange(record: FileRecord, state: MessageStates): number {
-  let time = record.received;
-  for (const part of state.parts)
-    if (part.kind === "settled" || part.kind === "expired") time = Math.max(time, part.time);
-  return time;
-}
+const laterChange = (time: number, state: MessageState): number =>
+  "time" in state ? Math.max(time, state.time) : time;

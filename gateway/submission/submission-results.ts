@@ -1,6 +1,7 @@
 /** Results of submitting a file, and the rejections that a gateway proposes. */
 
-import { hash } from "node:crypto";
+import { mapSliced } from "../../lib/async/slices.ts";
+import { deriveMessageId } from "../iso20022/envelope.ts";
 import type { CreditTransfer } from "../iso20022/message-type.ts";
 import type { RefusedPayment } from "../iso20022/pacs008/validation.ts";
 import { type Finding, reasonOfFinding } from "../iso20022/reason-codes.ts";
@@ -9,6 +10,7 @@ import type { StatusReport, TransactionStatus } from "../iso20022/writers/pacs00
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import type { Metrics } from "../runtime/metrics.ts";
 import { NO_VERDICT } from "./idempotency.ts";
+import { statusOf } from "./status-report-builder.ts";
 
 export type FileResult =
   /** Every message of the file was accepted, or has an outcome. */
@@ -35,10 +37,8 @@ export const asFinal = (result: FileResult): FileResult =>
 
 /** Wraps a report as a result; `repeated` marks an idempotent replay. */
 export function toFileResult(messageId: string, report: StatusReport, repeated = false): FileResult {
-  const more = repeated ? ({ repeated } as const) : {};
-  return report.status === "RJCT"
-    ? { kind: "rejected", report, ...more }
-    : { kind: "accepted", messageId, report, ...more };
+  if (report.status === "RJCT") return { kind: "rejected", report, ...(repeated && { repeated }) };
+  return repeated ? { kind: "accepted", messageId, report, repeated } : { kind: "accepted", messageId, report };
 }
 
 type DeclineReason = { readonly reason: string; readonly description: string };
@@ -83,33 +83,19 @@ export function rejectAtomicFile(time: number, { group, version }: CreditTransfe
 }
 
 /** Rejects a file whose payments are all invalid, with the reason for each. */
-export async function rejectAllPayments(
+export function rejectAllPayments(
   time: number,
   transfer: CreditTransfer,
   refused: readonly RefusedPayment[],
 ): Promise<FileResult> {
-  return rejectFile(time, transfer.group, transfer.version, [], await runCooperatively(statusesOf(transfer, refused)));
-}
-
-function* statusesOf(
-  { transactions }: CreditTransfer,
-  refused: readonly RefusedPayment[],
-): Generator<void, readonly TransactionStatus[]> {
-  const statuses: TransactionStatus[] = [];
-  for (const { index, finding } of refused) {
-    const { instructionId, endToEndId, transactionId, uetr, originalUetr: statedUetr } = transactions[index]!;
-    statuses.push({
-      instructionId,
-      endToEndId,
-      transactionId,
-      uetr,
-      statedUetr,
-      status: "RJCT",
-      reason: reasonOfFinding(finding),
-    });
-    yield;
+  function statusAt(at: number): TransactionStatus {
+    const { index, finding } = refused[at]!;
+    const { instructionId, endToEndId, transactionId, uetr, originalUetr: statedUetr } = transfer.transactions[index]!;
+    const references = { instructionId, endToEndId, transactionId, uetr, statedUetr };
+    return statusOf(references, { status: "RJCT", reason: reasonOfFinding(finding) });
   }
-  return statuses;
+  const reject = (statuses: TransactionStatus[]) => rejectFile(time, transfer.group, transfer.version, [], statuses);
+  return runCooperatively(mapSliced(refused.length, statusAt, reject));
 }
 
 /** Rejects a file before anything was signed. */
@@ -123,25 +109,29 @@ export function rejectFile(
   const { messageId, creationTime, numberOfTransactions, controlSum } = group;
   const original = { messageId, creationTime, numberOfTransactions, controlSum };
   const reasons = findings.map(reasonOfFinding);
-  const id = `R${hash("sha256", JSON.stringify([original, reasons, time])).slice(0, 34)}`;
+  const id = deriveMessageId("R", JSON.stringify([original, reasons, time]));
   const report = { messageId: id, time, version, original, status: "RJCT", reasons, transactions } as const;
   return { kind: "rejected", report };
 }
 
-/** Counts a file once, when its result is final: a file that must be retried is counted on the retry. */
-export function* recordFileMetrics(metrics: Metrics, answer: FileResult, tookMs: number): Generator<void, void> {
+/** Counts a file once, when its result is final: one that must be retried counts then. `startedAt`: `performance.now()`. */
+export function countFile(metrics: Metrics, answer: FileResult, startedAt: number): void {
   if (answer.kind === "declined") metrics.gateway_files_total.inc({ result: "declined" });
   if (answer.kind !== "accepted" && answer.kind !== "rejected") return;
   const { report, repeated } = answer;
   if (repeated) return metrics.gateway_files_total.inc({ result: "repeated" });
-  if (answer.kind === "accepted") metrics.gateway_acceptance_seconds.observe(tookMs / 1000);
+  if (answer.kind === "accepted") metrics.gateway_acceptance_seconds.observe((performance.now() - startedAt) / 1000);
   metrics.gateway_files_total.inc({
     result: report.status === "RJCT" ? "rejected" : report.status === "PART" ? "partial" : "accepted",
   });
   for (const { code } of report.reasons) metrics.gateway_refusals_total.inc({ code });
+  let rejected = 0;
+  let byCode: Map<string, number> | undefined;
   for (const { status, reason } of report.transactions) {
-    metrics.gateway_payments_total.inc({ result: status === "RJCT" ? "rejected" : "accepted" });
-    if (reason !== undefined) metrics.gateway_refusals_total.inc({ code: reason.code });
-    if (report.transactions.length > 1) yield;
+    if (status === "RJCT") rejected += 1;
+    if (reason) byCode = (byCode ?? new Map()).set(reason.code, (byCode?.get(reason.code) ?? 0) + 1);
   }
+  metrics.gateway_payments_total.inc({ result: "accepted" }, report.transactions.length - rejected);
+  if (rejected > 0) metrics.gateway_payments_total.inc({ result: "rejected" }, rejected);
+  byCode?.forEach((count, code) => void metrics.gateway_refusals_total.inc({ code }, count));
 }

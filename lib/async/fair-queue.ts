@@ -3,20 +3,21 @@
  * new party is next, however much others have queued, and idle time earns no credit.
  */
 
-interface PartyQueue<Item> {
+interface PartyQueue<Party, Item> {
+  readonly party: Party;
   /** Service received, in the unit of `charge`, counted as if the party had always taken its share. */
   served: number;
   readonly waiting: Item[];
 }
 
 export class FairQueue<Party, Item> {
-  private readonly queues = new Map<Party, PartyQueue<Item>>();
+  private readonly queues = new Map<Party, PartyQueue<Party, Item>>();
   /** `served` of the party served last, before that service. */
   private virtualTime = 0;
 
   /** Adds an item behind those of the same party. */
   add(party: Party, item: Item): void {
-    const share = this.queues.get(party) ?? { served: this.virtualTime, waiting: [] };
+    const share = this.queues.get(party) ?? { party, served: this.virtualTime, waiting: [] };
     if (share.waiting.length === 0) share.served = Math.max(share.served, this.virtualTime);
     share.waiting.push(item);
     this.queues.set(party, share);
@@ -47,20 +48,20 @@ export class FairQueue<Party, Item> {
     return least.waiting.shift();
   }
 
-  private leastServed(): PartyQueue<Item> | undefined {
-    let least: PartyQueue<Item> | undefined;
-    for (const [party, share] of this.queues) {
+  private leastServed(): PartyQueue<Party, Item> | undefined {
+    let least: PartyQueue<Party, Item> | undefined;
+    for (const share of this.queues.values()) {
       if (share.waiting.length > 0) {
         if (least === undefined || share.served < least.served) least = share;
         // A party that is not ahead can be forgotten: it would return like a new one.
-      } else if (share.served <= this.virtualTime) this.queues.delete(party);
+      } else if (share.served <= this.virtualTime) this.queues.delete(share.party);
     }
     return least;
   }
 
   /** Adds the cost of serving an item of `party`. Call it before another item is dequeued. */
   charge(party: Party, cost: number): void {
-    const share = this.queues.get(party) ?? { served: this.virtualTime, waiting: [] };
+    const share = this.queues.get(party) ?? { party, served: this.virtualTime, waiting: [] };
     share.served = Math.max(share.served, this.virtualTime) + cost;
     this.queues.set(party, share);
   }

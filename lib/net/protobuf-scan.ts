@@ -11,7 +11,7 @@ export function scanFields(schema: DescMessage, encoded: Uint8Array, visit: Fiel
   function scan(parent: DescMessage, end: number): void {
     for (let index = 0; reader.pos < end; index++) {
       const [number, type] = reader.tag();
-      const field = parent.fields.find((one) => one.number === number);
+      const field = fieldOf(parent, number);
       // The decoder may go by a field's declared type, and would then see other fields than this scan.
       if (!allowsWireType(field, type)) throw new RangeError(`field ${number} has wire type ${type}`);
       const start = reader.pos;
@@ -24,6 +24,11 @@ export function scanFields(schema: DescMessage, encoded: Uint8Array, visit: Fiel
     if (reader.pos !== end) throw new RangeError("a field is longer than its message");
   }
   scan(schema, encoded.length);
+}
+
+function fieldOf({ fields }: DescMessage, number: number): DescField | undefined {
+  for (const field of fields) if (field.number === number) return field;
+  return undefined;
 }
 
 /** `list` begins with its length. Throws if its last number is cut off. */

@@ -92,7 +92,7 @@ export function chunksRoot(chunks: Uint8Array): Uint8Array {
  */
 export function hashChunks(chunks: Uint8Array, into?: Uint8Array): Uint8Array {
   const length = chunks.length / 2;
-  const leaves = into ? into.subarray(0, length) : new Uint8Array(length);
+  const leaves = into?.length === length ? into : (into?.subarray(0, length) ?? new Uint8Array(length));
   if (length > 0) hashInto(chunks, leaves);
   return leaves;
 }

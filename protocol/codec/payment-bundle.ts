@@ -41,7 +41,7 @@ export function writeEntry({ record, ...fields }: BundleEntry): Uint8Array {
   return recordToEntry(fields, bytes);
 }
 
-/** Builds the entry of an encoded record, in `bytes` if given: 128 zeros. */
+/** Builds the entry of an encoded record, in `bytes` if given: 128 of any value. */
 export function recordToEntry(
   { messageKey, institution, fencingToken = 0, expiry }: Omit<BundleEntry, "record">,
   record: Uint8Array,

@@ -1,5 +1,5 @@
 /** Private payloads, which never enter a block. Messages commit to them by salted hashes (docs/reference/formats.md). */
-import { asUint8Array, bytesEqual, concat, createReader, matchesAt, viewOf } from "./binary-reader-writer.ts";
+import { bytesEqual, concat, createReader, createWriter, matchesAt } from "./binary-reader-writer.ts";
 import { type Decoded, decoded, refused } from "./decode-result.ts";
 import { merkleRoot } from "./merkle.ts";
 import {
@@ -13,6 +13,8 @@ import {
 } from "./payment-message.ts";
 
 const saltLength = 16;
+/** What an item takes in a payload beside its content: its salt and its length. */
+export const itemOverheadBytes = saltLength + 4;
 /**
  * Maximum size of one payment's private content. The largest known use is SEPA's extended remittance: 999 times 280
  * characters, each with as much again for tags and multi-byte characters.
@@ -46,29 +48,16 @@ export function privateRoot(items: readonly PrivateItem[]): Uint8Array {
   return merkleRoot(concat(...items.map((item) => privateLeaf(item))));
 }
 
-/** A content that is text is written as UTF-8. */
-export function encodePrivatePayload(items: readonly { salt: Uint8Array; content: Uint8Array | string }[]): Uint8Array {
-  const size = items.reduce((sum, { content }) => sum + saltLength + 4 + Buffer.byteLength(content), 4);
-  // Every byte is written below. Node's pool saves a single payment an allocation.
-  const out = Buffer.allocUnsafe(size);
-  let at = out.writeUInt32LE(items.length);
+export function encodePrivatePayload(items: readonly PrivateItem[]): Uint8Array {
+  const out = createWriter(items.reduce((sum, { content }) => sum + itemOverheadBytes + content.length, 4));
+  out.u32(items.length);
   for (const { salt, content } of items) {
     if (salt.length !== saltLength) throw new RangeError(`a salt has ${saltLength} bytes`);
-    out.set(salt, at);
-    at += saltLength + 4;
-    const length = typeof content === "string" ? out.write(content, at) : content.length;
-    if (typeof content !== "string") out.set(content, at);
-    out.writeUInt32LE(length, at - 4);
-    at += length;
+    out.bytes(salt);
+    out.u32(content.length);
+    out.bytes(content);
   }
-  return asUint8Array(out);
-}
-
-/** Joins encoded payloads of one item each into one payload. */
-export function joinPrivatePayloads(payloads: readonly Uint8Array[]): Uint8Array {
-  const joined = concat(new Uint8Array(4), ...payloads.map((payload) => payload.subarray(4)));
-  viewOf(joined).setUint32(0, payloads.length, true);
-  return joined;
+  return out.finish();
 }
 
 export function decodePrivatePayload(bytes: Uint8Array): Decoded<readonly PrivateItem[]> {

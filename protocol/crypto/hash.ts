@@ -19,11 +19,12 @@ export const sha256 = (...parts: readonly Uint8Array[]): Uint8Array =>
   digestOf(parts.length === 1 ? parts[0]! : join(parts));
 
 /** The same for one part, which may be text: it is hashed as UTF-8. */
-export function digestOf(data: Uint8Array | string): Uint8Array {
-  // Going through a string is faster: creating a Buffer in the library costs more than hashing a short text.
-  const text = hash("sha256", data, "binary");
-  const digest = Buffer.allocUnsafe(32);
-  for (let at = 0; at < 32; at++) digest[at] = text.charCodeAt(at);
+export const digestOf = (data: Uint8Array | string): Uint8Array => digestBytes(hash("sha256", data, "binary"));
+
+/** Converts a digest in the encoding `binary`. That is faster than having the library create a Buffer. */
+export function digestBytes(text: string): Uint8Array {
+  const digest = Buffer.allocUnsafe(text.length);
+  for (let at = 0; at < text.length; at++) digest[at] = text.charCodeAt(at);
   return digest;
 }
 

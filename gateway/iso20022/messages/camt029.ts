@@ -1,8 +1,7 @@
 /** camt.029: the answer to a recall, from the creditor's bank or, for a payment that still waited, from the gateway. */
-import { hash } from "node:crypto";
 import type { Recipient } from "../bank-profiles.ts";
 import { ASSIGNMENT, assignmentXml, noticeTransaction, noticeType } from "../case-messages.ts";
-import { agentXml, messageIdFor, writeMessage } from "../envelope.ts";
+import { agentXml, deriveMessageId, messageIdFor, writeMessage } from "../envelope.ts";
 import { optionalXml } from "../escape.ts";
 import { group, REVERSED_AGENTS, text, UNSUPPORTED, within } from "../field-mapping.ts";
 import type { OrderType } from "../message-type.ts";
@@ -44,7 +43,7 @@ interface Cancellation {
 /** Writes the gateway's own answer to a recall that has cancelled its payment. */
 export function writeCancellation({ recall, bic, time }: Cancellation, to?: Recipient): string {
   const { original } = recall;
-  const messageId = messageIdFor(to, `C${hash("sha256", `${bic}/cancelled/${recall.messageId}`).slice(0, 34)}`, time);
+  const messageId = messageIdFor(to, deriveMessageId("C", `${bic}/cancelled/${recall.messageId}`), time);
   const bank = to?.agent ?? bic;
   const message =
     optionalXml("OrgnlMsgId", original.messageId ?? "NOTPROVIDED") +

@@ -3,6 +3,7 @@
  * in a payment refuses that payment only.
  */
 import { runToCompletion } from "../../../lib/async/cooperative-scheduler.ts";
+import { mapSliced, type Work } from "../../../lib/async/slices.ts";
 import type { RecordTerms } from "../../../protocol/codec/record-types.ts";
 import { type Currency, currencyOf } from "../../../protocol/ledger/accounts/currencies.ts";
 import { checkHeaderSender, type Participants } from "../agent-routing.ts";
@@ -60,14 +61,14 @@ export function validateTransfer(...file: Parameters<typeof validateIncrementall
 }
 
 /** Like `validateTransfer`, but yields for cooperative scheduling. */
-export function* validateIncrementally(
+export function validateIncrementally(
   transfer: CreditTransfer,
   sender: string,
   participants: Participants,
   fits: (transaction: Transaction) => boolean = () => true,
   now?: number,
   { secondReference, profile }: Omit<KeyProfile, "bic"> = { secondReference: "TxId" },
-): Generator<void, ValidationResult> {
+): Work<ValidationResult> {
   const { group } = transfer;
   const context: Context = {
     transfer,
@@ -80,18 +81,16 @@ export function* validateIncrementally(
     times: timeContextAt(now),
     sum: 0n,
   };
-  const payments: Payment[] = [];
-  const refused: RefusedPayment[] = [];
-  for (let index = 0; index < transfer.transactions.length; index++) {
-    if (index > 0) yield;
-    const outcome = checkTransaction(context, transfer.transactions[index]!, index);
-    if ("finding" in outcome) refused.push(outcome);
-    else payments.push(outcome);
-  }
-  const findings = transfer.findings.length > 0 ? transfer.findings : checkGroup(context);
-  if (findings.length > 0) return { kind: "refused", findings };
-  return { kind: "checked", payments, refused };
+  const check = (index: number) => checkTransaction(context, transfer.transactions[index]!, index);
+  return mapSliced(transfer.transactions.length, check, (all) => {
+    const findings = transfer.findings.length > 0 ? transfer.findings : checkGroup(context);
+    if (findings.length > 0) return { kind: "refused", findings };
+    if (all.every(isValid)) return { kind: "checked", payments: all, refused: [] };
+    return { kind: "checked", payments: all.filter(isValid), refused: all.filter((one) => "finding" in one) };
+  });
 }
+
+const isValid = (one: Payment | RefusedPayment): one is Payment => !("finding" in one);
 
 interface Context {
   readonly transfer: CreditTransfer;

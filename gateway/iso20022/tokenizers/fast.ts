@@ -7,7 +7,7 @@ import { codeUnitsOf, GREATER_THAN, isAt, LESS_THAN, SLASH } from "../code-units
 import { NOT_XML } from "../escape.ts";
 import type { Reader } from "../message-from-xml-events.ts";
 import { childAt, UNKNOWN } from "../schema-element-tree.ts";
-import { type Attribute, declaredPrefix, NO_ATTRIBUTES } from "./tag.ts";
+import { type Attribute, CURRENCY, declaredPrefix, NO_ATTRIBUTES } from "./tag.ts";
 
 /** Longest token that may wait for its end, in UTF-16 units: it is scanned again with each piece of text. */
 const MAX_UNREAD = 2 * 1024;
@@ -120,7 +120,7 @@ export class FastTokenizer {
   private readMarkup(text: string, units: Uint16Array, at: number): number {
     if (units[at + 1] === SLASH) return this.readEndTag(text, units, at + 2);
     if (units[at + 1] === EXCLAMATION_MARK) return skipComment(text, at);
-    const end = this.readExpectedTag(units, at + 1);
+    const end = this.readExpectedTag(text, units, at + 1);
     return end === STOPPED ? this.readStartTag(text, units, at + 1) : end;
   }
 
@@ -137,8 +137,8 @@ export class FastTokenizer {
     return end + 1;
   }
 
-  /** Reads most tags without allocating: a child by the schema, with its parent's prefix and without attributes. */
-  private readExpectedTag(units: Uint16Array, from: number): number {
+  /** Reads most tags without allocating: a child by the schema, with its parent's prefix and no attribute but `Ccy`. */
+  private readExpectedTag(text: string, units: Uint16Array, from: number): number {
     const parent = this.reader.current;
     if (parent === UNKNOWN) return STOPPED;
     const prefix = this.prefixes[this.depth - 1]!;
@@ -146,11 +146,13 @@ export class FastTokenizer {
     const child = start === STOPPED ? undefined : childAt(parent, units, start);
     // An element with open content may be a signature.
     if (child === undefined || child.content.isOpen) return STOPPED;
-    const end = start + child.units.length;
-    if (units[end] !== GREATER_THAN) return STOPPED;
+    const after = start + child.units.length;
+    const end = units[after] === GREATER_THAN ? after + 1 : endOf(CURRENCY, text, after);
+    if (end === STOPPED) return STOPPED;
     this.enter(prefix, child.name);
-    this.reader.openChild(child);
-    return end + 1;
+    const value = end > after + 1 && text.slice(end - 5, end - 2);
+    this.reader.openChild(child, value ? [{ name: "Ccy", prefix: "", local: "Ccy", uri: "", value }] : NO_ATTRIBUTES);
+    return end;
   }
 
   private readStartTag(text: string, units: Uint16Array, from: number): number {

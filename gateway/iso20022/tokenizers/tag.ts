@@ -18,6 +18,9 @@ export interface Attribute extends Name {
   readonly value: string;
 }
 
+/** How an amount's tag usually ends. It is sticky. */
+export const CURRENCY = / Ccy="[A-Z]{3}">/y;
+
 export const NO_ATTRIBUTES: readonly Attribute[] = [];
 
 /** Returns the prefix that an attribute declares, empty for the default namespace; undefined for any other attribute. */

@@ -1,7 +1,6 @@
 /** Message rejects (admi.002), the answer to messages that this gateway does not execute. */
-import { hash } from "node:crypto";
 import type { Recipient } from "../bank-profiles.ts";
-import { messageIdFor, type OutgoingMessage, writeMessage } from "../envelope.ts";
+import { deriveMessageId, messageIdFor, type OutgoingMessage, writeMessage } from "../envelope.ts";
 import { escapeXml, xmlText } from "../escape.ts";
 
 export interface MessageReject {
@@ -16,7 +15,7 @@ export interface MessageReject {
 
 /** Writes a reject as XML. */
 export function writeMessageReject(reject: MessageReject, to?: Recipient): string {
-  const id = messageIdFor(to, `A${hash("sha256", JSON.stringify(reject)).slice(0, 34)}`, reject.time);
+  const id = messageIdFor(to, deriveMessageId("A", JSON.stringify(reject)), reject.time);
   return [...writeMessage(rejectMessage(reject, id), to)].join("");
 }
 

@@ -1,7 +1,7 @@
 /** What an institution receives, and the layout that pacs.008, pacs.009 and pacs.004 share. */
 import type { BankProfile } from "../bank-profiles.ts";
 import { agentXml, bodyOf, messageIdXml } from "../envelope.ts";
-import { optionalXml } from "../escape.ts";
+import { elementXml, optionalXml } from "../escape.ts";
 import { formatDate, formatTime } from "../field-validation.ts";
 import { formatMinorUnits } from "../money.ts";
 import type { Version } from "../pacs008/types.ts";
@@ -82,7 +82,10 @@ function writePayments(
   const transactionXml = (payment: SettledPayment): string => {
     const { terms, parties } = payment.fields ?? layout.placeholders(payment);
     const money = amountXml(amount, payment) + (shared === "" ? dateXml(payment.valueDate) : "");
-    return `<${transaction}>${layout.identify(payment)}${payment.fields?.paymentType ?? ""}${money}${terms}${agents === "" ? agentsXml(payment) : ""}${parties}</${transaction}>`;
+    return elementXml(
+      transaction,
+      `${layout.identify(payment)}${payment.fields?.paymentType ?? ""}${money}${terms}${agents === "" ? agentsXml(payment) : ""}${parties}`,
+    );
   };
   return bodyOf(start, payments, transactionXml, `</${root}>`);
 }

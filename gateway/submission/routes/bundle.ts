@@ -1,17 +1,17 @@
 /** The route of single payments that the bank's delegate may sign: each is an entry of the next bundle. */
 
-import { toEntry } from "../../chain/signed-message-builder.ts";
+import { type EntryMessage, toEntry } from "../../chain/signed-message-builder.ts";
 import { wait } from "../../runtime/tasks.ts";
 import type { Route } from "../attempt.ts";
-import { joinBundle } from "../message-tracking.ts";
+import { joinBundle, submitEntry } from "../message-tracking.ts";
 import { answerAt, type BundlePlace } from "../payment-bundler.ts";
 import { buildFileRecord } from "../pre-signing-checks.ts";
 import { mayHaveOutcome, type RecordedFile, reportOnFile, type SignedFile, signFile, submitPart } from "./ledger.ts";
 
 /** `place` is absent while the file is in no bundle. */
-type BundledFile = RecordedFile & { readonly place?: BundlePlace };
+type BundledFile = RecordedFile<EntryMessage> & { readonly place?: BundlePlace };
 
-export const bundleRoute: Route<SignedFile, BundledFile> = {
+export const bundleRoute: Route<SignedFile<EntryMessage>, BundledFile> = {
   sign: (attempt, prepared, traceparent) => signFile(attempt, prepared, traceparent, toEntry),
 
   *record(attempt, signed) {
@@ -22,15 +22,15 @@ export const bundleRoute: Route<SignedFile, BundledFile> = {
     // What the chain may have already is looked up before it joins a bundle.
     if (mayHaveOutcome(attempt, prepared, entry.key))
       return { kind: "recorded", signed, state: yield* wait(attempt.options.store.add(file)) };
-    const place = yield* joinBundle(attempt, entry, submitOptions, { file });
+    const place = yield* joinBundle(attempt, entry, submitOptions, file);
     return { kind: "recorded", signed, state: place.state!, place };
   },
 
-  submit: (attempt, file) =>
-    submitPart(attempt, file, 0, function* () {
-      const { messages, submitOptions } = file.signed;
-      return yield* answerAt(file.place ?? (yield* joinBundle(attempt, messages[0]!, submitOptions)));
-    }),
+  submit(attempt, file) {
+    const { signed, place } = file;
+    const submit = () => (place ? answerAt(place) : submitEntry(attempt, signed.messages[0]!, signed.submitOptions));
+    return submitPart(attempt, file, 0, submit);
+  },
 
   report: reportOnFile,
 };

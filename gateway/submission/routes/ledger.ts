@@ -2,7 +2,7 @@
 
 import type { InstitutionKey } from "../../chain/institution-keys.ts";
 import { isMessageKnown, mayOutliveId, readSettledMessage } from "../../chain/message-lookup.ts";
-import type { SignedMessage, UnsignedMessage } from "../../chain/signed-message-builder.ts";
+import type { Submittable, UnsignedMessage } from "../../chain/signed-message-builder.ts";
 import type { SubmitOptions, SubmitResult } from "../../chain/validator-client.ts";
 import { daysOf, parseDateTime } from "../../iso20022/field-validation.ts";
 import { isReasonCode, REASONS } from "../../iso20022/reason-codes.ts";
@@ -25,34 +25,34 @@ import {
   unavailable,
 } from "../submission-results.ts";
 
-export interface SignedFile {
+export interface SignedFile<Message = Submittable> {
   readonly kind: "signed";
   readonly prepared: PreparedFile;
-  readonly messages: readonly SignedMessage[];
+  readonly messages: readonly Message[];
   /** For the first message. */
   readonly submitOptions: SubmitOptions;
 }
 
-export interface RecordedFile {
+export interface RecordedFile<Message = Submittable> {
   readonly kind: "recorded";
-  readonly signed: SignedFile;
+  readonly signed: SignedFile<Message>;
   readonly state: FileState;
 }
 
 /** `sign` returns undefined if the key is unusable. */
-export function* signFile(
+export function* signFile<Message>(
   attempt: SubmissionAttempt,
   screened: PreparedFile,
   traceparent: string,
-  sign: (message: UnsignedMessage, key: InstitutionKey) => SignedMessage | Promise<SignedMessage | undefined>,
-): Task<SignedFile | FileResult> {
+  sign: (message: UnsignedMessage, key: InstitutionKey) => Message | Promise<Message | undefined>,
+): Task<SignedFile<Message> | FileResult> {
   const { options, client, directory, institution, transfer, file } = attempt;
   const books = screened.fencingToken === undefined && options.offLedger.booksOf(institution);
   const prepared = books ? yield* wait(books.claimKeys(attempt, screened)) : screened;
   if (prepared.kind !== "prepared") return prepared;
-  if (validatorsFor(options, client, directory).length === 0)
+  if (client.zone !== undefined && validatorsFor(options, client, directory).length === 0)
     return unavailable(`no validator of residency zone ${client.zone} is known`);
-  const [key] = signingKeysOf(attempt);
+  const key = signingKeysOf(attempt)[0];
   if (key === undefined) return NO_KEY;
   const unsigned = yield* buildUnsignedMessages(attempt, prepared, key);
   if (file.atomic && unsigned.length > 1) return rejectAtomicFile(options.now(), transfer);
@@ -62,12 +62,12 @@ export function* signFile(
   // Keys and verdicts may differ: the chain executes one message for each id, and the gateway adopts its outcome.
   if (record !== undefined && record.messages[0]?.fingerprint !== unsigned[0]?.fingerprint)
     return unavailable("the file differs from the first attempt: send the first file again, or use a new message id");
-  const messages: SignedMessage[] = [];
-  for (const message of unsigned) {
-    const signing = sign(message, key);
+  const messages = new Array<Message>(unsigned.length);
+  for (let at = 0; at < unsigned.length; at++) {
+    const signing = sign(unsigned[at]!, key);
     const signed = signing instanceof Promise ? yield* wait(signing) : signing;
     if (signed === undefined) return NO_KEY;
-    messages.push(signed);
+    messages[at] = signed;
   }
   const submitOptions = { traceparent, timeoutMs: options.submitTimeoutMs, first: attempt.turn };
   return { kind: "signed", prepared, messages, submitOptions };

@@ -1,6 +1,6 @@
 /** The route of files, and of single payments that no delegate may sign: the bank's own key signs each message. */
 
-import { signMessage } from "../../chain/signed-message-builder.ts";
+import { type SignedMessage, signMessage } from "../../chain/signed-message-builder.ts";
 import { runTask, wait } from "../../runtime/tasks.ts";
 import { awaitBlocks, type Route, type SubmissionAttempt } from "../attempt.ts";
 import { submitSigned } from "../message-tracking.ts";
@@ -13,7 +13,9 @@ const SUBMIT_CONCURRENCY = 4;
 /** Size of a message with its private payload, in bytes, above which it counts as large: thousands of payments. */
 const LARGE_MESSAGE_BYTES = 1024 * 1024;
 
-export const ownSignatureRoute: Route<SignedFile, RecordedFile> = {
+type OwnFile = RecordedFile<SignedMessage>;
+
+export const ownSignatureRoute: Route<SignedFile<SignedMessage>, OwnFile> = {
   sign: (attempt, prepared, traceparent) =>
     signFile(attempt, prepared, traceparent, (message, key) => signMessage(message, key.signer)),
 
@@ -32,7 +34,7 @@ export const ownSignatureRoute: Route<SignedFile, RecordedFile> = {
   report: reportOnFile,
 };
 
-function submitMessage(attempt: SubmissionAttempt, file: RecordedFile, at: number) {
+function submitMessage(attempt: SubmissionAttempt, file: OwnFile, at: number) {
   const { messages, submitOptions } = file.signed;
   const one = messages[at]!;
   const submit = () => submitSigned(attempt, one, { ...submitOptions, first: submitOptions.first + at });
@@ -44,7 +46,7 @@ function submitMessage(attempt: SubmissionAttempt, file: RecordedFile, at: numbe
 }
 
 /** Waits for the first part, which fixes the cut. A copy that is cut differently could pay what a part has rejected. */
-async function submitLaterParts(attempt: SubmissionAttempt, file: RecordedFile): Promise<FileResult | undefined> {
+async function submitLaterParts(attempt: SubmissionAttempt, file: OwnFile): Promise<FileResult | undefined> {
   const { state, signed } = file;
   const isCutFixed = await awaitBlocks(attempt.options, () => state.parts[0]?.kind !== "pending");
   if (!isCutFixed) return NOT_EXECUTED_YET;

@@ -50,8 +50,11 @@ export interface FeedSources {
 }
 
 const RETRY_MS = 250;
-/** How long the other senders wait for a fetch, ms. */
-const PATIENCE_MS = { requests: 250, others: 1_000 };
+/**
+ * How long the other senders wait for a fetch, ms. One of many messages takes longer without anybody's fault, and its
+ * lanes would fetch them all again.
+ */
+const PATIENCE_MS = { requests: 250, others: 1_000, perMessage: 4 };
 /** A validator that hangs must leave time to ask the next one before a request's deadline, ms. */
 const REQUEST_TIMEOUT_MS = 2_000;
 const MIB = 2 ** 20;
@@ -107,6 +110,7 @@ interface Reader extends Feed, PageRequest {
 interface Step {
   readonly first: ChainPosition;
   readonly senders: readonly number[];
+  readonly messages: number;
   readonly bytes: number;
   /** Resolves with the work that writes them, or with the steps that replace this one if it needs more than its bytes. */
   readonly fetch: () => Promise<Generator<void, FeedEntry[]> | { readonly steps: readonly Step[] }>;
@@ -198,6 +202,7 @@ function planSteps(reader: Reader, items: readonly (Placed | LocalReport)[]): re
       steps.push({
         first: item,
         senders: [item.institution],
+        messages: 1,
         bytes: RESERVED_BYTES.group,
         fetch: () => reviewLocalReport(reader, item),
       });
@@ -210,11 +215,12 @@ function planGroup(reader: Reader, group: readonly Placed[], senders: readonly n
   const planMessage = (one: Placed): Step => ({
     first: one,
     senders: [one.outcome.institution],
+    messages: 1,
     bytes: RESERVED_BYTES.largestMessage,
     fetch: async () => (await fetchGroup(reader, [one], 0))!,
   });
   const fetch = async () => (await fetchGroup(reader, group, bytes)) ?? { steps: group.map(planMessage) };
-  return { first: group[0]!, senders, bytes, fetch };
+  return { first: group[0]!, senders, messages: group.length, bytes, fetch };
 }
 
 async function* runSteps(reader: Reader, steps: readonly Step[], share: Share): AsyncGenerator<PageEvent, void> {
@@ -230,7 +236,7 @@ async function* runSteps(reader: Reader, steps: readonly Step[], share: Share): 
   const hasRoom = () =>
     running.length < READ_AHEAD.groups && bytes < READ_AHEAD.bytes && (heldBy.get(key) ?? 0) < share.bytes;
   try {
-    for (const { first, senders, bytes: reserved } of steps) {
+    for (const { first, senders, messages, bytes: reserved } of steps) {
       while (running.length === 0 && !hasRoom() && !signal.aborted) await sleep(RETRY_MS, signal);
       if (signal.aborted) return;
       for (; next < steps.length && hasRoom(); next++) {
@@ -239,7 +245,10 @@ async function* runSteps(reader: Reader, steps: readonly Step[], share: Share): 
         // The reader gets the error when it reaches this step.
         running.at(-1)?.catch(() => {});
       }
-      const patienceMs = name === "requests" ? PATIENCE_MS.requests + (delayMs?.() ?? 0) : PATIENCE_MS.others;
+      const patienceMs =
+        name === "requests"
+          ? PATIENCE_MS.requests + (delayMs?.() ?? 0)
+          : PATIENCE_MS.others + PATIENCE_MS.perMessage * messages;
       if (typeof reader.senders !== "number" && (await isLate(running[0]!, patienceMs)))
         yield { kind: "late", cursor: cursorOf(first) - 1n, senders };
       const result = await running.shift()!;

@@ -1,5 +1,5 @@
 /** Private payloads, which never enter a block. Messages commit to them by salted hashes (docs/reference/formats.md). */
-import { bytesEqual, concat, createReader, createWriter, matchesAt } from "./binary-reader-writer.ts";
+import { asUint8Array, bytesEqual, concat, createReader, matchesAt } from "./binary-reader-writer.ts";
 import { type Decoded, decoded, refused } from "./decode-result.ts";
 import { merkleRoot } from "./merkle.ts";
 import {
@@ -49,15 +49,17 @@ export function privateRoot(items: readonly PrivateItem[]): Uint8Array {
 }
 
 export function encodePrivatePayload(items: readonly PrivateItem[]): Uint8Array {
-  const out = createWriter(items.reduce((sum, { content }) => sum + itemOverheadBytes + content.length, 4));
-  out.u32(items.length);
+  // Every byte is written below. Node's pool saves a single payment an allocation.
+  const out = Buffer.allocUnsafe(items.reduce((sum, { content }) => sum + itemOverheadBytes + content.length, 4));
+  let at = out.writeUInt32LE(items.length);
   for (const { salt, content } of items) {
     if (salt.length !== saltLength) throw new RangeError(`a salt has ${saltLength} bytes`);
-    out.bytes(salt);
-    out.u32(content.length);
-    out.bytes(content);
+    out.set(salt, at);
+    at = out.writeUInt32LE(content.length, at + saltLength);
+    out.set(content, at);
+    at += content.length;
   }
-  return out.finish();
+  return asUint8Array(out);
 }
 
 export function decodePrivatePayload(bytes: Uint8Array): Decoded<readonly PrivateItem[]> {

@@ -1,5 +1,4 @@
 /** The one way in which an institution's bytes become a document, so that no route avoids its signed headers. */
-import { finished, type Work } from "../../lib/async/slices.ts";
 import {
   type CreditTransferParser,
   createCreditTransferParser,
@@ -43,10 +42,7 @@ function decline(reference: string | undefined, { code, element, message }: Find
 }
 
 /** Parses bytes of a file; false when the file is refused already. */
-export const parseSlices = (parser: CreditTransferParser, bytes: Uint8Array): Work<boolean> =>
-  bytes.length <= SLICE_BYTES ? finished(parser.push(bytes)) : parseInSteps(parser, bytes);
-
-function* parseInSteps(parser: CreditTransferParser, bytes: Uint8Array): Work<boolean> {
+export function* parseSlices(parser: CreditTransferParser, bytes: Uint8Array): Generator<void, boolean> {
   for (let at = 0; at < bytes.length; at += SLICE_BYTES) {
     if (at > 0) yield;
     if (!parser.push(bytes.subarray(at, at + SLICE_BYTES))) return false;

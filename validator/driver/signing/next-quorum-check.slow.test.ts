@@ -26,6 +26,14 @@ async function expectPayment(swarm: Swarm, nodes: number[], earlier = 0): Promis
   await swarm.until(allSettled(swarm, earlier + 10, nodes), 20_000);
 }
 
+function moveAway(swarm: Swarm, node: number): void {
+  const far = swarm.nodes[node]!.name;
+  for (const { name } of swarm.nodes) {
+    swarm.network.link(name, far, { delay: [140, 150] });
+    swarm.network.link(far, name, { delay: [140, 150] });
+  }
+}
+
 test.each([0, 15])("after %i payments, an expulsion waits until a lost site is repaired and votes", async (count) => {
   const swarm = await startSwarm(options);
   const { chainId, genesis } = swarm.chain;
@@ -85,6 +93,7 @@ test.each([
 
 test.each([true, false])("on a resting chain, an expulsion waits for a needed member's vote: %s", async (votes) => {
   const swarm = await startSwarm({ ...options, learners: 0, parameters: { idleInterval: 10_000 } });
+  moveAway(swarm, 2);
   await swarm.world.runFor(10_000);
   await swarm.until(() => swarm.status(0).restedMs > 1_500 && swarm.status(0).restedMs < 2_500, 30_000);
   // It still answers pings, so that it stays connected.
@@ -94,18 +103,15 @@ test.each([true, false])("on a resting chain, an expulsion waits for a needed me
   );
   await swarm.world.runFor(5_000);
   expect(await submit(swarm, swarm.governance(0, expulsion))).toMatchObject({ kind: "accepted" });
-  await swarm.world.runFor(votes ? 1_500 : 20_000);
+  await swarm.world.runFor(votes ? 2_500 : 20_000);
   expect(swarm.status(0).epoch).toBe(Number(votes));
+  if (votes) for (const node of [0, 1, 2]) expect(swarm.status(node).timeouts).toBe(0);
   await expectPayment(swarm, [0, 1]);
 });
 
 test("a distant member counts as live while the others are many views ahead of its votes", async () => {
   const swarm = await startSwarm({ ...options, learners: 0 });
-  const far = swarm.nodes[2]!.name;
-  for (const { name } of swarm.nodes) {
-    swarm.network.link(name, far, { delay: [140, 150] });
-    swarm.network.link(far, name, { delay: [140, 150] });
-  }
+  moveAway(swarm, 2);
   await untilRunning(swarm);
   const isBehind = () => !swarm.status(0).liveMembers.includes("seat-2");
   for (let i = 0; i < 1_000 && !isBehind(); i++) {

@@ -4,7 +4,7 @@
  */
 import { usesAggregators } from "../../../protocol/consensus/aggregation/aggregators.ts";
 import { restedUntil } from "../../../protocol/consensus/idling.ts";
-import { tickMs } from "../../../protocol/consensus/parameters.ts";
+import { livenessWindowViews, tickMs } from "../../../protocol/consensus/parameters.ts";
 import type { State } from "../../../protocol/consensus/state.ts";
 import {
   type Block,
@@ -54,10 +54,14 @@ function isVoteInTransit({ verifiedAt, activity, rounds, pacemaker, enteredAt }:
   return unanswered.length > 0 && enteredAt - Math.min(...unanswered) < transitMs;
 }
 
+/** Returns the seats that have not signed since the chain rested, and would have fallen silent by now on a ticking one. */
 function unseenSinceRest(state: State, now: number): readonly SeatIndex[] {
+  const { config, activity, self } = state;
   const until = restedUntil(state, now);
-  const seats = state.config.members.map((_, at) => seatIndex(at));
-  return seats.filter((seat) => seat !== state.self && (state.activity.get(seat)?.at ?? until) < until);
+  const since = now - tickMs(config.parameters) * (usesAggregators(config) ? livenessWindowViews : 1) - maxSilenceMs;
+  return [...activity].flatMap(([seat, { at, currentAt }]) =>
+    seat !== self && at < until && currentAt < since ? [seat] : [],
+  );
 }
 
 export function createNextQuorumCheck(context: Pick<DriverContext, "clock" | "ledger" | "state">): NextQuorumCheck {

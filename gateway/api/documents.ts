@@ -3,7 +3,6 @@
 import { createHash, hash } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
 import type { Logger } from "pino";
-import { andThen, type Work } from "../../lib/async/slices.ts";
 import { recipientOf } from "../chain/participant-directory.ts";
 import { pendingIdIn } from "../chain/pending-lookup.ts";
 import type { ParseResult } from "../iso20022/message-from-xml-events.ts";
@@ -82,10 +81,10 @@ export function createLargeDocumentReader({ gateway, quotas, caller }: Exchange)
 }
 
 /** Parses a document of at most `SMALL_BYTES`. */
-export function parseSmallDocument({ gateway, caller }: Exchange, bytes: Uint8Array): Work<ParsedDocument> {
+export function* parseSmallDocument({ gateway, caller }: Exchange, bytes: Uint8Array): Generator<void, ParsedDocument> {
   const parser = createParserFor(caller.institution, gateway.config);
-  const conclude = () => ({ parsed: parser.end(), digest: hash("sha256", bytes), size: bytes.length });
-  return andThen(parseSlices(parser, bytes), conclude);
+  yield* parseSlices(parser, bytes);
+  return { parsed: parser.end(), digest: hash("sha256", bytes), size: bytes.length };
 }
 
 /** Submits an order or a decision, or answers a status request. The exchange must hold the document's slot. */

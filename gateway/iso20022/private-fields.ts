@@ -34,7 +34,7 @@ const schema = z.object({
   /** See `MessageSummary.fingerprint`. Only in a message's first item. */
   fingerprint: z.string().max(64).optional(),
   /** Why the record is refused. */
-  reason: z.strictObject({ code: z.string().regex(/^[A-Z0-9]{4}$/), message: z.string() }).optional(),
+  reason: z.object({ code: z.string().regex(/^[A-Z0-9]{4}$/), message: z.string() }).optional(),
   /** For a refused record that replaces a whole message or file: the number of payments that it stands for. */
   standsFor: z.int().nonnegative().optional(),
   /** The record only uses up the id of a file that is settled outside the ledger's messages. */
@@ -89,7 +89,9 @@ const utf8 = new TextDecoder("utf-8", { fatal: true });
 export function readPrivateFields(content: Uint8Array): PrivateFields | undefined {
   try {
     const fields: unknown = JSON.parse(utf8.decode(content));
-    return z.validate(compiled, fields) ? fields : undefined;
+    if (!z.validate(compiled, fields)) return undefined;
+    // Reports quote a reason whole.
+    return fields.reason ? compiled.parse(fields) : fields;
   } catch {
     return undefined;
   }

@@ -1,6 +1,7 @@
 /**
  * Builds cooperative work (`cooperative-scheduler.ts`) that is usually one step long, like that on a document with one
- * payment. A generator would cost more than that step, so such work is done at once.
+ * payment. A generator would cost more than that step, so such work is done at once, before the scheduler gets it.
+ * A step whose cost a sender chooses, such as parsing, therefore belongs in a real generator.
  */
 
 /** Yields where other work may run. */

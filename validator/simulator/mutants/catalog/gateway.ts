@@ -42,8 +42,8 @@ export const gatewayMutants: readonly Mutant[] = [
     edits: [
       {
         file: "gateway/chain/signed-message-builder.ts",
-        search: "Math.min(ofFile, endOfDate(firstDate))",
-        replace: "ofFile",
+        search: "Math.min(first, endOfDate(firstDate))",
+        replace: "first",
       },
     ],
     test: { file, title: "a payment that was refused for its date" },
@@ -96,8 +96,8 @@ export const gatewayMutants: readonly Mutant[] = [
     edits: [
       {
         file: "gateway/chain/signed-message-builder.ts",
-        search: "cut ? transactions.length",
-        replace: "cut ? part.length",
+        search: "cut ? transfer.transactions.length : undefined",
+        replace: "undefined",
       },
     ],
     test: { file, title: "another gateway also lists" },

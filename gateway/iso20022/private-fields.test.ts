@@ -10,7 +10,7 @@ test("unknown fields from a later release do not hide a payment's other fields f
     terms: "",
     parties: "<Dbtr/>",
   };
-  expect(readPrivateFields(Buffer.from(JSON.stringify({ ...fields, purpose: "rent" })))).toMatchObject(fields);
+  expect(readPrivateFields(Buffer.from(JSON.stringify({ ...fields, purpose: "rent" })))).toStrictEqual(fields);
 });
 
 test.each([

@@ -88,10 +88,7 @@ const utf8 = new TextDecoder("utf-8", { fatal: true });
 /** Reads the private fields of one payment; undefined when another program wrote the content in another form. */
 export function readPrivateFields(content: Uint8Array): PrivateFields | undefined {
   try {
-    const fields: unknown = JSON.parse(utf8.decode(content));
-    if (!z.validate(compiled, fields)) return undefined;
-    // Reports quote a reason whole.
-    return fields.reason ? compiled.parse(fields) : fields;
+    return compiled.safeParse(JSON.parse(utf8.decode(content))).data;
   } catch {
     return undefined;
   }

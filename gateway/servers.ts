@@ -1,13 +1,15 @@
 /** The gateway's two ports for institutions. They share quotas, and drain together. */
 import type { Logger } from "pino";
 import type { GatewayContext } from "./api/handler-context.ts";
-import { createQuotas } from "./api/quotas.ts";
+import { createQuotas, UNITS_PER_FILE } from "./api/quotas.ts";
 import { createGrpcServer } from "./grpc/server.ts";
 import { createHttpServer } from "./http/server.ts";
 
 /** Creates the servers, not listening yet. `renewMs` is the interval between checks of the certificates. */
 export async function createGatewayServers(gateway: GatewayContext, log: Logger, renewMs?: number) {
   const context = { gateway, log, renewMs, quotas: createQuotas(gateway.config.limits) };
+  const { gateway_files_in_flight: inFlight } = gateway.metrics;
+  Object.assign(inFlight, { collect: () => inFlight.set(context.quotas.files.used / UNITS_PER_FILE) });
   const http = await createHttpServer(context);
   const grpc =
     gateway.config.listen.grpcPort === undefined ? undefined : createGrpcServer(context, http.drain.stopping);

@@ -6,9 +6,10 @@ import { saveJson } from "../report.ts";
 import { inOwnDirectory } from "../turns.ts";
 import { type Counts, counters, counterTitles } from "./counters.ts";
 import { countLoads, describeExcess, findExcess, readRecord, writeRecord } from "./gate.ts";
+import { warmUp } from "./loads.ts";
 import { type CountedSwarm, startCountedSwarm } from "./pods.ts";
 import { listSites, profileLoad } from "./sites.ts";
-import { type CostRecord, compareWithCeilings, costsOf, grossOf, keyOf, type Run, recordOf } from "./verdict.ts";
+import { type CostRecord, costsOf, grossOf, keyOf, type Run, recordOf } from "./verdict.ts";
 
 /** Rejects if a count exceeds the record or a ceiling. */
 export async function measureCost(context: Context): Promise<void> {
@@ -16,6 +17,7 @@ export async function measureCost(context: Context): Promise<void> {
   if (profile) mkdirSync(profile, { recursive: true });
   const excess = await inOwnDirectory(context, async ({ directory }) => {
     await using swarm = await startCountedSwarm({ directory, signal, isProfiled: profile !== undefined });
+    await warmUp(swarm);
     if (sites) for (const name of load) console.log(`${await listSites(swarm, name, sites)}\n`);
     else if (profile) for (const name of load) console.log(`${await profileLoad(swarm, name, profile)}\n`);
     else return await countAndCompare(context, swarm);
@@ -29,7 +31,7 @@ async function countAndCompare(context: Context, swarm: CountedSwarm) {
   saveJson(context, run);
   console.log(formatCosts(run, readRecord()));
   if (context.record) writeRecord(recordOf(costsOf(run)));
-  return [...(await findExcess(swarm, run)), ...(run.grpc ? compareWithCeilings(run.grpc) : [])];
+  return findExcess(swarm, run);
 }
 
 function formatCell(counted: number, recorded = counted): string {

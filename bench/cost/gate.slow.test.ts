@@ -1,26 +1,23 @@
 /** The cost gate. docs/internals/benchmarks.md says what to do when it fails. */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { countLoads, describeExcess, findExcess, readRecord } from "./gate.ts";
-import { countLoad } from "./loads.ts";
+import { countLoad, warmUp } from "./loads.ts";
 import { type CountedSwarm, startCountedSwarm } from "./pods.ts";
-import { compareWithCeilings, compareWithRecord, costsOf, type Run } from "./verdict.ts";
+import { compareWithRecord, costsOf, type Run } from "./verdict.ts";
 
 let swarm: CountedSwarm;
 let run: Run;
 
 beforeAll(async () => {
   swarm = await startCountedSwarm({ gatewayPreload: import.meta.resolve("./extra-copy.ts") });
+  await warmUp(swarm);
   run = await countLoads(swarm);
 });
 afterAll(() => swarm?.[Symbol.asyncDispose]());
 
-test("no count of work has risen over the record", async () => {
+test("no count of work exceeds the record, nor a gRPC document 10 promises, 2 copies or 60 kB", async () => {
   const excess = await findExcess(swarm, run);
   expect(excess.map(describeExcess), "see `npm run bench -- --figure cost --sites PROGRAM`").toEqual([]);
-});
-
-test("a gRPC document costs the gateway at most 10 promises and 2 copies", () => {
-  expect(compareWithCeilings(run.grpc!).map(describeExcess)).toEqual([]);
 });
 
 // The last test, since the fault stays.

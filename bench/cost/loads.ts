@@ -12,7 +12,7 @@ interface Load {
   /** Documents in a step, and payments in a document. */
   readonly documents: number;
   readonly payments: number;
-  /** Steps before the counted ones, in which connections open and code is optimized. */
+  /** Steps before the counted ones, in which connections open and its own code is optimized. */
   readonly warmup: number;
   readonly steps: number;
 }
@@ -61,6 +61,15 @@ export async function underLoad<Result>(
     banks.close();
   }
 }
+
+/** Further steps of `grpc` until the gateway's code is optimized. Until then, it allocates up to a sixth more. */
+const optimizingSteps = 14;
+
+/** Call it once, before the first load of a swarm. */
+export const warmUp = (swarm: CountedSwarm): Promise<void> =>
+  underLoad(swarm, "grpc", async (step) => {
+    for (let count = 0; count < optimizingSteps; count++) await step();
+  });
 
 /** Rejects if a payment is lost or wrong. */
 export function countLoad(swarm: CountedSwarm, name: LoadName): Promise<Samples> {

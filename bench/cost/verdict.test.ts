@@ -70,6 +70,12 @@ test("a load without a record fails", () => {
 });
 
 test("the ceilings include the blocks", () => {
-  const exceeded = (blocks: number) => compareWithCeilings(runOf({ blocks }).grpc).map(({ counter }) => counter);
+  const exceeded = (blocks: number) => compareWithCeilings(runOf({ blocks })).map(({ counter }) => counter);
   expect([exceeded(4), exceeded(8)]).toEqual([["copies"], ["promises", "copies"]]);
+});
+
+test("the ceiling of the heap does not depend on the number of blocks", () => {
+  const isExceeded = (change: Change) => compareWithCeilings(runOf(change)).some((one) => one.counter === "heapBytes");
+  expect(isExceeded({ blocks: 40 })).toBe(false);
+  expect(isExceeded({ forPayment: { heapBytes: 11_000 } })).toBe(true);
 });

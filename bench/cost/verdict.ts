@@ -32,8 +32,8 @@ export interface Excess {
   readonly allowed: number;
 }
 
-/** What the gateway may spend on a gRPC document, blocks included, whatever the record says. Only that bounds its heap. */
-export const ceilings = { promises: 10, copies: 2 } as const satisfies Partial<Counts>;
+/** What the gateway may spend on a gRPC document, whatever the record says. */
+export const ceilings = { promises: 10, copies: 2, heapBytes: 60_000 } as const satisfies Partial<Counts>;
 
 /** Returns the share by which a count may exceed its record. The larger ones come from runs on a loaded machine. */
 function toleranceOf({ program, load }: Cost, counter: Counter): number {
@@ -119,11 +119,14 @@ export function compareWithRecord(costs: readonly Cost[], record: CostRecord): E
 export const grossOf = ({ gateway }: Samples): Counts =>
   countsOf((counter) => cheap(gateway.map(({ counts, payments }) => counts[counter] / payments)));
 
-export function compareWithCeilings(grpc: Samples): Excess[] {
-  const gross = grossOf(grpc);
+/** Blocks count, except for the heap: the empty ones of a slow machine would add more than the ceiling has room for. */
+export function compareWithCeilings({ grpc, lone }: Run): Excess[] {
+  if (grpc === undefined) return [];
+  const { heapBytes } = costOf("grpc", "gateway", grpc.gateway, lone.gateway).cheap;
+  const spent = { ...grossOf(grpc), heapBytes };
   return (Object.entries(ceilings) as [Counter, number][])
     .map(
-      ([counter, allowed]): Excess => ({ load: "grpc", program: "gateway", counter, counted: gross[counter], allowed }),
+      ([counter, allowed]): Excess => ({ load: "grpc", program: "gateway", counter, counted: spent[counter], allowed }),
     )
     .filter(({ counted, allowed }) => counted > allowed);
 }

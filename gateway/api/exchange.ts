@@ -28,7 +28,6 @@ export class Exchange {
     const parts = size <= SMALL_BYTES ? 1 : UNITS_PER_FILE;
     if (!this.quotas.files.tryAcquire(bic, parts, zone)) return false;
     this.units = parts;
-    this.gateway.metrics.gateway_files_in_flight.set(this.quotas.files.used / UNITS_PER_FILE);
     return true;
   }
 
@@ -86,7 +85,6 @@ export class Exchange {
     if (this.streams > 0) waiting.release(bic, this.streams);
     if (this.payments > 0) responsePayments.release(bic, this.payments);
     this.units = this.streams = this.payments = 0;
-    this.gateway.metrics.gateway_files_in_flight.set(files.used / UNITS_PER_FILE);
     released.notify();
   }
 }

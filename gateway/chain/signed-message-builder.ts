@@ -1,6 +1,6 @@
 /** Packs validated payments into numbered, signed messages with their private payloads. */
 import { hash } from "node:crypto";
-import { mapSliced, type Work } from "../../lib/async/slices.ts";
+import { andThen, mapSliced, type Work } from "../../lib/async/slices.ts";
 import type { Signer } from "../../lib/keys/signer.ts";
 import { hashEntries, merkleRoot } from "../../protocol/codec/merkle.ts";
 import { recordToEntry } from "../../protocol/codec/payment-bundle.ts";
@@ -126,24 +126,28 @@ interface Judged {
 }
 
 /** Builds the messages of a file, with a record for every transaction. The same input gives the same bytes. */
-export function* buildMessages(
+export function buildMessages(
   transfer: CreditTransfer,
   checked: Checked,
   options: BuildOptions,
-): Generator<void, readonly UnsignedMessage[]> {
-  const isSingle = transfer.transactions.length === 1;
-  const parts = isSingle
-    ? [[{ payment: checked.payments[0] ?? checked.refused[0]! }]]
-    : yield* cutFile(transfer, checked, options);
+): Work<readonly UnsignedMessage[]> {
+  const lastDate = lastDateOf(transfer.group, transfer.transactions) ?? 0;
+  if (transfer.transactions.length !== 1) return buildParts(transfer, checked, lastDate, options);
+  const only = { payment: checked.payments[0] ?? checked.refused[0]! };
+  const file = { fingerprint: fileFingerprint(transfer) };
+  return andThen(buildPart(transfer, [only], 1, lastDate, file, options), (message) => [message]);
+}
+
+function* buildParts(transfer: CreditTransfer, checked: Checked, lastDate: number, options: BuildOptions) {
+  const parts = yield* cutFile(transfer, checked, options);
   const cut = parts.length > 1 ? hash("sha256", parts.map(({ length }) => length).join()) : "";
   const fingerprint = fileFingerprint(transfer) + cut.slice(0, FINGERPRINT_LENGTH);
   // Other gateways know the file only from the chain, and must not take a part for the whole.
   const file = { fingerprint, filePayments: cut ? transfer.transactions.length : undefined };
-  const lastDate = lastDateOf(transfer.group, transfer.transactions) ?? 0;
-  const messages = new Array<UnsignedMessage>(parts.length);
-  for (let at = 0; at < parts.length; at++) {
-    if (at > 0) yield;
-    messages[at] = yield* buildPart(transfer, parts[at]!, at + 1, lastDate, file, options);
+  const messages: UnsignedMessage[] = [];
+  for (const [at, part] of parts.entries()) {
+    yield;
+    messages.push(yield* buildPart(transfer, part, at + 1, lastDate, file, options));
   }
   return messages;
 }

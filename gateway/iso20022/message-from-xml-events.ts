@@ -104,6 +104,11 @@ export class Reader {
     return current !== UNKNOWN && current.content.value === undefined;
   }
 
+  /** Returns the local name of the open element at a depth, which is 1 for the root. */
+  nameAt(depth: number): string {
+    return this.names[depth]!;
+  }
+
   /** Refuses the document; the first fault is the one reported. */
   refuse(code: ReasonCode, element: string, message: string): void {
     this.finding ??= { code, element, message };
@@ -372,7 +377,7 @@ export class Reader {
     const isOnly = this.siblings.checkForeignChild(depth - 1);
     if (!isOnly) this.addFinding("CH17", depth, "there is more than one element");
     // Only elements inside a payment are delivered, and no payment with findings is.
-    const kept = isOnly && this.partDepth > 0 ? this.kept : new XmlBuffer();
+    const kept = isOnly && this.partDepth > 0 ? this.kept : new XmlBuffer(0);
     this.foreign = createForeignElement(kept, this.bindings, depth, isoNamespaceOf(this.namespace));
     this.foreignDepth = depth;
     this.foreign.open(tag, attributes);

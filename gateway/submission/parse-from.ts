@@ -45,7 +45,7 @@ function decline(reference: string | undefined, { code, element, message }: Find
 export function* parseSlices(parser: CreditTransferParser, bytes: Uint8Array): Generator<void, boolean> {
   for (let at = 0; at < bytes.length; at += SLICE_BYTES) {
     if (at > 0) yield;
-    if (!parser.push(bytes.subarray(at, at + SLICE_BYTES))) return false;
+    if (!parser.push(bytes.length <= SLICE_BYTES ? bytes : bytes.subarray(at, at + SLICE_BYTES))) return false;
   }
   return true;
 }

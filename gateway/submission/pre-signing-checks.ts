@@ -399,12 +399,9 @@ export function buildFileRecord(
 ): Work<FileRecord> {
   const { group, transactions, version, content } = transfer;
   const { creationTime, numberOfTransactions, controlSum } = group;
-  const hashed = new Array<FileRecord["messages"][number]>(messages.length);
   // `checked` lists valid and refused payments separately, each in the order of the file.
   let valid = 0;
   function paymentAt(at: number): FilePayment {
-    // No file has more messages than payments, so they share these steps.
-    if (at < messages.length) hashed[at] = toFileMessage(messages[at]!);
     const finding = checked.refused[at - valid]?.index === at ? checked.refused[at - valid]!.finding : undefined;
     const payment = finding ? undefined : checked.payments[valid++]!;
     const { instructionId, endToEndId, transactionId, debtorAgent, uetr, reference, kind, statedUetr } = referencesAt(
@@ -430,7 +427,7 @@ export function buildFileRecord(
     lastDate,
     original: { creationTime, numberOfTransactions, controlSum },
     payments,
-    messages: hashed,
+    messages: messages.map(toFileMessage),
   }));
 }
 

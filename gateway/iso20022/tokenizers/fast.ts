@@ -49,9 +49,8 @@ export class FastTokenizer {
   /** The text from the first token that was not reported. */
   unread = "";
   private readonly reader: Reader;
-  /** The names of the open elements, outermost first. */
+  /** The prefixes of the open elements, outermost first. */
   private readonly prefixes: string[] = [];
-  private readonly locals: string[] = [];
   private depth = 0;
   private hasBegun = false;
   private hasRoot = false;
@@ -87,10 +86,10 @@ export class FastTokenizer {
   /** Returns XML after which another tokenizer is in the state of this one, and can go on with `unread`. */
   context(): string {
     if (this.depth === 0) return this.hasRoot ? "<root/>" : "<!---->";
-    const tags = this.locals.slice(0, this.depth).map((local, at) => {
+    const tags = this.prefixes.slice(0, this.depth).map((own, at) => {
       const bindings = this.reader.bindings.filter(({ depth }) => depth === at + 1);
       const declarations = bindings.map(({ prefix, uri }) => ` xmlns${prefix && ":"}${prefix}="${uri}"`);
-      return `<${this.prefixes[at]}${this.prefixes[at] && ":"}${local}${declarations.join("")}>`;
+      return `<${own}${own && ":"}${this.reader.nameAt(at + 1)}${declarations.join("")}>`;
     });
     return tags.join("");
   }
@@ -128,7 +127,7 @@ export class FastTokenizer {
     const start = this.depth === 0 ? STOPPED : skipPrefix(units, from, this.prefixes[this.depth - 1]!);
     if (start === STOPPED) return STOPPED;
     const { current } = this.reader;
-    const local = this.locals[this.depth - 1]!;
+    const local = this.reader.nameAt(this.depth);
     if (current === UNKNOWN ? !text.startsWith(local, start) : !isAt(units, start, current.units)) return STOPPED;
     const end = skipSpace(units, start + (current === UNKNOWN ? local.length : current.units.length));
     if (units[end] !== GREATER_THAN) return STOPPED;
@@ -149,7 +148,7 @@ export class FastTokenizer {
     const after = start + child.units.length;
     const end = units[after] === GREATER_THAN ? after + 1 : endOf(CURRENCY, text, after);
     if (end === STOPPED) return STOPPED;
-    this.enter(prefix, child.name);
+    this.prefixes[this.depth++] = prefix;
     const value = end > after + 1 && text.slice(end - 5, end - 2);
     this.reader.openChild(child, value ? [{ name: "Ccy", prefix: "", local: "Ccy", uri: "", value }] : NO_ATTRIBUTES);
     return end;
@@ -180,15 +179,9 @@ export class FastTokenizer {
       { name, prefix, local, uri, isSelfClosing },
       attributes.length > 0 ? attributes : NO_ATTRIBUTES,
     );
-    if (!isSelfClosing) this.enter(prefix, local);
+    if (!isSelfClosing) this.prefixes[this.depth++] = prefix;
     else if (this.reader.open) this.reader.closeTag();
     return end + 1;
-  }
-
-  private enter(prefix: string, local: string): void {
-    this.prefixes[this.depth] = prefix;
-    this.locals[this.depth] = local;
-    this.depth += 1;
   }
 
   /** Returns the namespace of a prefix in a tag with these attributes; undefined if it is not declared. */

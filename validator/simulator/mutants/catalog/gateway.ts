@@ -96,8 +96,8 @@ export const gatewayMutants: readonly Mutant[] = [
     edits: [
       {
         file: "gateway/chain/signed-message-builder.ts",
-        search: "cut ? transfer.transactions.length : undefined",
-        replace: "undefined",
+        search: "cut ? transfer.transactions.length",
+        replace: "cut ? parts[0]!.length",
       },
     ],
     test: { file, title: "another gateway also lists" },

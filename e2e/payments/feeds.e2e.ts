@@ -26,17 +26,27 @@ const awayMs = 20_000;
  */
 function connectTwice(at: readonly BankState[], lateAt: readonly BankState[]) {
   const counts = { prompt: 0, late: 0 };
+  /** Each reader's UETRs, in the order of each feed. */
+  const orders = { prompt: new Map<string, string[]>(), late: new Map<string, string[]>() };
+  function note(reader: keyof typeof orders, feed: string, uetrs: readonly string[]): void {
+    if (!orders[reader].get(feed)?.push(...uetrs)) orders[reader].set(feed, [...uetrs]);
+  }
   const late: (() => Connection)[] = [];
   // The banks check the late reader's entries: each must come once, with its payment's details.
   const banks = connectBanks(at, (endpoint, cursors, listener) => {
     const bank = lateAt.find(({ bic }) => bic === endpoint.bic)!;
-    late.push(() => grpcTransport(bank, bank.cursors, listener));
-    const entry: Listener["entry"] = (feed) => {
+    const onLate: Listener["entry"] = (feed, cursor, uetrs, text) => {
+      note("late", `${bank.bic} ${feed}`, uetrs);
+      listener.entry(feed, cursor, uetrs, text);
+    };
+    const onPrompt: Listener["entry"] = (feed, _, uetrs) => {
+      note("prompt", `${bank.bic} ${feed}`, uetrs);
       if (feed === "deliveries") counts.prompt += 1;
     };
-    return grpcTransport(endpoint, cursors, { ...listener, entry });
+    late.push(() => grpcTransport(bank, bank.cursors, { ...listener, entry: onLate }));
+    return grpcTransport(endpoint, cursors, { ...listener, entry: onPrompt });
   });
-  return { banks, counts, connectLate: () => late.map((connect) => connect()) };
+  return { banks, counts, orders, connectLate: () => late.map((connect) => connect()) };
 }
 
 for (const [gateway, where] of ["the gateway that took the payments", "another gateway"].entries())
@@ -46,7 +56,7 @@ for (const [gateway, where] of ["the gateway that took the payments", "another g
     const { banks: described } = await describeSwarms([swarm]);
     const banksAt = (ordinal: number) =>
       described.map((bank) => stateOf({ ...bank, ports: portsOf(swarm.gateway(ordinal)) }));
-    const { banks, counts, connectLate } = connectTwice(banksAt(0), banksAt(gateway));
+    const { banks, counts, orders, connectLate } = connectTwice(banksAt(0), banksAt(gateway));
     stack.defer(banks.close);
     const began = performance.now();
     let sent = 0;
@@ -69,6 +79,8 @@ for (const [gateway, where] of ["the gateway that took the payments", "another g
     clearInterval(paying);
     await eventually(() => expect([counts.prompt, counts.late]).toEqual([sent, sent]));
     banks.failure.throwIfAborted();
+    // The prompt reader's last reports are not counted above.
+    await eventually(() => expect(orders.late).toEqual(orders.prompt));
     expect(backlog, "the load was too low to tell").toBeGreaterThan((paymentsPerSecond * awayMs) / 1_000 / 2);
     expect(tookMs, figures).toBeLessThanOrEqual(awayMs / 10);
     return figures;

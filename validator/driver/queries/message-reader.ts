@@ -27,11 +27,17 @@ export interface MessageReader {
   readWithPayload(height: Height, hash: Uint8Array, position: number): Promise<MessageWithPayload | undefined>;
 }
 
-/** Bundles cached, with up to 2 MiB of private payload each, because clients request their entries one by one. */
-const maxCachedBundles = 8;
+/** Bytes of cached bundles. Their entries are requested one by one, and by each bank that is catching up. */
+const maxCachedBytes = 16 * 2 ** 20;
+
+/** An item's views take about this many bytes of the heap. */
+const bytesPerItem = 256;
+
+const sizeOf = ({ signed, content, items }: MessageWithPayload): number =>
+  signed.bytes.buffer.byteLength + (content?.buffer.byteLength ?? 0) + bytesPerItem * items.length;
 
 export function createMessageReader(store: Store, batches: BatchStore): MessageReader {
-  const bundles = createCache<string, MessageWithPayload>(maxCachedBundles);
+  const bundles = createCache<string, MessageWithPayload>(maxCachedBytes, sizeOf);
 
   async function readSigned(height: Height, hash: Uint8Array, position = 0) {
     const final = await store.finalBlock(height);

@@ -1,6 +1,6 @@
 import { connect } from "node:http2";
 import { Code, ConnectError } from "@connectrpc/connect";
-import { describe, expect, onTestFinished, test } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { RetryInfoSchema } from "../../../protocol/proto/google/rpc/error_details_pb.js";
 import {
   SubmitResponse_Outcome as Outcome,
@@ -218,6 +218,23 @@ test("private payloads come together: those that are here, in the order asked, a
   expect(await sizes(5, 1)).toEqual([5 << 20]);
   expect((await errorOf(settlement.getPrivate({ messages: [] }))).code).toBe(Code.InvalidArgument);
   expect((await errorOf(settlement.getPrivate({ messages: named(1), height: 5n }))).code).toBe(Code.Unavailable);
+});
+
+test("payloads of blocks that are slow to read come in several answers, each with at least one", async () => {
+  const { settlement, script } = await start();
+  const clock = vi.spyOn(performance, "now");
+  onTestFinished(() => clock.mockRestore());
+  script.services.privatePayload = async ([name = 0]) => {
+    clock.mockReturnValue(performance.now() + 300);
+    if (name === 0) return { kind: "none", reason: "" };
+    return { kind: "found", content: Uint8Array.of(name), signed: Uint8Array.of(8), institution: 0, creditors: [] };
+  };
+  const served = async (...names: readonly number[]) => {
+    const { contents } = await settlement.getPrivate({ messages: names.map((name) => new Uint8Array(32).fill(name)) });
+    return contents.map(([name]) => name);
+  };
+  expect(await served(1, 2, 3, 4)).toEqual([1, 2]);
+  expect(await served(0, 0, 0, 4, 5)).toEqual([4]);
 });
 
 test("one call reads 1,000 payloads of several blocks, and looks each bundle up once", async () => {

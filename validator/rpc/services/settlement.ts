@@ -555,6 +555,8 @@ function toSubmitResponse(result: SubmitResult): MessageInitShape<typeof SubmitR
 
 /** Payloads that are looked up before consensus and other callers get a turn. */
 const payloadsPerTurn = 100;
+/** Time after which an answer leaves with the payloads that it has, ms. Many large blocks would outlast every deadline. */
+const maxCollectingMs = 500;
 
 interface PrivateSource {
   readonly find: (query: PrivateQuery) => Promise<PrivateResult>;
@@ -575,11 +577,13 @@ async function collectPrivatePayloads(
   let reason = "";
   let erased = 0;
   let previous: PrivateResult | undefined;
+  const answerBy = performance.now() + maxCollectingMs;
   for (const [at, query] of wanted.entries()) {
     if (at > 0 && at % payloadsPerTurn === 0) await setImmediate();
     if (signal.aborted) throw callerGone();
     const isSameBlock = query.height !== undefined && query.height === wanted[at - 1]?.height;
     const inSameBundle = isSameBlock && previous?.kind === "found" ? previous.laterEntry?.(query.name) : undefined;
+    if (!inSameBundle && signed.length > 0 && performance.now() > answerBy) break;
     previous = inSameBundle ?? (await find(query));
     const found = asAllowed(previous);
     if (found.kind !== "found") {

@@ -47,6 +47,20 @@ test("one request fetches all; messages that do not fit the response are request
   expect(requestSizes).toEqual([5, 4, 3, 2, 1]);
 });
 
+test("messages that a validator has passed over are asked for last", async () => {
+  const requests: number[][] = [];
+  // It has only the payments 1, 3 and 4, and time for one in each answer.
+  async function getPrivate({ messages }: { readonly messages: readonly Uint8Array[] }) {
+    requests.push(messages.map((name) => payments.findIndex(({ message }) => bytesEqual(name, message))));
+    const served = payments[requests.at(-1)!.find((at) => at !== 0 && at !== 2) ?? -1];
+    if (served === undefined) throw new ConnectError("none of it here", Code.NotFound);
+    return { contents: [served.content], signed: [served.signed] };
+  }
+  const { contents } = await fetchFrom({ seat: "a", client: { getPrivate } as never });
+  expect(contents).toEqual([undefined, all[1], undefined, all[3], all[4]]);
+  expect(requests.map((one) => one.join(""))).toEqual(["01234", "2340", "402", "02"]);
+});
+
 test("a seat with two validators denies a message only if both do", async () => {
   const [away, empty] = [Code.Unavailable, Code.NotFound].map((code) =>
     validator("a", () => {

@@ -90,8 +90,10 @@ export async function fetchMessages(
           const answer = await client.getPrivate({ ...request, messages, heights }, { timeoutMs });
           for (const { length } of [...answer.signed, ...answer.contents]) bytes += length;
           if (maxBytes > 0 && bytes > maxBytes) throw new ConnectError("too large", Code.OutOfRange);
+          const asked = [...missing.keys()];
           for (const one of await runCooperatively(verifyAnswer(answer, recipient)))
             if (missing.delete(one.name)) opened.set(one.name, one.opened);
+          moveSkippedToEnd(missing, asked);
         }
       } catch (error) {
         const { code, metadata } = ConnectError.from(error);
@@ -106,6 +108,15 @@ export async function fetchMessages(
     REMOTE_PATIENCE_MS,
   );
   return { opened, absentAt: absentAt.difference(othersAt), behindAt, isTooLarge };
+}
+
+/** A validator answers within a time limit. Messages that it has passed over would use that up in each further call. */
+function moveSkippedToEnd<Value>(missing: Map<string, Value>, asked: readonly string[]): void {
+  const lastServed = asked.findLastIndex((name) => !missing.has(name));
+  for (const name of asked.slice(0, lastServed + 1)) {
+    const value = missing.get(name);
+    if (missing.delete(name)) missing.set(name, value!);
+  }
 }
 
 /** Fetches one message; undefined when no validator serves it now. */

@@ -40,8 +40,9 @@ class Parser implements CreditTransferParser {
   private reader: Reader;
   private tokenizer: FastTokenizer | GeneralTokenizer;
   private size = 0;
-  /** The text that the fast tokenizer got; undefined once it is too long to start again. */
-  private head: string | undefined = "";
+  /** The texts that the fast tokenizer got; undefined once they are too long to start again. */
+  private head: string[] | undefined = [];
+  private headLength = 0;
 
   constructor(limits: ParseLimits, first: FirstTokenizer) {
     this.limits = limits;
@@ -81,7 +82,9 @@ class Parser implements CreditTransferParser {
   }
 
   private keepInHead(text: string): void {
-    if (this.head !== undefined) this.head = this.head.length < RESTART_LENGTH ? this.head + text : undefined;
+    if (this.headLength >= RESTART_LENGTH) this.head = undefined;
+    this.head?.push(text);
+    this.headLength += text.length;
   }
 
   /** Lets the general tokenizer catch up with the text so far, and read the rest. */
@@ -92,7 +95,7 @@ class Parser implements CreditTransferParser {
       this.readBy = "general";
       this.reader = new Reader(this.limits);
       this.tokenizer = new GeneralTokenizer(this.reader);
-      this.feed(head);
+      for (const text of head) if (this.reader.open) this.feed(text);
     } else if (this.reader.open) {
       this.readBy = "both";
       this.tokenizer = new GeneralTokenizer(this.reader, fast.context());

@@ -59,14 +59,15 @@ export function createMessageReader(store: Store, batches: BatchStore): MessageR
     async readWithPayload(height, hash, position) {
       const name = toHex(hash);
       const known = bundles.peek(`${height} ${name}`);
-      if (known) return known;
-      const message = await readSigned(height, hash, position);
+      // A bundle without its payload is cached too, since each entry would read its block again. The payload may come.
+      if (known?.content) return known;
+      const message = known ?? (await readSigned(height, hash, position));
       if (!message) return undefined;
       const fallback = hasPrivatePayload(message.signed) ? undefined : new Uint8Array(0);
       const content = (await store.privatePayload(name, height)) ?? fallback;
-      if (message.signed.header.kind !== creditBundle || !content) return { ...message, content, items: [] };
-      const decoded = decodePrivatePayload(content);
-      const opened = { ...message, content, items: decoded.kind === "ok" ? decoded.value : [] };
+      if (message.signed.header.kind !== creditBundle) return { ...message, content, items: [] };
+      const decoded = content && decodePrivatePayload(content);
+      const opened = { ...message, content, items: decoded?.kind === "ok" ? decoded.value : [] };
       bundles.set(`${height} ${name}`, opened);
       return opened;
     },

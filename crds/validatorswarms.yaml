@@ -2933,6 +2933,205 @@ spec:
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - bic
+                    schemeReleases:
+                      description: Releases of payment schemes' rules, which override the built-in ones from their first day on.
+                      type: object
+                      properties:
+                        payments:
+                          description: Changes to the rules by which payments are checked.
+                          type: array
+                          maxItems: 32
+                          items:
+                            type: object
+                            required:
+                              - scheme
+                              - release
+                              - source
+                              - rules
+                            properties:
+                              scheme:
+                                description: The scheme that payments name. `SCTInst` also has the rules of `SCT`.
+                                type: string
+                                enum:
+                                  - SCTInst
+                                  - FedNow
+                                  - Instant
+                                  - SCT
+                              release:
+                                description: The release's name or version.
+                                type: string
+                                minLength: 1
+                                maxLength: 64
+                              source:
+                                description: The document that states these rules.
+                                type: string
+                                minLength: 1
+                                maxLength: 256
+                              from:
+                                description: "The first settlement date that it applies to, YYYY-MM-DD. Default: all dates."
+                                type: string
+                                pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])$
+                                maxLength: 10
+                              rules:
+                                description: The rules that it changes.
+                                type: object
+                                properties:
+                                  timeLimitMs:
+                                    description: Time within which an instant payment settles. Not for `SCT`.
+                                    type: integer
+                                    format: int32
+                                    minimum: 1000
+                                    maximum: 60000
+                                  maxPayments:
+                                    description: Most payments in a file.
+                                    type: integer
+                                    format: int32
+                                    minimum: 1
+                                    maximum: 1000000
+                                  currency:
+                                    description: The only currency.
+                                    type: string
+                                    pattern: ^[A-Z]{3}$
+                                    maxLength: 3
+                                  chargeBearer:
+                                    description: The only `ChrgBr`.
+                                    type: string
+                                    enum:
+                                      - DEBT
+                                      - CRED
+                                      - SHAR
+                                      - SLEV
+                                  requiredElements:
+                                    description: Elements that each payment must have.
+                                    type: array
+                                    maxItems: 8
+                                    items:
+                                      type: string
+                                      enum:
+                                        - PmtId/UETR
+                                        - PmtId/TxId
+                                        - AccptncDtTm
+                                        - DbtrAcct/Id/IBAN
+                                        - CdtrAcct/Id/IBAN
+                                    x-kubernetes-list-type: atomic
+                                  ibanCountries:
+                                    description: The countries that the debtor's and the creditor's IBAN may have.
+                                    type: array
+                                    maxItems: 256
+                                    items:
+                                      type: string
+                                      pattern: ^[A-Z]{2}$
+                                      maxLength: 2
+                                    x-kubernetes-list-type: atomic
+                                  maxNameLength:
+                                    description: Longest name of a party. Debtor and creditor then need one.
+                                    type: integer
+                                    format: int32
+                                    minimum: 1
+                                    maximum: 140
+                                  maxAddressLines:
+                                    description: Most `AdrLine` in an address.
+                                    type: integer
+                                    format: int32
+                                    minimum: 0
+                                    maximum: 7
+                                  addresses:
+                                    description: An address needs `TwnNm` and `Ctry`. With `AnyForm`, lines with at most a `Ctry` pass too.
+                                    type: string
+                                    enum:
+                                      - AnyForm
+                                      - Structured
+                          x-kubernetes-list-type: atomic
+                        profiles:
+                          description: Changes to the forms of reports and deliveries.
+                          type: array
+                          maxItems: 32
+                          items:
+                            type: object
+                            required:
+                              - scheme
+                              - release
+                              - source
+                              - rules
+                            properties:
+                              scheme:
+                                description: The institutions' `profile`.
+                                type: string
+                                enum:
+                                  - SCTInst
+                                  - FedNow
+                                  - Fedwire
+                                  - T2
+                              release:
+                                description: The release's name or version.
+                                type: string
+                                minLength: 1
+                                maxLength: 64
+                              source:
+                                description: The document that states these rules.
+                                type: string
+                                minLength: 1
+                                maxLength: 256
+                              from:
+                                description: "The first day, in UTC, on which documents are so written. Default: at once."
+                                type: string
+                                pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])$
+                                maxLength: 10
+                              rules:
+                                description: The rules that it changes.
+                                type: object
+                                properties:
+                                  headerVersion:
+                                    description: Version of the header. `SCTInst` has none.
+                                    type: string
+                                    enum:
+                                      - head.001.001.01
+                                      - head.001.001.02
+                                      - head.001.001.03
+                                      - head.001.001.04
+                                  receiptVersion:
+                                    description: Version of receipts.
+                                    type: string
+                                    enum:
+                                      - camt.025.001.05
+                                      - camt.025.001.07
+                                  settledStatus:
+                                    description: The status of a settled payment.
+                                    type: string
+                                    enum:
+                                      - ACSC
+                                      - ACCP
+                                  returns:
+                                    description: Whether the bank may return one payment in several parts.
+                                    type: string
+                                    enum:
+                                      - One
+                                      - Several
+                                  reasonCodes:
+                                    description: "The scheme's whole list of reasons. Any other is reported as `MS03`. Empty: ISO 20022's own codes."
+                                    type: array
+                                    maxItems: 128
+                                    items:
+                                      type: object
+                                      required:
+                                        - code
+                                      properties:
+                                        code:
+                                          description: A code that the scheme admits in a `pacs.002`.
+                                          type: string
+                                          pattern: ^[A-Z0-9]{4}$
+                                          maxLength: 4
+                                        replaces:
+                                          description: Other codes that are reported as this one.
+                                          type: array
+                                          maxItems: 32
+                                          items:
+                                            type: string
+                                            pattern: ^[A-Z0-9]{4}$
+                                            maxLength: 4
+                                          x-kubernetes-list-type: atomic
+                                    x-kubernetes-list-type: atomic
+                          x-kubernetes-list-type: atomic
                     resources:
                       description: Resource requests and limits of each gateway.
                       type: object

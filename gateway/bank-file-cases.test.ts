@@ -164,8 +164,8 @@ const cases: readonly Case[] = [
   {
     files: ["21m-sct-inst-unstructured-address"],
     situation: "the same in an instant payment of SEPA",
-    right: "refused: SEPA admits none since 15 November 2026",
-    isRight: refused("CH21", `${payment}/Cdtr/PstlAdr/TwnNm`),
+    right: "settles: the EPC has withdrawn the end date of 15 November 2026",
+    isRight: settles,
   },
   {
     files: ["22a-v02-first", "22b-v02-again-new-msgid"],

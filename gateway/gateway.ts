@@ -24,6 +24,7 @@ import { pushRequests } from "./delivery/request-webhook.ts";
 import { pushFeed } from "./delivery/webhook.ts";
 import { type Cursors, sendWhileLeader, sendWithLocalCursors } from "./delivery/webhook-cursors.ts";
 import type { Webhook } from "./delivery/webhook-request.ts";
+import { createRulebook } from "./iso20022/rulebook.ts";
 import { asOffLedger, closeFile } from "./netting/books.ts";
 import { withNettingFeed } from "./netting/feed.ts";
 import { Netting } from "./netting/netting.ts";
@@ -78,6 +79,7 @@ export async function openGateway(config: GatewayConfig, log: Logger, now = Date
   const institutions = new Map<string, ClientInstitution>();
   const metrics = createMetrics();
   const keyring = createKeyring();
+  const rulebook = createRulebook(config.schemeReleases);
   let delegate: Keys | undefined;
   const close = () => {
     for (const each of [delegate, ...institutions.values().map(({ keys }) => keys), keyring]) each?.close();
@@ -91,7 +93,8 @@ export async function openGateway(config: GatewayConfig, log: Logger, now = Date
     }
     const verifySignature = signedHeaders && (await loadVerifier(signedHeaders, log.child({ bic }), now));
     const screening = hook && new ScreeningService(bic, hook, metrics, log);
-    institutions.set(bic, { bic, keys: watched.keys, zone, secondReference, profile, verifySignature, screening });
+    const { keys } = watched;
+    institutions.set(bic, { bic, keys, zone, secondReference, profile, rulebook, verifySignature, screening });
   }
   // A missing or invalid delegate key stops no payments: each institution's own key signs them instead.
   if (config.delegateKeyFile) delegate = await watchOptionalKeyFile(config.delegateKeyFile, keyring, log);

@@ -204,6 +204,7 @@ describe("pure cores", () => {
       "protocol/consensus",
       "protocol/ledger/membership/seat-limits.ts",
       "protocol/codec",
+      "protocol/schemes",
       ...ledger,
     ];
     const files = selectSources(["operator/api"], ["operator/api/crd"]);

@@ -12,9 +12,10 @@ import {
   GetDirectoryResponseSchema,
 } from "../../protocol/proto/validator/v1/validator_pb.js";
 import type { Participants } from "../iso20022/agent-routing.ts";
-import { BANK_PROFILES, type Recipient } from "../iso20022/bank-profiles.ts";
+import type { Recipient } from "../iso20022/bank-profiles.ts";
 import { normalizeBic } from "../iso20022/field-validation.ts";
 import type { KeyProfile } from "../iso20022/payment-keys.ts";
+import { profileOf } from "../iso20022/rulebook.ts";
 
 interface DirectoryInstitution {
   readonly index: number;
@@ -74,8 +75,8 @@ export function missingZoneError({ zones }: Pick<Directory, "zones">, zone: stri
 
 /** Returns how a bank is addressed; undefined without a profile. Its own number is the first that is routed to it. */
 export function recipientOf(bank: KeyProfile | undefined, directory: Directory | undefined): Recipient | undefined {
-  if (bank?.profile === undefined) return undefined;
-  const profile = BANK_PROFILES[bank.profile];
+  const profile = bank && profileOf(bank);
+  if (bank === undefined || profile === undefined) return undefined;
   const parties = directory?.institutions.get(directory.institution(bank.bic) ?? -1)?.reachableParties;
   const number =
     profile.memberSystem && parties?.find((one) => one.startsWith(`${profile.memberSystem}/`) && !one.endsWith("*"));

@@ -11,7 +11,8 @@ const root = join(import.meta.dirname, "../..");
 /** Returns the source of all that gives out codes: this gateway, the ledger's receipts, the validators' ingress. */
 function sources(): string {
   const gateway = readdirSync(join(root, "gateway"), { recursive: true, encoding: "utf8" })
-    .filter((name) => name.endsWith(".ts") && !/\.(test|bench)\.ts$|\/reason-codes\.ts$|^testing|\/schema\//.test(name))
+    .filter((name) => name.endsWith(".ts") && !/\.(test|bench)\.ts$|^testing|\/schema\//.test(name))
+    .filter((name) => !/\/(reason-codes|built-in-releases)\.ts$/.test(name))
     .map((name) => join(root, "gateway", name));
   const others = [
     "protocol/ledger/payments/receipt-codes.ts",

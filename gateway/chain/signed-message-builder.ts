@@ -187,7 +187,7 @@ function* cutFile(transfer: CreditTransfer, { payments, refused }: Checked, opti
     const payment = payments[valid]?.index === index ? payments[valid++]! : refused[index - valid]!;
     const isRefused = "finding" in payment;
     const whole = Buffer.from(writePrivateFields(transfer, transaction, options.bank.profile !== undefined));
-    const expiry = isRefused ? statedExpiry(transfer, transaction) : payment.expiry;
+    const expiry = isRefused ? statedExpiry(options.bank, transfer, transaction) : payment.expiry;
     // A message expires as a whole, so payments with different deadlines go into different messages.
     const hasOtherExpiry = !options.atomic && expiry !== lastExpiry;
     const isFull = parts.at(-1)?.length === maxMessagePayments || bytes + whole.length > maxPrivateBytes;

@@ -20,7 +20,7 @@ import type { SettledPayment } from "../iso20022/writers/delivery.ts";
 import type { StatusReport } from "../iso20022/writers/pacs002-status.ts";
 import type { FileRecord } from "../store/file-record.ts";
 import { EMPTY_RECORD } from "../submission/rebuild-file-from-chain.ts";
-import { buildResolutionReport, buildStatusReport, groupStatus } from "../submission/status-report-builder.ts";
+import { buildExcerptReport, buildResolutionReport, buildStatusReport } from "../submission/status-report-builder.ts";
 import type { Booking, ChainPosition } from "./block-places.ts";
 import type { Resume } from "./feed-cursor.ts";
 
@@ -95,6 +95,10 @@ export function paymentTo(
   return { record, payment: toSettledPayment(record, items?.[index], place.outcome.institution, directory) };
 }
 
+/** Returns the bookings of each entry. Readers of several documents under one root keep the last, without an error. */
+export const splitBookings = ({ to }: Bank, bookings: readonly Booking[]): readonly (readonly Booking[])[] =>
+  to?.profile.header ? bookings.map((booking) => [booking]) : [bookings];
+
 /** Delivers the bookings of one message to their creditor, in the message and version that the payments came in. */
 export function buildDeliveryEntry(
   bank: Bank,
@@ -133,23 +137,24 @@ export function buildFinalReport(
   const { height, time, name, span, outcome } = last.place;
   if (file === undefined && last.resolution === undefined) return finished(undefined);
   const whole = file ?? { ...EMPTY_RECORD, institution: outcome.institution, messageId: "NOTPROVIDED", digest: name };
-  // The id of a report follows from its file's digest.
-  const digest = bookings.length < span ? `${whole.digest}/${bookings[0]!.index}` : whole.digest;
+  const first = bookings[0]!.index;
   if (last.resolution) {
+    // The id of a report follows from its file's digest.
+    const digest = bookings.length < span ? `${whole.digest}/${first}` : whole.digest;
     const payments = bookings.map(({ index, resolution }) => whole.payments[index] ?? keysOfPending(resolution!));
     const record = { ...whole, digest, payments };
     const resolutions = bookings.map(({ resolution }) => resolution!);
     const building = buildResolutionReport(record, resolutions, last, directory);
     return andThen(building, (report) => buildReportEntry(record, report, last, directory, to));
   }
-  const state = { parts: [{ kind: "settled", height, time, reasons: outcome.reasons }], directory } as const;
-  if (bookings.length === span)
-    return andThen(buildStatusReport(whole, state, "now"), (all) => buildReportEntry(whole, all, last, directory, to));
-  return andThen(buildStatusReport({ ...whole, digest }, state, "now"), (report) => {
-    const transactions = report.transactions.slice(-bookings.length);
-    const rest = { ...whole, payments: whole.payments.slice(-bookings.length), total: whole.total ?? span };
-    return buildReportEntry(rest, { ...report, status: groupStatus(transactions), transactions }, last, directory, to);
-  });
+  const state = { kind: "settled", height, time, reasons: outcome.reasons } as const;
+  if (bookings.length === span) {
+    const building = buildStatusReport(whole, { parts: [state], directory }, "now");
+    return andThen(building, (report) => buildReportEntry(whole, report, last, directory, to));
+  }
+  const part = { ...whole, payments: whole.payments.slice(first, last.index + 1), total: whole.total ?? span };
+  const building = buildExcerptReport(whole, state, { first, count: part.payments.length }, directory);
+  return andThen(building, (report) => buildReportEntry(part, report, last, directory, to));
 }
 
 function keysOfPending({ payment }: Resolution) {

@@ -32,6 +32,7 @@ import {
   buildNotice,
   buildReportEntry,
   type FeedEntry,
+  splitBookings,
 } from "./feed-entry-builder.ts";
 import type { PageEvent, PageRequest, ReadPage } from "./lanes.ts";
 import { type FetchedMessage, fetchSettled, groupMessages, MAX_GROUP_PAYMENTS } from "./message-fetcher.ts";
@@ -359,11 +360,15 @@ function* writeEntries(
       entries.push(...(yield* buildRequests(bank, bookings, opened)));
     } else if (typeof source === "string" && !(role === "report" && place.resolutions))
       entries.push(buildNotice("erased", outcome.institution, bookings.at(-1)!, directory));
-    else if (role === "delivery") entries.push(yield* buildDeliveryEntry(bank, bookings, opened!));
     else {
       const own = typeof source === "object" && "file" in source ? sliceRecord(source.file, source.part) : undefined;
-      const file = opened ? yield* rebuildRecord(opened, name) : own;
-      entries.push(yield* buildFinalReport(bank, bookings, file));
+      const file = opened && role === "report" ? yield* rebuildRecord(opened, name) : own;
+      for (const some of splitBookings(bank, bookings)) {
+        if (some[0] !== bookings[0]) yield;
+        entries.push(
+          yield* role === "report" ? buildFinalReport(bank, some, file) : buildDeliveryEntry(bank, some, opened!),
+        );
+      }
     }
   }
   return entries.filter((entry) => entry !== undefined);

@@ -1,8 +1,8 @@
 /**
- * Decides between which settlement accounts a payment moves: from the instructing to the instructed agent. The debtor's
- * and the creditor's agent may be anywhere (docs/decisions/gateway.md#routing).
+ * Decides between which settlement accounts a payment moves: from the instructing to the instructed agent, or else
+ * to the next agent of its chain. The others may be anywhere (docs/decisions/gateway.md#routing).
  */
-import type { Transaction } from "./pacs008/types.ts";
+import { PRESENT, type Transaction } from "./pacs008/types.ts";
 import type { Finding } from "./reason-codes.ts";
 
 /** The participants and their settlement accounts, from the chain's directory. */
@@ -34,6 +34,22 @@ const wrongAgent = (agent: string, message: string): Finding => ({
   message,
 });
 
+const INTERMEDIARIES = [
+  { element: "IntrmyAgt1", field: "intermediary1" },
+  { element: "IntrmyAgt2", field: "intermediary2" },
+  { element: "IntrmyAgt3", field: "intermediary3" },
+] as const;
+
+/** Returns the first that does not settle through the sender. One that gives only its name is not passed over. */
+function nextIntermediary(participants: Participants, sender: number, transaction: Transaction) {
+  for (const intermediary of INTERMEDIARIES) {
+    const agent = transaction[intermediary.field];
+    const isGiven = agent !== undefined || (transaction.present & PRESENT[intermediary.element]!) !== 0;
+    if (isGiven && (agent === undefined || participants.agent(agent) !== sender)) return intermediary;
+  }
+  return undefined;
+}
+
 /**
  * Returns the indexes of the accounts to debit and to credit, or the payment's fault. They are the same account if both
  * agents are behind one institution. `sender` is the authenticated institution, `wanted` an alphabetic currency code.
@@ -42,9 +58,10 @@ const wrongAgent = (agent: string, message: string): Finding => ({
 export function routePayment(
   participants: Participants,
   sender: number | undefined,
-  { instructingAgent, instructedAgent, debtorAgent, creditorAgent }: Transaction,
+  transaction: Transaction,
   wanted: string | undefined,
 ): Route | Finding {
+  const { instructingAgent, instructedAgent, debtorAgent } = transaction;
   const institutionOf = (agent: string | undefined) => (agent === undefined ? undefined : participants.agent(agent));
   const isOtherParticipant = (agent: string | undefined) => (institutionOf(agent) ?? sender) !== sender;
   if (sender === undefined) return wrongAgent("InstgAgt", "the sender is not a participant");
@@ -54,11 +71,16 @@ export function routePayment(
   if (instructingAgent === undefined && isOtherParticipant(debtorAgent))
     return wrongAgent("DbtrAgt", "to pay for another participant, name yourself as InstgAgt");
 
-  const payee = institutionOf(instructedAgent) ?? institutionOf(creditorAgent);
+  const intermediary = nextIntermediary(participants, sender, transaction);
+  const next = transaction[intermediary?.field ?? "creditorAgent"];
+  const payee = institutionOf(instructedAgent) ?? institutionOf(next);
   if (payee === undefined)
-    return wrongAgent("CdtrAgt", "neither this agent nor InstdAgt is a participant or paid through one");
+    return wrongAgent(
+      intermediary?.element ?? "CdtrAgt",
+      "neither this agent nor InstdAgt is a participant or paid through one",
+    );
   // It would move no money and use up the references that the sender needs to pass the payment on.
-  if (payee === sender && isOtherParticipant(creditorAgent))
+  if (payee === sender && isOtherParticipant(next))
     return wrongAgent("InstdAgt", "the sender instructs itself to pay another participant");
 
   const isShared = (code: string) => [sender, payee].every((one) => participants.account(one, code) !== undefined);

@@ -1,20 +1,23 @@
 /**
- * The forms in which a bank gets reports and deliveries, as data (docs/integration/messages.md). They are a setting of
- * the receiving bank, whereas `market-profiles.ts` applies by the codes in a payment.
+ * The forms in which a bank gets reports and deliveries (docs/integration/messages.md). They are a setting of the
+ * receiving bank, whereas `market-profiles.ts` applies by the codes in a payment.
  */
 import { hash } from "node:crypto";
 import { dateAt } from "../../protocol/ledger/executed-keys/duplicate-window.ts";
+import type { DocumentRules, ProfileName } from "../../protocol/schemes/releases.ts";
 
-export const PROFILE_NAMES = ["SCTInst", "FedNow", "Fedwire", "T2"] as const;
-export type ProfileName = (typeof PROFILE_NAMES)[number];
+/** A scheme's forms in one of its releases. */
+export interface BankProfile extends Omit<Form, "header"> {
+  readonly header: (NonNullable<Form["header"]> & { readonly version: string }) | undefined;
+  readonly receiptVersion: string;
+  readonly settledStatus: NonNullable<DocumentRules["settledStatus"]>;
+  readonly returns: NonNullable<DocumentRules["returns"]>;
+  /** Returns the code that the scheme has for one of ISO 20022's status reasons. */
+  readonly reasonCodeOf: (code: string) => string;
+}
 
-export interface BankProfile {
-  /** Where the rules come from. `secondary`: neither the scheme's rulebook nor its schemas were at hand. */
-  readonly source: string;
-  /** Whether the bank may return one payment in several parts. */
-  readonly returns: "one" | "several";
-  /** The status of a settled payment. */
-  readonly settled: "ACSC" | "ACCP";
+/** What no release changes. */
+interface Form {
   /** `ClrSys/Cd` of deliveries. */
   readonly clearingSystem?: string;
   /** The clearing system by whose numbers banks are addressed; without it, by BIC. */
@@ -23,7 +26,7 @@ export interface BankProfile {
    * With a header, each document has one transaction, which holds its own date, agents and status. `operator` names the
    * scheme's own system like an agent: adapters expect it as the sender. `service` is XML that follows `MsgDefIdr`.
    */
-  readonly header?: { readonly version: string; readonly operator: string; readonly service: string };
+  readonly header?: { readonly operator: string; readonly service: string };
   /** Returns a document's identifier in the scheme's form; `time` in ms since the Unix epoch. */
   readonly messageId?: (id: string, time: number) => string;
   /** Only the header has the identifier, and `MsgId` is `NONREF`. */
@@ -51,44 +54,53 @@ export const isProfileId = (id: string): boolean => /^\d{8}Z[0-9A-Z]{7}\d{6}$/.t
 const practice = (service: string, id: string) =>
   `<MktPrctc><Regy>www2.swift.com/mystandards/#/group/Federal_Reserve_Financial_Services/${service}</Regy><Id>${id}</Id></MktPrctc>`;
 
-export const BANK_PROFILES: Readonly<Record<ProfileName, BankProfile>> = {
-  SCTInst: { source: "secondary: EPC122-16", returns: "one", settled: "ACCP" },
+const FORMS: Readonly<Record<ProfileName, Form>> = {
+  SCTInst: {},
   FedNow: {
-    source: "secondary: FedNow Service message specifications",
-    returns: "several",
-    settled: "ACSC",
     clearingSystem: "FDN",
     memberSystem: "USABA",
-    header: {
-      version: "head.001.001.02",
-      operator: `USABA/${FEDNOW}`,
-      service: practice("FedNow_Service", "frb.fednow.01"),
-    },
+    header: { operator: `USABA/${FEDNOW}`, service: practice("FedNow_Service", "frb.fednow.01") },
     messageId: fedNowId,
   },
   Fedwire: {
-    source: "schemas of the Fedwire Funds Service, release 2025; the rule on returns is secondary",
-    returns: "several",
-    settled: "ACSC",
     clearingSystem: "FDW",
     memberSystem: "USABA",
     header: {
-      version: "head.001.001.03",
       operator: "USABA/021151080",
       service: `<BizSvc>PROD</BizSvc>${practice("Fedwire_Funds_Service", "frb.fedwire.01")}`,
     },
     messageId: accountabilityId,
     hasFedwireReports: true,
   },
-  T2: {
-    source: "secondary: T2 RTGS user detailed functional specifications",
-    returns: "several",
-    settled: "ACSC",
-    clearingSystem: "TGT",
-    header: { version: "head.001.001.01", operator: "TRGTXETTRTG", service: "" },
-    hasNoReference: true,
-  },
+  T2: { clearingSystem: "TGT", header: { operator: "TRGTXETTRTG", service: "" }, hasNoReference: true },
 };
+
+/** True for the name of a scheme's own system. T2's is a BIC of no country. */
+export const isOperator = (agent: string): boolean =>
+  Object.values(FORMS).some(({ header }) => header?.operator === agent);
+
+/** True if each of the bank's documents has one transaction, and so each entry of its feeds. */
+export const isOneEach = (profile: ProfileName | undefined): boolean =>
+  profile !== undefined && FORMS[profile].header !== undefined;
+
+export const USUAL_RECEIPT_VERSION = "camt.025.001.05";
+
+export function createProfile(name: ProfileName, rules: DocumentRules): BankProfile {
+  const { header, ...form } = FORMS[name];
+  const { headerVersion = "head.001.001.02", receiptVersion = USUAL_RECEIPT_VERSION, reasonCodes = [] } = rules;
+  const { settledStatus = "ACSC", returns = "Several" } = rules;
+  const codes = new Map(
+    reasonCodes.flatMap(({ code, replaces = [] }) => [code, ...replaces].map((own) => [own, code])),
+  );
+  return {
+    ...form,
+    header: header && { ...header, version: headerVersion },
+    receiptVersion,
+    settledStatus,
+    returns,
+    reasonCodeOf: (code) => codes.get(code) ?? (codes.size === 0 ? code : "MS03"),
+  };
+}
 
 /** A bank with a profile. */
 export interface Recipient {

@@ -76,7 +76,13 @@ export const ORIGINAL_PAYMENT: Mappings = {
   OrgnlUETR: text("originalUetr"),
 };
 
-export const AGENTS: Mappings = { DbtrAgt: agent(text("debtorAgent")), CdtrAgt: agent(text("creditorAgent")) };
+export const AGENTS: Mappings = {
+  DbtrAgt: agent(text("debtorAgent")),
+  IntrmyAgt1: agent(text("intermediary1")),
+  IntrmyAgt2: agent(text("intermediary2")),
+  IntrmyAgt3: agent(text("intermediary3")),
+  CdtrAgt: agent(text("creditorAgent")),
+};
 /** The original's agents in a message that travels back to its sender. */
 export const REVERSED_AGENTS: Mappings = { DbtrAgt: agent(text("creditorAgent")), CdtrAgt: agent(text("debtorAgent")) };
 

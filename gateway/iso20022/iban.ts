@@ -13,6 +13,9 @@ const STRUCTURES = `
 
 const CLASSES: Readonly<Record<string, string>> = { n: "\\d", a: "[A-Z]", c: "[A-Za-z0-9]" };
 
+/** From 02 to 98 (ISO 7064). 00, 01 and 99 leave the same remainders as 97, 98 and 02. */
+const CHECK_DIGITS = "(?!0[01]|99)\\d\\d";
+
 const forms = new Map(
   STRUCTURES.trim()
     .split(/\s+/)
@@ -20,7 +23,7 @@ const forms = new Map(
       const parts = entry
         .slice(2)
         .replace(/(\d+)([nac])/g, (_, count: string, kind: string) => `${CLASSES[kind]}{${count}}`);
-      return [entry.slice(0, 2), new RegExp(`^..\\d\\d${parts}$`)] as const;
+      return [entry.slice(0, 2), new RegExp(`^..${CHECK_DIGITS}${parts}$`)] as const;
     }),
 );
 

@@ -2,12 +2,14 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import type { SchemeReleases } from "../../protocol/schemes/releases.ts";
 import { readDirectory } from "../chain/participant-directory.ts";
 import { testDirectory } from "../testing/directory-fixture.ts";
 import { type TestFile, writeFile } from "../testing/pacs008-fixtures.ts";
-import { PROFILES } from "./market-profiles.ts";
+import { BUILT_IN_RELEASES } from "./built-in-releases.ts";
 import { parseCreditTransfer } from "./pacs008/parser.ts";
 import { validateTransfer } from "./pacs008/validation.ts";
+import { createRulebook } from "./rulebook.ts";
 
 /** Writes an instant payment of SEPA, with texts replaced. */
 function instant(changes: Readonly<Record<string, string>>, file: TestFile = {}): string {
@@ -18,10 +20,12 @@ function instant(changes: Readonly<Record<string, string>>, file: TestFile = {})
   return Object.entries(changes).reduce((text, [from, to]) => text.replace(from, to), plain);
 }
 
-function refusals(xml: string): readonly string[] {
+function refusals(xml: string, own?: SchemeReleases): readonly string[] {
   const parsed = parseCreditTransfer(Buffer.from(xml));
   if (parsed.kind !== "parsed") throw new Error(JSON.stringify(parsed));
-  const checked = validateTransfer(parsed.transfer, "QSWADEFFXXX", readDirectory(testDirectory()));
+  const bank = { secondReference: "TxId", rulebook: own && createRulebook(own) } as const;
+  const directory = readDirectory(testDirectory());
+  const checked = validateTransfer(parsed.transfer, "QSWADEFFXXX", directory, undefined, undefined, bank);
   const findings = checked.kind === "refused" ? checked.findings : checked.refused.map(({ finding }) => finding);
   return findings.map(({ code, element }) => `${code} ${element.replace(/^CdtTrfTxInf\[\d+\]\//, "")}`);
 }
@@ -45,7 +49,11 @@ test.each([
   ["to a structured address", address(`${town}<Ctry>SE</Ctry>`), []],
   ["to one with two lines", address(`${town}<Ctry>SE</Ctry>${line}${line}`), []],
   ["to one with three lines", address(`${town}<Ctry>SE</Ctry>${line}${line}${line}`), ["CH17 Cdtr/PstlAdr/AdrLine"]],
-  ["to lines alone", address(line), ["CH21 Cdtr/PstlAdr/TwnNm"]],
+  ["to lines alone", address(line), []],
+  ["to lines and a country", address(`<Ctry>SE</Ctry>${line}${line}`), []],
+  ["to three lines alone", address(`${line}${line}${line}`), ["CH17 Cdtr/PstlAdr/AdrLine"]],
+  ["to a street and a line", address(`<StrtNm>Storgatan</StrtNm>${line}`), ["CH21 Cdtr/PstlAdr/TwnNm"]],
+  ["to a country that does not exist", address(`${town}<Ctry>UK</Ctry>`), ["BE09 Cdtr/PstlAdr/Ctry"]],
   ["to a town of no country", address(town), ["CH21 Cdtr/PstlAdr/Ctry"]],
 ] as const)("an instant payment %s", (_, changes, expected) => {
   expect(refusals(instant(changes))).toEqual(expected);
@@ -131,7 +139,42 @@ test("without a market's codes, no profile's rules apply", () => {
   expect(refusals(writeFile({ payments: [{ currency: "USD" }, {}] }))).toEqual([]);
 });
 
-test("every profile is in the docs, with its source", () => {
-  const page = readFileSync(join(import.meta.dirname, "../../docs/integration/gateway.md"), "utf8");
-  for (const { name, source } of PROFILES) expect(page).toContain(`| ${name} | ${source} |`);
+test.each([
+  [{}, []],
+  [{ 'Ccy="EUR"': 'Ccy="USD"' }, ["AM03 IntrBkSttlmAmt/@Ccy"]],
+  [{ SLEV: "SHAR" }, ["CH16 ChrgBr"]],
+  [{ "<TxId>TX-1</TxId>": "" }, ["CH21 PmtId/TxId"]],
+  [{ SE4550000000058398257466: "PK36SCBL0000001123456702" }, ["AG03 CdtrAcct/Id/IBAN"]],
+  [address(town), ["CH21 Cdtr/PstlAdr/Ctry"]],
+  [{ "<AccptncDtTm>2026-11-23T09:00:00Z</AccptncDtTm>": "" }, []],
+])("SCT has the rules that it shares with SCT Inst: %j", (changes, expected) => {
+  expect(refusals(instant({ ...SCHEMES.SCT, ...changes }))).toEqual(expected);
+});
+
+const identity = { release: "next", source: "a test" };
+
+test.each(["SCT", "SCT Inst"] as const)("a release for SCT applies to %s from its settlement date on", (scheme) => {
+  const payments: SchemeReleases["payments"] = [
+    { scheme: "SCT", ...identity, from: "2028-03-01", rules: { addresses: "AnyForm" } },
+    { scheme: "SCT", ...identity, from: "2027-11-21", rules: { addresses: "Structured" } },
+  ];
+  const on = (date: string) =>
+    refusals(instant({ ...SCHEMES[scheme], ...address(line) }, { payments: [{ date }] }), { payments }).join();
+  const refused = "CH21 Cdtr/PstlAdr/TwnNm";
+  expect(["2027-11-20", "2027-11-21", "2028-02-29", "2028-03-01"].map(on)).toEqual(["", refused, refused, ""]);
+});
+
+test("a release overrides only the rules that it names, and only its own scheme's", () => {
+  const own: SchemeReleases = { payments: [{ scheme: "SCTInst", ...identity, rules: { maxNameLength: 140 } }] };
+  const long = named("n".repeat(140));
+  expect(refusals(instant(long), own)).toEqual([]);
+  expect(refusals(instant({ ...long, SLEV: "SHAR" }), own)).toEqual(["CH16 ChrgBr"]);
+  expect(refusals(instant({ ...long, ...SCHEMES.SCT }), own)).toEqual(["CH16 Cdtr/Nm"]);
+});
+
+test("every built-in release is in the docs, with its source", () => {
+  const page = (name: string) => readFileSync(join(import.meta.dirname, `../../docs/integration/${name}.md`), "utf8");
+  const [payments, profiles] = [page("gateway"), page("messages")];
+  for (const { release, source } of BUILT_IN_RELEASES.payments) expect(payments).toContain(`${release}: ${source}`);
+  for (const { release, source } of BUILT_IN_RELEASES.profiles) expect(profiles).toContain(`${release}: ${source}`);
 });

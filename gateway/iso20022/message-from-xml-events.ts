@@ -3,7 +3,7 @@ import { hash } from "node:crypto";
 import { ChildOrderChecker } from "./element-order-checker.ts";
 import { escapeXml } from "./escape.ts";
 import type { Part } from "./field-mapping.ts";
-import { agentName, normalizeBic } from "./field-validation.ts";
+import { agentName, isCountry, normalizeBic } from "./field-validation.ts";
 import { type Binding, createForeignElement, type ForeignElement, XSI } from "./foreign-elements.ts";
 import { isIban } from "./iban.ts";
 import { isoNamespaceOf } from "./market-profiles.ts";
@@ -288,6 +288,7 @@ export class Reader {
     if (!value.admits(text)) return this.addFinding(code, depth, value.fault);
     if (code === "AC01" && !isIban(text)) this.addFinding(code, depth, "the IBAN is wrong");
     if (code === "RC01" && normalizeBic(text) === undefined) this.addFinding(code, depth, "the BIC is wrong");
+    if (code === "BE09" && !isCountry(text)) this.addFinding(code, depth, "the country is wrong");
     if (content.currency !== undefined && isFinerThan(text, this.currency))
       this.addFinding("CH20", depth, `the amount is finer than the minor unit of ${this.currency}`);
     if (this.partDepth > 0) this.kept.push(escapeXml(text));
@@ -434,7 +435,7 @@ function identityOf(transaction: Transaction): string {
   const { instructionId, endToEndId, transactionId, uetr, amount, currency, findings } = transaction;
   const { debtorIban, creditorAgent, creditorIban, creditorNumber, creditorProxy, creditorName } = transaction;
   const account = creditorIban ?? creditorNumber ?? creditorProxy;
-  const payee = agentName(transaction.instructedAgent ?? creditorAgent ?? "");
+  const payee = agentName(transaction.instructedAgent ?? transaction.intermediary1 ?? creditorAgent ?? "");
   // biome-ignore format: one list of fields.
   return [instructionId, endToEndId, transactionId, uetr, amount, currency, debtorIban,
     payee, creditorAgent, account, creditorName, findings[0]?.element, ""].join("\0");

@@ -3,7 +3,6 @@ import type { RecordType } from "../../protocol/codec/record-types.ts";
 import type { routePayment } from "./agent-routing.ts";
 import type { BankProfile } from "./bank-profiles.ts";
 import type { Mappings } from "./field-mapping.ts";
-import type { Profile } from "./market-profiles.ts";
 import type { GroupHeader, Header, ReadDocument, Transaction } from "./pacs008/types.ts";
 import type { KeyProfile, PaymentKeys, RecordedReferences } from "./payment-keys.ts";
 import type { Finding } from "./reason-codes.ts";
@@ -42,8 +41,8 @@ export interface OrderType extends ReadableType {
     readonly amount?: string;
     readonly date: string;
   };
-  /** Returns the market whose rules and time limit apply. */
-  readonly market?: (group: GroupHeader, transaction: Transaction) => Profile | undefined;
+  /** Its transactions may name a scheme, whose rules and time limit then apply. */
+  readonly hasMarkets?: true;
   /** Returns the first broken rule that the schema cannot express. */
   readonly check?: (transaction: Transaction, group: GroupHeader) => Finding | undefined;
   /** `place` returns the file's MsgId with the transaction's position. */

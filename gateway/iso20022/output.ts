@@ -1,5 +1,5 @@
 /** Chooses the messages in which a report or a delivery goes out: by the table of types and the recipient's profile. */
-import type { Recipient } from "./bank-profiles.ts";
+import { type Recipient, USUAL_RECEIPT_VERSION } from "./bank-profiles.ts";
 import { deriveMessageId, messageIdFor, type OutgoingMessage, writeBatch, writeMessage } from "./envelope.ts";
 import { orderTypeOf } from "./message-table.ts";
 import { pacs008 } from "./messages/pacs008.ts";
@@ -73,8 +73,10 @@ function reportMessage(report: StatusReport, to: Recipient | undefined): Outgoin
       ? outgoing(report, "admi.007.001.01", [acknowledgementXml(named)])
       : outgoing(report, "pacs.002.001.10", [transactionReportXml(named, to)]);
   }
-  if (type.answer === "camt.025")
-    return outgoing(report, "camt.025.001.05", [receiptXml(report, isNotice, to?.profile)]);
+  if (type.answer === "camt.025") {
+    const version = to?.profile.receiptVersion ?? USUAL_RECEIPT_VERSION;
+    return outgoing(report, version, [receiptXml(report, isNotice, to?.profile)]);
+  }
   if (to?.profile.header) return outgoing(report, "pacs.002.001.10", [transactionReportXml(report, to)]);
   const isNewer = to === undefined && type === pacs008 && (report.version ?? "") >= "pacs.008.001.10";
   return outgoing(report, isNewer ? "pacs.002.001.12" : "pacs.002.001.10", groupReportXml(report, to));

@@ -1,6 +1,7 @@
 /** The two keys by which the ledger recognises a payment: its UETR and its scheme's second reference. */
-import type { ProfileName } from "./bank-profiles.ts";
+import type { ProfileName } from "../../protocol/schemes/releases.ts";
 import type { Transaction } from "./pacs008/types.ts";
+import type { Rulebook } from "./rulebook.ts";
 import { deriveUetr } from "./uetr.ts";
 
 /**
@@ -15,6 +16,8 @@ export interface KeyProfile {
   readonly bic: string;
   readonly secondReference: SecondReference;
   readonly profile?: ProfileName | undefined;
+  /** Default: the built-in releases. */
+  readonly rulebook?: Rulebook | undefined;
 }
 
 /** Both are UUIDs as text. */

@@ -105,6 +105,9 @@ const CODES: Readonly<Record<string, ReasonCode>> = {
   BICFI: "RC01",
   AnyBIC: "RC01",
   IBAN: "AC01",
+  Ctry: "BE09",
+  CtryOfBirth: "BE09",
+  CtryOfRes: "BE09",
   CtrlSum: "AM10",
 };
 

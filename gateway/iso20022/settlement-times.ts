@@ -5,7 +5,9 @@ import { daysOf, endOfDate, formatDate, parseDate, parseDateTime } from "./field
 import type { TimeLimit } from "./market-profiles.ts";
 import type { CreditTransfer } from "./message-type.ts";
 import type { GroupHeader, Transaction } from "./pacs008/types.ts";
+import type { KeyProfile } from "./payment-keys.ts";
 import type { Finding } from "./reason-codes.ts";
+import { marketOf } from "./rulebook.ts";
 
 /** How far a bank's clock may be ahead of this one, ms. An instant payment can gain that much time. */
 const MAX_CLOCK_SKEW_MS = 1_000;
@@ -49,8 +51,9 @@ export function checkHorizon(lastDate: number | undefined, now: number) {
 }
 
 /** Returns the `expiry` that `checkTimes` gives a transaction, also if that is late or invalid. */
-export function statedExpiry({ type, group }: CreditTransfer, transaction: Transaction): number | undefined {
-  const limit = type.market?.(group, transaction)?.timeLimit;
+export function statedExpiry(bank: KeyProfile, transfer: CreditTransfer, transaction: Transaction): number | undefined {
+  const { group } = transfer;
+  const limit = marketOf(bank, transfer, transaction)?.timeLimit;
   const date = transaction.rejectionTime && parseDate(transaction.settlementDate ?? group.settlementDate ?? "");
   return deadlineOf(transaction, limit && timerOf(limit, group, transaction), date || 0)?.time;
 }

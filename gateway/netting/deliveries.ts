@@ -118,7 +118,8 @@ async function deliveryOf(
     return index < first ? [] : [owner.tables.savePayment({ ...common, ...own, ...items[at]! })];
   });
   const entry = `INSERT INTO feed (sender, height, time, ids)
-    SELECT ?, ?, ?, json_group_array(id) FROM (SELECT id FROM payments ORDER BY id DESC LIMIT ?)`;
+    SELECT ?, ?, ?, json_group_array(id) FROM (SELECT id FROM payments ORDER BY id DESC LIMIT ?)
+    ${owner.isOneEach ? "GROUP BY id ORDER BY id" : ""}`;
   if (rows.length === 0) return [];
   return [...rows, ...advanceFeed(owner.feedStart(height)), [entry, sender, height, owner.now(), rows.length]];
 }

@@ -50,7 +50,7 @@ function cycleOf(segments: readonly Segment[]) {
   };
 }
 
-async function openWriter(bic = "A", maxBytes = 1 << 24) {
+async function openWriter(bic = "A", maxBytes = 1 << 24, isOneEach = false) {
   const folder = mkdtempSync(join(tmpdir(), "writer-"));
   const tables = await WriterTables.open(join(folder, "db"), maxBytes);
   onTestFinished(() => tables.database.close().then(() => rmSync(folder, { recursive: true })));
@@ -63,6 +63,7 @@ async function openWriter(bic = "A", maxBytes = 1 << 24) {
       id: "first",
       bic,
       tables,
+      isOneEach,
       now: () => clock.time,
       feedStart: BigInt,
       readLeftToday: async () => account.leftToday,
@@ -129,6 +130,13 @@ test("admits covered payments once, and cuts segments within the cycle limit", a
   expect(journal.segments.map(({ paid }) => paid)).toEqual([50, 40]);
   journal.open.count = maxCycleEntries;
   await expect(pay("G", [5, 1])).rejects.toThrow("too many netted payments");
+});
+
+test("a bank whose profile takes one payment at a time gets a report for each", async () => {
+  const { pay, cut, settle, tables } = await openWriter("A", undefined, true);
+  await pay("F", [1, 20], [2, 10]);
+  await settle(await cut());
+  expect(await tables.all("SELECT ids FROM feed ORDER BY cursor")).toEqual([{ ids: "[1]" }, { ids: "[2]" }]);
 });
 
 test.for([

@@ -16,6 +16,8 @@ export interface JournalOwner {
   readonly id: string;
   readonly tables: WriterTables;
   readonly now: () => number;
+  /** Each payment has a feed entry of its own, as the bank's profile needs. */
+  readonly isOneEach?: boolean;
   /** Returns the first feed cursor of the newest block, or of this one if it is later. */
   readonly feedStart: (height: number) => bigint;
   /** Returns what is left of an account's day limit, minor units. */
@@ -316,9 +318,9 @@ export class Journal {
     [selected, ...values]: Statement,
     { state, cycle, height, time }: Pick<PaymentRow, "state" | "cycle" | "height" | "time">,
   ): readonly Statement[] {
-    const { bic, now, feedStart } = this.owner;
+    const { bic, now, feedStart, isOneEach } = this.owner;
     const table = state === "void" ? "rejections" : "feed";
-    const reports = `SELECT ?, ?, ?, json_group_array(id) FROM payments INDEXED BY open_payments WHERE ${selected} GROUP BY file ORDER BY min(id)`;
+    const reports = `SELECT ?, ?, ?, json_group_array(id) FROM payments INDEXED BY open_payments WHERE ${selected} GROUP BY ${isOneEach ? "id" : "file"} ORDER BY min(id)`;
     return [
       ...advanceFeed(feedStart(height)),
       [

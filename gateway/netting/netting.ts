@@ -7,13 +7,14 @@ import { sleep } from "../../lib/async/sleep.ts";
 import { bytesEqual, toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import type { NettingGroup } from "../../protocol/netting/group.ts";
 import { readSettledHeight } from "../chain/block-history.ts";
-import type { Keys } from "../chain/institution-keys.ts";
 import type { LookupScope } from "../chain/message-lookup.ts";
 import type { RecentBlocks } from "../chain/recent-blocks.ts";
 import { cursorOf } from "../delivery/feed-cursor.ts";
+import { isOneEach } from "../iso20022/bank-profiles.ts";
 import { type GatewayConfig, isNettingWriter, outsideZoneError } from "../runtime/config.ts";
 import type { Metrics } from "../runtime/metrics.ts";
 import { orUnknown } from "../store/database.ts";
+import type { ClientInstitution } from "../submission/attempt.ts";
 import { type BankOptions, BankWriter, requireToken, secretOf } from "./bank-writer.ts";
 import { readGroups, readLeftToday } from "./chain-reads.ts";
 import { connectWriter, serveReplicas } from "./replica-link.ts";
@@ -22,7 +23,7 @@ import { type WriterApi, WriterUnavailable, writerApiOf } from "./writer-api.ts"
 
 interface NettingOptions extends Pick<BankOptions, "closeFile"> {
   readonly config: GatewayConfig;
-  readonly institutions: ReadonlyMap<string, { readonly keys: Keys; readonly zone: string | undefined }>;
+  readonly institutions: ReadonlyMap<string, Pick<ClientInstitution, "keys" | "zone" | "profile">>;
   readonly scopeOf: (institution: number) => LookupScope;
   readonly recent: Pick<RecentBlocks, "height">;
   readonly metrics: Metrics;
@@ -156,6 +157,7 @@ export class Netting {
         scope,
         log: log.child({ bic }),
         tables: await WriterTables.open(join(config.dataDir, `netting-${bic}.db`), maxBytes),
+        isOneEach: isOneEach(this.options.institutions.get(bic)?.profile),
         bankKey: () => this.bankKey(bic),
         heldKeys: () => this.options.institutions.get(bic)?.keys.all() ?? [],
         readLeftToday: (account) => readLeftToday(scope(), account),

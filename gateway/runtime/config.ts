@@ -4,7 +4,7 @@ import { z } from "zod";
 import { validatorListFields } from "../../client/validator-pool.ts";
 import { type Program, parseConfig } from "../../lib/service/config.ts";
 import { host, path, port, tlsFiles, url } from "../../lib/service/config-fields.ts";
-import { PROFILE_NAMES } from "../iso20022/bank-profiles.ts";
+import { profileNames, schemeReleases } from "../../protocol/schemes/releases.ts";
 import { normalizeBic } from "../iso20022/field-validation.ts";
 import { SECOND_REFERENCES } from "../iso20022/payment-keys.ts";
 import { SIGNATURE_FORM_NAMES } from "../iso20022/signature/forms.ts";
@@ -93,7 +93,7 @@ const schema = z.strictObject({
           .default("TxId")
           .describe("The element that identifies a payment beside its UETR. It must be the same at all its gateways."),
         profile: z
-          .enum(PROFILE_NAMES)
+          .enum(profileNames)
           .optional()
           .describe(
             "The scheme whose forms the institution's reports and deliveries have. The same at all its gateways.",
@@ -110,6 +110,9 @@ const schema = z.strictObject({
     .min(1)
     .max(10_000)
     .describe("The banks that this gateway serves."),
+  schemeReleases: schemeReleases
+    .optional()
+    .describe("Releases of schemes' rules, which override the built-in ones. The same at all gateways of a bank."),
   delegateKeyFile: path
     .optional()
     .describe(

@@ -1,33 +1,18 @@
 /** The second pass over an account's history: writes a period's document piece by piece, however long it is. */
 import { hash } from "node:crypto";
-import type { RecordType } from "../../protocol/codec/record-types.ts";
 import { currencyOf } from "../../protocol/ledger/accounts/currencies.ts";
-import type { Booking } from "../../protocol/ledger/payments/bookings.ts";
 import { businessDayAt } from "../../protocol/ledger/payments/business-days.ts";
 import type { LookupScope } from "../chain/message-lookup.ts";
 import { chainPrefix } from "../delivery/feed-cursor.ts";
 import { readPrivateFields } from "../iso20022/private-fields.ts";
 import { uuidFromBytes } from "../iso20022/uetr.ts";
-import { type StatementEntry, writeStatementEntry, writeStatementFrame } from "../iso20022/writers/statement.ts";
+import { writeStatementEntry, writeStatementFrame } from "../iso20022/writers/statement.ts";
 import { StatementError } from "./account-history.ts";
 import { type Detailed, withDetails } from "./payment-details.ts";
 import type { AccountBooks, Period } from "./period.ts";
-
-const SUBFAMILIES: Partial<Record<RecordType, string>> = {
-  "institution-transfer": "FICT",
-  return: "RRTN",
-  "liquidity-transfer": "BOOK",
-};
+import { transactionCodeOf } from "./transaction-code.ts";
 
 const NO_DETAILS = "References and parties are missing: they are erased, or their source did not answer.";
-
-function codeOf({ record }: Booking, isCredit: boolean): StatementEntry["code"] {
-  if (!record) return [isCredit ? "MCOP" : "MDOP", "OTHR"];
-  return [
-    (isCredit ? "R" : "I") + (record.instant ? "RCT" : "CDT"),
-    SUBFAMILIES[record.type ?? "customer-transfer"] ?? "DMCT",
-  ];
-}
 
 /** Yields lazy pieces of XML. Throws before the closing tags if a booking is missing, so a partial document is no XML. */
 export async function* writePeriod(
@@ -57,7 +42,8 @@ export async function* writePeriod(
       // A payment between two banks behind one account is both.
       for (const isCredit of [false, true].filter((side) => (side ? credit : debit) === account)) {
         const reference = `${height}-${index}${isCredit ? "C" : "D"}`;
-        const side = { reference, amount: BigInt(isCredit ? amount : -amount), code: codeOf(booking, isCredit) };
+        const code = transactionCodeOf(record, common, isCredit);
+        const side = { reference, amount: BigInt(isCredit ? amount : -amount), code };
         yield writeStatementEntry({ ...common, ...side }, currency);
       }
     }

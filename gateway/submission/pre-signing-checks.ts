@@ -222,11 +222,11 @@ const TOO_MANY_DEADLINES: ValidationResult = {
   ],
 };
 
-export function* hasTooManyDeadlines({ file, transfer }: SubmissionAttempt): Generator<void, boolean> {
+export function* hasTooManyDeadlines({ client, file, transfer }: SubmissionAttempt): Generator<void, boolean> {
   let runs = 0;
   let last: number | undefined = Number.NaN;
   for (const transaction of file.atomic ? [] : transfer.transactions) {
-    const expiry = statedExpiry(transfer, transaction);
+    const expiry = statedExpiry(client, transfer, transaction);
     if (expiry !== last) runs += 1;
     last = expiry;
     yield;

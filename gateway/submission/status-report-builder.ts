@@ -175,6 +175,22 @@ export function groupStatus(transactions: readonly Pick<TransactionStatus, "stat
   return has("RJCT") ? "PART" : earliest;
 }
 
+/** Reports on `count` payments of a settled message, from the one with the number `first`. `record` has that message. */
+export function buildExcerptReport(
+  record: FileRecord,
+  state: MessageState & { readonly kind: "settled" },
+  { first, count }: { readonly first: number; readonly count: number },
+  directory: Directory,
+): Work<StatusReport> {
+  function statusAt(at: number): TransactionStatus {
+    const payment = record.payments[first + at]!;
+    const reason = refusalOf(payment, state, first + at);
+    if (reason) return statusOf(payment, { status: "RJCT", reason });
+    return statusOf(payment, outcomeInBlock(state, record.messages[0]!.hash, first + at, payment.currency, directory));
+  }
+  return mapSliced(count, statusAt, (all) => reportOn(record, `${count} from ${first}`, state.time, all));
+}
+
 /** Reports on the payments of one message that a block has resolved. `record` has those payments alone. */
 export function buildResolutionReport(
   record: FileRecord,

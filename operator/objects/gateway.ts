@@ -166,6 +166,7 @@ function configOf(input: GatewayInput, { ports, component }: Role, platform: Pla
       }),
       ...(sends && webhook && { webhook: { ...webhook, secretFile: `${relativePath("keys")}/${bic}.webhook` } }),
     })),
+    ...(spec.gateway.schemeReleases && { schemeReleases: spec.gateway.schemeReleases }),
     // The file may appear later. Its key signs only for institutions that have named it on the chain.
     delegateKeyFile: `${relativePath("keys")}/${delegateKey}.hex`,
     dataDir: relativePath("data"),

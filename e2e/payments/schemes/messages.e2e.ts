@@ -244,7 +244,7 @@ const fedwire = step("two banks with the Fedwire profile exchange each of its me
   expect(await banks.send(payer, fedwireSample("camt.056", 16, { ...scheduled, "FIRST-PAYMENT": imad(15) }))).toBe(
     "CNCL",
   );
-  await expectFeed(payee, "pacs.008 pacs.009 camt.056 batch");
+  await expectFeed(payee, "pacs.008 pacs.009 camt.056 pacs.008 pacs.008");
   await expectFeed(payer, "camt.029 pacs.004 pacs.004");
 });
 

@@ -1,6 +1,5 @@
 /** pacs.004: returns. Each is a payment of the returning bank, so its debtor agent is the original's creditor agent. */
 import { routePayment } from "../agent-routing.ts";
-import { BANK_PROFILES } from "../bank-profiles.ts";
 import { optionalXml } from "../escape.ts";
 import {
   AGENTS,
@@ -20,6 +19,7 @@ import { parseDecimal } from "../money.ts";
 import { checkOriginalIsNamed } from "../original-payment.ts";
 import type { Transaction } from "../pacs008/types.ts";
 import { type KeyProfile, keyByIdentifier, typedKey, withoutPlaceholder } from "../payment-keys.ts";
+import { profileOf } from "../rulebook.ts";
 import { paymentType, type SettledPayment } from "../writers/delivery.ts";
 
 const kind = "pacs.004";
@@ -33,9 +33,9 @@ const layout = {
   placeholders: () => ({ terms: "", parties: "" }),
 };
 
-function isOnlyReturn({ profile }: KeyProfile, { amount = "", originalAmount }: Transaction): boolean {
+function isOnlyReturn(bank: KeyProfile, { amount = "", originalAmount }: Transaction): boolean {
   const isWhole = originalAmount !== undefined && parseDecimal(originalAmount) === parseDecimal(amount);
-  return isWhole || (profile !== undefined && BANK_PROFILES[profile].returns === "one");
+  return isWhole || profileOf(bank)?.returns === "One";
 }
 
 /** A return that no other may follow uses up this key of its original, so the ledger rejects a second one. */

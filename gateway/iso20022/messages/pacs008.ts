@@ -3,7 +3,6 @@ import { routePayment } from "../agent-routing.ts";
 import { checkCrossElementRules } from "../cross-element-rules.ts";
 import { agentXml } from "../envelope.ts";
 import { AGENTS, accountId, GROUP_HEADER, PAYMENT_ID, payment, text, within } from "../field-mapping.ts";
-import { profileOf } from "../market-profiles.ts";
 import type { OrderType } from "../message-type.ts";
 import { keysOf } from "../payment-keys.ts";
 import { debtorAgentIn } from "../private-fields.ts";
@@ -51,7 +50,7 @@ export const pacs008: OrderType = {
   complete(transaction) {
     transaction.debtorAgent ??= debtorAgentIn(transaction);
   },
-  market: profileOf,
+  hasMarkets: true,
   check: checkCrossElementRules,
   keys: keysOf,
   route: routePayment,

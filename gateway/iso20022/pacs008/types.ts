@@ -64,6 +64,10 @@ export interface Transaction extends OriginalMessage {
   debtorBank?: string | undefined;
   creditorBank?: string | undefined;
   debtorNumber?: string | undefined;
+  /** `IntrmyAgt1` to `IntrmyAgt3`, in the order in which the payment passes them. */
+  intermediary1?: string | undefined;
+  intermediary2?: string | undefined;
+  intermediary3?: string | undefined;
   /** `SttlmPrty`. */
   priority: string | undefined;
   instructionId: string | undefined;

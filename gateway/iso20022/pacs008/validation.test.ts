@@ -214,3 +214,34 @@ test("a derived reference depends on the debtor's agent, not on the date", () =>
   expect(new Set([own, first, second]).size).toBe(3);
   expect(derived("KLNBDE33", "2027-01-30")).toBe(first);
 });
+
+test.each([
+  ["DE02370400440000000024", []],
+  ["DE99370400440000000024", ["payment 1 AC01 CdtrAcct/Id/IBAN"]],
+])("check digits run from 02 to 98: %s", (creditorIban, expected) => {
+  expect(summarizeFindings(writeFile({ payments: [{ creditorIban }] }))).toEqual(expected);
+});
+
+const through = (...agents: readonly string[]) =>
+  agents.map((id, at) => `<IntrmyAgt${at + 1}><FinInstnId>${id}</FinInstnId></IntrmyAgt${at + 1}>`).join("");
+const bic = (name: string) => `<BICFI>${name}</BICFI>`;
+const instructed = (name: string) => `<InstdAgt><FinInstnId>${bic(name)}</FinInstnId></InstdAgt>`;
+const [newYork, singapore, abroad] = ["QSWBUS33XXX", "QSWCSGSGXXX", "QSWZINBBXXX"];
+
+test.each([
+  ["the intermediary, before the creditor's agent", through(bic(newYork)), "QSWDSESSXXX", newYork],
+  ["the intermediary of an agent abroad", through(bic(newYork)), abroad, newYork],
+  ["the first of two", through(bic(singapore), bic(newYork)), abroad, singapore],
+  ["the one after the sender", through(bic("QSWADEFFXXX"), bic(newYork)), abroad, newYork],
+  ["the creditor's agent after the sender", through(bic("QSWADEFFXXX")), singapore, singapore],
+  ["the instructed agent first", instructed(singapore) + through(bic(newYork)), abroad, singapore],
+  ["the intermediary, if a clearing house is instructed", instructed(abroad) + through(bic(newYork)), abroad, newYork],
+  ["nobody, if the intermediary is abroad", through(bic(abroad)), singapore, "AGNT IntrmyAgt1"],
+  ["nobody, if it has only a name", through("<Nm>Example Bank</Nm>"), singapore, "AGNT IntrmyAgt1"],
+])("a payment credits %s", (_, before, creditorAgent, expected) => {
+  const checked = check(writeFile({ payments: [{ before, creditorAgent }] }));
+  if (checked.kind === "refused") throw new Error(JSON.stringify(checked.findings));
+  const owner = directory.accounts.get(checked.payments[0]?.creditorAccount ?? -1)?.institution ?? -1;
+  const { code, element = "" } = checked.refused[0]?.finding ?? {};
+  expect(directory.institutions.get(owner)?.bic ?? `${code} ${element.split("/")[1]}`).toBe(expected);
+});

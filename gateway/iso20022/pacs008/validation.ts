@@ -8,11 +8,12 @@ import type { RecordTerms } from "../../../protocol/codec/record-types.ts";
 import { type Currency, currencyOf } from "../../../protocol/ledger/accounts/currencies.ts";
 import { checkHeaderSender, type Participants } from "../agent-routing.ts";
 import { parseDate, parseDateTime } from "../field-validation.ts";
-import { checkProfile } from "../market-profiles.ts";
+import { checkMarket } from "../market-profiles.ts";
 import { type CreditTransfer, keysAt } from "../message-type.ts";
 import { parseDecimal, type Scaled, toMinorUnits } from "../money.ts";
 import type { KeyProfile } from "../payment-keys.ts";
 import type { Finding, ReasonCode } from "../reason-codes.ts";
+import { marketOf } from "../rulebook.ts";
 import { checkTimes, type TimeContext, timeContextAt } from "../settlement-times.ts";
 import type { GroupHeader, Transaction } from "./types.ts";
 
@@ -67,13 +68,13 @@ export function validateIncrementally(
   participants: Participants,
   fits: (transaction: Transaction) => boolean = () => true,
   now?: number,
-  { secondReference, profile }: Omit<KeyProfile, "bic"> = { secondReference: "TxId" },
+  { secondReference, profile, rulebook }: Omit<KeyProfile, "bic"> = { secondReference: "TxId" },
 ): Work<ValidationResult> {
   const { group } = transfer;
   const context: Context = {
     transfer,
     group,
-    bank: { bic: sender, secondReference, profile },
+    bank: { bic: sender, secondReference, profile, rulebook },
     sender: participants.institution(sender),
     participants,
     fits,
@@ -169,8 +170,8 @@ function checkTransaction(context: Context, transaction: Transaction, index: num
   if (schemaFinding !== undefined) return { index, finding: schemaFinding };
 
   if (amount !== undefined && "finding" in amount) return amount;
-  const market = type.market?.(group, transaction);
-  const rule = type.check?.(transaction, group) ?? checkProfile(market, transaction, transfer.transactions.length);
+  const market = marketOf(bank, transfer, transaction);
+  const rule = type.check?.(transaction, group) ?? checkMarket(market, transaction, transfer.transactions.length);
   if (rule !== undefined) return refuse(rule.code, rule.element, rule.message);
   if (!context.fits(transaction)) return refuse("CH16", "RmtInf", "the payment's details are too long");
 

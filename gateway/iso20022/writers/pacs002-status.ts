@@ -68,7 +68,7 @@ export interface StatusReport {
 /** Schemes have no status between receipt and outcome, and in some ACTC or ACSP means that the creditor's bank agrees. */
 function statusFor(status: Status, to: Recipient | undefined): string {
   if (to === undefined || status === "RJCT" || status === "PART") return status;
-  return status === "ACSC" ? to.profile.settled : "PDNG";
+  return status === "ACSC" ? to.profile.settledStatus : "PDNG";
 }
 
 const headerXml = ({ messageId, time }: StatusReport, to: Recipient | undefined, agents = ""): string =>
@@ -86,11 +86,11 @@ export function groupReportXml(report: StatusReport, to: Recipient | undefined):
     optionalXml("OrgnlNbOfTxs", original.numberOfTransactions) +
     optionalXml("OrgnlCtrlSum", original.controlSum) +
     (report.isExcerpt ? "" : `<GrpSts>${statusFor(report.status, to)}</GrpSts>`) +
-    report.reasons.map(reasonXml).join("") +
+    report.reasons.map((reason) => reasonXml(reason, to)).join("") +
     `${noteXml(report.note)}</OrgnlGrpInfAndSts>`;
   const transactionXml = (one: TransactionStatus, at: number): string => {
     const id = to ? `<StsId>${xmlText(report.messageId, 27)}-${at + 1}</StsId>` : "";
-    return `<TxInfAndSts>${id}${referencesXml(one)}<TxSts>${statusFor(one.status, to)}</TxSts>${one.reason ? reasonXml(one.reason) : ""}${noteXml(one.note)}${dateXml(one)}</TxInfAndSts>`;
+    return `<TxInfAndSts>${id}${referencesXml(one)}<TxSts>${statusFor(one.status, to)}</TxSts>${one.reason ? reasonXml(one.reason, to) : ""}${noteXml(one.note)}${dateXml(one)}</TxInfAndSts>`;
   };
   return bodyOf(start, report.transactions, transactionXml, "</FIToFIPmtStsRpt>");
 }
@@ -113,7 +113,7 @@ export function transactionReportXml(report: StatusReport, to: Recipient): strin
     `<TxSts>${statusFor(one?.status ?? report.status, to)}</TxSts>`,
     ...(isFedwire
       ? [...reasons, ...notes.map((message) => ({ code: "NARR", message }))].map(proprietaryReasonXml)
-      : [...reasons.map(reasonXml), ...notes.map(noteXml)]),
+      : [...reasons.map((reason) => reasonXml(reason, to)), ...notes.map(noteXml)]),
     one && dateXml(one),
     `${agentXml("InstgAgt", to.profile.header?.operator ?? to.agent)}${agentXml("InstdAgt", to.agent)}</TxInfAndSts></FIToFIPmtStsRpt>`,
   ].join("");
@@ -136,11 +136,12 @@ const noteXml = (note: string | undefined): string =>
 const proprietaryReasonXml = ({ code, message }: StatusReason): string =>
   `<StsRsnInf><Rsn><Prtry>${escapeXml(code)}</Prtry></Rsn><AddtlInf>${xmlText(message || code, 105)}</AddtlInf></StsRsnInf>`;
 
-/** Splits the sentence into lines, since the schema allows 105 characters in each. */
-function reasonXml(reason: StatusReason): string {
+/** Splits the sentence into lines of the schema's 105 characters. It begins with a code that the scheme replaces. */
+function reasonXml(reason: StatusReason, to: Recipient | undefined): string {
+  const code = to?.profile.reasonCodeOf(reason.code) ?? reason.code;
+  const text = code === reason.code ? reason.message : `${reason.code} ${reason.message}`;
   const lines: string[] = [];
-  for (let at = 0; at < reason.message.length && lines.length < 4; at += 105) {
-    lines.push(`<AddtlInf>${xmlText(reason.message.slice(at, at + 105), 105)}</AddtlInf>`);
-  }
-  return `<StsRsnInf><Rsn><Cd>${escapeXml(reason.code)}</Cd></Rsn>${lines.join("")}</StsRsnInf>`;
+  for (let at = 0; at < text.length && lines.length < 4; at += 105)
+    lines.push(`<AddtlInf>${xmlText(text.slice(at, at + 105), 105)}</AddtlInf>`);
+  return `<StsRsnInf><Rsn><Cd>${escapeXml(code)}</Cd></Rsn>${lines.join("")}</StsRsnInf>`;
 }

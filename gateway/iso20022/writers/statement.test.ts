@@ -3,7 +3,8 @@ import { SaxesParser } from "saxes";
 import { expect, test } from "vitest";
 import { currencyOf } from "../../../protocol/ledger/accounts/currencies.ts";
 import type { PrivateFields } from "../private-fields.ts";
-import { writeStatementEntry } from "./statement.ts";
+import { amountXml } from "./delivery.ts";
+import { writeStatementEntry, writeStatementFrame } from "./statement.ts";
 
 test("nothing in a sender's payload adds an element to the receiver's statement, or breaks it", () => {
   const pieces = fc.constantFrom(
@@ -19,14 +20,40 @@ test("nothing in a sender's payload adds an element to the receiver's statement,
   );
   fc.assert(
     fc.property(fc.string({ unit: pieces }), (text) => {
-      const parties = `<Dbtr><Nm>${text}</Nm></Dbtr><DbtrAcct><IBAN>${text}</IBAN></DbtrAcct><RmtInf><Ustrd>${text}</Ustrd></RmtInf>`;
+      const parties = `<Dbtr><Nm>${text}</Nm></Dbtr><DbtrAcct><IBAN>${text}</IBAN></DbtrAcct><RmtInf><Ustrd>${text}</Ustrd></RmtInf><RtrRsnInf><Rsn><Prtry>${text}</Prtry></Rsn><AddtlInf>${text}</AddtlInf></RtrRsnInf>`;
       const fields = { messageId: text, endToEndId: text, statedUetr: text, parties } as PrivateFields;
       const entry = { reference: "1", amount: 1n, date: 2027_01_08, uetr: text, agents: undefined, fields };
-      const xml = writeStatementEntry({ ...entry, code: ["RCDT", "DMCT"] }, currencyOf("EUR")!);
+      const xml = writeStatementEntry({ ...entry, code: ["ICDT", "RRTN"] }, currencyOf("EUR")!);
       const parser = new SaxesParser();
       parser.on("opentag", ({ name }) => expect(name).not.toBe("Own"));
       parser.on("text", (value) => expect([...value].length).toBeLessThanOrEqual(140));
       parser.write(xml).close();
     }),
   );
+});
+
+const entry = { reference: "1", amount: 1n, date: 2027_01_08, uetr: undefined, agents: undefined };
+
+test("a return's entry has its reason", () => {
+  const parties = "<RtrRsnInf><Orgtr><Nm>Example Bank</Nm></Orgtr><Rsn><Cd>AC04</Cd></Rsn></RtrRsnInf>";
+  const returned = { ...entry, code: ["ICDT", "RRTN"], fields: { parties } as PrivateFields } as const;
+  expect(writeStatementEntry(returned, currencyOf("EUR")!)).toContain(
+    "<RtrInf><Rsn><Cd>AC04</Cd></Rsn></RtrInf></TxDtls>",
+  );
+});
+
+// miso20022 reads `1500.0` as 150 dollars.
+test.each([
+  ["USD", 150_000n, "1500.00"],
+  ["JPY", 1_500n, "1500"],
+  ["KWD", 1_500_000n, "1500.000"],
+])("every writer gives an amount in %s all decimals of its currency", (code, amount, expected) => {
+  const currency = currencyOf(code)!;
+  const account = { iban: undefined, id: "1", owner: "QSWADEFFXXX" };
+  const day = { date: entry.date, from: 0, to: 0, opening: amount, closing: -amount };
+  const xml =
+    amountXml("IntrBkSttlmAmt", { amount, currency }) +
+    writeStatementEntry({ ...entry, amount, code: ["RCDT", "DMCT"] }, currency) +
+    writeStatementFrame({ name: "camt.053", id: "1", time: 0, account, currency, day })[0];
+  expect(Array.from(xml.matchAll(/ Ccy="\w+">([^<]*)/g), ([, text]) => text)).toEqual(new Array(6).fill(expected));
 });

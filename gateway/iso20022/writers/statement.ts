@@ -94,6 +94,7 @@ export function writeStatementEntry(entry: StatementEntry, currency: Currency): 
     element("RltdPties", partyXml(parties, "Dbtr") + partyXml(parties, "Cdtr")),
     agents && element("RltdAgts", agent("InstgAgt", agents[0]) + agent("InstdAgt", agents[1])),
     element("RmtInf", remittanceXml(contentOf(parties, "RmtInf"))),
+    code[1] === "RRTN" ? element("RtrInf", returnReasonXml(contentOf(parties, "RtrRsnInf"))) : "",
     `</TxDtls></NtryDtls>${element("AddtlNtryInf", note)}</Ntry>\n`,
   ].join("");
 }
@@ -121,3 +122,8 @@ function partyXml(parties: string, role: "Dbtr" | "Cdtr"): string {
 const remittanceXml = (xml: string) =>
   copyText(xml, "Ustrd", 140) +
   element("Strd", element("CdtrRefInf", copyText(contentOf(xml, "CdtrRefInf"), "Ref", 35)));
+
+function returnReasonXml(xml: string): string {
+  const reason = contentOf(xml, "Rsn");
+  return element("Rsn", copyText(reason, "Cd", 4) || copyText(reason, "Prtry", 35)) + copyText(xml, "AddtlInf", 105);
+}

@@ -1,6 +1,7 @@
 /** Access to the swarm: seats' addresses, gateways, monitoring, certificates. */
 import { z } from "zod";
 import { maxMembers } from "../../../protocol/ledger/membership/seat-limits.ts";
+import { profileNames, schemeReleases } from "../../../protocol/schemes/releases.ts";
 import { gatewayExtensionFields } from "./extensions.ts";
 import { resources } from "./pods.ts";
 import { scheduling, topologySpreadConstraints } from "./scheduling.ts";
@@ -99,7 +100,7 @@ const gatewayInstitution = z.strictObject({
     description:
       "Element that identifies the institution's payments beside their UETR: `EndToEndId` for Pix, `none` if it reuses both. After a change, earlier payments are recognised only by a UETR of their own. Default: `TxId`.",
   }),
-  profile: z.enum(["SCTInst", "FedNow", "Fedwire", "T2"]).optional().meta({
+  profile: z.enum(profileNames).optional().meta({
     description: "Scheme whose forms the institution's reports and deliveries have. Default: plain ISO 20022.",
   }),
   signedHeaders: z
@@ -180,6 +181,9 @@ export const gateway = z
     institutions: listMap(gatewayInstitution, ["bic"], 500).default([]).meta({
       description:
         "Institutions that the gateways serve in addition to `genesis.institutions`: those that governance admitted later (`swarm propose`). Their keys are in the same Secret. An institution of genesis may be listed to give it another residency zone, a second reference, screening or a webhook.",
+    }),
+    schemeReleases: schemeReleases.optional().meta({
+      description: "Releases of payment schemes' rules, which override the built-in ones from their first day on.",
     }),
     resources: resources().meta({ description: "Resource requests and limits of each gateway." }),
     serviceAccountName: objectName().optional().meta({

@@ -65,7 +65,7 @@ export const receiptTable = [
   { code: 29, name: "day-closed", reason: "AM04", help: "The payment was still queued when its business day closed." },
   { code: 30, name: "reject-time", reason: "TM01", help: "The payment had not settled by its reject time." },
   { code: 31, name: "beyond-horizon", reason: "", help: "A date is too far ahead for the ledger to judge it yet." },
-  { code: 32, name: "not-pending", reason: "NOOR", help: "No such payment is pending: it may have ended already." },
+  { code: 32, name: "not-pending", reason: "AG09", help: "No such payment is pending: it may have ended already." },
   {
     code: 33,
     name: "duplicate-pending",

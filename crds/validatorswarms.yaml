@@ -275,6 +275,13 @@ spec:
                             x-kubernetes-validations:
                               - rule: self.matches('^[A-Z0-9]{18}[0-9]{2}$')
                                 message: Must be an LEI of 20 characters.
+                          secondReference:
+                            description: "Element that identifies the institution's payments beside their UETR: `EndToEndId` for Pix, `none` if it reuses both. Governance changes it with `set-second-reference`. Default: `TxId`."
+                            type: string
+                            enum:
+                              - TxId
+                              - EndToEndId
+                              - none
                           zone:
                             description: "Residency zone of the institution's private data, such as EU. Default: none."
                             type: string
@@ -2806,7 +2813,7 @@ spec:
                             - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
                               message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
                     institutions:
-                      description: "Institutions that the gateways serve in addition to `genesis.institutions`: those that governance admitted later (`swarm propose`). Their keys are in the same Secret. An institution of genesis may be listed to give it another residency zone, a second reference, screening or a webhook."
+                      description: "Institutions that the gateways serve in addition to `genesis.institutions`: those that governance admitted later (`swarm propose`). Their keys are in the same Secret. An institution of genesis may be listed to give it another residency zone, screening or a webhook."
                       type: array
                       default: []
                       maxItems: 500
@@ -2829,13 +2836,9 @@ spec:
                             x-kubernetes-validations:
                               - rule: self.matches('^[A-Z][A-Z0-9-]{0,31}$')
                                 message: Must be upper-case, such as EU.
-                          secondReference:
-                            description: "Element that identifies the institution's payments beside their UETR: `EndToEndId` for Pix, `none` if it reuses both. After a change, earlier payments are recognised only by a UETR of their own. Default: `TxId`."
-                            type: string
-                            enum:
-                              - TxId
-                              - EndToEndId
-                              - none
+                          allowUnknownOriginals:
+                            description: "Pays the institution's returns, and forwards its recalls, also if no original payment is found, as for payments made before it joined. Nothing then limits their amounts. Default: they are refused."
+                            type: boolean
                           profile:
                             description: "Scheme whose forms the institution's reports and deliveries have. Default: plain ISO 20022."
                             type: string
@@ -5452,7 +5455,7 @@ spec:
               message: "This cannot change: the quorum of every signed block depends on it. Set it back, or start a new swarm."
               reason: FieldValueForbidden
               fieldPath: .spec.faultModel
-            - rule: "!(has(oldSelf.status) && has(oldSelf.status.chainId) && oldSelf.status.chainId != '' && !(has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.type == 'GenesisMatches' && c.status == 'False'))) || (self.spec.genesis == oldSelf.spec.genesis || (self.spec.genesis.governance == oldSelf.spec.genesis.governance && self.spec.genesis.expiryWindowSeconds == oldSelf.spec.genesis.expiryWindowSeconds && self.spec.genesis.duplicateWindowDays == oldSelf.spec.genesis.duplicateWindowDays && has(self.spec.genesis.delegate) == has(oldSelf.spec.genesis.delegate) && (!has(self.spec.genesis.delegate) || self.spec.genesis.delegate == oldSelf.spec.genesis.delegate) && has(self.spec.genesis.keyApproval) == has(oldSelf.spec.genesis.keyApproval) && (!has(self.spec.genesis.keyApproval) || self.spec.genesis.keyApproval == oldSelf.spec.genesis.keyApproval) && self.spec.genesis.institutions.map(i, [i.bic, has(i.name) ? i.name : '', has(i.zone) ? i.zone : '', has(i.key) ? i.key : '', has(i.lei) ? i.lei : '', has(i.certificateSubject) ? i.certificateSubject : '', has(i.certificateSubject) ? 'own' : '', has(i.reachableParties) ? i.reachableParties.join(' ') : '']) == oldSelf.spec.genesis.institutions.map(i, [i.bic, has(i.name) ? i.name : '', has(i.zone) ? i.zone : '', has(i.key) ? i.key : '', has(i.lei) ? i.lei : '', has(i.certificateSubject) ? i.certificateSubject : '', has(i.certificateSubject) ? 'own' : '', has(i.reachableParties) ? i.reachableParties.join(' ') : '']) && self.spec.genesis.accounts.map(a, [a.institution, a.currency, has(a.balance) ? a.balance : '0', has(a.debitCap) ? a.debitCap : '0', has(a.paymentLimit) ? a.paymentLimit : '', has(a.dayLimit) ? a.dayLimit : '', has(a.name) ? a.name : '', has(a.iban) ? a.iban : '', has(a.confirmInstant) && a.confirmInstant ? 'on' : '', has(a.queue) && a.queue ? 'on' : '']) == oldSelf.spec.genesis.accounts.map(a, [a.institution, a.currency, has(a.balance) ? a.balance : '0', has(a.debitCap) ? a.debitCap : '0', has(a.paymentLimit) ? a.paymentLimit : '', has(a.dayLimit) ? a.dayLimit : '', has(a.name) ? a.name : '', has(a.iban) ? a.iban : '', has(a.confirmInstant) && a.confirmInstant ? 'on' : '', has(a.queue) && a.queue ? 'on' : ''])))"
+            - rule: "!(has(oldSelf.status) && has(oldSelf.status.chainId) && oldSelf.status.chainId != '' && !(has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.type == 'GenesisMatches' && c.status == 'False'))) || (self.spec.genesis == oldSelf.spec.genesis || (self.spec.genesis.governance == oldSelf.spec.genesis.governance && self.spec.genesis.expiryWindowSeconds == oldSelf.spec.genesis.expiryWindowSeconds && self.spec.genesis.duplicateWindowDays == oldSelf.spec.genesis.duplicateWindowDays && has(self.spec.genesis.delegate) == has(oldSelf.spec.genesis.delegate) && (!has(self.spec.genesis.delegate) || self.spec.genesis.delegate == oldSelf.spec.genesis.delegate) && has(self.spec.genesis.keyApproval) == has(oldSelf.spec.genesis.keyApproval) && (!has(self.spec.genesis.keyApproval) || self.spec.genesis.keyApproval == oldSelf.spec.genesis.keyApproval) && self.spec.genesis.institutions.map(i, [i.bic, has(i.name) ? i.name : '', has(i.zone) ? i.zone : '', has(i.key) ? i.key : '', has(i.lei) ? i.lei : '', has(i.secondReference) ? i.secondReference : '', has(i.certificateSubject) ? i.certificateSubject : '', has(i.certificateSubject) ? 'own' : '', has(i.reachableParties) ? i.reachableParties.join(' ') : '']) == oldSelf.spec.genesis.institutions.map(i, [i.bic, has(i.name) ? i.name : '', has(i.zone) ? i.zone : '', has(i.key) ? i.key : '', has(i.lei) ? i.lei : '', has(i.secondReference) ? i.secondReference : '', has(i.certificateSubject) ? i.certificateSubject : '', has(i.certificateSubject) ? 'own' : '', has(i.reachableParties) ? i.reachableParties.join(' ') : '']) && self.spec.genesis.accounts.map(a, [a.institution, a.currency, has(a.balance) ? a.balance : '0', has(a.debitCap) ? a.debitCap : '0', has(a.paymentLimit) ? a.paymentLimit : '', has(a.dayLimit) ? a.dayLimit : '', has(a.name) ? a.name : '', has(a.iban) ? a.iban : '', has(a.confirmInstant) && a.confirmInstant ? 'on' : '', has(a.queue) && a.queue ? 'on' : '']) == oldSelf.spec.genesis.accounts.map(a, [a.institution, a.currency, has(a.balance) ? a.balance : '0', has(a.debitCap) ? a.debitCap : '0', has(a.paymentLimit) ? a.paymentLimit : '', has(a.dayLimit) ? a.dayLimit : '', has(a.name) ? a.name : '', has(a.iban) ? a.iban : '', has(a.confirmInstant) && a.confirmInstant ? 'on' : '', has(a.queue) && a.queue ? 'on' : ''])))"
               message: "This cannot change: the chain has started from it. Set it back and change institutions, accounts or governance keys by a governance transaction."
               reason: FieldValueForbidden
               fieldPath: .spec.genesis

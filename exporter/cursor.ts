@@ -8,7 +8,8 @@ import {
   type TrustedSet,
   trustedSetOf,
 } from "../protocol/ledger/membership/validator-set-handover.ts";
-import { type BookAccount, type Booking, bookRange } from "../protocol/ledger/payments/bookings.ts";
+import { type BookAccount, type Booking, type BusinessDates, bookRange } from "../protocol/ledger/payments/bookings.ts";
+import { businessDayAt } from "../protocol/ledger/payments/business-days.ts";
 import { verifyRange } from "../protocol/ledger/proofs/block-range.ts";
 import { verifyBalances } from "../protocol/ledger/proofs/proven-balances.ts";
 import { decodeHandover, type Handover } from "../protocol/ledger/proofs/settlement-proof-codec.ts";
@@ -36,6 +37,7 @@ export interface Cursor {
   readonly trusted: Omit<TrustedSet, "config">;
   /** By the ledger's account index. */
   readonly accounts: readonly CursorAccount[];
+  readonly dates: BusinessDates;
 }
 
 /** The part of a `GetBlockRangeResponse` that proves bookings. */
@@ -84,13 +86,35 @@ function openBooks(balances: Uint8Array, handovers: readonly Handover[], chain: 
   const proven = verifyBalances(balances, handovers, anchor, timelessClock);
   if (proven.kind === "refused") return proven;
   const { height, time } = proven;
-  const bookings = proven.accounts.map(({ balance }, index): Booking => {
+  const dates = Object.fromEntries(
+    proven.accounts.map(({ currency }) => [currency, businessDayAt(proven.calendars[currency] ?? [], time).date]),
+  );
+  const bookings = proven.accounts.map(({ balance, currency }, index): Booking => {
     const [debit, credit] = balance < 0 ? [index, "outside" as const] : ["outside" as const, index];
-    return { height, time, index, kind: "opening", debit, credit, amount: Math.abs(balance) };
+    return {
+      height,
+      time,
+      index,
+      kind: "opening",
+      debit,
+      credit,
+      amount: Math.abs(balance),
+      currency,
+      date: dates[currency]!,
+    };
   });
   const accounts = proven.accounts.map((account) => ({ ...account, openedAt: height }));
   const trusted = storedSet(proven.trusted.height > anchor.height ? proven.trusted : anchor);
-  const after = { chainId, genesisTime: chain.genesis.time, ancestors, height, startHeight: height, trusted, accounts };
+  const after = {
+    chainId,
+    genesisTime: chain.genesis.time,
+    ancestors,
+    height,
+    startHeight: height,
+    trusted,
+    accounts,
+    dates,
+  };
   return { kind: "advanced", after, bookings, head: { height, time } };
 }
 
@@ -128,6 +152,7 @@ export function advance(before: Cursor | undefined, response: RangeResponse, cha
     ...startOf(before),
     trusted: storedSet(proven.trusted.height > anchor.height ? proven.trusted : anchor),
     accounts: move(accounts, bookings, 1),
+    dates: books.dates,
   };
   const { rootHeight, time } = proven.range.proof.header;
   return { kind: "advanced", after, bookings, head: { height: rootHeight, time } };
@@ -159,7 +184,8 @@ export function planRestore(before: Cursor, chain: ExportedChain): Restore | Ref
       );
     const ancestors = [...chain.ancestors.slice(0, i + 1), ...own.slice(at + 1)];
     const to = { chainId, genesisTime: genesis.time, ancestors, height, trusted: storedSet(chain.anchor) };
-    return { kind: "restore", before, to: { ...to, ...startOf(before) } };
+    // If the lost blocks closed a day, the restored chain's first block closes it again.
+    return { kind: "restore", before, to: { ...to, ...startOf(before), dates: before.dates } };
   }
   return refuse(`the sink holds chain ${before.chainId}, from which chain ${chainId} is not known to descend`);
 }

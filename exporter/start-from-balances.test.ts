@@ -65,7 +65,7 @@ test("an overdraft opens as a debit, and payments pending at the start are booke
 test("forged balances are refused, and so are true ones for books that have begun", () => {
   const { signed, parts, proof, step, opened } = start();
   const renamed = Buffer.from(Buffer.from(parts.directory).toString().replace("QSWA", "QSWZ"));
-  const changes = Object.entries(parts).map(([part, bytes]) => ({ [part]: bytes.with(8, bytes[8]! ^ 1) }));
+  const changes = Object.entries(parts).map(([part, bytes]) => ({ [part]: bytes.with(1, bytes[1]! ^ 1) }));
   for (const change of [...changes, { leaves: parts.leaves.subarray(0, -64) }, { directory: renamed }])
     expect(() => step(undefined, offer({ ...parts, ...change }, proof))).toThrow("not under");
   expect(() => step(undefined, offer(parts, { ...proof, zones: ["XX"] }))).toThrow("not under");

@@ -91,12 +91,12 @@ test.each([
   },
 );
 
-test("after the duplicate window, the same ids with a new date are a new payment", async () => {
+test("after the duplicate window, the same ids in a new document are a new payment", async () => {
   await pay();
   await age(30 * 24);
   const now = Date.now() + 30 * 24 * HOUR;
   const date = new Date(now).toISOString().slice(0, 10);
-  await it.post(writeFile({ payments: [{ date }, { date }] }));
+  await it.post(writeFile({ creationTime: new Date(now).toISOString(), payments: [{ date }, { date }] }));
   expect(await it.statusOf()).toMatchObject({ status: "ACTC" });
   await it.settle(now);
   expect(await it.statusOf()).toMatchObject({ status: "ACSC", heights: [5] });
@@ -145,7 +145,9 @@ test("a recent payment has its status while the archive is down", async () => {
   const down = failWith("down", Code.Unavailable);
   archive.script = { getPayment: down, findPayments: down };
   await it.restart(archive.settings);
-  await it.post(writeFile({ messageId: "NEW", payments: [{ uetr: uetrAt(9) }] }));
+  await it.post(
+    writeFile({ messageId: "NEW", creationTime: new Date().toISOString(), payments: [{ uetr: uetrAt(9) }] }),
+  );
   await it.settle();
   expect(await (await it.get(`/payments/${uetrAt(9)}`, receiver)).json()).toMatchObject({ status: "ACSC" });
 });

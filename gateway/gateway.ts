@@ -10,6 +10,7 @@ import { claimDirectory } from "../lib/fs/data-format-version.ts";
 import { createKeyring } from "../lib/keys/keyring.ts";
 import { ExitError, exitCodes, UsageError } from "../lib/service/exit.ts";
 import { toHex } from "../protocol/codec/binary-reader-writer.ts";
+import type { SecondReference } from "../protocol/ledger/payments/second-reference.ts";
 import { takeWebhookAnswer } from "./api/decision-handler.ts";
 import type { GatewayContext } from "./api/handler-context.ts";
 import { readSettledHeight } from "./chain/block-history.ts";
@@ -85,7 +86,15 @@ export async function openGateway(config: GatewayConfig, log: Logger, now = Date
     for (const each of [delegate, ...institutions.values().map(({ keys }) => keys), keyring]) each?.close();
     for (const { screening } of institutions.values()) screening?.close();
   };
-  for (const { bic, keyFile, zone, secondReference, profile, signedHeaders, screening: hook } of config.institutions) {
+  for (const {
+    bic,
+    keyFile,
+    zone,
+    allowUnknownOriginals,
+    profile,
+    signedHeaders,
+    screening: hook,
+  } of config.institutions) {
     const watched = await watchKeyFile(keyFile, keyring, log);
     if (watched.kind === "invalid") {
       close();
@@ -94,11 +103,24 @@ export async function openGateway(config: GatewayConfig, log: Logger, now = Date
     const verifySignature = signedHeaders && (await loadVerifier(signedHeaders, log.child({ bic }), now));
     const screening = hook && new ScreeningService(bic, hook, metrics, log);
     const { keys } = watched;
-    institutions.set(bic, { bic, keys, zone, secondReference, profile, rulebook, verifySignature, screening });
+    institutions.set(bic, {
+      bic,
+      keys,
+      zone,
+      profile,
+      rulebook,
+      verifySignature,
+      screening,
+      allowUnknownOriginals,
+      get secondReference(): SecondReference {
+        const directory = gateway.directory();
+        return directory?.institutions.get(directory.institution(bic) ?? -1)?.secondReference ?? "TxId";
+      },
+    });
   }
   // A missing or invalid delegate key stops no payments: each institution's own key signs them instead.
   if (config.delegateKeyFile) delegate = await watchOptionalKeyFile(config.delegateKeyFile, keyring, log);
-  const gateway = assembleGateway(config, log, { institutions, delegate, close }, metrics, now);
+  const gateway: Gateway = assembleGateway(config, log, { institutions, delegate, close }, metrics, now);
   const overdue = signingDeadline(config);
   if (Number.isFinite(overdue))
     gateway.metrics.gateway_tls_overdue_timestamp_seconds.set({ file: "signed-headers" }, overdue);
@@ -144,7 +166,8 @@ function assembleGateway(
   });
   const offLedger = asOffLedger(netting, scopeOf);
   const parts = { config, validators, archives, directory, store, recent, offLedger, metrics, now, signal };
-  const submission = createSubmission(parts, keys, () => gateway.includedUpTo);
+  const decider = new Decider({ scopeOf, recent, metrics, now, signal, delegate: keys.delegate });
+  const submission = createSubmission(parts, keys, decider, () => gateway.includedUpTo);
   const sentEntries = submission.resubmitter.entries;
   const feedSources = { scopeOf, recent, store, offLedger, metrics, institutions, sentEntries };
   const whenReady = async (task: (running: Running) => Promise<unknown>): Promise<void> => {
@@ -161,7 +184,7 @@ function assembleGateway(
     useValidators,
     includedUpTo: 0,
     files: createPipeline(submission, institutions),
-    decider: new Decider({ scopeOf, recent, metrics, now, signal, delegate: keys.delegate }),
+    decider,
     sentEntries,
     readFeed: withNettingFeed(createFeedReader(feedSources, signal), netting, feedSources),
     proveOffLedger: (bic, uetr, fromEpoch) => netting.of(bic).prove({ uetr, fromEpoch }),
@@ -190,7 +213,7 @@ type SubmissionParts = Pick<
 >;
 
 /** Creates what signs payments and submits them until they are in a block. */
-function createSubmission(parts: SubmissionParts, keys: GatewayKeys, includedUpTo: () => number) {
+function createSubmission(parts: SubmissionParts, keys: GatewayKeys, decider: Decider, includedUpTo: () => number) {
   const { directory, store, metrics, now, signal } = parts;
   const { submitTimeoutMs, messageLifetimeMs } = parts.config;
   const { institutions } = keys;
@@ -203,8 +226,9 @@ function createSubmission(parts: SubmissionParts, keys: GatewayKeys, includedUpT
   );
   const resubmitter = createResubmitter({ directory, metrics, submitTimeoutMs, now, signal, outbox, includedUpTo });
   const bundles = createBundles({ keys: keys.delegate, directory, store, resubmitter, now });
-  const withLargeMessageLock = createKeyedMutex();
-  return { ...parts, bundles, resubmitter, withLargeMessageLock, submitTimeoutMs, messageLifetimeMs };
+  const locks = { withLargeMessageLock: createKeyedMutex(), withFollowUpLock: createKeyedMutex() };
+  const decide = decider.decide.bind(decider);
+  return { ...parts, ...locks, bundles, resubmitter, decide, submitTimeoutMs, messageLifetimeMs };
 }
 
 /** Rejects when one of the tasks fails before the signal aborts. */

@@ -10,6 +10,7 @@ import { MAX_ANSWER_BYTES, TIMED_OUT } from "./screening/connection.ts";
 import { type ScreeningRequest, screeningRequest } from "./screening/schema.ts";
 import { watchScreening } from "./screening/watch.ts";
 import { BANKS } from "./testing/directory-fixture.ts";
+import { writeReturn } from "./testing/follow-up-documents.ts";
 import { asSender, harness, statusesIn, until } from "./testing/harness.ts";
 import { writeInstant } from "./testing/instant-fixtures.ts";
 import { uetrAt, writeFile } from "./testing/pacs008-fixtures.ts";
@@ -184,6 +185,8 @@ test("a file that was recorded before the hook was added is screened at its retr
 
 test("the service gets a party that a return names outside its transactions", async () => {
   await start(answering());
+  await send(sample("first-payment"));
+  await it.settle();
   const original = "<OrgnlMsgId>M</OrgnlMsgId><OrgnlMsgNmId>pacs.008.001.08</OrgnlMsgNmId>";
   const group = `<OrgnlGrpInf>${original}<RtrRsnInf><Orgtr><Nm>Zorvath</Nm></Orgtr></RtrRsnInf></OrgnlGrpInf>`;
   const xml = sample("pacs.004").replace("</GrpHdr>", `</GrpHdr>${group}`);
@@ -219,10 +222,17 @@ test("what cannot wait is refused instead of held, and SCT Inst is screened only
   expect([await send(instant("D")), requests.length]).toEqual(["ACTC", 1]);
 });
 
-test("returns and transfers between banks are screened", async () => {
+test("a transfer between banks is screened, and a return with the UETR and the parties of its original", async () => {
+  await start(answering());
+  await send(writeFile({ payments: [{ debtorName: "Listed Ltd" }] }));
+  await it.settle();
   await start(answering("refuse"));
   expect(await send(sample("pacs.009"))).toBe("RR04");
-  expect(await send(sample("pacs.004"), { "x-institution": "QSWDSESSXXX" })).toBe("RR04");
+  const returned = writeReturn({ transactionId: "TX-1", amount: "1.00" });
+  expect(await send(returned, { "x-institution": "QSWDSESSXXX" })).toBe("RR04");
+  expect(requests.at(-1)?.subjects).toMatchObject([
+    { uetr: uetrAt(1), originalDetails: expect.stringContaining("Listed Ltd") },
+  ]);
 });
 
 test("concurrent documents share a request, and a large file is split", async () => {

@@ -34,8 +34,9 @@ export function diffGenesis(document: Uint8Array, spec: ValidatorSwarmSpec): rea
     original.institutions,
     ({ bic }) => bic,
     (wanted, was) =>
-      (["key", "certificateSubject", "lei"] as const).every((field) => (wanted[field] ?? was[field]) === was[field]) &&
-      isDeepStrictEqual(wanted.reachableParties, was.reachableParties ?? []),
+      (["key", "certificateSubject", "lei", "secondReference"] as const).every(
+        (field) => (wanted[field] ?? was[field]) === was[field],
+      ) && isDeepStrictEqual(wanted.reachableParties, was.reachableParties ?? []),
   );
   const accounts = diffEntries(genesis.accounts, original.accounts, accountKey, (wanted, was) => {
     const made = convertAccount(wanted);

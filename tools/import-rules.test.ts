@@ -203,6 +203,7 @@ describe("pure cores", () => {
       "operator/api",
       "protocol/consensus",
       "protocol/ledger/membership/seat-limits.ts",
+      "protocol/ledger/payments/second-reference.ts",
       "protocol/codec",
       "protocol/schemes",
       ...ledger,

@@ -92,6 +92,7 @@ const statusSchema = z.object({
       z.object({
         uetr: z.string().optional(),
         note: z.string().optional(),
+        resolution: z.string().optional(),
         status: z.string(),
         reason: reasonSchema.optional(),
         pending: pendingSchema.optional(),

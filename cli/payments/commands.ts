@@ -5,6 +5,7 @@ import type { GatewayOptions } from "../cluster/find-swarm-endpoints.ts";
 import type { TrustOptions } from "../cluster/trusted-chain.ts";
 import {
   collectUrls,
+  parseCount,
   parseDay,
   parseFingerprint,
   parseName,
@@ -16,6 +17,7 @@ import type { ClusterCommandOptions, CommandBuilder } from "../parsing/command-b
 import { withProofToVerify } from "../parsing/command-builder.ts";
 import type { BalanceOptions } from "./balance.ts";
 import type { ProofOptions } from "./fetch-proof-command.ts";
+import type { FindOptions } from "./find-payments.ts";
 import type { DeskOptions } from "./holds.ts";
 import type { RefreshOptions } from "./refresh-proof.ts";
 import type { StatementOptions } from "./statement.ts";
@@ -58,6 +60,22 @@ export function addPaymentCommands({ command, onGateway, withLazyCluster }: Comm
     .action((bic: string | undefined, options: ClusterCommandOptions<BalanceOptions>) =>
       withLazyCluster(options, async (open, output) =>
         (await import("./balance.ts")).showBalance(open, bic, options, output),
+      ),
+    );
+  onGateway(command("payments", "Find a bank's payments, with their recalls and returns."))
+    .argument("[reference]", "UETR, TxId, EndToEndId, InstrId, RtrId or MsgId")
+    .option("--as <bic>", "the bank; default: the only one of the client certificate")
+    .option("--date <date>", "business date", parseDay)
+    .option("--counterparty <bic>", "the other bank")
+    .option("--amount <decimal>", "amount, such as 1250.00")
+    .option("--currency <code>", "currency, such as EUR")
+    .addOption(new Option("--direction <direction>", "default: both").choices(["sent", "received"]))
+    .option("--limit <count>", "how many to show", parseCount, 50)
+    .option("--after <cursor>", "continue an earlier search")
+    .option("--timeout <seconds>", "how long to search further back", parseSeconds, 60)
+    .action((reference: string | undefined, options: ClusterCommandOptions<FindOptions>) =>
+      withLazyCluster(options, async (open, output) =>
+        (await import("./find-payments.ts")).findPayments(open, reference, options, output),
       ),
     );
   onGateway(command("statement", "Fetch an account's statement (camt.053), intraday report or notifications."))

@@ -106,6 +106,49 @@ export const balanceResultSchema = z.object({
 /** JSON output of `swarm balance`, and a gateway's answer at `/accounts`. */
 export type BalanceResult = Readonly<z.infer<typeof balanceResultSchema>>;
 
+const optional = (description: string) => text(description).optional();
+const followUp = z.object({
+  kind: text("`recall`, `return`, or an `answer` of the payment's receiver."),
+  code: optional("Reason of a recall or return; status in an answer."),
+  amount: optional("Decimal."),
+  currency: optional("ISO 4217."),
+  status: text("`ACSC` settled or delivered, `PDNG` pending, `RJCT` rejected."),
+  reason: reason.optional().meta({ description: "Why it was rejected." }),
+  date: optional("Business date."),
+});
+export const paymentsResultSchema = z.object({
+  payments: z
+    .array(
+      z.object({
+        direction: text("`sent` or `received`."),
+        type: text("The message, e.g. `pacs.008`."),
+        uetr: text("Its key in the ledger, which `swarm proof` takes."),
+        statedUetr: optional("The UETR that statements and exports show."),
+        messageId: optional("MsgId of its sender's file."),
+        instructionId: optional("`InstrId`."),
+        endToEndId: optional("`EndToEndId`."),
+        transactionId: optional("`TxId`, `RtrId` or `CxlId`."),
+        from: text("BIC of the sender."),
+        to: optional("BIC of the receiver."),
+        amount: optional("Decimal."),
+        currency: optional("ISO 4217."),
+        status: text("`ACSC` settled or delivered, `ACSP` or `PDNG` open, `RJCT` rejected."),
+        reason: reason.optional().meta({ description: "Why it was rejected." }),
+        creditorStatus: optional("`ACWP` if its receiver accepted it without posting it."),
+        settlementDate: optional("Business date on which it was booked."),
+        cycle: optional("The cycle that settled it off the ledger."),
+        original: optional("Key of the payment that it returns or recalls."),
+        returnReason: optional("Reason of a return."),
+        followUps: z.array(followUp).optional().meta({ description: "Its history; absent if that is not known." }),
+      }),
+    )
+    .meta({ description: "Newest first." }),
+  next: optional("Value for `--after`, if there may be older ones."),
+  note: optional("What could not be searched."),
+});
+/** JSON output of `swarm payments`, and a gateway's answer at `/payments`. */
+export type PaymentsResult = z.infer<typeof paymentsResultSchema>;
+
 const screeningResult = {
   verdict: text("`clear`, `refuse`, `hold`, or `outage` if the service gave no verdict."),
   caseReference: text("The service's case.").optional(),

@@ -122,9 +122,13 @@ function printStatus(
     } satisfies SubmitResult);
     return;
   }
-  const answer = status.status === "CNCL" ? "camt.029" : (file?.type.answer ?? "pacs.002");
+  const isResolved = status.payments.some(({ resolution = "forwarded" }) => resolution !== "forwarded");
+  const answer = isResolved ? "camt.029" : (file?.type.answer ?? "pacs.002");
   output.line(`${answer} ${bold(status.status)} for ${status.messageId ?? "the file"}`);
   for (const { code, message } of status.reasons) output.line(red(`${code} ${message}`));
-  if (file?.type.recordType === "notice" && status.status === "ACSC") output.line("Delivered; no money moved.");
+  if (isResolved)
+    for (const [i, { resolution = "rejected", reason }] of status.payments.entries())
+      output.line(`${i + 1}. ${resolution}${reason ? `: ${reason.message}` : ""}`);
+  else if (file?.type.recordType === "notice" && status.status === "ACSC") output.line("Delivered; no money moved.");
   else if (payments.length > 0) for (const line of paymentTable(payments, status, milliseconds)) output.line(line);
 }

@@ -10,9 +10,11 @@ const views = `
 Views (amounts in major units):
   balances           bic, currency, account, balance
   journal            number, booked_at, value_date, kind, reversal, debit_bic, debit_account,
-                     credit_bic, credit_account, currency, amount, uetr, chain_id, height, index
+                     credit_bic, credit_account, currency, amount, uetr, chain_id, height, index,
+                     payment_key, original_key, return_reason, cycle
   account_statement  bic, currency, account, number, booked_at, value_date, kind, reversal,
-                     counterparty, debit, credit, balance, uetr
+                     counterparty, debit, credit, balance, uetr, height, index,
+                     payment_key, original_key, return_reason, cycle
   daily_totals       value_date, bic, currency, account, entries, debits, credits, net
   trial_balance      currency, bic, account, debits, credits, debit_balance, credit_balance
 

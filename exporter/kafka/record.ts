@@ -1,9 +1,10 @@
 /** The records of the bookings topic. `npm run generate` publishes their schema. */
 
 import { z } from "zod";
+import { currencyOf } from "../../protocol/ledger/accounts/currencies.ts";
 import { type Booking, otherBookingKinds } from "../../protocol/ledger/payments/bookings.ts";
+import { midnightOf } from "../../protocol/ledger/payments/business-days.ts";
 import type { Cursor, Movement } from "../cursor.ts";
-import { startOf } from "../value-date.ts";
 
 const side = z
   .object({
@@ -32,12 +33,22 @@ const recordSchema = z
       .string()
       .regex(/^[A-Z]{3}$/)
       .describe("ISO 4217."),
-    uetr: z.guid().optional().describe("Payments only. Not unique across senders or over time."),
+    exponent: z
+      .int()
+      .nonnegative()
+      .describe("Decimals of the currency: `amount` divided by ten to this power is in major units."),
     valueDate: z
       .string()
       .regex(/^\d{4}-\d\d-\d\d$/)
+      .describe("The business day that booked it, as in statements."),
+    uetr: z
+      .guid()
       .optional()
-      .describe("Payments only: the settlement date."),
+      .describe("Payments only: its UETR, or that of a return's original; without one, derived. Not unique."),
+    paymentKey: z.guid().optional().describe("Payments only: its key in the ledger, which feeds list and proofs take."),
+    originalKey: z.guid().optional().describe("Returns only: the `paymentKey` of the payment that is returned."),
+    returnReason: z.string().optional().describe("Returns only: ExternalReturnReason1Code."),
+    cycle: z.string().optional().describe("Nets only: GROUP/NUMBER."),
   })
   .meta({ title: "Booking", description: "One movement of money, as exported to Kafka." });
 
@@ -54,7 +65,7 @@ function formatUetr(uetr: Uint8Array): string {
   return `${hex.slice(0, 8)}-${hex.slice(8, 12)}-${hex.slice(12, 16)}-${hex.slice(16, 20)}-${hex.slice(20)}`;
 }
 
-const formatDate = (yyyymmdd: number) => new Date(startOf(yyyymmdd)).toISOString().slice(0, 10);
+const formatDate = (yyyymmdd: number) => new Date(midnightOf(yyyymmdd)).toISOString().slice(0, 10);
 
 /** Takes the cursor after the bookings. */
 export function recordsOf(bookings: readonly Booking[], { chainId, accounts }: Cursor): BookingRecord[] {
@@ -63,7 +74,23 @@ export function recordsOf(bookings: readonly Booking[], { chainId, accounts }: C
       ? null
       : { account, institution: accounts[account]!.institution, name: accounts[account]!.name };
   let isoTime = "";
-  return bookings.map(({ height, index, time, kind, amount, record, debit: from, credit: to }, i) => {
+  let valueDate = "";
+  return bookings.map((booking, i) => {
+    const {
+      height,
+      index,
+      time,
+      date,
+      kind,
+      amount,
+      currency,
+      record,
+      uetr,
+      original,
+      debit: from,
+      credit: to,
+    } = booking;
+    if (date !== bookings[i - 1]?.date) valueDate = formatDate(date);
     if (time !== bookings[i - 1]?.time) isoTime = new Date(time).toISOString();
     const debit = sideOf(from);
     const credit = sideOf(to);
@@ -80,9 +107,14 @@ export function recordsOf(bookings: readonly Booking[], { chainId, accounts }: C
       debit,
       credit,
       amount: String(amount),
-      currency: accounts[(debit ?? credit)!.account]!.currency,
-      uetr: record && formatUetr(record.uetr),
-      valueDate: record && formatDate(record.valueDate),
+      currency,
+      exponent: currencyOf(currency)!.digits,
+      valueDate,
+      uetr: uetr && formatUetr(uetr),
+      paymentKey: record && formatUetr(record.uetr),
+      originalKey: original && formatUetr(original),
+      returnReason: booking.returnReason,
+      cycle: booking.cycle,
     };
   });
 }

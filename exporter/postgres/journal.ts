@@ -2,7 +2,7 @@
 
 import { dayMs } from "../../protocol/ledger/executed-keys/duplicate-window.ts";
 import type { Booking } from "../../protocol/ledger/payments/bookings.ts";
-import { startOf } from "../value-date.ts";
+import { midnightOf } from "../../protocol/ledger/payments/business-days.ts";
 import type { AccountRow, Accounts } from "./accounts.ts";
 import type { Database } from "./database.ts";
 
@@ -18,8 +18,12 @@ interface Entry<Account = AccountRow> {
   readonly debit: Account;
   readonly credit: Account;
   readonly amount: number;
-  /** Hexadecimal, or "null". */
+  /** Each is "null" where it does not apply. The first three are hexadecimal. */
   readonly uetr: string;
+  readonly payment_key: string;
+  readonly original_key: string;
+  readonly return_reason: string;
+  readonly cycle: string;
 }
 
 export interface Journal {
@@ -34,11 +38,13 @@ const rowsPerStatement = 4_000;
 /** One array for each column is as fast as COPY, and also works on PGlite. */
 const insert = `
 insert into bookings (number, reversal, chain, height, index, booked_at, value_date, kind, debit_account,
-  credit_account, amount_minor, uetr, debit_balance_minor, credit_balance_minor)
+  credit_account, amount_minor, uetr, debit_balance_minor, credit_balance_minor, payment_key, original_key,
+  return_reason, cycle)
 select generate_series($1::text::bigint, $2::text::bigint), $3::text = 'true', unnest($4::text::int[]),
   unnest($5::text::bigint[]), unnest($6::text::int[]), timestamptz 'epoch' + unnest($7::text::bigint[]) * interval '1 ms',
   date 'epoch' + unnest($8::text::int[]), unnest($9::text::text[]), unnest($10::text::int[]), unnest($11::text::int[]),
-  unnest($12::text::bigint[]), unnest($13::text::uuid[]), unnest($14::text::bigint[]), unnest($15::text::bigint[])`;
+  unnest($12::text::bigint[]), unnest($13::text::uuid[]), unnest($14::text::bigint[]), unnest($15::text::bigint[]),
+  unnest($16::text::uuid[]), unnest($17::text::uuid[]), unnest($18::text::text[]), unnest($19::text::text[])`;
 
 function append(journal: Journal, entries: readonly Entry[], reversal: boolean): Promise<unknown> {
   const { database, accounts } = journal;
@@ -61,6 +67,10 @@ function append(journal: Journal, entries: readonly Entry[], reversal: boolean):
     entries.map(({ uetr }) => uetr),
     debitBalances,
     creditBalances,
+    entries.map(({ payment_key }) => payment_key),
+    entries.map(({ original_key }) => original_key),
+    entries.map(({ return_reason }) => return_reason),
+    entries.map(({ cycle }) => cycle),
   ].map((values) => `{${values.join()}}`);
   const first = journal.length + 1;
   journal.length += entries.length;
@@ -68,20 +78,25 @@ function append(journal: Journal, entries: readonly Entry[], reversal: boolean):
 }
 
 export async function appendBookings(journal: Journal, chain: number, bookings: readonly Booking[]): Promise<void> {
-  const uetr = Buffer.alloc(16);
-  function entryOf({ height, index, time, kind, debit, credit, amount, record }: Booking): Entry {
-    if (record) uetr.set(record.uetr);
+  const buffer = Buffer.alloc(16);
+  const hexOf = (key: Uint8Array | undefined) => (key ? buffer.fill(key).toString("hex") : "null");
+  function entryOf(booking: Booking): Entry {
+    const { height, index, time, date, kind, debit, credit, amount, record, uetr } = booking;
     return {
       chain,
       height,
       index,
       time,
-      day: Math.floor((record ? startOf(record.valueDate) : time) / dayMs),
+      day: midnightOf(date) / dayMs,
       kind: record ? (record.type ?? "customer-transfer") : kind,
       debit: journal.accounts.at(debit, credit),
       credit: journal.accounts.at(credit, debit),
       amount,
-      uetr: record ? uetr.toString("hex") : "null",
+      uetr: hexOf(uetr),
+      payment_key: record?.uetr === uetr ? "null" : hexOf(record?.uetr),
+      original_key: hexOf(booking.original),
+      return_reason: booking.returnReason ?? "null",
+      cycle: booking.cycle ?? "null",
     };
   }
   for (let at = 0; at < bookings.length; at += rowsPerStatement)
@@ -94,7 +109,9 @@ export async function appendReversals(journal: Journal, above: number, time: num
   await database.exec(`
     declare lost no scroll cursor for
     select chain, height::float8, index, value_date - date 'epoch' as day, kind, debit_account as debit,
-      credit_account as credit, amount_minor::float8 as amount, coalesce(uetr::text, 'null') as uetr
+      credit_account as credit, amount_minor::float8 as amount, coalesce(uetr::text, 'null') as uetr,
+      coalesce(payment_key::text, 'null') as payment_key, coalesce(original_key::text, 'null') as original_key,
+      coalesce(return_reason, 'null') as return_reason, coalesce(cycle, 'null') as cycle
     from bookings b
     where height > ${above} and not exists (
       select from bookings r

@@ -1,12 +1,13 @@
 /** Takes the pacs.002 of a creditor's bank, from any transport, and answers with the payments' outcomes. */
 
+import { acceptedWithoutPosting } from "../../protocol/codec/decision-record.ts";
 import { type PaymentRecord, readRecord } from "../../protocol/codec/payment-message.ts";
 import { HELD } from "../chain/message-outcome.ts";
 import { recipientOf } from "../chain/participant-directory.ts";
-import { pendingIdIn } from "../chain/pending-lookup.ts";
+import { pendingIdIn, readPendingStates } from "../chain/pending-lookup.ts";
 import type { Resolved } from "../chain/recent-blocks.ts";
 import { checkHeaderSender } from "../iso20022/agent-routing.ts";
-import type { Decision, Decisions } from "../iso20022/messages/pacs002.ts";
+import { type Decision, type Decisions, NO_DECISION } from "../iso20022/messages/pacs002.ts";
 import type { OriginalPayment } from "../iso20022/original-payment.ts";
 import { uuidFromBytes } from "../iso20022/uetr.ts";
 import type { TransactionStatus } from "../iso20022/writers/pacs002-status.ts";
@@ -23,6 +24,7 @@ import { parseFrom } from "../submission/parse-from.ts";
 import { buildRequestReport, outcomeOfResolution, statusOf } from "../submission/status-report-builder.ts";
 import type { Caller } from "./authentication.ts";
 import type { GatewayContext } from "./handler-context.ts";
+import { forwardPostingStatus } from "./posting-status-handler.ts";
 
 interface Creditor {
   readonly gateway: GatewayContext;
@@ -65,6 +67,26 @@ export async function answerDecisions(
     const reject = { reference: document.messageId, reason, description: holds.detail ?? "", time: Date.now() };
     return holds === NO_OUTCOME ? holds : rejectResponse(holds.status, reject, xml, to);
   }
+  const isUnposted = (at: number) =>
+    holds[at]!.resolved?.reasonCode === acceptedWithoutPosting && holds[at]!.resolved.code === 0;
+  if (document.decisions.some(({ verdict, postingStatus }, at) => postingStatus && !verdict && !isUnposted(at))) {
+    const reject = {
+      reference: document.messageId,
+      reason: "CH16",
+      description: `CH16 TxSts: ${NO_DECISION}`,
+      time: Date.now(),
+    };
+    return rejectResponse(422, reject, xml, to);
+  }
+  for (const [at, { postingStatus, reasonCode }] of document.decisions.entries()) {
+    if (postingStatus === undefined || !isUnposted(at)) continue;
+    const hold = { id: holds[at]!.id, resolved: holds[at]!.resolved! };
+    const isForwarded = await forwardPostingStatus(creditor.gateway, creditor.caller, hold, {
+      postingStatus,
+      reasonCode,
+    });
+    if (!isForwarded) return isForwarded === false ? NO_REQUEST : NO_OUTCOME;
+  }
   const ends = await Promise.all(holds.map((hold, at) => decide(creditor, hold, document.decisions[at]!)));
   if (ends.some((end, at) => !end && document.decisions[at]!.verdict)) return NO_OUTCOME;
   const transactions = holds.map(({ id, original, record }, at): TransactionStatus => {
@@ -89,6 +111,7 @@ export async function takeWebhookAnswer(
     return parsed.kind === "declined" ? parsed.description : "the response is not a pacs.002";
   const [decision, other] = parsed.decisions;
   if (other || decision?.original.messageId !== requestId) return "OrgnlMsgId must be the MsgId of the request";
+  if (decision.verdict === undefined) return NO_DECISION;
   const holds = await findHolds(creditor, parsed);
   if ("status" in holds && holds !== NO_OUTCOME) return holds.detail;
   if ("status" in holds || !(await decide(creditor, holds[0]!, decision)))
@@ -112,9 +135,12 @@ async function findHold({ gateway, caller }: Creditor, original: OriginalPayment
   const id = pendingIdIn(original.messageId);
   if (id === undefined) return NO_REQUEST;
   const requested = gateway.recent.requested.get(id);
-  const state = requested
+  const known = requested
     ? ({ kind: "pending", payment: requested } as const)
     : await gateway.decider.find(caller.index, id);
+  // A payment may stay unposted for longer than validators remember its hold.
+  const askArchive = () => readPendingStates({ ...gateway.scopeOf(caller.index), recent: gateway.recent }, [id]);
+  const state = known?.kind === "unknown" ? (await askArchive())[0] : known;
   if (state === undefined) return NO_OUTCOME;
   const { kind, payment } = state;
   if (kind === "unknown" || (payment && (payment.receiver !== caller.index || payment.reason !== HELD)))

@@ -6,7 +6,7 @@ import type { Logger } from "pino";
 import { recipientOf } from "../chain/participant-directory.ts";
 import { pendingIdIn } from "../chain/pending-lookup.ts";
 import type { ParseResult } from "../iso20022/message-from-xml-events.ts";
-import { recallOf } from "../iso20022/messages/camt056.ts";
+import { hasCancellation, hasResolution, withRecalled } from "../iso20022/writers/recall-resolution.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import {
   type HttpResponse,
@@ -21,7 +21,6 @@ import { StorageError } from "../store/database.ts";
 import { createParserFor, parseSlices } from "../submission/parse-from.ts";
 import type { FileResult } from "../submission/submission-results.ts";
 import { awaitOutcome } from "./await-outcome.ts";
-import { answerCancellation } from "./cancellation-handler.ts";
 import { answerDecisions } from "./decision-handler.ts";
 import type { Exchange } from "./exchange.ts";
 import { handleStatusRequest } from "./pacs028-handler.ts";
@@ -96,9 +95,6 @@ export function* answerDocument(
   const { isDryRun, atomic, xml, waitMs } = options;
   if (parsed.kind === "decisions" || parsed.kind === "status-request")
     return yield* wait(answerInquiry(exchange, parsed, options));
-  const recall = !isDryRun && recallOf(parsed);
-  const cancellation = recall && (yield* wait(answerCancellation(exchange, recall, xml)));
-  if (cancellation) return cancellation;
   const { institution } = exchange.caller;
   exchange.quotas.bulk.noteActivity(institution.bic);
   const result = yield* exchange.gateway.files.receive(institution, { parsed, digest, atomic, isDryRun });
@@ -117,8 +113,10 @@ export function* answerDocument(
   switch (result.kind) {
     case "accepted":
     case "rejected": {
-      const status = result.kind === "rejected" ? 422 : isDryRun ? 200 : 202;
-      const { type, body } = yield* xml ? xmlReport(status, result.report, to) : jsonReport(status, result.report);
+      const isResolved = parsed.kind === "parsed" && hasResolution(result.report);
+      const report = isResolved ? withRecalled(result.report, parsed.transfer) : result.report;
+      const status = result.kind === "accepted" ? (isDryRun ? 200 : 202) : hasCancellation(report) ? 200 : 422;
+      const { type, body } = yield* xml ? xmlReport(status, report, to) : jsonReport(status, report);
       const messageId = result.kind === "accepted" && !isDryRun ? result.messageId : undefined;
       return { status, type, body, messageId, repeated: result.repeated };
     }

@@ -2,10 +2,12 @@
 
 import type { Logger } from "pino";
 import type { Validator } from "../../client/validator-pool.ts";
-import type { Directory } from "../chain/participant-directory.ts";
+import { type Directory, recipientOf } from "../chain/participant-directory.ts";
 import type { ReadFeed } from "../delivery/feed.ts";
 import type { FeedSources } from "../delivery/feed-page.ts";
 import type { GatewayConfig } from "../runtime/config.ts";
+import type { SearchScope } from "../search/known-payment.ts";
+import type { ClientInstitution } from "../submission/attempt.ts";
 import type { Decider } from "../submission/decisions.ts";
 import type { Pipeline } from "../submission/pipeline.ts";
 import type { Quotas } from "./quotas.ts";
@@ -32,4 +34,13 @@ export interface GatewayContext extends FeedSources {
   readonly notReady: () => string | undefined;
   /** BICs of institutions whose key cannot be used now: they get feeds and answers, but cannot send files. */
   readonly withoutKey: () => readonly string[];
+}
+
+export function searchScopeFor(
+  gateway: GatewayContext,
+  { index, institution }: { readonly index: number; readonly institution: ClientInstitution },
+): SearchScope {
+  const { store, recent, offLedger } = gateway;
+  const scope = gateway.scopeOf(index);
+  return { ...scope, store, recent, books: offLedger.booksOf(index), to: recipientOf(institution, scope.directory) };
 }

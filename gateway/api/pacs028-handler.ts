@@ -1,24 +1,22 @@
 /** Answers status requests (pacs.028) with the current pacs.002. */
 
-import { readHistory } from "../chain/block-history.ts";
 import { recipientOf } from "../chain/participant-directory.ts";
 import { pendingIdIn } from "../chain/pending-lookup.ts";
 import { isDeliveryId } from "../delivery/feed-entry-builder.ts";
-import { fetchSettled, groupMessages } from "../delivery/message-fetcher.ts";
 import { checkHeaderSender } from "../iso20022/agent-routing.ts";
 import { orderTypeOf } from "../iso20022/message-table.ts";
 import type { OrderType } from "../iso20022/message-type.ts";
 import type { StatusRequest } from "../iso20022/messages/pacs028.ts";
 import type { OriginalPayment } from "../iso20022/original-payment.ts";
 import { emptyTransaction } from "../iso20022/pacs008/types.ts";
-import { keysOf, typedKey } from "../iso20022/payment-keys.ts";
+import { keyOfStatedUetr, keysOf } from "../iso20022/payment-keys.ts";
 import { normalizeUuid } from "../iso20022/uetr.ts";
-import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import { type HttpResponse, problem, rejectResponse } from "../runtime/http-responses.ts";
+import type { KnownPayment } from "../search/known-payment.ts";
+import { SCAN_BUDGET, scanPayments } from "../search/scan.ts";
 import { type FilePayment, matchesQuery, type PaymentQuery } from "../store/file-record.ts";
 import { wasSettled } from "../submission/idempotency.ts";
-import { rebuildFile, rebuildRecord } from "../submission/rebuild-file-from-chain.ts";
-import { forEachConcurrently } from "../submission/reconciliation.ts";
+import { rebuildFile, toFilePayment } from "../submission/rebuild-file-from-chain.ts";
 import {
   getFileStatus,
   getPaymentStatus,
@@ -78,7 +76,7 @@ export async function getTransferStatus(query: StatusQuery, asked: FilePayment, 
   if (!isUnknown(answer)) return answer;
   const kind = "pacs.009";
   const statedUetr = normalizeUuid(asked.uetr ?? "") ?? "";
-  const other = await getPaymentStatus(query, { kind, statedUetr, uetr: typedKey(kind, statedUetr) }, isOwn);
+  const other = await getPaymentStatus(query, { kind, statedUetr, uetr: keyOfStatedUetr(kind, statedUetr) }, isOwn);
   return isUnknown(other) ? answer : other;
 }
 
@@ -90,7 +88,7 @@ async function findOtherStatus(query: StatusQuery, { kind, keys, recordType }: O
   const { messageId = "", uetr: statedUetr, transactionId, instructionId, endToEndId, debtorAgent } = original;
   const isOwn = isOwnFile(original.messageId);
   if (recordType === "institution-transfer" && statedUetr)
-    return getPaymentStatus(query, { kind, statedUetr, uetr: typedKey(kind, statedUetr) }, isOwn);
+    return getPaymentStatus(query, { kind, statedUetr, uetr: keyOfStatedUetr("pacs.009", statedUetr) }, isOwn);
   if (isOwn) return getFileStatus(query, messageId);
   for (const identifier of original.messageId === undefined ? [transactionId, instructionId].filter(Boolean) : []) {
     const transaction = { ...emptyTransaction(), transactionId: identifier, endToEndId, debtorAgent };
@@ -144,44 +142,15 @@ async function search(query: StatusQuery, wanted: PaymentQuery): Promise<HttpRes
 const isWanted = (wanted: PaymentQuery, payment: FilePayment): boolean =>
   payment.kind === undefined && matchesQuery(wanted, payment);
 
-/** How far back a reference is sought that is not a key of the ledger: in blocks, and in the institution's payments. */
-const MAX_SCANNED = { blocks: 4_096, payments: 10_000 };
-/** A group of messages above this size is not searched. */
-const MAX_GROUP_BYTES = 4 * 2 ** 20;
-
 /** Returns the matching payments that the institution sent in the blocks above `after`; undefined if it cannot now. */
 async function scanRecentBlocks(query: StatusQuery, wanted: PaymentQuery) {
-  const { recent, institution } = query;
-  if (!query.reserveCapacity(MAX_SCANNED.payments)) return undefined;
-  const signal = AbortSignal.timeout(5 * query.timeoutMs);
-  const newest = recent.height;
-  let after = Math.max(0, Math.min(recent.first - 1, newest - MAX_SCANNED.blocks));
-  const groups = [];
-  for (let from = after + 1, count = 0; from <= newest && !signal.aborted; ) {
-    const page = await readHistory(query, recent, from, signal);
-    if (page.isGap) after = page.last;
-    if (page.last < from) return undefined;
-    from = page.last + 1;
-    for (const { height, messages } of page.blocks)
-      for (const one of groupMessages(
-        messages.flatMap((outcome) => (outcome.institution === institution ? { outcome, height } : [])),
-      )) {
-        groups.push({ height, ...one });
-        for (count += one.payments; count > MAX_SCANNED.payments; count -= groups.shift()!.payments)
-          after = Math.max(after, Number(groups[0]!.height));
-      }
-  }
-  const payments: FilePayment[] = [];
-  await forEachConcurrently(groups.reverse(), async ({ height, group }) => {
-    const fetched = await fetchSettled(() => query, group, signal, { maxBytes: MAX_GROUP_BYTES });
-    if (fetched === undefined) after = Math.max(after, Number(height));
-    for (const [hash, opened] of fetched ?? []) {
-      const record = typeof opened === "string" ? undefined : await runCooperatively(rebuildRecord(opened, hash));
-      if (typeof opened === "string") after = Math.max(after, Number(height));
-      payments.push(...(record?.payments.filter((payment) => isWanted(wanted, payment)) ?? []));
-    }
-  });
-  return signal.aborted ? undefined : { payments: payments.slice(0, MAX_ATTEMPTS), after };
+  if (!query.reserveCapacity(SCAN_BUDGET.payments)) return undefined;
+  const referencesOf = ({ record, fields }: KnownPayment) => fields && toFilePayment(record, fields);
+  const matches = (one: KnownPayment) => one.fields !== undefined && isWanted(wanted, referencesOf(one)!);
+  const scanned = await scanPayments(query, [1, query.recent.height], { side: "sent", isWanted: matches });
+  if (scanned === undefined) return undefined;
+  const payments = scanned.payments.slice(0, MAX_ATTEMPTS).map((one) => referencesOf(one)!);
+  return { payments, after: Math.max(scanned.first - 1, scanned.unreadUpTo) };
 }
 
 async function searchFile(query: StatusQuery, { messageId, ...wanted }: PaymentQuery) {

@@ -2,16 +2,15 @@
 
 import { failOver } from "../../client/failover.ts";
 import { isBelieved } from "../../client/trust.ts";
-import { bytesEqual, toHex } from "../../protocol/codec/binary-reader-writer.ts";
-import { messageKey, readRecord } from "../../protocol/codec/payment-message.ts";
-import { sha256 } from "../../protocol/crypto/hash.ts";
+import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
+import { readRecord } from "../../protocol/codec/payment-message.ts";
 import { isPending, isRejection } from "../../protocol/ledger/payments/receipt-codes.ts";
 import { GetMessageResponse_State as State } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { archiveScope } from "../chain/message-lookup.ts";
 import { HELD, isRefusal } from "../chain/message-outcome.ts";
 import { recipientOf } from "../chain/participant-directory.ts";
 import { type AgreedPayment, readPayment } from "../chain/payment-lookup.ts";
-import type { RecentBlocks } from "../chain/recent-blocks.ts";
+import { isOfFile } from "../chain/signed-message-builder.ts";
 import { deriveMessageId } from "../iso20022/envelope.ts";
 import type { KeyProfile } from "../iso20022/payment-keys.ts";
 import { normalizeUuid } from "../iso20022/uetr.ts";
@@ -26,20 +25,14 @@ import {
   retryLater,
   xmlReport,
 } from "../runtime/http-responses.ts";
+import type { SearchScope } from "../search/known-payment.ts";
 import type { FilePayment, FileRecord, FileState } from "../store/file-record.ts";
 import { matchesQuery } from "../store/file-record.ts";
 import type { Store } from "../store/idempotency-store.ts";
 import { hasLapsed } from "../store/message-state.ts";
 import type { OffLedgerBooks, OffLedgerPayments } from "../submission/attempt.ts";
-import {
-  type IdempotencyScope,
-  NO_VERDICT,
-  overridingOutcome,
-  reviewReport,
-  wasSettled,
-} from "../submission/idempotency.ts";
+import { NO_VERDICT, overridingOutcome, reviewReport, wasSettled } from "../submission/idempotency.ts";
 import { type ResolvedReport, resolveReport } from "../submission/pending-status.ts";
-import { MAX_DEADLINE_RUNS } from "../submission/pre-signing-checks.ts";
 import { type RebuiltFile, rebuildFile, rebuildSettledMessage } from "../submission/rebuild-file-from-chain.ts";
 import { reconcileIndeterminate } from "../submission/reconciliation.ts";
 import {
@@ -58,10 +51,9 @@ const MAX_LOOKUPS = 8;
 const QUERY_TIMEOUT_MS = 2_000;
 
 /** One institution's request for a status. */
-export interface StatusQuery extends IdempotencyScope {
+export interface StatusQuery extends SearchScope {
   readonly store: Store;
   readonly books: OffLedgerBooks | undefined;
-  readonly recent: RecentBlocks;
   readonly bank: KeyProfile;
   readonly xml: boolean;
   readonly reserveCapacity: ReserveCapacity;
@@ -83,6 +75,7 @@ export async function runStatusQuery(
     store,
     books: offLedger.booksOf(institution),
     recent,
+    to: recipientOf(bank, directory),
     bank,
     xml,
     reserveCapacity,
@@ -297,7 +290,7 @@ async function respond(query: StatusQuery, found: Found, more = {}): Promise<Htt
   const later = new Set(states?.values().flatMap((state) => (state.kind === "resolved" ? [state.height] : [])));
   return runCooperatively(
     query.xml
-      ? xmlReport(200, reviewed, recipientOf(query.bank, query.directory))
+      ? xmlReport(200, reviewed, query.to)
       : jsonReport(200, reviewed, { ...more, heights: [...heights, ...later], timeline }),
   );
 }
@@ -424,7 +417,7 @@ async function findOrderedParts(
 
 /** Reports from the ledger's keys alone, so with the references of the request. */
 async function ledgerStatus(
-  { xml, bank, directory, institution, recent }: StatusQuery,
+  { xml, to, directory, institution, recent }: StatusQuery,
   { uetr, reference, instructionId, endToEndId, transactionId, kind, statedUetr }: FilePayment,
   outcome: Outcome,
   agreed?: AgreedPayment,
@@ -447,14 +440,5 @@ async function ledgerStatus(
         : undefined,
     transactions: [{ instructionId, endToEndId, transactionId, uetr, statedUetr, ...outcome }],
   };
-  return runCooperatively(xmlReport(200, report, recipientOf(bank, directory)));
-}
-
-/** True if the key is that of one of the file's messages, or no file is named. */
-export function* isOfFile(key: Uint8Array, messageId: string | undefined): Generator<void, boolean> {
-  for (let part = 1; part <= MAX_DEADLINE_RUNS; part++) {
-    if (messageId === undefined || bytesEqual(messageKey(messageId, part, sha256), key)) return true;
-    yield;
-  }
-  return false;
+  return runCooperatively(xmlReport(200, report, to));
 }

@@ -23,16 +23,20 @@ const PAGE = { messages: 2_000, ms: 3_000 };
 const MAX_CONCURRENT_READS = 4;
 const withStreamSlot = createKeyedMutex();
 
-/** `failures`: reads in a row that got nothing. Each doubles the time, or a slow source's large block would never arrive. */
+/**
+ * `failures`: reads in a row that got nothing. Each doubles the time, or a slow source's large block would never arrive.
+ * `upTo`: the last height that is wanted.
+ */
 export async function readHistory(
   scope: LookupScope,
   recent: RecentBlocks,
   from: number,
   signal: AbortSignal,
   failures = 0,
+  upTo = Number.POSITIVE_INFINITY,
 ): Promise<HistoryPage> {
   const { institution } = scope;
-  const end = from < recent.first ? recent.first - 1 : recent.height;
+  const end = Math.min(upTo, from < recent.first ? recent.first - 1 : recent.height);
   const page: HistoryPage = { blocks: [], last: from - 1 };
   let count = 0;
   const add: AddBlock = (block) => {

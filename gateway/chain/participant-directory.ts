@@ -6,7 +6,8 @@ import { believedReplies, isBelieved, statedTrust, type Trust } from "../../clie
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import type { Digest } from "../../protocol/consensus/types.ts";
 import { currencyOf } from "../../protocol/ledger/accounts/currencies.ts";
-import type { Calendar } from "../../protocol/ledger/payments/business-days.ts";
+import { type Calendar, plannedDateAt } from "../../protocol/ledger/payments/business-days.ts";
+import { type SecondReference, secondReferences } from "../../protocol/ledger/payments/second-reference.ts";
 import {
   type GetDirectoryResponse,
   GetDirectoryResponseSchema,
@@ -24,6 +25,7 @@ interface DirectoryInstitution {
   readonly key: Uint8Array;
   readonly certificateSubject: string;
   readonly lei?: string | undefined;
+  readonly secondReference: SecondReference;
   readonly suspended: boolean;
   /** The key that signs bundles for the institution, and the largest payment it may sign, in minor units by currency. */
   readonly delegate:
@@ -71,6 +73,18 @@ export interface Directory extends Participants, Trust {
 export function missingZoneError({ zones }: Pick<Directory, "zones">, zone: string | undefined): string | undefined {
   if (zone === undefined || zones.includes(zone)) return undefined;
   return `the chain has no residency zone ${zone}, which the gateway's configuration names`;
+}
+
+const NO_DAYS: Calendar = [];
+
+/** `currency`: ISO 4217 numeric code. */
+export const calendarIn = ({ calendars }: Pick<Directory, "calendars">, currency: number): Calendar =>
+  calendars.get(currency) ?? NO_DAYS;
+
+/** Returns what the keys of an institution's payments derive from. */
+export function keyProfileOf({ institutions }: Directory, institution: number): KeyProfile {
+  const { bic = "", secondReference = "TxId" } = institutions.get(institution) ?? {};
+  return { bic, secondReference };
 }
 
 /** Returns how a bank is addressed; undefined without a profile. Its own number is the first that is routed to it. */
@@ -131,6 +145,7 @@ export function readDirectory(response: GetDirectoryResponse): Directory {
       bic: normal,
       key,
       lei,
+      secondReference: secondReferences.find((name) => name === institution.secondReference) ?? "TxId",
       certificateSubject,
       suspended,
       reachableParties,
@@ -148,6 +163,7 @@ export function readDirectory(response: GetDirectoryResponse): Directory {
       if (!byOwner.has(key)) byOwner.set(key, index);
     }
   }
+  const calendars = new Map(response.calendars.map(readCalendar));
   return {
     chainId: response.chainId,
     chainDigest: toHex(response.chainId) as Digest,
@@ -157,7 +173,7 @@ export function readDirectory(response: GetDirectoryResponse): Directory {
     nettingMembers: response.nettingMembers,
     expiryWindow: Number(response.expiryWindow),
     duplicateWindow: Number(response.duplicateWindow),
-    calendars: new Map(response.calendars.map(readCalendar)),
+    calendars,
     ...statedTrust(response),
     regionOf: new Map(response.members.map(({ seat, region }) => [seat, region])),
     zonesOf: new Map(response.members.map(({ seat, zones }) => [seat, zones])),
@@ -171,6 +187,12 @@ export function readDirectory(response: GetDirectoryResponse): Directory {
     account: (institution, currency, id = "") => byOwner.get(`${institution}/${currency}/${id}`),
     currencies: (institution) =>
       response.accounts.flatMap((one) => (one.institution === institution ? one.currency : [])),
+    openDate(time, currency) {
+      if (currency !== undefined) return plannedDateAt(calendars.get(currency) ?? NO_DAYS, time);
+      let latest = 0;
+      for (const calendar of calendars.values()) latest = Math.max(latest, plannedDateAt(calendar, time));
+      return latest;
+    },
   };
 }
 

@@ -1,27 +1,39 @@
 /** The business date on which a block booked a payment. */
 
 import { openDates } from "../../protocol/ledger/executed-keys/duplicate-window.ts";
-import { businessDayAt, maxClosedDays } from "../../protocol/ledger/payments/business-days.ts";
+import { businessDayAt, type Calendar, maxClosedDays } from "../../protocol/ledger/payments/business-days.ts";
 import { formatDate } from "../iso20022/field-validation.ts";
-import type { Directory } from "./participant-directory.ts";
+import { calendarIn, type Directory } from "./participant-directory.ts";
 
 /** How long after its first midnight a chain may not have closed a day, as far as the directory shows, ms. */
 const FIRST_CLOSE_MS = 30_000;
+
+let last = { days: [] as Calendar, time: 0, date: 0 };
+
+/** Returns the date, yyyymmdd, of a block of this time, ms; undefined before the oldest day that the calendar keeps. */
+export function businessDateAt(directory: Pick<Directory, "calendars">, currency: number, time: number) {
+  const days = calendarIn(directory, currency);
+  if (days[maxClosedDays - 1]?.height !== undefined && time < days[0]!.closesAt) return undefined;
+  // The payments of a block ask one after the other.
+  if (days !== last.days || time !== last.time) last = { days, time, date: businessDayAt(days, time).date };
+  return last.date;
+}
 
 /**
  * Returns the date, YYYY-MM-DD. `currency`: ISO 4217 numeric code. Without the block's time, ms, the date is undefined
  * while a day is due to close: the directory is polled, and may not show yet on which side of the close the block is.
  */
 export function settlementDateOf(
-  { calendars }: Pick<Directory, "calendars">,
+  directory: Pick<Directory, "calendars">,
   currency: number | undefined,
   { height, time }: { readonly height: number; readonly time?: number | undefined },
   now = Date.now(),
 ): string | undefined {
   if (currency === undefined) return undefined;
-  const days = calendars.get(currency) ?? [];
+  const date = time && businessDateAt(directory, currency, time);
+  if (time) return date ? formatDate(date) : undefined;
+  const days = calendarIn(directory, currency);
   if (days[maxClosedDays - 1]?.height !== undefined && height < days[0]!.height!) return undefined;
-  if (time) return formatDate(businessDayAt(days, time).date);
   const before = days.findLastIndex((day) => day.height !== undefined && day.height <= height);
   const day = days[before + 1] ?? businessDayAt(days, days[before]?.closesAt ?? now - FIRST_CLOSE_MS);
   return day.height !== undefined || now < day.closesAt ? formatDate(day.date) : undefined;

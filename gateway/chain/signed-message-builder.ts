@@ -1,7 +1,9 @@
 /** Packs validated payments into numbered, signed messages with their private payloads. */
+
 import { hash } from "node:crypto";
 import { andThen, mapSliced, type Work } from "../../lib/async/slices.ts";
 import type { Signer } from "../../lib/keys/signer.ts";
+import { bytesEqual } from "../../protocol/codec/binary-reader-writer.ts";
 import { hashEntries, merkleRoot } from "../../protocol/codec/merkle.ts";
 import { recordToEntry } from "../../protocol/codec/payment-bundle.ts";
 import {
@@ -11,6 +13,7 @@ import {
   type MessageFields,
   maxMessagePayments,
   messageHash,
+  messageKey,
   messageSignedBytes,
   type PaymentRecord,
   partName,
@@ -244,6 +247,9 @@ const recordOf = (payment: Payment, keep: boolean, commitment: Uint8Array): Paym
   review: payment.review,
   keep,
   notBefore: payment.notBefore,
+  number: payment.number,
+  codeIndex: payment.codeIndex,
+  occurrence: payment.occurrence,
   rejectAt: payment.rejectAt,
   debtor: payment.debtorAccount,
   creditor: payment.creditorAccount,
@@ -352,4 +358,16 @@ export async function signMessage(unsigned: UnsignedMessage, { sign }: Signer): 
 /** Returns a zone's index in messages: zones count from 1, and 0 means none. */
 export function zoneIndex({ zone, directory }: Pick<BuildOptions, "zone" | "directory">): number {
   return zone === undefined ? 0 : directory.zones.indexOf(zone) + 1;
+}
+
+/** Each run of payments with one deadline becomes a message, which the gateway signs, stores and tracks by itself. */
+export const MAX_DEADLINE_RUNS = 8_000;
+
+/** True if the key is that of one of the file's messages, or no file is named. */
+export function* isOfFile(key: Uint8Array, messageId: string | undefined): Generator<void, boolean> {
+  for (let part = 1; part <= MAX_DEADLINE_RUNS; part++) {
+    if (messageId === undefined || bytesEqual(messageKey(messageId, part, sha256), key)) return true;
+    yield;
+  }
+  return false;
 }

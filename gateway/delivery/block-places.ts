@@ -61,7 +61,13 @@ export function bookingsOf(place: Placed, after: Omit<ChainPosition, "time">): r
   return bookings;
 }
 
-export function* placeBlock(block: SettledBlock, institution: number, name: FeedName): Generator<Placed> {
+/** `isListed` selects the messages that get a report. */
+export function* placeBlock(
+  block: SettledBlock,
+  institution: number,
+  name: FeedName,
+  isListed = isReported,
+): Generator<Placed> {
   const height = Number(block.height);
   const time = Number(block.time);
   const role = name === "feed" ? "delivery" : name === "requests" ? name : "report";
@@ -69,7 +75,7 @@ export function* placeBlock(block: SettledBlock, institution: number, name: Feed
   for (const outcome of block.messages) {
     const span = recordCount(outcome);
     const receivers = role === "requests" ? outcome.asked : outcome.creditors;
-    if (role === "report" ? isReported(outcome, institution) : receivers.includes(institution))
+    if (role === "report" ? isListed(outcome, institution) : receivers.includes(institution))
       yield { height, time, position, role, span, name: toHex(outcome.message), outcome, origin: height };
     position += span;
   }

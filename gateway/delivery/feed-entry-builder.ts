@@ -4,18 +4,20 @@ import { andThen, finished, mapSliced, type Work } from "../../lib/async/slices.
 import { type PaymentRecord, readRecord } from "../../protocol/codec/payment-message.ts";
 import type { PrivateItem } from "../../protocol/codec/private-payload.ts";
 import { currencyByNumber } from "../../protocol/ledger/accounts/currencies.ts";
+import { identityOf } from "../../protocol/ledger/payments/bookings.ts";
 import { isReceived } from "../../protocol/ledger/payments/receipt-codes.ts";
 import type { Resolution } from "../../protocol/proto/validator/v1/validator_pb.js";
 import type { Directory } from "../chain/participant-directory.ts";
 import type { MessageWithPayload } from "../chain/private-payload-fetcher.ts";
+import { businessDateAt } from "../chain/settlement-date.ts";
 import { isProfileId, type Recipient } from "../iso20022/bank-profiles.ts";
-import { deriveMessageId } from "../iso20022/envelope.ts";
+import { deriveMessageId, messageIdFor } from "../iso20022/envelope.ts";
 import { agentName, formatTime } from "../iso20022/field-validation.ts";
 import { type Output, reportOutput, writeDelivery } from "../iso20022/output.ts";
 import type { PaymentKeys } from "../iso20022/payment-keys.ts";
 import { readPrivateFields } from "../iso20022/private-fields.ts";
 import { isDeliverable, usualVersionOf } from "../iso20022/received-fields.ts";
-import { uuidFromBytes } from "../iso20022/uetr.ts";
+import { isUetr, uuidFromBytes } from "../iso20022/uetr.ts";
 import type { SettledPayment } from "../iso20022/writers/delivery.ts";
 import type { StatusReport } from "../iso20022/writers/pacs002-status.ts";
 import type { FileRecord } from "../store/file-record.ts";
@@ -36,6 +38,7 @@ export interface FeedEntry extends Omit<ChainPosition, "time"> {
   resume?: Resume;
   readonly settled: string;
   readonly deadline?: string;
+  readonly cycle?: string | undefined;
   readonly uetrs: readonly string[];
   /** Pieces of whole elements, which are generated as they are read, once. */
   readonly xml: Iterable<string>;
@@ -86,13 +89,13 @@ export interface Bank {
 /** Returns a booked payment with its record; undefined if the bank is not its creditor. */
 export function paymentTo(
   { institution, directory }: Bank,
-  { place, index }: Booking,
+  { place, index, time }: Booking,
   { message, items }: MessageWithPayload,
 ) {
   if (index >= message.header.count) return undefined;
   const record = readRecord(message.records, index);
   if (directory.accounts.get(record.creditor)?.institution !== institution) return undefined;
-  return { record, payment: toSettledPayment(record, items?.[index], place.outcome.institution, directory) };
+  return { record, payment: toSettledPayment(record, items?.[index], place.outcome.institution, time, directory) };
 }
 
 /** Returns the bookings of each entry. Readers of several documents under one root keep the last, without an error. */
@@ -162,11 +165,12 @@ function keysOfPending({ payment }: Resolution) {
   return { uetr: uuidFromBytes(uetr), currency };
 }
 
-/** Type, amount and accounts come from the record. Fields that contradict it, or could forge others, are dropped. */
+/** Type, amount and accounts come from the record. Fields that contradict it, or could forge others, are dropped. `time`: the block's, ms. */
 export function toSettledPayment(
   record: PaymentRecord,
   item: PrivateItem | undefined,
   sender: number,
+  time: number,
   directory: Directory,
 ): SettledPayment {
   const { type = "customer-transfer" } = record;
@@ -178,7 +182,8 @@ export function toSettledPayment(
     uetr: uuidFromBytes(record.uetr),
     amount: BigInt(record.amount),
     currency: currencyByNumber(record.currency) ?? { code: "XXX", digits: 0 },
-    valueDate: record.valueDate,
+    valueDate: businessDateAt(directory, record.currency, time) ?? record.valueDate,
+    originalUetr: record.number ? [uuidFromBytes(identityOf(record).uetr)].find(isUetr) : undefined,
     instructingAgent: verifiedAgent(directory, sender, fields?.instructingAgent),
     instructedAgent: verifiedAgent(directory, creditorAccount?.institution ?? -1, fields?.instructedAgent),
     debtorAccount: directory.accounts.get(record.debtor),
@@ -198,6 +203,13 @@ function verifiedAgent(directory: Directory, institution: number, named: string 
 
 /** True for the MsgId of a delivery. */
 export const isDeliveryId = (messageId: string): boolean => /^D[0-9a-f]{34}$/.test(messageId) || isProfileId(messageId);
+
+/** Returns a function that gives the MsgId under which the bank gets each of one message's bookings. */
+export function deliveryIdsOf({ institution, to }: Omit<Bank, "directory">, bookings: readonly Booking[]) {
+  const idOf = (first: Booking) => messageIdFor(to, deliveryId(first, institution), first.time);
+  const shared = to?.profile.header ? undefined : idOf(bookings[0]!);
+  return (at: number): string => shared ?? idOf(bookings[at]!);
+}
 
 /** Derives the delivery's MsgId: always the same for one message, institution and place. Pending payments come later. */
 function deliveryId({ place, height, position }: Booking, creditor: number): string {

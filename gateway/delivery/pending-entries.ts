@@ -78,7 +78,7 @@ export function* buildOutcomes(
     // Items are verified only for accounts that the directory has.
     const item = directory.accounts.has(record.creditor) ? opened?.items?.[index] : undefined;
     const { version, instructionId, endToEndId, transactionId } =
-      toSettledPayment(record, item, sender, directory).fields ?? {};
+      toSettledPayment(record, item, sender, time, directory).fields ?? {};
     const references = { instructionId, endToEndId, transactionId, uetr: uuidFromBytes(record.uetr) };
     const outcome = outcomeOfResolution(directory, { height, time, code, reasonCode }, record.currency);
     const report = buildRequestReport([requestIdOf(id, record.valueDate)], version, time, [

@@ -120,5 +120,6 @@ function writeEntry(out: ResponseWriter, chain: Directory, entry: FeedEntry, xml
   out.number(field.height, entry.height);
   out.text(field.settled, entry.settled);
   if (entry.deadline) out.text(field.deadline, entry.deadline);
+  if (entry.cycle) out.text(field.cycle, entry.cycle);
   out.close(start);
 }

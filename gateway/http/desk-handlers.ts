@@ -1,20 +1,23 @@
 /** The compliance desk's operations. Holds and decisions come from the chain, so every replica gives the same. */
-import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
-import { readRecord } from "../../protocol/codec/payment-message.ts";
+
+import { originalKeyOf } from "../../protocol/codec/follow-up.ts";
+import type { PaymentRecord } from "../../protocol/codec/payment-message.ts";
 import { receiptOf } from "../../protocol/ledger/payments/receipt-codes.ts";
 import type { PendingPayment } from "../../protocol/proto/validator/v1/validator_pb.js";
 import type { Exchange } from "../api/exchange.ts";
+import { searchScopeFor } from "../api/handler-context.ts";
 import { TOO_MANY_UNREAD } from "../api/status-query-handlers.ts";
-import { type LookupScope, payloadSources } from "../chain/message-lookup.ts";
 import { UNDER_REVIEW } from "../chain/message-outcome.ts";
 import { readPendingPage } from "../chain/pending-lookup.ts";
-import { fetchMessage } from "../chain/private-payload-fetcher.ts";
 import { formatTime } from "../iso20022/field-validation.ts";
-import { readPrivateFields } from "../iso20022/private-fields.ts";
 import { uuidFromBytes } from "../iso20022/uetr.ts";
 import { type HttpResponse, jsonResponse, problem, retryLater } from "../runtime/http-responses.ts";
 import { paymentSubject } from "../screening/payment-subject.ts";
 import { DIRECTORY_OVERDUE_MS } from "../screening/watch.ts";
+import { sequenceOf } from "../search/follow-ups.ts";
+import { ownerOf, type SearchScope } from "../search/known-payment.ts";
+import { findOnAnyRoute } from "../search/originals.ts";
+import { withFields, withPayloads } from "../search/scan.ts";
 import type { PaymentQuery } from "../store/file-record.ts";
 import { forEachConcurrently } from "../submission/reconciliation.ts";
 import { type ReviewDecision, readReviewDecision, submitReviewDecision } from "../submission/review-decisions.ts";
@@ -33,7 +36,7 @@ export async function listHolds(
   const page = await readPendingPage(gateway, { institution: caller.index, underReview: true, pageToken, pageSize });
   if (page === undefined) return UNKNOWN;
   if (page === "invalid") return problem(400, "`after`: not the `next` of a page");
-  const scope = gateway.scopeOf(caller.index);
+  const scope = searchScopeFor(gateway, caller);
   const found = await readSubjects(scope, page.payments);
   const results = await caller.institution.screening!.ask(
     "review",
@@ -53,27 +56,26 @@ export async function listHolds(
 }
 
 /** Leaves out the payments whose private fields are not served. */
-async function readSubjects(scope: LookupScope, payments: readonly PendingPayment[]) {
+async function readSubjects(scope: SearchScope, payments: readonly PendingPayment[]) {
   const found: { payment: PendingPayment; messageId: string; subject: ReturnType<typeof paymentSubject> }[] = [];
-  await forEachConcurrently([...Map.groupBy(payments, ({ message }) => toHex(message)).values()], async (ofMessage) => {
-    const opened = await fetchMessage(payloadSources(scope), ofMessage[0]!, ofMessage[0]!.height, scope.timeoutMs);
-    for (const payment of ofMessage) {
-      const item = opened?.items?.[payment.index];
-      const fields = item && readPrivateFields(item.content);
-      if (fields === undefined) continue;
-      const {
-        uetr,
-        amount,
-        currency,
-        debtor: debtorAccount,
-        creditor: creditorAccount,
-      } = readRecord(payment.record, 0);
-      const terms = { uetr: uuidFromBytes(uetr), amount: BigInt(amount), currency, debtorAccount, creditorAccount };
-      const subject = paymentSubject(scope.directory, terms, fields, fields);
-      found.push({ payment, messageId: fields.messageId, subject });
-    }
+  await forEachConcurrently(await withPayloads(scope, payments), async ({ record, pending, fields }) => {
+    if (fields === undefined) return;
+    const { uetr, amount, currency, debtor: debtorAccount, creditor: creditorAccount } = record;
+    const tie = await readTie(scope, record);
+    const terms = { uetr: uuidFromBytes(uetr), amount: BigInt(amount), currency, debtorAccount, creditorAccount, tie };
+    const subject = paymentSubject(scope.directory, terms, fields, fields);
+    found.push({ payment: pending!, messageId: fields.messageId, subject });
   });
   return found;
+}
+
+/** Finds the original of a return, which was screened with it. */
+async function readTie(scope: SearchScope, record: PaymentRecord) {
+  const key = originalKeyOf(record);
+  const found =
+    key && (await findOnAnyRoute(scope, "received", { uetr: uuidFromBytes(key) }, ownerOf(scope, record.creditor)));
+  if (typeof found !== "object") return undefined;
+  return { sequence: sequenceOf(found, "return"), fields: (await withFields(scope, found))?.fields, followUps: 0 };
 }
 
 export async function decideHold(

@@ -79,9 +79,9 @@ function goneResponse(chain: Directory, gone: Gone): HttpResponse {
 
 function* serializeEntries(chain: Directory, entries: readonly FeedEntry[]): Generator<string> {
   for (const entry of entries) {
-    const { kind, height, position, name, messageId, from, settled, deadline, uetrs, xml } = entry;
+    const { kind, height, position, name, messageId, from, settled, deadline, cycle, uetrs, xml } = entry;
     const cursor = formatCursor(chain, resumeAfter(entry));
-    yield `${JSON.stringify({ cursor, kind, height, position, name, messageId, from, settled, deadline, uetrs }).slice(0, -1)},"xml":"`;
+    yield `${JSON.stringify({ cursor, kind, height, position, name, messageId, from, settled, deadline, cycle, uetrs }).slice(0, -1)},"xml":"`;
     for (const piece of xml) yield JSON.stringify(piece).slice(1, -1);
     yield '"}\n';
   }

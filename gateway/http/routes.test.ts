@@ -12,7 +12,7 @@ test("the OpenAPI document has security schemes, and a schema for every response
   const served = await (await it.get("/openapi.json")).text();
   const { openapi, components, paths } = JSON.parse(served);
   expect([openapi, components.securitySchemes.clientCertificate.type]).toEqual(["3.1.0", "mutualTLS"]);
-  expect(Object.keys(paths)).toHaveLength(24);
+  expect(Object.keys(paths)).toHaveLength(25);
   expect(paths["/iso20022"].post).toHaveProperty(["requestBody", "content", "application/xml"]);
   expect(paths["/iso20022"].post).toHaveProperty("responses.429.headers.retry-after");
   const contract = await loadContract(it.base);

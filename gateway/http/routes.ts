@@ -50,6 +50,8 @@ import { getInstitutionsResponse } from "./participant-directory-handler.ts";
 import { getPendingResponse } from "./pending-payments-handler.ts";
 import { gatewayProbes } from "./probes.ts";
 import * as schemas from "./schemas.ts";
+import { getSearchResponse, withFollowUps } from "./search-handler.ts";
+import { findPayments } from "./search-schemas.ts";
 import { serveStatement } from "./statement-handler.ts";
 import { handleFileUpload, withConnectionClose } from "./upload.ts";
 
@@ -160,7 +162,15 @@ function addInstitutionRoutes(scope: FastifyInstance, context: ApiContext, stopp
     ),
   );
   app.get("/payments/:uetr", { schema: schemas.getPayment }, ({ params, raw }, reply) =>
-    serve(reply, (exchange) => runStatusQuery(exchange, wantsXml(raw), (query) => getTransferStatus(query, params))),
+    serve(reply, async (exchange) =>
+      withFollowUps(
+        exchange,
+        await runStatusQuery(exchange, wantsXml(raw), (query) => getTransferStatus(query, params)),
+      ),
+    ),
+  );
+  app.get("/payments", { schema: findPayments }, ({ query }, reply) =>
+    serve(reply, (exchange) => getSearchResponse(exchange, query)),
   );
   app.get("/payments/:uetr/netting-proof", { schema: schemas.getNettedProof }, ({ params, query }, reply) =>
     serve(reply, (exchange) => getNettedProof(exchange, params.uetr, query["from-epoch"])),

@@ -1,20 +1,22 @@
 /** Parameters and responses of every operation. They validate requests and generate the OpenAPI document. */
+
 import { z } from "zod";
 import { resources } from "../../protocol/ledger/shares/allocation.ts";
 import { ENTRY_KINDS } from "../iso20022/message-table.ts";
+import { RECALL_RESOLUTIONS } from "../iso20022/writers/recall-resolution.ts";
 
 const text = (description: string) => z.string().describe(description);
 const time = z.string().meta({ format: "date-time" });
-const amount = z
+export const amount = z
   .string()
   .regex(/^-?\d+(\.\d+)?$/)
   .meta({ id: "Amount", description: "Decimal, in major units" });
 const heights = z.array(z.int()).describe("Heights of the blocks that executed the payments");
 const reason = z.object({ code: text("ExternalStatusReason1Code"), message: z.string() }).meta({ id: "Reason" });
 const status = z
-  .enum(["ACTC", "ACSP", "PDNG", "ACSC", "PART", "RJCT"])
+  .enum(["ACTC", "ACSP", "PDNG", "ACSC", "PART", "RJCT", "CNCL"])
   .describe(
-    "ACTC accepted, ACSP ordered, PDNG held, queued or scheduled, ACSC settled, PART partly rejected, RJCT rejected",
+    "ACTC accepted, ACSP ordered, PDNG held, queued or scheduled, ACSC settled, PART partly rejected, RJCT rejected, CNCL a recall whose payment will not settle",
   );
 
 const type = text("The message reported on, such as pacs.004; absent for pacs.008").optional();
@@ -34,6 +36,8 @@ const waiting = z.object({
 const pendingId = text("Names an attempt that is or was pending");
 const progress = {
   settlementDate: date.optional().describe("Business date on which it was booked"),
+  creditorStatus: z.literal("ACWP").optional().describe("Its receiver has accepted it without posting it"),
+  cycle: text("`GROUP/NUMBER` of the netting cycle that settled it").optional(),
   pendingId: pendingId.optional(),
   pending: waiting.optional(),
 };
@@ -64,9 +68,26 @@ export const pendingPayment = waiting
   })
   .meta({ id: "PendingPayment" });
 
-const cancellation = z.object({ messageId: z.string(), status: z.literal("CNCL") }).meta({ id: "Cancellation" });
+export const followUps = z
+  .array(
+    z
+      .object({
+        kind: z.enum(["recall", "answer", "return"]).describe("`answer`: a camt.029 or pacs.002 of its receiver"),
+        uetr: text("Its own key in the ledger"),
+        code: text("The reason of a recall or return; the status in an answer").optional(),
+        amount: amount.optional(),
+        currency: text("ISO 4217").optional(),
+        status: status.extract(["PDNG", "ACSC", "RJCT"]),
+        reason: reason.optional(),
+        date: date.optional().describe("Business date"),
+        height: z.int(),
+      })
+      .meta({ id: "FollowUp" }),
+  )
+  .optional()
+  .describe("What has followed a settled transfer, oldest first. Absent if that is not known");
 
-const paymentStatus = z
+export const paymentStatus = z
   .object({
     instructionId: z.string().optional(),
     endToEndId: z.string().optional(),
@@ -75,6 +96,7 @@ const paymentStatus = z
     statedUetr: text("The UETR in a document other than pacs.008").optional(),
     note: text("What could not be checked").optional(),
     status: status.exclude(["PART"]),
+    resolution: z.enum(RECALL_RESOLUTIONS).optional().describe("Of a valid recall"),
     ...progress,
     reason: reason.optional(),
   })
@@ -92,6 +114,7 @@ const statusReport = z
     uetr: text("Present in a report on one payment").optional(),
     heights: heights.optional(),
     timeline: timeline.optional(),
+    followUps,
   })
   .meta({ id: "StatusReport" });
 
@@ -102,6 +125,7 @@ const ledgerStatus = z
     status: status.extract(["PDNG", "ACSC", "RJCT"]),
     ...progress,
     timeline: timeline.optional(),
+    followUps,
     reason: reason.optional(),
     heights,
     from: text("BIC of the sender").optional(),
@@ -155,6 +179,7 @@ const feedEntry = z
     from: text("BIC of the instructing institution"),
     settled: time.describe("Time of the block"),
     deadline: time.optional().describe("When a request times out"),
+    cycle: progress.cycle,
     uetrs: z.array(z.string()),
     xml: z.string(),
   })
@@ -240,7 +265,7 @@ export const submitFile = {
     ...lookupErrors,
     200: describeResponse(
       "The pacs.002 for a pacs.028, a decision, `wait` or a dry run; the camt.029 of a cancellation",
-      { ...xml, [JSON_TYPE]: z.union([statusReport, ledgerStatus, cancellation]) },
+      { ...xml, [JSON_TYPE]: z.union([statusReport, ledgerStatus]) },
       repeated,
     ),
     202: describeResponse("Accepted: pacs.002 ACTC or PART", fileReport, {

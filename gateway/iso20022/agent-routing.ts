@@ -19,6 +19,8 @@ export interface Participants {
   account(institution: number, currency: string, nameOrIban?: string): number | undefined;
   /** Returns the currencies of an institution's accounts, oldest account first. */
   currencies(institution: number): readonly string[];
+  /** Returns the date, yyyymmdd, of the planned business day that is open at a time, ms; 0 if none is. Default: the latest of all currencies. */
+  openDate(time: number, currency?: number): number;
 }
 
 /** Indexes of the accounts to debit and to credit, and their alphabetic currency. */

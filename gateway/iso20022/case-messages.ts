@@ -1,12 +1,24 @@
-/** What camt.056 and camt.029 share: a notice about one payment, from an assigner to an assignee. */
+/** What camt.056 and camt.029 share: notices about payments, from an assigner to an assignee. */
+import { accountMask } from "../../protocol/codec/record-types.ts";
 import { routePayment } from "./agent-routing.ts";
 import { agentXml } from "./envelope.ts";
 import { xmlText } from "./escape.ts";
-import { agent, type FieldMapping, group, type Mappings, ORIGINAL_PAYMENT, text, within } from "./field-mapping.ts";
+import {
+  agent,
+  type FieldMapping,
+  group,
+  type Mappings,
+  ORIGINAL_PAYMENT,
+  originalMessage,
+  reason,
+  text,
+  within,
+} from "./field-mapping.ts";
 import { formatTime } from "./field-validation.ts";
 import type { OrderType } from "./message-type.ts";
-import { checkOriginalIsNamed } from "./original-payment.ts";
+import { checkOriginalIsNamed, withOriginalUetr } from "./original-payment.ts";
 import { keyByIdentifier } from "./payment-keys.ts";
+import type { Finding } from "./reason-codes.ts";
 import type { Delivery } from "./writers/delivery.ts";
 
 const party = (field: FieldMapping) =>
@@ -26,6 +38,26 @@ export const noticeTransaction = (children: Mappings): FieldMapping => ({
   children: { ...ORIGINAL_PAYMENT, OrgnlIntrBkSttlmAmt: text("originalAmount"), ...children },
 });
 
+/** Maps a list of such transactions. `shared` names their original message, with reasons in `reasons`. */
+export const noticeList = (shared: string, reasons: string, children: Mappings): FieldMapping => ({
+  role: "list",
+  children: {
+    [shared]: { role: "list-details", children: { ...originalMessage(group), [reasons]: reason(group) } },
+    ...children,
+  },
+});
+
+export const NO_ASSIGNEE: Finding = {
+  code: "AGNT",
+  element: "Assgnmt/Assgne",
+  message: "neither the assignee nor the original's other agent can be reached",
+};
+/** Stands for the accounts of a notice whose receiver only its original can name. */
+export const UNROUTED = accountMask;
+
+/** Each may take a lookup, and a decision of the ledger. */
+const MAX_NOTICES = 100;
+
 export const assignmentXml = (id: string, time: number, assigner: string, assignee: string): string =>
   `<Assgnmt><Id>${xmlText(id, 35)}</Id><Assgnr>${agentXml("Agt", assigner)}</Assgnr><Assgne>${agentXml("Agt", assignee)}</Assgne><CreDtTm>${formatTime(time)}</CreDtTm></Assgnmt>`;
 
@@ -37,14 +69,20 @@ export function noticeType(
   const [root, list, item, identifier] = names;
   return {
     kind,
-    maxTransactions: 1,
+    maxTransactions: MAX_NOTICES,
     recordType: "notice",
     answer: "camt.025",
     paths: { messageId: "Assgnmt/Id", transaction: `${list}/${item}`, identifier, date: "Assgnmt/CreDtTm" },
-    complete(transaction, { creationTime, status }) {
+    complete(transaction, group) {
+      const { creationTime, status, listDetails = "" } = group;
       // With a date of the document's own, an old copy is refused before the ledger forgets its key.
       transaction.settlementDate = creationTime?.slice(0, 10);
       transaction.status ??= status;
+      transaction.terms = listDetails;
+      transaction.originalMessageId ??= group.originalMessageId;
+      transaction.originalVersion ??= group.originalVersion;
+      transaction.originalCreationTime ??= group.originalCreationTime;
+      transaction.reasonCode ??= group.reasonCode;
     },
     check: checkOriginalIsNamed,
     // A case may keep its identifier from "pending" to its final answer.
@@ -57,16 +95,18 @@ export function noticeType(
       if (!("code" in route)) return route;
       return /^(InstgAgt|DbtrAgt)/.test(route.element)
         ? { code: "AGNT", element: "Assgnmt/Assgnr", message: "the assigner is not the institution that sent the file" }
-        : {
-            code: "AGNT",
-            element: "Assgnmt/Assgne",
-            message: "neither the assignee nor the original's other agent can be reached",
-          };
+        : NO_ASSIGNEE;
     },
-    write: ({ messageId, time, payments }: Delivery) =>
-      payments.map(
-        ({ instructingAgent, instructedAgent, fields }) =>
-          `<${root}>${assignmentXml(messageId, time, instructingAgent, instructedAgent)}${fields?.groupDetails ?? ""}<${list}><${item}>${fields?.parties ?? ""}</${item}></${list}></${root}>`,
-      ),
+    write({ messageId, time, payments }: Delivery) {
+      const { instructingAgent, instructedAgent, fields } = payments[0]!;
+      const itemXml = ({ fields, originalUetr }: Delivery["payments"][number]) =>
+        `<${item}>${withOriginalUetr(fields?.parties ?? "", kind === "camt.056" ? originalUetr : undefined)}</${item}>`;
+      const lists = Array.from(
+        Map.groupBy(payments, ({ fields }) => fields?.terms ?? ""),
+        ([shared, some]) => `<${list}>${shared}${some.map(itemXml).join("")}</${list}>`,
+      );
+      const assignment = assignmentXml(messageId, time, instructingAgent, instructedAgent);
+      return [`<${root}>${assignment}${fields?.groupDetails ?? ""}`, ...lists, `</${root}>`];
+    },
   };
 }

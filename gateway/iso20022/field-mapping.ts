@@ -5,7 +5,7 @@ type TextKey<T> = { [K in keyof T]-?: T[K] extends string | undefined ? K : neve
 /** The field of a transaction that keeps the XML of one of its children. */
 export type Part = "paymentType" | "terms" | "parties";
 type TransactionField = Exclude<TextKey<Transaction>, Part>;
-type GroupField = Exclude<TextKey<GroupHeader>, "paymentType" | "details">;
+type GroupField = Exclude<TextKey<GroupHeader>, "paymentType" | "details" | "listDetails">;
 
 type Role =
   | "other"
@@ -13,6 +13,9 @@ type Role =
   /** Kept as XML in the group's `paymentType` and `details`. */
   | "group-payment-type"
   | "group-details"
+  /** Holds transactions, and before them what only these share, which is kept as XML in `listDetails`. */
+  | "list"
+  | "list-details"
   | "clearing-system"
   | "clearing-member"
   /** Valid, but neither executed nor delivered here: refused, so that it is not lost silently. */
@@ -57,6 +60,9 @@ export const agent = (field: FieldMapping): FieldMapping => {
   return { children: { FinInstnId: { children: { BICFI: field, BIC: field, ClrSysMmbId: member } } } };
 };
 
+/** Reads the code in a list of reasons. */
+export const reason = (field: typeof group | typeof text) => within({ Rsn: within({ Cd: field("reasonCode") }) });
+
 /** Reads an account's IBAN or other number. */
 export const accountId = (iban: TransactionField, other: TransactionField): FieldMapping =>
   within({ IBAN: text(iban), Othr: within({ Id: text(other) }) });
@@ -74,6 +80,7 @@ export const ORIGINAL_PAYMENT: Mappings = {
   OrgnlEndToEndId: text("endToEndId"),
   OrgnlTxId: text("originalTransactionId"),
   OrgnlUETR: text("originalUetr"),
+  OrgnlIntrBkSttlmDt: text("originalDate"),
 };
 
 export const AGENTS: Mappings = {

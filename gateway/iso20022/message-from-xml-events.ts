@@ -9,7 +9,7 @@ import { isIban } from "./iban.ts";
 import { isoNamespaceOf } from "./market-profiles.ts";
 import { type MessageType, messageTypeOf } from "./message-table.ts";
 import { isFinerThan } from "./money.ts";
-import { emptyGroup, emptyTransaction, type Header, type Transaction, type Version } from "./pacs008/types.ts";
+import { emptyGroup, emptyHeader, emptyTransaction, type Transaction, type Version } from "./pacs008/types.ts";
 import { concludeReading, type ParseResult } from "./parse-result.ts";
 import { subjectOf, withoutPlaceholder } from "./payment-keys.ts";
 import type { Finding, ReasonCode } from "./reason-codes.ts";
@@ -71,17 +71,13 @@ export class Reader {
   /** Code of the clearing system of the current agent. */
   private clearingSystem = "";
   private finding: Finding | undefined;
-  private readonly header: Header = {
-    messageId: undefined,
-    sender: undefined,
-    messageDefinition: undefined,
-    creationTime: undefined,
-    copy: undefined,
-  };
+  private readonly header = emptyHeader();
   private readonly group = emptyGroup();
   private readonly groupFindings: Finding[] = [];
   private transaction: Transaction | undefined;
   private readonly transactions: Transaction[] = [];
+  /** Number of transactions before the open list. */
+  private listStart = 0;
   /** The digest of earlier payments, then those still to be hashed: a call for each would cost more than hashing. */
   private identities = "";
 
@@ -225,7 +221,9 @@ export class Reader {
   }
 
   private enter(role: Element["use"]["role"]): void {
-    if (role === "group-payment-type" || role === "group-details") this.partDepth = this.depth;
+    if (role === "group-payment-type" || role === "group-details" || role === "list-details")
+      this.partDepth = this.depth;
+    else if (role === "list") this.listStart = this.transactions.length;
     else if (role === "unsupported") this.addFinding("AG03", this.depth, "the element is not supported here");
     else if (role === "single" && this.siblings.isRepeated(this.depth - 1))
       this.addFinding("AG03", this.depth, "only one such element is supported here");
@@ -276,6 +274,7 @@ export class Reader {
     if (this.partDepth > 0) this.kept.push(element.end);
     if (depth === this.partDepth) this.endPart(element, depth);
     if (element.use.role === "transaction") this.endTransaction(depth);
+    else if (element.use.role === "list") this.endList(depth);
     if (depth === this.scope) this.scope = 0;
     this.text = "";
   }
@@ -327,6 +326,7 @@ export class Reader {
       if (name === "BizMsgIdr") this.header.messageId = this.text;
       if (name === "MsgDefIdr") this.header.messageDefinition = collapse(this.text);
       if (name === "CpyDplct") this.header.copy = collapse(this.text);
+      if (name === "PssblDplct") this.header.possibleDuplicate = collapse(this.text);
     } else if (name === "BICFI" && this.names[depth - 3] === "Fr" && this.names[depth - 4] === "AppHdr") {
       this.header.sender = collapse(this.text);
     } else if (name === "MsgId" && this.scope > 0 && this.version !== undefined && this.type === undefined)
@@ -356,6 +356,15 @@ export class Reader {
     }
     if (this.identities.length > HASH_BATCH_LENGTH) this.identities = hash("sha256", this.identities);
     this.transaction = undefined;
+  }
+
+  /** Its transactions have taken what they share, which must not apply to the next list's. */
+  private endList(depth: number): void {
+    if (this.transactions.length === this.listStart)
+      this.addFinding("AG03", depth, "a whole group is not supported here: list its transactions");
+    const { group } = this;
+    group.listDetails = group.originalMessageId = group.originalVersion = undefined;
+    group.originalCreationTime = group.reasonCode = undefined;
   }
 
   private bind(attributes: readonly Attribute[], depth: number): void {
@@ -397,7 +406,8 @@ export class Reader {
   private endPart({ use }: Element, depth: number): void {
     this.partDepth = 0;
     if (this.transaction !== undefined) return;
-    const field = use.role === "group-details" ? "details" : "paymentType";
+    const field =
+      use.role === "group-details" ? "details" : use.role === "list-details" ? "listDetails" : "paymentType";
     const xml = (this.group[field] ?? "") + this.kept.drain();
     if (xml.length <= MAX_GROUP_DETAILS) this.group[field] = xml;
     else this.addFinding("CH16", depth, `the element is longer than ${MAX_GROUP_DETAILS} characters`);

@@ -92,6 +92,9 @@ test.each<[string, Changes, object]>([
   expect(valid(name, changes)).toMatchObject(record);
 });
 
+const wholeGroup =
+  "<OrgnlGrpInfAndCxl><OrgnlMsgId>1</OrgnlMsgId><OrgnlMsgNmId>pacs.008</OrgnlMsgNmId><GrpCxl>true</GrpCxl></OrgnlGrpInfAndCxl>";
+
 test.each<[string, string, Changes]>([
   ["first-payment", "DT04 CdtTrfTxInf[1]/IntrBkSttlmDt", { ...instant, ...inDays(2) }],
   ["first-payment", "DT04 CdtTrfTxInf[1]/SttlmTmReq/FrTm", { ...instant, ...between("13:00:00", "14:00:00") }],
@@ -123,9 +126,8 @@ test.each<[string, string, Changes]>([
     },
   ],
   ["camt.056", "AGNT Assgnmt/Assgnr", { [frankfurt]: newYork }],
-  ["camt.056", "AGNT Assgnmt/Assgne", { [stockholm]: "FARBMXMMXXX" }],
-  ["camt.056", "AM18 TxInf", { "</TxInf>": "</TxInf><TxInf/>" }],
-  ["camt.056", "AG03 Undrlyg/OrgnlGrpInfAndCxl", { "<TxInf>": "<OrgnlGrpInfAndCxl/><TxInf>" }],
+  ["camt.056", "AM18 TxInf", { "</TxInf>": `</TxInf>${"<TxInf/>".repeat(100)}` }],
+  ["camt.056", "AG03 Undrlyg", { "<Undrlyg>": `<Undrlyg>${wholeGroup}</Undrlyg><Undrlyg>` }],
   ["camt.056", "DT05 Assgnmt/CreDtTm", inDays(-2)],
   ["camt.029", "CH21 Sts", { "<Sts><Conf>RJCR</Conf></Sts>": "" }],
   ["camt.050", "AC03 LqdtyCdtTrf[1]/CdtrAcct", { reserve: "other" }],
@@ -136,7 +138,7 @@ test.each<[string, string, Changes]>([
     { "</Dbtr>": `</Dbtr><DbtrAcct><Id><IBAN>${iban}</IBAN></Id></DbtrAcct>` },
   ],
   ["camt.050", "DT04 LqdtyCdtTrf[1]/SttlmDt", inDays(2)],
-  ["pacs.002", "CH16 TxInfAndSts[1]/TxSts", { RJCT: "PDNG" }],
+  ["pacs.002", "CH16 TxInfAndSts[1]/TxSts", { RJCT: "RCVD" }],
   ["pacs.002", "CH21 TxInfAndSts[1]/TxSts", { "<TxSts>RJCT</TxSts>": "" }],
   [
     "pacs.002",
@@ -195,15 +197,7 @@ test("types share no key, and each keeps its key under a new message id", () => 
     ].flatMap(({ uetr, reference }) => (reference ? [uetr, reference] : uetr));
   expect([...new Set(keysUnder("A"))]).toEqual(keysUnder("B"));
   const unnamed = (id: string) => valid("pacs.004", { "FIRST-RETURN": id, "<RtrId>RETURN-1</RtrId>": "" }).uetr;
-  expect(unnamed("A")).not.toBe(unnamed("B"));
-});
-
-test("a return excludes another under SCT Inst, and wherever it is of the whole amount", () => {
-  const only = valid("pacs.004", {}, "SCTInst").reference;
-  expect([valid("pacs.004", {}, "FedNow").reference, only]).toEqual([undefined, expect.any(String)]);
-  expect(valid("pacs.004", { "RETURN-1": "2" }, "SCTInst").reference).toBe(only);
-  const whole = { "</OrgnlUETR>": '</OrgnlUETR><OrgnlIntrBkSttlmAmt Ccy="EUR">250000</OrgnlIntrBkSttlmAmt>' };
-  expect(valid("pacs.004", whole).reference).toBe(only);
+  expect(unnamed("A")).toBe(unnamed("B"));
 });
 
 /** Returns a function that delivers a sample's record with other private fields, as a hostile sender could. */
@@ -225,6 +219,7 @@ function forger(name: string) {
     toSettledPayment(
       record,
       { salt: none, content: Buffer.from(JSON.stringify({ ...fields, ...forged })) },
+      0,
       0,
       directory,
     );

@@ -11,17 +11,20 @@ import { pacs004 } from "./messages/pacs004.ts";
 import { pacs008 } from "./messages/pacs008.ts";
 import { pacs009 } from "./messages/pacs009.ts";
 import { pacs028 } from "./messages/pacs028.ts";
+import { postingStatus } from "./messages/posting-status.ts";
 
 export const MESSAGE_TYPES = [pacs008, pacs009, pacs004, camt056, camt029, camt050, pacs002, pacs028];
 
 export type MessageType = (typeof MESSAGE_TYPES)[number];
 
-export const ORDER_TYPES: readonly OrderType[] = MESSAGE_TYPES.filter((type) => "recordType" in type);
+export const ORDER_TYPES: readonly OrderType[] = [
+  ...MESSAGE_TYPES.filter((type) => "recordType" in type),
+  postingStatus,
+];
 
 /** The kinds of feed entries: deliveries, reports, several messages in one document, and notices without content. */
 export const ENTRY_KINDS = [
   ...ORDER_TYPES.map(({ kind }) => kind),
-  "pacs.002",
   "camt.025",
   "admi.002",
   "admi.007",

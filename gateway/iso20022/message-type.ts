@@ -26,9 +26,14 @@ export interface RequestType<Request> extends ReadableType {
   readonly interpret: (document: ReadDocument) => Request | Finding;
 }
 
+/** An answer is a notice from a payment's receiver. */
+export type FollowUpKind = "return" | "recall" | "answer";
+
 /** A message whose transactions each become one record. All share store, idempotency, signing and feeds. */
 export interface OrderType extends ReadableType {
   readonly recordType: RecordType;
+  /** Present if its transactions are about earlier payments. */
+  readonly followsUp?: FollowUpKind;
   /** The version that is written where the sender's is not known. */
   readonly usualVersion: number;
   /** The message that reports on it. */
@@ -69,5 +74,12 @@ export function referencesAt(
 ): RecordedReferences {
   const { instructionId, endToEndId, transactionId, debtorAgent, uetr: own, originalUetr } = transactions[at]!;
   const references = { instructionId, endToEndId, transactionId, debtorAgent, uetr, reference };
-  return type.kind === "pacs.008" ? references : { ...references, kind: type.kind, statedUetr: own ?? originalUetr };
+  if (type.kind === "pacs.008") return references;
+  // A follow-up's number is no reference of its own: another may take it.
+  return {
+    ...references,
+    reference: type.followsUp ? undefined : reference,
+    kind: type.kind,
+    statedUetr: own ?? originalUetr,
+  };
 }

@@ -27,3 +27,14 @@ export function checkOriginalIsNamed(transaction: Transaction, group: GroupHeade
   if (uetr ?? transactionId ?? endToEndId ?? instructionId ?? messageId) return undefined;
   return { code: "CH21", element: "OrgnlUETR", message: "no element names the original payment" } as const;
 }
+
+/** In a return and in a recall, `OrgnlUETR` follows these. */
+const BEFORE_UETR = ["OrgnlTxId", "OrgnlEndToEndId", "OrgnlInstrId", "OrgnlGrpInf", "Case", "CxlId"];
+
+/** Adds the UETR that the ledger vouches for to a transaction's XML, if its sender has quoted other references. */
+export function withOriginalUetr(xml: string, uetr: string | undefined): string {
+  if (uetr === undefined || xml.includes("<OrgnlUETR>")) return xml;
+  const end = BEFORE_UETR.map((name) => `</${name}>`).find((tag) => xml.includes(tag)) ?? "";
+  const at = xml.indexOf(end) + end.length;
+  return `${xml.slice(0, at)}<OrgnlUETR>${uetr}</OrgnlUETR>${xml.slice(at)}`;
+}

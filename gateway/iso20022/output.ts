@@ -1,4 +1,5 @@
 /** Chooses the messages in which a report or a delivery goes out: by the table of types and the recipient's profile. */
+
 import { type Recipient, USUAL_RECEIPT_VERSION } from "./bank-profiles.ts";
 import { deriveMessageId, messageIdFor, type OutgoingMessage, writeBatch, writeMessage } from "./envelope.ts";
 import { orderTypeOf } from "./message-table.ts";
@@ -7,6 +8,7 @@ import { type Version, versionOf } from "./pacs008/types.ts";
 import { rejectMessage } from "./writers/admi002-reject.ts";
 import type { Delivery, SettledPayment } from "./writers/delivery.ts";
 import { groupReportXml, type StatusReport, transactionReportXml, uetrOf } from "./writers/pacs002-status.ts";
+import { hasResolution, resolutionXml } from "./writers/recall-resolution.ts";
 import { acknowledgementXml, receiptXml } from "./writers/receipt.ts";
 
 /** One XML document. Name and id are those of its first message. */
@@ -55,6 +57,7 @@ const outgoing = ({ messageId, time }: StatusReport, version: Version, body: Ite
 
 function reportMessage(report: StatusReport, to: Recipient | undefined): OutgoingMessage {
   const { messageId, time, status } = report;
+  if (hasResolution(report)) return outgoing(report, "camt.029.001.09", [resolutionXml(report, to)]);
   const first = report.transactions[0];
   const type = orderTypeOf(report.version) ?? pacs008;
   const isNotice = type.recordType === "notice";

@@ -1,15 +1,10 @@
 /** The two keys by which the ledger recognises a payment: its UETR and its scheme's second reference. */
+import { keyVersions } from "../../protocol/codec/stated-uetr.ts";
+import type { SecondReference } from "../../protocol/ledger/payments/second-reference.ts";
 import type { ProfileName } from "../../protocol/schemes/releases.ts";
 import type { Transaction } from "./pacs008/types.ts";
 import type { Rulebook } from "./rulebook.ts";
-import { deriveUetr } from "./uetr.ts";
-
-/**
- * The element that a bank's scheme keeps unique beside the UETR. ISO 20022 says `TxId`. In Pix all payments to one
- * static code share a TxId, and `EndToEndId` is unique (github.com/bacen/pix-api, issue 64).
- */
-export const SECOND_REFERENCES = ["TxId", "EndToEndId", "none"] as const;
-export type SecondReference = (typeof SECOND_REFERENCES)[number];
+import { deriveUetr, isUetr, withVersion } from "./uetr.ts";
 
 /** A sending institution. `bic` has eleven letters. */
 export interface KeyProfile {
@@ -33,6 +28,8 @@ export interface PaymentReferences {
   readonly endToEndId?: string | undefined;
   readonly transactionId?: string | undefined;
   readonly debtorAgent?: string | undefined;
+  /** XML, as in `Transaction`. */
+  readonly parties?: string | undefined;
 }
 
 const PLACEHOLDER = /^\s*(?:NOTPROVIDED|NONREF)?\s*$/;
@@ -50,12 +47,21 @@ export function keysOf({ bic, secondReference }: KeyProfile, payment: PaymentRef
   return { uetr: uetr ?? substituteUetr(bic, payment), reference: deriveUetr(bic, text, debtorAgent) };
 }
 
+const MEMBER_AFTER_BIC =
+  /<DbtrAgt><FinInstnId><BIC(?:FI)?>\w+<\/BIC(?:FI)?><ClrSysMmbId>(?:<ClrSysId><Cd>([^<]*))?.*?<MmbId>([^<]*)/s;
+
 /**
  * Returns the UETR of a payment that has none. It does not depend on `secondReference`, so an unchanged payment is a
- * duplicate also after that setting has changed, or at a gateway with another one.
+ * duplicate also after that has changed. An agent with a BIC and a number counts here by its number, and in the second
+ * reference by its BIC: a copy that has gained or lost either still has one of the keys.
  */
-export function substituteUetr(bic: string, { transactionId, endToEndId, debtorAgent }: PaymentReferences): string {
-  return deriveUetr(bic, [transactionId, endToEndId].filter(withoutPlaceholder).join("\0"), debtorAgent);
+export function substituteUetr(
+  bic: string,
+  { transactionId, endToEndId, debtorAgent, parties = "" }: PaymentReferences,
+): string {
+  const [, system = "", member] = MEMBER_AFTER_BIC.exec(parties) ?? [];
+  const agent = member === undefined ? debtorAgent : `${system}/${member}`;
+  return deriveUetr(bic, [transactionId, endToEndId].filter(withoutPlaceholder).join("\0"), agent);
 }
 
 /**
@@ -63,6 +69,12 @@ export function substituteUetr(bic: string, { transactionId, endToEndId, debtorA
  * cover carries the UETR of its customer transfer.
  */
 export const typedKey = (kind: string, identifier: string): string => deriveUetr(kind, identifier, undefined);
+
+const KEY_VERSIONS = { "pacs.009": keyVersions["institution-transfer"], "camt.050": keyVersions["liquidity-transfer"] };
+
+/** Returns the key of such a transaction with this UETR, which may be a substitute. */
+export const keyOfStatedUetr = (kind: keyof typeof KEY_VERSIONS, uetr: string): string =>
+  isUetr(uetr) ? withVersion(uetr, KEY_VERSIONS[kind]) : typedKey(kind, uetr);
 
 /** Returns the additional fields that distinguish transactions of other message types, separated by NUL. */
 export function subjectOf(transaction: Transaction): string {
@@ -72,7 +84,7 @@ export function subjectOf(transaction: Transaction): string {
 }
 
 /**
- * Returns the key of a return, notice or liquidity transfer: by its own identifier, else by `place`, its file's MsgId
+ * Returns the key of a notice or liquidity transfer: by its own identifier, else by `place`, its file's MsgId
  * and its position there.
  */
 export function keyByIdentifier(
@@ -86,7 +98,7 @@ export function keyByIdentifier(
 }
 
 /** A transaction's references and keys, as a gateway records and reports them. */
-export interface RecordedReferences extends PaymentReferences, PaymentKeys {
+export interface RecordedReferences extends Omit<PaymentReferences, "parties">, PaymentKeys {
   /** The message type, e.g. `pacs.004`; absent for pacs.008. */
   readonly kind?: string | undefined;
   /** For those types: the UETR in the document, which is not the key. */

@@ -11,7 +11,7 @@ export const REASONS = {
   AC03: "creditor account is unknown",
   AG01: "transaction is forbidden on this account",
   AG03: "transaction is not supported on these accounts",
-  AG09: "original of a return is still pending or was rejected, or a decision names no pending payment",
+  AG09: "original of a return is unknown, still pending or rejected, or a decision names no pending payment",
   AG10: "agent is suspended",
   AGNT: "agent is not a participant, or not the one that may instruct",
   AM01: "amount is zero",
@@ -19,7 +19,7 @@ export const REASONS = {
   AM03: "currency is unknown, or the agent has no account in it",
   AM04: "funds are insufficient",
   AM05: "an all-or-none file has the same UETR or second reference twice",
-  AM09: "total interbank settlement amount differs from the sum of the payments, or a return exceeds its original",
+  AM09: "total interbank settlement amount differs from the sum of the payments, or returns exceed their original",
   AM10: "control sum differs from the sum of the payments",
   AM12: "amount is malformed",
   AM14: "amount is above the account's limit for one payment",
@@ -53,9 +53,12 @@ export const REASONS = {
 
 export type ReasonCode = keyof typeof REASONS;
 
+/** How the gateway resolves a recall itself: cancelled, already returned, or no original. These are no status reasons. */
+export type ResolutionCode = "CNCL" | "ARDT" | "NOOR";
+
 /** A fault in a file or one of its payments. */
 export interface Finding {
-  readonly code: ReasonCode;
+  readonly code: ReasonCode | ResolutionCode;
   /** Path of the element at fault below `Document`, e.g. `CdtTrfTxInf[3]/PmtId/UETR`; empty when the whole file is. */
   readonly element: string;
   /** A human-readable message, which quotes nothing private. */
@@ -68,6 +71,6 @@ export function isReasonCode(code: string): code is ReasonCode {
 }
 
 /** Puts the element first, which is what a reader searches for. */
-export function reasonOfFinding({ code, element, message }: Finding): { code: ReasonCode; message: string } {
+export function reasonOfFinding({ code, element, message }: Finding): Omit<Finding, "element"> {
   return { code, message: element === "" ? message : `${element}: ${message}` };
 }

@@ -16,6 +16,8 @@ interface Layout {
   readonly recordType: RecordType;
   readonly root: Element;
   readonly transaction: Element;
+  /** The element that holds the transaction. */
+  readonly list: Element;
 }
 
 const layouts = new Map<Version, Layout>();
@@ -26,10 +28,15 @@ function layoutOf(version: Version): Layout | undefined {
   const type = orderTypeOf(version);
   const root = treeOf(namespaceOf(version))?.content.inOrder[0];
   if (type === undefined || root === undefined) return undefined;
-  const transaction = type.paths.transaction
-    .split("/")
-    .reduce((parent, name) => parent.content.children.get(name)!, root);
-  return layouts.set(version, { recordType: type.recordType, root, transaction }).get(version);
+  const path = type.paths.transaction.split("/");
+  const elementAt = (names: string[]) => names.reduce((parent, name) => parent.content.children.get(name)!, root);
+  const layout = {
+    recordType: type.recordType,
+    root,
+    transaction: elementAt(path),
+    list: elementAt(path.slice(0, -1)),
+  };
+  return layouts.set(version, layout).get(version);
 }
 
 /** Returns the message in which a record without usable fields is delivered. */
@@ -54,7 +61,9 @@ export function isDeliverable(fields: PrivateFields, recordType: RecordType): bo
     !NOT_XML.test(instructionId + endToEndId + transactionId + clearingSystemReference) &&
     isFragment(fields.groupDetails ?? "", layout.root, "group-details") &&
     isFragment(fields.paymentType, layout.transaction, "paymentType") &&
-    isFragment(fields.terms, layout.transaction, "terms") &&
+    (recordType === "notice"
+      ? isFragment(fields.terms, layout.list, "list-details")
+      : isFragment(fields.terms, layout.transaction, "terms")) &&
     isFragment(fields.parties, layout.transaction, "parties")
   );
 }

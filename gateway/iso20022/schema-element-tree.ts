@@ -64,6 +64,7 @@ const HEADER: FieldMapping = {
     CreDt: { headerField: "creationTime" },
     Sgntr: { role: "signature" },
     CpyDplct: { headerField: "copy" },
+    PssblDplct: { headerField: "possibleDuplicate" },
   },
 };
 

@@ -43,9 +43,12 @@ export function lastDateOf(group: GroupHeader, transactions: readonly Transactio
   return parseDate(last);
 }
 
+/** Returns the last date, yyyymmdd, that a payment may have at `now`, ms. */
+export const horizonAt = (now: number): number => dateAt(now + MAX_DAYS_AHEAD * 86_400_000);
+
 /** Returns why a document with this date gets no verdict at `now`, ms: the ledger would forget it too early. */
-export function checkHorizon(lastDate: number | undefined, now: number) {
-  if (lastDate === undefined || lastDate <= dateAt(now + MAX_DAYS_AHEAD * 86_400_000)) return undefined;
+export function checkHorizon(lastDate: number | undefined, now: number, openDate = 0) {
+  if (lastDate === undefined || lastDate <= openDate || lastDate <= horizonAt(now)) return undefined;
   const description = `DT04 the date ${formatDate(lastDate)} is more than ${MAX_DAYS_AHEAD} days ahead, so nothing was executed`;
   return { reason: "DT04", description };
 }
@@ -66,26 +69,33 @@ export interface SettlementTimes extends Pick<RecordTerms, "notBefore" | "reject
 /** `deadline`: that of a payment that came too late, ms since the Unix epoch. */
 type TimeFault = Finding & { readonly deadline?: number };
 
-/** Returns the times of a transaction with this date, or its fault. `limit` makes it an instant payment. */
+/**
+ * Returns the times of a transaction with this date, or its fault. `limit` makes it an instant payment. `openDate`:
+ * see `Participants`.
+ */
 export function checkTimes(
   context: TimeContext,
   { type, group }: CreditTransfer,
   transaction: Transaction,
   valueDate: number,
   limit: TimeLimit | undefined,
+  openDate: number,
 ): SettlementTimes | TimeFault {
   const element = type.paths.date;
   const mayWait = limit === undefined && type.recordType !== "notice" && type.recordType !== "liquidity-transfer";
   if (valueDate < context.days[0])
     return { code: "DT05", element, message: "the date has passed", deadline: endOfDate(valueDate) };
-  if (!mayWait && valueDate > context.days[1])
+  if (!mayWait && valueDate > Math.max(context.days[1], openDate))
     return { code: "DT04", element, message: "the date is in the future, and such a transaction never waits" };
-  const earliest = transaction.earliestTime === undefined ? 0 : timeOn(valueDate, transaction.earliestTime);
-  if (!mayWait && earliest > context.latest)
+  const stated = transaction.earliestTime === undefined ? 0 : timeOn(valueDate, transaction.earliestTime);
+  // A return's record has its number in place of the times.
+  const isReturn = type.recordType === "return";
+  const earliest = isReturn ? 0 : stated;
+  if ((!mayWait || isReturn) && stated > context.latest)
     return {
       code: "DT04",
       element: "SttlmTmReq/FrTm",
-      message: "the time is in the future, and an instant payment never waits",
+      message: "the time is in the future, and an instant payment or a return never waits for one",
     };
   const timer = limit && timerOf(limit, group, transaction);
   if (timer !== undefined && timer.start > context.latest)
@@ -100,6 +110,12 @@ export function checkTimes(
   const expiry = deadline?.time;
   if (!mayWait || (earliest === 0 && expiry === undefined && group.expiry === undefined))
     return { expiry, notBefore: undefined, rejectAt: undefined };
+  if (isReturn)
+    return {
+      code: "AG03",
+      element: deadline?.element ?? "GrpHdr/XpryDtTm",
+      message: "a return cannot have a time limit",
+    };
 
   // A message's expiry does not end a payment that waits in the ledger, so its record needs the times too.
   const range = recordTimeRange(valueDate);

@@ -17,6 +17,9 @@ export function isUetr(text: string): boolean {
   return UETR.test(text);
 }
 
+/** Returns a UUID with another digit in the place of its version. */
+export const withVersion = (uuid: string, version: number): string => `${uuid.slice(0, 14)}${version}${uuid.slice(15)}`;
+
 /** Returns any UUID in lower case; undefined when the text is none. */
 export function normalizeUuid(text: string): string | undefined {
   return ANY_UUID.test(text) ? text.toLowerCase() : undefined;

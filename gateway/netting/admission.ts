@@ -75,7 +75,10 @@ export async function checkKeys(tables: WriterTables, keys: readonly PaymentKeys
 }
 
 export const rowsOfFile = (tables: WriterTables, messageId: string) =>
-  tables.all<StoredPayment>("SELECT at, state, refs, height, time FROM payments WHERE file = ? ORDER BY at", messageId);
+  tables.all<StoredPayment>(
+    "SELECT at, state, refs, height, time, journal, cycle FROM payments WHERE file = ? ORDER BY at",
+    messageId,
+  );
 
 /**
  * See `WriterApi.accept`. A file that was rebuilt in part gets its missing payments. `leftToday`: of the day limit, by

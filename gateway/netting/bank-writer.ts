@@ -17,6 +17,7 @@ import type { LookupScope } from "../chain/message-lookup.ts";
 import type { PaymentKeys } from "../iso20022/payment-keys.ts";
 import { runAsInstitution, runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import type { Metrics } from "../runtime/metrics.ts";
+import type { BooksQuery } from "../search/known-payment.ts";
 import { orUnknown } from "../store/database.ts";
 import { RETENTION_MS } from "../store/tables.ts";
 import { admitFile, checkKeys, rowsOfFile } from "./admission.ts";
@@ -25,6 +26,7 @@ import { type ClosingResult, createCloser, publishRejections } from "./closing.t
 import { Journal, type JournalOwner, journalName } from "./journal.ts";
 import { type MemberBank, Membership } from "./membership.ts";
 import { entryOf, type WriterKey } from "./payloads.ts";
+import { searchPayments } from "./search.ts";
 import { LISTED, type PaymentRow, type StoredPayment, toNettedPayment } from "./tables.ts";
 import { MISSING_KEY } from "./volume-keys.ts";
 import {
@@ -233,6 +235,11 @@ export class BankWriter implements WriterApi, MemberBank {
     return this.whenFinal(await this.withFile(rows));
   }
 
+  search(query: BooksQuery) {
+    const journals = Array.from(this.memberships.values(), ({ journal }) => journal);
+    return searchPayments(this.options.tables, journals, query);
+  }
+
   private async withFile(rows: readonly StoredPayment[]): Promise<NettedPayments> {
     const [file] = rows[0]?.file ? await this.options.tables.files([rows[0].file]) : [];
     return { file, payments: rows.map(toNettedPayment) };
@@ -245,7 +252,7 @@ export class BankWriter implements WriterApi, MemberBank {
       after,
     );
     const columns =
-      "file, state, refs, height, time, amount, before, commitment, iif(file IS NULL, details, NULL) AS details";
+      "file, state, refs, height, time, journal, cycle, amount, before, commitment, iif(file IS NULL, details, NULL) AS details";
     const entries: NettedEntry[] = [];
     let count = 0;
     for (const { place: cursor, sender, ids } of listed) {

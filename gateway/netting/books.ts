@@ -1,4 +1,5 @@
 /** Netting as the rest of the gateway sees it: a route, and books that fence ordinary payments (docs/decisions/netting.md). */
+
 import { messageKey } from "../../protocol/codec/payment-message.ts";
 import { sha256 } from "../../protocol/crypto/hash.ts";
 import type { LookupScope } from "../chain/message-lookup.ts";
@@ -21,6 +22,7 @@ import type { ClosingResult } from "./closing.ts";
 import type { Netting } from "./netting.ts";
 import { buildNettedReport } from "./report.ts";
 import { createNettingRoute, followWriter } from "./route.ts";
+import { toKnownPayment } from "./search.ts";
 import {
   CLAIM_MARGIN_MS,
   type Claim,
@@ -48,6 +50,7 @@ function booksOf(writer: WriterApi, scope: LookupScope): OffLedgerBooks {
     claimKeys: (attempt, prepared) => claimKeys(attempt, prepared, writer),
     claimToken: (message) => claimToken(writer, message),
     findFile: (messageId) => orUnknown(writer.findFile({ messageId }).then(withReport)),
+    search: (query) => orUnknown(writer.search(query).then((all) => all.map((one) => toKnownPayment(scope, one)))),
     findPayment: (keys) => orUnknown(writer.findPayment(keys).then(withReport)),
   };
 }

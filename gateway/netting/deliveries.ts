@@ -1,10 +1,12 @@
 /** Fetches what settled cycles paid to the bank. A cycle that the agent withholds delays no other. */
+
 import { Code, ConnectError } from "@connectrpc/connect";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { currencyOf } from "../../protocol/ledger/accounts/currencies.ts";
 import { uetrIn } from "../../protocol/netting/content.ts";
 import type { SettledCycle } from "../../protocol/netting/group.ts";
 import type { Segment } from "../../protocol/proto/netting/v1/agent_pb.js";
+import { readPrivateFields } from "../iso20022/private-fields.ts";
 import { deriveUetr } from "../iso20022/uetr.ts";
 import type { Statement } from "../store/database.ts";
 import { type CheckedCycle, checkCycle, fingerprintOf } from "./cycle-check.ts";
@@ -113,7 +115,10 @@ async function deliveryOf(
   const rows = share.credits.flatMap(({ index, amount, commitment }, at) => {
     const before = toHex(index === 0 ? from : leaves.subarray(32 * index - 32, 32 * index));
     const uetr = uetrIn(items[at]!.content) ?? deriveUetr(sender, `${journal}/${before}`, undefined);
-    const refs = JSON.stringify({ uetr, currency: currencyOf(currency)?.numeric });
+    const { messageId, instructionId, endToEndId, transactionId } =
+      readPrivateFields(Buffer.from(items[at]!.content)) ?? {};
+    const references = { uetr, messageId, instructionId, endToEndId, transactionId };
+    const refs = JSON.stringify({ ...references, currency: currencyOf(currency)?.numeric });
     const own = { uetr, refs, before, amount: Number(amount), commitment: toHex(commitment) };
     return index < first ? [] : [owner.tables.savePayment({ ...common, ...own, ...items[at]! })];
   });

@@ -63,11 +63,11 @@ async function* readNettingFeed(
 
 function* toFeedEntry(entry: NettedEntry, scope: LookupScope, to: Recipient | undefined): Generator<void, FeedEntry> {
   const { directory, institution } = scope;
-  const { time, references } = entry.payments[0]!;
+  const { time, references, cycle } = entry.payments[0]!;
   const place = { ...placeOf(BigInt(entry.cursor)), time };
   if (entry.credits.length === 0) {
     const { record, report } = yield* buildNettedReport(entry, scope);
-    return buildReportEntry(record, report, place, directory, to);
+    return { ...buildReportEntry(record, report, place, directory, to), cycle };
   }
   const sender = directory.institution(entry.sender)!;
   const currency = references.currency!;
@@ -78,11 +78,12 @@ function* toFeedEntry(entry: NettedEntry, scope: LookupScope, to: Recipient | un
   const payments = [];
   for (const [at, { amount, content }] of entry.credits.entries()) {
     const record = { ...common, amount, uetr: uuidToBytes(entry.payments[at]!.references.uetr!) };
-    payments.push(toSettledPayment(record, { salt: none, content: Buffer.from(content) }, sender, directory));
+    const payment = toSettledPayment(record, { salt: none, content: Buffer.from(content) }, sender, time, directory);
+    payments.push({ ...payment, fields: payment.fields && { ...payment.fields, clearingSystemReference: cycle } });
     yield;
   }
   // A rebuilt writer delivers under the same id.
   const messageId = deriveMessageId("D", `netted/${sender}/${time}/${entry.credits[0]!.leaf}`);
   const uetrs = payments.map(({ uetr }) => uetr);
-  return buildEntry(writeDelivery({ messageId, time, payments }, to), uetrs, sender, place, directory);
+  return { ...buildEntry(writeDelivery({ messageId, time, payments }, to), uetrs, sender, place, directory), cycle };
 }

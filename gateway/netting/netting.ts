@@ -46,6 +46,7 @@ const OUTSIDER: WriterApi = {
   },
   findFile: async () => ({ payments: [], fence: { token: 0, closesAt: 0 } }),
   findPayment: async () => ({ payments: [] }),
+  search: async () => [],
   readFeed: async () => ({ entries: [], prunedUntil: "0" }),
   prove: async () => null,
 };

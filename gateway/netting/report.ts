@@ -12,10 +12,10 @@ export const VOIDED = {
   message: "no cycle settled it before a notice, a change of keys or terms, or a recovery ended it",
 };
 
-function outcomeOf({ state, references, height, time }: NettedPayment, directory: Directory): Outcome {
+export function outcomeOf({ state, references, height, time, cycle }: NettedPayment, directory: Directory): Outcome {
   if (state === "open") return { status: "ACSP", reason: undefined };
   if (state === "refused" || state === "void") return { status: "RJCT", reason: references.refused ?? VOIDED };
-  return outcomeOfResolution(directory, { height, time, code: 0, reasonCode: "" }, references.currency);
+  return { ...outcomeOfResolution(directory, { height, time, code: 0, reasonCode: "" }, references.currency), cycle };
 }
 
 /** Returns the report, whose rejections are not reviewed yet, with the heights of the payments' cycles. */

@@ -81,11 +81,12 @@ export const saveFile = (file: NettedFile): Statement => [
 
 const saveSetting = (name: string, value: string): Statement => ["REPLACE INTO settings VALUES (?, ?)", name, value];
 
-export const toNettedPayment = ({ state, refs, height, time }: NewPayment): NettedPayment => ({
+export const toNettedPayment = ({ state, refs, height, time, journal, cycle }: NewPayment): NettedPayment => ({
   state,
   references: JSON.parse(refs),
   height,
   time,
+  cycle: cycle ? `${journal?.split("/")[0]}/${cycle}` : undefined,
 });
 
 /** SQL for the items of a JSON array. */

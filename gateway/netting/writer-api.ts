@@ -1,5 +1,7 @@
 /** What every gateway replica asks of a bank's netting writer. All values are plain JSON. Times: ms since the Unix epoch. */
+
 import type { PaymentKeys } from "../iso20022/payment-keys.ts";
+import type { BooksQuery } from "../search/known-payment.ts";
 import { StorageError } from "../store/database.ts";
 import type { FilePayment, FileRecord } from "../store/file-record.ts";
 
@@ -29,6 +31,19 @@ export interface NettedPayment {
   readonly height: number;
   /** Of its last change. */
   readonly time: number;
+  /** `GROUP/NUMBER`; absent until it has settled. */
+  readonly cycle?: string | undefined;
+}
+
+export interface FoundNetted extends NettedPayment {
+  /** Null for a received one. */
+  readonly messageId: string | null;
+  /** BIC; absent for one that was refused. */
+  readonly counterparty: string | undefined;
+  /** Minor units. */
+  readonly amount: number;
+  /** See `encodeContent`; absent if it cannot be read. */
+  readonly content: string | undefined;
 }
 
 /** Some or all payments of a file, in its order. A received payment has no file. */
@@ -85,12 +100,21 @@ export interface WriterApi {
   findFile(request: { messageId: string }): Promise<NettedPayments & { readonly fence: WriterFence }>;
   /** Finds one payment by its UETR, or else its second reference. Prefers one that was sent, and that pays. */
   findPayment(keys: PaymentKeys): Promise<NettedPayments>;
+  search(query: BooksQuery): Promise<readonly FoundNetted[]>;
   readFeed(request: { after: string }): Promise<{ entries: readonly NettedEntry[]; prunedUntil: string }>;
   /** Returns the proof's JSON for a reader who trusts that epoch's set; null if no such payment has settled. */
   prove(request: { uetr: string; fromEpoch: number }): Promise<string | null>;
 }
 
-export const WRITER_METHODS = ["accept", "checkKeys", "findFile", "findPayment", "readFeed", "prove"] as const;
+export const WRITER_METHODS = [
+  "accept",
+  "checkKeys",
+  "findFile",
+  "findPayment",
+  "search",
+  "readFeed",
+  "prove",
+] as const;
 
 /** Makes an API whose methods all go through one function. */
 export const writerApiOf = (call: (method: keyof WriterApi, request: never) => Promise<unknown>): WriterApi =>

@@ -6,7 +6,6 @@ import { type Program, parseConfig } from "../../lib/service/config.ts";
 import { host, path, port, tlsFiles, url } from "../../lib/service/config-fields.ts";
 import { profileNames, schemeReleases } from "../../protocol/schemes/releases.ts";
 import { normalizeBic } from "../iso20022/field-validation.ts";
-import { SECOND_REFERENCES } from "../iso20022/payment-keys.ts";
 import { SIGNATURE_FORM_NAMES } from "../iso20022/signature/forms.ts";
 
 const MIB = 1024 * 1024;
@@ -88,10 +87,10 @@ const schema = z.strictObject({
           ),
         screening: screening.optional().describe("The service that is asked about each payment before it is signed."),
         zone: zone.optional().describe("Residency zone that the institution's payments are kept in."),
-        secondReference: z
-          .enum(SECOND_REFERENCES)
-          .default("TxId")
-          .describe("The element that identifies a payment beside its UETR. It must be the same at all its gateways."),
+        allowUnknownOriginals: z
+          .boolean()
+          .default(false)
+          .describe("Pays returns and forwards recalls also if their original payment is not found."),
         profile: z
           .enum(profileNames)
           .optional()

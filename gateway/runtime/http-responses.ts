@@ -7,6 +7,7 @@ import type { Recipient } from "../iso20022/bank-profiles.ts";
 import { reportOutput } from "../iso20022/output.ts";
 import { type MessageReject, writeMessageReject } from "../iso20022/writers/admi002-reject.ts";
 import type { StatusReport } from "../iso20022/writers/pacs002-status.ts";
+import { describeRecall, isRecall } from "../iso20022/writers/recall-resolution.ts";
 import { encodeChunks, encodeText, stringifyChunks } from "./fair-cpu-scheduler.ts";
 
 export interface HttpResponse {
@@ -141,6 +142,7 @@ export function* jsonReport(
     reasons,
     note: report.note,
     payments: transactions,
+    ...(isRecall(report) && describeRecall(report)),
     ...more,
   };
   // The report on one payment is short.

@@ -1,22 +1,28 @@
 import { hash } from "node:crypto";
+import { statedUetrOf } from "../../protocol/codec/stated-uetr.ts";
 import { currencyByNumber } from "../../protocol/ledger/accounts/currencies.ts";
 import type { Directory } from "../chain/participant-directory.ts";
 import { formatMinorUnits } from "../iso20022/money.ts";
 import type { Payment } from "../iso20022/pacs008/validation.ts";
 import type { PrivateFields } from "../iso20022/private-fields.ts";
+import { isUetr, uuidFromBytes, uuidToBytes } from "../iso20022/uetr.ts";
 import type { Subject } from "./schema.ts";
 
 /** Describes a payment to the service, alike from its document and from the chain. */
 export function paymentSubject(
   { accounts, institutions }: Directory,
-  payment: Pick<Payment, "uetr" | "amount" | "currency" | "debtorAccount" | "creditorAccount">,
+  payment: Pick<Payment, "uetr" | "amount" | "currency" | "debtorAccount" | "creditorAccount" | "tie">,
   fields: Pick<PrivateFields, "endToEndId" | "instructingAgent" | "instructedAgent" | "terms" | "parties">,
   { version: message, groupDetails = "" }: Pick<PrivateFields, "version" | "groupDetails">,
   scheme?: string,
 ): Subject & { readonly kind: "payment" } {
   const ownerOf = (account: number) => institutions.get(accounts.get(account)?.institution ?? -1)?.bic ?? "";
   const { code: currency = "XXX", digits = 0 } = currencyByNumber(payment.currency) ?? {};
-  const { uetr } = payment;
+  const { tie } = payment;
+  const key = tie?.sequence.original;
+  const uetr =
+    key || !isUetr(payment.uetr) ? uuidFromBytes(statedUetrOf(key ?? uuidToBytes(payment.uetr))) : payment.uetr;
+  const originalDetails = tie?.fields && tie.fields.terms + tie.fields.parties;
   const { endToEndId, instructingAgent, instructedAgent } = fields;
   const amount = formatMinorUnits(payment.amount, digits);
   const from = ownerOf(payment.debtorAccount);
@@ -26,7 +32,7 @@ export function paymentSubject(
   // XML cannot contain the separator.
   const id = hash(
     "sha256",
-    `${uetr}${amount}${currency}${from}${to}${endToEndId}\0${instructingAgent}\0${instructedAgent}\0${details}`,
+    `${payment.uetr}${amount}${currency}${from}${to}${endToEndId}\0${instructingAgent}\0${instructedAgent}\0${details}`,
     "base64url",
   );
   return {
@@ -43,5 +49,6 @@ export function paymentSubject(
     instructingAgent,
     instructedAgent,
     details,
+    originalDetails,
   };
 }

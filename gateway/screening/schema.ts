@@ -10,7 +10,7 @@ const text = (description: string) => z.string().describe(description);
 const payment = z.object({
   kind: z.literal("payment"),
   id: text("Digest of its UETR, amount, banks and details: the same at every retry and gateway"),
-  uetr: text("Its key in the ledger: the UETR of a pacs.008, else derived from its references"),
+  uetr: text("Its UETR; for a return, that of its original. Derived from its references if there is none"),
   message: text("Such as pacs.008.001.08; also pacs.009 and pacs.004"),
   scheme: text("Such as SCT or FedNow, where the payment names one. Absent in a review").optional(),
   endToEndId: z.string().optional(),
@@ -21,6 +21,7 @@ const payment = z.object({
   instructingAgent: z.string().optional(),
   instructedAgent: z.string().optional(),
   details: text("All parties, agents, accounts and the remittance as sent: XML elements without a root or namespace"),
+  originalDetails: text("For a return: the same of the payment that it returns, while that is kept").optional(),
 });
 
 const institution = z.object({

@@ -1,11 +1,14 @@
 /** One account's bookings and closing balances, from the archive, which has verified every block range that it serves. */
 
 import { Code, ConnectError } from "@connectrpc/connect";
+import { currencyOf } from "../../protocol/ledger/accounts/currencies.ts";
 import { genesisSchema, parseCanonicalJson } from "../../protocol/ledger/genesis.ts";
 import { type BookAccount, type Booking, bookBlock } from "../../protocol/ledger/payments/bookings.ts";
+import { businessDayAt, type Calendar } from "../../protocol/ledger/payments/business-days.ts";
 import { type BlockRange, decodeRange } from "../../protocol/ledger/proofs/block-range-codec.ts";
 import { newestEpoch } from "../../protocol/ledger/proofs/settlement-proof-codec.ts";
 import { archiveScope, type LookupScope } from "../chain/message-lookup.ts";
+import { calendarIn } from "../chain/participant-directory.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 
 /** Why there is no statement. `status` is that of HTTP. */
@@ -44,6 +47,7 @@ export function openAccountHistory(scope: LookupScope, account: number, signal: 
     ...each,
     institution: directory.institutions.get(each.institution)?.bic ?? "",
   }));
+  const calendar = calendarIn(directory, currencyOf(accounts[account]!.currency)?.numeric ?? 0);
   return async function* (from) {
     for (let height = Math.max(1, from); ; ) {
       const request = { fromHeight: BigInt(height), fromEpoch: BigInt(newestEpoch) };
@@ -52,7 +56,7 @@ export function openAccountHistory(scope: LookupScope, account: number, signal: 
       const range = decodeRange(answer.range);
       if (range.kind === "refused" || range.value.first !== height)
         throw new StatementError(500, `the archive's range from block ${height} is invalid`);
-      const blocks = await runCooperatively(selectBlocks(range.value, accounts, account));
+      const blocks = await runCooperatively(selectBlocks(range.value, accounts, account, calendar));
       yield { blocks: blocks.filter((block) => block.height >= from), last: range.value.last };
       height = range.value.last + 1;
     }
@@ -69,7 +73,9 @@ function* selectBlocks(
   range: BlockRange,
   accounts: BookAccount[],
   account: number,
+  calendar: Calendar,
 ): Generator<void, readonly AccountBlock[]> {
+  const { currency } = accounts[account]!;
   const selected: AccountBlock[] = [];
   if (range.first === 1) {
     const genesis = genesisSchema.parse(parseCanonicalJson(range.genesis));
@@ -77,10 +83,11 @@ function* selectBlocks(
     selected.push({ height: 0, time: genesis.time, closingBalance, bookings: [] });
   }
   for (const block of range.blocks) {
-    const closing = block.closings.find(({ currency }) => currency === accounts[account]?.currency);
+    const closing = block.closings.find((each) => each.currency === currency);
     // An account that was opened later had nothing.
     const closingBalance = closing && BigInt(closing.balances.find(([index]) => index === account)?.[1] ?? 0);
-    const bookings = bookBlock(accounts, block).filter(
+    const dates = { [currency]: businessDayAt(calendar, block.time).date };
+    const bookings = bookBlock({ accounts, dates }, block).filter(
       ({ debit, credit, amount }) => amount > 0 && (debit === account || credit === account),
     );
     selected.push({ height: block.height, time: block.time, closingBalance, bookings });

@@ -1,7 +1,6 @@
 /** The second pass over an account's history: writes a period's document piece by piece, however long it is. */
 import { hash } from "node:crypto";
 import { currencyOf } from "../../protocol/ledger/accounts/currencies.ts";
-import { businessDayAt } from "../../protocol/ledger/payments/business-days.ts";
 import type { LookupScope } from "../chain/message-lookup.ts";
 import { chainPrefix } from "../delivery/feed-cursor.ts";
 import { readPrivateFields } from "../iso20022/private-fields.ts";
@@ -17,7 +16,7 @@ const NO_DETAILS = "References and parties are missing: they are erased, or thei
 /** Yields lazy pieces of XML. Throws before the closing tags if a booking is missing, so a partial document is no XML. */
 export async function* writePeriod(
   scope: LookupScope,
-  { account, calendar, read }: AccountBooks,
+  { account, read }: AccountBooks,
   period: Period,
   hasDetails: boolean,
 ): AsyncGenerator<Iterable<string>> {
@@ -29,12 +28,14 @@ export async function* writePeriod(
 
   function* entriesOf(detailed: Detailed): Generator<string> {
     for (const [booking, content] of detailed) {
-      const { height, index, time, debit, credit, amount, record, kind, cycle } = booking;
+      const { height, index, date, debit, credit, amount, uetr, record, kind, cycle, returnReason } = booking;
       const cause = cycle ? `Netting cycle ${cycle}` : `Governance: ${kind}`;
       const [from, to] = [debit, credit].map((each) => ownerOf(Number(each)));
       const common = {
-        date: period.day?.date ?? businessDayAt(calendar, time).date,
-        uetr: record && uuidFromBytes(record.uetr),
+        date,
+        uetr: uetr && uuidFromBytes(uetr),
+        cycle,
+        returnReason,
         agents: from && to ? ([from, to] as const) : undefined,
         fields: content instanceof Uint8Array ? readPrivateFields(content) : undefined,
         note: content === "missing" ? NO_DETAILS : record ? undefined : cause,

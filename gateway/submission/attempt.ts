@@ -3,9 +3,10 @@
 import type { Validator } from "../../client/validator-pool.ts";
 import type { KeyedMutex } from "../../lib/async/keyed-mutex.ts";
 import { bytesEqual } from "../../protocol/codec/binary-reader-writer.ts";
+import type { Decision } from "../../protocol/codec/decision-record.ts";
 import type { InstitutionKey, Keys } from "../chain/institution-keys.ts";
-import type { Directory } from "../chain/participant-directory.ts";
-import type { RecentBlocks } from "../chain/recent-blocks.ts";
+import { type Directory, recipientOf } from "../chain/participant-directory.ts";
+import type { RecentBlocks, Resolved } from "../chain/recent-blocks.ts";
 import type { Archive } from "../chain/validator-client.ts";
 import type { ParseResult } from "../iso20022/message-from-xml-events.ts";
 import type { CreditTransfer } from "../iso20022/message-type.ts";
@@ -15,9 +16,10 @@ import type { StatusReport } from "../iso20022/writers/pacs002-status.ts";
 import type { Metrics } from "../runtime/metrics.ts";
 import type { Task } from "../runtime/tasks.ts";
 import type { ScreeningService } from "../screening/service.ts";
+import type { SearchableBooks, SearchScope } from "../search/known-payment.ts";
 import type { FilePayment, FileRecord, FileState, ScreeningResult } from "../store/file-record.ts";
 import type { Store } from "../store/idempotency-store.ts";
-import type { IdempotencyScope, KeyChecker } from "./idempotency.ts";
+import type { IdempotencyScope } from "./idempotency.ts";
 import type { Bundles } from "./payment-bundler.ts";
 import type { CheckedFile } from "./refuse-payments.ts";
 import type { Resubmitter } from "./resubmission.ts";
@@ -41,6 +43,7 @@ export interface ClientInstitution extends KeyProfile {
   /** Present if the institution has registered certificates for signed headers. */
   readonly verifySignature?: VerifySignature | undefined;
   readonly zone: string | undefined;
+  readonly allowUnknownOriginals?: boolean | undefined;
 }
 
 export interface SubmissionOptions {
@@ -55,6 +58,10 @@ export interface SubmissionOptions {
   readonly resubmitter: Resubmitter;
   /** Submits an institution's large messages one at a time, so that others can pay while validators check one. */
   readonly withLargeMessageLock: KeyedMutex;
+  /** Gives the follow-ups of one payment their turns, so that they do not race for its next number. */
+  readonly withFollowUpLock: KeyedMutex;
+  /** Resolves with how a pending payment has ended, by this decision or otherwise; see `Decider`. */
+  readonly decide: (sender: Sender, decision: Decision, messageKey: Uint8Array) => Promise<Resolved | undefined>;
   readonly messageLifetimeMs: number;
   readonly submitTimeoutMs: number;
   readonly now: () => number;
@@ -128,7 +135,7 @@ export interface FencedMessage extends Pick<FileRecord, "messageId" | "version" 
 }
 
 /** One bank's. While they cannot answer, claims reject with a `StorageError`, and lookups resolve with undefined. */
-export interface OffLedgerBooks extends KeyChecker {
+export interface OffLedgerBooks extends SearchableBooks {
   /** Reserves a file's id and keys until it expires. Returns it with the payments refused that the books have. */
   claimKeys(attempt: SubmissionAttempt, prepared: PreparedFile): Promise<PreparedFile | FileResult>;
   /** The same for one message. Returns its fencing token: 0 if it needs none, undefined if the books have its id or keys. */
@@ -161,6 +168,12 @@ export function senderOf(options: SubmissionOptions, client: ClientInstitution):
 export function lookupScopeOf({ options, directory, institution }: Sender): IdempotencyScope {
   const { validators, archives, store, offLedger, submitTimeoutMs: timeoutMs } = options;
   return { validators, archives, directory, institution, timeoutMs, store, books: offLedger.booksOf(institution) };
+}
+
+export function searchScopeOf(sender: Sender): SearchScope {
+  const { options, client, directory, institution } = sender;
+  const books = options.offLedger.booksOf(institution);
+  return { ...lookupScopeOf(sender), books, recent: options.recent, to: recipientOf(client, directory) };
 }
 
 /** See `OffLedgerBooks.claimToken`. */

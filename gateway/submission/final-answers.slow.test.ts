@@ -27,9 +27,12 @@ async function switchTo(volume: string, more = {}, now = Date.now) {
   await it.caughtUp();
 }
 
-/** Only a gateway with this setting refuses a payment without a UETR. */
-const strict = () => ({ institutions: [{ bic, keyFile: join(it.folder, bic), secondReference: "none" }] });
-const disputed = { uetr: undefined };
+/** Only a gateway with this release refuses a SEPA payment without `AccptncDtTm`. */
+const strict = () => {
+  const rules = { requiredElements: ["AccptncDtTm"] };
+  return { schemeReleases: { payments: [{ scheme: "SCT", release: "strict", source: "a test", rules }] } };
+};
+const disputed = { isSepa: true };
 
 /** Gives the first payment a deadline, and so a message of its own. Its date must be after today. */
 const splitAfterFirst = (file: string) =>

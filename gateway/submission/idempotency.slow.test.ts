@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { Code } from "@connectrpc/connect";
 import { expect, test } from "vitest";
 import { utcDayOf } from "../../lib/utc-day.ts";
+import type { SecondReference } from "../../protocol/ledger/payments/second-reference.ts";
 import { SubmitResponse_Outcome as Outcome } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { failLookups, failWith } from "../../testkit/virtual-time/lying-proxy.ts";
 import { testAccounts } from "../testing/directory-fixture.ts";
@@ -62,14 +63,18 @@ test("two banks behind one sender may use one TxId, and NOTPROVIDED is no refere
   expect(await pay("FILE-1", payments)).toBe("ACSC ACSC DU03 ACSC ACSC CH21");
 });
 
-test.each([
+async function setSecondReference(secondReference: SecondReference): Promise<void> {
+  await it.swarm.validator.govern({ kind: "set-second-reference", bic: "QSWADEFFXXX", secondReference });
+  await it.settle();
+  await it.restart();
+}
+
+test.each<[SecondReference, string]>([
   ["TxId", "ACSC DU03 DU03 DU03"],
   ["EndToEndId", "ACSC ACSC DU03 ACSC"],
   ["none", "ACSC ACSC ACSC CH21"],
 ])("payments to one static code, from a bank whose second reference is %s", async (secondReference, expected) => {
-  await it.restart({
-    institutions: [{ bic: "QSWADEFFXXX", keyFile: join(it.folder, "QSWADEFFXXX"), secondReference }],
-  });
+  await setSecondReference(secondReference);
   const to = (endToEndId: string) => ({ endToEndId, transactionId: "COUNTER7" });
   expect(await pay("FILE-1", [to("E-1"), to("E-2"), to("E-1"), { ...to("E-3"), uetr: undefined }])).toBe(expected);
 });
@@ -230,11 +235,10 @@ test.each<[string, TestPayment, TestPayment]>([
   expect(await send(other)).toBe(first);
 });
 
-test("an unchanged payment without a UETR is made once, whichever second reference each gateway has", async () => {
+test("an unchanged payment without a UETR is made once, also after its bank has changed its second reference", async () => {
   const payments = [{ uetr: undefined, endToEndId: "E-1" }];
   expect(await pay("FILE-1", payments)).toBe("ACSC");
-  const bank = { bic: "QSWADEFFXXX", keyFile: join(it.folder, "QSWADEFFXXX"), secondReference: "EndToEndId" };
-  await it.restart({ institutions: [bank] });
+  await setSecondReference("EndToEndId");
   expect(await pay("AGAIN", payments)).toBe("DU03");
 });
 

@@ -75,6 +75,15 @@ export interface KeyChecker {
 /** Delays between rounds, ms: validators may be a block apart, and an idle chain passes a deadline a second late. */
 const RETRY_DELAYS_MS = [25, 200, 400, 600];
 
+/** Repeats a quorum read while it resolves with undefined, for about a second. */
+export async function withRetries<Answer>(read: () => Promise<Answer | undefined>): Promise<Answer | undefined> {
+  for (let round = 0; ; round++) {
+    const answer = await read();
+    if (answer !== undefined || round === RETRY_DELAYS_MS.length) return answer;
+    await delay(RETRY_DELAYS_MS[round]);
+  }
+}
+
 /** Returns a verdict for each payment, by quorum read; undefined without a quorum, or while one may yet settle. */
 export async function wasSettled(
   scope: IdempotencyScope,
@@ -96,16 +105,12 @@ async function askLedger(
     const verdict = decide(question, height, ledger);
     return verdict === "wait" || ledger.settledHeight < appliedHeight ? undefined : verdict;
   };
-  for (let round = 0; ; round++) {
-    const verdicts = await readExecutedHeights(scope, questions, judge, scope.awaitsPending);
-    if (verdicts !== undefined) return askArchive(scope, questions, verdicts, forgottenUntil);
-    if (round === RETRY_DELAYS_MS.length) return undefined;
-    await delay(RETRY_DELAYS_MS[round]);
-  }
+  const verdicts = await withRetries(() => readExecutedHeights(scope, questions, judge, scope.awaitsPending));
+  return verdicts && askArchive(scope, questions, verdicts, forgottenUntil);
 }
 
 /** Payments of one request that are looked up in the archive, where each key costs dozens of reads. */
-const MAX_ARCHIVE_LOOKUPS = 16;
+export const MAX_ARCHIVE_LOOKUPS = 16;
 
 /** Resolves what validators have forgotten, up to that time; undefined if the archive is unreachable or damaged. */
 async function askArchive(

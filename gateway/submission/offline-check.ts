@@ -7,18 +7,20 @@ import type { Participants } from "../iso20022/agent-routing.ts";
 import { normalizeBic } from "../iso20022/field-validation.ts";
 import { parseCreditTransfer } from "../iso20022/pacs008/parser.ts";
 import { validateTransfer } from "../iso20022/pacs008/validation.ts";
+import { horizonAt } from "../iso20022/settlement-times.ts";
 import { buildFileRecord, extractPaymentOrder } from "./pre-signing-checks.ts";
 import { EMPTY_RECORD } from "./rebuild-file-from-chain.ts";
 import { buildStatusReport } from "./status-report-builder.ts";
 import { type FileResult, rejectAllPayments, rejectFile, toFileResult } from "./submission-results.ts";
 
-/** Admits every institution in every currency: only the chain knows the participants and their routing. */
+/** Admits every institution in every currency: only the chain knows participants, routing and calendars. */
 const anyParticipant: Participants = {
   institution: () => 0,
   agent: () => 0,
   clearingSystems: [],
   account: (_, __, name) => (name === undefined ? 0 : crc32(name)),
   currencies: () => ["EUR"],
+  openDate: horizonAt,
 };
 
 /** Validates a file as if the institution with this BIC (default: the instructing agent) sent it at `time`, in ms. */

@@ -1,5 +1,5 @@
 /**
- * The path of every payment order: admit, validate, screen, sign, record, submit, report. A rejection at any step goes
+ * The path of every payment order: admit, validate, trace, screen, sign, record, submit, report. A rejection at any step goes
  * to the ledger before it goes to the bank.
  *
  * The steps are tasks (`runtime/tasks.ts`), so documents that arrive together pass them together, and share each wait:
@@ -21,6 +21,7 @@ import {
   senderOf,
 } from "./attempt.ts";
 import { predictFile } from "./dry-run.ts";
+import { acceptFollowUps, numbering, type Trace } from "./follow-ups/tracer.ts";
 import { isBundled, restoreTracking } from "./message-tracking.ts";
 import { admitFile, extractPaymentOrder, isSameFile, validateFile } from "./pre-signing-checks.ts";
 import { createExpiryQueue } from "./refusals.ts";
@@ -30,13 +31,15 @@ import { ownSignatureRoute } from "./routes/own-signature.ts";
 import { screenFile } from "./screen-file.ts";
 import { countFile, declineUsedId, type FileResult, ID_IN_USE } from "./submission-results.ts";
 
-function* acceptFile(attempt: SubmissionAttempt): Task<FileResult> {
+/** `trace`: for a document about earlier payments. */
+function* acceptFile(attempt: SubmissionAttempt, trace?: Trace): Task<FileResult> {
   const { client, file, offLedgerRoute } = attempt;
 
   const admitted = (offLedgerRoute?.admit && (yield* offLedgerRoute.admit(attempt))) ?? (yield* admitFile(attempt));
   if (admitted.kind !== "admitted") return admitted;
 
-  const valid = yield* validateFile(attempt, admitted.record);
+  const checked = yield* validateFile(attempt, admitted.record);
+  const valid = trace && checked.kind === "prepared" ? yield* wait(trace(checked)) : checked;
   if (valid.kind !== "prepared") return valid;
   if (file.isDryRun)
     return yield* offLedgerRoute ? send(attempt, valid, offLedgerRoute) : wait(predictFile(attempt, valid));
@@ -50,7 +53,14 @@ function* acceptFile(attempt: SubmissionAttempt): Task<FileResult> {
 
 function ledgerRouteOf(attempt: SubmissionAttempt, { checked }: PreparedFile): Route {
   const isSingle = attempt.transfer.transactions.length === 1;
-  return isSingle && isBundled(attempt, checked.payments[0]) ? bundleRoute : ownSignatureRoute;
+  const route = isSingle && isBundled(attempt, checked.payments[0]) ? bundleRoute : ownSignatureRoute;
+  const { followsUp } = attempt.transfer.type;
+  return followsUp ? numbering(route, followsUp) : route;
+}
+
+function accept(attempt: SubmissionAttempt): Task<FileResult> {
+  const { followsUp } = attempt.transfer.type;
+  return followsUp ? wait(acceptFollowUps(attempt, followsUp, acceptFile)) : acceptFile(attempt);
 }
 
 function send(attempt: SubmissionAttempt, prepared: PreparedFile, route: Route): Task<FileResult> {
@@ -122,7 +132,7 @@ export function createPipeline(options: SubmissionOptions, clients: ReadonlyMap<
     const own: InFlightFile = { attempt, shared: undefined };
     inFlight.set(key, own);
     try {
-      const accepted = yield* acceptFile(attempt);
+      const accepted = yield* accept(attempt);
       const result = accepted.kind === "rejected" ? yield* makeFinal(attempt, accepted) : accepted;
       countFile(options.metrics, result, startedAt);
       own.shared?.resolve(result);
@@ -140,7 +150,7 @@ export function createPipeline(options: SubmissionOptions, clients: ReadonlyMap<
       const startedAt = performance.now();
       const sender = senderOf(options, client);
       if ("kind" in sender) return finished(sender);
-      const order = extractPaymentOrder(file.parsed, options.now());
+      const order = extractPaymentOrder(file.parsed, options.now(), sender.directory.openDate(options.now()));
       if (order.kind !== "order")
         return file.isDryRun ? finished(order) : wait(answerUnreadable(sender, file, order, startedAt));
       const { transfer, lastDate } = order;
@@ -157,7 +167,7 @@ export function createPipeline(options: SubmissionOptions, clients: ReadonlyMap<
         turn: file.isDryRun ? 0 : turns++,
         offLedgerRoute: options.offLedger.routeOf(transfer),
       };
-      return file.isDryRun ? acceptFile(attempt) : answerOnce(attempt, startedAt);
+      return file.isDryRun ? accept(attempt) : answerOnce(attempt, startedAt);
     },
     refuseExpired: createExpiryQueue(options, clients),
     isInFlight: (institution, messageId) => inFlight.has(keyOf(institution, messageId)),

@@ -10,6 +10,7 @@ import { missingZoneError } from "../chain/participant-directory.ts";
 import {
   buildMessages,
   fitsPrivateContent,
+  MAX_DEADLINE_RUNS,
   type MessageSummary,
   type UnsignedMessage,
 } from "../chain/signed-message-builder.ts";
@@ -41,9 +42,9 @@ import {
   signingKeysOf,
 } from "./attempt.ts";
 import { OVERRIDING_REASONS, type Question, reviewReport, type Verdict, wasSettled } from "./idempotency.ts";
+import { findOldCopies, mayBeOldCopy } from "./old-copies.ts";
 import { reconcileIndeterminate } from "./reconciliation.ts";
 import { type PaymentCheck, refusePayments } from "./refuse-payments.ts";
-import { checkReturns } from "./return-originals.ts";
 import { buildStatusReport, type ReportTime } from "./status-report-builder.ts";
 import {
   answerOtherFile,
@@ -59,10 +60,11 @@ import {
   unavailable,
 } from "./submission-results.ts";
 
-/** Returns the payment order in a file, or the rejection (dated `now`) of a file without one. */
+/** Returns the payment order in a file, or the rejection (dated `now`) of a file without one. `openDate`: the latest. */
 export function extractPaymentOrder(
   parsed: ParseResult,
   now: number,
+  openDate = 0,
 ): { readonly kind: "order"; readonly transfer: CreditTransfer; readonly lastDate: number | undefined } | FileResult {
   if (parsed.kind === "declined") return declineFile(now, parsed.reference, parsed);
   if (parsed.kind !== "parsed" && parsed.kind !== "refused")
@@ -83,7 +85,7 @@ export function extractPaymentOrder(
     });
   }
   const lastDate = lastDateOf(group, transactions);
-  const tooEarly = checkHorizon(lastDate, now);
+  const tooEarly = checkHorizon(lastDate, now, openDate);
   if (tooEarly) return declineFile(now, group.messageId, tooEarly);
   if (parsed.kind === "refused") return rejectFile(now, group, parsed.version, findings);
   return { kind: "order", transfer: parsed.transfer, lastDate };
@@ -129,13 +131,24 @@ export function* validateFile(attempt: SubmissionAttempt, record?: FileState): T
   const { options, transfer } = attempt;
   const isTooSplit = transfer.transactions.length > MAX_DEADLINE_RUNS && (yield* hasTooManyDeadlines(attempt));
   const valid = isTooSplit ? TOO_MANY_DEADLINES : yield* applyRules(attempt, record?.received ?? options.now());
-  const isReturn = transfer.type.recordType === "return";
-  const checked = isReturn ? yield* wait(checkReturns(lookupScopeOf(attempt), transfer, valid, record)) : valid;
-  if (checked === undefined) return unavailable("the original payment cannot be looked up now");
+  const checked =
+    valid.kind === "checked" && mayBeOldCopy(attempt) ? yield* wait(refuseOldCopies(attempt, valid)) : valid;
+  if (checked === undefined)
+    return unavailable("the document may repeat old payments, and the archive cannot be asked now");
   const isValid = checked.kind === "checked" && checked.refused.length === 0 && checked.payments.length > 0;
   const reviewed = isValid ? checked : yield* wait(reviewRefusals(attempt, checked));
   if (reviewed.kind !== "checked") return reviewed;
   return { kind: "prepared", checked: reviewed, expiry: record?.expiry ?? expiryOf(attempt, transfer.group), record };
+}
+
+async function refuseOldCopies(attempt: SubmissionAttempt, valid: PreparedFile["checked"]) {
+  const { transfer } = attempt;
+  const copies = await findOldCopies(attempt, valid.payments);
+  const findingAt = (index: number) => ({
+    ...OVERRIDING_REASONS.settled,
+    element: pathOf(transfer, index, transfer.type.paths.identifier),
+  });
+  return copies && runCooperatively(refusePayments(valid, (one) => (copies.has(one) ? findingAt(one.index) : one)));
 }
 
 /** Returns this gateway's record of an earlier file with the attempt's id. */
@@ -207,9 +220,6 @@ export async function reviewRefusals(
     return rejectAllPayments(options.now(), transfer, refused);
   return { ...checked, refused };
 }
-
-/** Each run of payments with one deadline becomes a message, which the gateway signs, stores and tracks by itself. */
-export const MAX_DEADLINE_RUNS = 8_000;
 
 const TOO_MANY_DEADLINES: ValidationResult = {
   kind: "refused",
@@ -355,8 +365,9 @@ async function replayResult(attempt: SubmissionAttempt, state: FileState): Promi
 async function isCorrected(attempt: SubmissionAttempt, { payments, received }: FileRecord): Promise<boolean> {
   if (payments.every(({ refused }) => refused === undefined)) return false;
   const checked = await runCooperatively(applyRules(attempt, received));
-  // A return refused for its original passes validation, and any correction changes the file's fingerprint.
-  const wasInvalid = (index: number) => !["AM09", "AG09"].includes(payments[index]?.refused?.code ?? "AM09");
+  // What was refused for its original or as a copy passes validation, and a correction changes the file's fingerprint.
+  const wasInvalid = (index: number) =>
+    (payments[index]?.refused?.code ?? "DU03") !== "DU03" && !attempt.transfer.type.followsUp;
   return (
     checked.kind === "checked" && checked.payments.some(({ index }) => wasInvalid(index) && !payments[index]?.screening)
   );

@@ -1,7 +1,7 @@
 /** Rebuilds files from the chain, so that any gateway can report on a file that another one accepted. */
 
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
-import { messageKey, readRecord } from "../../protocol/codec/payment-message.ts";
+import { messageKey, type PaymentRecord, readRecord } from "../../protocol/codec/payment-message.ts";
 import { isPending, isRejection, receiptCode } from "../../protocol/ledger/payments/receipt-codes.ts";
 import {
   archiveScope,
@@ -12,13 +12,32 @@ import {
 } from "../chain/message-lookup.ts";
 import { HELD, recordCount } from "../chain/message-outcome.ts";
 import { fetchMessage, type MessageWithPayload } from "../chain/private-payload-fetcher.ts";
-import { debtorAgentIn, readPrivateFields } from "../iso20022/private-fields.ts";
+import { debtorAgentIn, type PrivateFields, readPrivateFields } from "../iso20022/private-fields.ts";
 import { uuidFromBytes } from "../iso20022/uetr.ts";
 import type { StatusReason, TransactionStatus } from "../iso20022/writers/pacs002-status.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import type { ReserveCapacity } from "../runtime/http-responses.ts";
 import { type FilePayment, type FileRecord, paymentsOf } from "../store/file-record.ts";
 import type { MessageState } from "../store/message-state.ts";
+
+/** Returns what a gateway would have recorded of a payment on the chain. */
+export function toFilePayment(record: PaymentRecord, fields: PrivateFields): FilePayment {
+  const { instructionId, endToEndId, transactionId } = fields;
+  const uetr = record.refused && !record.uetr.some(Boolean) ? undefined : uuidFromBytes(record.uetr);
+  const reference = !record.number && record.reference?.some(Boolean) ? uuidFromBytes(record.reference) : undefined;
+  const payment = {
+    instructionId,
+    endToEndId,
+    transactionId,
+    debtorAgent: debtorAgentIn(fields),
+    uetr,
+    reference,
+    currency: record.currency,
+    valueDate: record.valueDate,
+    refused: fields.reason,
+  };
+  return record.type ? { ...payment, kind: fields.version.slice(0, 8), statedUetr: fields.statedUetr } : payment;
+}
 
 /** Returns a settled message as a single-message file record; undefined if no gateway built it. */
 export function* rebuildRecord(
@@ -32,24 +51,7 @@ export function* rebuildRecord(
     const fields = readPrivateFields(content);
     if (fields === undefined) return undefined;
     first ??= fields;
-    const { instructionId, endToEndId, transactionId } = fields;
-    const record = readRecord(message.records, at);
-    const uetr = record.refused && !record.uetr.some(Boolean) ? undefined : uuidFromBytes(record.uetr);
-    const reference = record.reference?.some(Boolean) ? uuidFromBytes(record.reference) : undefined;
-    const payment = {
-      instructionId,
-      endToEndId,
-      transactionId,
-      debtorAgent: debtorAgentIn(fields),
-      uetr,
-      reference,
-      currency: record.currency,
-      valueDate: record.valueDate,
-      refused: fields.reason,
-    };
-    payments.push(
-      record.type ? { ...payment, kind: fields.version.slice(0, 8), statedUetr: fields.statedUetr } : payment,
-    );
+    payments.push(toFilePayment(readRecord(message.records, at), fields));
     yield;
   }
   if (first === undefined) return undefined;

@@ -3,6 +3,7 @@
 import { hash } from "node:crypto";
 import { mapSliced, type Work } from "../../lib/async/slices.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
+import { acceptedWithoutPosting } from "../../protocol/codec/decision-record.ts";
 import { pendingId } from "../../protocol/codec/pending-payment.ts";
 import { isPending, isRejection, receiptCode } from "../../protocol/ledger/payments/receipt-codes.ts";
 import type { PendingPayment, Resolution } from "../../protocol/proto/validator/v1/validator_pb.js";
@@ -67,12 +68,12 @@ export function buildStatusReport(
 /** Lists every field, because merging objects by spread is slow. */
 export function statusOf(
   { instructionId, endToEndId, transactionId, uetr, statedUetr }: RecordedReferences,
-  { status, reason, settlementDate, pendingId, pending }: Outcome,
+  { status, reason, settlementDate, creditorStatus, pendingId, pending }: Outcome,
   note?: string,
 ): TransactionStatus {
   // biome-ignore format: references, then the outcome.
   return { instructionId, endToEndId, transactionId, uetr, statedUetr,
-    status, reason, settlementDate, pendingId, pending, note };
+    status, reason, settlementDate, creditorStatus, pendingId, pending, note };
 }
 
 /** Returns why the copy that was executed refused a payment. Without a message, the record's own reason stands. */
@@ -84,7 +85,10 @@ function refusalOf({ refused }: FilePayment, state: MessageState | undefined, po
   return code === NO_RECEIPT ? refused : undefined;
 }
 
-export type Outcome = Pick<TransactionStatus, "status" | "reason" | "settlementDate" | "pendingId" | "pending">;
+export type Outcome = Pick<
+  TransactionStatus,
+  "status" | "reason" | "settlementDate" | "creditorStatus" | "cycle" | "pendingId" | "pending"
+>;
 
 export const INDETERMINATE: Outcome = {
   status: "ACTC",
@@ -126,7 +130,9 @@ export function outcomeOfResolution(
   currency: number | undefined,
 ): Outcome {
   if (end.code !== 0) return outcomeOfReceipt(end.code, end.reasonCode);
-  return { status: "ACSC", reason: undefined, settlementDate: directory && settlementDateOf(directory, currency, end) };
+  const settlementDate = directory && settlementDateOf(directory, currency, end);
+  if (end.reasonCode === "") return { status: "ACSC", reason: undefined, settlementDate };
+  return { status: "ACSC", reason: undefined, settlementDate, creditorStatus: acceptedWithoutPosting };
 }
 
 function outcomeInBlock(

@@ -1,5 +1,5 @@
 /** Documents about held and queued payments, for tests. */
-import { randomUUID } from "node:crypto";
+import { documentOf, identification, type Original, originalXml } from "./follow-up-documents.ts";
 import { type TestFile, writeFile } from "./pacs008-fixtures.ts";
 
 /** Writes SCT Inst payments, whose deadline is seven seconds after `acceptedAt`, ms since the Unix epoch. */
@@ -16,24 +16,7 @@ export function writeInstant(file: TestFile, acceptedAt = Date.now()): string {
 /** Writes instant payments of no scheme, which an account with `confirmInstant` holds for ten seconds. */
 export const writeHeld = (file: TestFile): string => writeInstant(file).replaceAll(/<SvcLvl>.*?<\/SvcLvl>/g, "");
 
-const documentOf = (name: string, root: string, body: string) =>
-  `<Document xmlns="urn:iso:std:iso:20022:tech:xsd:${name}"><${root}>${body}</${root}></Document>`;
-const now = () => `<CreDtTm>${new Date().toISOString()}</CreDtTm>`;
-const header = () => `<GrpHdr><MsgId>${randomUUID().slice(4)}</MsgId>${now()}</GrpHdr>`;
-
-export interface Original {
-  readonly messageId?: string;
-  readonly transactionId?: string;
-  readonly uetr?: string;
-}
-
-const originalXml = ({ messageId, transactionId, uetr }: Original) =>
-  [
-    messageId &&
-      `<OrgnlGrpInf><OrgnlMsgId>${messageId}</OrgnlMsgId><OrgnlMsgNmId>pacs.008.001.08</OrgnlMsgNmId></OrgnlGrpInf>`,
-    transactionId && `<OrgnlTxId>${transactionId}</OrgnlTxId>`,
-    uetr && `<OrgnlUETR>${uetr}</OrgnlUETR>`,
-  ].join("");
+const header = () => `<GrpHdr>${identification()}</GrpHdr>`;
 
 /** Writes a pacs.002 that rejects the requests with a reason, and accepts the others. */
 export function writeDecision(...requests: readonly (Original & { readonly reason?: string | undefined })[]): string {
@@ -46,15 +29,6 @@ export function writeDecision(...requests: readonly (Original & { readonly reaso
 
 export const writeStatusRequest = (original: Original): string =>
   documentOf("pacs.028.001.03", "FIToFIPmtStsReq", `${header()}<TxInf>${originalXml(original)}</TxInf>`);
-
-/** Writes a camt.056 from Frankfurt to Stockholm. */
-export function writeCancellationRequest(original: Original): string {
-  const agent = (name: string, bic: string) =>
-    `<${name}><Agt><FinInstnId><BICFI>${bic}</BICFI></FinInstnId></Agt></${name}>`;
-  const assignment = `<Assgnmt><Id>${randomUUID().slice(4)}</Id>${agent("Assgnr", "QSWADEFFXXX")}${agent("Assgne", "QSWDSESSXXX")}${now()}</Assgnmt>`;
-  const transaction = `<TxInf>${originalXml(original)}<CxlRsnInf><Rsn><Cd>DUPL</Cd></Rsn></CxlRsnInf></TxInf>`;
-  return documentOf("camt.056.001.08", "FIToFIPmtCxlReq", `${assignment}<Undrlyg>${transaction}</Undrlyg>`);
-}
 
 /** Summarises a pacs.002: for each payment the reason of its rejection, or else its status. */
 export const outcomesIn = (xml: string): string =>

@@ -14,6 +14,7 @@ export function parseContract(document: string): Contract {
     const name = `${method} ${path} ${status} ${type}`;
     const route =
       Object.keys(paths).find((each) => new RegExp(`^${each.replace(/{\w+}/g, "[^/]*")}$`).test(path)) ?? "";
+    if (status === 204 && paths[route]?.[method.toLowerCase()]?.responses[204]) return () => undefined;
     const isUnrouted = !paths[route]?.[method.toLowerCase()] && [400, 403, 404, 405].includes(status);
     const keys = isUnrouted
       ? ["components", "schemas", "Problem"]

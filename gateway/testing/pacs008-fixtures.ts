@@ -13,6 +13,7 @@ export interface TestPayment {
   readonly debtorName?: string;
   readonly debtorIban?: string;
   readonly creditorIban?: string;
+  readonly isSepa?: boolean;
   /** XML before the debtor, and at the end. */
   readonly before?: string;
   readonly after?: string;
@@ -81,8 +82,8 @@ function writePayment(
   const ownId = `TX-${given?.slice(-12).replace(/^0+/, "") ?? index}`;
   const transactionId = "transactionId" in payment ? payment.transactionId : ownId;
   const date = "date" in payment ? payment.date : new Date().toISOString().slice(0, 10);
-  return `  <CdtTrfTxInf><PmtId><InstrId>I-${index}</InstrId><EndToEndId>${payment.endToEndId ?? "NOTPROVIDED"}</EndToEndId>${transactionId === undefined ? "" : `<TxId>${transactionId}</TxId>`}${uetr}</PmtId>
-    <IntrBkSttlmAmt Ccy="${payment.currency ?? "EUR"}">${payment.amount ?? "100.00"}</IntrBkSttlmAmt>${date === undefined ? "" : `<IntrBkSttlmDt>${date}</IntrBkSttlmDt>`}<ChrgBr>SHAR</ChrgBr>${payment.before ?? ""}
+  return `  <CdtTrfTxInf><PmtId><InstrId>I-${index}</InstrId><EndToEndId>${payment.endToEndId ?? "NOTPROVIDED"}</EndToEndId>${transactionId === undefined ? "" : `<TxId>${transactionId}</TxId>`}${uetr}</PmtId>${payment.isSepa ? "<PmtTpInf><SvcLvl><Cd>SEPA</Cd></SvcLvl></PmtTpInf>" : ""}
+    <IntrBkSttlmAmt Ccy="${payment.currency ?? "EUR"}">${payment.amount ?? "100.00"}</IntrBkSttlmAmt>${date === undefined ? "" : `<IntrBkSttlmDt>${date}</IntrBkSttlmDt>`}<ChrgBr>${payment.isSepa ? "SLEV" : "SHAR"}</ChrgBr>${payment.before ?? ""}
     <Dbtr><Nm>${payment.debtorName ?? "Erika Mustermann"}</Nm></Dbtr><DbtrAcct><Id><IBAN>${payment.debtorIban ?? "DE89370400440532013000"}</IBAN></Id></DbtrAcct>${agent("DbtrAgt", payment.debtorAgent ?? "QSWADEFFXXX")}
     ${agent("CdtrAgt", payment.creditorAgent ?? "QSWDSESSXXX")}<Cdtr><Nm>Astrid &amp; Co</Nm></Cdtr><CdtrAcct><Id><IBAN>${payment.creditorIban ?? "SE4550000000058398257466"}</IBAN></Id></CdtrAcct>${payment.after ?? "<RmtInf><Ustrd>Invoice 7</Ustrd></RmtInf>"}</CdtTrfTxInf>`;
 }

@@ -218,7 +218,7 @@ test("a gateway gets the residency zone that the spec gives a bank of genesis la
 });
 
 test("a gateway gets a bank's second reference", () => {
-  const bank = { bic: "QSWADEFFXXX", secondReference: "EndToEndId" } as const;
+  const bank = { bic: "QSWADEFFXXX", allowUnknownOriginals: true } as const;
   const { config } = gatewaysOf({ ...spec, gateway: { ...spec.gateway, institutions: [bank] } });
   expect(config.institutions[0]).toMatchObject(bank);
 });

@@ -150,22 +150,24 @@ function configOf(input: GatewayInput, { ports, component }: Role, platform: Pla
     ...validatorsOf(input, platform),
     archives: archiveEndpoints(swarm, spec, platform),
     ...(secured ? { validatorTls: tlsFilesOf("tls") } : {}),
-    institutions: institutions.map(({ bic, zone, secondReference, profile, signedHeaders, webhook, screening }) => ({
-      bic,
-      keyFile: `${relativePath("keys")}/${bic}.hex`,
-      ...(zone === undefined ? {} : { zone }),
-      ...(secondReference && { secondReference }),
-      ...(profile && { profile }),
-      ...(signedHeaders && { signedHeaders }),
-      ...(screening && {
-        screening: {
-          ...screening,
-          secretName: undefined,
-          secretFolder: screening.secretName && relativePath(screeningMountOf(bic)),
-        },
+    institutions: institutions.map(
+      ({ bic, zone, allowUnknownOriginals, profile, signedHeaders, webhook, screening }) => ({
+        bic,
+        keyFile: `${relativePath("keys")}/${bic}.hex`,
+        ...(zone === undefined ? {} : { zone }),
+        ...(allowUnknownOriginals && { allowUnknownOriginals }),
+        ...(profile && { profile }),
+        ...(signedHeaders && { signedHeaders }),
+        ...(screening && {
+          screening: {
+            ...screening,
+            secretName: undefined,
+            secretFolder: screening.secretName && relativePath(screeningMountOf(bic)),
+          },
+        }),
+        ...(sends && webhook && { webhook: { ...webhook, secretFile: `${relativePath("keys")}/${bic}.webhook` } }),
       }),
-      ...(sends && webhook && { webhook: { ...webhook, secretFile: `${relativePath("keys")}/${bic}.webhook` } }),
-    })),
+    ),
     ...(spec.gateway.schemeReleases && { schemeReleases: spec.gateway.schemeReleases }),
     // The file may appear later. Its key signs only for institutions that have named it on the chain.
     delegateKeyFile: `${relativePath("keys")}/${delegateKey}.hex`,

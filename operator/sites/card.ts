@@ -63,11 +63,19 @@ export function buildCard(input: CardInput): { readonly kind: "ok"; readonly car
     },
     seats: members.map(({ keys, ...member }) => ({ ...member, ...keys, site: name })),
     institutions: (restoreFrom ? [] : genesis.institutions).map(
-      ({ bic, key = institutionKeys.get(bic), certificateSubject = swarmSubject, lei, reachableParties }) => ({
+      ({
+        bic,
+        key = institutionKeys.get(bic),
+        certificateSubject = swarmSubject,
+        lei,
+        secondReference,
+        reachableParties,
+      }) => ({
         bic,
         key,
         certificateSubject,
         ...(lei && { lei }),
+        ...(secondReference && { secondReference }),
         ...(reachableParties.length > 0 && { reachableParties }),
         ...(delegate && { delegate: delegate.delegate }),
       }),

@@ -10,13 +10,16 @@ const decisionCommitment = commitment(decisionItem);
 /** Returns whether the text has the form of an ISO 20022 external reason code. */
 export const isReasonCode = (text: string): boolean => /^[A-Z0-9]{4}$/.test(text);
 
+/** The status of an acceptance whose money the creditor's bank has not given to its customer yet. */
+export const acceptedWithoutPosting = "ACWP";
+
 export interface Decision {
   /** 16 bytes (`pendingId`). */
   readonly pendingId: Uint8Array;
   /** The pending payment. The ledger applies the decision only if accounts, amount and currency are the same. */
   readonly record: Pick<PaymentRecord, "debtor" | "creditor" | "amount" | "currency" | "valueDate">;
   readonly verdict: Verdict;
-  /** The bank's reason for `reject` or `cancel`. */
+  /** The bank's reason for `reject` or `cancel`; for `accept`, only `acceptedWithoutPosting` counts. */
   readonly reasonCode?: string | undefined;
 }
 

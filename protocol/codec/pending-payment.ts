@@ -55,7 +55,7 @@ export interface Resolution {
   readonly payment: PendingPayment;
   /** Receipt code: 0, or a rejection. */
   readonly code: number;
-  /** The ISO 20022 reason of the bank that rejected or cancelled it; otherwise "". */
+  /** The ISO 20022 reason of the bank that rejected or cancelled it, or `acceptedWithoutPosting`; otherwise "". */
   readonly reasonCode: string;
 }
 

@@ -37,6 +37,15 @@ export interface RecordTerms {
   readonly notBefore?: number | undefined;
   /** The payment settles only in a block dated before this, in the same unit and range. Absent or 0: no such limit. */
   readonly rejectAt?: number | undefined;
+  /**
+   * Returns and notices have these three fields in place of the times. This is its place among the follow-ups of one
+   * payment, up to `maxFollowUps`. Absent or 0: it is tied to none.
+   */
+  readonly number?: number | undefined;
+  /** Its reason or status, as a position in `followUpCodes`. Absent or 0: none of those. */
+  readonly codeIndex?: number | undefined;
+  /** Below `occurrences`. Tells its original from other payments with the same key: see `FollowUpSequence`. */
+  readonly occurrence?: number | undefined;
 }
 
 /**
@@ -47,6 +56,15 @@ export const termsOffset = { flags: 34, notBefore: { low: 31, high: 16 }, reject
 /** The bits of an account's index. No account has all of them. */
 export const accountMask = 0xf_ffff;
 export const recordFlag = { type: 0x07, refused: 0x08, instant: 0x10, urgent: 0x20, review: 0x40, keep: 0x80 } as const;
+
+/** A number and a code index have ten bits each. */
+const numberBits = 10;
+export const maxFollowUps = 2 ** numberBits - 1;
+export const occurrences = 2 ** 20;
+
+const returnType = recordTypes.indexOf("return");
+const noticeType = recordTypes.indexOf("notice");
+const isFollowUpType = (type: number): boolean => type === returnType || type === noticeType;
 
 const daySeconds = 86_400;
 
@@ -78,14 +96,27 @@ function writeTime(view: DataView, start: number, { low, high }: TimeOffsets, ti
 const readTime = (view: DataView, start: number, { low, high }: TimeOffsets): number =>
   ((view.getUint32(start + high, true) >>> 20) << 8) | view.getUint8(start + low);
 
-/** Completes the record at byte `start`, after its other fields. Throws `RangeError` outside `recordTimeRange`. */
+function encodeFollowUp({ notBefore, rejectAt, number = 0, codeIndex = 0, occurrence = 0 }: RecordTerms): number {
+  if (notBefore || rejectAt || Math.max(number, codeIndex) > maxFollowUps || occurrence >= occurrences)
+    throw new RangeError(`a follow-up has no times, and a number of at most ${maxFollowUps}`);
+  return (codeIndex << numberBits) | number;
+}
+
+/** Returns whether the record at byte `start` is a follow-up with a number, which a refused one never has. */
+export const isNumberedAt = (view: DataView, start: number): boolean =>
+  isFollowUpType(view.getUint8(start + termsOffset.flags) & (recordFlag.type | recordFlag.refused)) &&
+  (readTime(view, start, termsOffset.notBefore) & maxFollowUps) !== 0;
+
+/** Completes the record at byte `start`, after its other fields. Throws `RangeError` for terms that it cannot hold. */
 export function writeTerms(view: DataView, start: number, date: number, terms: RecordTerms): void {
   const type = terms.type ? recordTypes.indexOf(terms.type) : 0;
   const flags = (terms.instant ? recordFlag.instant : 0) | (terms.urgent ? recordFlag.urgent : 0);
   const finality = (terms.refused ? recordFlag.refused : 0) | (terms.keep ? recordFlag.keep : 0);
   view.setUint8(start + termsOffset.flags, type | flags | finality | (terms.review ? recordFlag.review : 0));
-  writeTime(view, start, termsOffset.notBefore, encodeTime(date, terms.notBefore));
-  writeTime(view, start, termsOffset.rejectAt, encodeTime(date, terms.rejectAt));
+  const first = isFollowUpType(type) ? encodeFollowUp(terms) : encodeTime(date, terms.notBefore);
+  const second = isFollowUpType(type) ? (terms.occurrence ?? 0) : encodeTime(date, terms.rejectAt);
+  writeTime(view, start, termsOffset.notBefore, first);
+  writeTime(view, start, termsOffset.rejectAt, second);
 }
 
 /** Returns undefined if all terms have their default. */
@@ -101,6 +132,12 @@ export function readTerms(view: DataView, start: number, date: number): RecordTe
   if (flags & recordFlag.review) terms.review = true;
   if (flags & recordFlag.refused) terms.refused = true;
   if (flags & recordFlag.keep) terms.keep = true;
+  if (isFollowUpType(flags & recordFlag.type)) {
+    if (notBefore & maxFollowUps) terms.number = notBefore & maxFollowUps;
+    if (notBefore >> numberBits) terms.codeIndex = notBefore >> numberBits;
+    if (rejectAt > 0) terms.occurrence = rejectAt;
+    return terms;
+  }
   if (notBefore > 0) terms.notBefore = recordTimeRange(date).first + notBefore - 1;
   if (rejectAt > 0) terms.rejectAt = recordTimeRange(date).first + rejectAt - 1;
   return terms;

@@ -25,7 +25,7 @@ import { applyStandings, demotedIn, isDemotionDue, scoreTurn } from "./membershi
 import { pruneFormerKeys, slashOffenders } from "./membership/validator-set-changes.ts";
 import { nextBlockDue } from "./next-block.ts";
 import { openPayments, type Payments } from "./payments/message-execution.ts";
-import { closeDays } from "./payments/open-days.ts";
+import { closeDays, openDaysAt, retentionTimeOf } from "./payments/open-days.ts";
 import { commitResolutions, followGovernance } from "./pending/execution.ts";
 import { isRoundDue } from "./pending/queue-release.ts";
 import { PendingTable } from "./pending/table.ts";
@@ -243,7 +243,8 @@ export function openLedger(
     accounts,
     pending: table,
     keptIds,
-    idKeptFor: (bank, id, usedAt) => Math.max(keptIds.dateOf(bank, id), lastCoveredDate(times, usedAt, time)),
+    idKeptFor: (bank, id, usedAt) =>
+      Math.max(keptIds.dateOf(bank, id), lastCoveredDate(times, usedAt, agesFrom(state, time))),
     history,
     begin,
     apply: (batch, authentic) => requireCurrent().payments.apply(batch, authentic),
@@ -315,9 +316,11 @@ function finishPayments(
   return { resolutions, counters: { queueRounds, settledPayments, keyCounts } };
 }
 
+const agesFrom = ({ calendars }: ChainState, time: number) => retentionTimeOf(openDaysAt(calendars, time), time);
+
 /** Returns the retention marks after this block, and the state with the banks' counts of keys at them. */
 function retain(state: ChainState, before: Position["times"], header: Block["header"]) {
-  const times = advanceRetention(before, header, state);
+  const times = advanceRetention(before, header, state, agesFrom(state, header.time));
   if (times === before) return { state, times };
   return { state: { ...state, keyCounts: followRetention(state.keyCounts, times, header.height) }, times };
 }

@@ -17,8 +17,9 @@ import type { ReceiptSource } from "./proofs/receipt-tree.ts";
 export interface Closing {
   /** ISO 4217 alphabetic code. */
   readonly currency: string;
-  /** yyyymmdd. */
+  /** Of the day that has closed, and of the one that this block begins, yyyymmdd. */
   readonly date: number;
+  readonly nextDate: number;
   /** Every account of the currency, ascending, in minor units. Held money is part of the debtor's balance. */
   readonly balances: readonly (readonly [account: number, balance: number])[];
 }
@@ -46,9 +47,10 @@ function encodeResolutions(resolutions: readonly Resolution[]) {
 
 function writeClosings(out: Writer, closings: readonly Closing[]): void {
   out.u16(closings.length);
-  for (const { currency, date, balances } of closings) {
+  for (const { currency, date, nextDate, balances } of closings) {
     out.u16(currencyOf(currency)?.numeric ?? 0);
     out.u32(date);
+    out.u32(nextDate);
     out.u32(balances.length);
     for (const [account, balance] of balances) {
       out.u32(account);
@@ -88,7 +90,7 @@ export function writeChainReceipts(out: Writer, { resolutions, closings }: Chain
 
 /** Returns the bytes that `writeChainReceipts` writes. */
 export const chainReceiptsLength = ({ resolutions, closings }: ChainReceipts): number =>
-  closings.reduce((sum, { balances }) => sum + 10 + 13 * balances.length, 6) +
+  closings.reduce((sum, { balances }) => sum + 14 + 13 * balances.length, 6) +
   (resolutionLength + 1) * resolutions.length;
 
 /** Returns undefined for bytes that `writeChainReceipts` would not write. */
@@ -112,6 +114,7 @@ export function readChainReceipts(input: Reader): ChainReceipts | undefined {
 function readClosing(input: Reader): Closing | undefined {
   const currency = currencyByNumber(input.u16())?.code;
   const date = input.u32();
+  const nextDate = input.u32();
   const balances: [number, number][] = [];
   for (let left = input.u32(); left > 0; left--) {
     const account = input.u32();
@@ -120,5 +123,5 @@ function readClosing(input: Reader): Closing | undefined {
     if (input.failed || sign > Math.min(1, units)) return undefined;
     balances.push([account, sign === 1 ? -units : units]);
   }
-  return currency === undefined ? undefined : { currency, date, balances };
+  return currency === undefined ? undefined : { currency, date, nextDate, balances };
 }

@@ -9,6 +9,7 @@ import type { Governance } from "./governance/transaction.ts";
 import { type BeaconState, firstBeacon } from "./membership/leader-election-beacon.ts";
 import { initialReputation, type Reputation, type Standing } from "./membership/leader-reputation.ts";
 import type { Calendar } from "./payments/business-days.ts";
+import type { SecondReference } from "./payments/second-reference.ts";
 import { initialShareTerms, type ShareTerms } from "./shares/allocation.ts";
 import { type KeyCounts, noKeyCounts } from "./shares/key-counts.ts";
 import { cardId } from "./sites/card.ts";
@@ -20,6 +21,7 @@ export interface InstitutionState {
   readonly certificateSubject: string;
   readonly suspended: boolean;
   readonly lei?: string | undefined;
+  readonly secondReference?: SecondReference | undefined;
   /** Agents for which the institution sends and receives payments (`partySchema`). Absent if there are none. */
   readonly reachableParties?: readonly string[] | undefined;
   /** Recent keys, oldest first. Each is valid until block time `until`, ms, and never used again. Absent if none. */

@@ -12,6 +12,7 @@ import { leiSchema } from "./accounts/lei.ts";
 import { checkSecondKeys } from "./accounts/second-keys.ts";
 import { dayMs, duplicateWindowDays } from "./executed-keys/duplicate-window.ts";
 import { maxLearners, maxMembers } from "./membership/seat-limits.ts";
+import { secondReferences } from "./payments/second-reference.ts";
 import { protocolSchema } from "./protocol-version.ts";
 import { shareSchema, shareTermsSchema } from "./shares/allocation.ts";
 import { checkSeatsAsGranted, checkSitesDisjoint, hasPrefixOf, maxSites, type Site, siteSchema } from "./sites/site.ts";
@@ -121,6 +122,8 @@ export const institutionSchema = z.strictObject({
   certificateSubject: z.string().max(256).default(""),
   /** Legal Entity Identifier, by which the other banks screen the institution. */
   lei: leiSchema.optional(),
+  /** Absent: `TxId`. It is on the chain so that all gateways, and a payment's receiver, derive the same keys. */
+  secondReference: z.enum(secondReferences).optional(),
   /** Agents for which the institution sends and receives payments. Absent if there are none. */
   reachableParties: z.array(partySchema).max(maxReachableParties).optional(),
   /** Absent if no delegate signs for the institution. */

@@ -54,6 +54,7 @@ const proveBalances = (then: RecentState, accounts: Accounts, leaves: Uint8Array
   directory: encodeDirectory(then, accounts),
   directoryPath: componentPath(then.tree, "institutions"),
   labels: utf8ToBytes(canonicalJson(then.state.accountLabels)),
+  calendars: utf8ToBytes(canonicalJson(then.state.calendars)),
   leaves,
 });
 

@@ -28,6 +28,7 @@ const correctable: readonly Action["kind"][] = [
   "configure-account",
   "route-parties",
   "set-lei",
+  "set-second-reference",
   "set-duplicate-window",
   "require-second-keys",
   "set-governance",

@@ -37,7 +37,7 @@ const digestSchema = z
   .regex(/^[0-9a-f]{64}$/)
   .transform(digest);
 const { region, id, blsKey, peerKey, proofOfPossession } = memberSchema.shape;
-const { bic, key, lei, reachableParties } = institutionSchema.shape;
+const { bic, key, lei, secondReference, reachableParties } = institutionSchema.shape;
 const { governance, faultModel, expiryWindow, duplicateWindow, zones } = genesisSchema.shape;
 
 const standings = z
@@ -117,6 +117,7 @@ const chainState = z.strictObject({
         certificateSubject: z.string().max(256),
         suspended: z.boolean(),
         lei,
+        secondReference,
         reachableParties,
         retired: z
           .array(z.strictObject({ key, until: count }))

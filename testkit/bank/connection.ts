@@ -26,6 +26,7 @@ export interface FeedEntry {
   readonly uetrs: readonly string[];
   readonly xml: string;
   readonly deadline?: string;
+  readonly cycle?: string;
 }
 
 /** No complete response arrived. The request may have taken effect nevertheless. */

@@ -10,7 +10,7 @@ import { BANKS, bankSeed, delegateSeed, testDirectory } from "../../gateway/test
 import { ed25519Signer } from "../../lib/keys/ed25519.ts";
 import { temporaryFolder } from "../../lib/testing/temporary-folder.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
-import { messageKey } from "../../protocol/codec/payment-message.ts";
+import { creditTransfer, messageKey, parseMessage, readRecord } from "../../protocol/codec/payment-message.ts";
 import { idOf, type PendingPayment } from "../../protocol/codec/pending-payment.ts";
 import { decodePrivatePayload } from "../../protocol/codec/private-payload.ts";
 import type { GenesisDocument } from "../../protocol/ledger/genesis.ts";
@@ -71,8 +71,12 @@ function genesisOf({ time = Date.now(), euro, delegateDayLimit, otherBanks = 0 }
 /** True if a gateway's answer waits for this message's block. */
 export function isAwaited(message: Uint8Array, payload: Uint8Array): boolean {
   if (Buffer.from(payload).includes('"reason":{"code"')) return true;
+  const parsed = parseMessage(message);
+  const isSigned = parsed.kind === "ok" && parsed.value.header.kind === creditTransfer;
+  if (isSigned && readRecord(parsed.value.records, 0).type === "cancel") return true;
   const items = decodePrivatePayload(payload);
   const first = items.kind === "ok" && items.value[0] ? readPrivateFields(items.value[0].content) : undefined;
+  if (/^(pacs\.00[24]|camt\.0(56|29))/.test(first?.version ?? "")) return true;
   return first?.filePayments !== undefined && Buffer.from(message).includes(Buffer.from(messageKey(first.messageId)));
 }
 
@@ -84,7 +88,7 @@ export class SteppedSwarm {
   readonly submissions: { seat: string; message: Uint8Array; private: Uint8Array }[] = [];
   /** Forges, delays or withholds each private payload that a seat serves. */
   forgePrivate: ((content: Uint8Array, seat: string) => Uint8Array | Promise<Uint8Array>) | undefined;
-  /** Gives a block of its own to each message that a gateway's answer waits for: a refusal, or a first part. */
+  /** Gives a block of its own to each message that a gateway's answer waits for: a refusal, follow-up, cancellation or first part. */
   settlesAwaited = true;
   validator: SteppedValidator;
   readonly #proxies: Served[] = [];

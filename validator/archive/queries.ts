@@ -145,6 +145,20 @@ export async function findArchivedPayment(snapshot: ArchiveSnapshot, query: Rece
   return best && { ...best, height: toHeight(best.block.height), state: stateOf(best, best.block.height) };
 }
 
+/** Finds the record with a follow-up's number, whatever became of it. */
+export async function findArchivedFollowUp(
+  snapshot: ArchiveSnapshot,
+  sender: number,
+  reference: Uint8Array,
+): Promise<PaymentState> {
+  const hasNumber = (each: PaymentReceipt) =>
+    each.sender === sender && matchesAt(each.record, recordOffset.reference, reference, 16);
+  const found = await search(snapshot, indexHash("reference", reference), sender, (block) =>
+    paymentReceipts(block).filter(hasNumber).toArray().at(-1),
+  );
+  return found ? stateOf(found, found.block.height) : { kind: "unknown" };
+}
+
 /** Of one block's receipts with a key, returns the one that leaves a payment pending, or else the last. */
 function pickReceipt(receipts: readonly PaymentReceipt[]): PaymentReceipt | undefined {
   const newest = receipts.findLast(({ code }) => isPending(code));

@@ -26,10 +26,10 @@ test("an altered second signature leaves a block's leaf and exported bookings un
   const altered = (bytes: Uint8Array) => Uint8Array.from(bytes).fill(0, -500);
   const genuine = blockOf(message, request);
   expect(await hasAlteredSignature([genuine])).toBe(false);
-  expect(bookBlock([], genuine)).toHaveLength(header.count);
+  expect(bookBlock({ accounts: [], dates: {} }, genuine)).toHaveLength(header.count);
   for (const block of [blockOf(altered(message), request), blockOf(message, altered(request))]) {
     expect(blockLeaf(block)).toEqual(blockLeaf(genuine));
-    expect(bookBlock([], block)).toEqual(bookBlock([], genuine));
+    expect(bookBlock({ accounts: [], dates: {} }, block)).toEqual(bookBlock({ accounts: [], dates: {} }, genuine));
     expect(await hasAlteredSignature([genuine, block])).toBe(true);
   }
 });

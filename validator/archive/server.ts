@@ -26,6 +26,7 @@ import type { ArchiverConfig } from "./config.ts";
 import type { Destination } from "./destination.ts";
 import {
   archivedSettlements,
+  findArchivedFollowUp,
   findArchivedMessage,
   findArchivedPayment,
   findArchivedPending,
@@ -99,6 +100,7 @@ function createReadServices({ chain, serving }: ServedArchive): ReadServices {
     status: () => ({ settledHeight: current().head.height }),
     message: (...query) => read((snapshot) => findArchivedMessage(snapshot, ...query)),
     payment: async (sender, keys) => (await find({ ...keys, sender }))?.state ?? { kind: "unknown" },
+    followUp: (sender, reference) => read((snapshot) => findArchivedFollowUp(snapshot, sender, reference)),
     received: (receiver, query) =>
       find(query, receiver).then((found) => found && { sender: found.sender, state: found.state }),
     pending: async (_, payments) => payments.map(() => false),

@@ -66,6 +66,7 @@ export function createChainView(
         key,
         certificateSubject,
         ...(institution.lei && { lei: institution.lei }),
+        ...(institution.secondReference && { secondReference: institution.secondReference }),
         suspended,
         reachableParties,
         keys,

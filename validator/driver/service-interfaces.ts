@@ -192,6 +192,7 @@ export interface DirectoryInstitution {
   /** Distinguished name of its client certificate, e.g. `CN=gateway,O=Bank A,C=DE`; "" if none is registered. */
   readonly certificateSubject: string;
   readonly lei?: string;
+  readonly secondReference?: string;
   readonly suspended: boolean;
   /** Agents for which the institution sends and receives payments (`partySchema`). */
   readonly reachableParties: readonly string[];
@@ -452,6 +453,8 @@ export interface ValidatorServices {
   message(institution: number, messageKey: Uint8Array): Promise<MessageState>;
   /** Finds a payment that settled within the horizon, or else one that waits or was rejected recently. */
   payment(institution: number, keys: PaymentKeys): Promise<PaymentState>;
+  /** Finds the record that has used up a follow-up's number within the horizon, or holds it while it is pending. */
+  followUp(institution: number, reference: Uint8Array): Promise<PaymentState>;
   /** Like `payment`, for its receiver. Undefined if there is none, or once `signal` aborts. */
   received(institution: number, query: ReceivedQuery, signal: AbortSignal): Promise<ReceivedPayment | undefined>;
   paidAt(institution: number, payments: readonly PaymentKeys[]): Promise<readonly KeyUse[]>;

@@ -147,6 +147,8 @@ export interface SubmittedPayment {
   readonly amount: number;
   /** Names of its UETR and second reference, which are equal only for equal keys of one institution. */
   readonly keys?: readonly string[];
+  /** Names the number that it claims as a follow-up. */
+  readonly number?: string | undefined;
 }
 
 export interface SubmittedMessage {

@@ -144,6 +144,7 @@ function paymentsOf(options: MessageOptions): SubmittedMessage["payments"] {
     debtor,
     creditor,
     amount,
+    number: options.terms?.number ? toHex(options.terms.reference!) : undefined,
     keys: [`UETR ${institution} ${uetrsOf} ${i}`, `reference ${institution} ${referencesOf} ${i}`],
   }));
 }

@@ -34,6 +34,7 @@ npx swarm --version
 npx swarm check --today manifests/samples/pacs.008.001.02.xml
 npx swarm submit --today manifests/samples/camt.056.xml
 npx swarm submit --today manifests/samples/pacs.004.xml
+npx swarm payments FIRST-PAYMENT --as QSWADEFFXXX | grep "return"
 npx swarm status quickstart | grep "tolerates 1 of 4 validators"
 npx swarm scale quickstart --replicas 7 --wait
 npx swarm explain quickstart

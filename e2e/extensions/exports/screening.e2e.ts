@@ -1,10 +1,12 @@
 /** Screening with the real matcher, over mutual TLS. The first gateway holds in an outage, and the second refuses. */
+
 import { randomUUID } from "node:crypto";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, expect, vi } from "vitest";
 import { saveCredentials } from "../../../devnet/sites/site.ts";
-import { outcomesIn, writeCancellationRequest, writeInstant } from "../../../gateway/testing/instant-fixtures.ts";
+import { writeRecall } from "../../../gateway/testing/follow-up-documents.ts";
+import { outcomesIn, writeInstant } from "../../../gateway/testing/instant-fixtures.ts";
 import { writeFile } from "../../../gateway/testing/pacs008-fixtures.ts";
 import { issueCertificate, makeAuthority } from "../../../lib/testing/certificates.ts";
 import { type Bank, openBank } from "../../../testkit/bank.ts";
@@ -136,7 +138,7 @@ scenario("only the debtor's desk decides, and the creditor is not notified", asy
   const tries = [payer, payee, foreigner].map((bank) => decide(bank, pendingId, "release"));
   expect((await Promise.all(tries)).map(({ status }) => status)).toEqual([403, 403, 404]);
   expect((await officer.at(0).post(order([unlisted]).xml)).status).toBe(403);
-  expect((await payer.at(0).post(writeCancellationRequest({ uetr }))).body).toContain("only your compliance desk");
+  expect((await payer.at(0).post(writeRecall({ uetr }))).body).toContain("only your compliance desk");
   expect(await payee.at(0).get("/pending")).toEqual({ payments: [] });
   expect((await payee.at(0).send(`/payments/${uetr}`)).status).toBe(404);
 });

@@ -11,10 +11,11 @@ import { buildAgentTransaction } from "../../../protocol/ledger/governance/trans
 import { encodeNettedProof, proveCycle } from "../../../protocol/ledger/netting/proof.ts";
 import { agent, base64, entry, netIn, signCycle } from "../../../protocol/ledger/testing/netting.ts";
 import { scenario } from "../../../testkit/scenario.ts";
+import { groupOf } from "../../../testkit/swarm/netting-group.ts";
 import { banks, openingBalance } from "../../../testkit/swarm/three-banks.ts";
 import { startSwarm } from "../../../testkit/swarm.ts";
 import { eventually } from "../../../testkit/wait.ts";
-import { genesis, groupOf } from "./netting-swarm.ts";
+import { genesis } from "./netting-swarm.ts";
 
 scenario("a group is opened, prefunded, settled, verified, exported and closed from the command line", async () => {
   await using swarm = await startSwarm("quickstart", { genesis, gateway: { replicas: 0 } });

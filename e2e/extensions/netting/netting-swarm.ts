@@ -3,21 +3,17 @@ import assert from "node:assert/strict";
 import { hash, randomUUID } from "node:crypto";
 import { expect } from "vitest";
 import { type TestPayment, writeFile } from "../../../gateway/testing/pacs008-fixtures.ts";
-import { hpkePublicKey } from "../../../lib/keys/hpke.ts";
 import type { AgentSettings } from "../../../netting/config.ts";
-import { base64, keyNamed } from "../../../protocol/ledger/testing/netting.ts";
-import { decodeGroups } from "../../../protocol/netting/group.ts";
+import { keyNamed } from "../../../protocol/ledger/testing/netting.ts";
 import type { Bank } from "../../../testkit/bank.ts";
 import { lazy, useSwarm } from "../../../testkit/scenario.ts";
-import { commandLine } from "../../../testkit/swarm/command-line.ts";
-import { govern, oneGovernor } from "../../../testkit/swarm/governance.ts";
+import { oneGovernor } from "../../../testkit/swarm/governance.ts";
+import { agentPort, groupOf } from "../../../testkit/swarm/netting-group.ts";
 import type { Pod } from "../../../testkit/swarm/pods.ts";
-import { reservePorts } from "../../../testkit/swarm/ports.ts";
 import { banks, threeBanks } from "../../../testkit/swarm/three-banks.ts";
-import type { Swarm, SwarmOptions } from "../../../testkit/swarm.ts";
+import type { SwarmOptions } from "../../../testkit/swarm.ts";
 import { eventually } from "../../../testkit/wait.ts";
 
-export const agentPort = (await reservePorts()).base;
 export const writerPort = (bank: number) => agentPort + 1 + bank;
 /** Each bank's, in cents. */
 export const prefunding = 50_000_000_000;
@@ -56,36 +52,6 @@ export function clientOf(bank: Bank) {
     reaches: (one: TestPayment, wanted: string, ms?: number) =>
       eventually(async () => expect(await status(one)).toBe(wanted), ms),
     feed: async (kind: string) => (await bank.feed("netting")).filter((entry) => entry.kind === kind),
-  };
-}
-
-/** Saves the key files that commands need. `tls`: the certificate with which they call the validators. */
-export async function groupOf(swarm: Swarm, tls = swarm.tlsFiles) {
-  const { save, run } = commandLine(swarm.cluster);
-  const { settlement } = swarm.validator(0);
-  const seeds = await swarm.seeds();
-  for (const bic of banks) save(`${bic}.key`, seeds.get(bic)!);
-  save("trail.key", hash("sha256", "auditor"));
-  save("trail.pub", base64(await hpkePublicKey(hash("sha256", "auditor", "buffer"))));
-  const urls = swarm.validators().map(({ url }) => url);
-  const access = `--validator ${urls.join(" ")} --cert ${tls.cert} --key ${tls.key} --ca ${tls.ca}`;
-  const call = (line: string) => run(`swarm netting ${line} ${access}`);
-  const decide = async (line: string) => govern(swarm, await run(`swarm netting ${line}`));
-  return {
-    save,
-    run,
-    access,
-    call,
-    decide,
-    /** `limits`: of a member's payments and cycles, as `PAYMENT:CYCLE`. */
-    open(agentKey: string, limits: string, options: string) {
-      const parties = `--agent https://127.0.0.1:${agentPort} --agent-key ${agentKey} --auditor-key trail.pub`;
-      const members = banks.map((bic) => `${bic}:${limits}`).join(" ");
-      return decide(`open retail --currency EUR ${parties} --member ${members} ${options}`);
-    },
-    order: (bank: number, line: string) => call(`${line} --as ${banks[bank]} --sign ${banks[bank]}.key`),
-    state: async () => decodeGroups((await settlement.getNetting({})).groups)![0]!,
-    account: async (institution: number) => (await settlement.getAccounts({ institution })).accounts[0]!,
   };
 }
 

@@ -17,10 +17,11 @@ import { exportTlsSecret, institutionKeys } from "../../../operator/objects/name
 import { keyNamed } from "../../../protocol/ledger/testing/netting.ts";
 import { scenario, step, useCleanup, useSwarm } from "../../../testkit/scenario.ts";
 import { readManifest } from "../../../testkit/swarm/manifests.ts";
+import { agentPort, groupOf } from "../../../testkit/swarm/netting-group.ts";
 import { objectsOf } from "../../../testkit/swarm/objects.ts";
 import { banks } from "../../../testkit/swarm/three-banks.ts";
 import { eventually } from "../../../testkit/wait.ts";
-import { agentPort, clientOf, fileOf, genesis, groupOf, payment } from "./netting-swarm.ts";
+import { clientOf, fileOf, genesis, payment } from "./netting-swarm.ts";
 
 const prover = await developmentProver();
 /** As in the image, the bundled agent finds its prover on the PATH. */

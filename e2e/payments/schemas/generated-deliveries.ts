@@ -27,7 +27,7 @@ export function deliverGenerated(message: string, random: (below: number) => num
     const { transfer } = parsed;
     return transfer.transactions.map((transaction) => {
       const item = { salt: zeros, content: Buffer.from(writePrivateFields(transfer, transaction, true)) };
-      const payment = toSettledPayment({ ...record, type: transfer.type.recordType }, item, 0, directory);
+      const payment = toSettledPayment({ ...record, type: transfer.type.recordType }, item, 0, 0, directory);
       if (payment.fields === undefined) throw new Error(`the details are dropped: ${document}`);
       return [...writeDelivery({ messageId: "D", time: 0, payments: [payment] }).xml].join("");
     });

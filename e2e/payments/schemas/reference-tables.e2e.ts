@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { BUILT_IN_RELEASES } from "../../../gateway/iso20022/built-in-releases.ts";
 import { REASONS } from "../../../gateway/iso20022/reason-codes.ts";
+import { followUpCodes } from "../../../protocol/codec/follow-up.ts";
 import { currencies } from "../../../protocol/ledger/accounts/currencies.ts";
 import { receiptTable } from "../../../protocol/ledger/payments/receipt-codes.ts";
 import { install } from "../../../testkit/programs.ts";
@@ -22,6 +23,12 @@ test("every reason that a report can have is one of ExternalStatusReason1Code", 
   ]);
   expect(used.size).toBeGreaterThan(60);
   expect([...used.difference(codeSet("ExternalStatusReason1Code"))]).toEqual([]);
+});
+
+test("a record can name every reason of a return and of a cancellation", () => {
+  const listed = codeSet("ExternalReturnReason1Code").union(codeSet("ExternalCancellationReason1Code"));
+  expect([...listed.difference(new Set(followUpCodes))]).toEqual([]);
+  expect(new Set(followUpCodes).size).toBe(followUpCodes.length);
 });
 
 test("the currencies are those of ISO 4217's list one that have a minor unit", () => {

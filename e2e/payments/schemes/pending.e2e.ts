@@ -1,11 +1,12 @@
 /** Held, queued and scheduled payments as banks see them, at two gateways of which only one has the delegate's key. */
+
 import { randomUUID } from "node:crypto";
 import { connect } from "node:http2";
 import { beforeAll, expect, onTestFinished, test, vi } from "vitest";
+import { writeRecall } from "../../../gateway/testing/follow-up-documents.ts";
 import { openFeed, openSubmission } from "../../../gateway/testing/grpc-client.ts";
 import {
   outcomesIn,
-  writeCancellationRequest,
   writeDecision,
   writeInstant,
   writeStatusRequest,
@@ -188,7 +189,7 @@ test("a copy of a queued payment is neither paid nor rejected, and funds settle 
 test("a camt.056 cancels a queued or scheduled payment, and its copy spares the replacement", async () => {
   for (const payment of [{ amount: "9000.00" }, { date: utcDayOf(Date.now() + 3 * 86_400_000) }]) {
     const { uetr } = await order(payment);
-    const recall = writeCancellationRequest({ uetr });
+    const recall = writeRecall({ uetr });
     expect((await payerElsewhere.post(recall)).body).toContain("CNCL");
     expect(await reportOn(payer, uetr, 1)).toBe("DS02");
     await order({ ...payment, uetr });
@@ -198,13 +199,13 @@ test("a camt.056 cancels a queued or scheduled payment, and its copy spares the 
   const first = await payer.get("/pending?limit=1");
   const second = await payer.get(`/pending?after=${encodeURIComponent(first.next)}`);
   expect([...first.payments, ...second.payments]).toMatchObject([{ waitsFor: "funds" }, { waitsFor: "date" }]);
-  for (const { uetr } of [...first.payments, ...second.payments]) await payer.post(writeCancellationRequest({ uetr }));
+  for (const { uetr } of [...first.payments, ...second.payments]) await payer.post(writeRecall({ uetr }));
   expect(await payer.get("/pending")).toEqual({ payments: [] });
 });
 
 test("CNCL is said only of the file that a recall names, and an outdated recall cancels nothing", async () => {
   const first = await order({ amount: "9000.00" });
-  const recall = writeCancellationRequest(first);
+  const recall = writeRecall(first);
   expect((await payer.post(recall.replace(/<CreDtTm>\d+-\d+-\d+/, "<CreDtTm>2020-01-01"))).body).toContain("DT05");
   expect((await payer.post(recall)).body).toContain("CNCL");
   const second = await order({ amount: "9000.00", uetr: first.uetr });
@@ -216,7 +217,7 @@ test("a queued pacs.009 is cancelled by its UETR alone", async () => {
   const transfer = sample("pacs.009", { USD: "EUR" });
   expect(await answerTo(payer, transfer, "?wait=30")).toBe("PDNG");
   const uetr = /<UETR>([^<]+)/.exec(transfer)![1]!;
-  expect((await payer.post(writeCancellationRequest({ uetr }))).body).toContain("CNCL");
+  expect((await payer.post(writeRecall({ uetr }))).body).toContain("CNCL");
 });
 
 test("another bank's waiting payment with the same UETR does not hide one that was received", async () => {
@@ -225,7 +226,7 @@ test("another bank's waiting payment with the same UETR does not hide one that w
   const paid = writeFile({ messageId: newId(), instructingAgent: newYork, payments });
   expect(await answerTo(third, paid, "?wait=30")).toBe("ACSC");
   expect(await payee.get(`/payments/${uetr}`)).toMatchObject({ status: "ACSC", from: newYork });
-  await payer.post(writeCancellationRequest({ uetr }));
+  await payer.post(writeRecall({ uetr }));
 });
 
 test("a payment is returned in full once, also if the returns do not state its amount", async () => {
@@ -244,7 +245,7 @@ test("a report names the business date, and a recall of a settled payment is del
   const { businessDate } = (await payer.get("/accounts")).accounts[0];
   expect(businessDate).not.toBe(date);
   expect((await payer.entry("reports", settled.uetr)).xml).toContain(`<FctvIntrBkSttlmDt><Dt>${businessDate}<`);
-  expect((await payer.post(writeCancellationRequest(settled))).status).toBe(202);
+  expect((await payer.post(writeRecall(settled))).status).toBe(202);
   await eventually(async () =>
     expect((await payee.feed("feed")).filter(({ xml }) => xml.includes("FIToFIPmtCxlReq"))).toMatchObject([
       { xml: expect.stringContaining(settled.uetr) },

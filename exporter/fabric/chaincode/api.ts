@@ -19,6 +19,8 @@ export interface FabricBooks extends JournalState {
 export interface BlockTotals {
   readonly height: number;
   readonly bookings: number;
+  /** The business date, yyyymmdd, of each currency that it has booked. */
+  readonly dates: Readonly<Record<string, number>>;
   /** Each account's index and the change of its balance, minor units. */
   readonly changes: readonly (readonly [number, number])[];
 }

@@ -67,7 +67,13 @@ function totalsOf(bookings: readonly Booking[]): BlockTotals[] {
       if (debit !== "outside") sums.set(debit, (sums.get(debit) ?? 0n) - BigInt(amount));
       if (credit !== "outside") sums.set(credit, (sums.get(credit) ?? 0n) + BigInt(amount));
     }
-    return { height, bookings: ofBlock.length, changes: [...sums].map(([account, sum]) => [account, Number(sum)]) };
+    const dates = Object.fromEntries(ofBlock.map(({ currency, date }) => [currency, date]));
+    return {
+      height,
+      bookings: ofBlock.length,
+      dates,
+      changes: [...sums].map(([account, sum]) => [account, Number(sum)]),
+    };
   });
 }
 

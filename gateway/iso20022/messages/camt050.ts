@@ -5,7 +5,7 @@ import { optionalXml } from "../escape.ts";
 import { accountId, agent, group, PAYMENT_ID, text, UNSUPPORTED, within } from "../field-mapping.ts";
 import { formatDate, formatTime } from "../field-validation.ts";
 import type { OrderType } from "../message-type.ts";
-import { keyByIdentifier, typedKey } from "../payment-keys.ts";
+import { keyByIdentifier, keyOfStatedUetr } from "../payment-keys.ts";
 import { type AccountName, amountXml, referencesXml } from "../writers/delivery.ts";
 
 const kind = "camt.050";
@@ -50,7 +50,7 @@ export const camt050: OrderType = {
   },
   keys(bank, transaction, place) {
     const reference = keyByIdentifier(kind, bank, transaction, place);
-    return { uetr: transaction.uetr ? typedKey(kind, transaction.uetr) : reference, reference };
+    return { uetr: transaction.uetr ? keyOfStatedUetr(kind, transaction.uetr) : reference, reference };
   },
   route(participants, sender, transaction, currency = "") {
     const isOther = (name: string | undefined) => name !== undefined && participants.agent(name) !== sender;

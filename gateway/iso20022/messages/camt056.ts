@@ -1,70 +1,41 @@
-/** camt.056: a request to cancel a payment that waits, or to return one that has settled. */
-import { ASSIGNMENT, noticeTransaction, noticeType } from "../case-messages.ts";
-import { AGENTS, group, text, UNSUPPORTED, within } from "../field-mapping.ts";
-import type { CreditTransfer, OrderType } from "../message-type.ts";
-import { type OriginalPayment, originalOf } from "../original-payment.ts";
-import { emptyTransaction } from "../pacs008/types.ts";
+/** camt.056: requests to cancel payments that wait, or to return those that have settled. */
+import { ASSIGNMENT, NO_ASSIGNEE, noticeList, noticeTransaction, noticeType, UNROUTED } from "../case-messages.ts";
+import { AGENTS, group, reason, text, within } from "../field-mapping.ts";
+import type { OrderType } from "../message-type.ts";
+import type { OriginalPayment } from "../original-payment.ts";
 import { type KeyProfile, keysOf, type PaymentKeys } from "../payment-keys.ts";
-import { pacs004 } from "./pacs004.ts";
+import { keyOfReturnId } from "./pacs004.ts";
 import { institutionTransferKeys } from "./pacs009.ts";
 
+const notice = noticeType("camt.056", ["FIToFIPmtCxlReq", "Undrlyg", "TxInf", "CxlId"]);
+
 export const camt056: OrderType = {
-  ...noticeType("camt.056", ["FIToFIPmtCxlReq", "Undrlyg", "TxInf", "CxlId"]),
+  ...notice,
+  followsUp: "recall",
   versions: [8, 9, 10, 11],
   usualVersion: 8,
   mapping: {
     Assgnmt: ASSIGNMENT,
     Case: { role: "group-details", children: { Id: group("caseId") } },
-    Undrlyg: within({
-      OrgnlGrpInfAndCxl: UNSUPPORTED,
+    Undrlyg: noticeList("OrgnlGrpInfAndCxl", "CxlRsnInf", {
       TxInf: noticeTransaction({
         CxlId: text("transactionId"),
         Case: within({ Id: text("caseId") }),
+        CxlRsnInf: reason(text),
         OrgnlTxRef: within(AGENTS),
       }),
     }),
   },
+  // The assignee may be the scheme's operator. The original then says where the recall goes.
+  route(participants, sender, ...rest) {
+    const route = notice.route(participants, sender, ...rest);
+    return route === NO_ASSIGNEE ? { debtor: UNROUTED, creditor: UNROUTED, currency: "" } : route;
+  },
 };
 
-export interface Recall {
-  readonly messageId: string;
-  /** The header's `Fr` and the `Assgnr`, named like agents. Neither is verified yet. */
-  readonly sender: string | undefined;
-  readonly assigner: string | undefined;
-  /** Of its creation, YYYY-MM-DD. */
-  readonly date: string;
-  readonly cancellationId: string | undefined;
-  readonly caseId: string | undefined;
-  readonly original: OriginalPayment;
-  readonly originalCreationTime: string | undefined;
-}
-
-/** Returns what a valid camt.056 recalls; undefined for any other document. */
-export function recallOf(parsed: { readonly kind: string; readonly transfer?: CreditTransfer }): Recall | undefined {
-  if (parsed.transfer?.type !== camt056) return undefined;
-  const {
-    header,
-    group: all,
-    transactions: [one],
-    findings,
-  } = parsed.transfer;
-  if (one === undefined || findings.length + one.findings.length > 0) return undefined;
-  return {
-    messageId: all.messageId ?? "",
-    sender: header.sender,
-    assigner: all.instructingAgent,
-    date: one.settlementDate ?? "",
-    cancellationId: one.transactionId,
-    caseId: one.caseId ?? all.caseId,
-    original: originalOf(all, one),
-    originalCreationTime: one.originalCreationTime,
-  };
-}
-
 /** Returns the ledger's keys of a payment that `bank` sent. That of a return needs its `RtrId` as `OrgnlTxId`. */
-export function keysOfOriginal(bank: KeyProfile, { original }: Pick<Recall, "original">): PaymentKeys {
+export function keysOfOriginal(bank: KeyProfile, original: OriginalPayment): PaymentKeys {
   const { version = "", transactionId, debtorAgent } = original;
-  if (version.startsWith("pacs.004"))
-    return pacs004.keys(bank, { ...emptyTransaction(), transactionId, debtorAgent }, () => "");
+  if (version.startsWith("pacs.004")) return { uetr: transactionId && keyOfReturnId(bank, transactionId, debtorAgent) };
   return (version.startsWith("pacs.009") ? institutionTransferKeys : keysOf)(bank, original);
 }

@@ -1,13 +1,26 @@
 /** pacs.002 from a bank: its decisions on payments that are held for it. */
-import { AGENTS, GROUP_HEADER, group, ORIGINAL_PAYMENT, originalMessage, text, within } from "../field-mapping.ts";
+import { acceptedWithoutPosting } from "../../../protocol/codec/decision-record.ts";
+import {
+  AGENTS,
+  GROUP_HEADER,
+  group,
+  ORIGINAL_PAYMENT,
+  originalMessage,
+  reason,
+  text,
+  within,
+} from "../field-mapping.ts";
 import type { RequestType } from "../message-type.ts";
 import { type OriginalPayment, originalOf } from "../original-payment.ts";
 import type { GroupHeader, Transaction } from "../pacs008/types.ts";
 import type { Finding } from "../reason-codes.ts";
 
 export interface Decision {
-  readonly verdict: "accept" | "reject";
-  /** Four capital letters or digits for a rejection, else undefined. */
+  /** Undefined for a status that decides nothing. */
+  readonly verdict: "accept" | "reject" | undefined;
+  /** What it means once the payment was accepted without posting: ACCC, PDNG, BLCK or RJCT. */
+  readonly postingStatus: string | undefined;
+  /** Four capital letters or digits: the reason of a rejection, or `acceptedWithoutPosting`. */
   readonly reasonCode: string | undefined;
   readonly original: OriginalPayment;
 }
@@ -23,10 +36,12 @@ export interface Decisions {
 
 /** SCT Inst accepts with ACCP, FedNow with ACTC or ACWP, Pix with ACSP. */
 const ACCEPTING = ["ACCP", "ACTC", "ACSP", "ACSC", "ACWP", "ACCC"];
+/** FedNow's statuses that only follow ACWP: still under review, and blocked. */
+const AFTER_ACWP = ["PDNG", "BLCK"];
 /** "Reason has not been specified by agent". */
 const NO_REASON = "MS03";
 
-const reason = (field: typeof group | typeof text) => within({ Rsn: within({ Cd: field("reasonCode") }) });
+export const NO_DECISION = `a decision is RJCT or one of ${ACCEPTING.join(", ")}; ${AFTER_ACWP.join(" and ")} only follow ACWP`;
 
 export const pacs002: RequestType<Decisions> = {
   kind: "pacs.002",
@@ -40,6 +55,7 @@ export const pacs002: RequestType<Decisions> = {
     },
     TxInfAndSts: {
       role: "transaction",
+      partOf: (names, at) => (at <= names.indexOf("StsRsnInf") ? "parties" : undefined),
       children: { ...ORIGINAL_PAYMENT, TxSts: text("status"), StsRsnInf: reason(text), OrgnlTxRef: within(AGENTS) },
     },
   },
@@ -67,11 +83,13 @@ function decisionOf(all: GroupHeader, one: Partial<Transaction>, element: string
   const status = one.status ?? all.status;
   if (status === undefined) return { code: "CH21", element, message: "the status is missing" };
   const verdict = verdictOf(status);
-  if (verdict === undefined)
-    return { code: "CH16", element, message: `a decision is RJCT or one of ${ACCEPTING.join(", ")}` };
+  if (verdict === undefined && !AFTER_ACWP.includes(status)) return { code: "CH16", element, message: NO_DECISION };
   if ((verdictOf(all.status) ?? verdict) !== verdict)
     return { code: "CH16", element, message: "the status contradicts GrpSts" };
+  const original = originalOf(all, one);
+  if (status === acceptedWithoutPosting) return { verdict, postingStatus: undefined, reasonCode: status, original };
+  if (verdict === "accept") return { verdict, postingStatus: "ACCC", reasonCode: undefined, original };
   // A rejection stands whatever its reason.
-  const code = /^[A-Z0-9]{4}$/.exec(one.reasonCode ?? all.reasonCode ?? "")?.[0] ?? NO_REASON;
-  return { verdict, reasonCode: verdict === "reject" ? code : undefined, original: originalOf(all, one) };
+  const reasonCode = /^[A-Z0-9]{4}$/.exec(one.reasonCode ?? all.reasonCode ?? "")?.[0] ?? (verdict && NO_REASON);
+  return { verdict, postingStatus: status, reasonCode, original };
 }

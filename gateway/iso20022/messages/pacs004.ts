@@ -10,16 +10,17 @@ import {
   originalMessage,
   payment,
   REVERSED_AGENTS,
+  reason,
   text,
   within,
 } from "../field-mapping.ts";
 import { agentName } from "../field-validation.ts";
 import type { OrderType } from "../message-type.ts";
 import { parseDecimal } from "../money.ts";
-import { checkOriginalIsNamed } from "../original-payment.ts";
+import { checkOriginalIsNamed, withOriginalUetr } from "../original-payment.ts";
 import type { Transaction } from "../pacs008/types.ts";
-import { type KeyProfile, keyByIdentifier, typedKey, withoutPlaceholder } from "../payment-keys.ts";
-import { profileOf } from "../rulebook.ts";
+import { type KeyProfile, subjectOf, typedKey, withoutPlaceholder } from "../payment-keys.ts";
+import { deriveUetr, withVersion } from "../uetr.ts";
 import { paymentType, type SettledPayment } from "../writers/delivery.ts";
 
 const kind = "pacs.004";
@@ -33,25 +34,50 @@ const layout = {
   placeholders: () => ({ terms: "", parties: "" }),
 };
 
-function isOnlyReturn(bank: KeyProfile, { amount = "", originalAmount }: Transaction): boolean {
-  const isWhole = originalAmount !== undefined && parseDecimal(originalAmount) === parseDecimal(amount);
-  return isWhole || profileOf(bank)?.returns === "One";
+/** The UUID version of the key of a return without an `RtrId`. */
+const NO_ID_VERSION = 8;
+
+/** Returns the key of a return with this `RtrId`. Each agent has its own ids, but only the second half depends on it. */
+export function keyOfReturnId({ bic }: KeyProfile, id: string, agent: string | undefined): string {
+  const keyFor = (one: string | undefined) => typedKey(kind, deriveUetr(bic, id, one));
+  return keyFor(undefined).slice(0, 19) + keyFor(agent).slice(19);
 }
 
-/** A return that no other may follow uses up this key of its original, so the ledger rejects a second one. */
-export function keyOfOriginal(transaction: Transaction): string | undefined {
-  const { originalUetr, originalTransactionId, originalVersion, endToEndId } = transaction;
-  // An EndToEndId alone is the customer's, and repeats.
-  const original =
-    originalUetr ??
-    (withoutPlaceholder(originalTransactionId) && `${originalTransactionId}\0${withoutPlaceholder(endToEndId)}`);
-  const payee = agentName(transaction.creditorAgent ?? transaction.instructedAgent ?? "");
-  const isCover = /^pacs\.009/i.test(originalVersion ?? "");
-  return original && typedKey(kind, `${payee}\0${isCover}\0${original}`);
+/** These take a key's 16 bytes, which is all that the chain shows of an `RtrId`. */
+export const hasReturnId = (key: Uint8Array): boolean => key[6]! >> 4 !== NO_ID_VERSION;
+export const returnIdIn = (key: Uint8Array): Uint8Array => key.subarray(0, 8);
+
+/** Without an `RtrId`, what it says about its original and its amount identify it, whatever its MsgId. */
+function keyOfReturn(bank: KeyProfile, transaction: Transaction): string {
+  const { transactionId, debtorAgent, originalMessageId, originalVersion, instructedAgent, creditorAgent } =
+    transaction;
+  const id = withoutPlaceholder(transactionId);
+  if (id !== undefined) return keyOfReturnId(bank, id, debtorAgent);
+  const payee = agentName(instructedAgent ?? creditorAgent ?? "");
+  const terms = [
+    payee,
+    originalMessageId,
+    originalVersion,
+    parseDecimal(transaction.amount ?? ""),
+    transaction.currency,
+  ];
+  return withVersion(typedKey(kind, `${subjectOf(transaction)}${terms.join("\0")}`), NO_ID_VERSION);
+}
+
+const { write, ...common } = paymentType(layout);
+
+function withOriginal(payment: SettledPayment): SettledPayment {
+  const { fields, originalUetr } = payment;
+  return {
+    ...payment,
+    fields: fields && { ...fields, paymentType: withOriginalUetr(fields.paymentType, originalUetr) },
+  };
 }
 
 export const pacs004: OrderType = {
-  ...paymentType(layout),
+  ...common,
+  write: (delivery, profile) => write({ ...delivery, payments: delivery.payments.map(withOriginal) }, profile),
+  followsUp: "return",
   kind,
   versions: [9, 10, 11, 12, 13],
   usualVersion: 10,
@@ -60,24 +86,24 @@ export const pacs004: OrderType = {
   recordType: "return",
   mapping: {
     GrpHdr: GROUP_HEADER,
-    OrgnlGrpInf: { role: "group-details", children: originalMessage(group) },
+    OrgnlGrpInf: { role: "group-details", children: { ...originalMessage(group), RtrRsnInf: reason(group) } },
     TxInf: payment(layout.amount, {
       ...ORIGINAL_PAYMENT,
       RtrId: text("transactionId"),
       OrgnlIntrBkSttlmAmt: text("originalAmount"),
       RtrChain: within({ ...AGENTS, Cdtr: within({ Agt: agent(text("creditorBank")) }) }),
+      RtrRsnInf: reason(text),
       OrgnlTxRef: within(REVERSED_AGENTS),
     }),
   },
-  complete(transaction, { originalVersion }) {
+  complete(transaction, { originalMessageId, originalVersion, reasonCode }) {
     transaction.creditorAgent ??= transaction.creditorBank;
+    transaction.originalMessageId ??= originalMessageId;
     transaction.originalVersion ??= originalVersion;
+    transaction.reasonCode ??= reasonCode;
   },
   check: checkOriginalIsNamed,
-  keys: (bank, transaction, place) => ({
-    uetr: keyByIdentifier(kind, bank, transaction, place),
-    reference: isOnlyReturn(bank, transaction) ? keyOfOriginal(transaction) : undefined,
-  }),
+  keys: (bank, transaction) => ({ uetr: keyOfReturn(bank, transaction) }),
   route(...args) {
     const route = routePayment(...args);
     if (!("code" in route) || !route.element.startsWith("CdtrAgt")) return route;

@@ -4,7 +4,14 @@ import { checkCrossElementRules } from "../cross-element-rules.ts";
 import { agentXml } from "../envelope.ts";
 import { AGENTS, accountId, agent, GROUP_HEADER, PAYMENT_ID, payment, text, within } from "../field-mapping.ts";
 import type { OrderType } from "../message-type.ts";
-import { type KeyProfile, keysOf, type PaymentKeys, type PaymentReferences, typedKey } from "../payment-keys.ts";
+import {
+  type KeyProfile,
+  keyOfStatedUetr,
+  keysOf,
+  type PaymentKeys,
+  type PaymentReferences,
+  typedKey,
+} from "../payment-keys.ts";
 import { paymentType, referencesXml, type SettledPayment } from "../writers/delivery.ts";
 
 const kind = "pacs.009";
@@ -23,7 +30,7 @@ const layout = {
 
 export function institutionTransferKeys(bank: KeyProfile, references: PaymentReferences): PaymentKeys {
   const { uetr, reference } = keysOf(bank, references);
-  return { uetr: uetr && typedKey(kind, uetr), reference: reference && typedKey(kind, reference) };
+  return { uetr: uetr && keyOfStatedUetr(kind, uetr), reference: reference && typedKey(kind, reference) };
 }
 
 export const pacs009: OrderType = {

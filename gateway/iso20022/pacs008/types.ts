@@ -17,7 +17,18 @@ export interface Header {
   creationTime: string | undefined;
   /** `COPY`, `CODU` or `DUPL`. */
   copy: string | undefined;
+  /** `PssblDplct`, as written. */
+  possibleDuplicate: string | undefined;
 }
+
+export const emptyHeader = (): Header => ({
+  messageId: undefined,
+  sender: undefined,
+  messageDefinition: undefined,
+  creationTime: undefined,
+  copy: undefined,
+  possibleDuplicate: undefined,
+});
 
 /** What a group or a transaction says about an earlier message. */
 interface OriginalMessage {
@@ -50,6 +61,8 @@ export interface GroupHeader extends OriginalMessage {
   paymentType: string;
   /** XML of other elements outside the transactions that are delivered, such as a case. */
   details?: string;
+  /** XML of what the transactions of the open list share. */
+  listDetails?: string | undefined;
   caseId?: string | undefined;
 }
 
@@ -59,6 +72,7 @@ export interface Transaction extends OriginalMessage {
   originalTransactionId?: string | undefined;
   originalInstructionId?: string | undefined;
   originalAmount?: string | undefined;
+  originalDate?: string | undefined;
   caseId?: string | undefined;
   /** Debtor and creditor where they are banks, named like agents. */
   debtorBank?: string | undefined;

@@ -2,8 +2,10 @@
  * Validates a file before anything is signed (docs/integration/gateway.md). A fault in the group header refuses the file; a fault
  * in a payment refuses that payment only.
  */
+
 import { runToCompletion } from "../../../lib/async/cooperative-scheduler.ts";
 import { mapSliced, type Work } from "../../../lib/async/slices.ts";
+import type { FollowUpSequence } from "../../../protocol/codec/follow-up.ts";
 import type { RecordTerms } from "../../../protocol/codec/record-types.ts";
 import { type Currency, currencyOf } from "../../../protocol/ledger/accounts/currencies.ts";
 import { checkHeaderSender, type Participants } from "../agent-routing.ts";
@@ -12,6 +14,7 @@ import { checkMarket } from "../market-profiles.ts";
 import { type CreditTransfer, keysAt } from "../message-type.ts";
 import { parseDecimal, type Scaled, toMinorUnits } from "../money.ts";
 import type { KeyProfile } from "../payment-keys.ts";
+import type { PrivateFields } from "../private-fields.ts";
 import type { Finding, ReasonCode } from "../reason-codes.ts";
 import { marketOf } from "../rulebook.ts";
 import { checkTimes, type TimeContext, timeContextAt } from "../settlement-times.ts";
@@ -39,6 +42,10 @@ export interface Payment extends RecordTerms {
   readonly scheme?: string | undefined;
   /** What could not be checked, for the response. */
   readonly note?: string;
+  /** Present once a follow-up's original is found. `followUps`: how many of its kind that has had. */
+  readonly tie?:
+    | { readonly sequence: FollowUpSequence; readonly fields: PrivateFields | undefined; readonly followUps: number }
+    | undefined;
 }
 
 /** A payment that is refused, with its first fault. */
@@ -185,7 +192,8 @@ function checkTransaction(context: Context, transaction: Transaction, index: num
   const valueDate = settlementDate === undefined ? context.groupDate : parseDate(settlementDate);
   if (valueDate === undefined)
     return refuse("CH21", type.paths.date, "neither the payment nor the group has a settlement date");
-  const times = checkTimes(context.times, transfer, transaction, valueDate, market?.timeLimit);
+  const openDate = amount ? context.participants.openDate(context.times.now, amount.currency.numeric) : 0;
+  const times = checkTimes(context.times, transfer, transaction, valueDate, market?.timeLimit, openDate);
   if ("code" in times) return { ...refuse(times.code, times.element, times.message), deadline: times.deadline };
   const route = type.route(context.participants, context.sender, transaction, amount?.currency.code);
   if ("code" in route)
@@ -213,10 +221,10 @@ function checkTransaction(context: Context, transaction: Transaction, index: num
 /** Returns the path of an element of the transaction at a position. One of the document's own header stays as it is. */
 export function pathOf({ type: { paths } }: CreditTransfer, index: number, element: string): string {
   const isInHeader = element.split("/")[0] === paths.messageId.split("/")[0];
-  return isInHeader ? element : `${paths.transaction}[${index + 1}]/${element}`;
+  return isInHeader ? element : `${paths.transaction}[${index + 1}]${element && "/"}${element}`;
 }
 
-type Refuse = (code: ReasonCode, element: string, message: string) => RefusedPayment;
+type Refuse = (code: Finding["code"], element: string, message: string) => RefusedPayment;
 
 const MAX_MINOR_UNITS = 2n ** 53n - 1n;
 

@@ -385,66 +385,82 @@ sequence CxlStsId?:0 RslvdCase?:312 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToE
 sequence OrgnlGrpInfAndSts?:337 OrgnlPmtInfAndSts*:368 TxInfAndSts*:378
 sequence ModStsId?:0 RslvdCase?:312 OrgnlGrpInf:270 OrgnlPmtInfId?:0 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlClrSysRef?:0 OrgnlUETR?:152 ModStsRsnInf*:268 RsltnRltdInf?:377 OrgnlIntrBkSttlmAmt?:7 OrgnlIntrBkSttlmDt?:8 Assgnr?:271 Assgne?:271 OrgnlTxRef?:322
 sequence Assgnmt:311 RslvdCase?:312 Sts:333 CxlDtls*:379 ModDtls?:380 ClmNonRctDtls?:348 StmtDtls?:352 CrrctnTx?:356 RsltnRltdInf?:377 SplmtryData*:101
+choice Conf:12 RjctdMod+:13 DplctOf:327 AssgnmtCxlConf:2
+sequence OrgnlGrpCxlId?:0 RslvdCase?:327 OrgnlMsgId:0 OrgnlMsgNmId:0 OrgnlCreDtTm?:1 OrgnlNbOfTxs?:3 OrgnlCtrlSum?:4 GrpCxlSts?:334 CxlStsRsnInf*:301 NbOfTxsPerCxlSts*:336
+sequence CxlStsId?:0 RslvdCase?:327 OrgnlInstrId?:0 OrgnlEndToEndId?:0 UETR?:152 TxCxlSts?:338 CxlStsRsnInf*:301 OrgnlInstdAmt?:7 OrgnlReqdExctnDt?:275 OrgnlReqdColltnDt?:8 OrgnlTxRef?:329
+sequence OrgnlPmtInfCxlId?:0 RslvdCase?:327 OrgnlPmtInfId:0 OrgnlGrpInf?:270 OrgnlNbOfTxs?:3 OrgnlCtrlSum?:4 PmtInfCxlSts?:334 CxlStsRsnInf*:301 NbOfTxsPerCxlSts*:339 TxInfAndSts*:384
+sequence Amt:7 DbtrAgt:208 DbtrAgtAcct?:186 CdtrAgt:208 CdtrAgtAcct?:186 Rsn:13
+sequence Amt:7 Agt:208 AgtAcct?:186 Tp?:201
+sequence EndToEndId?:0 TxId?:0 UETR?:152 IntrBkSttlmAmt?:7 IntrBkSttlmDt?:8 ClrChanl?:37 Compstn?:386 ChrgsInf*:387
+sequence CxlStsId?:0 RslvdCase?:327 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlClrSysRef?:0 OrgnlUETR?:152 TxCxlSts?:338 CxlStsRsnInf*:301 RsltnRltdInf?:388 OrgnlIntrBkSttlmAmt?:7 OrgnlIntrBkSttlmDt?:8 Assgnr?:303 Assgne?:303 OrgnlTxRef?:329
+sequence OrgnlGrpInfAndSts?:383 OrgnlPmtInfAndSts*:385 TxInfAndSts*:389
+sequence ModStsId?:0 RslvdCase?:327 OrgnlGrpInf:270 OrgnlPmtInfId?:0 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlClrSysRef?:0 OrgnlUETR?:152 ModStsRsnInf*:301 RsltnRltdInf?:388 OrgnlIntrBkSttlmAmt?:7 OrgnlIntrBkSttlmDt?:8 Assgnr?:303 Assgne?:303 OrgnlTxRef?:329
+sequence DtPrcd:8 OrgnlNxtAgt?:208
+choice Accptd:392 Rjctd:13
+sequence Amt:7 CdtDbtInd?:74 ChrgInclInd?:2 Tp?:201 Rate?:46 Br?:47 Agt?:208 Tax?:349
+sequence TtlChrgsAndTaxAmt?:7 Rcrd*:394
+sequence OrgnlGrpInf?:270 OrgnlStmtId?:0 UETR?:152 AcctSvcrRef?:0 CrrctdAmt?:7 Chrgs*:395 Purp?:13
+sequence Assgnmt:326 RslvdCase?:327 Sts:382 CxlDtls*:390 ModDtls?:391 ClmNonRctDtls?:393 StmtDtls?:396 CrrctnTx?:356 RsltnRltdInf?:388 SplmtryData*:101
 sequence MsgId:0 CreDtTm?:1
 sequence InstrId?:0 EndToEndId:0 TxId?:0 UETR?:152
 choice AmtWthtCcy:5 AmtWthCcy:7
-sequence LqdtyTrfId?:383 Cdtr?:148 CdtrAcct?:139 TrfdAmt:384 Dbtr?:148 DbtrAcct?:139 SttlmDt?:8
-sequence MsgHdr:382 LqdtyCdtTrf:385 SplmtryData*:101
-sequence LqdtyTrfId?:383 Cdtr?:208 CdtrAcct?:186 TrfdAmt:384 Dbtr?:208 DbtrAcct?:186 SttlmDt?:8
-sequence MsgHdr:382 LqdtyCdtTrf:387 SplmtryData*:101
+sequence LqdtyTrfId?:399 Cdtr?:148 CdtrAcct?:139 TrfdAmt:400 Dbtr?:148 DbtrAcct?:139 SttlmDt?:8
+sequence MsgHdr:398 LqdtyCdtTrf:401 SplmtryData*:101
+sequence LqdtyTrfId?:399 Cdtr?:208 CdtrAcct?:186 TrfdAmt:400 Dbtr?:208 DbtrAcct?:186 SttlmDt?:8
+sequence MsgHdr:398 LqdtyCdtTrf:403 SplmtryData*:101
 sequence MsgId:0 CreDtTm:1 InstgAgt?:148 InstdAgt?:148
 sequence DtldNbOfTxs:3 DtldSts:12 DtldCtrlSum?:4
-sequence OrgnlMsgId:0 OrgnlMsgNmId:0 OrgnlCreDtTm?:1 OrgnlNbOfTxs?:3 OrgnlCtrlSum?:4 GrpSts?:12 StsRsnInf*:268 NbOfTxsPerSts*:390
+sequence OrgnlMsgId:0 OrgnlMsgNmId:0 OrgnlCreDtTm?:1 OrgnlNbOfTxs?:3 OrgnlCtrlSum?:4 GrpSts?:12 StsRsnInf*:268 NbOfTxsPerSts*:406
 sequence StsId?:0 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlUETR?:152 TxSts?:12 StsRsnInf*:268 ChrgsInf*:154 AccptncDtTm?:1 FctvIntrBkSttlmDt?:275 AcctSvcrRef?:0 ClrSysRef?:0 InstgAgt?:148 InstdAgt?:148 OrgnlTxRef?:282 SplmtryData*:101
-sequence GrpHdr:389 OrgnlGrpInfAndSts*:391 TxInfAndSts*:392 SplmtryData*:101
+sequence GrpHdr:405 OrgnlGrpInfAndSts*:407 TxInfAndSts*:408 SplmtryData*:101
 sequence StsId?:0 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlUETR?:152 TxSts?:12 StsRsnInf*:268 ChrgsInf*:154 AccptncDtTm?:1 FctvIntrBkSttlmDt?:275 AcctSvcrRef?:0 ClrSysRef?:0 InstgAgt?:148 InstdAgt?:148 OrgnlTxRef?:318 SplmtryData*:101
-sequence GrpHdr:389 OrgnlGrpInfAndSts*:391 TxInfAndSts*:394 SplmtryData*:101
+sequence GrpHdr:405 OrgnlGrpInfAndSts*:407 TxInfAndSts*:410 SplmtryData*:101
 sequence MsgId:0 MsgNmId?:0 CreDtTm?:1
-sequence MsgId:0 CreDtTm:1 InstgAgt?:148 InstdAgt?:148 OrgnlBizQry?:396
+sequence MsgId:0 CreDtTm:1 InstgAgt?:148 InstdAgt?:148 OrgnlBizQry?:412
 sequence StsId?:0 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlUETR?:152 TxSts?:12 StsRsnInf*:268 ChrgsInf*:154 AccptncDtTm?:1 FctvIntrBkSttlmDt?:275 AcctSvcrRef?:0 ClrSysRef?:0 InstgAgt?:148 InstdAgt?:148 OrgnlTxRef?:322 SplmtryData*:101
-sequence GrpHdr:397 OrgnlGrpInfAndSts*:391 TxInfAndSts*:398 SplmtryData*:101
+sequence GrpHdr:413 OrgnlGrpInfAndSts*:407 TxInfAndSts*:414 SplmtryData*:101
 sequence StsId?:0 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlUETR?:152 TxSts?:12 StsRsnInf*:268 ChrgsInf*:202 AccptncDtTm?:1 PrcgDt?:275 FctvIntrBkSttlmDt?:275 AcctSvcrRef?:0 ClrSysRef?:0 InstgAgt?:148 InstdAgt?:148 OrgnlTxRef?:322 SplmtryData*:101
-sequence GrpHdr:397 OrgnlGrpInfAndSts*:391 TxInfAndSts*:400 SplmtryData*:101
-sequence MsgId:0 CreDtTm:1 InstgAgt?:208 InstdAgt?:208 OrgnlBizQry?:396
-sequence OrgnlMsgId:0 OrgnlMsgNmId:0 OrgnlCreDtTm?:1 OrgnlNbOfTxs?:3 OrgnlCtrlSum?:4 GrpSts?:12 StsRsnInf*:301 NbOfTxsPerSts*:390
+sequence GrpHdr:413 OrgnlGrpInfAndSts*:407 TxInfAndSts*:416 SplmtryData*:101
+sequence MsgId:0 CreDtTm:1 InstgAgt?:208 InstdAgt?:208 OrgnlBizQry?:412
+sequence OrgnlMsgId:0 OrgnlMsgNmId:0 OrgnlCreDtTm?:1 OrgnlNbOfTxs?:3 OrgnlCtrlSum?:4 GrpSts?:12 StsRsnInf*:301 NbOfTxsPerSts*:406
 sequence StsId?:0 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlUETR?:152 TxSts?:12 StsRsnInf*:301 ChrgsInf*:211 AccptncDtTm?:1 PrcgDt?:275 FctvIntrBkSttlmDt?:275 AcctSvcrRef?:0 ClrSysRef?:0 InstgAgt?:208 InstdAgt?:208 OrgnlTxRef?:329 SplmtryData*:101
-sequence GrpHdr:402 OrgnlGrpInfAndSts*:403 TxInfAndSts*:404 SplmtryData*:101
+sequence GrpHdr:418 OrgnlGrpInfAndSts*:419 TxInfAndSts*:420 SplmtryData*:101
 sequence MsgId:0 CreDtTm:1 InstgAgt?:87 InstdAgt?:87
 sequence OrgnlMsgId:0 OrgnlMsgNmId:0 OrgnlCreDtTm?:1 OrgnlNbOfTxs?:3 OrgnlCtrlSum?:4
 sequence InstrPrty?:36 ClrChanl?:37 SvcLvl?:13 LclInstrm?:38 SeqTp?:276 CtgyPurp?:13
 sequence OrgnlMndtId?:0 OrgnlCdtrSchmeId?:93 OrgnlCdtrAgt?:87 OrgnlCdtrAgtAcct?:85 OrgnlDbtr?:93 OrgnlDbtrAcct?:85 OrgnlDbtrAgt?:87 OrgnlDbtrAgtAcct?:85 OrgnlFnlColltnDt?:8 OrgnlFrqcy?:180 OrgnlRsn?:181 OrgnlTrckgDays?:178
-sequence MndtId?:0 DtOfSgntr?:8 AmdmntInd?:2 AmdmntInfDtls?:409 ElctrncSgntr?:280 FrstColltnDt?:8 FnlColltnDt?:8 Frqcy?:180 Rsn?:181 TrckgDays?:178
-sequence IntrBkSttlmAmt?:7 Amt?:274 IntrBkSttlmDt?:8 ReqdColltnDt?:8 ReqdExctnDt?:275 CdtrSchmeId?:93 SttlmInf?:88 PmtTpInf?:408 PmtMtd?:278 MndtRltdInf?:410 RmtInf?:133 UltmtDbtr?:93 Dbtr?:93 DbtrAcct?:85 DbtrAgt?:87 DbtrAgtAcct?:85 CdtrAgt?:87 CdtrAgtAcct?:85 Cdtr?:93 CdtrAcct?:85 UltmtCdtr?:93
-sequence StsReqId?:0 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 AccptncDtTm?:1 ClrSysRef?:0 InstgAgt?:87 InstdAgt?:87 OrgnlTxRef?:411 SplmtryData*:101
-sequence GrpHdr:406 OrgnlGrpInf*:407 TxInf*:412 SplmtryData*:101
+sequence MndtId?:0 DtOfSgntr?:8 AmdmntInd?:2 AmdmntInfDtls?:425 ElctrncSgntr?:280 FrstColltnDt?:8 FnlColltnDt?:8 Frqcy?:180 Rsn?:181 TrckgDays?:178
+sequence IntrBkSttlmAmt?:7 Amt?:274 IntrBkSttlmDt?:8 ReqdColltnDt?:8 ReqdExctnDt?:275 CdtrSchmeId?:93 SttlmInf?:88 PmtTpInf?:424 PmtMtd?:278 MndtRltdInf?:426 RmtInf?:133 UltmtDbtr?:93 Dbtr?:93 DbtrAcct?:85 DbtrAgt?:87 DbtrAgtAcct?:85 CdtrAgt?:87 CdtrAgtAcct?:85 Cdtr?:93 CdtrAcct?:85 UltmtCdtr?:93
+sequence StsReqId?:0 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 AccptncDtTm?:1 ClrSysRef?:0 InstgAgt?:87 InstdAgt?:87 OrgnlTxRef?:427 SplmtryData*:101
+sequence GrpHdr:422 OrgnlGrpInf*:423 TxInf*:428 SplmtryData*:101
 choice Pty:93 Agt:87
-sequence IntrBkSttlmAmt?:7 Amt?:274 IntrBkSttlmDt?:8 ReqdColltnDt?:8 ReqdExctnDt?:275 CdtrSchmeId?:93 SttlmInf?:88 PmtTpInf?:408 PmtMtd?:278 MndtRltdInf?:410 RmtInf?:133 UltmtDbtr?:414 Dbtr?:414 DbtrAcct?:85 DbtrAgt?:87 DbtrAgtAcct?:85 CdtrAgt?:87 CdtrAgtAcct?:85 Cdtr?:414 CdtrAcct?:85 UltmtCdtr?:414 Purp?:13
-sequence StsReqId?:0 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 AccptncDtTm?:1 ClrSysRef?:0 InstgAgt?:87 InstdAgt?:87 OrgnlTxRef?:415 SplmtryData*:101
-sequence GrpHdr:406 OrgnlGrpInf*:407 TxInf*:416 SplmtryData*:101
+sequence IntrBkSttlmAmt?:7 Amt?:274 IntrBkSttlmDt?:8 ReqdColltnDt?:8 ReqdExctnDt?:275 CdtrSchmeId?:93 SttlmInf?:88 PmtTpInf?:424 PmtMtd?:278 MndtRltdInf?:426 RmtInf?:133 UltmtDbtr?:430 Dbtr?:430 DbtrAcct?:85 DbtrAgt?:87 DbtrAgtAcct?:85 CdtrAgt?:87 CdtrAgtAcct?:85 Cdtr?:430 CdtrAcct?:85 UltmtCdtr?:430 Purp?:13
+sequence StsReqId?:0 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 AccptncDtTm?:1 ClrSysRef?:0 InstgAgt?:87 InstdAgt?:87 OrgnlTxRef?:431 SplmtryData*:101
+sequence GrpHdr:422 OrgnlGrpInf*:423 TxInf*:432 SplmtryData*:101
 sequence StsReqId?:0 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlUETR?:152 AccptncDtTm?:1 ClrSysRef?:0 InstgAgt?:148 InstdAgt?:148 OrgnlTxRef?:282 SplmtryData*:101
-sequence GrpHdr:389 OrgnlGrpInf*:407 TxInf*:418 SplmtryData*:101
+sequence GrpHdr:405 OrgnlGrpInf*:423 TxInf*:434 SplmtryData*:101
 sequence StsReqId?:0 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlUETR?:152 AccptncDtTm?:1 ClrSysRef?:0 InstgAgt?:148 InstdAgt?:148 OrgnlTxRef?:318 SplmtryData*:101
-sequence GrpHdr:389 OrgnlGrpInf*:407 TxInf*:420 SplmtryData*:101
+sequence GrpHdr:405 OrgnlGrpInf*:423 TxInf*:436 SplmtryData*:101
 sequence StsReqId?:0 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlUETR?:152 AccptncDtTm?:1 ClrSysRef?:0 InstgAgt?:148 InstdAgt?:148 OrgnlTxRef?:322 SplmtryData*:101
-sequence GrpHdr:389 OrgnlGrpInf*:407 TxInf*:422 SplmtryData*:101
+sequence GrpHdr:405 OrgnlGrpInf*:423 TxInf*:438 SplmtryData*:101
 sequence MsgId:0 CreDtTm:1 InstgAgt?:208 InstdAgt?:208
 sequence StsReqId?:0 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlUETR?:152 AccptncDtTm?:1 ClrSysRef?:0 InstgAgt?:208 InstdAgt?:208 OrgnlTxRef?:329 SplmtryData*:101
-sequence GrpHdr:424 OrgnlGrpInf*:407 TxInf*:425 SplmtryData*:101
+sequence GrpHdr:440 OrgnlGrpInf*:423 TxInf*:441 SplmtryData*:101
 string
 choice OrgId:93 FIId:87
 string - - .*Z
 codes CODU COPY DUPL
-sequence CharSet?:427 Fr:428 To:428 BizMsgIdr:0 MsgDefIdr:0 BizSvc?:0 CreDt:429 CpyDplct?:430 PssblDplct?:2 Prty?:427 Sgntr?:100
-sequence CharSet?:427 Fr:428 To:428 BizMsgIdr:0 MsgDefIdr:0 BizSvc?:0 CreDt:429 CpyDplct?:430 PssblDplct?:2 Prty?:427 Sgntr?:100 Rltd?:431
+sequence CharSet?:443 Fr:444 To:444 BizMsgIdr:0 MsgDefIdr:0 BizSvc?:0 CreDt:445 CpyDplct?:446 PssblDplct?:2 Prty?:443 Sgntr?:100
+sequence CharSet?:443 Fr:444 To:444 BizMsgIdr:0 MsgDefIdr:0 BizSvc?:0 CreDt:445 CpyDplct?:446 PssblDplct?:2 Prty?:443 Sgntr?:100 Rltd?:447
 choice OrgId:162 FIId:148
 sequence Regy:99 Id:55
-sequence CharSet?:427 Fr:433 To:433 BizMsgIdr:0 MsgDefIdr:0 BizSvc?:0 CreDt:1 CpyDplct?:430 PssblDplct?:2 Prty?:427 Sgntr?:100
-sequence CharSet?:427 Fr:433 To:433 BizMsgIdr:0 MsgDefIdr:0 BizSvc?:0 MktPrctc?:434 CreDt:1 BizPrcgDt?:1 CpyDplct?:430 PssblDplct?:2 Prty?:427 Sgntr?:100 Rltd*:435
-sequence CharSet?:427 Fr:433 To:433 BizMsgIdr:0 MsgDefIdr:0 BizSvc?:0 MktPrctc?:434 CreDt:1 BizPrcgDt?:1 CpyDplct?:430 PssblDplct?:2 Prty?:427 Sgntr?:100
-sequence CharSet?:427 Fr:433 To:433 BizMsgIdr:0 MsgDefIdr:0 BizSvc?:0 MktPrctc?:434 CreDt:1 BizPrcgDt?:1 CpyDplct?:430 PssblDplct?:2 Prty?:427 Sgntr?:100 Rltd*:437
+sequence CharSet?:443 Fr:449 To:449 BizMsgIdr:0 MsgDefIdr:0 BizSvc?:0 CreDt:1 CpyDplct?:446 PssblDplct?:2 Prty?:443 Sgntr?:100
+sequence CharSet?:443 Fr:449 To:449 BizMsgIdr:0 MsgDefIdr:0 BizSvc?:0 MktPrctc?:450 CreDt:1 BizPrcgDt?:1 CpyDplct?:446 PssblDplct?:2 Prty?:443 Sgntr?:100 Rltd*:451
+sequence CharSet?:443 Fr:449 To:449 BizMsgIdr:0 MsgDefIdr:0 BizSvc?:0 MktPrctc?:450 CreDt:1 BizPrcgDt?:1 CpyDplct?:446 PssblDplct?:2 Prty?:443 Sgntr?:100
+sequence CharSet?:443 Fr:449 To:449 BizMsgIdr:0 MsgDefIdr:0 BizSvc?:0 MktPrctc?:450 CreDt:1 BizPrcgDt?:1 CpyDplct?:446 PssblDplct?:2 Prty?:443 Sgntr?:100 Rltd*:453
 choice OrgId:219 FIId:208
-sequence CharSet?:427 Fr:439 To:439 BizMsgIdr:0 MsgDefIdr:0 BizSvc?:0 MktPrctc?:434 CreDt:1 BizPrcgDt?:1 CpyDplct?:430 PssblDplct?:2 Prty?:427 Sgntr?:100
-sequence CharSet?:427 Fr:439 To:439 BizMsgIdr:0 MsgDefIdr:0 BizSvc?:0 MktPrctc?:434 CreDt:1 BizPrcgDt?:1 CpyDplct?:430 PssblDplct?:2 Prty?:427 Sgntr?:100 Rltd*:440`;
+sequence CharSet?:443 Fr:455 To:455 BizMsgIdr:0 MsgDefIdr:0 BizSvc?:0 MktPrctc?:450 CreDt:1 BizPrcgDt?:1 CpyDplct?:446 PssblDplct?:2 Prty?:443 Sgntr?:100
+sequence CharSet?:443 Fr:455 To:455 BizMsgIdr:0 MsgDefIdr:0 BizSvc?:0 MktPrctc?:450 CreDt:1 BizPrcgDt?:1 CpyDplct?:446 PssblDplct?:2 Prty?:443 Sgntr?:100 Rltd*:456`;
 
 /** The root element of each message or header, by namespace. */
 export const ROOTS: Readonly<Record<string, string>> = {
@@ -478,21 +494,22 @@ export const ROOTS: Readonly<Record<string, string>> = {
   "urn:iso:std:iso:20022:tech:xsd:camt.029.001.10": "RsltnOfInvstgtn:366",
   "urn:iso:std:iso:20022:tech:xsd:camt.029.001.11": "RsltnOfInvstgtn:375",
   "urn:iso:std:iso:20022:tech:xsd:camt.029.001.12": "RsltnOfInvstgtn:381",
-  "urn:iso:std:iso:20022:tech:xsd:camt.050.001.05": "LqdtyCdtTrf:386",
-  "urn:iso:std:iso:20022:tech:xsd:camt.050.001.07": "LqdtyCdtTrf:388",
-  "urn:iso:std:iso:20022:tech:xsd:pacs.002.001.10": "FIToFIPmtStsRpt:393",
-  "urn:iso:std:iso:20022:tech:xsd:pacs.002.001.11": "FIToFIPmtStsRpt:395",
-  "urn:iso:std:iso:20022:tech:xsd:pacs.002.001.12": "FIToFIPmtStsRpt:399",
-  "urn:iso:std:iso:20022:tech:xsd:pacs.002.001.13": "FIToFIPmtStsRpt:401",
-  "urn:iso:std:iso:20022:tech:xsd:pacs.002.001.14": "FIToFIPmtStsRpt:405",
-  "urn:iso:std:iso:20022:tech:xsd:pacs.028.001.01": "FIToFIPmtStsReq:413",
-  "urn:iso:std:iso:20022:tech:xsd:pacs.028.001.02": "FIToFIPmtStsReq:417",
-  "urn:iso:std:iso:20022:tech:xsd:pacs.028.001.03": "FIToFIPmtStsReq:419",
-  "urn:iso:std:iso:20022:tech:xsd:pacs.028.001.04": "FIToFIPmtStsReq:421",
-  "urn:iso:std:iso:20022:tech:xsd:pacs.028.001.05": "FIToFIPmtStsReq:423",
-  "urn:iso:std:iso:20022:tech:xsd:pacs.028.001.06": "FIToFIPmtStsReq:426",
-  "urn:iso:std:iso:20022:tech:xsd:head.001.001.01": "AppHdr:432",
-  "urn:iso:std:iso:20022:tech:xsd:head.001.001.02": "AppHdr:436",
-  "urn:iso:std:iso:20022:tech:xsd:head.001.001.03": "AppHdr:438",
-  "urn:iso:std:iso:20022:tech:xsd:head.001.001.04": "AppHdr:441",
+  "urn:iso:std:iso:20022:tech:xsd:camt.029.001.13": "RsltnOfInvstgtn:397",
+  "urn:iso:std:iso:20022:tech:xsd:camt.050.001.05": "LqdtyCdtTrf:402",
+  "urn:iso:std:iso:20022:tech:xsd:camt.050.001.07": "LqdtyCdtTrf:404",
+  "urn:iso:std:iso:20022:tech:xsd:pacs.002.001.10": "FIToFIPmtStsRpt:409",
+  "urn:iso:std:iso:20022:tech:xsd:pacs.002.001.11": "FIToFIPmtStsRpt:411",
+  "urn:iso:std:iso:20022:tech:xsd:pacs.002.001.12": "FIToFIPmtStsRpt:415",
+  "urn:iso:std:iso:20022:tech:xsd:pacs.002.001.13": "FIToFIPmtStsRpt:417",
+  "urn:iso:std:iso:20022:tech:xsd:pacs.002.001.14": "FIToFIPmtStsRpt:421",
+  "urn:iso:std:iso:20022:tech:xsd:pacs.028.001.01": "FIToFIPmtStsReq:429",
+  "urn:iso:std:iso:20022:tech:xsd:pacs.028.001.02": "FIToFIPmtStsReq:433",
+  "urn:iso:std:iso:20022:tech:xsd:pacs.028.001.03": "FIToFIPmtStsReq:435",
+  "urn:iso:std:iso:20022:tech:xsd:pacs.028.001.04": "FIToFIPmtStsReq:437",
+  "urn:iso:std:iso:20022:tech:xsd:pacs.028.001.05": "FIToFIPmtStsReq:439",
+  "urn:iso:std:iso:20022:tech:xsd:pacs.028.001.06": "FIToFIPmtStsReq:442",
+  "urn:iso:std:iso:20022:tech:xsd:head.001.001.01": "AppHdr:448",
+  "urn:iso:std:iso:20022:tech:xsd:head.001.001.02": "AppHdr:452",
+  "urn:iso:std:iso:20022:tech:xsd:head.001.001.03": "AppHdr:454",
+  "urn:iso:std:iso:20022:tech:xsd:head.001.001.04": "AppHdr:457",
 };

@@ -23,8 +23,10 @@ export interface SettledPayment {
   /** Minor units. */
   readonly amount: bigint;
   readonly currency: { readonly code: string; readonly digits: number };
-  /** yyyymmdd. */
+  /** The business date of its block, yyyymmdd. */
   readonly valueDate: number;
+  /** Of the payment that it follows up, if that has one. */
+  readonly originalUetr?: string | undefined;
   /** A BIC, or a clearing system's code, `/` and the member's number there. */
   readonly instructingAgent: string;
   readonly instructedAgent: string;

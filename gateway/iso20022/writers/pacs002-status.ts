@@ -5,6 +5,7 @@ import type { Recipient } from "../bank-profiles.ts";
 import { agentXml, bodyOf, messageIdXml } from "../envelope.ts";
 import { escapeXml, optionalXml, xmlText } from "../escape.ts";
 import { formatTime } from "../field-validation.ts";
+import type { OriginalPayment } from "../original-payment.ts";
 import type { Version } from "../pacs008/types.ts";
 import { isUetr } from "../uetr.ts";
 
@@ -38,6 +39,12 @@ export interface TransactionStatus {
   readonly reason: StatusReason | undefined;
   /** The business day that booked it, YYYY-MM-DD. */
   readonly settlementDate?: string | undefined;
+  /** The payment has settled, but its receiver has not posted it. XML has this in place of the status. */
+  readonly creditorStatus?: "ACWP" | undefined;
+  /** `GROUP/NUMBER` of the cycle that settled it off the ledger. */
+  readonly cycle?: string | undefined;
+  /** In the response to a recall: what its document says about the original. */
+  readonly recalled?: OriginalPayment & Readonly<Record<"creationTime" | "caseId" | "assigner", string | undefined>>;
   /** What could not be checked, in at most 105 characters. */
   readonly note?: string | undefined;
 }
@@ -90,7 +97,7 @@ export function groupReportXml(report: StatusReport, to: Recipient | undefined):
     `${noteXml(report.note)}</OrgnlGrpInfAndSts>`;
   const transactionXml = (one: TransactionStatus, at: number): string => {
     const id = to ? `<StsId>${xmlText(report.messageId, 27)}-${at + 1}</StsId>` : "";
-    return `<TxInfAndSts>${id}${referencesXml(one)}<TxSts>${statusFor(one.status, to)}</TxSts>${one.reason ? reasonXml(one.reason, to) : ""}${noteXml(one.note)}${dateXml(one)}</TxInfAndSts>`;
+    return `<TxInfAndSts>${id}${referencesXml(one)}<TxSts>${one.creditorStatus ?? statusFor(one.status, to)}</TxSts>${one.reason ? reasonXml(one.reason, to) : ""}${noteXml(one.note)}${bookingXml(one)}</TxInfAndSts>`;
   };
   return bodyOf(start, report.transactions, transactionXml, "</FIToFIPmtStsRpt>");
 }
@@ -110,11 +117,11 @@ export function transactionReportXml(report: StatusReport, to: Recipient): strin
   return [
     `${headerXml(report, to)}<TxInfAndSts><OrgnlGrpInf>${originalXml(original, report.version)}</OrgnlGrpInf>`,
     one && (isFedwire ? optionalXml("OrgnlUETR", uetrOf(one)) : referencesXml(one)),
-    `<TxSts>${statusFor(one?.status ?? report.status, to)}</TxSts>`,
+    `<TxSts>${one?.creditorStatus ?? statusFor(one?.status ?? report.status, to)}</TxSts>`,
     ...(isFedwire
       ? [...reasons, ...notes.map((message) => ({ code: "NARR", message }))].map(proprietaryReasonXml)
       : [...reasons.map((reason) => reasonXml(reason, to)), ...notes.map(noteXml)]),
-    one && dateXml(one),
+    one && bookingXml(one),
     `${agentXml("InstgAgt", to.profile.header?.operator ?? to.agent)}${agentXml("InstdAgt", to.agent)}</TxInfAndSts></FIToFIPmtStsRpt>`,
   ].join("");
 }
@@ -127,8 +134,9 @@ export function uetrOf({ uetr = "", statedUetr = uetr }: TransactionStatus): str
 const referencesXml = (one: TransactionStatus): string =>
   `${optionalXml("OrgnlInstrId", one.instructionId)}${optionalXml("OrgnlEndToEndId", one.endToEndId)}${optionalXml("OrgnlTxId", one.transactionId)}${optionalXml("OrgnlUETR", uetrOf(one))}`;
 
-const dateXml = ({ settlementDate: date }: TransactionStatus): string =>
-  date === undefined ? "" : `<FctvIntrBkSttlmDt><Dt>${date}</Dt></FctvIntrBkSttlmDt>`;
+const bookingXml = ({ settlementDate: date, cycle }: TransactionStatus): string =>
+  (date === undefined ? "" : `<FctvIntrBkSttlmDt><Dt>${date}</Dt></FctvIntrBkSttlmDt>`) +
+  optionalXml("ClrSysRef", cycle);
 
 const noteXml = (note: string | undefined): string =>
   note === undefined ? "" : `<StsRsnInf><AddtlInf>${xmlText(note, 105)}</AddtlInf></StsRsnInf>`;

@@ -47,6 +47,9 @@ export interface StatementEntry {
   /** BICs of the owners of the debited and the credited account. */
   readonly agents: readonly [string, string] | undefined;
   readonly fields?: PrivateFields | undefined;
+  /** See `Booking`. */
+  readonly cycle?: string | undefined;
+  readonly returnReason?: string | undefined;
   readonly note?: string | undefined;
 }
 
@@ -89,12 +92,12 @@ export function writeStatementEntry(entry: StatementEntry, currency: Currency): 
     `<BkTxCd><Domn><Cd>PMNT</Cd><Fmly><Cd>${code[0]}</Cd><SubFmlyCd>${code[1]}</SubFmlyCd></Fmly></Domn></BkTxCd>`,
     `<NtryDtls><TxDtls><Refs>${id("MsgId", fields?.messageId)}<AcctSvcrRef>${reference}</AcctSvcrRef>`,
     `${id("InstrId", fields?.instructionId)}${id("EndToEndId", fields?.endToEndId)}`,
-    `${element("UETR", uetr)}${id("TxId", fields?.transactionId)}</Refs>`,
+    `${element("UETR", uetr)}${id("TxId", fields?.transactionId)}${id("ClrSysRef", entry.cycle)}</Refs>`,
     `${signedXml(amount, currency)}<AmtDtls><TxAmt>${amountXml(amount, currency)}</TxAmt></AmtDtls>`,
     element("RltdPties", partyXml(parties, "Dbtr") + partyXml(parties, "Cdtr")),
     agents && element("RltdAgts", agent("InstgAgt", agents[0]) + agent("InstdAgt", agents[1])),
     element("RmtInf", remittanceXml(contentOf(parties, "RmtInf"))),
-    code[1] === "RRTN" ? element("RtrInf", returnReasonXml(contentOf(parties, "RtrRsnInf"))) : "",
+    code[1] === "RRTN" ? element("RtrInf", returnReasonXml(entry.returnReason, contentOf(parties, "RtrRsnInf"))) : "",
     `</TxDtls></NtryDtls>${element("AddtlNtryInf", note)}</Ntry>\n`,
   ].join("");
 }
@@ -123,7 +126,9 @@ const remittanceXml = (xml: string) =>
   copyText(xml, "Ustrd", 140) +
   element("Strd", element("CdtrRefInf", copyText(contentOf(xml, "CdtrRefInf"), "Ref", 35)));
 
-function returnReasonXml(xml: string): string {
+/** `code`: that in the record, which is there also without the details. */
+function returnReasonXml(code: string | undefined, xml: string): string {
   const reason = contentOf(xml, "Rsn");
-  return element("Rsn", copyText(reason, "Cd", 4) || copyText(reason, "Prtry", 35)) + copyText(xml, "AddtlInf", 105);
+  const given = element("Cd", code) || copyText(reason, "Cd", 4) || copyText(reason, "Prtry", 35);
+  return element("Rsn", given) + copyText(xml, "AddtlInf", 105);
 }

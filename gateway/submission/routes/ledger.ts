@@ -75,10 +75,10 @@ export function* signFile<Message>(
 
 /** False if no block can have a message with this key. Validators do not check the ids in a bundle before executing it. */
 export function mayHaveOutcome(attempt: SubmissionAttempt, { checked }: PreparedFile, key: Uint8Array): boolean {
-  const { options, institution, transfer, lastDate = 0 } = attempt;
+  const { options, directory, institution, transfer, lastDate = 0 } = attempt;
   const created = parseDateTime(transfer.group.creationTime ?? "") ?? 0;
   // Once accepted under a used id, a file for a later date would wait days for its rejection.
-  const isForLater = lastDate > daysOf(options.now())[1];
+  const isForLater = lastDate > daysOf(options.now())[1] && lastDate > directory.openDate(options.now());
   return checked.refused.length > 0 || isForLater || options.recent.mayHave(institution, key, created);
 }
 

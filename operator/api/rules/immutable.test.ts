@@ -24,6 +24,7 @@ const full = withEdits(
         bic: "QSWADEFFXXX",
         name: "A",
         lei: "506700GE1G29325QX363",
+        secondReference: "TxId",
         zone: "EU",
         key,
         certificateSubject: "CN=a",

@@ -92,7 +92,7 @@ function celEntries(genesis: string): readonly string[] {
     optional.map(([field, absent]) => `has(${of}.${field}) ? ${of}.${field} : '${absent}'`).join(", ");
   const flag = (field: string) => `has(a.${field}) && a.${field} ? 'on' : ''`;
   return [
-    `${genesis}.institutions.map(i, [i.bic, ${entry("i", ["name", ""], ["zone", ""], ["key", ""], ["lei", ""], ["certificateSubject", ""])}, has(i.certificateSubject) ? 'own' : '', has(i.reachableParties) ? i.reachableParties.join(' ') : ''])`,
+    `${genesis}.institutions.map(i, [i.bic, ${entry("i", ["name", ""], ["zone", ""], ["key", ""], ["lei", ""], ["secondReference", ""], ["certificateSubject", ""])}, has(i.certificateSubject) ? 'own' : '', has(i.reachableParties) ? i.reachableParties.join(' ') : ''])`,
     `${genesis}.accounts.map(a, [a.institution, a.currency, ${entry("a", ["balance", "0"], ["debitCap", "0"], ["paymentLimit", ""], ["dayLimit", ""], ["name", ""], ["iban", ""])}, ${flag("confirmInstant")}, ${flag("queue")}])`,
   ];
 }

@@ -96,9 +96,9 @@ const gatewayInstitution = z.strictObject({
     description:
       "Residency zone of the institution's private data. Default: that of `genesis.institutions`, else none.",
   }),
-  secondReference: z.enum(["TxId", "EndToEndId", "none"]).optional().meta({
+  allowUnknownOriginals: z.boolean().optional().meta({
     description:
-      "Element that identifies the institution's payments beside their UETR: `EndToEndId` for Pix, `none` if it reuses both. After a change, earlier payments are recognised only by a UETR of their own. Default: `TxId`.",
+      "Pays the institution's returns, and forwards its recalls, also if no original payment is found, as for payments made before it joined. Nothing then limits their amounts. Default: they are refused.",
   }),
   profile: z.enum(profileNames).optional().meta({
     description: "Scheme whose forms the institution's reports and deliveries have. Default: plain ISO 20022.",
@@ -180,7 +180,7 @@ export const gateway = z
       }),
     institutions: listMap(gatewayInstitution, ["bic"], 500).default([]).meta({
       description:
-        "Institutions that the gateways serve in addition to `genesis.institutions`: those that governance admitted later (`swarm propose`). Their keys are in the same Secret. An institution of genesis may be listed to give it another residency zone, a second reference, screening or a webhook.",
+        "Institutions that the gateways serve in addition to `genesis.institutions`: those that governance admitted later (`swarm propose`). Their keys are in the same Secret. An institution of genesis may be listed to give it another residency zone, screening or a webhook.",
     }),
     schemeReleases: schemeReleases.optional().meta({
       description: "Releases of payment schemes' rules, which override the built-in ones from their first day on.",

@@ -2,6 +2,7 @@
 import { z } from "zod";
 import { currencies } from "../../../protocol/ledger/accounts/currencies.ts";
 import { leiPattern } from "../../../protocol/ledger/accounts/lei.ts";
+import { secondReferences } from "../../../protocol/ledger/payments/second-reference.ts";
 import { amount, amountValidations, findInvalidAmounts } from "./amounts.ts";
 import {
   anyText,
@@ -40,6 +41,10 @@ const institutionSchema = z.strictObject({
   lei: text(leiPattern, 20, "must be an LEI of 20 characters").optional().meta({
     description:
       "Legal Entity Identifier (ISO 17442), by which the other banks screen the institution. Governance changes it with `set-lei`.",
+  }),
+  secondReference: z.enum(secondReferences).optional().meta({
+    description:
+      "Element that identifies the institution's payments beside their UETR: `EndToEndId` for Pix, `none` if it reuses both. Governance changes it with `set-second-reference`. Default: `TxId`.",
   }),
   zone: residencyZone()
     .optional()

@@ -5,6 +5,7 @@
 import { type PaymentMessage, wordsPerRecord } from "../../codec/payment-message.ts";
 import { recordFlag, termsOffset } from "../../codec/record-types.ts";
 import { createMemoryKeys } from "../executed-keys/in-memory.ts";
+import { usesOnlyNumber } from "../payments/follow-up-numbers.ts";
 import { openPaymentColumns, type PaymentColumns } from "../payments/keys.ts";
 import { isPending, isReceived, receiptCode } from "../payments/receipt-codes.ts";
 import {
@@ -15,6 +16,7 @@ import {
   decodeAt,
   isCustomerTransferAt,
   isDecisionAt,
+  isOwnTransferAt,
   moveMoney,
   validatePayment,
 } from "../payments/rules.ts";
@@ -69,7 +71,7 @@ export function applyTransfer(
   if (code !== settled) return;
   const amount = amountAt(record, at);
   moveMoney(rules.columns, debtor, creditor, amount);
-  countToday(rules, debtor, amount);
+  countToday(rules, debtor, isOwnTransferAt(record, at) ? 0 : amount);
   accounts.touch(debtor);
   accounts.touch(creditor);
 }
@@ -115,11 +117,12 @@ export function transferEach(
         index: i,
         position: position + i,
       });
+    if (usesOnlyNumber(payments.view, i * payments.stride, codes[i]!)) payments.useNumber(i, height, position + i);
   }
 }
 
 /**
- * Executes all payments or none: after a failure it reverts the accounts, with no key consumed. Each payment that fails
+ * Executes all payments or none: after a failure it reverts the accounts, and uses up only numbers. Each payment that fails
  * gets its own reason, so that one which settled earlier is never reported as aborted.
  */
 export function transferAll(
@@ -148,7 +151,10 @@ export function transferAll(
     for (let i = 0; i < count; i++) payments.use(i, height, position + i, codes[i] as number);
     return;
   }
-  for (let i = 0; i < count; i++) if (isReceived(codes[i] as number)) codes[i] = atomicAbort;
+  for (let i = 0; i < count; i++) {
+    if (isReceived(codes[i] as number)) codes[i] = atomicAbort;
+    if (usesOnlyNumber(payments.view, i * payments.stride, codes[i]!)) payments.useNumber(i, height, position + i);
+  }
   for (const [index, { balance, day, dayTotal, dayDelegated }] of before) {
     accounts.columns.balance[index] = balance;
     accounts.columns.day[index] = day;

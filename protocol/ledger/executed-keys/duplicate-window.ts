@@ -1,7 +1,8 @@
 /**
  * The duplicate window: which executed keys the ledger may forget, and which settlement dates it therefore accepts.
  * No payment settles before its date opens, and a date is refused once a block since its opening is forgotten. So
- * while the ledger accepts a date, it has the keys of every payment that settled with that date.
+ * while the ledger accepts a date, it has the keys of every payment that settled with that date. Where a business day
+ * opens before its date, its blocks count as younger than they are (`retentionTimeOf`).
  */
 import { eraBlocks } from "../proofs/receipt-history-tree.ts";
 
@@ -58,16 +59,17 @@ export const lastCoveredDate = (marks: RetentionMarks, height: number, time: num
 
 const marksPerWindow = 256;
 
-/** Returns the marks after this block; the same array if they have not changed. */
+/** Returns the marks after this block; the same array if they have not changed. `agesFrom`: see `retentionTimeOf`. */
 export function advanceRetention(
   marks: RetentionMarks,
   { height, time }: BlockTime,
   windows: { readonly duplicateWindow: number; readonly expiryWindow: number },
+  agesFrom = time,
 ): RetentionMarks {
   // A rejected message must not get a second chance, so its id stays until it has expired.
   const retention = Math.max(windows.duplicateWindow, windows.expiryWindow);
   let kept = marks;
   while (kept[1] && kept[1].time < time - retention) kept = [kept[1], ...kept.slice(2)];
-  const isDue = height % eraBlocks === 0 && time >= (kept.at(-1) as BlockTime).time + retention / marksPerWindow;
-  return isDue ? [...kept, { height, time }] : kept;
+  const isDue = height % eraBlocks === 0 && agesFrom >= (kept.at(-1) as BlockTime).time + retention / marksPerWindow;
+  return isDue ? [...kept, { height, time: agesFrom }] : kept;
 }

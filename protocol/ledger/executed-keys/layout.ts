@@ -17,7 +17,7 @@ export const placeOf = (position: number, detail: number): number => (detail << 
 export const positionIn = (place: number): number => place & 0x3_ffff;
 export const detailIn = (tag: number, place: number): number => ((tag & 0xff_0000) >>> 2) | (place >>> 18);
 
-/** Marks the keys of a notice, in their detail above the receiver's account. */
+/** Marks keys whose record moved no money, in their detail above the receiver's account: a notice, or a number. */
 export const noticeBit = 1 << 20;
 
 /**

@@ -52,7 +52,6 @@ export function applyGovernanceAction(
   now: ActionContext,
 ): ActionResult {
   if (isExtensionAction(action)) return extensionRules.apply(action, { state, accounts, crypto, ...now });
-  const possesses = crypto.provesPossession;
   switch (action.kind) {
     case "add-institution":
       return addInstitution(state, action.institution);
@@ -63,6 +62,8 @@ export function applyGovernanceAction(
       return updateInstitution(state, action.bic, { suspended: action.kind === "suspend-institution" });
     case "set-lei":
       return updateInstitution(state, action.bic, { lei: action.lei });
+    case "set-second-reference":
+      return updateInstitution(state, action.bic, { secondReference: action.secondReference });
     case "rotate-institution":
     case "delegate-institution":
       return changeKeys(state, accounts, action, now);
@@ -80,11 +81,11 @@ export function applyGovernanceAction(
     case "set-share":
       return changeShares(state, action);
     case "set-members":
-      return setMembersAndWeights(state, action, before, possesses);
+      return setMembersAndWeights(state, action, before, crypto.provesPossession);
     case "rotate-seat":
-      return rotateSeat(state, action, before, possesses, now.authority);
+      return rotateSeat(state, action, before, crypto.provesPossession, now.authority);
     case "set-seats":
-      return setSeats(state, action, before, possesses, now.authority);
+      return setSeats(state, action, before, crypto.provesPossession, now.authority);
     case "set-site-profile":
       return updateSite(state, action.site, { profile: action.profile });
     case "set-site-operator":

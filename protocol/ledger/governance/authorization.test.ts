@@ -76,6 +76,7 @@ describe("the operator of the only site", () => {
       { kind: "open-account", account: { institution: bic, currency: "USD" } },
       { kind: "add-institution", institution: { bic: "QSWBUS33XXX", key: keyOf(12) } },
       { kind: "set-lei", bic, lei: "506700GE1G29325QX363" },
+      { kind: "set-second-reference", bic, secondReference: "none" },
       { kind: "suspend-institution", bic },
       { kind: "resume-institution", bic },
       { kind: "rotate-institution", bic, currentKey: keyOf(11), key: keyOf(12), overlapSeconds: 0 },

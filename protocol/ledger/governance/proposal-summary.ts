@@ -23,11 +23,16 @@ function summarizeShare({ bic, share }: Extract<Action, { kind: "set-share" }>):
   return limits.length > 0 ? `Set ${whose}: ${limits.join(", ")}` : `Reset ${whose}`;
 }
 
+const changedFields = ({ kind: _, site: __, ...fields }: { kind: string; site: string }) =>
+  Object.keys(fields).join(", ");
+
 export function summarizeAction(action: Action): string {
   if (isExtensionAction(action)) return summarizeExtensionAction(action);
   switch (action.kind) {
     case "add-institution":
       return `Add the institution ${action.institution.bic}`;
+    case "set-second-reference":
+      return `Set the second reference of ${action.bic} to ${action.secondReference}`;
     case "set-lei":
       return `Set the LEI of ${action.bic} to ${action.lei}`;
     case "suspend-institution":
@@ -75,9 +80,7 @@ export function summarizeAction(action: Action): string {
     case "expel-site":
       return `Expel site ${action.site}`;
     case "change-site":
-      return `Change site ${action.site}: ${Object.keys(action)
-        .filter((field) => field !== "kind" && field !== "site")
-        .join(", ")}`;
+      return `Change site ${action.site}: ${changedFields(action)}`;
     case "change-learners":
     case "set-learners":
       return "Change the validators that follow without a vote";

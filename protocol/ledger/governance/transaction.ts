@@ -73,6 +73,11 @@ export const actionSchema = z.discriminatedUnion("kind", [
     institution: institutionSchema.omit({ reachableParties: true }),
   }),
   z.strictObject({ kind: z.literal("set-lei"), bic, lei: institutionSchema.shape.lei.unwrap() }),
+  z.strictObject({
+    kind: z.literal("set-second-reference"),
+    bic,
+    secondReference: institutionSchema.shape.secondReference.unwrap(),
+  }),
   z.strictObject({ kind: z.literal("suspend-institution"), bic }),
   z.strictObject({ kind: z.literal("resume-institution"), bic }),
   /**

@@ -303,7 +303,7 @@ test("in any history, holds equal the prefunding, bookings give the balances, an
     for (const bank of banks.keys()) on.notice(bank, { withdraw: 30_000 });
     on.wait(10);
     const block = { height: 1, time: 0, messages: [], governance: on.executed, ...noChainReceipts };
-    for (const { debit, credit, amount } of bookBlock([...on.chain.genesis.accounts], block))
+    for (const { debit, credit, amount } of bookBlock({ accounts: [...on.chain.genesis.accounts], dates: {} }, block))
       book(debit, credit, amount);
     expect([on.balances(), on.held()]).toEqual([books, [0, 0, 0]]);
   });

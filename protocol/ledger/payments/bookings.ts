@@ -1,5 +1,6 @@
 /** Turns verified block ranges into double-entry bookings, which add up to the ledger's balances. */
 
+import { followUpCodeOf, originalKeyOf } from "../../codec/follow-up.ts";
 import {
   creditBundle,
   entryHashesOf,
@@ -9,7 +10,9 @@ import {
   strideOf,
 } from "../../codec/payment-message.ts";
 import type { Origin } from "../../codec/pending-payment.ts";
+import { statedUetrOf } from "../../codec/stated-uetr.ts";
 import { isEvidence } from "../../consensus/governance/transaction-header.ts";
+import { dateAt } from "../executed-keys/duplicate-window.ts";
 import { type Genesis, genesisSchema, parseCanonicalJson } from "../genesis.ts";
 import { type Action, parseTransaction } from "../governance/transaction.ts";
 import { type Refused, refuse } from "../membership/validator-set-handover.ts";
@@ -24,12 +27,16 @@ export interface Books {
   readonly chainId: string;
   readonly height: number;
   readonly accounts: readonly BookAccount[];
+  readonly dates: BusinessDates;
 }
+
+/** The open business date, yyyymmdd, by ISO 4217 alphabetic code. */
+export type BusinessDates = Readonly<Record<string, number>>;
 
 /** The kinds of bookings that are no payment. */
 export const otherBookingKinds = ["opening", "fund", "withdraw", "netting"] as const;
 
-/** One movement of money. Chain id, `height` and `index` identify it. */
+/** One movement of money, as every statement and export shows it. Chain id, `height` and `index` identify it. */
 export interface Booking extends ReceiptBlock {
   readonly index: number;
   readonly kind: "payment" | (typeof otherBookingKinds)[number];
@@ -38,8 +45,14 @@ export interface Booking extends ReceiptBlock {
   readonly credit: number | "outside";
   /** Minor units. */
   readonly amount: number;
-  /** A payment's UETR, 16 bytes. */
+  /** ISO 4217 alphabetic code. */
+  readonly currency: string;
+  /** The currency's business day in this block, yyyymmdd. The record's own date may be earlier. */
+  readonly date: number;
+  /** See `PaymentIdentity`. */
   readonly uetr?: Uint8Array;
+  readonly original?: Uint8Array | undefined;
+  readonly returnReason?: string | undefined;
   /** Present for payments. The origin of one that was pending may be an earlier block. */
   readonly record?: PaymentRecord;
   readonly origin?: Origin;
@@ -53,7 +66,23 @@ export interface Booked {
   readonly bookings: readonly Booking[];
 }
 
-type Movement = Omit<Booking, "height" | "time" | "index">;
+type Movement = Omit<Booking, "height" | "time" | "index" | "currency" | "date">;
+
+/** What a record says about its payment beside its own key. */
+export interface PaymentIdentity {
+  /** 16 bytes: the UETR that its document states, or that of a follow-up's original. Without one: the derived key. */
+  readonly uetr: Uint8Array;
+  /** The key of the payment that it follows up, 16 bytes; absent if it is tied to none. */
+  readonly original: Uint8Array | undefined;
+  /** ExternalReturnReason1Code; absent for other types, and for a proprietary reason. */
+  readonly returnReason: string | undefined;
+}
+
+export function identityOf(record: PaymentRecord): PaymentIdentity {
+  const original = originalKeyOf(record);
+  const returnReason = record.type === "return" ? followUpCodeOf(record) : undefined;
+  return { uetr: statedUetrOf(original ?? record.uetr), original, returnReason };
+}
 
 /**
  * Returns the bookings of a verified range, and the books after it. `before`: undefined at the beginning of a chain.
@@ -73,25 +102,43 @@ export function bookRange(before: Books | undefined, range: BlockRange, upTo = r
   )
     return refuse("the range is of another chain");
   const accounts = [...(before?.accounts ?? [])];
+  const dates = { ...before?.dates };
   const opening = !before && genesis ? genesis.accounts.map((account) => openAccount(accounts, account)) : [];
-  const moved = range.blocks.filter(({ height }) => height <= upTo).flatMap((block) => bookBlock(accounts, block));
-  const bookings = [...numbered({ height: 0, time: genesis?.time ?? 0 }, opening), ...moved];
-  return { kind: "booked", books: { chainId, height: Math.min(upTo, range.last), accounts }, bookings };
+  const opened = completed({ accounts, dates }, { height: 0, time: genesis?.time ?? 0 }, opening);
+  const blocks = range.blocks.filter(({ height }) => height <= upTo);
+  const bookings = [...opened, ...blocks.flatMap((block) => bookBlock({ accounts, dates }, block))];
+  return { kind: "booked", books: { chainId, height: Math.min(upTo, range.last), accounts, dates }, bookings };
 }
 
-const numbered = ({ height, time }: ReceiptBlock, movements: readonly Movement[]): Booking[] =>
-  movements.map((movement, index) => ({ height, time, index, ...movement }));
+/** Books that the next block changes in place. */
+interface OpenBooks {
+  readonly accounts: BookAccount[];
+  readonly dates: Record<string, number>;
+}
+
+function completed({ accounts, dates }: OpenBooks, { height, time }: ReceiptBlock, movements: readonly Movement[]) {
+  return movements.map((movement, index): Booking => {
+    const account = movement.debit === "outside" ? movement.credit : movement.debit;
+    const currency = accounts[Number(account)]?.currency ?? "";
+    // A calendar needs an account, so a currency's first day has its date in UTC.
+    dates[currency] ??= dateAt(time);
+    return { height, time, index, currency, date: dates[currency], ...movement };
+  });
+}
 
 /**
- * Returns a block's bookings, and enters the accounts that it opens or changes into `accounts`. That list may be of a
- * later height.
+ * Returns a block's bookings, and enters the days and accounts that it opens or changes into the books. Their accounts
+ * may be of a later height.
  */
-export function bookBlock(accounts: BookAccount[], block: RangeBlock): Booking[] {
+export function bookBlock(books: OpenBooks, block: RangeBlock): Booking[] {
+  for (const { currency, nextDate } of block.closings) books.dates[currency] = nextDate;
   const payments = settledPayments(block).map(({ record, origin }): Movement => {
-    const { debtor, creditor, amount, uetr } = record;
-    return { kind: "payment", debit: debtor, credit: creditor, amount, uetr, record, origin };
+    const { debtor: debit, creditor: credit, amount } = record;
+    const { uetr, original, returnReason } = identityOf(record);
+    return { kind: "payment", debit, credit, amount, uetr, original, returnReason, record, origin };
   });
-  return numbered(block, [...payments, ...executedActions(block).flatMap((action) => bookAction(accounts, action))]);
+  const governed = executedActions(block).flatMap((action) => bookAction(books.accounts, action));
+  return completed(books, block, [...payments, ...governed]);
 }
 
 /** Yields the payments that moved money in the block. `zone`: as in a message's header. */

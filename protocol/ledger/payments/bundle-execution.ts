@@ -18,6 +18,7 @@ import { admitPending, applyDecision } from "../pending/execution.ts";
 import { recordsOfEntry } from "../shares/demand.ts";
 import type { ShareMeter } from "../shares/meter.ts";
 import type { ColumnKeys, ExecutedKeys, MessageOutcome } from "../types.ts";
+import { usesOnlyNumber } from "./follow-up-numbers.ts";
 import { beyondHorizon, keptDateOf } from "./id-lifetime.ts";
 import { openPaymentColumns, type PaymentColumns } from "./keys.ts";
 import { consumesMessageId, consumesNoKey, isPending, isReceived, receiptCode } from "./receipt-codes.ts";
@@ -32,6 +33,7 @@ import {
   type ValidationInputs,
   validatePayment,
 } from "./rules.ts";
+import { hasTakenNumber } from "./taken-numbers.ts";
 
 const settled = receiptCode("settled");
 const unknownInstitution = receiptCode("unknown-institution");
@@ -41,6 +43,7 @@ const expired = receiptCode("expired");
 const delegateLimit = receiptCode("delegate-limit");
 const fenced = receiptCode("fenced");
 const shareFull = receiptCode("share-full");
+const numberTaken = receiptCode("number-taken");
 const held = receiptCode("held");
 const applied = receiptCode("applied");
 
@@ -118,6 +121,7 @@ export function* transferEntries(
     const keptDate = keptDateOf(rules, entry, at, at + 1);
     let code = isRepeated ? repeatedMessage : validateEntry(context, rules, signed, entry, at);
     if (keptDate === beyondHorizon && consumesMessageId(code)) code = receiptCode("beyond-horizon");
+    if (consumesMessageId(code) && hasTakenNumber(context, sender, known.payments, i, i + 1)) code = numberTaken;
     const records = recordsOfEntry(sender, entry, at, keptDate);
     if (consumesMessageId(code) && meter.findShortage(records)) code = shareFull;
     if (code === applied) code = applyDecision(context, sender, decodeAt(entry, at), true);
@@ -128,6 +132,7 @@ export function* transferEntries(
       applyTransfer(context, entry, at, code);
     } else if (isPending(code))
       code = admitPending(context, decodeAt(entry, at), code, envelopeOf(message, entryHashes, i, position + i));
+    if (usesOnlyNumber(known.payments.view, i * entryLength, code)) known.payments.useNumber(i, height, position + i);
     if (code === settled || isPending(code)) {
       const debtor = debtorAt(entry, at);
       const sum = (rules.columns.dayDelegated[debtor] as number) + amountAt(entry, at);

@@ -55,13 +55,19 @@ export function businessDayAt(calendar: Calendar, time: number): BusinessDay {
   return { date: dateAt(midnight), closesAt: midnight + dayMs };
 }
 
+const hasPlannedDays = (calendar: Calendar): boolean => calendar.length > 0 && calendar.at(-1)!.height === undefined;
+
+/** Returns the business date, yyyymmdd, at a time, ms; 0 if no days are planned, and the currency's time zone is unknown. */
+export const plannedDateAt = (calendar: Calendar, time: number): number =>
+  hasPlannedDays(calendar) ? businessDayAt(calendar, time).date : 0;
+
 /**
- * Returns when the first business day on or after a date, yyyymmdd, opens, ms. 0 if it is the calendar's first day, or
- * no days are planned: the currency's time zone is then unknown.
+ * Returns when the first business day on or after a date, yyyymmdd, opens, ms: 0 if it is the calendar's first day,
+ * and undefined if no days are planned.
  */
-export function opensAt(calendar: Calendar, sought: number): number {
-  const last = calendar.at(-1);
-  if (!last || last.height !== undefined) return 0;
+export function opensAt(calendar: Calendar, sought: number): number | undefined {
+  if (!hasPlannedDays(calendar)) return undefined;
+  const last = calendar.at(-1)!;
   if (midnightOf(sought) > midnightOf(last.date) + dayMs) return Math.max(last.closesAt, midnightOf(sought));
   return calendar.findLast((day) => day.date < sought)?.closesAt ?? 0;
 }

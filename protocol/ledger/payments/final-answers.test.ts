@@ -15,6 +15,7 @@ import {
   ledgerOptionsOf,
   message,
   type PaymentFields,
+  signAction,
   testChain,
 } from "../testing/chain.ts";
 import { outcomesOf } from "./bundle-execution.ts";
@@ -84,6 +85,42 @@ test("no copy of a rejected message is admitted on any later day, by any route",
       expect(["refused", "zero-amount"]).toContain(send(first, "file", { ...payment, ...changes }));
       wait(later);
       expect(["no outcome", "forgotten-date"]).toContain(send(second, "file", payment));
+    }),
+    { numRuns: 50 },
+  );
+});
+
+/** Day 1 is a Friday. Closes it at 17:00 UTC, and opens the day so many days later. */
+function beforeHolidays(days: number) {
+  const bank = createBank(4);
+  const planned = [0, 1, 1 + days, 2 + days].map((at) => ({ date: day(at), closesAt: Date.UTC(2026, 0, 1 + at, 17) }));
+  bank.chain.execute([], {
+    governance: [signAction(bank.chain, { kind: "set-calendar", currency: "EUR", days: planned })],
+  });
+  bank.wait(1.75);
+  return bank;
+}
+
+test.each(routes)("in a %s, a record dated the open business day is due on the evening when that opens", (route) => {
+  const { send } = beforeHolidays(3);
+  const types = ["customer-transfer", "institution-transfer", "return", "notice"] as const;
+  const due = types.map((type, id) =>
+    send(route, type, { id: id + 1, type, valueDate: day(4), amount: Number(type !== "notice") }),
+  );
+  expect(due).toEqual(["settled", "settled", "settled", "delivered"]);
+  expect(send(route, "later", { id: 9, valueDate: day(5) })).toBe("scheduled");
+});
+
+test("a payment that settles days before its date, as at Easter, is never paid again with that date", () => {
+  fc.assert(
+    fc.property(fc.integer({ min: 1, max: 8 }), fc.array(fc.nat(4), { maxLength: 6 }), (holidays, pauses) => {
+      const { send, wait } = beforeHolidays(holidays);
+      const payment = { id: 1, valueDate: day(1 + holidays) };
+      expect(send("message", "file", payment)).toBe("settled");
+      for (const [at, days] of [0, ...pauses].entries()) {
+        wait(days);
+        expect(["duplicate-payment", "forgotten-date"]).toContain(send("message", `copy ${at}`, payment));
+      }
     }),
     { numRuns: 50 },
   );

@@ -12,7 +12,7 @@ export const beyondHorizon = Number.POSITIVE_INFINITY;
  * executed key lasts long enough, or `beyondHorizon`. Decisions have no date of their own.
  */
 export function keptDateOf(
-  { time, dates }: Pick<ValidationInputs, "time" | "dates">,
+  { time, dates, days }: Pick<ValidationInputs, "time" | "dates" | "days">,
   record: Uint32Array,
   from = 0,
   to = record.length,
@@ -25,7 +25,7 @@ export function keptDateOf(
     flags |= flagsAt(record, at);
   }
   const keepsLongest = (flags & recordFlag.keep) !== 0;
-  if (last <= dates.last && !keepsLongest) return 0;
+  if (last <= Math.max(dates.last, days.latest) && !keepsLongest) return 0;
   // A record may hold any number. Rounding it up to a real date bounds the dates in the table.
   for (let ahead = keepsLongest ? maxScheduleMs : dayMs; ahead <= maxScheduleMs; ahead += dayMs) {
     const date = dateAt(time + earliestZoneMs + ahead);

@@ -47,6 +47,8 @@ export interface PaymentColumns {
   isUsed(index: number): boolean;
   /** Uses up the keys of a payment for which `isUsed` is false. `code`: settled or delivered. */
   use(index: number, height: number, position: number, code: number): void;
+  /** Uses up the number of a follow-up that was rejected. */
+  useNumber(index: number, height: number, position: number): void;
 }
 
 /** `institutions`: the sender of each payment, which a bundle has to give. */
@@ -69,5 +71,7 @@ export function openPaymentColumns(
       uetrs.insert(i, height, position, creditor);
       if (hasReference(view, i * stride)) references.insert(i, height, position, creditor);
     },
+    useNumber: (i, height, position) =>
+      references.insert(i, height, position, creditorOf(view, i * stride) | noticeBit),
   };
 }

@@ -1,8 +1,14 @@
 /** Executes the payment messages of one block, each once, and collects their receipts and outcomes. */
 import { hexToBytes } from "@noble/hashes/utils.js";
 import { assert } from "../../../lib/assert.ts";
-import { bytesEqual } from "../../codec/binary-reader-writer.ts";
-import { creditBundle, entryHashesOf, messageIdOf, type PaymentMessage } from "../../codec/payment-message.ts";
+import { bytesEqual, viewOf } from "../../codec/binary-reader-writer.ts";
+import {
+  creditBundle,
+  entryHashesOf,
+  messageIdOf,
+  type PaymentMessage,
+  recordLength,
+} from "../../codec/payment-message.ts";
 import type { Header } from "../../consensus/types.ts";
 import { isFenced, newestWriters } from "../../netting/fence.ts";
 import type { Accounts } from "../accounts/accounts.ts";
@@ -23,6 +29,7 @@ import { type Delegations, delegationsOf, encodeEntryOutcomes } from "./bundle-e
 import { beyondHorizon } from "./id-lifetime.ts";
 import { openDaysAt } from "./open-days.ts";
 import { receiptCode } from "./receipt-codes.ts";
+import { hasTakenNumber } from "./taken-numbers.ts";
 
 export interface Payments {
   readonly context: BlockContext & { readonly meter: ShareMeter };
@@ -99,16 +106,37 @@ function openContext(options: PaymentsOptions) {
     delegations,
     fences,
     meter,
+    chainId: hexToBytes(state.chainId),
+    zoneCount: state.zones.length,
   };
+}
+
+/** Returns the code of a message that is not judged, and leaves its id free; undefined if it is to be executed. */
+function findObstacle(
+  context: ReturnType<typeof openContext>,
+  message: PaymentMessage,
+  records: Records,
+  authentic: () => boolean,
+): number | undefined {
+  const { institutions, zoneCount, chainId, expiryWindow, fences, meter } = context;
+  const { time } = context.rules;
+  const { institution, zone, expiry, fencingToken = 0 } = message.header;
+  if (!institutions[institution] || zone > zoneCount) return receiptCode("unknown-institution");
+  if (!authentic() || !bytesEqual(message.header.chainId, chainId)) return receiptCode("bad-signature");
+  if (expiry <= time || expiry > time + expiryWindow) return receiptCode("expired");
+  if (records.keptDate === beyondHorizon) return receiptCode("beyond-horizon");
+  if (isFenced(fences[institution], fencingToken, time) && hasCustomerTransfer(message)) return receiptCode("fenced");
+  if (hasTakenNumber(context, institution, { view: viewOf(message.records), stride: recordLength }, 0, records.count))
+    return receiptCode("number-taken");
+  return meter.findShortage(records) ? receiptCode("share-full") : undefined;
 }
 
 export function openPayments(options: PaymentsOptions): Payments {
   const { rules, state, accounts, keptIds } = options;
-  const { height, time } = options.header;
-  const { institutions, zones, expiryWindow } = state;
-  const chainId = hexToBytes(state.chainId);
+  const { height } = options.header;
+  const { institutions, zones } = state;
   const common = openContext(options);
-  const { keys, meter } = common;
+  const { keys, meter, chainId } = common;
   const institutionOf = (account: number) => accounts.columns.institution[account] as number;
   const sources: ReceiptSource[] = [];
   const outcomes: MessageOutcome[] = [];
@@ -124,7 +152,7 @@ export function openPayments(options: PaymentsOptions): Payments {
     const credited = new Uint8Array(institutions.length);
     const records = recordsOf(common.rules, message);
     const { keptDate } = records;
-    const obstacle = findObstacle(message, records, authentic);
+    const obstacle = findObstacle(common, message, records, authentic);
     if (obstacle !== undefined) codes.fill(obstacle);
     else {
       const transfer = atomic ? rules.transferAll : rules.transferEach;
@@ -134,18 +162,6 @@ export function openPayments(options: PaymentsOptions): Payments {
       meter.executed(records);
     }
     recordOutcome(message, messageHash, codes, credited);
-  }
-
-  /** Returns the code of a message that is not judged, and leaves its id free; undefined if it is to be executed. */
-  function findObstacle(message: PaymentMessage, records: Records, authentic: () => boolean): number | undefined {
-    const { institution, zone, expiry, fencingToken = 0 } = message.header;
-    if (!institutions[institution] || zone > zones.length) return receiptCode("unknown-institution");
-    if (!authentic() || !bytesEqual(message.header.chainId, chainId)) return receiptCode("bad-signature");
-    if (expiry <= time || expiry > time + expiryWindow) return receiptCode("expired");
-    if (records.keptDate === beyondHorizon) return receiptCode("beyond-horizon");
-    if (isFenced(common.fences[institution], fencingToken, time) && hasCustomerTransfer(message))
-      return receiptCode("fenced");
-    return meter.findShortage(records) ? receiptCode("share-full") : undefined;
   }
 
   function* executeBundle(message: PaymentMessage, messageHash: Uint8Array, authentic: () => boolean) {

@@ -5,7 +5,7 @@ import { currencyByNumber, currencyOf } from "../accounts/currencies.ts";
 import type { Closing } from "../chain-receipts.ts";
 import type { ChainState } from "../chain-state.ts";
 import { type BlockTime, dayMs, earliestZoneMs } from "../executed-keys/duplicate-window.ts";
-import { businessDayAt, type Calendar, closeDay, midnightOf, opensAt } from "./business-days.ts";
+import { businessDayAt, type Calendar, closeDay, midnightOf, opensAt, plannedDateAt } from "./business-days.ts";
 
 type Calendars = ChainState["calendars"];
 
@@ -22,8 +22,10 @@ export interface OpenDays {
   readonly calendars: Calendars;
   /** As `dayOf` returns it. */
   readonly day: Uint32Array;
-  /** yyyymmdd. A payment with a later date may have to wait for its day. */
+  /** yyyymmdd; 0 where no days are planned. A payment with a later date may have to wait for its day. */
   readonly date: Uint32Array;
+  /** The latest of these dates. */
+  readonly latest: number;
   /** The tables are valid for times from `from` on and before `until`, ms. */
   readonly from: number;
   readonly until: number;
@@ -35,26 +37,37 @@ export function openDaysAt(calendars: Calendars, time: number): OpenDays {
   const known = cache.get(calendars);
   if (known && known.from <= time && time < known.until) return known;
   const day = new Uint32Array(1_000).fill(dayOf(time));
-  const date = new Uint32Array(1_000).fill(0xffff_ffff);
+  const date = new Uint32Array(1_000);
   let until = businessDayAt([], time).closesAt;
   for (const [currency, calendar] of Object.entries(calendars)) {
     const numeric = currencyOf(currency)?.numeric ?? 0;
     const open = businessDayAt(calendar, time);
     day[numeric] = dayOf(time, calendar);
-    if (calendar.at(-1)?.height === undefined) date[numeric] = open.date;
+    date[numeric] = plannedDateAt(calendar, time);
     until = Math.min(until, open.closesAt);
   }
-  const made = { calendars, day, date, from: time, until };
+  const made = { calendars, day, date, latest: Math.max(...date), from: time, until };
   cache.set(calendars, made);
   return made;
 }
 
-/** Returns when a payment may settle at the earliest, ms; NaN for some impossible dates. Instant payments never pause. */
+/**
+ * Returns when a payment may settle at the earliest, ms; NaN for some impossible dates. That is when its business day
+ * opens or, without planned days, when its date begins somewhere. Instant payments never pause, so either will do.
+ */
 export function openingOf(calendars: Calendars, record: PaymentRecord): number {
   const { valueDate, currency, notBefore = 0, instant, type } = record;
-  const businessDay = instant || type === "notice" ? 0 : opensAt(calendarOf(calendars, currency), valueDate);
-  return Math.max(1_000 * notBefore, midnightOf(valueDate) - earliestZoneMs, businessDay);
+  const byClock = midnightOf(valueDate) - earliestZoneMs;
+  const byCalendar = opensAt(calendarOf(calendars, currency), valueDate) ?? byClock;
+  return Math.max(1_000 * notBefore, instant || type === "notice" ? Math.min(byClock, byCalendar) : byCalendar);
 }
+
+/**
+ * Returns the time, ms, from which the keys of a block count as aging. Before a weekend a day opens ahead of its date,
+ * and its keys must last as if it had begun by the clock: until then, copies with that date are valid.
+ */
+export const retentionTimeOf = ({ latest }: OpenDays, time: number): number =>
+  latest === 0 ? time : Math.max(time, midnightOf(latest) - earliestZoneMs);
 
 /** Closes the business days that ended since the previous block, whose time is `previousTime`, ms. */
 export function closeDays(
@@ -72,7 +85,8 @@ export function closeDays(
     const result = closeDay(calendars[currency] ?? [], since, block);
     if (!result) continue;
     calendars[currency] = result.calendar;
-    closings.set(currencyOf(currency)?.numeric, { currency, date: result.closed.date, balances: [] });
+    const nextDate = businessDayAt(result.calendar, block.time).date;
+    closings.set(currencyOf(currency)?.numeric, { currency, date: result.closed.date, nextDate, balances: [] });
   }
   const { currency, balance } = accounts.columns;
   for (let i = 0; i < accounts.count; i++) closings.get(currency[i])?.balances.push([i, balance[i] as number]);

@@ -96,6 +96,7 @@ export const receiptTable = [
   { code: 40, name: "fenced", reason: "", help: "The bank's current netting writer has not checked the payment." },
   { code: 41, name: "share-full", reason: "", help: "The bank has used up its share of the ledger for now." },
   { code: 42, name: "refused", reason: "NARR", help: "The sender's gateway refused the payment." },
+  { code: 43, name: "number-taken", reason: "", help: "Another follow-up of the same payment has used this number." },
 ] as const satisfies readonly Receipt[];
 
 export type ReceiptName = (typeof receiptTable)[number]["name"];
@@ -115,6 +116,7 @@ const delegateLimit = receiptCode("delegate-limit");
 const fenced = receiptCode("fenced");
 const beyondHorizon = receiptCode("beyond-horizon");
 const shareFull = receiptCode("share-full");
+const numberTaken = receiptCode("number-taken");
 
 /** Returns whether the payment waits in the ledger. A resolution in this block or a later one ends it. */
 export const isPending = (code: number): boolean => (code >= held && code <= scheduled) || code === underReview;
@@ -124,7 +126,7 @@ export const isPending = (code: number): boolean => (code >= held && code <= sch
  * This is no rejection: the same message, or another copy, may still settle.
  */
 export const isRetry = (code: number): boolean =>
-  code === shareFull || code === fenced || code === delegateLimit || code === beyondHorizon;
+  code === shareFull || code === fenced || code === delegateLimit || code === beyondHorizon || code === numberTaken;
 
 /** Returns whether the record was turned down. That is final if the code `consumesMessageId`. */
 export const isRejection = (code: number): boolean =>

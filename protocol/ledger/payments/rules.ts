@@ -69,6 +69,10 @@ export const isDecisionAt = (record: Uint32Array, at: number): boolean =>
 export const isCustomerTransferAt = (record: Uint32Array, at: number): boolean =>
   (flagsAt(record, at) & recordFlag.type) === 0;
 
+/** Such a transfer stays within one bank, so it uses none of its limits. */
+export const isOwnTransferAt = (record: Uint32Array, at: number): boolean =>
+  (flagsAt(record, at) & recordFlag.type) === liquidityTransfer;
+
 export const decodeAt = ({ buffer, byteOffset }: Uint32Array, at: number): PaymentRecord =>
   readRecord(new Uint8Array(buffer, byteOffset + 4 * at, recordLength), 0);
 
@@ -101,9 +105,10 @@ export function validatePayment(
   // Any other reason would tell the bank that the payment is unpaid, which is not known for such a date.
   if (date < dates.first) return forgottenDate;
   if (isRefusedAt(record, at)) return refused;
-  if (stopped[institution] === 1) return suspended;
   const flags = flagsAt(record, at);
   const type = flags & recordFlag.type;
+  // A notice moves no money, and a suspension is when recalls matter most.
+  if (stopped[institution] === 1 && type !== notice) return suspended;
   if (type > notice) return notAllowed;
   const mayWait = !atomic && type < liquidityTransfer && !(flags & recordFlag.instant);
   if (flags & recordFlag.review && !mayWait) return notAllowed;
@@ -114,8 +119,8 @@ export function validatePayment(
   if (debtor >= count) return unknownDebtor;
   if (creditor >= count) return unknownCreditor;
   if (columns.institution[debtor] !== institution) return notTheOwner;
+  if (type === notice) return delivered;
   const isStopped = stopped[columns.institution[creditor] as number] === 1;
-  if (type === notice) return isStopped ? suspended : delivered;
   if (type === liquidityTransfer && (columns.institution[creditor] !== institution || debtor === creditor))
     return notAllowed;
   const currency = currencyAt(record, at);
@@ -128,7 +133,7 @@ export function validatePayment(
   const isForLater = (flags & recordFlag.review) !== 0 || timing === scheduled;
   const leftToday = isForLater ? noLimit : (columns.perDayLimit[debtor] as number) - spent;
   const stop = checkControls(isStopped, amount, columns.perPaymentLimit[debtor] as number, leftToday);
-  if (stop !== 0) return stop;
+  if (stop !== 0 && type !== liquidityTransfer) return stop;
   if (flags & recordFlag.review) return underReview;
   if (timing === scheduled) return scheduled;
   if (spent + amount > maxBalance) return amountTooLarge;
@@ -161,12 +166,12 @@ export function possibleLane(
 /** Returns `settled` if the record's date and times let it execute now. */
 function validateTiming({ time, days, dates }: ValidationInputs, record: Uint32Array, at: number, mayWait: boolean) {
   const date = record[at + dateWord] as number;
-  if (!hasTimesAt(record, at) && date <= dates.last && date <= (days.date[currencyAt(record, at)] ?? date))
-    return settled;
+  const openDate = days.date[currencyAt(record, at)] ?? 0;
+  if (!hasTimesAt(record, at) && date <= (openDate || dates.last)) return settled;
   const payment = decodeAt(record, at);
   const opening = openingOf(days.calendars, payment);
   if (payment.rejectAt && 1_000 * payment.rejectAt <= Math.max(time, opening)) return rejectTime;
-  if (opening <= time) return date > dates.last ? futureDate : settled;
+  if (opening <= time) return date > Math.max(openDate, dates.last) ? futureDate : settled;
   return mayWait && opening <= time + maxScheduleMs ? scheduled : futureDate;
 }
 

@@ -415,9 +415,9 @@ test("a proposal is booked when it is executed, and not for each approval", () =
       granted: true,
     };
   });
-  expect(bookBlock([account], { height: 1, time: 1, messages: [], governance, ...noChainReceipts })).toMatchObject([
-    { amount: 5 },
-  ]);
+  expect(
+    bookBlock({ accounts: [account], dates: {} }, { height: 1, time: 1, messages: [], governance, ...noChainReceipts }),
+  ).toMatchObject([{ amount: 5 }]);
 });
 
 test("the accounts of an admitted site are booked, also with a list that has them already", () => {
@@ -431,7 +431,7 @@ test("the accounts of an admitted site are booked, also with a list that has the
     ...noChainReceipts,
   };
   for (const accounts of [[account], [account, opened]])
-    expect(bookBlock(accounts, block)).toMatchObject([{ kind: "opening", credit: 1, amount: 7 }]);
+    expect(bookBlock({ accounts, dates: {} }, block)).toMatchObject([{ kind: "opening", credit: 1, amount: 7 }]);
 });
 
 test("netting that would overfill an account rejects the payments to it", () => {

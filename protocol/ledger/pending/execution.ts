@@ -1,7 +1,8 @@
 /** Begins and ends pending payments within one block (docs/reference/pending-payments.md). */
 
 import { assert } from "../../../lib/assert.ts";
-import { readReasonCode } from "../../codec/decision-record.ts";
+import { viewOf } from "../../codec/binary-reader-writer.ts";
+import { acceptedWithoutPosting, readReasonCode } from "../../codec/decision-record.ts";
 import { creditTransfer, type PaymentRecord, recordLength } from "../../codec/payment-message.ts";
 import {
   holdDeadline,
@@ -16,8 +17,10 @@ import { type Accounts, maxBalance } from "../accounts/accounts.ts";
 import { revocationBetween } from "../accounts/institution-keys.ts";
 import type { ChainState } from "../chain-state.ts";
 import { referenceKind, resolutionKeyKind } from "../executed-keys/kinds.ts";
+import { noticeBit } from "../executed-keys/layout.ts";
 import { businessDayAt } from "../payments/business-days.ts";
 import { checkControls, noLimit } from "../payments/controls.ts";
+import { claimsNumber } from "../payments/follow-up-numbers.ts";
 import { findResolution } from "../payments/keys.ts";
 import { calendarOf, dayOf, openingOf } from "../payments/open-days.ts";
 import { isPending, receiptCode } from "../payments/receipt-codes.ts";
@@ -110,12 +113,13 @@ export function resolve(context: BlockContext, entry: PendingEntry, code: number
   context.rules.table.remove(entry);
   context.ended.push({ entry, resolution: { payment, code, reasonCode } });
   context.accounts.touch(entry.debtor);
-  if (code === settled) context.accounts.touch(entry.creditor);
-  else {
-    context.rules.table.index.freeKeys(entry);
-    restoreLimits(context, payment);
-  }
+  if (code === settled) return context.accounts.touch(entry.creditor);
+  if (hasNumber(entry)) context.rules.table.index.freeKey(entry, "uetr");
+  else context.rules.table.index.freeKeys(entry);
+  restoreLimits(context, payment);
 }
+
+export const hasNumber = ({ bytes }: PendingEntry): boolean => claimsNumber(viewOf(bytes), 0);
 
 /** Governance may have lowered the sums meanwhile, and a later delegate has a sum of its own. */
 function restoreLimits({ rules: { columns, days }, institutions }: BlockContext, payment: PendingPayment): void {
@@ -141,7 +145,8 @@ export function findDecided(
   decision: PaymentRecord,
   byDelegate: boolean,
 ): PendingEntry | number {
-  if (suspended[institution] === 1) return receiptCode("suspended");
+  // A suspended bank may still stop a payment.
+  if (suspended[institution] === 1 && decision.type === "accept") return receiptCode("suspended");
   const entry = table.index.byId(decision.uetr);
   if (!entry || !table.has(entry)) return receiptCode("not-pending");
   const isCancel = decision.type === "cancel";
@@ -182,7 +187,7 @@ export function applyDecision(
     return receiptCode("not-pending");
   }
   if (isReview) endReview(context, entry, decision.type === "accept");
-  else if (decision.type === "accept") settleHold(context, entry);
+  else if (decision.type === "accept") settleHold(context, entry, readReasonCode(decision.reference));
   else
     resolve(
       context,
@@ -200,7 +205,7 @@ function endReview(context: BlockContext, entry: PendingEntry, isReleased: boole
   else resolve(context, entry, receiptCode("review-rejected"));
 }
 
-function settleHold(context: BlockContext, entry: PendingEntry): void {
+function settleHold(context: BlockContext, entry: PendingEntry, status: string): void {
   assert(entry.reason === held, "only money that is held moves without a check of funds");
   const { columns } = context.rules;
   const { debtor, creditor, amount } = entry;
@@ -208,7 +213,7 @@ function settleHold(context: BlockContext, entry: PendingEntry): void {
     resolve(context, entry, receiptCode("amount-too-large"));
   else {
     moveMoney(columns, debtor, creditor, amount);
-    resolve(context, entry, settled);
+    resolve(context, entry, settled, status === acceptedWithoutPosting ? status : "");
   }
 }
 
@@ -262,8 +267,13 @@ export function commitResolutions({ rules, keys, height, ended }: BlockContext, 
     const id = idOf(resolution.payment);
     keys.add(resolutionKeyKind, 0, id, 0, height, first + i, resolutionDetail(resolution));
     rules.table.index.freeId(id);
-    if (resolution.code !== settled) return resolution;
     const { uetr, reference, creditor } = resolution.payment.record;
+    if (resolution.code !== settled) {
+      if (!hasNumber(entry)) return resolution;
+      keys.add(creditTransfer | referenceKind, entry.sender, reference!, 0, height, first + i, creditor | noticeBit);
+      rules.table.index.freeKey(entry, "reference");
+      return resolution;
+    }
     keys.add(creditTransfer, entry.sender, uetr, 0, height, first + i, creditor);
     if (reference) keys.add(creditTransfer | referenceKind, entry.sender, reference, 0, height, first + i, creditor);
     rules.table.index.freeKeys(entry);

@@ -11,6 +11,8 @@ function nameOf(sender: number, kind: number, view: DataView, at: number): strin
   return String.fromCharCode(sender, kind, unit(0), unit(1), unit(2), unit(3), unit(4), unit(5), unit(6), unit(7));
 }
 
+const bothKeys = [recordOffset.uetr, recordOffset.reference];
+
 const filterBits = 16;
 
 function bucketOf(view: DataView, at: number): number {
@@ -27,10 +29,11 @@ export function createPendingIndex<Entry extends { readonly sender: number; read
   const find = (sender: number, kind: number, view: DataView, at: number) =>
     filter?.[bucketOf(view, at)] ? entries.get(nameOf(sender, kind, view, at)) : undefined;
 
-  function updateKeys(entry: Entry, change: 1 | -1): void {
+  function updateKeys(entry: Entry, change: 1 | -1, kinds: readonly number[] = bothKeys): void {
     const view = viewOf(entry.bytes);
     filter ??= new Uint32Array(2 ** filterBits);
-    for (const at of hasReference(view, 0) ? [recordOffset.uetr, recordOffset.reference] : [recordOffset.uetr]) {
+    for (const at of kinds) {
+      if (at === recordOffset.reference && !hasReference(view, 0)) continue;
       const name = nameOf(entry.sender, at, view, at);
       if (change > 0) entries.set(name, entry);
       else entries.delete(name);
@@ -44,6 +47,7 @@ export function createPendingIndex<Entry extends { readonly sender: number; read
       updateKeys(entry, 1);
     },
     freeKeys: (entry: Entry) => updateKeys(entry, -1),
+    freeKey: (entry: Entry, key: keyof PaymentKeys) => updateKeys(entry, -1, [recordOffset[key]]),
     freeId: (id: Uint8Array) => entries.delete(nameOf(0, idKind, viewOf(id), 0)),
     byId: (id: Uint8Array) => entries.get(nameOf(0, idKind, viewOf(id), 0)),
     byKeys: (sender: number, { uetr, reference }: PaymentKeys) =>

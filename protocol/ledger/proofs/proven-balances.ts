@@ -23,10 +23,11 @@ const parts = [
   "directory",
   "directoryPath",
   "labels",
+  "calendars",
   "leaves",
 ] as const;
 
-/** Three components with their paths, and the labels and account leaves to which `accounts` commits. */
+/** Three components with their paths, and the labels, calendars and account leaves to which `accounts` commits. */
 export type BalancesProof = Readonly<Record<(typeof parts)[number], Uint8Array>>;
 
 export function encodeBalances(balances: BalancesProof, proof: RangeProof): Uint8Array {
@@ -70,6 +71,7 @@ export function verifyBalances(
     provesComponent(root, "institutions", directory.leaf, given.directoryPath) &&
     provesComponent(root, "accounts", sha256(given.accounts), given.accountsPath) &&
     bytesEqual(sha256(given.labels), given.accounts.subarray(64, 96)) &&
+    bytesEqual(sha256(given.calendars), given.accounts.subarray(96, 128)) &&
     readLeaves(given.leaves, directory.owners.length, given.accounts.subarray(0, 32));
   if (!leaves) return refuse("the balances are not under the header's root");
   const labels = parseCanonicalJson(given.labels) as ChainState["accountLabels"];
@@ -79,5 +81,6 @@ export function verifyBalances(
     return { institution: bic, currency: currencyByNumber(currency)!.code, ...(name && { name }), balance };
   });
   const position = createReader(given.position);
-  return { kind: "proven", height: position.u64(), time: position.u64(), accounts, trusted } as const;
+  const calendars = parseCanonicalJson(given.calendars) as ChainState["calendars"];
+  return { kind: "proven", height: position.u64(), time: position.u64(), accounts, calendars, trusted } as const;
 }

@@ -25,6 +25,7 @@ import {
 import { pendingId, pendingOffset } from "../../codec/pending-payment.ts";
 import { messageKeyKind, referenceKind, resolutionKeyKind } from "../executed-keys/kinds.ts";
 import { noticeBit, placeOf, tagOf } from "../executed-keys/layout.ts";
+import { claimsNumber, usesOnlyNumber } from "../payments/follow-up-numbers.ts";
 import { consumesMessageId, isReceived, isRejection } from "../payments/receipt-codes.ts";
 import { resolutionDetail } from "../payments/resolution-keys.ts";
 
@@ -229,13 +230,14 @@ export function keysDigest(sources: readonly ReceiptSource[]): Uint8Array {
 
 const idKind = creditTransfer | messageKeyKind;
 
+/** Lists the keys that a record with this code has used up: both, or else at most its number. */
 function listPayment(
   list: KeyList,
   records: DataView,
   start: number,
   institution: number,
   position: number,
-  code = 0,
+  code: number,
 ): void {
   const creditor = creditorOf(records, start) | (code === 0 ? 0 : noticeBit);
   const place = placeOf(position, creditor);
@@ -243,8 +245,12 @@ function listPayment(
     const tag = tagOf(creditTransfer | referenceKind, institution, creditor);
     listKey(list, records, start + recordOffset.reference, tag, place);
   }
-  listKey(list, records, start + recordOffset.uetr, tagOf(creditTransfer, institution, creditor), place);
+  if (isReceived(code))
+    listKey(list, records, start + recordOffset.uetr, tagOf(creditTransfer, institution, creditor), place);
 }
+
+const usesKey = (records: DataView, start: number, code: number): boolean =>
+  isReceived(code) || usesOnlyNumber(records, start, code);
 
 function listMessage(list: KeyList, source: ReceiptSource, first: number): void {
   const { institution, records, codes, messageKey } = source;
@@ -252,7 +258,8 @@ function listMessage(list: KeyList, source: ReceiptSource, first: number): void 
   listKey(list, viewOf(messageKey), 0, tagOf(idKind, institution), placeOf(first, countUnsettled(codes)));
   const view = viewOf(records);
   for (let i = 0; i < codes.length; i++)
-    if (isReceived(codes[i] as number)) listPayment(list, view, recordLength * i, institution, first + i, codes[i]);
+    if (usesKey(view, recordLength * i, codes[i]!))
+      listPayment(list, view, recordLength * i, institution, first + i, codes[i]!);
 }
 
 function listResolutions(list: KeyList, { records, codes }: ReceiptSource, first: number): void {
@@ -263,7 +270,8 @@ function listResolutions(list: KeyList, { records, codes }: ReceiptSource, first
     const reasonCode = readReasonCode(records.subarray(at + pendingOffset.reasonCode));
     const detail = resolutionDetail({ code, reasonCode });
     listKey(list, viewOf(id), 0, tagOf(resolutionKeyKind, 0, detail), placeOf(first + i, detail));
-    if (code === 0) listPayment(list, view, at, view.getUint32(at + entryOffset.institution, true), first + i);
+    if (code === 0 || claimsNumber(view, at))
+      listPayment(list, view, at, view.getUint32(at + entryOffset.institution, true), first + i, code);
   }
 }
 
@@ -276,7 +284,7 @@ function listEntries(list: KeyList, { records, codes }: ReceiptSource, first: nu
     if (consumesMessageId(code)) {
       const place = placeOf(first + i, code === 0 ? 0 : 1);
       listKey(list, view, entry + entryOffset.messageKey, tagOf(idKind, institution), place);
-      if (isReceived(code)) listPayment(list, view, entry, institution, first + i, code);
+      if (usesKey(view, entry, code)) listPayment(list, view, entry, institution, first + i, code);
     }
   }
 }

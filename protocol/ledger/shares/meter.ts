@@ -7,7 +7,7 @@ import { resolutionKeyKind } from "../executed-keys/kinds.ts";
 import { openKeyColumn } from "../executed-keys/lookup.ts";
 import { receiptCode } from "../payments/receipt-codes.ts";
 import { decodeAt, type ValidationInputs } from "../payments/rules.ts";
-import { type BlockContext, findDecided } from "../pending/execution.ts";
+import { type BlockContext, findDecided, hasNumber } from "../pending/execution.ts";
 import type { Lane } from "../pending/table.ts";
 import { maxSlots } from "../slot-tree.ts";
 import type { ExecutedKeys } from "../types.ts";
@@ -40,7 +40,7 @@ export class ShareMeter {
   private readonly ended: BlockContext["ended"];
   /** Number of ended payments that are accounted for. */
   private charged = 0;
-  /** Keys of pending payments that have settled in this block. Its end adds them. */
+  /** Keys of pending payments that have ended in this block. Its end adds them. */
   private readonly settling: number[];
 
   /** `ended`: the block's list, which grows. */
@@ -147,6 +147,7 @@ export class ShareMeter {
       const { entry, resolution } = this.ended[this.charged++]!;
       this.now.keys[entry.sender]! += 1;
       if (resolution.code === 0) this.settling[entry.sender]! += keysOfPayment;
+      else if (hasNumber(entry)) this.settling[entry.sender]! += 1;
       if (entry.reason !== held) continue;
       // The sender pays for the answer, also for a late one. Otherwise holds would use up their receiver's share.
       this.now.keys[entry.sender]! += 1;

@@ -92,8 +92,11 @@ class BusinessDayRun {
     const currency = kind === 2 ? dollar : euro;
     const type = recordTypes[this.pick([0, 0, 0, 0, 0, 0, 1, 2, 3, 4])];
     const ahead = this.pick([0, 0, 0, 0, 0, 0, 0, 0, 0, 1, 3, 10]) * dayMs;
+    const hasTimes = type !== "return" && type !== "notice";
     const drawTime = () =>
-      this.draw(8) === 0 ? Math.floor((this.time + ahead + this.draw(9 * hourMs) - hourMs) / 1_000) : undefined;
+      this.draw(8) === 0 && hasTimes
+        ? Math.floor((this.time + ahead + this.draw(9 * hourMs) - hourMs) / 1_000)
+        : undefined;
     return {
       id: (this.draw(8) === 0 && this.pick(this.recent.filter((each) => each.sender === sender))?.id) || ++this.serial,
       ...{ debtor: 3 * sender + kind, creditor: 3 * this.draw(4) + (kind === 2 ? 2 : this.draw(2)), currency, type },
@@ -240,13 +243,16 @@ class BusinessDayRun {
     }
     const messages = signed.map((each, i) => ({ signed: each, codes: done.messages[i]!.codes }));
     const governance = transactions.map((transaction, i) => ({ transaction, granted: done.governance[i]!.granted }));
-    for (const { debit, credit, amount, record } of bookBlock(accounts, {
-      ...made,
-      height: done.height,
-      time: this.time,
-      messages,
-      governance,
-    })) {
+    for (const { debit, credit, amount, record } of bookBlock(
+      { accounts, dates: {} },
+      {
+        ...made,
+        height: done.height,
+        time: this.time,
+        messages,
+        governance,
+      },
+    )) {
       if (debit !== "outside") this.booked[debit]! -= amount;
       if (credit !== "outside") this.booked[credit]! += amount;
       if (record) this.count(`booked ${record.type ?? "customer-transfer"}`);

@@ -106,8 +106,10 @@ export class PendingModel {
   }
 
   private opening({ valueDate, currency, notBefore = 0, instant, type }: ModelPayment): number {
-    const before = this.calendars.get(currency)?.findLast(({ date }) => date < valueDate)?.closesAt ?? 0;
-    return Math.max(1_000 * notBefore, startOf(valueDate) - 14 * 3_600_000, instant || type === "notice" ? 0 : before);
+    const byClock = startOf(valueDate) - 14 * 3_600_000;
+    const calendar = this.calendars.get(currency);
+    const byDay = calendar ? (calendar.findLast(({ date }) => date < valueDate)?.closesAt ?? 0) : byClock;
+    return Math.max(1_000 * notBefore, instant || type === "notice" ? Math.min(byClock, byDay) : byDay);
   }
 
   private deadline(payment: ModelPayment, reason: ReceiptName): number {
@@ -123,17 +125,18 @@ export class PendingModel {
     const mayWait = !instant && type !== "notice" && type !== "liquidity-transfer";
     const isShort = debtor !== creditor && this.available(debtor) < amount;
     const isBehindUrgent = debtor !== creditor && this.queueOf(debtor).some(({ urgent }) => urgent);
+    const spent = sum(this.counted.filter((each) => each.debtor === debtor && each.type !== "liquidity-transfer"));
     const checks: readonly (readonly [boolean | undefined, ReceiptName])[] = [
-      [this.suspended.has(sender), "suspended"],
+      [this.suspended.has(sender) && type !== "notice", "suspended"],
       [payment.review && !mayWait, "not-allowed"],
       [1_000 * rejectAt <= Math.max(this.time, opening), "reject-time"],
       [opening > this.time + (mayWait ? 10 * day : 0), "future-date"],
       [type === "liquidity-transfer" && (to.bank !== sender || to === from), "not-allowed"],
-      [this.suspended.has(to.bank), "suspended"],
       [type === "notice", "delivered"],
+      [this.suspended.has(to.bank), "suspended"],
       [payment.review, "under-review"],
       [opening > this.time, "scheduled"],
-      [sum(this.counted.filter((each) => each.debtor === debtor)) + amount > from.perDayLimit, "day-limit"],
+      [type !== "liquidity-transfer" && spent + amount > from.perDayLimit, "day-limit"],
       [mayWait && from.queue && (isShort || isBehindUrgent), "queued"],
       [isShort, "insufficient-funds"],
       [instant && type === "customer-transfer" && to.confirmInstant, "held"],
@@ -156,7 +159,7 @@ export class PendingModel {
 
   decide(bank: number, attempt: string, verdict: "accept" | "reject" | "cancel", byDelegate: boolean): ReceiptName {
     const payment = this.pending.find((each) => each.attempt === attempt);
-    if (this.suspended.has(bank)) return "suspended";
+    if (this.suspended.has(bank) && verdict === "accept") return "suspended";
     if (!payment) return "not-pending";
     if (payment.review) return bank === payment.sender ? this.review(payment, verdict, byDelegate) : "not-the-owner";
     if (bank !== this.accounts[verdict === "cancel" ? payment.debtor : payment.creditor]!.bank) return "not-the-owner";

@@ -45,7 +45,10 @@ interface ExecutedMessage {
 }
 
 export interface Queries
-  extends Pick<ValidatorServices, "message" | "payment" | "paidAt" | "findPending" | "listPending" | "privatePayload"> {
+  extends Pick<
+    ValidatorServices,
+    "message" | "payment" | "followUp" | "paidAt" | "findPending" | "listPending" | "privatePayload"
+  > {
   /** Returns the executed message with this key; undefined if none is remembered, or its block is gone. */
   executedMessage(institution: number, messageKey: Uint8Array): Promise<ExecutedMessage | undefined>;
   /** Returns the block whose execution used up the message's id, even if it is no longer kept here. */
@@ -169,6 +172,8 @@ export function createQueries(options: QueriesOptions): Queries {
       // Blocks are executed during that search.
       return findByKeys(options, messageReader, institution, keys) ?? unpaid;
     },
+    followUp: async (institution, reference) =>
+      findByKeys(options, messageReader, institution, { reference }) ?? { kind: "unknown" },
     ...createBulkLookups(options),
     listPending: createPendingLister(options),
     async privatePayload(hash, of) {
@@ -250,7 +255,9 @@ async function readExecutedPayment(
   if (!found || !signed) return { ...known, height, messageKey: new Uint8Array(32), record: new Uint8Array(0) };
   const { message, offset } = found;
   const { messageKey } = message.entries ? readEntryOutcome(message.entries, message.codes, offset) : message;
-  return { ...known, height, messageKey, record: recordAt(signed, offset) };
+  // The key of a number does not say why its record moved no money.
+  const receipt = known.kind === "settled" && { code: message.codes[offset] ?? code };
+  return { ...known, ...receipt, height, messageKey, record: recordAt(signed, offset) };
 }
 
 /** Payments looked up before yielding to the event loop. Each may read a page from the disk. */

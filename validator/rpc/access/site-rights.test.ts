@@ -67,6 +67,7 @@ const limited: Readonly<Record<string, object>> = {
   getPayment: { uetr },
   getReceivedPayment: { uetr },
   findPayments: {},
+  findFollowUps: { original: uetr, numbers: [1] },
   listPending: {},
   getProof: { uetr },
   getPrivate: { messages: [new Uint8Array(32).fill(2)] },

@@ -21,6 +21,7 @@ const siteMethods: ReadonlySet<string> = new Set([
   "GetPayment",
   "GetReceivedPayment",
   "FindPayments",
+  "FindFollowUps",
   "FindPending",
   "ListPending",
   "GetProof",

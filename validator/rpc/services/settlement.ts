@@ -4,6 +4,7 @@ import { setImmediate } from "node:timers/promises";
 import { create, type MessageInitShape } from "@bufbuild/protobuf";
 import { Code, ConnectError, type ConnectRouter, type HandlerContext } from "@connectrpc/connect";
 import { isZero } from "../../../protocol/codec/binary-reader-writer.ts";
+import { referenceOfNumber } from "../../../protocol/codec/follow-up.ts";
 import { institutionsOf } from "../../../protocol/codec/payment-bundle.ts";
 import {
   creditBundle,
@@ -12,9 +13,11 @@ import {
   multipleInstitutions,
   type PaymentMessage,
   parseMessage,
+  readRecord,
   recordLength,
 } from "../../../protocol/codec/payment-message.ts";
 import { maxPrivateQueries } from "../../../protocol/codec/private-payload.ts";
+import { maxFollowUps } from "../../../protocol/codec/record-types.ts";
 import { secondPartLength } from "../../../protocol/codec/signature.ts";
 import { type Height, height as toHeight } from "../../../protocol/consensus/types.ts";
 import { readEntryOutcome } from "../../../protocol/ledger/payments/bundle-execution.ts";
@@ -66,6 +69,7 @@ export interface ReadServices
     ValidatorServices,
     | "message"
     | "payment"
+    | "followUp"
     | "received"
     | "pending"
     | "horizon"
@@ -257,17 +261,20 @@ export function routeReads(router: ConnectRouter, options: ReadOptions): void {
   );
 
   routeLookups(router, options);
+  routeFollowUps(router, options);
   routeFindPending(router, options);
   routeProofs(router, options);
   routePrivatePayloads(router, options);
   routeRanges(router, options);
 }
 
+const ownerIn = (directory: ReturnType<ReadServices["directory"]>, account: number) =>
+  "owners" in directory ? directory.owners[account] : directory.accounts[account]?.institution;
+
 function routePrivatePayloads(router: ConnectRouter, options: ReadOptions): void {
   const { services, calls } = options;
   const { actsFor } = createAccessChecks(options);
-  const ownerOf = (account: number, known = services().directory()) =>
-    "owners" in known ? known.owners[account] : known.accounts[account]?.institution;
+  const ownerOf = (account: number) => ownerIn(services().directory(), account);
   router.rpc(
     SettlementService.method.getPrivate,
     calls.unary(async (request, context) => {
@@ -402,6 +409,37 @@ function routeLookups(router: ConnectRouter, options: ReadOptions): void {
           pendingIds: uses.some((use) => use.pendingId) ? uses.map((use) => use.pendingId ?? new Uint8Array(0)) : [],
           settledHeight: BigInt(services().status().settledHeight),
         };
+      }),
+    ),
+  );
+}
+
+const maxNumbersPerCall = 64;
+
+function routeFollowUps(router: ConnectRouter, options: ReadOptions): void {
+  const { services, calls } = options;
+  const { actsFor, isOperator } = createAccessChecks(options);
+  router.rpc(
+    SettlementService.method.findFollowUps,
+    calls.unary(({ original, occurrence, debtor, creditor, returns, numbers }, context) =>
+      withHorizon(services, async () => {
+        requireLength("original", original, 16);
+        if (numbers.length > maxNumbersPerCall || numbers.some((number) => number < 1 || number > maxFollowUps))
+          throw invalid("numbers", `must be at most ${maxNumbersPerCall}, each from 1 to ${maxFollowUps}`);
+        const sender = ownerIn(services().directory(), debtor);
+        const receiver = ownerIn(services().directory(), creditor);
+        if (sender === undefined || receiver === undefined) throw invalid("debtor", "both accounts must exist");
+        if (!isOperator(context) && !actsFor(context, [sender, receiver])) throw forbidden("read these payments");
+        const sequence = { type: returns ? "return" : "notice", original, occurrence, debtor, creditor } as const;
+        const followUps = [];
+        for (const number of numbers) {
+          if (context.signal.aborted) throw callerGone();
+          const found = paymentStateMessage(await services().followUp(sender, referenceOfNumber(sequence, number)));
+          // A caller can choose an original that leads to any key of the sender.
+          const isOthers = found.record?.length && readRecord(found.record, 0).creditor !== creditor;
+          followUps.push(isOthers ? paymentStateMessage({ kind: "unknown" }) : found);
+        }
+        return { followUps };
       }),
     ),
   );

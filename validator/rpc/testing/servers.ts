@@ -205,7 +205,8 @@ const settledPayment = (uetr: Uint8Array): PaymentState => ({
   record: new Uint8Array(64).fill(uetr[0] ?? 0),
 });
 
-const keyLookups: Pick<Script["services"], "paidAt" | "pending" | "findPending" | "listPending"> = {
+const keyLookups: Pick<Script["services"], "paidAt" | "followUp" | "pending" | "findPending" | "listPending"> = {
+  followUp: async () => ({ kind: "unknown" }),
   paidAt: async (_, payments) => payments.map(({ uetr, reference }) => ({ height: (uetr ?? reference)?.[0] ?? 0 })),
   findPending: async (ids) => ids.map(() => ({ kind: "unknown" })),
   listPending: () => [],

@@ -260,6 +260,13 @@ export declare type FeedEntry = Message<"gateway.v1.FeedEntry"> & {
    * @generated from field: string deadline = 10;
    */
   deadline: string;
+
+  /**
+   * For payments that settled off the ledger: their cycle, as GROUP/NUMBER.
+   *
+   * @generated from field: string cycle = 11;
+   */
+  cycle: string;
 };
 
 /**

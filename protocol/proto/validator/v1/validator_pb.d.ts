@@ -862,6 +862,80 @@ export declare type FindPaymentsResponse = Message<"validator.v1.FindPaymentsRes
 export declare const FindPaymentsResponseSchema: GenMessage<FindPaymentsResponse>;
 
 /**
+ * @generated from message validator.v1.FindFollowUpsRequest
+ */
+export declare type FindFollowUpsRequest = Message<"validator.v1.FindFollowUpsRequest"> & {
+  /**
+   * The key of the original payment, 16 bytes.
+   *
+   * @generated from field: bytes original = 1;
+   */
+  original: Uint8Array;
+
+  /**
+   * The accounts of the follow-ups' sender and receiver.
+   *
+   * @generated from field: uint32 debtor = 2;
+   */
+  debtor: number;
+
+  /**
+   * @generated from field: uint32 creditor = 3;
+   */
+  creditor: number;
+
+  /**
+   * True for returns, false for notices.
+   *
+   * @generated from field: bool returns = 4;
+   */
+  returns: boolean;
+
+  /**
+   * Up to 64 numbers, each from 1 to 1,023.
+   *
+   * @generated from field: repeated uint32 numbers = 5;
+   */
+  numbers: number[];
+
+  /**
+   * Tells the original from other payments with its key.
+   *
+   * @generated from field: uint32 occurrence = 6;
+   */
+  occurrence: number;
+};
+
+/**
+ * Describes the message validator.v1.FindFollowUpsRequest.
+ * Use `create(FindFollowUpsRequestSchema)` to create a new message.
+ */
+export declare const FindFollowUpsRequestSchema: GenMessage<FindFollowUpsRequest>;
+
+/**
+ * @generated from message validator.v1.FindFollowUpsResponse
+ */
+export declare type FindFollowUpsResponse = Message<"validator.v1.FindFollowUpsResponse"> & {
+  /**
+   * One for each number, without a horizon of its own. UNKNOWN: the number is free within the horizon.
+   *
+   * @generated from field: repeated validator.v1.GetPaymentResponse follow_ups = 1;
+   */
+  followUps: GetPaymentResponse[];
+
+  /**
+   * @generated from field: validator.v1.Horizon horizon = 2;
+   */
+  horizon?: Horizon | undefined;
+};
+
+/**
+ * Describes the message validator.v1.FindFollowUpsResponse.
+ * Use `create(FindFollowUpsResponseSchema)` to create a new message.
+ */
+export declare const FindFollowUpsResponseSchema: GenMessage<FindFollowUpsResponse>;
+
+/**
  * @generated from message validator.v1.GetPaymentRequest
  */
 export declare type GetPaymentRequest = Message<"validator.v1.GetPaymentRequest"> & {
@@ -1588,6 +1662,13 @@ export declare type Institution = Message<"validator.v1.Institution"> & {
    * @generated from field: optional string lei = 8;
    */
   lei?: string | undefined;
+
+  /**
+   * The element that identifies its payments beside their UETR: TxId, EndToEndId or none. Absent: TxId.
+   *
+   * @generated from field: optional string second_reference = 9;
+   */
+  secondReference?: string | undefined;
 };
 
 /**
@@ -3423,6 +3504,16 @@ export declare const SettlementService: GenService<{
     methodKind: "unary";
     input: typeof FindPaymentsRequestSchema;
     output: typeof FindPaymentsResponseSchema;
+  },
+  /**
+   * Returns the returns or notices that follow up one payment, by their numbers, to either of its banks.
+   *
+   * @generated from rpc validator.v1.SettlementService.FindFollowUps
+   */
+  findFollowUps: {
+    methodKind: "unary";
+    input: typeof FindFollowUpsRequestSchema;
+    output: typeof FindFollowUpsResponseSchema;
   },
   /**
    * Returns for up to 8,000 pending ids whether they are pending, or how a settled block ended them.

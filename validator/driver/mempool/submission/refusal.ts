@@ -2,7 +2,12 @@
  * Refuses authentic messages that no block would execute. That is no verdict, since another copy may execute. But a
  * client may take it to mean that its payments are unpaid, so duplicates come first here as they do in the ledger.
  */
-import { creditBundle, type PaymentMessage, readRecord } from "../../../../protocol/codec/payment-message.ts";
+import {
+  creditBundle,
+  type PaymentMessage,
+  type PaymentRecord,
+  readRecord,
+} from "../../../../protocol/codec/payment-message.ts";
 import { isRemembered } from "../../../../protocol/ledger/executed-keys/duplicate-window.ts";
 import type { SubmitResult, ValidatorServices } from "../../service-interfaces.ts";
 import type { IngressContext } from "./validation.ts";
@@ -21,10 +26,15 @@ export function checkExecutable(
   if (header.expiry <= chain.time) return refuse("TM01", "the message has expired");
   if (header.expiry > Math.max(wall, chain.time) + chain.expiryWindow - maxClockDrift)
     return refuse("TM01", "the message's expiry lies beyond the window");
-  // A suspended bank is owed final answers too. Each takes one key of its share.
-  const isRefusal = header.count === 1 && readRecord(records, 0).refused;
-  return isRefusal || chain.isActive(header.institution) ? undefined : refuse("RC01", "the institution is suspended");
+  if (chain.isActive(header.institution)) return undefined;
+  for (let i = 0; i < header.count; i++)
+    if (mayMoveMoney(readRecord(records, i))) return refuse("RC01", "the institution is suspended");
+  return undefined;
 }
+
+/** A suspended bank is still owed final answers, and may recall or stop its payments. Its share bounds them. */
+const mayMoveMoney = ({ refused, type }: PaymentRecord): boolean =>
+  !refused && type !== "notice" && type !== "cancel" && type !== "reject";
 
 /** Returns the refusal if none of the message's payments can have settled, and otherwise one that says so. */
 export async function qualifyRefusal(

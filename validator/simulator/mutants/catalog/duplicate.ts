@@ -81,7 +81,7 @@ export const duplicateMutants: readonly Mutant[] = [
   {
     name: "future dates accepted",
     breaks: "no payment settles before its date opens",
-    edits: [{ file: "protocol/ledger/payments/rules.ts", search: "date <= dates.last && ", replace: "" }],
+    edits: [{ file: "protocol/ledger/payments/rules.ts", search: " && date <= (openDate || dates.last)", replace: "" }],
     test: { file: "protocol/ledger/executed-keys/duplicate-window.test.ts", title: "before its date" },
   },
   {

@@ -61,7 +61,7 @@ export const pendingMutants: readonly Mutant[] = [
     name: "limits not given back",
     breaks: "a rejected payment counts against no limit",
     edits: [
-      { file: "protocol/ledger/pending/execution.ts", search: "    restoreLimits(context, payment);\n", replace: "" },
+      { file: "protocol/ledger/pending/execution.ts", search: "  restoreLimits(context, payment);\n", replace: "" },
     ],
     test: { file, title: "gets its limit back" },
   },

@@ -8,8 +8,8 @@ export const schemeMutants: readonly Mutant[] = [
     edits: [
       {
         file: "gateway/iso20022/agent-routing.ts",
-        search: "institutionOf(instructedAgent) ?? institutionOf(creditorAgent)",
-        replace: "institutionOf(creditorAgent) ?? institutionOf(instructedAgent)",
+        search: "institutionOf(instructedAgent) ?? institutionOf(next)",
+        replace: "institutionOf(next) ?? institutionOf(instructedAgent)",
       },
     ],
     test: { file: "gateway/agent-routing.slow.test.ts", title: "that use correspondents" },

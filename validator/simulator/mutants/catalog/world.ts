@@ -23,7 +23,7 @@ export const worldMutants: readonly Mutant[] = [
   }),
   foundBy("a rejection is final", "copies,days", 3, "an id is forgotten before its date", {
     file: "protocol/ledger/payments/id-lifetime.ts",
-    search: "last <= dates.last && !keepsLongest",
+    search: "last <= Math.max(dates.last, days.latest) && !keepsLongest",
     replace: "true",
   }),
   foundBy(

@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
-import { message } from "../protocol/ledger/testing/chain.ts";
-import { createSignedChain } from "../protocol/ledger/testing/signed-chain.ts";
-import { advance } from "./cursor.ts";
-import { recordsOf } from "./kafka/record.ts";
-import { exportedChain, responseOf } from "./testing/ranges.ts";
+import { message } from "../../protocol/ledger/testing/chain.ts";
+import { createSignedChain } from "../../protocol/ledger/testing/signed-chain.ts";
+import { advance } from "../cursor.ts";
+import { exportedChain, responseOf } from "../testing/ranges.ts";
+import { recordsOf } from "./record.ts";
 
 test("a payment that settles with an impossible date is exported with a valid one", () => {
   const chain = createSignedChain();

@@ -1,0 +1,105 @@
+/** `swarm payments [REFERENCE]` */
+import { problemOf } from "../client/gateway-client.ts";
+import { type GatewayAddress, requestGateway } from "../client/gateway-http.ts";
+import { groupThousands, table } from "../client/terminal-formatting.ts";
+import { type GatewayOptions, type OpenAccess, withGateway } from "../cluster/find-swarm-endpoints.ts";
+import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
+import { type Output, writeJson } from "../output/output.ts";
+import { outputSchemas } from "../output/schemas.ts";
+import type { PaymentsResult } from "./json-output-schemas.ts";
+
+export interface FindOptions extends GatewayOptions {
+  readonly as?: string;
+  readonly date?: string;
+  readonly counterparty?: string;
+  readonly amount?: string;
+  readonly currency?: string;
+  readonly direction?: string;
+  readonly after?: string;
+  readonly limit: number;
+  /** Seconds. */
+  readonly timeout: number;
+}
+
+const pageTimeoutMs = 60_000;
+const maxPage = 200;
+
+export const findPayments = (open: OpenAccess, reference: string | undefined, options: FindOptions, output: Output) =>
+  withGateway(open, options, output, async (gateway) => {
+    const found = await readPages(gateway, reference, options, output);
+    if (typeof found === "number") return found;
+    if (output.json) writeJson(output, found);
+    else for (const line of formatPayments(found)) output.line(line);
+    return exitCodes.ok;
+  });
+
+/** Follows `next` until it has enough payments, or its time is up. */
+async function readPages(
+  gateway: GatewayAddress,
+  reference: string | undefined,
+  { as, date, counterparty, amount, currency, direction, after, limit, timeout }: FindOptions,
+  output: Output,
+): Promise<PaymentsResult | ExitCode> {
+  const endsAt = performance.now() + 1_000 * timeout;
+  const headers: Readonly<Record<string, string>> = as === undefined ? {} : { "x-institution": as };
+  const found: PaymentsResult = { payments: [], next: after };
+  for (;;) {
+    const left = String(Math.min(maxPage, limit - found.payments.length));
+    const filter = { reference, date, counterparty, amount, currency, direction, after: found.next, limit: left };
+    const query = new URLSearchParams(Object.entries(filter).filter((entry): entry is [string, string] => !!entry[1]));
+    const request = { method: "GET", path: `/payments?${query}`, headers, timeoutMs: pageTimeoutMs } as const;
+    const answer = await requestGateway(gateway, request).catch((error: Error) => error);
+    if (answer instanceof Error)
+      return output.fail(exitCodes.unreachable, `The gateway does not answer (${answer.message}).`);
+    const page = outputSchemas.payments.safeParse(answer.body).data;
+    if (answer.status !== 200 || page === undefined) {
+      const code = [429, 503].includes(answer.status) ? exitCodes.unreachable : exitCodes.refused;
+      return output.fail(code, `The gateway refuses: ${problemOf(answer.body) ?? `HTTP ${answer.status}`}.`);
+    }
+    found.payments.push(...page.payments);
+    found.next = page.next;
+    found.note ??= page.note;
+    if (page.next === undefined || found.payments.length >= limit || performance.now() > endsAt) return found;
+    if (!output.json)
+      output.error(`${found.payments.length} found; searching before block ${Number.parseInt(page.next, 10) + 1} …`);
+  }
+}
+
+type Found = PaymentsResult["payments"][number];
+
+const money = ({ amount, currency }: Pick<Found, "amount" | "currency">) =>
+  amount === undefined ? "" : `${groupThousands(amount)} ${currency}`;
+const words = (...parts: readonly (string | undefined)[]) => parts.filter(Boolean).join(" ");
+
+function rowsOf(payment: Found): string[][] {
+  const { direction, type, from, to = "–", status, reason, settlementDate = "–", followUps } = payment;
+  const party = direction === "sent" ? `to ${to}` : `from ${from}`;
+  const detail = reason?.code ?? payment.creditorStatus ?? payment.returnReason ?? payment.cycle;
+  const reference = payment.transactionId ?? payment.endToEndId ?? payment.messageId ?? "–";
+  const uetr = payment.statedUetr ?? payment.uetr;
+  const later = followUps?.map((one) => [
+    one.date ?? "–",
+    `  ${words(one.kind, one.code)}`,
+    "",
+    money(one),
+    words(one.status, one.reason?.code),
+    "",
+    "",
+  ]);
+  return [
+    [settlementDate, type, party, money(payment), words(status, detail), reference, uetr],
+    ...(later ?? [["", "  history unknown", "", "", "", "", ""]]),
+  ];
+}
+
+function formatPayments({ payments, next, note }: PaymentsResult): readonly string[] {
+  const columns = ["date", "message", "counterparty", "amount", "status", "reference", "UETR"].map((title) => ({
+    title,
+    right: title === "amount",
+  }));
+  return [
+    ...(payments.length > 0 ? table(columns, payments.flatMap(rowsOf)) : [`No payment found${next ? " so far" : ""}.`]),
+    ...(note ? [`Note: ${note}.`] : []),
+    ...(next ? [`There may be older ones: add --after ${next}`] : []),
+  ];
+}

@@ -1,0 +1,75 @@
+/** pacs.002 as a notice: what became of a payment that its receiver had accepted without posting it. */
+import { hash } from "node:crypto";
+import { dateAt } from "../../../protocol/ledger/executed-keys/duplicate-window.ts";
+import { routePayment } from "../agent-routing.ts";
+import { agentXml, deriveMessageId, messageIdXml } from "../envelope.ts";
+import { optionalXml } from "../escape.ts";
+import { formatDate, formatTime } from "../field-validation.ts";
+import type { CreditTransfer, OrderType } from "../message-type.ts";
+import { emptyGroup, emptyHeader, emptyTransaction } from "../pacs008/types.ts";
+import { typedKey } from "../payment-keys.ts";
+import type { PrivateFields } from "../private-fields.ts";
+import { isUetr } from "../uetr.ts";
+
+const version = "pacs.002.001.10";
+
+/** No document is parsed as this type: the gateway makes it from a bank's pacs.002. */
+export const postingStatus: OrderType = {
+  kind: "pacs.002",
+  versions: [10],
+  usualVersion: 10,
+  maxTransactions: 1,
+  recordType: "notice",
+  followsUp: "answer",
+  answer: "camt.025",
+  paths: { messageId: "GrpHdr/MsgId", transaction: "TxInfAndSts", identifier: "TxSts", date: "GrpHdr/CreDtTm" },
+  mapping: {},
+  keys: (_, __, place) => ({ uetr: typedKey("pacs.002", place()) }),
+  route: routePayment,
+  write: ({ messageId, time, payments }, profile) =>
+    payments.map(
+      ({ fields, instructingAgent, instructedAgent }) =>
+        `<FIToFIPmtStsRpt><GrpHdr><MsgId>${messageIdXml(messageId, profile)}</MsgId><CreDtTm>${formatTime(time)}</CreDtTm></GrpHdr><TxInfAndSts>${fields?.parties ?? ""}${agentXml("InstgAgt", instructingAgent)}${agentXml("InstdAgt", instructedAgent)}</TxInfAndSts></FIToFIPmtStsRpt>`,
+    ),
+};
+
+export interface Posting {
+  /** The payment's key and its pending id. */
+  readonly uetr: string;
+  readonly pendingId: string;
+  /** BIC of its sender. */
+  readonly payer: string;
+  readonly fields: PrivateFields | undefined;
+  /** ACCC, PDNG, BLCK or RJCT. */
+  readonly status: string;
+  readonly reasonCode: string | undefined;
+}
+
+/** Its id follows from payment and status, so the debtor's bank is told each status once. `now`: ms since the Unix epoch. */
+export function postingNotice(
+  { uetr, pendingId, payer, fields, status, reasonCode }: Posting,
+  now: number,
+): CreditTransfer {
+  const messageId = deriveMessageId("F", `${pendingId}/${status}`);
+  const file = fields && optionalXml("OrgnlMsgId", fields.messageId) + optionalXml("OrgnlMsgNmId", fields.version);
+  const parties = [
+    file && `<OrgnlGrpInf>${file}</OrgnlGrpInf>`,
+    optionalXml("OrgnlInstrId", fields?.instructionId),
+    optionalXml("OrgnlEndToEndId", fields?.endToEndId),
+    optionalXml("OrgnlTxId", fields?.transactionId),
+    isUetr(uetr) ? optionalXml("OrgnlUETR", uetr) : "",
+    optionalXml("TxSts", status),
+    reasonCode && `<StsRsnInf><Rsn>${optionalXml("Cd", reasonCode)}</Rsn></StsRsnInf>`,
+  ].join("");
+  const settlementDate = formatDate(dateAt(now));
+  const original = { originalUetr: uetr, originalVersion: "pacs.008" };
+  return {
+    type: postingStatus,
+    version,
+    header: emptyHeader(),
+    group: { ...emptyGroup(), messageId, creationTime: formatTime(now) },
+    transactions: [{ ...emptyTransaction(), ...original, instructedAgent: payer, settlementDate, status, parties }],
+    content: hash("sha256", messageId),
+    findings: [],
+  };
+}

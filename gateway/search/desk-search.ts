@@ -1,0 +1,167 @@
+/** Finds a bank's own payments by a reference, or by day, counterparty and amount, a page at a time. */
+import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
+import { messageKey } from "../../protocol/codec/payment-message.ts";
+import { currencyByNumber, currencyOf } from "../../protocol/ledger/accounts/currencies.ts";
+import { identityOf } from "../../protocol/ledger/payments/bookings.ts";
+import { archiveScope, readSettledMessage } from "../chain/message-lookup.ts";
+import { keyProfileOf } from "../chain/participant-directory.ts";
+import { parseDate } from "../iso20022/field-validation.ts";
+import { institutionTransferKeys } from "../iso20022/messages/pacs009.ts";
+import { parseDecimal, toMinorUnits } from "../iso20022/money.ts";
+import { keyOfStatedUetr, keysOf, type PaymentKeys } from "../iso20022/payment-keys.ts";
+import { isUetr, normalizeUuid, uuidFromBytes } from "../iso20022/uetr.ts";
+import { findByKey } from "./by-key.ts";
+import { dateOf } from "./history.ts";
+import { counterpartyOf, type KnownPayment, type SearchScope, type Side } from "./known-payment.ts";
+import { awaitNewestBlock, heightsOfDay, scanPayments, withFields } from "./scan.ts";
+
+export interface DeskQuery {
+  readonly reference?: string | undefined;
+  readonly direction?: Side | undefined;
+  /** YYYY-MM-DD. */
+  readonly date?: string | undefined;
+  /** Index of an institution. */
+  readonly counterparty?: number | undefined;
+  /** Decimal, in major units. */
+  readonly amount?: string | undefined;
+  readonly currency?: string | undefined;
+  /** The page begins in this block, after so many of its results. */
+  readonly after?: { readonly height: number; readonly skip: number } | undefined;
+  readonly limit: number;
+}
+
+export interface DeskPage {
+  readonly payments: readonly KnownPayment[];
+  readonly next: DeskQuery["after"];
+  /** True if blocks or references that may match are no longer kept. */
+  readonly hasGaps: boolean;
+}
+
+/** Returns the amount in the minor units of each currency of the bank that can have it. */
+function amountsOf({ directory, institution }: SearchScope, { amount, currency }: DeskQuery) {
+  const scaled = amount === undefined ? undefined : parseDecimal(amount);
+  if (scaled === undefined) return undefined;
+  return (currency ? [currency] : directory.currencies(institution)).flatMap((code) => {
+    const known = currencyOf(code);
+    const minor = known && toMinorUnits(scaled, known);
+    return minor === undefined ? [] : [[known!.numeric, Number(minor)] as const];
+  });
+}
+
+function hasReference({ record, fields, deliveryId }: KnownPayment, text: string): boolean {
+  const { messageId, instructionId, endToEndId, transactionId, statedUetr } = fields ?? {};
+  if ([messageId, deliveryId, instructionId, endToEndId, transactionId].includes(text)) return true;
+  const uuid = normalizeUuid(text);
+  return (
+    uuid !== undefined && [statedUetr, ...[record.uetr, identityOf(record).uetr].map(uuidFromBytes)].includes(uuid)
+  );
+}
+
+function filterOf(scope: SearchScope, query: DeskQuery): (payment: KnownPayment) => boolean {
+  const { reference, date, counterparty, currency } = query;
+  const amounts = amountsOf(scope, query);
+  return (payment) => {
+    const { record } = payment;
+    if (reference !== undefined && !hasReference(payment, reference)) return false;
+    if (counterparty !== undefined && counterpartyOf(scope, payment) !== counterparty) return false;
+    if (currency !== undefined && currencyByNumber(record.currency)?.code !== currency) return false;
+    if (amounts && !amounts.some(([numeric, minor]) => numeric === record.currency && minor === record.amount))
+      return false;
+    return date === undefined || dateOf(scope, payment) === date;
+  };
+}
+
+/** A received payment's second reference is a key only with its sender. */
+function keysFor(scope: SearchScope, side: Side, { reference: text = "", counterparty }: DeskQuery): PaymentKeys[] {
+  const uetr = normalizeUuid(text);
+  if (uetr && !isUetr(uetr)) return [{ uetr }];
+  if (uetr)
+    return [uetr, keyOfStatedUetr("pacs.009", uetr), keyOfStatedUetr("camt.050", uetr)].map((key) => ({ uetr: key }));
+  const sender = side === "sent" ? scope.institution : counterparty;
+  if (sender === undefined) return [];
+  const bank = keyProfileOf(scope.directory, sender);
+  const quoted = { transactionId: text, endToEndId: text };
+  const keys = [keysOf(bank, quoted), institutionTransferKeys(bank, quoted)];
+  return keys.flatMap(({ reference }) => (reference ? { reference } : []));
+}
+
+/** Finds what the ledger's keys lead to, at any age. Undefined if a source does not answer. */
+async function findByKeys(scope: SearchScope, query: DeskQuery) {
+  const sides = query.direction ? [query.direction] : (["sent", "received"] as const);
+  const lookups = sides.flatMap((side) =>
+    keysFor(scope, side, query).map(async (keys) => {
+      const found = await findByKey(scope, side, keys, side === "sent" ? undefined : query.counterparty);
+      // A bank learns of a payment to it only once that has settled.
+      if (typeof found === "object" && side === "received" && found.code !== 0) return "none";
+      return typeof found === "object" ? withFields(scope, found) : found;
+    }),
+  );
+  const found = await Promise.all(lookups);
+  const ofFile = sides.includes("sent") ? await findByMessageId(scope, query.reference ?? "") : [];
+  if (found.includes(undefined) || ofFile === undefined) return undefined;
+  return {
+    payments: [...found.filter((one) => typeof one === "object"), ...ofFile],
+    hasGaps: found.includes("forgotten"),
+  };
+}
+
+/** Finds a file of one payment. Larger ones are left to the scan, which has pages. */
+async function findByMessageId(scope: SearchScope, messageId: string) {
+  const key = messageKey(messageId);
+  const archive = archiveScope(scope);
+  const message = (await readSettledMessage(scope, key)) ?? (archive && (await readSettledMessage(archive, key)));
+  if (message === undefined) return [];
+  const height = Number(message.height);
+  const scanned = await scanPayments(scope, [height, height], { side: "sent", messageKey: key, isWanted: () => true });
+  return scanned && (scanned.payments.length === 1 ? scanned.payments : []);
+}
+
+const nameOf = ({ sender, record, height }: KnownPayment) =>
+  `${sender}/${height}/${toHex(record.uetr)}/${toHex(record.commitment)}`;
+
+/**
+ * Returns a page, newest first; undefined while a source does not answer. The first page also has the older payments
+ * that keys lead to. A page may be empty and still have a next one: a scan has a budget.
+ */
+export async function searchPayments(scope: SearchScope, query: DeskQuery): Promise<DeskPage | undefined> {
+  const { reference, direction: side, date, counterparty, after, limit } = query;
+  const isWanted = filterOf(scope, query);
+  const newest = await awaitNewestBlock(scope);
+  const keyed = reference === undefined ? { payments: [], hasGaps: false } : await findByKeys(scope, query);
+  if (newest === undefined || keyed === undefined) return undefined;
+  const direct = new Map(keyed.payments.filter(isWanted).map((one) => [nameOf(one), one]));
+
+  const [first, top] = date === undefined ? [1, newest] : heightsOfDay(scope, parseDate(date)!);
+  const last = Math.min(top, after?.height ?? top);
+  const isKey = normalizeUuid(reference ?? "") !== undefined;
+  const isNew = (one: KnownPayment) => isWanted(one) && !direct.has(nameOf(one));
+  const scanned = isKey
+    ? { payments: [], first, unreadUpTo: 0 }
+    : await scanPayments(scope, [first, last], { side, sender: counterparty, isWanted: isNew });
+  if (scanned === undefined) return undefined;
+
+  const skip = after?.skip ?? 0;
+  const search = async (heights: readonly [number, number], count: number) => {
+    const texts = reference === undefined ? undefined : [normalizeUuid(reference) ?? reference];
+    const bic = scope.directory.institutions.get(counterparty ?? -1)?.bic;
+    const filter = { texts, side, counterparty: bic, amounts: amountsOf(scope, query), heights, limit: count };
+    return scope.books ? scope.books.search(filter) : [];
+  };
+  const booked = await search([scanned.first, last], skip + limit + 1);
+  const unsettled = after === undefined && date === undefined ? await search([0, 0], limit) : [];
+  if (booked === undefined || unsettled === undefined) return undefined;
+
+  // Filtering comes last, so that the books' limit cannot hide the rest of a span.
+  const all = [...scanned.payments, ...booked].sort((a, b) => b.height - a.height);
+  const end = all[skip + limit];
+  const within = end && {
+    height: end.height,
+    skip: skip + limit - all.findIndex(({ height }) => height === end.height),
+  };
+  const onTop = after === undefined ? [...unsettled, ...direct.values()] : [];
+  return {
+    payments: [...onTop, ...all.slice(skip, skip + limit)].filter(isWanted),
+    next: within ?? (scanned.first > first ? { height: scanned.first - 1, skip: 0 } : undefined),
+    hasGaps: isKey ? keyed.hasGaps : scanned.unreadUpTo > 0,
+  };
+}

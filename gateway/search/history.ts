@@ -1,0 +1,81 @@
+/** Describes a payment and all that has followed it, for a desk. The fields are described in `http/search-schemas.ts`. */
+import { followUpCodeOf } from "../../protocol/codec/follow-up.ts";
+import { currencyByNumber } from "../../protocol/ledger/accounts/currencies.ts";
+import { identityOf } from "../../protocol/ledger/payments/bookings.ts";
+import { isPending, isReceived } from "../../protocol/ledger/payments/receipt-codes.ts";
+import { settlementDateOf } from "../chain/settlement-date.ts";
+import type { FollowUpKind } from "../iso20022/message-type.ts";
+import { formatMinorUnits } from "../iso20022/money.ts";
+import { usualVersionOf } from "../iso20022/received-fields.ts";
+import { isUetr, uuidFromBytes } from "../iso20022/uetr.ts";
+import { type Outcome, outcomeOfPending, outcomeOfResolution } from "../submission/status-report-builder.ts";
+import { readFollowUps } from "./follow-ups.ts";
+import { isTransfer, type KnownPayment, ownerOf, type SearchScope } from "./known-payment.ts";
+
+function outcomeOf({ directory }: SearchScope, payment: KnownPayment): Outcome {
+  const { outcome, code, pending, record, fields, height, time, reasonCode = "" } = payment;
+  if (outcome) return outcome;
+  if (isPending(code) && pending) return outcomeOfPending(pending);
+  if (fields?.reason) return { status: "RJCT", reason: fields.reason };
+  return outcomeOfResolution(directory, { height, time, code, reasonCode }, record.currency);
+}
+
+function amountOf({ record }: KnownPayment) {
+  const currency = record.amount > 0 ? currencyByNumber(record.currency) : undefined;
+  return currency && { amount: formatMinorUnits(BigInt(record.amount), currency.digits), currency: currency.code };
+}
+
+/** Returns the business date, YYYY-MM-DD, of the payment's newest receipt. */
+export const dateOf = ({ directory }: SearchScope, payment: KnownPayment): string | undefined =>
+  payment.height === 0 ? undefined : settlementDateOf(directory, payment.record.currency, payment);
+
+/** Between two agents behind one account, recalls and answers share their numbers. */
+const ANSWER_CODES = /^(ACCC|BLCK|PDNG|RJCT|ACCR|CNCL|PDCR|PECR|RJCR)$/;
+
+/** Returns a transfer's follow-ups, oldest first; undefined unless all of them are known. */
+export async function describeFollowUps(scope: SearchScope, payment: KnownPayment) {
+  const { record } = payment;
+  const kinds: FollowUpKind[] =
+    record.debtor === record.creditor ? ["recall", "return"] : ["recall", "answer", "return"];
+  const lists = await Promise.all(kinds.map((kind) => readFollowUps(scope, payment, kind)));
+  if (!lists.every((list) => typeof list === "object")) return undefined;
+  // A queue or a rejection shows that a bank is short of funds, so the other one sees only what has reached it.
+  const isVisible = ({ sender, code }: KnownPayment) => sender === scope.institution || isReceived(code);
+  const described = lists.flatMap((list, at) =>
+    list.filter(isVisible).map((one) => {
+      const code = followUpCodeOf(one.record);
+      const kind = kinds[at] === "recall" && ANSWER_CODES.test(code ?? "") ? "answer" : kinds[at]!;
+      const { status, reason } = outcomeOf(scope, one);
+      const uetr = uuidFromBytes(one.record.uetr);
+      return { kind, uetr, code, ...amountOf(one), status, reason, date: dateOf(scope, one), height: one.height };
+    }),
+  );
+  return described.sort((a, b) => a.height - b.height);
+}
+
+export async function describePayment(scope: SearchScope, payment: KnownPayment) {
+  const { sender, record, fields, height, deliveryId, code } = payment;
+  const bicOf = (institution = -1) => scope.directory.institutions.get(institution)?.bic;
+  const { uetr, original, returnReason } = identityOf(record);
+  const stated = [uuidFromBytes(uetr), fields?.statedUetr ?? ""].find(isUetr);
+  const mayHaveFollowUps = isTransfer(record) && code === 0;
+  return {
+    direction: sender === scope.institution ? "sent" : "received",
+    type: (fields?.version ?? usualVersionOf(record.type ?? "customer-transfer")).slice(0, 8),
+    uetr: uuidFromBytes(record.uetr),
+    statedUetr: stated,
+    messageId: fields?.messageId,
+    deliveryId,
+    instructionId: fields?.instructionId,
+    endToEndId: fields?.endToEndId,
+    transactionId: fields?.transactionId,
+    from: bicOf(sender),
+    to: bicOf(ownerOf(scope, record.creditor)),
+    ...amountOf(payment),
+    ...outcomeOf(scope, payment),
+    height: height || undefined,
+    original: original && uuidFromBytes(original),
+    returnReason,
+    followUps: mayHaveFollowUps ? await describeFollowUps(scope, payment) : [],
+  };
+}

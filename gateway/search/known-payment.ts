@@ -1,0 +1,70 @@
+/** A payment that a search has found, on any route. Returns, recalls and the desk all work from this. */
+import type { PaymentRecord } from "../../protocol/codec/payment-message.ts";
+import type { PendingPayment } from "../../protocol/proto/validator/v1/validator_pb.js";
+import type { LookupScope } from "../chain/message-lookup.ts";
+import type { RecentBlocks } from "../chain/recent-blocks.ts";
+import type { Recipient } from "../iso20022/bank-profiles.ts";
+import type { PrivateFields } from "../iso20022/private-fields.ts";
+import type { IdempotencyScope, KeyChecker } from "../submission/idempotency.ts";
+import type { Outcome } from "../submission/status-report-builder.ts";
+
+export type Side = "sent" | "received";
+
+export interface KnownPayment {
+  /** Index of the institution that sent it. */
+  readonly sender: number;
+  readonly record: PaymentRecord;
+  /** Its newest receipt code, and the code that a bank gave with that. */
+  readonly code: number;
+  readonly reasonCode?: string | undefined;
+  /** Of the block with that receipt; 0 without one. `time`: ms since the Unix epoch. */
+  readonly height: number;
+  readonly time?: number | undefined;
+  /** Absent off the ledger. */
+  readonly messageKey?: Uint8Array | undefined;
+  /** Present while it waits in the ledger, and if that is where it ended. */
+  readonly pending?: PendingPayment | undefined;
+  /** Absent until they are fetched, and once they are erased. */
+  readonly fields?: PrivateFields | undefined;
+  /** The MsgId under which its receiver got it. */
+  readonly deliveryId?: string | undefined;
+  /** Off the ledger, where the receipt code only says whether it is paid, open or unpaid. */
+  readonly outcome?: Outcome | undefined;
+}
+
+/** Selects the payments that meet every given condition, newest first. */
+export interface BooksQuery {
+  /** One of these is its key, its MsgId or one of its references. */
+  readonly texts?: readonly string[] | undefined;
+  readonly side?: Side | undefined;
+  /** BIC. */
+  readonly counterparty?: string | undefined;
+  /** Minor units, by ISO 4217 numeric code. */
+  readonly amounts?: readonly (readonly [currency: number, amount: number])[] | undefined;
+  /** The first and last height. From 0, it includes payments that have none. */
+  readonly heights?: readonly [number, number] | undefined;
+  readonly limit: number;
+}
+
+export interface SearchableBooks extends KeyChecker {
+  /** Resolves with undefined while the books cannot answer. */
+  search(query: BooksQuery): Promise<readonly KnownPayment[] | undefined>;
+}
+
+/** One bank's view. */
+export interface SearchScope extends IdempotencyScope {
+  readonly recent: RecentBlocks;
+  readonly books: SearchableBooks | undefined;
+  readonly to: Recipient | undefined;
+}
+
+export const ownerOf = ({ directory }: Pick<LookupScope, "directory">, account: number): number | undefined =>
+  directory.accounts.get(account)?.institution;
+
+/** Returns the bank on the other side; undefined for a payment that was refused before it had one. */
+export const counterpartyOf = (scope: LookupScope, { sender, record }: KnownPayment): number | undefined =>
+  sender === scope.institution ? ownerOf(scope, record.creditor) : sender;
+
+/** True for a transfer to another bank's account, which may be returned. */
+export const isTransfer = ({ type = "customer-transfer" }: PaymentRecord): boolean =>
+  type === "customer-transfer" || type === "institution-transfer";

@@ -1,0 +1,261 @@
+/** Reads a bank's payments with their references from its blocks, newest first, within a budget. */
+
+import { bytesEqual, toHex } from "../../protocol/codec/binary-reader-writer.ts";
+import { readRecord } from "../../protocol/codec/payment-message.ts";
+import { pendingId } from "../../protocol/codec/pending-payment.ts";
+import { currencyOf } from "../../protocol/ledger/accounts/currencies.ts";
+import { isPending, isReceived } from "../../protocol/ledger/payments/receipt-codes.ts";
+import type { PendingPayment, SettledBlock } from "../../protocol/proto/validator/v1/validator_pb.js";
+import { readHistory, readSettledHeight } from "../chain/block-history.ts";
+import { payloadSources } from "../chain/message-lookup.ts";
+import { calendarIn } from "../chain/participant-directory.ts";
+import { readPendingPage, readPendingStates } from "../chain/pending-lookup.ts";
+import { fetchMessage, type MessageWithPayload } from "../chain/private-payload-fetcher.ts";
+import { bookingsOf, type Placed, placeBlock } from "../delivery/block-places.ts";
+import { deliveryIdsOf } from "../delivery/feed-entry-builder.ts";
+import { type FetchedMessage, fetchSettled, groupMessages } from "../delivery/message-fetcher.ts";
+import { readPrivateFields } from "../iso20022/private-fields.ts";
+import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
+import { isDecisionKey } from "../submission/decisions.ts";
+import { forEachConcurrently } from "../submission/reconciliation.ts";
+import { type KnownPayment, ownerOf, type SearchScope, type Side } from "./known-payment.ts";
+
+export interface ScanFilter {
+  /** Default: both. */
+  readonly side?: Side | undefined;
+  /** Only received payments of this institution are fetched. */
+  readonly sender?: number | undefined;
+  readonly messageKey?: Uint8Array | undefined;
+  readonly isWanted: (payment: KnownPayment) => boolean;
+}
+
+export interface Scanned {
+  /** Newest first. One that was pending appears once, with its newest receipt. */
+  readonly payments: readonly KnownPayment[];
+  /** The lowest height that was read. */
+  readonly first: number;
+  /** The greatest height whose block or personal data is no longer kept; 0 if all was there. */
+  readonly unreadUpTo: number;
+}
+
+/** A scan ends with the block that reaches one of these: payments that were read, those that were wanted, ms. */
+export const SCAN_BUDGET = { payments: 10_000, found: 1_000, ms: 5_000 };
+/** A source that is silent for this long has failed, ms. */
+const STALLED_MS = 15_000;
+/** Blocks are read forwards, so the scan steps back by windows. They grow while they hold few messages. */
+const WINDOW = { blocks: 256, fewMessages: 500, maxMessages: 20_000 };
+const MAX_GROUP_BYTES = 8 << 20;
+
+/** Returns the newest settled height, once this gateway has it too; undefined if it cannot say. */
+export async function awaitNewestBlock(scope: SearchScope): Promise<number | undefined> {
+  const height = await readSettledHeight(scope);
+  if (height !== undefined) await scope.recent.waitFor(height, AbortSignal.timeout(scope.timeoutMs));
+  return height !== undefined && height <= scope.recent.height ? scope.recent.height : undefined;
+}
+
+/** Scans from height `last` down to `first`, or until the budget is used. Undefined if a source does not answer. */
+export async function scanPayments(
+  scope: SearchScope,
+  [first, last]: readonly [number, number],
+  filter: ScanFilter,
+): Promise<Scanned | undefined> {
+  const signal = AbortSignal.timeout(SCAN_BUDGET.ms + STALLED_MS);
+  const endsAt = performance.now() + SCAN_BUDGET.ms;
+  await scope.recent.waitFor(last, AbortSignal.timeout(scope.timeoutMs));
+  const found: KnownPayment[] = [];
+  let unreadUpTo = 0;
+  let read = 0;
+  let next = last;
+  const isSpent = () =>
+    next < last && (read >= SCAN_BUDGET.payments || found.length >= SCAN_BUDGET.found || performance.now() > endsAt);
+  for (let size = WINDOW.blocks; next >= first && !isSpent(); ) {
+    const window = await readWindow(scope, Math.max(first, next - size + 1), next, signal);
+    if (window === undefined) return undefined;
+    if (window === "too-large") {
+      size = Math.ceil(size / 8);
+      continue;
+    }
+    const places = window.blocks.flatMap((block) => placesIn(scope, block, filter)).reverse();
+    const groups = groupMessages(places);
+    let lowest = window.first;
+    for (const [at, { group, payments }] of groups.entries()) {
+      const fetched = await fetchPlaces(scope, group, signal);
+      if (signal.aborted) return undefined;
+      found.push(...(await runCooperatively(paymentsIn(scope, group, fetched, filter))));
+      for (const { name, height } of group)
+        if (typeof fetched.get(name) === "string") unreadUpTo = Math.max(unreadUpTo, height);
+      read += payments;
+      // The next group may continue this one's last block.
+      const following = groups[at + 1]?.group[0]?.height;
+      next = following ?? next;
+      if (following === undefined || !isSpent()) continue;
+      lowest = following + 1;
+      break;
+    }
+    next = lowest - 1;
+    unreadUpTo = Math.max(unreadUpTo, window.gapUpTo);
+    // Older blocks are gone too.
+    if (window.gapUpTo > 0 && lowest === window.first) next = first - 1;
+    if (places.length < WINDOW.fewMessages) size *= 4;
+  }
+  const payments = await withoutEnded(
+    scope,
+    found.filter(({ height }) => height > next),
+  );
+  return payments && { payments, first: next + 1, unreadUpTo };
+}
+
+async function readWindow(scope: SearchScope, first: number, last: number, signal: AbortSignal) {
+  const blocks: SettledBlock[] = [];
+  let gapUpTo = 0;
+  let messages = 0;
+  for (let from = first; from <= last; ) {
+    const page = await readHistory(scope, scope.recent, from, signal, 0, last);
+    if (page.last < from) return undefined;
+    if (page.isGap) gapUpTo = page.last;
+    blocks.push(...page.blocks);
+    for (const block of page.blocks) messages += block.messages.length + block.resolutions.length;
+    if (messages > WINDOW.maxMessages && first < last) return "too-large";
+    from = page.last + 1;
+  }
+  return { first, blocks, gapUpTo };
+}
+
+function placesIn({ institution }: SearchScope, block: SettledBlock, { side, sender, messageKey }: ScanFilter) {
+  const isOwn = (outcome: Placed["outcome"]) =>
+    outcome.institution === institution && !isDecisionKey(outcome.messageKey);
+  const sent = side === "received" ? [] : [...placeBlock(block, institution, "chain-reports", isOwn)];
+  const received = side === "sent" ? [] : [...placeBlock(block, institution, "feed")];
+  // A bank's payment to itself is listed once.
+  const isFromOther = ({ outcome }: Placed) => side === "received" || outcome.institution !== institution;
+  return [
+    ...sent.filter(({ role }) => role === "report"),
+    ...received.filter((one) => isFromOther(one) && one.outcome.institution === (sender ?? one.outcome.institution)),
+  ].filter(({ outcome }) => messageKey === undefined || bytesEqual(outcome.messageKey, messageKey));
+}
+
+async function fetchPlaces(scope: SearchScope, places: readonly Placed[], signal: AbortSignal) {
+  const fetched = new Map<string, FetchedMessage>();
+  for (const [role, some] of Map.groupBy(places, ({ role }) => role)) {
+    const wanted = some.map(({ outcome, origin }) => ({ outcome, height: origin }));
+    const fetch = (messages: typeof wanted, maxBytes: number) =>
+      fetchSettled(() => scope, messages, signal, { isRecipient: role === "delivery", maxBytes });
+    const all = await fetch(wanted, MAX_GROUP_BYTES);
+    for (const [name, message] of all ?? []) fetched.set(name, message);
+    for (const one of all ? [] : wanted)
+      for (const [name, message] of (await fetch([one], 0))!) fetched.set(name, message);
+  }
+  return fetched;
+}
+
+const fieldsAt = ({ items }: MessageWithPayload, at: number) => items?.[at] && readPrivateFields(items[at].content);
+
+/** `id`: hexadecimal, of a payment with a pending receipt. */
+type Listed = KnownPayment & { readonly id?: string | undefined };
+
+function* paymentsIn(
+  scope: SearchScope,
+  places: readonly Placed[],
+  fetched: ReadonlyMap<string, FetchedMessage>,
+  { isWanted }: ScanFilter,
+): Generator<void, readonly Listed[]> {
+  const payments: Listed[] = [];
+  for (const place of places) {
+    const opened = fetched.get(place.name);
+    if (typeof opened !== "object") continue;
+    const { institution: sender, messageKey, message } = place.outcome;
+    const bookings = bookingsOf(place, { height: 0, position: 0 });
+    const deliveryIdAt = place.role === "delivery" ? deliveryIdsOf(scope, bookings) : undefined;
+    for (let at = bookings.length - 1; at >= 0; at--) {
+      yield;
+      const { index, code, height, time, resolution } = bookings[at]!;
+      const record = readRecord(opened.message.records, index);
+      if (deliveryIdAt && !(isReceived(code) && ownerOf(scope, record.creditor) === scope.institution)) continue;
+      const fields = fieldsAt(opened, index);
+      // It stands for a whole file, or only uses up an id.
+      if (fields?.closed || (fields?.standsFor ?? 1) !== 1) continue;
+      const { payment: pending, reasonCode } = resolution ?? {};
+      const id = isPending(code) ? toHex(pendingId(message, index)) : undefined;
+      const deliveryId = deliveryIdAt?.(at);
+      const payment = { sender, record, code, reasonCode, height, time, messageKey, pending, fields, deliveryId, id };
+      if (isWanted(payment)) payments.push(payment);
+    }
+  }
+  return payments;
+}
+
+/** Keeps a pending receipt only while its payment waits: the block that ended it lists it again. */
+async function withoutEnded(scope: SearchScope, listed: readonly Listed[]) {
+  const open = listed.filter(({ id }) => id !== undefined);
+  const states = await readPendingStates(
+    { ...scope, archives: [] },
+    open.map(({ id }) => id!),
+  );
+  if (states.some((state) => state === undefined || (state.kind === "pending" && !state.payment))) return undefined;
+  const stateOf = new Map(open.map((one, at) => [one, states[at]!]));
+  return listed.flatMap((one): KnownPayment[] => {
+    const state = stateOf.get(one);
+    if (state === undefined) return [one];
+    return state.kind === "pending" ? [{ ...one, code: state.payment!.reason, pending: state.payment }] : [];
+  });
+}
+
+/** Returns a payment that was found by its key, with its private fields if they are kept. Undefined: no answer. */
+export async function withFields(scope: SearchScope, payment: KnownPayment): Promise<KnownPayment | undefined> {
+  const { sender, record, height, messageKey, pending, fields } = payment;
+  if (fields !== undefined || messageKey === undefined || height === 0) return payment;
+  const side = sender === scope.institution ? "sent" : "received";
+  if (side === "sent" && pending) return { ...payment, fields: (await withPayloads(scope, [pending]))[0]?.fields };
+  const isWanted = (one: KnownPayment) => bytesEqual(one.record.commitment, record.commitment);
+  const scanned = await scanPayments(scope, [height, height], { side, messageKey, isWanted });
+  return scanned && (scanned.payments[0] ?? payment);
+}
+
+/** Leaves out the payments whose private fields are not served. */
+export async function withPayloads(
+  scope: SearchScope,
+  waiting: readonly PendingPayment[],
+  isWanted?: ScanFilter["isWanted"],
+) {
+  const found: KnownPayment[] = [];
+  await forEachConcurrently([...Map.groupBy(waiting, ({ message }) => toHex(message)).values()], async (ofMessage) => {
+    const opened = await fetchMessage(payloadSources(scope), ofMessage[0]!, ofMessage[0]!.height, scope.timeoutMs);
+    for (const pending of opened ? ofMessage : []) {
+      const { sender, reason: code, height, messageKey, index } = pending;
+      const record = readRecord(pending.record, 0);
+      const fields = fieldsAt(opened!, index);
+      const payment = { sender, record, code, height: Number(height), messageKey, pending, fields };
+      if (isWanted?.(payment) ?? true) found.push(payment);
+    }
+  });
+  return found;
+}
+
+/** Lists the wanted ones among all payments of the bank that wait in the ledger. Undefined without a quorum. */
+export async function scanWaiting(scope: SearchScope, isWanted: ScanFilter["isWanted"]) {
+  const { validators, directory, institution } = scope;
+  const found: KnownPayment[] = [];
+  for (let pageToken: string | undefined = ""; pageToken !== undefined; ) {
+    const page = await readPendingPage({ validators, directory: () => directory }, { institution, pageToken });
+    if (page === undefined || page === "invalid") return undefined;
+    const own = page.payments.filter(({ sender }) => sender === institution);
+    found.push(...(await withPayloads(scope, own, isWanted)));
+    pageToken = page.next as string | undefined;
+  }
+  return found;
+}
+
+/** Returns the first and last height that a business day, yyyymmdd, has in any of the bank's currencies. */
+export function heightsOfDay({ directory, institution, recent }: SearchScope, date: number): readonly [number, number] {
+  const spans = [...directory.accounts.values()]
+    .filter((account) => account.institution === institution)
+    .map(({ currency }) => {
+      const closed = calendarIn(directory, currencyOf(currency)?.numeric ?? 0).filter(
+        ({ height }) => height !== undefined,
+      );
+      const first = closed.findLast((day) => day.date < date)?.height ?? 1;
+      const closing = closed.find((day) => day.date >= date)?.height;
+      return { first, last: closing === undefined ? recent.height : closing - 1 };
+    });
+  return [Math.min(...spans.map(({ first }) => first)), Math.max(0, ...spans.map(({ last }) => last))];
+}

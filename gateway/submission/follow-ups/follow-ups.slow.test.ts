@@ -1,0 +1,392 @@
+/** The later life of a payment at a gateway: returns, recalls and answers. `e2e/payments/books` races them. */
+import { join } from "node:path";
+import { Code } from "@connectrpc/connect";
+import { describe, expect, test } from "vitest";
+import { utcDayOf } from "../../../lib/utc-day.ts";
+import { type FollowUpSequence, referenceOfNumber } from "../../../protocol/codec/follow-up.ts";
+import { idOf } from "../../../protocol/codec/pending-payment.ts";
+import { occurrences } from "../../../protocol/codec/record-types.ts";
+import { dateAt } from "../../../protocol/ledger/executed-keys/duplicate-window.ts";
+import { newReference } from "../../../protocol/ledger/testing/chain.ts";
+import { failWith } from "../../../testkit/virtual-time/lying-proxy.ts";
+import { requestIdOf } from "../../chain/pending-lookup.ts";
+import { uuidToBytes } from "../../iso20022/uetr.ts";
+import { BANKS } from "../../testing/directory-fixture.ts";
+import {
+  type Envelope,
+  newId,
+  type Original,
+  type TestReturn,
+  writeInstitutionTransfer,
+  writeRecall,
+  writeRecallAnswer,
+  writeReturn,
+} from "../../testing/follow-up-documents.ts";
+import { harness, until } from "../../testing/harness.ts";
+import { writeDecision, writeHeld } from "../../testing/instant-fixtures.ts";
+import { type TestPayment, uetrAt, writeFile } from "../../testing/pacs008-fixtures.ts";
+
+const DAY = 86_400_000;
+/** A queue ends with its business day, so the story begins in the morning. */
+const morning = new Date().setUTCHours(6);
+const it = harness({
+  time: morning,
+  euro: { queue: true, confirmInstant: true, openingBalance: 200_000 },
+  startsGateway: false,
+});
+const [payer, , third, payee] = BANKS;
+const first = { uetr: uetrAt(1) };
+
+let now = morning;
+/** Starts a gateway with an empty volume. `bank`: settings of each institution. */
+function startGateway(more = {}, bank = {}) {
+  const institutions = BANKS.map((bic) => ({ bic, keyFile: join(it.folder, bic), ...bank }));
+  return it.restart({ institutions, dataDir: join(it.folder, newId()), ...more }, undefined, () => now);
+}
+
+/** Sends a file, by default with one payment of 1,000.00, and gives it a block. */
+async function pay(payments: readonly TestPayment[] = [{ endToEndId: "E-1" }], messageId = "FILE-1") {
+  const dated = payments.map((one) => ({ amount: "1000.00", date: utcDayOf(now), ...one }));
+  await it.post(writeFile({ messageId, creationTime: new Date(now).toISOString(), payments: dated }));
+  await it.settle(now);
+}
+
+async function begin(bank = {}, payments?: readonly TestPayment[]) {
+  now = morning;
+  await startGateway({}, bank);
+  await pay(payments);
+}
+
+const EVERY_PENDING = { from: { height: 0, position: 0 }, count: 10, filter: "all" } as const;
+
+interface Report {
+  readonly payments?: readonly { status: string; reason?: { code: string }; resolution?: string }[];
+}
+
+/** Returns each transaction's resolution, reason or status; without any, the HTTP status. */
+async function send(bic: string, document: string): Promise<string> {
+  const first = await it.post(document, { "x-institution": bic, accept: "application/json" });
+  await it.caughtUp();
+  const [, id] = /<(?:MsgId|Id)>([^<]+)/.exec(document)!;
+  const response = first.status === 202 ? await it.get(`/messages/${id}`, bic) : first;
+  const { payments = [] }: Report = await response.json();
+  return payments.map((one) => one.resolution ?? one.reason?.code ?? one.status).join(" ") || `${response.status}`;
+}
+
+const sendBack = (returns: TestReturn | readonly TestReturn[], envelope: Envelope = {}) =>
+  send(envelope.from ?? payee, writeReturn(returns, { time: now, ...envelope }));
+const recall = (originals: Original | readonly Original[]) => send(payer, writeRecall(originals, { time: now }));
+const balanceOf = (bic: string) =>
+  Number(it.swarm.validator.services.accounts(BANKS.indexOf(bic as never)).accounts[0]!.balance) / 100;
+
+async function govern(action: Parameters<typeof it.swarm.validator.govern>[0]) {
+  await it.swarm.validator.govern(action);
+  await it.settle(now);
+}
+const withdraw = (institution: string, amount: number) =>
+  govern({ kind: "withdraw", institution, currency: "EUR", amount: 100 * amount, reference: newReference() });
+
+/** Archives the chain so far. Six days later, validators have forgotten it. */
+async function ageSixDays(inBetween?: () => Promise<unknown>) {
+  const archived = it.swarm.validator.services.horizon();
+  const archive = await it.swarm.startArchive();
+  await inBetween?.();
+  const forgotten = inBetween ? it.swarm.validator.services.horizon() : archived;
+  it.swarm.validator.forgetUpTo(forgotten);
+  it.swarm.validator.keptFrom = forgotten.height + 1;
+  now += 6 * DAY;
+  await it.swarm.pass(now);
+  await startGateway(archive.settings);
+  return archive;
+}
+
+describe("a return", () => {
+  test("adds up with the others, in one file too, and at a gateway that saw none of them", async () => {
+    await begin();
+    expect(await sendBack({ ...first, amount: "600.00" })).toBe("ACSC");
+    await startGateway();
+    expect(await sendBack(["600.00", "300.00", "200.00", "100.00"].map((amount) => ({ ...first, amount })))).toBe(
+      "AM09 ACSC AM09 ACSC",
+    );
+    expect(balanceOf(payer)).toBe(2_000);
+  });
+
+  test("is paid once: by its RtrId or, where one of the two has none, by its amount", async () => {
+    await begin();
+    const outcomes = [];
+    for (const [returnId, amount] of [
+      ["", "100.00"],
+      ["", "100.00"],
+      ["R-1", "100.00"],
+      ["", "101.00"],
+      ["R-2", "50.00"],
+      ["R-2", "51.00"],
+      ["R-3", "50.00"],
+    ] as const)
+      outcomes.push(await sendBack({ ...first, returnId, amount }));
+    expect(outcomes).toEqual(["ACSC", "DU03", "DU03", "ACSC", "ACSC", "DU03", "ACSC"]);
+  });
+
+  test("finds its original by each reference, and is delivered with the UETR", async () => {
+    await begin();
+    const [delivery] = await it.feedOf(payee);
+    const ids = ["FILE-1", delivery!.messageId].map((messageId) => ({ messageId }));
+    for (const quote of [first, { transactionId: "TX-1" }, { endToEndId: "E-1" }, { instructionId: "I-1" }, ...ids]) {
+      expect(await sendBack({ ...quote, amount: "150.00" }), JSON.stringify(quote)).toBe("ACSC");
+      expect(await sendBack({ ...quote, amount: "1000.00" }), JSON.stringify(quote)).toBe("AM09");
+    }
+    const returns = await it.feedOf(payer);
+    expect(returns.filter(({ xml }) => xml.includes(`<OrgnlUETR>${first.uetr}<`))).toHaveLength(6);
+  });
+
+  test("is tied to a pacs.009 too, and not to the pacs.008 that it covers", async () => {
+    await begin();
+    await it.post(writeInstitutionTransfer({ ...first, transactionId: "TX-1", amount: "70.00" }));
+    await it.settle(now);
+    const cover = { ...first, messageId: "ANY", version: "pacs.009.001.08" };
+    expect(await sendBack(["71.00", "70.00"].map((amount) => ({ ...cover, amount })))).toBe("AM09 ACSC");
+    expect(await sendBack({ ...first, amount: "1000.00" })).toBe("ACSC");
+  });
+
+  test("goes from the bank that was paid to the bank that paid, and needs one settled original", async () => {
+    await begin({}, [{ amount: "10.00" }, { amount: "10.00" }, { amount: "9000.00" }]);
+    const one = { ...first, amount: "10.00" };
+    expect(await sendBack(one, { to: third })).toBe("AGNT");
+    expect(await sendBack(one, { from: third })).toBe("AG09");
+    const [unknown, queued, ambiguous] = [{ uetr: uetrAt(9) }, { uetr: uetrAt(3) }, { messageId: "FILE-1" }];
+    for (const quote of [unknown, queued, ambiguous]) expect(await sendBack({ ...quote, amount: "1.00" })).toBe("AG09");
+    expect(await sendBack(one)).toBe("ACSC");
+  });
+
+  test("without an original is paid only for a bank that has opted in, which lifts no other rule", async () => {
+    await begin({ allowUnknownOriginals: true });
+    expect(await sendBack({ uetr: uetrAt(9), amount: "50.00" })).toBe("ACSC");
+    expect(await sendBack({ ...first, amount: "1000.01" })).toBe("AM09");
+    expect(await sendBack({ ...first, amount: "1.00" }, { to: third })).toBe("AGNT");
+  });
+
+  test("counts while it is queued, and no longer once it has ended unpaid", async () => {
+    await begin();
+    await withdraw(payee, 3_000);
+    expect(await sendBack({ ...first, returnId: "R-1", amount: "600.00" })).toBe("PDNG");
+    expect(await sendBack({ ...first, amount: "600.00" })).toBe("AM09");
+    expect(await sendBack({ ...first, returnId: "R-1", amount: "600.00" })).toBe("422");
+    await it.swarm.decide(it.swarm.validator.services.listPending(3, EVERY_PENDING)[0]!, "cancel");
+    await it.settle(now);
+    expect(await sendBack({ ...first, returnId: "R-1", amount: "1000.00" })).toBe("PDNG");
+  });
+});
+
+describe("days later, a return", () => {
+  test("counts after the duplicate window, and waits for an archive that does not answer", async () => {
+    await begin();
+    await sendBack({ ...first, returnId: "R-1", amount: "600.00" });
+    const archive = await ageSixDays();
+    const later = [
+      { ...first, returnId: "R-1", amount: "1.00" },
+      { transactionId: "TX-1", amount: "400.01" },
+      { ...first, amount: "400.00" },
+    ];
+    archive.script = { findFollowUps: failWith("down", Code.Unavailable) };
+    expect(await sendBack(later)).toBe("503");
+    archive.script = {};
+    expect(await sendBack(later)).toBe("DU03 AM09 ACSC");
+  });
+
+  test("waits for an archive that lacks a return which validators have forgotten", async () => {
+    await begin();
+    await ageSixDays(() => sendBack({ ...first, amount: "600.00" }));
+    expect(await sendBack({ ...first, amount: "600.00" })).toBe("503");
+  });
+
+  test("counts only against its own payment when the payer uses a UETR again, at every gateway", async () => {
+    await begin({}, [{ amount: "100.00" }]);
+    await sendBack(["1.00", "2.00"].map((amount) => ({ ...first, amount })));
+    const archive = await ageSixDays();
+    expect((await (await it.get(`/payments/${first.uetr}`, payee)).json()).followUps).toHaveLength(2);
+    await pay([{ amount: "500.00" }], "FILE-2");
+    expect(await sendBack({ ...first, amount: "500.00" })).toBe("ACSC");
+    await startGateway(archive.settings);
+    expect(await sendBack({ ...first, amount: "1.00" })).toBe("AM09");
+  });
+
+  test("that quotes a date is not charged to a later payment with the same references", async () => {
+    await begin({}, [{ amount: "100.00" }]);
+    await ageSixDays();
+    await pay([{ uetr: uetrAt(2), transactionId: "TX-1", amount: "9000.00" }], "FILE-2");
+    const old = { transactionId: "TX-1", date: utcDayOf(morning) };
+    expect([await recall(old), it.swarm.pending().length]).toEqual(["forwarded", 1]);
+    expect(await sendBack(["100.01", "100.00"].map((amount) => ({ ...old, amount })))).toBe("AM09 ACSC");
+  });
+
+  test("is limited by a known original whose earlier returns may be forgotten", async () => {
+    await begin();
+    await it.swarm.forget(now);
+    await pay([{ uetr: uetrAt(2), amount: "100.00" }], "FILE-2");
+    now += DAY;
+    await it.settle(now);
+    expect(await sendBack({ uetr: uetrAt(2), amount: "1.00" })).toBe("AG09");
+    await startGateway({}, { allowUnknownOriginals: true });
+    expect(await sendBack(["900.00", "100.00"].map((amount) => ({ uetr: uetrAt(2), amount })))).toBe("AM09 ACSC");
+  });
+
+  test("is refused once nothing keeps its original", async () => {
+    await begin();
+    now += 6 * DAY;
+    await it.swarm.forget(now);
+    await startGateway();
+    expect(await sendBack({ ...first, amount: "1.00" })).toBe("AG09");
+  });
+});
+
+describe("a recall", () => {
+  const queued = { amount: "9000.00" };
+
+  test("of several payments has a true answer for each, which every gateway repeats", async () => {
+    await begin({}, [{ amount: "1.00" }, { amount: "2.00" }, queued]);
+    await sendBack({ uetr: uetrAt(2), amount: "2.00" });
+    const document = writeRecall([1, 2, 3, 4].map((at) => ({ uetr: uetrAt(at) })));
+    expect(await send(payer, document)).toBe("forwarded already-returned cancelled unknown");
+    expect(it.swarm.pending()).toEqual([]);
+    const forwarded = (await it.feedOf(payee)).filter(({ xml }) => xml.includes("FIToFIPmtCxlReq"));
+    expect(forwarded.map(({ xml }) => xml.match(/(?<=<OrgnlUETR>)[^<]+/g))).toEqual([[first.uetr]]);
+    await startGateway();
+    expect(await send(payer, document)).toBe("forwarded already-returned cancelled unknown");
+    const xml = await (await it.post(document)).text();
+    expect(xml.match(/(?<=<(?:Conf|TxCxlSts|Cd)>)\w+/g)?.join(" ")).toBe("PECR PDCR RJCR ARDT ACCR RJCR NOOR");
+  });
+
+  test.each([
+    first,
+    { transactionId: "TX-1" },
+    { endToEndId: "E-1" },
+    { instructionId: "I-1" },
+    { messageId: "FILE-1" },
+  ])("finds a waiting payment by %j", async (quote) => {
+    await begin({}, [{ ...queued, endToEndId: "E-1" }]);
+    await startGateway();
+    expect([await recall(quote), it.swarm.pending()]).toEqual(["cancelled", []]);
+  });
+
+  describe.each([
+    ["the UETR and its MsgId", first, { ...first, messageId: "COPY" }],
+    ["its MsgId", first, { messageId: "COPY" }],
+    ["its new UETR", { uetr: uetrAt(7), transactionId: "TX-1" }, { uetr: uetrAt(7) }],
+  ])("that names a rejected copy by %s", (_, copy, quote) => {
+    test.each([
+      ["9000.00", "cancelled"],
+      ["10.00", "forwarded"],
+    ])("concerns the payment of %s itself, which is %s", async (amount, resolution) => {
+      await begin({}, [{ amount }]);
+      await pay([{ ...copy, amount }], "COPY");
+      expect([await recall(quote), it.swarm.pending()]).toEqual([resolution, []]);
+    });
+  });
+
+  test("of a cancelled payment is not forwarded, also on a chain that has forgotten its first days", async () => {
+    await begin();
+    now += 6 * DAY;
+    await it.swarm.forget(morning);
+    await it.settle(now);
+    await pay([{ ...queued, uetr: uetrAt(2) }], "FILE-2");
+    expect([await recall({ uetr: uetrAt(2) }), await recall({ uetr: uetrAt(2) })]).toEqual(["cancelled", "cancelled"]);
+  });
+
+  test("works while its bank is suspended", async () => {
+    await begin({}, [{}, { date: new Date(morning + 3 * DAY).toISOString().slice(0, 10) }]);
+    await govern({ kind: "suspend-institution", bic: payer });
+    expect([await recall([first, { uetr: uetrAt(2) }]), it.swarm.pending()]).toEqual(["forwarded cancelled", []]);
+  });
+
+  test("may name its message in the group's block, and be answered in version 13", async () => {
+    await begin();
+    const block =
+      "<OrgnlGrpInfAndCxl><OrgnlMsgId>FILE-1</OrgnlMsgId><OrgnlMsgNmId>pacs.008.001.08</OrgnlMsgNmId></OrgnlGrpInfAndCxl>";
+    expect(await send(payer, writeRecall({ endToEndId: "E-1" }).replace("<Undrlyg>", `$&${block}`))).toBe("forwarded");
+    expect(await send(payee, writeRecallAnswer(first).replace("029.001.09", "029.001.13"))).toBe("ACSC");
+  });
+});
+
+test("both banks see a payment's recalls, answers and returns in its status, and a third bank nothing", async () => {
+  await begin();
+  await recall(first);
+  await send(payee, writeRecallAnswer(first));
+  await sendBack({ ...first, amount: "400.00", reason: "FOCR" });
+  const followUps = [
+    { kind: "recall", code: "DUPL" },
+    { kind: "answer", code: "RJCR" },
+    { kind: "return", code: "FOCR", amount: "400.00", status: "ACSC" },
+  ];
+  for (const bic of [payer, payee])
+    expect(await (await it.get(`/payments/${first.uetr}`, bic)).json()).toMatchObject({ followUps });
+  expect((await it.get(`/payments/${first.uetr}`, third)).status).toBe(404);
+});
+
+test("a validator gives a third bank no return, whichever original it names", async () => {
+  await begin();
+  await sendBack({ ...first, amount: "1.00" });
+  const occurrence = dateAt(morning) % occurrences;
+  const real = { type: "return", original: uuidToBytes(first.uetr), occurrence, debtor: 6, creditor: 0 } as const;
+  const toThird = { ...real, creditor: 4 };
+  const forged = { ...toThird, original: referenceOfNumber({ ...toThird, original: referenceOfNumber(real, 1) }, 1) };
+  const { client } = it.gateway.scopeOf(0).validators[0]!;
+  const ask = async ({ type: _, ...sequence }: FollowUpSequence) =>
+    (await client.findFollowUps({ ...sequence, returns: true, numbers: [1] })).followUps[0]!.record.length;
+  expect([referenceOfNumber(forged, 1), await ask(real), await ask(forged)]).toEqual([
+    referenceOfNumber(real, 1),
+    80,
+    0,
+  ]);
+});
+
+test("a statement books a return in the family of its original, with its UETR and reason", async () => {
+  await begin();
+  await sendBack({ transactionId: "TX-1", amount: "400.00" });
+  await startGateway((await it.swarm.startArchive()).settings);
+  const [, credit] = (await (await it.get("/accounts/EUR/report?details=false")).text()).match(/<Ntry>.*?<\/Ntry>/g)!;
+  expect(credit).toMatch(new RegExp(`CRDT.*>ICDT<.*>RRTN<.*<UETR>${first.uetr}<.*<RtrInf><Rsn><Cd>AC04<`));
+});
+
+test("ACWP and the status that follows it reach the debtor's bank", async () => {
+  now = morning;
+  await startGateway();
+  await it.post(writeHeld({}).replace(/(?<=<(AccptncDtTm|CreDtTm)>)[^<]+/g, new Date(now).toISOString()));
+  await it.settle(now);
+  const [hold] = it.swarm.pending();
+  const answer = (status: string) =>
+    writeDecision({ messageId: requestIdOf(idOf(hold!), hold!.record.valueDate) }).replace("ACCP", status);
+  const submitted = it.swarm.submissions.length;
+  const accepted = it.post(answer("ACWP"), { "x-institution": payee });
+  await until(() => it.swarm.submissions.length > submitted);
+  await it.settle(now);
+  expect((await accepted).status).toBe(200);
+  expect(await it.statusOf()).toMatchObject({ payments: [{ status: "ACSC", creditorStatus: "ACWP" }] });
+  expect((await it.feedOf(payer, "", "reports")).at(-1)!.xml).toContain("<TxSts>ACWP<");
+  for (const _ of [1, 2]) expect((await it.post(answer("BLCK"), { "x-institution": payee })).status).toBe(200);
+  await it.caughtUp();
+  expect(await it.feedOf(payer)).toMatchObject([{ xml: expect.stringMatching(`${first.uetr}.*<TxSts>BLCK<`) }]);
+});
+
+describe("a copy of a settled payment is not paid", () => {
+  test("when a BIC is added to its debtor agent's routing number", async () => {
+    await begin();
+    const number = "<ClrSysMmbId><ClrSysId><Cd>USABA</Cd></ClrSysId><MmbId>011000015</MmbId></ClrSysMmbId>";
+    for (const agent of [number, `<BICFI>${payer}</BICFI>${number}`]) {
+      const file = writeFile({ messageId: newId(), payments: [{ uetr: undefined, transactionId: "ONCE" }] });
+      await it.post(file.replace(/(?<=<DbtrAgt><FinInstnId>).*?(?=<\/FinInstnId>)/, agent));
+      await it.settle(now);
+    }
+    expect(balanceOf(payer)).toBe(900);
+  });
+
+  test("with a new date after the duplicate window, if its document was created before", async () => {
+    await begin();
+    const archive = await ageSixDays();
+    const payments = [{ date: new Date(now).toISOString().slice(0, 10) }];
+    const copy = writeFile({ messageId: "COPY", creationTime: new Date(morning).toISOString(), payments });
+    archive.script = { findPayments: failWith("down", Code.Unavailable) };
+    expect(await send(payer, copy)).toBe("503");
+    archive.script = {};
+    expect(await send(payer, copy)).toBe("DU03");
+  });
+});

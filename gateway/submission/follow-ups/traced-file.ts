@@ -1,0 +1,71 @@
+/** What the judges of returns, recalls and answers share. */
+import { maxFollowUps } from "../../../protocol/codec/record-types.ts";
+import type { FollowUpKind } from "../../iso20022/message-type.ts";
+import type { Payment } from "../../iso20022/pacs008/validation.ts";
+import type { Finding } from "../../iso20022/reason-codes.ts";
+import { runCooperatively } from "../../runtime/fair-cpu-scheduler.ts";
+import { readFollowUps, sequenceOf } from "../../search/follow-ups.ts";
+import type { KnownPayment } from "../../search/known-payment.ts";
+import { nameOfPayment, type Original, type Quote } from "../../search/originals.ts";
+import { type PreparedFile, type SubmissionAttempt, searchScopeOf, signingKeysOf } from "../attempt.ts";
+import { buildUnsignedMessages } from "../pre-signing-checks.ts";
+import { forEachConcurrently } from "../reconciliation.ts";
+import { unavailable } from "../submission-results.ts";
+
+/** By the position of a valid transaction in its file. */
+export type Originals = ReadonlyMap<number, { readonly quote: Quote; readonly found: Original }>;
+
+export const NO_ORIGINAL_YET = unavailable(
+  "the original payment and its returns cannot be looked up now: validators or the archive do not answer",
+);
+
+/** Returns the follow-ups of each of these payments by `nameOfPayment`; undefined while some cannot be read. */
+export async function readAllFollowUps(
+  attempt: SubmissionAttempt,
+  payments: Iterable<KnownPayment>,
+  kind: FollowUpKind,
+) {
+  const lists = new Map<string, readonly KnownPayment[] | "forgotten">();
+  const distinct = new Map(Array.from(payments, (one) => [nameOfPayment(one), one]));
+  let hasFailed = false;
+  await forEachConcurrently([...distinct], async ([name, one]) => {
+    const list = hasFailed ? undefined : await readFollowUps(searchScopeOf(attempt), one, kind);
+    if (list === undefined) hasFailed = true;
+    else lists.set(name, list);
+  });
+  return hasFailed ? undefined : lists;
+}
+
+/** Ties a payment to its original, between the same two accounts, after so many follow-ups of its kind. */
+export function tieTo(payment: Payment, original: KnownPayment, kind: FollowUpKind, followUps: number): Payment {
+  const sequence = sequenceOf(original, kind);
+  const { debtor: debtorAccount, creditor: creditorAccount } = sequence;
+  const tie = { sequence, fields: original.fields, followUps };
+  return { ...payment, debtorAccount, creditorAccount, currency: original.record.currency, tie };
+}
+
+/** Sends a payment between its original's accounts without a number: its earlier follow-ups are forgotten. */
+export const routeLike = (payment: Payment, original: KnownPayment, kind: FollowUpKind): Payment => ({
+  ...tieTo(payment, original, kind, 0),
+  tie: undefined,
+});
+
+/**
+ * Returns a check that counts each follow-up of the file against its original's numbers. The parts of a split file are
+ * executed in any order, which could leave a gap, so such a file has one follow-up of a payment at most.
+ */
+export async function createNumberCheck(attempt: SubmissionAttempt, valid: PreparedFile) {
+  const [key] = signingKeysOf(attempt);
+  const mayRepeat = key !== undefined && valid.checked.payments.length > 1;
+  const isSplit = mayRepeat && (await runCooperatively(buildUnsignedMessages(attempt, valid, key))).length > 1;
+  const inFile = new Map<string, number>();
+  return (original: KnownPayment, followUps: number): Finding | undefined => {
+    const earlier = inFile.get(nameOfPayment(original)) ?? 0;
+    if (isSplit && earlier > 0)
+      return { code: "AM18", element: "", message: "the file is split, so send this in a file of its own" };
+    if (followUps + earlier >= maxFollowUps)
+      return { code: "AM18", element: "", message: `the payment has had ${maxFollowUps} of these already` };
+    inFile.set(nameOfPayment(original), earlier + 1);
+    return undefined;
+  };
+}

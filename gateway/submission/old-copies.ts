@@ -1,0 +1,36 @@
+/** Asks the archive about documents that may be copies of payments which the ledger has forgotten. */
+import { earliestZoneMs } from "../../protocol/ledger/executed-keys/duplicate-window.ts";
+import { parseDateTime } from "../iso20022/field-validation.ts";
+import type { Payment } from "../iso20022/pacs008/validation.ts";
+import { lookupScopeOf, type SubmissionAttempt } from "./attempt.ts";
+import { MAX_ARCHIVE_LOOKUPS, wasSettled } from "./idempotency.ts";
+
+/** True if the document was created before the duplicate window, or its header calls it a possible duplicate. */
+export function mayBeOldCopy({ options, directory, transfer }: SubmissionAttempt): boolean {
+  if (options.archives.length === 0 || transfer.type.recordType === "notice") return false;
+  const { copy, possibleDuplicate } = transfer.header;
+  if (copy === "DUPL" || possibleDuplicate === "true" || possibleDuplicate === "1") return true;
+  // A time without a zone may be local, and the message may wait for its block.
+  const margin = earliestZoneMs + options.messageLifetimeMs;
+  const created = parseDateTime(transfer.group.creationTime ?? "") ?? Number.POSITIVE_INFINITY;
+  return created < options.now() + margin - directory.duplicateWindow;
+}
+
+/** Returns the payments whose UETR has settled at any time; undefined while validators or the archive do not answer. */
+export async function findOldCopies(attempt: SubmissionAttempt, payments: readonly Payment[]) {
+  const scope = { ...lookupScopeOf(attempt), books: undefined };
+  const copies = new Set<Payment>();
+  const [ofNoKey] = (await wasSettled({ ...scope, archives: [] }, [{ since: 0 }])) ?? [];
+  // A ledger that has forgotten nothing rejects every copy itself.
+  if (ofNoKey !== "no-longer-known") return ofNoKey && copies;
+  for (let from = 0; from < payments.length; from += MAX_ARCHIVE_LOOKUPS) {
+    const some = payments.slice(from, from + MAX_ARCHIVE_LOOKUPS);
+    const verdicts = await wasSettled(
+      scope,
+      some.map(({ uetr }) => ({ uetr, since: 0 })),
+    );
+    if (verdicts === undefined) return undefined;
+    for (const [at, payment] of some.entries()) if (verdicts[at] === "settled") copies.add(payment);
+  }
+  return copies;
+}

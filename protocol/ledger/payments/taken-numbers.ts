@@ -1,0 +1,40 @@
+/** Finds the messages that have lost the race for a follow-up's number. */
+import { toHex } from "../../codec/binary-reader-writer.ts";
+import { creditTransfer, recordOffset } from "../../codec/payment-message.ts";
+import { referenceKind } from "../executed-keys/kinds.ts";
+import type { PendingTable } from "../pending/table.ts";
+import type { ExecutedKeys } from "../types.ts";
+import { claimsNumber } from "./follow-up-numbers.ts";
+import type { PaymentColumns } from "./keys.ts";
+
+/** Returns whether one of the sender's records, from `first` to before `end`, claims a number that is not free. */
+export function hasTakenNumber(
+  { keys, rules }: { readonly keys: ExecutedKeys; readonly rules: { readonly table: PendingTable } },
+  sender: number,
+  { view, stride }: Pick<PaymentColumns, "view" | "stride">,
+  first: number,
+  end: number,
+): boolean {
+  let claimed: Set<string> | undefined;
+  for (let i = first; i < end; i++) {
+    if (!claimsNumber(view, i * stride)) continue;
+    const reference = referenceAt(view, i * stride);
+    if (keys.find(creditTransfer | referenceKind, sender, reference, 0)) return true;
+    if (rules.table.index.byKeys(sender, { reference })) return true;
+    claimed ??= referencesOfUnnumbered(view, stride, first, end);
+    if (claimed.has(toHex(reference))) return true;
+    claimed.add(toHex(reference));
+  }
+  return false;
+}
+
+const referenceAt = (view: DataView, start: number) =>
+  new Uint8Array(view.buffer, view.byteOffset + start + recordOffset.reference, 16);
+
+/** An ordinary record of the same message could use the key first, and no key may be added twice. */
+function referencesOfUnnumbered(view: DataView, stride: number, first: number, end: number): Set<string> {
+  const references = new Set<string>();
+  for (let i = first; i < end; i++)
+    if (!claimsNumber(view, i * stride)) references.add(toHex(referenceAt(view, i * stride)));
+  return references;
+}

@@ -15,7 +15,7 @@ import { checkConservation } from "./money-conservation.ts";
 import { checkAccusations } from "./no-false-accusations.ts";
 import { checkCheckpoints } from "./no-needless-checkpoint-sync.ts";
 import { checkRetries, checkStarvation } from "./no-starvation.ts";
-import { checkPaidOnce } from "./paid-once.ts";
+import { checkNumberedOnce, checkPaidOnce } from "./paid-once.ts";
 import { checkPendingPayments } from "./pending-payments.ts";
 import { checkQuiet } from "./quiet.ts";
 import { checkReadiness } from "./readiness.ts";
@@ -55,6 +55,7 @@ export function checkAll(history: History, livenessBoundMs: number): readonly Vi
     ...checkQuiet(history),
     ...checkPayments(history),
     ...checkPaidOnce(history),
+    ...checkNumberedOnce(history),
     ...checkPendingPayments(history),
     ...checkConservation(history),
     ...checkConvictions(history),

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { type ReceiptName, receiptCode } from "../../../protocol/ledger/payments/receipt-codes.ts";
-import { checkPaidOnce } from "./paid-once.ts";
+import { checkNumberedOnce, checkPaidOnce } from "./paid-once.ts";
 import { type Event, history, sent as message } from "./testing/histories.ts";
 
 test.each<[ReceiptName, ReceiptName, string[]]>([
@@ -19,4 +19,16 @@ test.each<[ReceiptName, ReceiptName, string[]]>([
   const events = [block(2, "b", second), block(1, "a", first), block(1, "a", first)];
   const violations = checkPaidOnce(history(events, { submitted: new Map([sent("a"), sent("b")]) }));
   expect(violations.map(({ rule }) => rule)).toEqual(rules);
+});
+
+test.each<[ReceiptName, ReceiptName, number]>([
+  ["settled", "number-taken", 0],
+  ["queued", "settled", 1],
+  ["insufficient-funds", "settled", 1],
+])("%s and then %s under one number makes %i violations", (first, second, count) => {
+  const payments = [{ debtor: 0, creditor: 1, amount: 1, number: "1" }];
+  const messages = [first, second].map((name, at) => ({ hash: `${at}`, codes: [receiptCode(name)] }));
+  const submitted = new Map(messages.map(({ hash }) => [hash, { ...message(hash), payments }]));
+  const events: Event[] = [{ kind: "settled", node: 0, height: 1, receipts: "", messages }];
+  expect(checkNumberedOnce(history(events, { submitted }))).toHaveLength(count);
 });

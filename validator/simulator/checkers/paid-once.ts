@@ -1,5 +1,5 @@
 /** Checks payments by their keys, in whichever message or bundle a bank sends them again. */
-import { receiptOf } from "../../../protocol/ledger/payments/receipt-codes.ts";
+import { consumesMessageId, receiptOf } from "../../../protocol/ledger/payments/receipt-codes.ts";
 import { type History, settledBlocks, shortHash, type Violation } from "../run-history-types.ts";
 
 /**
@@ -25,4 +25,21 @@ export function checkPaidOnce({ facts, submitted }: History): readonly Violation
     }
   }
   return violations;
+}
+
+/** Of the records that claim one number of a follow-up, one is judged, whatever becomes of it. */
+export function checkNumberedOnce({ facts, submitted }: History): readonly Violation[] {
+  const used = new Set<string>();
+  return settledBlocks(facts).flatMap(({ messages, height, at }) =>
+    messages.flatMap(({ hash, codes: [code = 0] }) => {
+      const number = submitted.get(hash)?.payments[0]?.number;
+      // A number is forgotten with its date.
+      if (number === undefined || !consumesMessageId(code) || receiptOf(code)?.name === "forgotten-date") return [];
+      const isRepeated = used.has(number);
+      used.add(number);
+      return isRepeated
+        ? { rule: "paid once", detail: `${shortHash(hash)} uses a number again in block ${height}`, at }
+        : [];
+    }),
+  );
 }

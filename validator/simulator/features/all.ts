@@ -4,6 +4,7 @@ import { copies } from "./copies.ts";
 import { days } from "./days.ts";
 import { expulsion } from "./expulsion.ts";
 import type { Feature } from "./feature.ts";
+import { followUps } from "./follow-ups.ts";
 import { funding } from "./funding.ts";
 import { limits } from "./limits.ts";
 import { netting } from "./netting.ts";
@@ -36,6 +37,7 @@ export const features: readonly Feature[] = [
   theft,
   suspension,
   copies,
+  followUps,
   volumes,
   upgrade,
   days,

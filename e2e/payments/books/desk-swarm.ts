@@ -1,0 +1,69 @@
+/** A swarm of three banks with an archive and a netting group, whose clocks the test moves. */
+import { hash } from "node:crypto";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect } from "vitest";
+import { keyNamed } from "../../../protocol/ledger/testing/netting.ts";
+import { lazy, useLogDirectory, useSwarm } from "../../../testkit/scenario.ts";
+import { oneGovernor } from "../../../testkit/swarm/governance.ts";
+import { agentPort, groupOf } from "../../../testkit/swarm/netting-group.ts";
+import { banks, threeBanks } from "../../../testkit/swarm/three-banks.ts";
+import { eventually } from "../../../testkit/wait.ts";
+
+export const euros = (cents: number): string => (cents / 100).toFixed(2);
+export const centsOf = (amount: string): number => Math.round(100 * Number(amount));
+
+/** Runs `work` that many times, twelve at once. */
+export async function repeat(times: number, work: (at: number) => Promise<unknown>): Promise<void> {
+  let next = 0;
+  const worker = async () => {
+    while (next < times) await work(next++);
+  };
+  await Promise.all(Array.from({ length: 12 }, worker));
+}
+
+/** `accounts`: as for `threeBanks`. Each bank also has an empty account `reserve`. `spec`: further fields. */
+export function useDeskSwarm(accounts: Readonly<Record<string, object>>, spec: object = {}) {
+  const directory = useLogDirectory("books-");
+  const shiftFile = join(directory, "clock-shift");
+  writeFileSync(shiftFile, "0");
+  const preload = new URL("../../../testkit/faults/shifted-clock-preload.ts", import.meta.url);
+  const env = { CLOCK_SHIFT_FILE: shiftFile, NODE_OPTIONS: `--import ${preload}` };
+  const reserves = banks.map((institution) => ({ institution, currency: "EUR", name: "reserve", balance: "0.00" }));
+  const { genesis } = threeBanks(accounts);
+  const delegate = { ...genesis.delegate, decides: true };
+  const chain = { ...genesis, delegate, governance: oneGovernor, accounts: [...genesis.accounts, ...reserves] };
+  const shared = useSwarm(
+    "quickstart",
+    { genesis: chain, gateway: { replicas: 2, netting: {} }, archive: { intervalSeconds: 1 }, ...spec },
+    { env },
+  );
+  let shiftMs = 0;
+  return lazy(async () => {
+    const swarm = await shared();
+    // Commands sign with the time of day, and `swarm sql` keeps a copy of the books.
+    Object.assign(process.env, env, { XDG_CACHE_HOME: directory });
+    await swarm.objects.createSecret("retail-agent", { "agent.key": hash("sha256", "agent") });
+    const agent = { group: "retail", keySecret: "retail-agent", port: agentPort, cycleSeconds: 5 };
+    await swarm.patchSpec({ nettingAgents: [agent] });
+    const group = await groupOf(swarm);
+    await group.open(keyNamed("agent").key, "100000.00:100000000.00", "--notice 4");
+    await eventually(async () => expect((await group.state()).members.filter(({ writer }) => writer)).toHaveLength(3));
+    for (const bank of banks.keys()) await group.order(bank, "prefund retail 100000.00");
+    return {
+      swarm,
+      now: () => Date.now() + shiftMs,
+      /** Resolves when both gateways have a block of that time, ms since the Unix epoch. */
+      async moveClocksTo(time: number): Promise<void> {
+        shiftMs = time - Date.now();
+        writeFileSync(shiftFile, String(shiftMs));
+        const timeAt = async (gateway: number) =>
+          Date.parse((await swarm.bank(banks[0]!).at(gateway).get("/accounts")).time);
+        for (const gateway of [0, 1])
+          await eventually(async () => expect(await timeAt(gateway)).toBeGreaterThanOrEqual(time));
+      },
+    };
+  });
+}
+
+export type Desk = Awaited<ReturnType<ReturnType<typeof useDeskSwarm>>>;

@@ -1,0 +1,142 @@
+/** What three banks do in a day, at random. */
+import { randomUUID } from "node:crypto";
+import {
+  newId,
+  type Original,
+  writeInstitutionTransfer,
+  writeLiquidityTransfer,
+  writeRecall,
+  writeRecallAnswer,
+  writeReturn,
+} from "../../../gateway/testing/follow-up-documents.ts";
+import { writeDecision, writeStatusRequest } from "../../../gateway/testing/instant-fixtures.ts";
+import { writeFile } from "../../../gateway/testing/pacs008-fixtures.ts";
+import { stockholm } from "../../../testkit/swarm/manifests.ts";
+import { banks } from "../../../testkit/swarm/three-banks.ts";
+import { createSeededRandom } from "../schemas/random.ts";
+import { type Desk, euros } from "./desk-swarm.ts";
+import { OwnBooks } from "./own-books.ts";
+
+export interface Transfer {
+  readonly from: string;
+  readonly to: string;
+  readonly cents: number;
+  readonly uetr: string;
+  readonly transactionId: string;
+  readonly version?: string;
+}
+
+export const random = createSeededRandom(Number(process.env["SEED"] ?? 1));
+export const pick = <Item>(items: readonly Item[]): Item => items[random(items.length)]!;
+
+export function newTransfer(from: string, cents: number): Transfer {
+  const to = pick(banks.filter((bic) => bic !== from));
+  return { from, to, cents, uetr: randomUUID(), transactionId: newId() };
+}
+
+/** `time`: ms since the Unix epoch. */
+export function writeTransfers(transfers: readonly Transfer[], time: number, date: string, isNetted = false): string {
+  const payments = transfers.map(({ from, to, cents, ...ids }) => ({
+    ...ids,
+    debtorAgent: from,
+    creditorAgent: to,
+    amount: euros(cents),
+    date,
+  }));
+  const creationTime = new Date(time).toISOString();
+  const file = writeFile({ messageId: newId(), creationTime, instructingAgent: transfers[0]!.from, payments });
+  return isNetted ? file.replace("</SttlmMtd>", "$&<ClrSys><Prtry>NG/retail</Prtry></ClrSys>") : file;
+}
+
+export function quoteOf({ uetr, transactionId, version }: Transfer): Original {
+  return { ...(version && { messageId: "NOTPROVIDED", version }), ...(random(3) > 0 ? { uetr } : { transactionId }) };
+}
+
+export class Operations {
+  readonly books = new Map(banks.map((bic) => [bic, new OwnBooks()]));
+  readonly transfers: Transfer[] = [];
+  readonly responses: string[] = [];
+  /** The open business day, and the next, YYYY-MM-DD. */
+  days: readonly [string, string] = ["", ""];
+  /** It only recalls. */
+  suspended: string | undefined;
+  readonly #desk: Desk;
+  readonly #documents: { readonly from: string; readonly document: string }[] = [];
+
+  constructor(desk: Desk) {
+    this.#desk = desk;
+  }
+
+  /** Begins at a random gateway, and ends with an answer. */
+  async #send(from: string, document: string): Promise<void> {
+    this.books.get(from)!.sending(document);
+    this.#documents.push({ from, document });
+    const bank = this.#desk.swarm.bank(from);
+    const first = await bank
+      .at(random(2))
+      .request("/iso20022", { body: document })
+      .catch(() => undefined);
+    const { status, body } = first && ![429, 503].includes(first.status) ? first : await bank.post(document);
+    this.responses.push(body);
+    if (status >= 500 || /FF01|CH1[67]|CH21/.test(body)) throw new Error(`${status} ${body} for ${document}`);
+  }
+
+  /** Stockholm accepts, rejects, or accepts without posting, until it is closed. */
+  async decide(): Promise<void> {
+    const bank = this.#desk.swarm.bank(stockholm);
+    for await (const { messageId } of bank.follow("requests")) {
+      const [first, ...later] = pick([["ACCP"], ["ACCP"], ["RJCT"], ["ACWP", "ACCC"]]);
+      const answer = (status = "") =>
+        bank.post(writeDecision({ messageId, reason: status === "RJCT" ? "AC04" : undefined }).replace("ACCP", status));
+      void answer(first)
+        .then(() => Promise.all(later.map(answer)))
+        .catch(() => undefined);
+    }
+  }
+
+  /** Does one thing. The larger amounts exceed the delegate's limit, so both kinds of signature occur. */
+  async next(): Promise<void> {
+    const from = pick(banks.filter((bic) => bic !== this.suspended));
+    const time = this.#desk.now();
+    const [date, tomorrow] = this.days;
+    const transfer = newTransfer(from, 1 + random(pick([5_000, 200_000])));
+    const terms = { ...transfer, amount: euros(transfer.cents) };
+    const envelope = { from, to: transfer.to, time, date };
+    const earlier = pick(this.transfers.slice(-pick([20, 2_000]))) ?? transfer;
+    const back = { from: earlier.to, to: earlier.from, time, date };
+    const pay = (document: string, ...transfers: Transfer[]) => {
+      this.transfers.push(...transfers);
+      return this.#send(from, document);
+    };
+    const file = [transfer, newTransfer(from, 1 + random(5_000)), newTransfer(from, 1 + random(5_000))];
+    const single = () => pay(writeTransfers([transfer], time, date), transfer);
+    const unlessSuspended = (sender: string, document: string) =>
+      sender === this.suspended ? single() : this.#send(sender, document);
+    const giveBack = () => {
+      const returnId = newId();
+      this.books.get(earlier.to)!.returning(returnId, earlier.uetr);
+      const amount = euros(Math.ceil(earlier.cents / pick([1, 2, 3])));
+      const one = { ...quoteOf(earlier), returnId, amount, reason: pick(["AC04", "FOCR", "MS03"]) };
+      return unlessSuspended(earlier.to, writeReturn(one, back));
+    };
+    const instant = "$&<PmtTpInf><LclInstrm><Cd>INST</Cd></LclInstrm></PmtTpInf>";
+    const resent = pick(this.#documents);
+    await pick([
+      single,
+      single,
+      () => pay(writeTransfers(file, time, date), ...file),
+      () => pay(writeTransfers([transfer], time, tomorrow), transfer),
+      () => pay(writeTransfers([transfer], time, date).replace("</PmtId>", instant), transfer),
+      () => pay(writeTransfers(file, time, date, true), ...file),
+      () => pay(writeInstitutionTransfer(terms, envelope), { ...transfer, version: "pacs.009.001.08" }),
+      () => this.#send(from, writeLiquidityTransfer(terms, envelope, random(2) === 0)),
+      giveBack,
+      giveBack,
+      giveBack,
+      () => this.#send(earlier.from, writeRecall(quoteOf(earlier), { from: earlier.from, to: earlier.to, time })),
+      () => unlessSuspended(earlier.to, writeRecallAnswer(quoteOf(earlier), back)),
+      () => this.#send(earlier.from, writeStatusRequest({ uetr: earlier.uetr })),
+      () => (resent ? unlessSuspended(resent.from, resent.document) : single()),
+    ])();
+  }
+}

@@ -1,0 +1,114 @@
+/** A bank's books, kept from the documents that it sent and those in its feeds. It asks the swarm nothing else. */
+import assert from "node:assert/strict";
+import type { FeedEntry } from "../../../testkit/bank/connection.ts";
+import { centsOf } from "./desk-swarm.ts";
+
+export interface Entry {
+  /** `` or `reserve`. */
+  readonly account: string;
+  /** Business date, YYYY-MM-DD. */
+  readonly date: string;
+  /** Negative for a debit. */
+  readonly cents: number;
+  /** The UETR, followed by the reason if it is a return; or a netting cycle. */
+  readonly identity: string;
+}
+
+export const textIn = (xml: string, name: string): string | undefined =>
+  new RegExp(`<${name}(?: [^>]*)?>(.*?)</${name}>`, "s").exec(xml)?.[1];
+const elementsIn = (xml: string, name: string): readonly string[] =>
+  xml.match(new RegExp(`<${name}>.*?</${name}>`, "gs")) ?? [];
+const words = (...parts: readonly (string | undefined)[]) => parts.filter(Boolean).join(" ");
+
+/** Returns the transfers and returns in a document. */
+function movementsIn(xml: string) {
+  const transactions = [
+    ...elementsIn(xml, "CdtTrfTxInf"),
+    ...(xml.includes("<PmtRtr>") ? elementsIn(xml, "TxInf") : []),
+  ];
+  return transactions.map((one) => ({
+    id: textIn(one, "RtrId") ?? textIn(one, "TxId"),
+    cents: centsOf(textIn(one, "RtrdIntrBkSttlmAmt") ?? textIn(one, "IntrBkSttlmAmt")!),
+    date: (textIn(one, "IntrBkSttlmDt") ?? textIn(xml, "IntrBkSttlmDt"))!,
+    uetr: textIn(one, "OrgnlUETR") ?? textIn(one, "UETR"),
+    reason: textIn(textIn(one, "RtrRsnInf") ?? "", "Cd"),
+  }));
+}
+
+/** Returns a statement's entries. */
+export const entriesIn = (xml: string, account: string): Entry[] =>
+  elementsIn(xml, "Ntry").map((one) => ({
+    account,
+    date: textIn(textIn(one, "BookgDt")!, "Dt")!,
+    cents: centsOf(textIn(one, "Amt")!) * (textIn(one, "CdtDbtInd") === "DBIT" ? -1 : 1),
+    identity: textIn(one, "ClrSysRef") ?? words(textIn(one, "UETR"), textIn(textIn(one, "RtrInf") ?? "", "Cd")),
+  }));
+
+/** Returns sorted lines to compare. The ledger books only the sum of a netting cycle. */
+export function linesOf(entries: readonly Entry[]): string[] {
+  const groups = Map.groupBy(entries, (one, at) => (one.identity.includes("/") ? `${one.date} ${one.identity}` : at));
+  const summed = Array.from(groups.values(), (all) => ({ ...all[0]!, cents: sumOf(all) }));
+  return summed
+    .filter(({ cents }) => cents !== 0)
+    .map(({ account, date, cents, identity }) => words(date, account, `${cents}`, identity))
+    .sort();
+}
+
+export const sumOf = (entries: readonly Entry[]): number => entries.reduce((sum, { cents }) => sum + cents, 0);
+
+export class OwnBooks {
+  /** By MsgId. */
+  readonly #sent = new Map<string, string>();
+  /** By RtrId: a return need not quote the UETR of the payment that the bank has booked. */
+  readonly #returned = new Map<string, string>();
+
+  sending(document: string): void {
+    this.#sent.set(textIn(document, "MsgId") ?? textIn(document, "Id")!, document);
+  }
+
+  returning(returnId: string, uetr: string): void {
+    this.#returned.set(returnId, uetr);
+  }
+
+  /** Takes the entries of the feeds `feed`, `reports` and `netting`. */
+  entries(feeds: readonly FeedEntry[]): Entry[] {
+    return feeds.flatMap((entry) => {
+      if (entry.xml.includes("<Rct>")) return this.#transferred(entry);
+      return entry.xml.includes("<FIToFIPmtStsRpt>") ? this.#debited(entry.xml) : credited(entry);
+    });
+  }
+
+  #debited(report: string): Entry[] {
+    const document = this.#sent.get(textIn(report, "OrgnlMsgId")!);
+    const movements = movementsIn(document ?? "");
+    const settled = elementsIn(report, "TxInfAndSts").filter((one) => /<TxSts>AC(SC|WP)</.test(one));
+    return (movements.length > 0 ? settled : []).map((one) => {
+      const movement = movements.find(({ id }) => id === textIn(one, "OrgnlTxId"));
+      assert(movement, `the report names no transaction of its document: ${report}`);
+      const { id, cents, uetr = this.#returned.get(id!), reason } = movement;
+      const date = textIn(textIn(one, "FctvIntrBkSttlmDt") ?? "", "Dt")!;
+      return { account: "", date, cents: -cents, identity: textIn(one, "ClrSysRef") ?? words(uetr, reason) };
+    });
+  }
+
+  /** A camt.025 has no date. The test dates each liquidity transfer the open day. */
+  #transferred({ xml }: FeedEntry): Entry[] {
+    const document = this.#sent.get(textIn(textIn(xml, "OrgnlMsgId")!, "MsgId")!) ?? "";
+    if (!document.includes("<LqdtyCdtTrf>") || textIn(xml, "StsCd") !== "ACSC") return [];
+    const cents = centsOf(textIn(document, "AmtWthCcy")!) * (document.includes("<DbtrAcct>") ? -1 : 1);
+    const both = { date: textIn(document, "SttlmDt")!, identity: textIn(document, "UETR")! };
+    return [
+      { ...both, account: "", cents: -cents },
+      { ...both, account: "reserve", cents },
+    ];
+  }
+}
+
+function credited({ xml, cycle }: FeedEntry): Entry[] {
+  return movementsIn(xml).map(({ cents, date, uetr, reason }) => ({
+    account: "",
+    date,
+    cents,
+    identity: cycle ?? words(uetr, reason),
+  }));
+}

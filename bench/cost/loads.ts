@@ -1,5 +1,7 @@
 /** Loads in lock step: a step sends its documents at once, and the next begins when all of them are complete. */
+
 import { withScaledTimeout } from "../../lib/testing/cpu-speed-clock.ts";
+import { eraBlocks } from "../../protocol/ledger/proofs/receipt-history-tree.ts";
 import { type Banks, connectBanks } from "../documents/banks.ts";
 import { grpcTransport } from "../documents/grpc-transport.ts";
 import { httpTransport } from "../documents/http-transport.ts";
@@ -71,6 +73,12 @@ export const warmUp = (swarm: CountedSwarm): Promise<void> =>
     for (let count = 0; count < optimizingSteps; count++) await step();
   });
 
+/** Each round of the archiver, which signs once, hashes the open era's tree twice. A slow machine has more blocks in it. */
+const withoutEra = (counts: Counts, height: number): Counts => ({
+  ...counts,
+  hashes: Math.max(0, counts.hashes - 2 * counts.signatures * (height % eraBlocks)),
+});
+
 /** Rejects if a payment is lost or wrong. */
 export function countLoad(swarm: CountedSwarm, name: LoadName): Promise<Samples> {
   const { documents, payments, steps } = loads[name];
@@ -94,7 +102,9 @@ export function countLoad(swarm: CountedSwarm, name: LoadName): Promise<Samples>
     return {
       gateway: samplesOf("gateway"),
       validator: samplesOf("validator"),
-      archiver: [{ payments: steps * documents * payments, blocks, counts: await archive() }],
+      archiver: [
+        { payments: steps * documents * payments, blocks, counts: withoutEra(await archive(), marks.at(-1)!.height) },
+      ],
     };
   });
 }

@@ -353,6 +353,8 @@ export class Reader {
       this.type?.complete?.(this.transaction, this.group, this.header);
       this.identities += identityOf(this.transaction);
       if (this.type?.kind !== "pacs.008") this.identities += `${this.type?.kind}\0${subjectOf(this.transaction)}`;
+      // It says which attempt is to be cancelled.
+      if (this.type?.kind === "camt.056") this.identities += `${this.transaction.originalMessageId}\0`;
     }
     if (this.identities.length > HASH_BATCH_LENGTH) this.identities = hash("sha256", this.identities);
     this.transaction = undefined;

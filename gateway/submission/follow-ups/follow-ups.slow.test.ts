@@ -292,6 +292,17 @@ describe("a recall", () => {
     expect([await recall({ uetr: uetrAt(2) }), await recall({ uetr: uetrAt(2) })]).toEqual(["cancelled", "cancelled"]);
   });
 
+  test("whose id or CxlId is used up cancels nothing, and does not say so either", async () => {
+    await begin({}, [{}, queued, queued]);
+    const withId = (at: number) => writeRecall({ uetr: uetrAt(at) }).replace("<TxInf>", "$&<CxlId>C-1</CxlId>");
+    expect([await send(payer, withId(1)), await send(payer, withId(2))]).toEqual(["forwarded", "DU03"]);
+    const named = (messageId: string) => writeRecall({ uetr: uetrAt(2), messageId }, { id: "ONCE" });
+    expect(await send(payer, named("FILE-1"))).toBe("cancelled");
+    await pay([{ ...queued, uetr: uetrAt(2) }], "FILE-2");
+    expect(await (await it.post(named("FILE-2"))).text()).toMatch(/^(?!.*CNCL).*DU01/s);
+    expect(it.swarm.pending()).toHaveLength(2);
+  });
+
   test("works while its bank is suspended", async () => {
     await begin({}, [{}, { date: new Date(morning + 3 * DAY).toISOString().slice(0, 10) }]);
     await govern({ kind: "suspend-institution", bic: payer });

@@ -6,6 +6,7 @@ import { messageKey } from "../../../protocol/codec/payment-message.ts";
 import { isPending, isRejection, receiptCode } from "../../../protocol/ledger/payments/receipt-codes.ts";
 import { isMessageKnown, readSettledMessage } from "../../chain/message-lookup.ts";
 import { HELD, isAllRejected, UNDER_REVIEW } from "../../chain/message-outcome.ts";
+import { readExecutedHeights } from "../../chain/payment-lookup.ts";
 import { isOfFile } from "../../chain/signed-message-builder.ts";
 import { NO_ASSIGNEE, UNROUTED } from "../../iso20022/case-messages.ts";
 import type { Payment } from "../../iso20022/pacs008/validation.ts";
@@ -43,6 +44,8 @@ const RESOLVED = {
     "that attempt has ended, and another waits under another MsgId: name that one to cancel it",
   ),
 };
+
+const COPY = resolved("DU03", "another recall has this CxlId");
 
 const UNDER_REVIEW_DECLINE = {
   reason: "PENDING",
@@ -85,6 +88,14 @@ async function cancel(
   return end && (end.code === CANCELLED ? RESOLVED.cancelled : { ...found, code: end.code, height: end.height });
 }
 
+/** The ledger answers DU03 to a recall whose `CxlId` is used up, so that must cancel nothing. */
+async function findCopies(attempt: SubmissionAttempt, recalls: readonly Payment[]) {
+  const isUsed = await readExecutedHeights(lookupScopeOf(attempt), recalls, (_, height) => Number(height !== 0));
+  return (
+    isUsed && recalls.map(({ uetr }, at) => isUsed[at] === 1 || recalls.findIndex((one) => one.uetr === uetr) < at)
+  );
+}
+
 export async function judgeRecalls(
   attempt: SubmissionAttempt,
   valid: PreparedFile,
@@ -97,7 +108,11 @@ export async function judgeRecalls(
   const named = valid.checked.payments.map(({ index }) => originals.get(index)!);
   if (named.some(({ found }) => typeof found === "object" && found.code === UNDER_REVIEW))
     return declineFile(options.now(), messageId, UNDER_REVIEW_DECLINE);
-  const states = await Promise.all(named.map(({ quote, found }) => cancel(attempt, quote, found)));
+  const isCopy = await findCopies(attempt, valid.checked.payments);
+  if (isCopy === undefined) return UNDECIDED;
+  const states = await Promise.all(
+    named.map(({ quote, found }, at) => (isCopy[at] ? COPY : cancel(attempt, quote, found))),
+  );
   if (states.includes(undefined)) return UNDECIDED;
 
   const live = states.filter(

@@ -41,7 +41,7 @@ export async function approveKeys(
   options: ApproveKeysOptions,
   output: Output,
 ): Promise<ExitCode> {
-  const chain = await readChain(cluster, name);
+  const chain = await readChain(cluster, name, output);
   if (chain.kind === "failed") return output.fail(chain.code, chain.reason);
   const { chainId, epoch, keyApproval } = chain;
   if (!keyApproval)

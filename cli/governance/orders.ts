@@ -32,7 +32,7 @@ export async function order(
 ): Promise<ExitCode> {
   const change = readProposedChange([], options);
   if (change.kind === "failed") return output.fail(change.code, change.reason);
-  const chain = await readChain(cluster, name, { threshold: 0, keys: [] });
+  const chain = await readChain(cluster, name, output, { threshold: 0, keys: [] });
   if (chain.kind === "failed") return output.fail(chain.code, chain.reason);
   const { chainId, epoch } = chain;
   const signedAt = Date.now();

@@ -60,7 +60,7 @@ export async function propose(
 ): Promise<ExitCode> {
   const change = readProposedChange(words, options);
   if (change.kind === "failed") return output.fail(change.code, change.reason);
-  const chain = await readChain(cluster, name);
+  const chain = await readChain(cluster, name, output);
   if (chain.kind === "failed") return output.fail(chain.code, chain.reason);
   // Signatures stay usable until the expiry, also if validators refuse them now.
   const { expiresIn = new Set(options.sign).size >= chain.governance.threshold ? 1 : maxLifetimeHours } = options;
@@ -85,7 +85,7 @@ export async function approve(
   options: ApproveOptions,
   output: Output,
 ): Promise<ExitCode> {
-  const chain = await readChain(cluster, name);
+  const chain = await readChain(cluster, name, output);
   const found = chain.kind === "failed" ? chain : findProposal(chain, id);
   if (found.kind === "failed") return output.fail(found.code, found.reason);
   return signAndSend(found, options, output, (bytes) =>
@@ -128,7 +128,7 @@ export async function showProposals(
   options: { readonly export: boolean },
   output: Output,
 ): Promise<ExitCode> {
-  const chain = await readChain(cluster, name);
+  const chain = await readChain(cluster, name, output);
   if (chain.kind === "failed") return output.fail(chain.code, chain.reason);
   if (id !== undefined || options.export) {
     const found = findProposal(chain, id ?? "");

@@ -36,16 +36,29 @@ function statusOf(swarm: StoredObject | undefined) {
   return read.kind === "ok" ? read.status : undefined;
 }
 
+/** Gateways may serve a moment before the operator has read the chain, ms. */
+const STATUS_WAIT_MS = 20_000;
+
 /** `fallback` is used if the operator does not know the governance set: it reaches no validator. */
 export async function readChain(
   cluster: ClusterAccess,
   name: string,
+  output: Output,
   fallback?: GovernanceStatus,
 ): Promise<Chain | Failed> {
   const found = await swarmReader(cluster, name)();
   if (isFailed(found)) return found;
-  const { chainId, epoch = 0, governance = fallback, keyApproval } = statusOf(found) ?? {};
-  if (chainId && governance) return { kind: "chain", chainId: digest(chainId), epoch, governance, keyApproval };
+  function chainOf(swarm: StoredObject | undefined): Chain | undefined {
+    const { chainId, epoch = 0, governance = fallback, keyApproval } = statusOf(swarm) ?? {};
+    return chainId && governance
+      ? { kind: "chain", chainId: digest(chainId), epoch, governance, keyApproval }
+      : undefined;
+  }
+  const known = chainOf(found);
+  if (known) return known;
+  output.error("Waiting until the operator has read the chain …");
+  const waited = await waitForSwarm(cluster, name, STATUS_WAIT_MS, output, chainOf);
+  if (waited.kind === "reached") return waited.value;
   return failed(exitCodes.refused, `The operator has not found out yet which keys govern swarm ${name}.`);
 }
 

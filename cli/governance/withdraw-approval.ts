@@ -27,7 +27,7 @@ export async function withdrawApproval(
   options: WithdrawOptions,
   output: Output,
 ): Promise<ExitCode> {
-  const chain = await readChain(cluster, name);
+  const chain = await readChain(cluster, name, output);
   if (chain.kind === "failed") return output.fail(chain.code, chain.reason);
   const signed = await signWithdrawal(chain, { id, expiresAt: Date.now() + deliveryMs }, options.sign);
   if (signed.kind === "failed") return output.fail(signed.code, signed.reason);

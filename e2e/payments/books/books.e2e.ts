@@ -94,8 +94,13 @@ async function readStatement(bic: string, account: string, date: string): Promis
 
 async function select(query: string): Promise<string[][]> {
   const { swarm } = await shared();
-  const tls = (["cert", "key", "ca"] as const).flatMap((name) => [`--${name}`, swarm.tlsFiles[name]]);
-  const { stdout, stderr, code } = await swarm.cli("sql", query, "--csv", ...tls);
+  const files = Object.entries({ ...swarm.tlsFiles, genesis: swarm.view.layout.genesis });
+  const access = [
+    ...files.flatMap(([name, file]) => [`--${name}`, file]),
+    "--validator",
+    ...swarm.validators().map(({ url }) => url),
+  ];
+  const { stdout, stderr, code } = await swarm.cli("sql", query, "--csv", ...access);
   expect(code, stderr).toBe(0);
   return stdout
     .trim()

@@ -54,7 +54,8 @@ for (const message of supportedMessages.filter((name) => hasSchema(name) && !nam
     compareWithXmllint(message, message.startsWith("pacs.008") ? documentCount : Math.ceil(documentCount / 5)),
   );
 
-for (const message of supportedMessages.filter(orderTypeOf))
+// The gateway writes the pacs.002 that it delivers itself.
+for (const message of supportedMessages.filter((name) => orderTypeOf(name) && !name.startsWith("pacs.002")))
   scenario(`${message}: any valid transaction is delivered with its details, and stays valid`, () => {
     const deliveries = deliverGenerated(message, createSeededRandom(2), 200);
     expect(deliveries.length).toBeGreaterThan(3);

@@ -26,9 +26,14 @@ let banks: Banks;
 
 beforeAll(async () => {
   banks = await startBanks(directory, [
-    ...[frankfurt, newYork, stockholm].map((bic) => ({ bic })),
+    ...[frankfurt, newYork, stockholm].map((bic) => ({ bic, allowUnknownOriginals: true })),
     { bic: payer, profile: "Fedwire", reachableParties: [`USABA/${ROUTING_NUMBERS.payer}`] },
-    { bic: payee, profile: "Fedwire", reachableParties: [`USABA/${ROUTING_NUMBERS.payee}`] },
+    {
+      bic: payee,
+      profile: "Fedwire",
+      allowUnknownOriginals: true,
+      reachableParties: [`USABA/${ROUTING_NUMBERS.payee}`],
+    },
     { bic: fedNow, profile: "FedNow", reachableParties: ["USABA/071000013"] },
     { bic: sepa, profile: "SCTInst" },
     { bic: target, profile: "T2" },
@@ -95,7 +100,7 @@ scenario("a cover settles beside the customer transfer with its UETR, and each h
 const returning = (id: string, amount: string, more = {}) =>
   sample("pacs.004", { "FIRST-RETURN": id, "RETURN-1": id, "250000.00": amount, ...more });
 
-const returned = step("a return is refused above its original, and says when none is known", async () => {
+const returned = step("a return is refused above its original, and says when it is paid without one", async () => {
   await eachType();
   expect(await banks.send(stockholm, returning("ABOVE", "1000000.01"))).toBe("AM09");
   expect(await banks.send(stockholm, returning("DOLLARS", "1.00", { EUR: "USD" }))).toBe("AM09");
@@ -174,14 +179,17 @@ scenario("swarm submit reports a scheduled payment, and cancels it with a recall
   }
   const scheduled = await submit(sample("first-payment", { ...own, "Dt>2026-11-23": `Dt>${day(7)}` }));
   expect(scheduled).toMatchObject({ code: 5, stdout: expect.stringContaining("PDNG") });
-  expect(await submit(sample("camt.056", own))).toMatchObject({ code: 0, stdout: expect.stringContaining("CNCL") });
+  expect(await submit(sample("camt.056", { ...own, "RECALL-1": "RECALL-2" }))).toMatchObject({
+    code: 0,
+    stdout: expect.stringContaining("CNCL"),
+  });
 });
 
 const profiles = step("banks with the profiles SCT Inst, FedNow and T2 get their scheme's forms", async () => {
   for (const [bic, settled, second, shape] of [
-    [sepa, "ACCP", "DU03", /^<\?xml.*\n<Document/],
+    [sepa, "ACCP", "AM05", /^<\?xml.*\n<Document/],
     [fedNow, "ACSC", "ACSC", /head\.001\.001\.02.*<To>.*071000013.*<MsgId>\d{8}021150706.*<Cd>FDN</],
-    [target, "ACSC", "ACSC", /head\.001\.001\.01.*<BizMsgIdr>D.*<MsgId>NONREF<.*<Cd>TGT</],
+    [target, "ACSC", "ACSC", /head\.001\.001\.04.*<BizMsgIdr>D.*<MsgId>NONREF<.*<Cd>TGT</],
   ] as const) {
     const own = { [stockholm]: bic, [SAMPLE_UETR]: randomUUID() };
     for (const name of ["first-payment", "camt.056"])
@@ -199,9 +207,9 @@ const profiles = step("banks with the profiles SCT Inst, FedNow and T2 get their
 });
 
 scenario("a decision that is sent twice settles once, and its payment is a known original", async () => {
-  for (const [bic, settled] of [
-    [sepa, "ACCP"],
-    [fedNow, "ACSC"],
+  for (const [bic, settled, excess] of [
+    [sepa, "ACCP", "AM02"],
+    [fedNow, "ACSC", "AM09"],
   ] as const) {
     const own = { [stockholm]: bic, [SAMPLE_UETR]: randomUUID() };
     const [before = 0, ...others] = await banks.balances(bic);
@@ -212,8 +220,21 @@ scenario("a decision that is sent twice settles once, and its payment is a known
       expect(await banks.send(bic, sample("pacs.002", { [stockholm]: bic, REQUEST, RJCT: "ACCP" }), at)).toBe(settled);
     expect(await outcome).toBe("ACSC");
     await expectBalances(bic, [before + 1e6, ...others]);
-    expect(await banks.send(bic, returning("HELD", "1000000.01", own))).toBe("AM09");
+    expect(await banks.send(bic, returning("HELD", "1000000.01", own))).toBe(excess);
   }
+});
+
+const unposted = step("the status that follows ACWP is delivered to the debtor's bank", async () => {
+  await eachType();
+  const outcome = banks.send(
+    newYork,
+    instantSample({ [frankfurt]: newYork, [SAMPLE_UETR]: randomUUID(), FIRST: "UNPOSTED" }),
+  );
+  await expect.poll(() => banks.feed(stockholm, "requests"), patience).toHaveLength(1);
+  const REQUEST = /<MsgId>(\w+)/.exec((await banks.feed(stockholm, "requests"))[0]!.xml)![1]!;
+  for (const RJCT of ["ACWP", "BLCK"]) await banks.post(stockholm, sample("pacs.002", { REQUEST, RJCT }));
+  expect(await outcome).toBe("ACWP");
+  await expectFeed(newYork, "pacs.009 pacs.002");
 });
 
 const fedwire = step("two banks with the Fedwire profile exchange each of its messages", async () => {
@@ -226,7 +247,7 @@ const fedwire = step("two banks with the Fedwire profile exchange each of its me
     await banks.send(payer, fedwireSample("first-payment", 10, { ...fresh(), "1000000.00": "999000000.00" })),
   ).toBe("AM04");
   expect(await banks.send(payer, fedwireSample("first-payment", 11, { ...fresh(), ">1<": ">2<" }))).toBe("AM18");
-  expect(await banks.send(payer, fedwireSample("camt.056", 12, { [stockholm]: "FARBMXMMXXX" }))).toBe("AGNT");
+  expect(await banks.send(payer, fedwireSample("camt.056", 12, fresh()))).toBe("NOOR");
   const two = fedwireSample("first-payment", 13, { ">1<": ">2<" }).replace(/<CdtTrfTxInf>.*<\/CdtTrfTxInf>/, "$&$&");
   expect(
     await banks.send(
@@ -259,7 +280,7 @@ function writtenTo(isWanted: (bic: string) => boolean) {
 const allOutput = step(
   "both gateways write the same feeds, and all output is valid by the official schemas",
   async () => {
-    for (const earlier of [eachType, profiles, fedwire]) await earlier();
+    for (const earlier of [eachType, profiles, unposted, fedwire]) await earlier();
     for (const bic of new Set(banks.written.map((one) => one.bic)))
       for (const name of ["feed", "reports"]) {
         const compare = async () => expect(await banks.feed(bic, name, 1)).toEqual(await banks.feed(bic, name, 0));

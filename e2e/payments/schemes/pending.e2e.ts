@@ -209,7 +209,7 @@ test("CNCL is said only of the file that a recall names, and an outdated recall 
   expect((await payer.post(recall.replace(/<CreDtTm>\d+-\d+-\d+/, "<CreDtTm>2020-01-01"))).body).toContain("DT05");
   expect((await payer.post(recall)).body).toContain("CNCL");
   const second = await order({ amount: "9000.00", uetr: first.uetr });
-  expect((await payer.post(recall.replace(first.messageId, second.messageId))).body).toContain("CNCL");
+  expect((await payer.post(writeRecall(second))).body).toContain("CNCL");
   expect(await answerTo(payer, writeStatusRequest({ messageId: second.messageId }))).toBe("DS02");
 });
 
@@ -235,7 +235,7 @@ test("a payment is returned in full once, also if the returns do not state its a
   const whole = () =>
     sample("pacs.004", { "FIRST-RETURN": newId(), "RETURN-1": newId(), "250000.00": "100.00", [SAMPLE_UETR]: uetr });
   const answers = await Promise.all([payee, payeeElsewhere].map((bank) => answerTo(bank, whole(), "?wait=30")));
-  expect(answers.sort()).toEqual(["ACSC", "DU03"]);
+  expect(answers.sort()).toEqual(["ACSC", "AM09"]);
 });
 
 test("a report names the business date, and a recall of a settled payment is delivered", async () => {

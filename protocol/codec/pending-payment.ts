@@ -124,6 +124,11 @@ export function readPending(bytes: Uint8Array): PendingPayment {
   };
 }
 
+/** Returns whether the institution sends or receives the encoded payment that begins at this byte. */
+export const isPartyTo = (institution: number, view: DataView, at: number): boolean =>
+  view.getUint32(at + entryOffset.institution, true) === institution ||
+  view.getUint16(at + pendingOffset.receiver, true) === institution;
+
 export const readResolution = (bytes: Uint8Array, code: number): Resolution => ({
   payment: readPending(bytes),
   code,

@@ -14,7 +14,13 @@ import { type Decoded, decoded, refused } from "../codec/decode-result.ts";
 import { creditorOf, entryLength, type PaymentMessage, strideOf } from "../codec/payment-message.ts";
 import type { Digest, Height } from "../consensus/types.ts";
 import { height as toHeight } from "../consensus/types.ts";
-import { type ChainReceipts, chainReceiptsLength, readChainReceipts, writeChainReceipts } from "./chain-receipts.ts";
+import {
+  type ChainReceipts,
+  chainReceiptsLength,
+  readChainReceipts,
+  type WantedResolutions,
+  writeChainReceipts,
+} from "./chain-receipts.ts";
 import { entryOutcomeLength, isUndecided } from "./payments/bundle-execution.ts";
 import { isPending, isReceived, receiptCode } from "./payments/receipt-codes.ts";
 import type { MessageOutcome } from "./types.ts";
@@ -132,7 +138,7 @@ function writeMessage(out: Writer, message: MessageOutcome): void {
   }
 }
 
-export function decodeOutcome(bytes: Uint8Array): Decoded<BlockOutcome> {
+export function decodeOutcome(bytes: Uint8Array, wanted: WantedResolutions = "all"): Decoded<BlockOutcome> {
   const input = createReader(bytes);
   if (input.u32() !== magic) return refused("outcome: magic");
   const height = toHeight(input.u64());
@@ -144,7 +150,7 @@ export function decodeOutcome(bytes: Uint8Array): Decoded<BlockOutcome> {
   const count = input.u32();
   const messages: MessageOutcome[] = [];
   for (let i = 0; i < count && !input.failed; i++) messages.push(readMessage(input));
-  const made = readChainReceipts(input);
+  const made = readChainReceipts(input, wanted);
   if (!made || input.remaining > 0) return refused("outcome: invalid layout");
   return decoded({ height, root, receiptsRoot, messages, granted, ...made });
 }

@@ -1,5 +1,5 @@
 /** The receipts that the ledger makes itself, after those of a block's messages (docs/reference/formats.md, Receipts). */
-import { bytesEqual, createWriter, type Reader, type Writer } from "../codec/binary-reader-writer.ts";
+import { bytesEqual, createWriter, type Reader, viewOf, type Writer } from "../codec/binary-reader-writer.ts";
 import { flatHash } from "../codec/flat-hash.ts";
 import { merkleRoot } from "../codec/merkle.ts";
 import {
@@ -9,7 +9,7 @@ import {
   resolutionLength,
   resolutionsKind,
 } from "../codec/payment-message.ts";
-import { encodePending, type Resolution, readResolution } from "../codec/pending-payment.ts";
+import { encodePending, isPartyTo, type Resolution, readResolution } from "../codec/pending-payment.ts";
 import { currencyByNumber, currencyOf } from "./accounts/currencies.ts";
 import type { ReceiptSource } from "./proofs/receipt-tree.ts";
 
@@ -93,15 +93,26 @@ export const chainReceiptsLength = ({ resolutions, closings }: ChainReceipts): n
   closings.reduce((sum, { balances }) => sum + 14 + 13 * balances.length, 6) +
   (resolutionLength + 1) * resolutions.length;
 
-/** Returns undefined for bytes that `writeChainReceipts` would not write. */
-export function readChainReceipts(input: Reader): ChainReceipts | undefined {
+/** The resolutions to decode: a number stands for those of one institution. A flood fills blocks with another's. */
+export type WantedResolutions = "all" | "none" | number;
+
+function readResolutions(records: Uint8Array, codes: Uint8Array, wanted: WantedResolutions): Resolution[] {
+  if (wanted === "none") return [];
+  const view = viewOf(records);
+  const resolutions: Resolution[] = [];
+  for (let i = 0, at = 0; i < codes.length; i++, at += resolutionLength)
+    if (wanted === "all" || isPartyTo(wanted, view, at))
+      resolutions.push(readResolution(records.subarray(at, at + resolutionLength), codes[i]!));
+  return resolutions;
+}
+
+/** Returns undefined for bytes that `writeChainReceipts` would not write. Resolutions are checked only if all are wanted. */
+export function readChainReceipts(input: Reader, wanted: WantedResolutions = "all"): ChainReceipts | undefined {
   const count = input.u32();
   if (count * (resolutionLength + 1) > input.remaining) return undefined;
   const records = input.bytes(resolutionLength * count);
-  const resolutions = Array.from(input.bytes(count), (code, i) =>
-    readResolution(records.subarray(resolutionLength * i, resolutionLength * (i + 1)), code),
-  );
-  if (!bytesEqual(encodeResolutions(resolutions).records, records)) return undefined;
+  const resolutions = readResolutions(records, input.bytes(count), wanted);
+  if (wanted === "all" && !bytesEqual(encodeResolutions(resolutions).records, records)) return undefined;
   const closings: Closing[] = [];
   for (let left = input.u16(); left > 0; left--) {
     const closing = readClosing(input);

@@ -447,9 +447,10 @@ export interface ValidatorServices {
    * Streams settled blocks from a height on (0: from the next one), each once, ascending, without end. Blocks without
    * messages are included for their time: a message that expires before a block's time and has not settled never will.
    * Ends when `signal` aborts. A slow reader costs only its cursor, since blocks are reread from the store. Throws
-   * `BlockPrunedError` if `fromHeight` is below the lowest retained height.
+   * `BlockPrunedError` if `fromHeight` is below the lowest retained height. With `institution`, others' resolutions may
+   * be left out.
    */
-  settlements(fromHeight: number, signal: AbortSignal): AsyncIterable<SettledBlock>;
+  settlements(fromHeight: number, signal: AbortSignal, institution?: number): AsyncIterable<SettledBlock>;
   message(institution: number, messageKey: Uint8Array): Promise<MessageState>;
   /** Finds a payment that settled within the horizon, or else one that waits or was rejected recently. */
   payment(institution: number, keys: PaymentKeys): Promise<PaymentState>;

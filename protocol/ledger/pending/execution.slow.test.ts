@@ -312,7 +312,14 @@ test("records with any bytes execute alike on a running ledger and on one restor
       const signed = unwrap(checkMessage(buildMessage(fields, records, () => new Uint8Array(64))));
       const done = running.run([signed], [], afterMs);
       expect(restored.run([signed], [], afterMs).root).toBe(done.root);
-      expect(decodeOutcome(encodeOutcome(done)).kind).toBe("ok");
+      const stored = encodeOutcome(done);
+      const whole = unwrap(decodeOutcome(stored));
+      for (const wanted of [0, 1, 2, "none"] as const) {
+        const resolutions = whole.resolutions.filter(
+          ({ payment }) => payment.sender === wanted || payment.receiver === wanted,
+        );
+        expect(unwrap(decodeOutcome(stored, wanted))).toEqual({ ...whole, resolutions });
+      }
       restored.chain.reopen();
     }
   });

@@ -8,6 +8,7 @@ import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import { type Block, type Certificate, type Height, height as toHeight } from "../../../protocol/consensus/types.ts";
 import type { SettlementLedger } from "../../../protocol/ledger/block-execution.ts";
 import { type BlockOutcome, decodeOutcome, encodeOutcome } from "../../../protocol/ledger/block-outcome.ts";
+import type { WantedResolutions } from "../../../protocol/ledger/chain-receipts.ts";
 import { isUndecided } from "../../../protocol/ledger/payments/bundle-execution.ts";
 import { isRejection, isRetry } from "../../../protocol/ledger/payments/receipt-codes.ts";
 import { countRejected } from "../../../protocol/ledger/proofs/receipt-tree.ts";
@@ -39,11 +40,12 @@ export interface Settlement {
   skipToCheckpoint(height: Height): void;
   /** The finalization that settled the newest height known to the core. */
   readonly finalization: Certificate | undefined;
-  outcome(height: Height): Promise<BlockOutcome | undefined>;
+  /** Has at least the wanted resolutions; by default, all. */
+  outcome(height: Height, wanted?: WantedResolutions): Promise<BlockOutcome | undefined>;
   /** Returns the height of an executed message by institution and key, or by hash, if it is still in memory. */
   heightOfMessage(institution: number, messageKey: Uint8Array): Height | undefined;
   heightOfHash(messageHash: Uint8Array): Height | undefined;
-  stream(fromHeight: number, signal: AbortSignal): AsyncIterable<SettledBlock>;
+  stream(fromHeight: number, signal: AbortSignal, wanted?: WantedResolutions): AsyncIterable<SettledBlock>;
   stop(): void;
 }
 
@@ -132,27 +134,31 @@ export function createSettlement(options: SettlementOptions): Settlement {
     for (const resume of waiting.splice(0)) resume();
   }
 
-  async function outcome(height: Height): Promise<BlockOutcome | undefined> {
+  async function outcome(height: Height, wanted?: WantedResolutions): Promise<BlockOutcome | undefined> {
     const known = outcomes.peek(height);
     if (known) return known;
     const bytes = await store.outcome(height);
     if (!bytes) return undefined;
-    const read = decodeOutcome(bytes);
+    const read = decodeOutcome(bytes, wanted);
     if (read.kind === "refused") throw new Error(`stored outcome of height ${height}: ${read.error.reason}`);
     return read.value;
   }
 
   /** Returns undefined if the block is not kept here. */
-  async function settledBlock(height: Height): Promise<SettledBlock | undefined> {
+  async function settledBlock(height: Height, wanted?: WantedResolutions): Promise<SettledBlock | undefined> {
     const block = headers.peek(height) ?? (await store.finalBlock(height))?.block;
-    const result = await outcome(height);
+    const result = await outcome(height, wanted);
     if (!block || !result) return undefined;
     const { view, epoch, time } = block.header;
     const { receiptsRoot, messages, resolutions } = result;
     return { height, view, epoch, time, block: block.hash, receiptsRoot, messages, resolutions };
   }
 
-  async function* stream(fromHeight: number, signal: AbortSignal): AsyncGenerator<SettledBlock> {
+  async function* stream(
+    fromHeight: number,
+    signal: AbortSignal,
+    wanted?: WantedResolutions,
+  ): AsyncGenerator<SettledBlock> {
     let at = fromHeight === 0 ? visible + 1 : fromHeight;
     signal.addEventListener("abort", wake, { once: true });
     try {
@@ -161,11 +167,11 @@ export function createSettlement(options: SettlementOptions): Settlement {
           await new Promise<void>((resolve) => waiting.push(resolve));
           continue;
         }
-        let block = await settledBlock(toHeight(at));
+        let block = await settledBlock(toHeight(at), wanted);
         if (!block) {
           // The newest entries can be read once they are durable.
           await options.guard.persist([]);
-          block = await settledBlock(toHeight(at));
+          block = await settledBlock(toHeight(at), wanted);
         }
         if (!block) throw new BlockPrunedError(lowestQueryableHeight(store));
         at += 1;
@@ -218,10 +224,10 @@ export function createSettlement(options: SettlementOptions): Settlement {
     },
     outcome,
     ...heightLookups,
-    stream(fromHeight, signal) {
+    stream(fromHeight, signal, wanted) {
       const lowest = lowestQueryableHeight(store);
       if (fromHeight !== 0 && fromHeight < lowest) throw new BlockPrunedError(lowest);
-      return stream(fromHeight, signal);
+      return stream(fromHeight, signal, wanted);
     },
     stop() {
       stopped = true;

@@ -71,7 +71,7 @@ function createOutcomeReader(settlement: Settlement) {
     Math.max(countPayments(messages), payments / blocks),
   );
   return async (height: Height): Promise<readonly MessageOutcome[]> => {
-    const messages = cache.get(height) ?? (await settlement.outcome(height))?.messages;
+    const messages = cache.get(height) ?? (await settlement.outcome(height, "none"))?.messages;
     if (messages && !cache.has(height)) cache.set(height, messages);
     return messages ?? [];
   };
@@ -95,7 +95,7 @@ export function createQueries(options: QueriesOptions): Queries {
   async function executedMessage(institution: number, messageKey: Uint8Array): Promise<ExecutedMessage | undefined> {
     // A bundle leaves no id of its own.
     const height = executedAt(institution, messageKey) ?? settlement.heightOfMessage(institution, messageKey);
-    const block = height === undefined ? undefined : await settlement.outcome(height);
+    const block = height === undefined ? undefined : await settlement.outcome(height, "none");
     const outcome = block && findOutcome(block.messages, { institution, messageKey })?.outcome;
     return outcome && { height: block.height, outcome };
   }
@@ -141,7 +141,7 @@ export function createQueries(options: QueriesOptions): Queries {
     const oldest = Math.max(1, store.lowestHeight, settlement.height - recentBlocks + 1);
     for (let at = settlement.height; at >= oldest; at = toHeight(at - 1)) {
       await clock.yield();
-      const block = await settlement.outcome(at);
+      const block = await settlement.outcome(at, "none");
       if (block && findOutcome(block.messages, { name: hash })) return at;
     }
     return undefined;

@@ -47,7 +47,7 @@ const maxBufferedBytes = 4 << 20;
 async function* readParts(log: Log, contents: LogIndex, row: SettledRow, outcome: Uint8Array): AsyncGenerator<Part> {
   for (const { digest, location } of row.batches)
     yield { key: digest, bytes: (await log.read(location, recordKind.batch)).subarray(batchPrefix) };
-  const read = decodeOutcome(outcome);
+  const read = decodeOutcome(outcome, "none");
   const decided = read.kind === "ok" ? decidedMessages(read.value) : [];
   const privates = decided.flatMap((message) => {
     const location = contents.privateAt(message);

@@ -93,7 +93,7 @@ export class Bank {
 
   /** Returns the parsed JSON. Rejects unless the status is 200. */
   async get(path: string) {
-    return JSON.parse(await this.#read(path));
+    return JSON.parse((await this.#read(path)).body);
   }
 
   /** Returns the balance of the first account in this currency, in minor units. */
@@ -107,10 +107,13 @@ export class Bank {
   /** Reads a feed to its present end: all of it, or what follows the entry `after`. */
   async feed(name = "feed", after?: FeedEntry): Promise<FeedEntry[]> {
     const entries: FeedEntry[] = [];
+    let deadline = scaledNow() + patienceMs;
     for (;;) {
       const page = await this.#page(name, entries.at(-1) ?? after, 0);
-      if (page.length === 0) return entries;
-      entries.push(...page);
+      if (page.isEnd) return entries;
+      if (page.entries.length > 0) deadline = scaledNow() + patienceMs;
+      assert(scaledNow() < deadline, `${name} of ${this.bic} still waits for a slow sender`);
+      entries.push(...page.entries);
     }
   }
 
@@ -118,7 +121,7 @@ export class Bank {
   async *follow(name = "feed"): AsyncGenerator<FeedEntry> {
     let last: FeedEntry | undefined;
     try {
-      for (;;) for (last of await this.#page(name, last, longPollSeconds)) yield last;
+      for (;;) for (last of (await this.#page(name, last, longPollSeconds)).entries) yield last;
     } catch (error) {
       if (!this.#connection.isClosed()) throw error;
     }
@@ -134,7 +137,7 @@ export class Bank {
       if (found) return found;
       assert(scaledNow() < deadline, `${name} of ${this.bic} lacks ${uetr}`);
       feed.polling ??= this.#page(name, feed.entries.at(-1), longPollSeconds)
-        .then((page) => feed.entries.push(...page))
+        .then((page) => feed.entries.push(...page.entries))
         .finally(() => {
           feed.polling = undefined;
         });
@@ -157,15 +160,17 @@ export class Bank {
     this.close();
   }
 
-  async #page(name: string, after: FeedEntry | undefined, waitSeconds: number): Promise<FeedEntry[]> {
+  async #page(name: string, after: FeedEntry | undefined, waitSeconds: number) {
     const query = new URLSearchParams({ wait: String(waitSeconds), ...(after && { from: after.cursor }) });
-    const lines = (await this.#read(`/institutions/${this.bic}/${name}?${query}`)).split("\n");
-    return lines.filter(Boolean).map((line) => JSON.parse(line));
+    const { headers, body } = await this.#read(`/institutions/${this.bic}/${name}?${query}`);
+    const lines = body.split("\n").filter(Boolean);
+    const entries = lines.map((line): FeedEntry => JSON.parse(line));
+    return { entries, isEnd: entries.length === 0 && headers["x-delayed-senders"] === undefined };
   }
 
-  async #read(path: string): Promise<string> {
-    const { status, body } = await this.send(path);
-    assert(status === 200, `${path}: ${status} ${body}`);
-    return body;
+  async #read(path: string): Promise<BankResponse> {
+    const response = await this.send(path);
+    assert(response.status === 200, `${path}: ${response.status} ${response.body}`);
+    return response;
   }
 }

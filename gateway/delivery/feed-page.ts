@@ -52,15 +52,17 @@ export interface FeedSources {
 
 const RETRY_MS = 250;
 /**
- * How long the other senders wait for a fetch, ms. One of many messages takes longer without anybody's fault, and its
+ * How long the other senders wait for a fetch, ms. It takes longer while many messages are being fetched, and its
  * lanes would fetch them all again.
  */
-const PATIENCE_MS = { requests: 250, others: 1_000, perMessage: 4 };
+const PATIENCE_MS = { requests: 250, others: 1_000, perMessage: 4, max: 5_000 };
 /** A validator that hangs must leave time to ask the next one before a request's deadline, ms. */
 const REQUEST_TIMEOUT_MS = 2_000;
 const MIB = 2 ** 20;
 /** Groups of messages that are fetched at once, and their bytes: a round trip may take longer than a block. */
 const READ_AHEAD = { groups: 16, bytes: 8 * MIB };
+/** Blocks of a group. A validator reads them in turn, and a busy one waits for its event loop several times for each. */
+const MAX_GROUP_BLOCKS = 8;
 /** Sizes are not known before fetching. A group that exceeds its reservation is fetched again, message by message. */
 const RESERVED_BYTES = { group: 64 * 1024, payment: 2_048, largestMessage: 17 * MIB };
 /** `payments`: of a group. `maxReserved`: payments that it reserves bytes for; lanes are many, and may wait for long. */
@@ -191,7 +193,8 @@ function planSteps(reader: Reader, items: readonly (Placed | LocalReport)[]): re
   const steps: Step[] = [];
   const run: Placed[] = [];
   function endRun(): void {
-    for (const { group, senders, payments } of groupMessages(run.splice(0), reader.limits.payments)) {
+    const groups = groupMessages(run.splice(0), reader.limits.payments, MAX_GROUP_BLOCKS);
+    for (const { group, senders, payments } of groups) {
       const bytes = RESERVED_BYTES.group + Math.min(payments, reader.limits.maxReserved) * RESERVED_BYTES.payment;
       steps.push(planGroup(reader, group, [...senders], bytes));
     }
@@ -237,7 +240,7 @@ async function* runSteps(reader: Reader, steps: readonly Step[], share: Share): 
   const hasRoom = () =>
     running.length < READ_AHEAD.groups && bytes < READ_AHEAD.bytes && (heldBy.get(key) ?? 0) < share.bytes;
   try {
-    for (const { first, senders, messages, bytes: reserved } of steps) {
+    for (const { first, senders, bytes: reserved } of steps) {
       while (running.length === 0 && !hasRoom() && !signal.aborted) await sleep(RETRY_MS, signal);
       if (signal.aborted) return;
       for (; next < steps.length && hasRoom(); next++) {
@@ -246,10 +249,11 @@ async function* runSteps(reader: Reader, steps: readonly Step[], share: Share): 
         // The reader gets the error when it reaches this step.
         running.at(-1)?.catch(() => {});
       }
+      const messages = steps.slice(next - running.length, next).reduce((sum, step) => sum + step.messages, 0);
       const patienceMs =
         name === "requests"
           ? PATIENCE_MS.requests + (delayMs?.() ?? 0)
-          : PATIENCE_MS.others + PATIENCE_MS.perMessage * messages;
+          : Math.min(PATIENCE_MS.max, PATIENCE_MS.others + PATIENCE_MS.perMessage * messages);
       if (typeof reader.senders !== "number" && (await isLate(running[0]!, patienceMs)))
         yield { kind: "late", cursor: cursorOf(first) - 1n, senders };
       const result = await running.shift()!;

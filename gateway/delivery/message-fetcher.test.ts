@@ -7,7 +7,7 @@ import { entryLength } from "../../protocol/codec/payment-message.ts";
 import type { MessageOutcome } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { readDirectory } from "../chain/participant-directory.ts";
 import { testDirectory } from "../testing/directory-fixture.ts";
-import { fetchSettled } from "./message-fetcher.ts";
+import { fetchSettled, groupMessages } from "./message-fetcher.ts";
 
 const entry = new Uint8Array(entryLength);
 const outcome = { message: hashEntry(entry), settled: 1, rejected: 0 } as MessageOutcome;
@@ -76,4 +76,11 @@ test("another site's slow seats delay a payload that a third site serves by a se
     remote("b", async () => ({ signed: [entry], contents: [new Uint8Array()] })),
   ];
   expect(await search(() => undefined, { validators })).toBe("found");
+});
+
+test("a group ends with its last allowed block", () => {
+  const one = { ...outcome, reasons: new Uint8Array() };
+  const items = [1, 1, 2, 2, 3, 4, 4, 5].map((origin) => ({ outcome: one, origin }));
+  const groups = groupMessages(items, 100, 2).map(({ group }) => group.map(({ origin }) => origin).join());
+  expect(groups).toEqual(["1,1,2,2", "3,4,4", "5"]);
 });

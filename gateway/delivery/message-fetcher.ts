@@ -25,17 +25,26 @@ export const MAX_GROUP_PAYMENTS = 4_000;
 /** A group whose payloads are late delays all its senders for a moment. */
 const MAX_GROUP_SENDERS = 64;
 
-/** Splits consecutive messages into the groups that are fetched at once: many small messages, or few large ones. */
-export function groupMessages<Item extends { readonly outcome: MessageOutcome }>(
+/**
+ * Splits consecutive messages into the groups that are fetched at once: many small messages, or few large ones.
+ * `origin`: the height of a message's block.
+ */
+export function groupMessages<Item extends { readonly outcome: MessageOutcome; readonly origin: number }>(
   items: readonly Item[],
   maxPayments = MAX_GROUP_PAYMENTS,
+  maxBlocks = Number.POSITIVE_INFINITY,
 ) {
   const groups: { readonly group: Item[]; readonly senders: Set<number>; payments: number }[] = [];
+  let blocks = 0;
   for (const item of items) {
     const payments = recordCount(item.outcome);
     const last = groups.at(-1);
+    if (item.origin !== last?.group.at(-1)?.origin) blocks += 1;
     const hasRoom = last && last.group.length < maxPrivateQueries && last.senders.size < MAX_GROUP_SENDERS;
-    if (!hasRoom || last.payments + payments > maxPayments) groups.push({ group: [], senders: new Set(), payments: 0 });
+    if (!hasRoom || last.payments + payments > maxPayments || blocks > maxBlocks) {
+      groups.push({ group: [], senders: new Set(), payments: 0 });
+      blocks = 1;
+    }
     const open = groups.at(-1)!;
     open.group.push(item);
     open.senders.add(item.outcome.institution);

@@ -14,8 +14,9 @@ import type { FeedQuery } from "./schemas.ts";
 const HEARTBEAT_MS = 15_000;
 
 /**
- * Streams the entries, or returns the response that replaces them. An empty page means that there are none. `stopping`
- * ends the response once it is up to date: the reader continues from its cursor at another gateway.
+ * Streams the entries, or returns the response that replaces them. An empty page means that there are none, unless it
+ * has `x-delayed-senders`. `stopping` ends the response once it is up to date: the reader continues from its cursor at
+ * another gateway.
  */
 export async function serveFeed(
   exchange: Exchange,
@@ -30,6 +31,7 @@ export async function serveFeed(
   const waited = new AbortController();
   let sent = 0;
   let isCurrent = false;
+  let delayedSenders = 0;
   const stopWaiting = () => waited.abort();
   if (stopping.aborted || (!follow && query.wait === 0)) stopWaiting();
   const begin = () => {
@@ -52,6 +54,7 @@ export async function serveFeed(
       // A reader that has got entries learns of the gap when it continues.
       if (event.kind === "gone" && !response.headersSent) return goneResponse(chain, event);
       isCurrent = event.kind === "progress" && event.isCurrent;
+      if (event.kind === "progress") delayedSenders = event.behind?.length ?? 0;
       if (isCurrent && follow) begin();
       if (isCurrent && sent > 0 && !follow) break;
       if (event.kind !== "entries") continue;
@@ -68,6 +71,7 @@ export async function serveFeed(
   }
   if (!isCurrent && !response.headersSent)
     return retryLater(503, 1000, "the next entry is not known yet: validators or the archive have not served it");
+  if (delayedSenders > 0 && !response.headersSent) response.setHeader("x-delayed-senders", delayedSenders);
   begin();
   return void response.end();
 }

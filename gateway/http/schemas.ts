@@ -393,12 +393,16 @@ export const listInstitutions = {
   },
 };
 
+const delayedSenders = {
+  "x-delayed-senders": "On an empty page: so many senders may have entries that are not read yet",
+};
+
 const feed = {
   params: z.object({ bic: text("The caller's own BIC, 11 characters") }),
   querystring: feedQuery,
   response: {
     ...lookupErrors,
-    200: describeResponse("One entry per line", { "application/x-ndjson": feedEntry }),
+    200: describeResponse("One entry per line", { "application/x-ndjson": feedEntry }, delayedSenders),
     410: describeResponse("The feed cannot continue from this cursor", { [PROBLEM_TYPE]: cursorGone }),
   },
 };

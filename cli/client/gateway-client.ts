@@ -2,6 +2,7 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import { z } from "zod";
+import { firstNamedReceiver } from "../../gateway/iso20022/agent-routing.ts";
 import { agentName } from "../../gateway/iso20022/field-validation.ts";
 import type { OrderType } from "../../gateway/iso20022/message-type.ts";
 import { keysAt } from "../../gateway/iso20022/message-type.ts";
@@ -62,7 +63,7 @@ export function readCreditTransfer(content: Uint8Array): ParsedFile {
     payments: transactions.map((each, at) => ({
       uetr: keysAt({ bic: agentName(institution), secondReference: "TxId" }, parsed.transfer, at).uetr ?? "",
       from: each.instructingAgent ?? institution,
-      to: each.instructedAgent ?? group.instructedAgent ?? each.creditorAgent ?? "",
+      to: firstNamedReceiver(each) ?? "",
       amount: each.amount ?? "",
       currency: each.currency ?? "",
     })),

@@ -42,6 +42,10 @@ const INTERMEDIARIES = [
   { element: "IntrmyAgt3", field: "intermediary3" },
 ] as const;
 
+/** Returns the receiver as far as the document shows it, without knowing the participants. */
+export const firstNamedReceiver = (transaction: Transaction): string | undefined =>
+  transaction.instructedAgent ?? transaction.intermediary1 ?? transaction.creditorAgent;
+
 /** Returns the first that does not settle through the sender. One that gives only its name is not passed over. */
 function nextIntermediary(participants: Participants, sender: number, transaction: Transaction) {
   for (const intermediary of INTERMEDIARIES) {

@@ -22,7 +22,8 @@ const DEPENDENCIES = [
   ["PrvsInstgAgt3", "PrvsInstgAgt2"],
 ].map(([element = "", needed = ""]) => ({ element, needed, has: PRESENT[element]!, needs: PRESENT[needed]! }));
 
-const { InstdAmt = 0, XchgRate = 0, ChrgsInf = 0, InstrForCdtrAgt = 0, CdtrAcct = 0 } = PRESENT;
+const { InstdAmt = 0, XchgRate = 0, ChrgsInf = 0, InstrForCdtrAgt = 0, CdtrAgt = 0, CdtrAcct = 0 } = PRESENT;
+const UNUSUAL = ~(CdtrAgt | CdtrAcct);
 
 const missing = (element: string, message: string): Finding => ({ code: "CH21", element, message });
 const forbidden = (element: string, message: string): Finding => ({ code: "CH17", element, message });
@@ -30,8 +31,8 @@ const forbidden = (element: string, message: string): Finding => ({ code: "CH17"
 /** Returns the first rule that a payment breaks. */
 export function checkCrossElementRules(transaction: Transaction): Finding | undefined {
   const { present, currency, instructedCurrency, chargeBearer, parties } = transaction;
-  // Shortcut: most payments have none of these elements except the creditor's account.
-  if ((present & ~CdtrAcct) === 0 && chargeBearer !== "CRED") return undefined;
+  // Shortcut: most payments have none of these elements except the creditor's agent and account.
+  if ((present & UNUSUAL) === 0 && chargeBearer !== "CRED") return undefined;
   for (const { element, needed, has, needs } of DEPENDENCIES)
     if ((present & has) !== 0 && (present & needs) === 0)
       return missing(needed, `the element is missing beside ${element}`);

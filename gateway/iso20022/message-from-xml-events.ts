@@ -1,5 +1,6 @@
 /** Checks the events of a tokenizer against the official schemas and turns them into a message. */
 import { hash } from "node:crypto";
+import { firstNamedReceiver } from "./agent-routing.ts";
 import { ChildOrderChecker } from "./element-order-checker.ts";
 import { escapeXml } from "./escape.ts";
 import type { Part } from "./field-mapping.ts";
@@ -447,11 +448,16 @@ function identityOf(transaction: Transaction): string {
   const { instructionId, endToEndId, transactionId, uetr, amount, currency, findings } = transaction;
   const { debtorIban, creditorAgent, creditorIban, creditorNumber, creditorProxy, creditorName } = transaction;
   const account = creditorIban ?? creditorNumber ?? creditorProxy;
-  const payee = agentName(transaction.instructedAgent ?? transaction.intermediary1 ?? creditorAgent ?? "");
+  const first = agentName(firstNamedReceiver(transaction) ?? "");
+  const payee = transaction.intermediary1 === undefined ? first : `${first} ${intermediariesOf(transaction)}`;
   // biome-ignore format: one list of fields.
   return [instructionId, endToEndId, transactionId, uetr, amount, currency, debtorIban,
-    payee, creditorAgent, account, creditorName, findings[0]?.element, ""].join("\0");
+    payee, creditorAgent, account, creditorName ?? transaction.creditorBank, findings[0]?.element, ""].join("\0");
 }
+
+/** Any of them may be the one that is credited. */
+const intermediariesOf = ({ intermediary1 = "", intermediary2 = "", intermediary3 = "" }: Transaction): string =>
+  [intermediary1, intermediary2, intermediary3].map(agentName).join(" ");
 
 /** True for white space only: XML allows no other characters up to code 32. */
 function isSpace(text: string): boolean {

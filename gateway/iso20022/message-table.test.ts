@@ -102,6 +102,15 @@ test.each<[string, string, Changes]>([
   ["first-payment", "DT01 GrpHdr/XpryDtTm", { ...inDays(9), ...groupExpiry(`${today}T13:00:00Z`) }],
   ["pacs.009", "RC01 CdtTrfTxInf[1]/Cdtr/FinInstnId/BICFI", { FARBMXMMXXX: "FARB" }],
   ["pacs.009", "CH17 CdtTrfTxInf[1]/ChrgBr", terms("<ChrgBr>SHAR</ChrgBr>")],
+  [
+    "pacs.009",
+    "AGNT CdtTrfTxInf[1]/CdtrAgt/FinInstnId",
+    {
+      [newYork]: "CLRGDEFFXXX",
+      FARBMXMMXXX: stockholm,
+      "<Cdtr><FinInstnId>": "<CdtrAgt><FinInstnId><Nm>Example Bank</Nm></FinInstnId></CdtrAgt><Cdtr><FinInstnId>",
+    },
+  ],
   ["pacs.009", "FF01 Document", { "001.08": "001.02" }],
   ["pacs.004", "AM01 TxInf[1]/RtrdIntrBkSttlmAmt", { "250000.00": "0" }],
   ["pacs.004", "AM03 TxInf[1]/RtrdIntrBkSttlmAmt/@Ccy", { EUR: "SEK" }],

@@ -5,6 +5,7 @@ import { runToCompletion } from "../../lib/async/cooperative-scheduler.ts";
 import { fitsPrivateContent } from "../chain/signed-message-builder.ts";
 import type { Participants } from "../iso20022/agent-routing.ts";
 import { normalizeBic } from "../iso20022/field-validation.ts";
+import type { CreditTransfer, OrderType } from "../iso20022/message-type.ts";
 import { parseCreditTransfer } from "../iso20022/pacs008/parser.ts";
 import { validateTransfer } from "../iso20022/pacs008/validation.ts";
 import { horizonAt } from "../iso20022/settlement-times.ts";
@@ -23,6 +24,15 @@ const anyParticipant: Participants = {
   openDate: horizonAt,
 };
 
+/** Here every agent settles through the sender, so routing would pass over each intermediary. */
+function withIntermediariesPaid(transfer: CreditTransfer): CreditTransfer {
+  const route: OrderType["route"] = (participants, sender, one, currency) => {
+    const instructedAgent = one.instructedAgent ?? one.intermediary1;
+    return transfer.type.route(participants, sender, { ...one, instructedAgent }, currency);
+  };
+  return { ...transfer, type: { ...transfer.type, route } };
+}
+
 /** Validates a file as if the institution with this BIC (default: the instructing agent) sent it at `time`, in ms. */
 export async function checkOffline(content: Uint8Array, sender: string | undefined, time: number): Promise<FileResult> {
   const parsed = parseCreditTransfer(content);
@@ -39,7 +49,7 @@ export async function checkOffline(content: Uint8Array, sender: string | undefin
   const messageId = group.messageId ?? "";
   const fits = (each: (typeof transactions)[number]) => fitsPrivateContent(transfer, each);
   const client = { bic: normalizeBic(named ?? "") ?? "", secondReference: "TxId" } as const;
-  const checked = validateTransfer(transfer, client.bic, anyParticipant, fits, time);
+  const checked = validateTransfer(withIntermediariesPaid(transfer), client.bic, anyParticipant, fits, time);
   if (checked.kind === "refused") return rejectFile(time, group, version, checked.findings);
   if (checked.payments.length === 0) return rejectAllPayments(time, transfer, checked.refused);
   const file = {

@@ -4,6 +4,7 @@ import { checkCrossElementRules } from "../cross-element-rules.ts";
 import { agentXml } from "../envelope.ts";
 import { AGENTS, accountId, agent, GROUP_HEADER, PAYMENT_ID, payment, text, within } from "../field-mapping.ts";
 import type { OrderType } from "../message-type.ts";
+import { PRESENT } from "../pacs008/types.ts";
 import {
   type KeyProfile,
   keyOfStatedUetr,
@@ -52,7 +53,8 @@ export const pacs009: OrderType = {
   },
   complete(transaction) {
     transaction.debtorAgent ??= transaction.debtorBank;
-    transaction.creditorAgent ??= transaction.creditorBank;
+    // An agent that gives only its name is not passed over.
+    if ((transaction.present & PRESENT["CdtrAgt"]!) === 0) transaction.creditorAgent = transaction.creditorBank;
   },
   check: checkCrossElementRules,
   keys: institutionTransferKeys,

@@ -144,6 +144,7 @@ export const PRESENT: Readonly<Record<string, number>> = Object.fromEntries(
     "IntrmyAgt2Acct",
     "IntrmyAgt3",
     "IntrmyAgt3Acct",
+    "CdtrAgt",
     "CdtrAcct",
     "InstrForCdtrAgt",
   ].map((name, at) => [name, 1 << at]),

@@ -1,6 +1,7 @@
 /** Each kind of invalid input gets its reason code, for the file or for the payment. */
 import { expect, test } from "vitest";
 import { readDirectory } from "../../chain/participant-directory.ts";
+import { checkOffline } from "../../submission/offline-check.ts";
 import { testDirectory } from "../../testing/directory-fixture.ts";
 import { type TestFile, type TestPayment, uetrAt, writeFile } from "../../testing/pacs008-fixtures.ts";
 import { parseCreditTransfer } from "./parser.ts";
@@ -244,4 +245,23 @@ test.each([
   const owner = directory.accounts.get(checked.payments[0]?.creditorAccount ?? -1)?.institution ?? -1;
   const { code, element = "" } = checked.refused[0]?.finding ?? {};
   expect(directory.institutions.get(owner)?.bic ?? `${code} ${element.split("/")[1]}`).toBe(expected);
+});
+
+test.each([
+  ["behind a clearing house", (agent: string) => instructed(abroad) + through(bic(agent))],
+  ["after the sender", (agent: string) => through(bic("QSWADEFFXXX"), bic(agent))],
+])("a file with another intermediary %s is no copy", (_, chainTo) => {
+  const [first, copy, other] = [newYork, newYork.slice(0, 8), singapore].map((agent) => {
+    const parsed = parseCreditTransfer(Buffer.from(writeFile({ payments: [{ before: chainTo(agent) }] })));
+    return parsed.kind === "parsed" && parsed.transfer.content;
+  });
+  expect(copy).toBe(first);
+  expect(other).not.toBe(first);
+});
+
+test("the agents behind an intermediary need only a name, also without a chain", async () => {
+  const payments = [{ before: through(bic(newYork)), creditorAgent: abroad }];
+  const xml = writeFile({ payments }).replace(bic(abroad), "<Nm>Example Bank</Nm>");
+  expect(summarizeFindings(xml)).toEqual([]);
+  expect(await checkOffline(Buffer.from(xml), undefined, Date.now())).toMatchObject({ report: { status: "ACTC" } });
 });

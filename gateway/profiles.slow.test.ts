@@ -1,6 +1,7 @@
 /** Banks with profiles, and schemes' releases from the configuration, through a whole gateway. */
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import { acceptAndDrop } from "../testkit/virtual-time/lying-proxy.ts";
 import { BANKS } from "./testing/directory-fixture.ts";
 import { asSender, harness, statusesIn } from "./testing/harness.ts";
 import { uetrAt, writeFile } from "./testing/pacs008-fixtures.ts";
@@ -30,6 +31,23 @@ test.each([
   await it.stop();
   await startWith("T2", { dataDir: join(it.folder, "other") });
   expect(await it.feedOf(bic, `?from=${entries[0]!.cursor}`, feed)).toEqual(entries.slice(1));
+});
+
+test("under a profile with a header, each payment of an expired file has a report of its own", async () => {
+  await startWith("T2");
+  it.swarm.scriptAll(acceptAndDrop);
+  await it.post(writeFile({ payments: [{}, {}, {}] }));
+  await it.post(writeFile({ messageId: "FILE-2", payments: [{ uetr: uetrAt(4) }, { uetr: uetrAt(5) }] }));
+  it.swarm.scripts.clear();
+  await it.expire(Date.now() + 2 * 3_600_000);
+  const entries = await it.feedOf(payer, "", "reports");
+  expect(entries.map(({ uetrs }) => uetrs.join()).sort()).toEqual([1, 2, 3, 4, 5].map(uetrAt));
+  expect(new Set(entries.map(({ xml }) => /<BizMsgIdr>(\w+)/.exec(xml)![1])).size).toBe(5);
+  for (const [at, { xml, uetrs, cursor }] of entries.entries()) {
+    expect(xml.match(/<(Batch|Document)\b/g)).toEqual(["<Document"]);
+    expect(xml).toContain(`${uetrs[0]}</OrgnlUETR><TxSts>RJCT<`);
+    expect(await it.feedOf(payer, `?from=${cursor}`, "reports")).toEqual(entries.slice(at + 1));
+  }
 });
 
 test("under the profile SCTInst, a payment without cover gets AM23, and in JSON still AM04", async () => {

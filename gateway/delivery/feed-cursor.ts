@@ -2,7 +2,7 @@
 import type { Directory } from "../chain/participant-directory.ts";
 
 /** Enough for a block's payments and for the local reports that it causes. */
-const CURSORS_PER_BLOCK = 2n ** 23n;
+export const CURSORS_PER_BLOCK = 2n ** 23n;
 
 export const cursorOf = ({ height, position }: { readonly height: number; readonly position: number }): bigint =>
   BigInt(height) * CURSORS_PER_BLOCK + BigInt(position);

@@ -3,7 +3,6 @@
 import { setMaxListeners } from "node:events";
 import { createKeyedMutex } from "../../lib/async/keyed-mutex.ts";
 import { sleep } from "../../lib/async/sleep.ts";
-import { finished } from "../../lib/async/slices.ts";
 import { setTimeoutAfterIo } from "../../lib/async/timeout-after-io.ts";
 import { createCache } from "../../lib/cache.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
@@ -18,7 +17,7 @@ import type { Recipient } from "../iso20022/bank-profiles.ts";
 import { runCooperatively, yieldToEventLoop } from "../runtime/fair-cpu-scheduler.ts";
 import type { Metrics } from "../runtime/metrics.ts";
 import type { FilePart } from "../store/file-record.ts";
-import type { LocalReport, Store } from "../store/idempotency-store.ts";
+import type { Store } from "../store/idempotency-store.ts";
 import type { ClientInstitution, OffLedger } from "../submission/attempt.ts";
 import { reviewReport } from "../submission/idempotency.ts";
 import { rebuildRecord, sliceRecord } from "../submission/rebuild-file-from-chain.ts";
@@ -30,11 +29,11 @@ import {
   buildDeliveryEntry,
   buildFinalReport,
   buildNotice,
-  buildReportEntry,
   type FeedEntry,
   splitBookings,
 } from "./feed-entry-builder.ts";
 import type { PageEvent, PageRequest, ReadPage } from "./lanes.ts";
+import { buildLocalEntries, type PlacedReport, placeReports } from "./local-reports.ts";
 import { type FetchedMessage, fetchSettled, groupMessages, MAX_GROUP_PAYMENTS } from "./message-fetcher.ts";
 import { buildOutcomes, buildRequests, mayBeHeld } from "./pending-entries.ts";
 
@@ -139,7 +138,7 @@ export function createPageReader(feed: Feed): ReadPage {
     const { last } = page;
     const isWanted = (sender: number) => (isLane ? sender === senders : !senders.has(sender));
     const isUnread = (one: ChainPosition, span: number) => one.height > height || one.position + span - 1 > position;
-    const items: (Placed | LocalReport)[] = [];
+    const items: (Placed | PlacedReport)[] = [];
     for (const block of page.blocks)
       for (const one of placeBlock(block, institution, name))
         if (
@@ -150,8 +149,11 @@ export function createPageReader(feed: Feed): ReadPage {
           items.push(one);
     const hasLocal = (name === "reports" || name === "local-reports") && isWanted(institution);
     const reports = hasLocal ? await store.reportsBetween(institution, first, last) : [];
-    for (const report of reports) if (isUnread(report, 1)) items.push(report);
-    if (reports.length > 0) items.sort((a, b) => a.height - b.height || a.position - b.position);
+    if (reports.length > 0) {
+      const isOneEach = recipientFor(feed, feed.scopeOf(institution).directory)?.profile.header !== undefined;
+      for (const report of placeReports(reports, isOneEach)) if (isUnread(report, report.span)) items.push(report);
+      items.sort((a, b) => a.height - b.height || a.position - b.position);
+    }
     if (items.length > 0 && !(page.isGap && after > 0n))
       yield* runSteps(reader, planSteps(reader, items), isLane ? SHARES.lane(senders) : SHARES.groups);
     if (!signal.aborted) yield { kind: page.isGap ? "gap" : "end", first, last };
@@ -189,7 +191,7 @@ async function readBlocks(reader: Reader, from: number, failures: number): Promi
 }
 
 /** Groups consecutive messages with one role, also of several blocks. */
-function planSteps(reader: Reader, items: readonly (Placed | LocalReport)[]): readonly Step[] {
+function planSteps(reader: Reader, items: readonly (Placed | PlacedReport)[]): readonly Step[] {
   const steps: Step[] = [];
   const run: Placed[] = [];
   function endRun(): void {
@@ -387,7 +389,7 @@ export function recipientFor(
 }
 
 /** The ledger never judged an expired message, whose payments may be copies of settled ones. Waits for a verdict. */
-async function reviewLocalReport(reader: Reader, report: LocalReport) {
+async function reviewLocalReport(reader: Reader, report: PlacedReport) {
   const { institution, store, offLedger, scopeOf, signal } = reader;
   const none = { steps: [] };
   const part = await store.part(institution, report.key);
@@ -399,8 +401,8 @@ async function reviewLocalReport(reader: Reader, report: LocalReport) {
     const scope = { ...scopeOf(institution), store, books: offLedger.booksOf(institution) };
     const reviewed = await reviewReport(scope, { ...file, received: report.time }, built);
     const { directory } = scope;
-    if (reviewed)
-      return finished([buildReportEntry(file, reviewed, report, directory, recipientFor(reader, directory))]);
+    const bank = { directory, to: recipientFor(reader, directory) };
+    if (reviewed) return buildLocalEntries(bank, report, file, reviewed, reader.after);
   }
   return none;
 }

@@ -33,17 +33,20 @@ function outputOf(count: number, messageAt: (at: number) => OutgoingMessage, to:
 /** Returns the id of a batch's message, in the form of the first. */
 const idAt = (id: string, at: number): string => (at === 0 ? id : deriveMessageId(id[0]!, `${id}/${at}`));
 
+/** Returns the part of a report that is about one of its transactions, under an id of its own. */
+export function reportOnTransaction(report: StatusReport, at: number): StatusReport {
+  const one = report.transactions[at]!;
+  return { ...report, messageId: idAt(report.messageId, at), status: one.status, transactions: [one] };
+}
+
 /** Writes the report on a document: pacs.002, or the receipt that its type has instead. */
 export function reportOutput(report: StatusReport, to?: Recipient): Output {
   const { transactions } = report;
   if (to === undefined) return outputOf(1, () => reportMessage(report, to), to);
   const isSplit = to.profile.header !== undefined && transactions.length > 1;
   const messageAt = (at: number) => {
-    const own = isSplit && { status: transactions[at]!.status, transactions: transactions.slice(at, at + 1) };
-    return reportMessage(
-      { ...report, ...own, messageId: messageIdFor(to, idAt(report.messageId, at), report.time) },
-      to,
-    );
+    const own = isSplit ? reportOnTransaction(report, at) : report;
+    return reportMessage({ ...own, messageId: messageIdFor(to, own.messageId, report.time) }, to);
   };
   return outputOf(isSplit ? transactions.length : 1, messageAt, to);
 }

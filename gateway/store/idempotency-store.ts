@@ -37,6 +37,8 @@ export interface LocalReport {
   readonly key: string;
   readonly height: number;
   readonly position: number;
+  /** Number of the message's payments. */
+  readonly count: number;
   /** Block time, ms. */
   readonly time: number;
   readonly state: MessageState & { readonly kind: "expired" | "refused" };
@@ -322,11 +324,11 @@ export class Store {
   }
 
   /** Gives a message its final state and a report, which are saved atomically. */
-  report(part: FilePart, report: Omit<LocalReport, "institution" | "key">): void {
+  report(part: FilePart, report: Omit<LocalReport, "institution" | "key" | "count">): void {
     this.apply(part, report.state);
     this.markChanged(part.file);
-    const { institution, key, file } = part;
-    this.unsavedReports.set({ institution, key, ...report }, file.stored!.id);
+    const { institution, key, count, file } = part;
+    this.unsavedReports.set({ institution, key, count, ...report }, file.stored!.id);
     this.newestReport = Math.max(this.newestReport, report.height);
   }
 

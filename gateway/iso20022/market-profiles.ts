@@ -10,6 +10,7 @@ import {
 } from "../../protocol/schemes/releases.ts";
 import { unescapeXml } from "./escape.ts";
 import type { GroupHeader, Transaction } from "./pacs008/types.ts";
+import { mergePaymentType } from "./payment-type.ts";
 import type { Finding } from "./reason-codes.ts";
 
 /** A scheme with its rules on some date. */
@@ -55,7 +56,7 @@ export function createMarket(name: MarketName, rules: PaymentRules): Market {
 
 /** Returns the scheme that a payment or its group names. */
 export function findMarketName(group: GroupHeader, payment: Transaction): MarketName | undefined {
-  const given = payment.paymentType + group.paymentType;
+  const given = mergePaymentType(payment.paymentType, group.paymentType);
   for (const name of marketNames) {
     const { clearingSystem = group.clearingSystem, paymentType } = SCHEMES[name];
     if (clearingSystem === group.clearingSystem && hasAll(given, paymentType)) return name;

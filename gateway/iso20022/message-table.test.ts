@@ -291,3 +291,15 @@ test("a notice is never delivered as a payment, even in one message with a payme
     "<TxInf>",
   ]);
 });
+
+test("a payment is delivered with what only its group says about its type", () => {
+  const [normal, high] = ["NORM", "HIGH"].map((code) => `<InstrPrty>${code}</InstrPrty>`);
+  const levels = "<SvcLvl><Cd>G001</Cd></SvcLvl><SvcLvl><Cd>URGP</Cd></SvcLvl>";
+  const purpose = "<CtgyPurp><Cd>SALA</Cd></CtgyPurp>";
+  const { transfer, transaction } = valid("first-payment", {
+    "</SttlmInf>": `</SttlmInf><PmtTpInf>${normal}${levels}</PmtTpInf>`,
+    "</PmtId>": `</PmtId><PmtTpInf>${high}${purpose}</PmtTpInf>`,
+  });
+  const { paymentType } = JSON.parse(writePrivateFields(transfer, transaction, false));
+  expect(paymentType).toBe(`<PmtTpInf>${high}${levels}${purpose}</PmtTpInf>`);
+});

@@ -7,6 +7,7 @@ import { hash } from "node:crypto";
 import { z } from "zod";
 import type { ReadDocument, Transaction } from "./pacs008/types.ts";
 import { type RecordedReferences, withoutPlaceholder } from "./payment-keys.ts";
+import { mergePaymentType } from "./payment-type.ts";
 
 const schema = z.object({
   /** The message that the XML belongs to, e.g. `pacs.008.001.08`. */
@@ -51,7 +52,6 @@ export function writePrivateFields(
   withCreationTime: boolean,
   { filePayments, fingerprint }: FirstItemFields = {},
 ): string {
-  const { paymentType } = transaction;
   return JSON.stringify({
     version,
     messageId: group.messageId ?? "",
@@ -61,7 +61,7 @@ export function writePrivateFields(
     clearingSystemReference: transaction.clearingSystemReference,
     instructingAgent: transaction.instructingAgent,
     instructedAgent: transaction.instructedAgent,
-    paymentType: paymentType.endsWith("</PmtTpInf>") ? paymentType : paymentType + group.paymentType,
+    paymentType: mergePaymentType(transaction.paymentType, group.paymentType),
     terms: transaction.terms,
     parties: transaction.parties,
     statedUetr: type.kind === "pacs.008" ? undefined : (transaction.uetr ?? transaction.originalUetr),

@@ -57,7 +57,7 @@ export interface GroupHeader extends OriginalMessage {
   /** Agents are given as a BIC, or as a clearing system's code, `/` and the member's number there. */
   instructingAgent: string | undefined;
   instructedAgent: string | undefined;
-  /** XML of the group's `PmtTpInf`, which applies to every payment without one of its own. */
+  /** XML of the group's `PmtTpInf`, whose children apply to every payment that lacks them. */
   paymentType: string;
   /** XML of other elements outside the transactions that are delivered, such as a case. */
   details?: string;

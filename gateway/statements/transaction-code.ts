@@ -2,7 +2,7 @@
 import type { PaymentRecord } from "../../protocol/codec/payment-message.ts";
 import type { RecordType } from "../../protocol/codec/record-types.ts";
 import { isSepa } from "../iso20022/market-profiles.ts";
-import type { StatementEntry } from "../iso20022/writers/statement.ts";
+import { contentOf, type StatementEntry } from "../iso20022/writers/statement.ts";
 
 type Details = Pick<StatementEntry, "fields" | "agents">;
 
@@ -29,8 +29,11 @@ export function transactionCodeOf(
 function kindOfTransfer({ fields, agents }: Details): string {
   if (fields === undefined || agents === undefined) return "OTHR";
   if (isSepa(fields.paymentType)) return "ESCT";
-  const bics = [...agents, ...fields.parties.matchAll(AGENT_BIC).map(([, bic]) => bic!)];
-  return new Set(bics.map((bic) => bic.slice(4, 6))).size > 1 ? "XBCT" : "DMCT";
+  const ends = ["DbtrAgt", "CdtrAgt"].flatMap((name) => countryOf(contentOf(fields.parties, name)) ?? []);
+  return new Set([...agents.map((bic) => bic.slice(4, 6)), ...ends]).size > 1 ? "XBCT" : "DMCT";
 }
 
-const AGENT_BIC = /<(?:Dbtr|Cdtr)Agt><FinInstnId><BIC(?:FI)?>(\w+)</g;
+/** In a BIC, at the start of a clearing system's code such as `INFSC`, or in an address: whichever comes first. */
+const COUNTRY = /<(?:BIC(?:FI)?>\w{4}|ClrSysId><Cd>|Ctry>)([A-Z]{2})/;
+
+const countryOf = (agent: string): string | undefined => COUNTRY.exec(agent)?.[1];

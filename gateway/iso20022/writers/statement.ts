@@ -107,7 +107,7 @@ const textXml = (text: string, characters: number) =>
   xmlText([...text.slice(0, 2 * characters)].slice(0, characters).join(""), Number.POSITIVE_INFINITY);
 
 /** The sender wrote this XML, in any version. Only text is taken from it, so it cannot add to a statement. */
-function contentOf(xml: string, name: string): string {
+export function contentOf(xml: string, name: string): string {
   const start = xml.indexOf(`<${name}>`);
   const end = start < 0 ? -1 : xml.indexOf(`</${name}>`, start);
   return end < 0 ? "" : xml.slice(start + name.length + 2, end);

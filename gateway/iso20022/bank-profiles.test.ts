@@ -1,21 +1,23 @@
 /** What a bank's profile changes in the documents that it gets. */
 import { expect, onTestFinished, test, vi } from "vitest";
 import { profileNames } from "../../protocol/schemes/releases.ts";
-import { sample } from "../testing/sample-documents.ts";
+import { SAMPLE_UETR, sample } from "../testing/sample-documents.ts";
 import { BUILT_IN_RELEASES } from "./built-in-releases.ts";
 import { writeMessage } from "./envelope.ts";
-import { reportOutput } from "./output.ts";
+import { postingNotice } from "./messages/posting-status.ts";
+import { reportOutput, writeDelivery } from "./output.ts";
 import { parseCreditTransfer } from "./pacs008/parser.ts";
 import type { KeyProfile } from "./payment-keys.ts";
 import { REASONS } from "./reason-codes.ts";
 import { createRulebook, profileOf } from "./rulebook.ts";
+import type { SettledPayment } from "./writers/delivery.ts";
 
 type Bank = Pick<KeyProfile, "profile" | "rulebook">;
 
 const recipient = (bank: Bank) => ({ profile: profileOf(bank)!, agent: "QSWADEFFXXX" });
 
 function rejection(bank: Bank, code: string, version = "pacs.008.001.08"): string {
-  const references = { instructionId: undefined, endToEndId: "E", transactionId: "T", uetr: undefined };
+  const references = { instructionId: undefined, endToEndId: "E", transactionId: "T", uetr: SAMPLE_UETR };
   const original = { messageId: "M", creationTime: undefined, numberOfTransactions: undefined, controlSum: undefined };
   const transactions = [{ ...references, status: "RJCT", reason: { code, message: "why" } }] as const;
   const report = { messageId: "S", time: 0, version, original, status: "RJCT", reasons: [], transactions } as const;
@@ -40,6 +42,21 @@ test("SCT Inst gets no reason outside its list, and no code is replaced twice", 
   expect(list.map(({ code }) => code)).toEqual(expect.arrayContaining(reported));
   const named = list.flatMap((one) => [one.code, ...("replaces" in one ? one.replaces : [])]);
   expect(new Set(named).size).toBe(named.length);
+});
+
+test("a release's list of reasons applies to proprietary ones too", () => {
+  const rules = { reasonCodes: [{ code: "E990", replaces: ["AM04"] }] };
+  const rulebook = createRulebook({ profiles: [{ scheme: "Fedwire", release: "next", source: "a test", rules }] });
+  expect(rejection({ profile: "Fedwire", rulebook }, "AM04")).toContain("<Prtry>E990</Prtry></Rsn><AddtlInf>AM04 why<");
+});
+
+test("a rejection that follows ACWP has a reason of the receiver's scheme", () => {
+  const posting = { uetr: SAMPLE_UETR, pendingId: "", payer: "", fields: undefined, status: "RJCT" };
+  const { version, transactions } = postingNotice({ ...posting, reasonCode: "AC03" }, 0);
+  const fields = { parties: transactions[0]!.parties };
+  const payments = [{ version, fields, instructingAgent: "", instructedAgent: "" } as SettledPayment];
+  const { xml } = writeDelivery({ messageId: "D", time: 0, payments }, recipient({ profile: "SCTInst" }));
+  expect(reasonIn([...xml].join(""))).toBe("AC01: AC03");
 });
 
 test("T2 has the versions of its release of June 2026", () => {

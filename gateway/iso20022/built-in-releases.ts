@@ -7,7 +7,6 @@ const SEPA_COUNTRIES = words(
   "AD AL AT BE BG CH CY CZ DE DK EE ES FI FR GB GI GR HR HU IE IS IT LI LT LU LV MC MD ME MK MT NL NO PL PT RO RS SE " +
     "SI SK SM VA",
 );
-const SEPA_ELEMENTS = ["PmtId/TxId", "DbtrAcct/Id/IBAN", "CdtrAcct/Id/IBAN"] as const;
 
 /** The scheme's list is that of EPC059-18. Which of its codes stands for one of ours is our own choice. */
 const SCT_INST_REASONS = [
@@ -36,7 +35,7 @@ export const BUILT_IN_RELEASES = {
       rules: {
         currency: "EUR",
         chargeBearer: "SLEV",
-        requiredElements: [...SEPA_ELEMENTS],
+        requiredElements: ["PmtId/TxId", "DbtrAcct/Id/IBAN", "CdtrAcct/Id/IBAN"],
         maxNameLength: 70,
         maxAddressLines: 2,
       },
@@ -48,7 +47,7 @@ export const BUILT_IN_RELEASES = {
       scheme: "SCTInst",
       release: "2025",
       source: "EPC004-16 and EPC122-16, secondary",
-      rules: { timeLimitMs: 7_000, maxPayments: 1, requiredElements: [...SEPA_ELEMENTS, "AccptncDtTm"] },
+      rules: { timeLimitMs: 7_000, maxPayments: 1, requiredElements: ["AccptncDtTm"] },
     },
     {
       scheme: "FedNow",

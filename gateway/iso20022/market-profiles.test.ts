@@ -172,6 +172,14 @@ test("a release overrides only the rules that it names, and only its own scheme'
   expect(refusals(instant({ ...long, ...SCHEMES.SCT }), own)).toEqual(["CH16 Cdtr/Nm"]);
 });
 
+test("SCT Inst demands the elements of a release for SCT, and still its own", () => {
+  const own: SchemeReleases = {
+    payments: [{ scheme: "SCT", ...identity, rules: { requiredElements: ["PmtId/UETR"] } }],
+  };
+  const without = (name: string) => refusals(instant({}).replace(new RegExp(`<${name}>.*</${name}>`), ""), own).join();
+  expect(["UETR", "TxId", "AccptncDtTm"].map(without)).toEqual(["CH21 PmtId/UETR", "", "CH21 AccptncDtTm"]);
+});
+
 test("every built-in release is in the docs, with its source", () => {
   const page = (name: string) => readFileSync(join(import.meta.dirname, `../../docs/integration/${name}.md`), "utf8");
   const [payments, profiles] = [page("gateway"), page("messages")];

@@ -2,6 +2,7 @@
 import {
   type MarketName,
   marketNames,
+  type PaymentRules,
   type ProfileName,
   profileNames,
   type SchemeReleases,
@@ -27,12 +28,20 @@ interface Release<Rules> {
 const byDate = (a: Release<unknown>, b: Release<unknown>) => (a.from ?? "").localeCompare(b.from ?? "");
 
 /** Of the releases in force, a later one in the list overrides an earlier one. */
-function periodsOf<Rules, Value>(releases: readonly Release<Rules>[], create: (rules: Rules) => Value): Periods<Value> {
+function rulesOn<Rules>(releases: readonly Release<Rules>[], date: string): Rules {
+  const inForce = releases.filter(({ from = "" }) => from <= date);
+  return Object.assign({}, ...inForce.map(({ rules }) => rules));
+}
+
+function periodsOf<Value>(releases: readonly Release<unknown>[], create: (from: string) => Value): Periods<Value> {
   const dates = new Set(["", ...releases.map(({ from = "" }) => from).sort()]);
-  return Array.from(dates, (from) => {
-    const inForce = releases.filter((release) => (release.from ?? "") <= from);
-    return { from, value: create(Object.assign({}, ...inForce.map(({ rules }) => rules))) };
-  });
+  return Array.from(dates, (from) => ({ from, value: create(from) }));
+}
+
+/** A scheme demands its own elements beside the inherited ones. Its other rules replace those that it inherits. */
+function inherit(inherited: PaymentRules, own: PaymentRules): PaymentRules {
+  const requiredElements = [inherited, own].flatMap((rules) => rules.requiredElements ?? []);
+  return { ...inherited, ...own, requiredElements };
 }
 
 /** A release of `own` overrides a built-in one of the same date, or of an earlier one. */
@@ -43,11 +52,13 @@ export function createRulebook(own: SchemeReleases = {}): Rulebook {
   const releasesOf = (name: MarketName) => payments.filter(({ scheme }) => scheme === name);
   function marketPeriods(name: MarketName): Periods<Market> {
     const inherited = name === "SCTInst" ? releasesOf("SCT") : [];
-    return periodsOf([...inherited, ...releasesOf(name)], (rules) => createMarket(name, rules));
+    const releases = releasesOf(name);
+    const marketOn = (date: string) => createMarket(name, inherit(rulesOn(inherited, date), rulesOn(releases, date)));
+    return periodsOf([...inherited, ...releases], marketOn);
   }
   function profilePeriods(name: ProfileName): Periods<BankProfile> {
     const releases = profiles.filter(({ scheme }) => scheme === name);
-    return periodsOf(releases, (rules) => createProfile(name, rules));
+    return periodsOf(releases, (date) => createProfile(name, rulesOn(releases, date)));
   }
   return {
     markets: new Map(marketNames.map((name) => [name, marketPeriods(name)])),

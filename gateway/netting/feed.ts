@@ -36,7 +36,6 @@ async function* readNettingFeed(
   after: bigint,
   signal: AbortSignal,
 ) {
-  const to = recipientFor({ institution, institutions }, scopeOf(institution).directory);
   for (let cursor = after; !signal.aborted; ) {
     const writer = netting.ofMember(institution);
     const page = writer ? await orUnknown(writer.readFeed({ after: `${cursor}` })) : { entries: [], prunedUntil: "0" };
@@ -49,6 +48,8 @@ async function* readNettingFeed(
       return;
     }
     for (const entry of page?.entries ?? []) {
+      // A reader may stay connected past the day of a profile's release.
+      const to = recipientFor({ institution, institutions }, scopeOf(institution).directory);
       if (entry.payments.length > 0)
         yield {
           kind: "entries" as const,

@@ -2,6 +2,7 @@
 import { hash } from "node:crypto";
 import { dateAt } from "../../../protocol/ledger/executed-keys/duplicate-window.ts";
 import { routePayment } from "../agent-routing.ts";
+import type { BankProfile } from "../bank-profiles.ts";
 import { agentXml, deriveMessageId, messageIdXml } from "../envelope.ts";
 import { optionalXml } from "../escape.ts";
 import { formatDate, formatTime } from "../field-validation.ts";
@@ -10,8 +11,15 @@ import { emptyGroup, emptyHeader, emptyTransaction } from "../pacs008/types.ts";
 import { typedKey } from "../payment-keys.ts";
 import type { PrivateFields } from "../private-fields.ts";
 import { isUetr } from "../uetr.ts";
+import { reasonXml } from "../writers/pacs002-status.ts";
 
 const version = "pacs.002.001.10";
+
+const REASON = /<StsRsnInf><Rsn><Cd>(\w{4})<\/Cd><\/Rsn><\/StsRsnInf>$/;
+
+/** The sender's gateway does not know the receiver's profile. */
+const withReasonFor = (profile: BankProfile | undefined, xml: string): string =>
+  xml.replace(REASON, (_, code: string) => reasonXml({ code, message: "" }, profile));
 
 /** No document is parsed as this type: the gateway makes it from a bank's pacs.002. */
 export const postingStatus: OrderType = {
@@ -29,7 +37,7 @@ export const postingStatus: OrderType = {
   write: ({ messageId, time, payments }, profile) =>
     payments.map(
       ({ fields, instructingAgent, instructedAgent }) =>
-        `<FIToFIPmtStsRpt><GrpHdr><MsgId>${messageIdXml(messageId, profile)}</MsgId><CreDtTm>${formatTime(time)}</CreDtTm></GrpHdr><TxInfAndSts>${fields?.parties ?? ""}${agentXml("InstgAgt", instructingAgent)}${agentXml("InstdAgt", instructedAgent)}</TxInfAndSts></FIToFIPmtStsRpt>`,
+        `<FIToFIPmtStsRpt><GrpHdr><MsgId>${messageIdXml(messageId, profile)}</MsgId><CreDtTm>${formatTime(time)}</CreDtTm></GrpHdr><TxInfAndSts>${withReasonFor(profile, fields?.parties ?? "")}${agentXml("InstgAgt", instructingAgent)}${agentXml("InstdAgt", instructedAgent)}</TxInfAndSts></FIToFIPmtStsRpt>`,
     ),
 };
 

@@ -1,7 +1,7 @@
 /** Status reports: pacs.002 for a file and its payments. */
 
 import { dateAt } from "../../../protocol/ledger/executed-keys/duplicate-window.ts";
-import type { Recipient } from "../bank-profiles.ts";
+import type { BankProfile, Recipient } from "../bank-profiles.ts";
 import { agentXml, bodyOf, messageIdXml } from "../envelope.ts";
 import { escapeXml, optionalXml, xmlText } from "../escape.ts";
 import { formatTime } from "../field-validation.ts";
@@ -93,11 +93,11 @@ export function groupReportXml(report: StatusReport, to: Recipient | undefined):
     optionalXml("OrgnlNbOfTxs", original.numberOfTransactions) +
     optionalXml("OrgnlCtrlSum", original.controlSum) +
     (report.isExcerpt ? "" : `<GrpSts>${statusFor(report.status, to)}</GrpSts>`) +
-    report.reasons.map((reason) => reasonXml(reason, to)).join("") +
+    report.reasons.map((reason) => reasonXml(reason, to?.profile)).join("") +
     `${noteXml(report.note)}</OrgnlGrpInfAndSts>`;
   const transactionXml = (one: TransactionStatus, at: number): string => {
     const id = to ? `<StsId>${xmlText(report.messageId, 27)}-${at + 1}</StsId>` : "";
-    return `<TxInfAndSts>${id}${referencesXml(one)}<TxSts>${one.creditorStatus ?? statusFor(one.status, to)}</TxSts>${one.reason ? reasonXml(one.reason, to) : ""}${noteXml(one.note)}${bookingXml(one)}</TxInfAndSts>`;
+    return `<TxInfAndSts>${id}${referencesXml(one)}<TxSts>${one.creditorStatus ?? statusFor(one.status, to)}</TxSts>${one.reason ? reasonXml(one.reason, to?.profile) : ""}${noteXml(one.note)}${bookingXml(one)}</TxInfAndSts>`;
   };
   return bodyOf(start, report.transactions, transactionXml, "</FIToFIPmtStsRpt>");
 }
@@ -118,9 +118,8 @@ export function transactionReportXml(report: StatusReport, to: Recipient): strin
     `${headerXml(report, to)}<TxInfAndSts><OrgnlGrpInf>${originalXml(original, report.version)}</OrgnlGrpInf>`,
     one && (isFedwire ? optionalXml("OrgnlUETR", uetrOf(one)) : referencesXml(one)),
     `<TxSts>${one?.creditorStatus ?? statusFor(one?.status ?? report.status, to)}</TxSts>`,
-    ...(isFedwire
-      ? [...reasons, ...notes.map((message) => ({ code: "NARR", message }))].map(proprietaryReasonXml)
-      : [...reasons.map((reason) => reasonXml(reason, to)), ...notes.map(noteXml)]),
+    ...reasons.map((reason) => reasonXml(reason, to.profile)),
+    ...notes.map((message) => (isFedwire ? proprietaryReasonXml({ code: "NARR", message }) : noteXml(message))),
     one && bookingXml(one),
     `${agentXml("InstgAgt", to.profile.header?.operator ?? to.agent)}${agentXml("InstdAgt", to.agent)}</TxInfAndSts></FIToFIPmtStsRpt>`,
   ].join("");
@@ -144,10 +143,16 @@ const noteXml = (note: string | undefined): string =>
 const proprietaryReasonXml = ({ code, message }: StatusReason): string =>
   `<StsRsnInf><Rsn><Prtry>${escapeXml(code)}</Prtry></Rsn><AddtlInf>${xmlText(message || code, 105)}</AddtlInf></StsRsnInf>`;
 
-/** Splits the sentence into lines of the schema's 105 characters. It begins with a code that the scheme replaces. */
-function reasonXml(reason: StatusReason, to: Recipient | undefined): string {
-  const code = to?.profile.reasonCodeOf(reason.code) ?? reason.code;
-  const text = code === reason.code ? reason.message : `${reason.code} ${reason.message}`;
+/** A code that the scheme replaces begins the sentence. */
+function inScheme(reason: StatusReason, profile: BankProfile | undefined): StatusReason {
+  const code = profile?.reasonCodeOf(reason.code) ?? reason.code;
+  return code === reason.code ? reason : { code, message: `${reason.code} ${reason.message}`.trimEnd() };
+}
+
+/** Writes `StsRsnInf` with the profile's code, and the sentence in lines of the schema's 105 characters. */
+export function reasonXml(reason: StatusReason, profile: BankProfile | undefined): string {
+  const { code, message: text } = inScheme(reason, profile);
+  if (profile?.hasFedwireReports) return proprietaryReasonXml({ code, message: text });
   const lines: string[] = [];
   for (let at = 0; at < text.length && lines.length < 4; at += 105)
     lines.push(`<AddtlInf>${xmlText(text.slice(at, at + 105), 105)}</AddtlInf>`);

@@ -75,10 +75,6 @@ const FORMS: Readonly<Record<ProfileName, Form>> = {
   T2: { clearingSystem: "TGT", header: { operator: "TRGTXETTRTG", service: "" }, hasNoReference: true },
 };
 
-/** True for the name of a scheme's own system. T2's is a BIC of no country. */
-export const isOperator = (agent: string): boolean =>
-  Object.values(FORMS).some(({ header }) => header?.operator === agent);
-
 /** True if each of the bank's documents has one transaction, and so each entry of its feeds. */
 export const isOneEach = (profile: ProfileName | undefined): boolean =>
   profile !== undefined && FORMS[profile].header !== undefined;

@@ -18,7 +18,7 @@ const SCT_INST_REASONS = [
   { code: "AM05", replaces: words("DU01 DU03 DUPL") },
   { code: "AM23", replaces: words("AM04 AM21") },
   { code: "DNOR", replaces: words("AC02 DS0H") },
-  { code: "FF01", replaces: words("AM03 AM10 AM12 AM18 BE09 CH16 CH17 CH20 CH21 DT01 DT04") },
+  { code: "FF01", replaces: words("AM03 AM10 AM12 AM18 BE09 BE15 CH16 CH17 CH20 CH21 DT01 DT04") },
   { code: "RC01", replaces: ["AGNT"] },
   { code: "TM01", replaces: ["DT05"] },
   ...words("AB05 AB07 AB08 AB09 AC04 AC06 AG01 AG09 AG10 AG11 BE04 CNOR MD07 MS02 MS03 RR01 RR02 RR03 RR04").map(

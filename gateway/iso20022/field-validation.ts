@@ -2,13 +2,14 @@
 
 import { countrySpecs } from "ibantools";
 import { dateAt } from "../../protocol/ledger/executed-keys/duplicate-window.ts";
-import { isOperator } from "./bank-profiles.ts";
 import { daysInMonth, twoDigitsAt } from "./schema/simple-type-validation.ts";
 
 /** True for a code of ISO 3166, or Kosovo's XK, which banks use although ISO has not assigned it. */
 export const isCountry = (code: string): boolean => Object.hasOwn(countrySpecs, code);
 
 const BIC = /^[A-Z0-9]{4}[A-Z]{2}[A-Z0-9]{2}(?:[A-Z0-9]{3})?$/;
+/** Begins the BICs of T2 and the other TARGET Services, which are of no country. */
+const TARGET = "TRGTXE";
 const MAX_CACHED_BICS = 4096;
 const bicCache = new Map<string, string>();
 
@@ -17,7 +18,7 @@ export function normalizeBic(text: string): string | undefined {
   const known = bicCache.get(text);
   if (known !== undefined) return known;
   // The library's own check knows only letters at the beginning, but there are banks such as E097AEXX.
-  if (!BIC.test(text) || !(isCountry(text.slice(4, 6)) || isOperator(text))) return undefined;
+  if (!BIC.test(text) || !(isCountry(text.slice(4, 6)) || text.startsWith(TARGET))) return undefined;
   const bic = text.length === 8 ? `${text}XXX` : text;
   if (bicCache.size >= MAX_CACHED_BICS) bicCache.clear();
   bicCache.set(text, bic);

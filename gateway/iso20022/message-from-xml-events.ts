@@ -1,5 +1,6 @@
 /** Checks the events of a tokenizer against the official schemas and turns them into a message. */
 import { hash } from "node:crypto";
+import { hasLeiCheckDigits } from "../../protocol/ledger/accounts/lei.ts";
 import { firstNamedReceiver } from "./agent-routing.ts";
 import { ChildOrderChecker } from "./element-order-checker.ts";
 import { escapeXml } from "./escape.ts";
@@ -286,9 +287,7 @@ export class Reader {
     const value = content.value!;
     const { text } = this;
     if (!value.admits(text)) return this.addFinding(code, depth, value.fault);
-    if (code === "AC01" && !isIban(text)) this.addFinding(code, depth, "the IBAN is wrong");
-    if (code === "RC01" && normalizeBic(text) === undefined) this.addFinding(code, depth, "the BIC is wrong");
-    if (code === "BE09" && !isCountry(text)) this.addFinding(code, depth, "the country is wrong");
+    if (code !== "CH16") this.checkStandard(code, text, depth);
     if (content.currency !== undefined && isFinerThan(text, this.currency))
       this.addFinding("CH20", depth, `the amount is finer than the minor unit of ${this.currency}`);
     if (this.partDepth > 0) this.kept.push(escapeXml(text));
@@ -298,6 +297,14 @@ export class Reader {
       this.transaction[use.transactionField] = read;
     else if (use.groupField !== undefined) this.group[use.groupField] = read;
     else if (use.headerField !== undefined) this.header[use.headerField] = read;
+  }
+
+  /** Checks what an identifier's own standard demands beyond the schema. */
+  private checkStandard(code: ReasonCode, text: string, depth: number): void {
+    if (code === "AC01" && !isIban(text)) this.addFinding(code, depth, "the IBAN is wrong");
+    if (code === "RC01" && normalizeBic(text) === undefined) this.addFinding(code, depth, "the BIC is wrong");
+    if (code === "BE09" && !isCountry(text)) this.addFinding(code, depth, "the country is wrong");
+    if (code === "BE15" && !hasLeiCheckDigits(text)) this.addFinding(code, depth, "the LEI is wrong");
   }
 
   /** Names an agent by its number in a clearing system, e.g. `USABA/021000021`, unless it gave a BIC before. */

@@ -28,6 +28,7 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
   AM18: `${AGREE}, or split the file`,
   AM21: "send the payment tomorrow (UTC), or ask the operator for a higher limit",
   BE09: "use the country's code of ISO 3166, such as GB for Britain",
+  BE15: "correct the LEI, whose last two digits check the others",
   CH16: SCHEMA,
   CH17: "remove the element, or put it where the schema of this version allows it",
   CH20: "round the amount to the currency's minor unit",

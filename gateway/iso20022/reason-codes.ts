@@ -26,6 +26,7 @@ export const REASONS = {
   AM18: "number of transactions differs from the payments in the file, or is above what is allowed",
   AM21: "limit is exceeded",
   BE09: "country code is not one of ISO 3166",
+  BE15: "LEI is wrong",
   CH16: "element's content is formally incorrect",
   CH17: "element is not admitted",
   CH20: "amount has more decimals than its currency",

@@ -105,6 +105,8 @@ const CODES: Readonly<Record<string, ReasonCode>> = {
   BIC: "RC01",
   BICFI: "RC01",
   AnyBIC: "RC01",
+  BICOrBEI: "RC01",
+  LEI: "BE15",
   IBAN: "AC01",
   Ctry: "BE09",
   CtryOfBirth: "BE09",

@@ -7,7 +7,7 @@ const lines = TYPES.trim().split("\n");
 const UETR = "7d3c5a10-0000-4000-8000-000000000001";
 /** Sample texts for the possible formats; the first that fits is used. */
 const SAMPLES = [
-  ...["EUR", "DE", "12", "QSWADEFFXXX", "DE89370400440532013000", "QSWADEFFXXX000000012", "+49-691234", UETR],
+  ...["EUR", "DE", "12", "QSWADEFFXXX", "DE89370400440532013000", "QSWADEFFXXX000000054", "+49-691234", UETR],
   ...[
     "abcd",
     "0123456789ABCDEF".repeat(4),

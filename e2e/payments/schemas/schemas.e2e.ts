@@ -72,7 +72,7 @@ scenario("everything that a gateway writes is valid", async () =>
 );
 
 const OWN_RULES =
-  /more transactions than|not supported here|only one such|a decision is|the status is missing|the (IBAN|BIC|country) is wrong|the amount is finer/;
+  /more transactions than|not supported here|only one such|a decision is|the status is missing|the (IBAN|BIC|LEI|country) is wrong|the amount is finer/;
 
 /** The gateway has to refuse whatever the schema refuses; it may refuse more only by rules that no schema contains. */
 function compareWithXmllint(message: string, count: number): string {
@@ -104,7 +104,7 @@ function faultOf(document: string): string | undefined {
   if (parsed.kind !== "parsed") return parsed.kind === "refused" ? parsed.finding.message : undefined;
   const { findings, transactions } = parsed.transfer;
   const all = [...findings, ...transactions.flatMap((transaction) => transaction.findings)];
-  const nonSchemaErrors = /^(the (IBAN|BIC|country) is wrong|the amount is finer|the payment's details are longer)/;
+  const nonSchemaErrors = /^(the (IBAN|BIC|LEI|country) is wrong|the amount is finer|the payment's details are longer)/;
   const found = all.find((finding) => !nonSchemaErrors.test(finding.message));
   return found && `${found.element}: ${found.message}`;
 }

@@ -265,3 +265,15 @@ test("the agents behind an intermediary need only a name, also without a chain",
   expect(summarizeFindings(xml)).toEqual([]);
   expect(await checkOffline(Buffer.from(xml), undefined, Date.now())).toMatchObject({ report: { status: "ACTC" } });
 });
+
+test.each([
+  [8, "LEI", "QSWADEFFXXX000000054", undefined],
+  [8, "LEI", "QSWBDEFFXXX000000054", "BE15"],
+  [2, "BICOrBEI", "QSWAUKFF", "RC01"],
+  [8, "AnyBIC", "TRGTXETTCLM", undefined],
+  [8, "AnyBIC", "QSWAXETT", "RC01"],
+])("an identifier is checked by its standard: version %i, %s %s", (version, name, value, code) => {
+  const before = `<InitgPty><Id><OrgId><${name}>${value}</${name}></OrgId></Id></InitgPty>`;
+  const expected = code ? [`payment 1 ${code} InitgPty/Id/OrgId/${name}`] : [];
+  expect(summarizeFindings(writeFile({ version, payments: [{ before }] }))).toEqual(expected);
+});

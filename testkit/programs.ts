@@ -127,6 +127,14 @@ export const programs = {
     origin: "six-group.com (list one of 2026-01-01), copied by github.com/dahlia/iso4217",
     source: wheel("iso4217", "1.16.20260101", "69c591b93c7d783ec8c309ebee8df1aa28f8403d44bcce518ae8db050462084b"),
   },
+  iso3166: {
+    origin: "iso.org, copied by Debian's iso-codes and github.com/pycountry/pycountry",
+    source: wheel("pycountry", "26.2.16", "115c4baf7cceaa30f59a4694d79483c9167dbce7a9de4d3d571c5f3ea77c305a"),
+  },
+  "iban-registry": {
+    origin: "swift.com, copied by github.com/mdomke/schwifty",
+    source: wheel("schwifty", "2026.11.4", "64fbb693f42c68a74aa85514052f9b165c10c08b2c874bbd742c99bf842e7bd9"),
+  },
 
   // Checkers
   tlc: {

@@ -2,6 +2,7 @@ import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { expect, test, vi } from "vitest";
 import { sampleFiles } from "../../devnet/view/send-sample-payments.ts";
+import { writeFile } from "../../gateway/testing/pacs008-fixtures.ts";
 import { listenLocally } from "../../lib/testing/free-port.ts";
 import { isFinal, readCreditTransfer, submitFile, withAllPayments, withTodaysDate } from "./gateway-client.ts";
 import { groupThousands, paymentTable } from "./terminal-formatting.ts";
@@ -140,4 +141,10 @@ test("a table shows each payment's status", () => {
 
 test("thousands get separators, decimals do not", () => {
   expect(["1", "999", "1000", "1234567.8901"].map(groupThousands)).toEqual(["1", "999", "1,000", "1,234,567.8901"]);
+});
+
+test("a payment through an intermediary is shown as going to that bank", () => {
+  const before = "<IntrmyAgt1><FinInstnId><BICFI>QSWBUS33XXX</BICFI></FinInstnId></IntrmyAgt1>";
+  const read = readCreditTransfer(Buffer.from(writeFile({ payments: [{ before }] })));
+  expect(read).toMatchObject({ payments: [{ to: "QSWBUS33XXX" }] });
 });

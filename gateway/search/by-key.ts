@@ -36,11 +36,14 @@ async function agreeOnRecord(
   scope: SearchScope,
   ask: AskForRecord,
   isCovered: IsCovered,
+  minHeight = 0n,
 ): Promise<Lookup | { readonly prunedAt: bigint }> {
   const agree = <Answer>(judge: (reply: GetPaymentResponse) => Answer | undefined) =>
     quorumRead<Answer>(scope.validators, scope.directory, (client) => ask(client).then(judge), identityOfReply);
   const lacks = ({ state, horizon }: GetPaymentResponse) =>
-    state === State.UNKNOWN && horizon !== undefined && horizon.height >= scope.store.appliedHeight;
+    state === State.UNKNOWN &&
+    horizon !== undefined &&
+    horizon.height >= Math.max(scope.store.appliedHeight, Number(minHeight));
   return (
     (await agree(toKnown)) ??
     (await agree(({ state, height }) => (state === State.SETTLED ? { prunedAt: height } : undefined))) ??
@@ -65,9 +68,11 @@ export async function readRecordByKey(scope: SearchScope, ask: AskForRecord, isC
     if (height < live.prunedAt) return undefined;
     return archived?.height === Number(live.prunedAt) ? archived : "forgotten";
   }
-  if ((await agreeOnRecord(scope, ask, (until) => until <= time)) !== "none") return undefined;
-  // What the archive last saw pending has ended unpaid, or validators would have it.
-  if (reply.state === State.PENDING) return toKnown({ ...reply, state: State.SETTLED, reason: NO_RECEIPT });
+  // What the archive has as pending has ended unpaid if validators lack it, unless their answer is the older one.
+  const wasPending = reply.state === State.PENDING;
+  if ((await agreeOnRecord(scope, ask, (until) => until <= time, wasPending ? height : 0n)) !== "none")
+    return undefined;
+  if (wasPending) return toKnown({ ...reply, state: State.SETTLED, reason: NO_RECEIPT });
   return archived ?? (isCovered(Number(forgottenUntil)) ? "none" : "forgotten");
 }
 

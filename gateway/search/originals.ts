@@ -1,8 +1,10 @@
 /** Finds the payments that returns, recalls and answers refer to, by whichever references they quote. */
 import { bytesEqual, toHex } from "../../protocol/codec/binary-reader-writer.ts";
+import { statedUetrOf } from "../../protocol/codec/stated-uetr.ts";
 import { dayMs } from "../../protocol/ledger/executed-keys/duplicate-window.ts";
 import { midnightOf } from "../../protocol/ledger/payments/business-days.ts";
 import { isRejection, receiptCode } from "../../protocol/ledger/payments/receipt-codes.ts";
+import { REFUSED } from "../chain/message-outcome.ts";
 import { keyProfileOf } from "../chain/participant-directory.ts";
 import { agentName } from "../iso20022/field-validation.ts";
 import { orderTypeOf } from "../iso20022/message-table.ts";
@@ -40,13 +42,32 @@ function hasType({ version }: Quote, { record }: KnownPayment): boolean {
 const hasMessageId = ({ messageId }: Quote, { fields, deliveryId }: KnownPayment): boolean =>
   messageId !== undefined && (messageId === fields?.messageId || messageId === deliveryId);
 
-/** References may be used again after the duplicate window. */
-const isLater = ({ date }: Quote, { record }: KnownPayment): boolean =>
-  date !== undefined && midnightOf(record.valueDate) - midnightOf(date) > minReuseMs;
+/** Payments whose dates, yyyymmdd, are further apart may have the same references. */
+const isNear = (date: number, other: number): boolean => Math.abs(midnightOf(date) - midnightOf(other)) <= minReuseMs;
+
+const fitsDate = ({ date }: Quote, { record }: KnownPayment): boolean =>
+  date === undefined || isNear(date, record.valueDate);
+
+/** An earlier one may have waited until the quoted day. */
+const isLater = (quote: Quote, payment: KnownPayment): boolean =>
+  !fitsDate(quote, payment) && payment.record.valueDate > quote.date!;
+
+/** Tells apart the payments that share the quoted references: the highest rank is meant. */
+const rankOf = (quote: Quote, payment: KnownPayment): number =>
+  4 * Number(fitsDate(quote, payment)) + 2 * Number(hasMessageId(quote, payment)) + Number(!isRejection(payment.code));
+
+/** False while another payment with the same references might outrank this one. */
+const isCertain = (quote: Quote, payment: KnownPayment): boolean =>
+  fitsDate(quote, payment) &&
+  (quote.uetr !== undefined ||
+    (!isRejection(payment.code) && (quote.messageId === undefined || hasMessageId(quote, payment))));
+
+const uetrOf = ({ record }: KnownPayment): string => uuidFromBytes(statedUetrOf(record.uetr));
 
 /** A MsgId decides only if nothing else is quoted: sender and receiver know a payment under different ones. */
 function matches(quote: Quote, payment: KnownPayment): boolean {
   if (payment.sender !== quote.sender || !hasType(quote, payment) || isLater(quote, payment)) return false;
+  if (quote.uetr !== undefined) return quote.uetr === uetrOf(payment);
   const quoted = REFERENCES.filter((name) => quote[name] !== undefined);
   if (quoted.length === 0) return hasMessageId(quote, payment);
   return quoted.every((name) => quote[name] === payment.fields?.[name]);
@@ -59,9 +80,9 @@ function hasAgent({ debtorAgent }: Quote, { fields }: KnownPayment): boolean {
 
 /** `candidates`: newest first. */
 function choose(quote: Quote, candidates: readonly KnownPayment[]): KnownPayment | "several" | undefined {
+  const highest = candidates.reduce((rank, one) => Math.max(rank, rankOf(quote, one)), 0);
   const preferences = [
-    ({ code }: KnownPayment) => !isRejection(code),
-    (one: KnownPayment) => hasMessageId(quote, one),
+    (one: KnownPayment) => rankOf(quote, one) === highest,
     ({ record }: KnownPayment) => record.valueDate === quote.date,
     (one: KnownPayment) => hasAgent(quote, one),
   ];
@@ -72,8 +93,15 @@ function choose(quote: Quote, candidates: readonly KnownPayment[]): KnownPayment
   return isAmbiguous && !isRejection(first.code) ? "several" : first;
 }
 
+/** Returns the better of what was found before and what a further scan has found. */
+function betterOf(quote: Quote, before: Original, scanned: Original): Original {
+  if (typeof before === "string") return scanned;
+  if (typeof scanned === "object") return rankOf(quote, scanned) > rankOf(quote, before) ? scanned : before;
+  return scanned === "several" && isRejection(before.code) ? scanned : before;
+}
+
 /** Without a type, references name the pacs.008 or, if none is known, the pacs.009. */
-function keysOfQuote({ directory }: SearchScope, quote: Quote): readonly PaymentKeys[] {
+export function keysOfQuote({ directory }: SearchScope, quote: Quote): readonly PaymentKeys[] {
   const bank = keyProfileOf(directory, quote.sender);
   const versions = orderTypeOf(quote.version) ? [quote.version] : ["pacs.008", "pacs.009"];
   return versions.flatMap((version) => {
@@ -113,6 +141,7 @@ async function findByKeys(scope: SearchScope, side: Side, quote: Quote): Promise
 }
 
 const textsOf = (quote: Quote): readonly string[] => {
+  if (quote.uetr !== undefined) return [quote.uetr];
   const quoted = REFERENCES.flatMap((name) => quote[name] ?? []);
   return quoted.length > 0 ? quoted.slice(0, 1) : [quote.messageId ?? ""];
 };
@@ -121,9 +150,12 @@ const textsOf = (quote: Quote): readonly string[] => {
 async function findByScan(scope: SearchScope, side: Side, quotes: readonly Quote[], span: readonly [number, number]) {
   const byText = Map.groupBy(quotes, (quote) => textsOf(quote)[0]);
   const isWanted = (payment: KnownPayment) =>
-    [...REFERENCES.map((name) => payment.fields?.[name]), payment.fields?.messageId, payment.deliveryId].some((text) =>
-      byText.get(text)?.some((quote) => matches(quote, payment)),
-    );
+    [
+      ...REFERENCES.map((name) => payment.fields?.[name]),
+      payment.fields?.messageId,
+      payment.deliveryId,
+      uetrOf(payment),
+    ].some((text) => byText.get(text)?.some((quote) => matches(quote, payment)));
   const senders = new Set(quotes.map(({ sender }) => sender));
   const sender = senders.size === 1 ? quotes[0]!.sender : undefined;
   const scanned = await scanPayments(scope, span, { side, sender, isWanted });
@@ -146,7 +178,7 @@ async function findByScan(scope: SearchScope, side: Side, quotes: readonly Quote
 /**
  * Returns the payment that each quote names, among those that the bank sent or received; undefined while a source that
  * may have one does not answer. A UETR or second reference is found at any age. Other references are sought on the
- * quoted date, and then among the newest payments.
+ * quoted date, and then among the newest payments. So is a key whose payment has another date or MsgId than quoted.
  */
 export async function findOriginals(scope: SearchScope, side: Side, quotes: readonly Quote[]) {
   const found = new Map<Quote, Original | undefined>();
@@ -156,19 +188,19 @@ export async function findOriginals(scope: SearchScope, side: Side, quotes: read
     hasFailed ||= found.get(quote) === undefined;
   });
   if (hasFailed) return undefined;
-  const isOpen = (quote: Quote) =>
-    quote.uetr === undefined && found.get(quote) !== "several" && !isLive(found.get(quote) as Lookup);
+  function isOpen(quote: Quote): boolean {
+    const known = found.get(quote);
+    return typeof known === "object" ? !isCertain(quote, known) : known !== "several" && quote.uetr === undefined;
+  }
   const newest = quotes.some(isOpen) ? await awaitNewestBlock(scope) : 0;
   if (newest === undefined) return undefined;
   const dates = new Set(quotes.filter(isOpen).flatMap(({ date }) => date ?? []));
   for (const date of [...dates.values().take(MAX_SCANNED_DAYS), undefined]) {
-    const open = quotes.filter((quote) => isOpen(quote) && quote.date === (date ?? quote.date));
+    const open = quotes.filter((quote) => isOpen(quote) && (date ? quote.date === date : quote.uetr === undefined));
     if (open.length === 0) continue;
     const scanned = await findByScan(scope, side, open, date === undefined ? [1, newest] : heightsOfDay(scope, date));
     if (scanned === undefined) return undefined;
-    for (const [at, quote] of open.entries())
-      if (typeof found.get(quote) === "string" || !["none", "forgotten"].includes(scanned[at] as string))
-        found.set(quote, scanned[at]);
+    for (const [at, quote] of open.entries()) found.set(quote, betterOf(quote, found.get(quote)!, scanned[at]!));
   }
   await forEachConcurrently(side === "sent" ? quotes : [], async (quote) => {
     found.set(quote, await behindCopy(scope, found.get(quote)!));
@@ -180,12 +212,16 @@ export async function findOriginals(scope: SearchScope, side: Side, quotes: read
 /** A rejected record may be the copy of a payment that has settled or waits, and then stands for that. */
 async function behindCopy(scope: SearchScope, found: Original): Promise<Original | undefined> {
   if (typeof found === "string" || !isRejection(found.code)) return found;
-  const { uetr, reference } = found.record;
-  for (const keys of [{ uetr: uuidFromBytes(uetr) }, ...(reference ? [{ reference: uuidFromBytes(reference) }] : [])]) {
-    const other = await findOnAnyRoute(scope, "sent", keys);
-    if (other === undefined || isLive(other)) return other;
-  }
-  const hasSettled = found.code === receiptCode("duplicate-payment") || found.fields?.reason?.code === "DU03";
+  const { uetr, reference, valueDate } = found.record;
+  const withUetr = await findOnAnyRoute(scope, "sent", { uetr: uuidFromBytes(uetr) });
+  if (withUetr === undefined || isLive(withUetr)) return withUetr;
+  const described = found.code === REFUSED ? await withFields(scope, found) : found;
+  const other = reference ? await findOnAnyRoute(scope, "sent", { reference: uuidFromBytes(reference) }) : "none";
+  if (described === undefined || other === undefined) return undefined;
+  const hasSettled = found.code === receiptCode("duplicate-payment") || described.fields?.reason?.code === "DU03";
+  const isCopy = hasSettled || found.code === receiptCode("duplicate-pending");
+  if (isLive(other) && (isCopy || isNear(valueDate, other.record.valueDate))) return other;
+  if (found.code === receiptCode("forgotten-date")) return withUetr;
   return hasSettled ? "forgotten" : found;
 }
 

@@ -14,7 +14,7 @@ import {
   text,
   within,
 } from "../field-mapping.ts";
-import { agentName } from "../field-validation.ts";
+import { agentName, parseDate } from "../field-validation.ts";
 import type { OrderType } from "../message-type.ts";
 import { parseDecimal } from "../money.ts";
 import { checkOriginalIsNamed, withOriginalUetr } from "../original-payment.ts";
@@ -58,6 +58,7 @@ function keyOfReturn(bank: KeyProfile, transaction: Transaction): string {
     payee,
     originalMessageId,
     originalVersion,
+    parseDate(transaction.originalDate ?? ""),
     parseDecimal(transaction.amount ?? ""),
     transaction.currency,
   ];

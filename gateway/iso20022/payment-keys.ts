@@ -47,20 +47,26 @@ export function keysOf({ bic, secondReference }: KeyProfile, payment: PaymentRef
   return { uetr: uetr ?? substituteUetr(bic, payment), reference: deriveUetr(bic, text, debtorAgent) };
 }
 
-const MEMBER_AFTER_BIC =
-  /<DbtrAgt><FinInstnId><BIC(?:FI)?>\w+<\/BIC(?:FI)?><ClrSysMmbId>(?:<ClrSysId><Cd>([^<]*))?.*?<MmbId>([^<]*)/s;
+const DEBTOR_AGENT = /<DbtrAgt><FinInstnId>(.*?)<\/FinInstnId>/s;
+const DEBTOR_BANK = /<Dbtr><FinInstnId>(.*?)<\/FinInstnId>/s;
+const NUMBER_OR_LEI = /<(?:MmbId|LEI)>[^<]*/;
+
+/** Returns the content of the debtor agent's `FinInstnId`. In a pacs.009 without that agent, it is the debtor's. */
+export function debtorAgentXml(parties: string): string {
+  const [own = ""] = parties.split("<UndrlygCstmrCdtTrf>", 1);
+  return (DEBTOR_AGENT.exec(own) ?? DEBTOR_BANK.exec(own))?.[1] ?? "";
+}
 
 /**
  * Returns the UETR of a payment that has none. It does not depend on `secondReference`, so an unchanged payment is a
- * duplicate also after that has changed. An agent with a BIC and a number counts here by its number, and in the second
+ * duplicate also after that has changed. An agent counts here by its number or LEI if it has one, and in the second
  * reference by its BIC: a copy that has gained or lost either still has one of the keys.
  */
 export function substituteUetr(
   bic: string,
   { transactionId, endToEndId, debtorAgent, parties = "" }: PaymentReferences,
 ): string {
-  const [, system = "", member] = MEMBER_AFTER_BIC.exec(parties) ?? [];
-  const agent = member === undefined ? debtorAgent : `${system}/${member}`;
+  const agent = NUMBER_OR_LEI.exec(debtorAgentXml(parties))?.[0] ?? debtorAgent;
   return deriveUetr(bic, [transactionId, endToEndId].filter(withoutPlaceholder).join("\0"), agent);
 }
 

@@ -6,7 +6,7 @@
 import { hash } from "node:crypto";
 import { z } from "zod";
 import type { ReadDocument, Transaction } from "./pacs008/types.ts";
-import { type RecordedReferences, withoutPlaceholder } from "./payment-keys.ts";
+import { debtorAgentXml, type RecordedReferences, withoutPlaceholder } from "./payment-keys.ts";
 import { mergePaymentType } from "./payment-type.ts";
 
 const schema = z.object({
@@ -94,7 +94,6 @@ export function readPrivateFields(content: Uint8Array): PrivateFields | undefine
   }
 }
 
-const DEBTOR_AGENT = /<DbtrAgt><FinInstnId>(.*?)<\/FinInstnId>/s;
 const ROUTABLE = /^<BIC(?:FI)?>([^<]*)|^<ClrSysMmbId>(?:<ClrSysId><Cd>([^<]*))?.*?<MmbId>([^<]*)/s;
 const OTHER_IDENTIFIER = /(?:^<LEI>|^<Nm>|<Othr><Id>)([^<]*)/;
 
@@ -106,7 +105,7 @@ export const UNROUTABLE = "#";
  * so one that gives only an LEI, a name or another identifier is named by a digest of that.
  */
 export function debtorAgentIn({ parties }: Pick<PrivateFields, "parties">): string | undefined {
-  const agent = DEBTOR_AGENT.exec(parties)?.[1] ?? "";
+  const agent = debtorAgentXml(parties);
   const [, bic, system = "", member] = ROUTABLE.exec(agent) ?? [];
   if (bic !== undefined) return bic;
   if (member !== undefined) return `${system}/${member}`;

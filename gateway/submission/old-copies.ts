@@ -2,7 +2,8 @@
 import { earliestZoneMs } from "../../protocol/ledger/executed-keys/duplicate-window.ts";
 import { parseDateTime } from "../iso20022/field-validation.ts";
 import type { Payment } from "../iso20022/pacs008/validation.ts";
-import { lookupScopeOf, type SubmissionAttempt } from "./attempt.ts";
+import { findByKey } from "../search/by-key.ts";
+import { type SubmissionAttempt, searchScopeOf } from "./attempt.ts";
 import { MAX_ARCHIVE_LOOKUPS, wasSettled } from "./idempotency.ts";
 
 /** True if the document was created before the duplicate window, or its header calls it a possible duplicate. */
@@ -18,11 +19,12 @@ export function mayBeOldCopy({ options, directory, transfer }: SubmissionAttempt
 
 /** Returns the payments whose UETR has settled at any time; undefined while validators or the archive do not answer. */
 export async function findOldCopies(attempt: SubmissionAttempt, payments: readonly Payment[]) {
-  const scope = { ...lookupScopeOf(attempt), books: undefined };
+  const scope = { ...searchScopeOf(attempt), books: undefined };
   const copies = new Set<Payment>();
   const [ofNoKey] = (await wasSettled({ ...scope, archives: [] }, [{ since: 0 }])) ?? [];
   // A ledger that has forgotten nothing rejects every copy itself.
   if (ofNoKey !== "no-longer-known") return ofNoKey && copies;
+  let unknown: Payment | undefined;
   for (let from = 0; from < payments.length; from += MAX_ARCHIVE_LOOKUPS) {
     const some = payments.slice(from, from + MAX_ARCHIVE_LOOKUPS);
     const verdicts = await wasSettled(
@@ -31,6 +33,9 @@ export async function findOldCopies(attempt: SubmissionAttempt, payments: readon
     );
     if (verdicts === undefined) return undefined;
     for (const [at, payment] of some.entries()) if (verdicts[at] === "settled") copies.add(payment);
+    unknown ??= some[verdicts.indexOf("no-longer-known")];
   }
-  return copies;
+  // An archive that began late or has dropped its oldest blocks will never know. One that is behind will.
+  const isBehind = unknown && (await findByKey(scope, "sent", { uetr: unknown.uetr })) === undefined;
+  return isBehind ? undefined : copies;
 }

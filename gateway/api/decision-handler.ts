@@ -53,6 +53,9 @@ const NO_REQUEST = problem(
 /** How long the block that has ended a hold is waited for, ms. */
 const SETTLING_MS = 2_000;
 
+const isUnposted = (end: Resolved | undefined) => end?.code === 0 && end.reasonCode === acceptedWithoutPosting;
+const onlyFollowsAcwp = ({ verdict, postingStatus }: Partial<Decision>) => postingStatus !== undefined && !verdict;
+
 /** A document with an unknown request decides nothing. */
 export async function answerDecisions(
   creditor: Creditor,
@@ -67,9 +70,11 @@ export async function answerDecisions(
     const reject = { reference: document.messageId, reason, description: holds.detail ?? "", time: Date.now() };
     return holds === NO_OUTCOME ? holds : rejectResponse(holds.status, reject, xml, to);
   }
-  const isUnposted = (at: number) =>
-    holds[at]!.resolved?.reasonCode === acceptedWithoutPosting && holds[at]!.resolved.code === 0;
-  if (document.decisions.some(({ verdict, postingStatus }, at) => postingStatus && !verdict && !isUnposted(at))) {
+  const misplaced = holds.filter(
+    ({ resolved }, at) => onlyFollowsAcwp(document.decisions[at]!) && !isUnposted(resolved),
+  );
+  if (misplaced.some(({ resolved, record }) => !resolved && !record)) return NO_OUTCOME;
+  if (misplaced.length > 0) {
     const reject = {
       reference: document.messageId,
       reason: "CH16",
@@ -78,17 +83,22 @@ export async function answerDecisions(
     };
     return rejectResponse(422, reject, xml, to);
   }
-  for (const [at, { postingStatus, reasonCode }] of document.decisions.entries()) {
-    if (postingStatus === undefined || !isUnposted(at)) continue;
-    const hold = { id: holds[at]!.id, resolved: holds[at]!.resolved! };
-    const isForwarded = await forwardPostingStatus(creditor.gateway, creditor.caller, hold, {
-      postingStatus,
-      reasonCode,
-    });
-    if (!isForwarded) return isForwarded === false ? NO_REQUEST : NO_OUTCOME;
-  }
   const ends = await Promise.all(holds.map((hold, at) => decide(creditor, hold, document.decisions[at]!)));
   if (ends.some((end, at) => !end && document.decisions[at]!.verdict)) return NO_OUTCOME;
+  // A decision may find that ACWP has ended its hold, and is then the status that follows.
+  for (const [at, { postingStatus, reasonCode }] of document.decisions.entries()) {
+    if (postingStatus === undefined || !isUnposted(ends[at])) continue;
+    const hold = { id: holds[at]!.id, resolved: ends[at]! };
+    const status = { postingStatus, reasonCode };
+    const isForwarded = await forwardPostingStatus(
+      creditor.gateway,
+      creditor.caller,
+      hold,
+      status,
+      document.messageId!,
+    );
+    if (!isForwarded) return isForwarded === false ? NO_REQUEST : NO_OUTCOME;
+  }
   const transactions = holds.map(({ id, original, record }, at): TransactionStatus => {
     const uetr = record ? uuidFromBytes(record.uetr) : original.uetr;
     const outcome = ends[at] && outcomeOfResolution(directory, ends[at], record?.currency);
@@ -126,15 +136,20 @@ async function findHolds(
   const { index } = creditor.caller;
   const wrongSender = checkHeaderSender(creditor.gateway.scopeOf(index).directory, index, sender);
   if (wrongSender) return problem(422, wrongSender.message);
-  const found = await Promise.all(decisions.map(({ original }) => findHold(creditor, original)));
+  const found = await Promise.all(decisions.map((decision) => findHold(creditor, decision)));
   return found.find((one) => "status" in one) ?? found.filter((one) => "id" in one);
 }
 
 /** Only the request's MsgId selects the attempt: a UETR may belong to a newer one, which the bank has not seen. */
-async function findHold({ gateway, caller }: Creditor, original: OriginalPayment): Promise<Hold | HttpResponse> {
+async function findHold(
+  { gateway, caller }: Creditor,
+  decision: AboutRequests["decisions"][number],
+): Promise<Hold | HttpResponse> {
+  const { original } = decision;
   const id = pendingIdIn(original.messageId);
   if (id === undefined) return NO_REQUEST;
-  const requested = gateway.recent.requested.get(id);
+  // ACWP may have gone through a gateway that is a block ahead.
+  const requested = !onlyFollowsAcwp(decision) && gateway.recent.requested.get(id);
   const known = requested
     ? ({ kind: "pending", payment: requested } as const)
     : await gateway.decider.find(caller.index, id);

@@ -1,10 +1,13 @@
 /** Passes on to the debtor's bank what became of a payment that was accepted without posting (ACWP). */
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
+import { followUpCodeOf } from "../../protocol/codec/follow-up.ts";
+import { isReceived } from "../../protocol/ledger/payments/receipt-codes.ts";
 import type { Resolved } from "../chain/recent-blocks.ts";
 import type { Decision } from "../iso20022/messages/pacs002.ts";
 import { postingNotice } from "../iso20022/messages/posting-status.ts";
 import { uuidFromBytes } from "../iso20022/uetr.ts";
 import { runTask } from "../runtime/tasks.ts";
+import { readFollowUps } from "../search/follow-ups.ts";
 import type { KnownPayment } from "../search/known-payment.ts";
 import { scanPayments } from "../search/scan.ts";
 import type { Caller } from "./authentication.ts";
@@ -16,6 +19,7 @@ export async function forwardPostingStatus(
   caller: Pick<Caller, "institution" | "index">,
   hold: { readonly id: string; readonly resolved: Resolved },
   { postingStatus: status, reasonCode }: Required<Pick<Decision, "postingStatus">> & Pick<Decision, "reasonCode">,
+  documentId: string,
 ): Promise<boolean | undefined> {
   const scope = searchScopeFor(gateway, caller);
   const { height } = hold.resolved;
@@ -23,9 +27,21 @@ export async function forwardPostingStatus(
   const scanned = await scanPayments(scope, [height, height], { side: "received", isWanted });
   const [payment] = scanned?.payments ?? [];
   if (payment === undefined) return scanned && false;
+  const answers = await readFollowUps(scope, payment, "answer");
+  if (answers === undefined) return undefined;
+  const newest = answers === "forgotten" ? undefined : answers.findLast(({ code }) => isReceived(code));
+  if (newest && followUpCodeOf(newest.record) === status) return true;
   const { record, sender, fields } = payment;
   const payer = scope.directory.institutions.get(sender)!.bic;
-  const posting = { uetr: uuidFromBytes(record.uetr), pendingId: hold.id, payer, fields, status: status!, reasonCode };
+  const posting = {
+    uetr: uuidFromBytes(record.uetr),
+    pendingId: hold.id,
+    documentId,
+    payer,
+    fields,
+    status: status!,
+    reasonCode,
+  };
   const transfer = postingNotice(posting, Date.now());
   const file = {
     parsed: { kind: "parsed", transfer },

@@ -45,6 +45,8 @@ export interface Posting {
   /** The payment's key and its pending id. */
   readonly uetr: string;
   readonly pendingId: string;
+  /** MsgId of the pacs.002 with the status. */
+  readonly documentId: string;
   /** BIC of its sender. */
   readonly payer: string;
   readonly fields: PrivateFields | undefined;
@@ -53,12 +55,12 @@ export interface Posting {
   readonly reasonCode: string | undefined;
 }
 
-/** Its id follows from payment and status, so the debtor's bank is told each status once. `now`: ms since the Unix epoch. */
+/** Its id follows from payment, status and document, so a resend is not delivered. `now`: ms since the Unix epoch. */
 export function postingNotice(
-  { uetr, pendingId, payer, fields, status, reasonCode }: Posting,
+  { uetr, pendingId, documentId, payer, fields, status, reasonCode }: Posting,
   now: number,
 ): CreditTransfer {
-  const messageId = deriveMessageId("F", `${pendingId}/${status}`);
+  const messageId = deriveMessageId("F", `${pendingId}/${status}/${documentId}`);
   const file = fields && optionalXml("OrgnlMsgId", fields.messageId) + optionalXml("OrgnlMsgNmId", fields.version);
   const parties = [
     file && `<OrgnlGrpInf>${file}</OrgnlGrpInf>`,

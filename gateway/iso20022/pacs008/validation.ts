@@ -42,9 +42,13 @@ export interface Payment extends RecordTerms {
   readonly scheme?: string | undefined;
   /** What could not be checked, for the response. */
   readonly note?: string;
-  /** Present once a follow-up's original is found. `followUps`: how many of its kind that has had. */
+  /** Present once a follow-up's original is found. `followUps`: how many of its kind that has had, unless forgotten. */
   readonly tie?:
-    | { readonly sequence: FollowUpSequence; readonly fields: PrivateFields | undefined; readonly followUps: number }
+    | {
+        readonly sequence: FollowUpSequence;
+        readonly fields: PrivateFields | undefined;
+        readonly followUps?: number | undefined;
+      }
     | undefined;
 }
 

@@ -1,14 +1,16 @@
 /** The later life of a payment at a gateway: returns, recalls and answers. `e2e/payments/books` races them. */
 import { join } from "node:path";
 import { Code } from "@connectrpc/connect";
-import { describe, expect, test } from "vitest";
+import { describe, expect, onTestFinished, test } from "vitest";
 import { utcDayOf } from "../../../lib/utc-day.ts";
+import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import { type FollowUpSequence, referenceOfNumber } from "../../../protocol/codec/follow-up.ts";
 import { idOf } from "../../../protocol/codec/pending-payment.ts";
 import { occurrences } from "../../../protocol/codec/record-types.ts";
 import { dateAt } from "../../../protocol/ledger/executed-keys/duplicate-window.ts";
 import { newReference } from "../../../protocol/ledger/testing/chain.ts";
-import { failWith } from "../../../testkit/virtual-time/lying-proxy.ts";
+import { acceptAndDrop, failWith } from "../../../testkit/virtual-time/lying-proxy.ts";
+import { recordBytes } from "../../../validator/driver/queries/pending-queries.ts";
 import { requestIdOf } from "../../chain/pending-lookup.ts";
 import { uuidToBytes } from "../../iso20022/uetr.ts";
 import { BANKS } from "../../testing/directory-fixture.ts";
@@ -22,9 +24,9 @@ import {
   writeRecallAnswer,
   writeReturn,
 } from "../../testing/follow-up-documents.ts";
-import { harness, until } from "../../testing/harness.ts";
+import { harness, serveGateway, until } from "../../testing/harness.ts";
 import { writeDecision, writeHeld } from "../../testing/instant-fixtures.ts";
-import { type TestPayment, uetrAt, writeFile } from "../../testing/pacs008-fixtures.ts";
+import { type TestPayment, uetrAt, writeFile, writeHeader } from "../../testing/pacs008-fixtures.ts";
 
 const DAY = 86_400_000;
 /** A queue ends with its business day, so the story begins in the morning. */
@@ -111,6 +113,24 @@ describe("a return", () => {
     expect(balanceOf(payer)).toBe(2_000);
   });
 
+  test("is judged and reported anew when another gateway takes its number", async () => {
+    await begin();
+    const other = await serveGateway({ ...it.gateway.config, dataDir: join(it.folder, "other") }, () => now);
+    onTestFinished(other.close);
+    await until(() => other.gateway.notReady() === undefined);
+    it.swarm.scriptAll({
+      async submit() {
+        it.swarm.scriptAll({});
+        const body = writeReturn({ ...first, amount: "500.00" }, { time: now });
+        const headers = { "content-type": "application/xml", "x-institution": payee };
+        await fetch(`http://127.0.0.1:${other.port}/iso20022`, { method: "POST", body, headers });
+        return undefined;
+      },
+    });
+    expect(await sendBack(["700.00", "400.00"].map((amount) => ({ ...first, amount })))).toBe("AM09 ACSC");
+    expect(balanceOf(payer)).toBe(1_900);
+  });
+
   test("is paid once: by its RtrId or, where one of the two has none, by its amount", async () => {
     await begin();
     const outcomes = [];
@@ -137,6 +157,14 @@ describe("a return", () => {
     }
     const returns = await it.feedOf(payer);
     expect(returns.filter(({ xml }) => xml.includes(`<OrgnlUETR>${first.uetr}<`))).toHaveLength(6);
+  });
+
+  test("is called paid only if its twin in the same file has settled", async () => {
+    await begin();
+    const twice = (returnId: string) => [1, 2].map(() => ({ ...first, returnId, amount: "100.00" }));
+    expect(await sendBack(twice("R-1"))).toBe("ACSC DU03");
+    await govern({ kind: "suspend-institution", bic: payer });
+    expect(await sendBack(twice("R-2"))).toBe("AG10 AM05");
   });
 
   test("is tied to a pacs.009 too, and not to the pacs.008 that it covers", async () => {
@@ -197,6 +225,58 @@ describe("days later, a return", () => {
     await begin();
     await ageSixDays(() => sendBack({ ...first, amount: "600.00" }));
     expect(await sendBack({ ...first, amount: "600.00" })).toBe("503");
+  });
+
+  test("counts one that was queued between the answers of validators and archive", async () => {
+    await begin();
+    await withdraw(payee, 3_000);
+    const archive = await ageSixDays();
+    expect(await sendBack({ ...first, amount: "600.00" })).toBe("PDNG");
+    const { client } = it.gateway.scopeOf(0).validators[0]!;
+    archive.script = {
+      async findFollowUps(request) {
+        it.swarm.scriptAll({});
+        const { followUps, horizon } = await client.findFollowUps(request);
+        return { followUps, horizon: { ...horizon!, height: horizon!.height + 1n, forgottenUntil: 0n } };
+      },
+    };
+    it.swarm.scriptAll({
+      findFollowUps: async ({ numbers }, truth) => {
+        const { followUps, horizon } = await truth();
+        return { followUps: numbers.map(() => followUps.at(-1)!), horizon };
+      },
+    });
+    expect(await sendBack({ ...first, amount: "500.00" })).toBe("AM09");
+  });
+
+  test("finds the returns after one that the ledger has rejected", async () => {
+    await begin();
+    await govern({ kind: "suspend-institution", bic: payer });
+    expect(await sendBack({ ...first, amount: "900.00" })).toBe("AG10");
+    await govern({ kind: "resume-institution", bic: payer });
+    await sendBack({ ...first, amount: "600.00" });
+    await ageSixDays();
+    expect(await sendBack(["400.01", "400.00"].map((amount) => ({ ...first, amount })))).toBe("AM09 ACSC");
+  });
+
+  test.each([
+    ["UETR and date", first, { ...first, date: utcDayOf(morning) }],
+    ["TxId and MsgId", { uetr: uetrAt(2), transactionId: "TX-1" }, { transactionId: "TX-1", messageId: "FILE-1" }],
+  ])("by %s is not paid again from a later payment with that reference", async (_, later, quote) => {
+    await begin();
+    const whole = { ...quote, returnId: "", amount: "1000.00" };
+    expect(await sendBack(whole)).toBe("ACSC");
+    await ageSixDays();
+    await pay([later], "FILE-2");
+    expect(await sendBack(whole)).toBe("DU03");
+  });
+
+  test("without an RtrId is no copy of that of another day's payment with the same reference and amount", async () => {
+    await begin();
+    await ageSixDays();
+    await pay([{ uetr: uetrAt(2), endToEndId: "E-1" }], "FILE-2");
+    for (const date of [morning, now].map(utcDayOf))
+      expect(await sendBack({ endToEndId: "E-1", date, returnId: "", amount: "1000.00" })).toBe("ACSC");
   });
 
   test("counts only against its own payment when the payer uses a UETR again, at every gateway", async () => {
@@ -292,6 +372,49 @@ describe("a recall", () => {
     expect([await recall({ uetr: uetrAt(2) }), await recall({ uetr: uetrAt(2) })]).toEqual(["cancelled", "cancelled"]);
   });
 
+  test("cancels the payment of the named file, where two agents use one TxId", async () => {
+    await begin();
+    await pay([{ ...queued, uetr: uetrAt(2), transactionId: "TX-1", debtorAgent: "KLNBDE33XXX" }], "FILE-2");
+    expect([await recall({ transactionId: "TX-1", messageId: "FILE-2" }), it.swarm.pending()]).toEqual([
+      "cancelled",
+      [],
+    ]);
+  });
+
+  test("of a cancelled payment does not recall an older one with the same references", async () => {
+    await begin();
+    await ageSixDays();
+    await pay([{ ...queued, uetr: uetrAt(2), transactionId: "TX-1", endToEndId: "E-1" }], "FILE-2");
+    const byUetr = { uetr: uetrAt(2) };
+    const others = [
+      { endToEndId: "E-1", messageId: "FILE-2" },
+      { transactionId: "TX-1", date: utcDayOf(now) },
+    ];
+    for (const quote of [byUetr, byUetr, ...others])
+      expect(await recall(quote), JSON.stringify(quote)).toBe("cancelled");
+  });
+
+  test("does not call a forgotten payment cancelled because its late copy was refused", async () => {
+    await begin();
+    now += 6 * DAY;
+    await it.swarm.forget(now);
+    await startGateway();
+    await pay([{ endToEndId: "E-1", date: utcDayOf(morning) }], "COPY");
+    expect(await recall([first, { transactionId: "TX-1" }, { endToEndId: "E-1" }])).toBe(
+      "forwarded forwarded forwarded",
+    );
+  });
+
+  test("does not call a payment unknown that the gateway has accepted and a validator has lost", async () => {
+    await begin();
+    it.swarm.scriptAll({
+      submit: (request, ...rest) =>
+        Buffer.from(request.private).includes("camt.056") ? undefined : acceptAndDrop.submit!(request, ...rest),
+    });
+    await pay([{ ...queued, uetr: uetrAt(2) }], "FILE-2");
+    expect(await Promise.all([{ uetr: uetrAt(2) }, { transactionId: "TX-2" }].map(recall))).toEqual(["503", "503"]);
+  });
+
   test("whose id or CxlId is used up cancels nothing, and does not say so either", async () => {
     await begin({}, [{}, queued, queued]);
     const withId = (at: number) => writeRecall({ uetr: uetrAt(at) }).replace("<TxInf>", "$&<CxlId>C-1</CxlId>");
@@ -358,7 +481,8 @@ test("a statement books a return in the family of its original, with its UETR an
   expect(credit).toMatch(new RegExp(`CRDT.*>ICDT<.*>RRTN<.*<UETR>${first.uetr}<.*<RtrInf><Rsn><Cd>AC04<`));
 });
 
-test("ACWP and the status that follows it reach the debtor's bank", async () => {
+/** Returns the hold, and a function that writes a further answer to its request. */
+async function acceptWithoutPosting() {
   now = morning;
   await startGateway();
   await it.post(writeHeld({}).replace(/(?<=<(AccptncDtTm|CreDtTm)>)[^<]+/g, new Date(now).toISOString()));
@@ -371,6 +495,29 @@ test("ACWP and the status that follows it reach the debtor's bank", async () => 
   await until(() => it.swarm.submissions.length > submitted);
   await it.settle(now);
   expect((await accepted).status).toBe(200);
+  return { hold: hold!, answer };
+}
+
+const postingStatuses = async () =>
+  it.caughtUp().then(async () => (await it.feedOf(payer)).map(({ xml }) => /<TxSts>(\w+)/.exec(xml)![1]));
+
+test("each change of status after ACWP is passed on, also back to an earlier one, and no resend is", async () => {
+  const { answer } = await acceptWithoutPosting();
+  const documents = ["BLCK", "PDNG", "BLCK"].map(answer);
+  for (const document of [...documents, documents[1]!])
+    expect((await it.post(document, { "x-institution": payee })).status).toBe(200);
+  expect(await postingStatuses()).toEqual(["BLCK", "PDNG", "BLCK"]);
+});
+
+test("a gateway that still takes the request for open passes on the status after ACWP", async () => {
+  const { hold, answer } = await acceptWithoutPosting();
+  it.gateway.recent.requested.set(toHex(idOf(hold)), { ...hold, record: recordBytes(hold) });
+  for (const status of ["BLCK", "RJCT"]) await it.post(answer(status), { "x-institution": payee });
+  expect(await postingStatuses()).toEqual(["BLCK", "RJCT"]);
+});
+
+test("ACWP and the status that follows it reach the debtor's bank", async () => {
+  const { answer } = await acceptWithoutPosting();
   expect(await it.statusOf()).toMatchObject({ payments: [{ status: "ACSC", creditorStatus: "ACWP" }] });
   expect((await it.feedOf(payer, "", "reports")).at(-1)!.xml).toContain("<TxSts>ACWP<");
   for (const _ of [1, 2]) expect((await it.post(answer("BLCK"), { "x-institution": payee })).status).toBe(200);
@@ -379,15 +526,54 @@ test("ACWP and the status that follows it reach the debtor's bank", async () => 
 });
 
 describe("a copy of a settled payment is not paid", () => {
-  test("when a BIC is added to its debtor agent's routing number", async () => {
+  const bic = `<BICFI>${payer}</BICFI>`;
+  const number = "<ClrSysMmbId><ClrSysId><Cd>USABA</Cd></ClrSysId><MmbId>011000015</MmbId></ClrSysMmbId>";
+  const lei = "<LEI>529900T8BM49AURSDO55</LEI>";
+
+  test("when a BIC is added to the routing number of a pacs.009's debtor", async () => {
     await begin();
-    const number = "<ClrSysMmbId><ClrSysId><Cd>USABA</Cd></ClrSysId><MmbId>011000015</MmbId></ClrSysMmbId>";
-    for (const agent of [number, `<BICFI>${payer}</BICFI>${number}`]) {
+    for (const debtor of [number, bic + number]) {
+      const file = writeInstitutionTransfer({ uetr: "", transactionId: "ONCE", amount: "100.00" });
+      await it.post(file.replace(/(?<=<Dbtr><FinInstnId>).*?(?=<\/FinInstnId>)/, debtor));
+      await it.settle(now);
+    }
+    expect(balanceOf(payer)).toBe(900);
+  });
+
+  test.each([
+    ["a BIC is added to its debtor agent's routing number", number, bic + number],
+    ["that is done on a line of its own", number, `\n ${bic}\n ${number}\n`],
+    ["a routing number is added to the BIC", bic, bic + number],
+    ["a BIC is added to the LEI", lei, bic + lei],
+    ["the number loses its clearing system", number, number.replace(/<ClrSysId>.*<\/ClrSysId>/, "")],
+  ])("when %s", async (_, ...agents) => {
+    await begin();
+    for (const agent of agents) {
       const file = writeFile({ messageId: newId(), payments: [{ uetr: undefined, transactionId: "ONCE" }] });
       await it.post(file.replace(/(?<=<DbtrAgt><FinInstnId>).*?(?=<\/FinInstnId>)/, agent));
       await it.settle(now);
     }
     expect(balanceOf(payer)).toBe(900);
+  });
+
+  const marked = (mark: string, uetr: string) => {
+    const payments = [{ uetr, date: utcDayOf(now) }];
+    const file = writeFile({ head: "", messageId: newId(), creationTime: new Date(now).toISOString(), payments });
+    return `<Envelope>${writeHeader(undefined, mark)}${file}</Envelope>`;
+  };
+  const marks = ["<PssblDplct>true</PssblDplct>", "<CpyDplct>DUPL</CpyDplct>"] as const;
+
+  test("with a new date after the duplicate window, if its header marks it; a new payment with that mark is", async () => {
+    await begin();
+    await ageSixDays();
+    for (const mark of marks) expect(await send(payer, marked(mark, first.uetr))).toBe("DU03");
+    expect(await send(payer, marked(marks[0], uetrAt(2)))).toBe("ACTC");
+  });
+
+  test("while the archive lacks blocks that validators have forgotten", async () => {
+    await begin();
+    await ageSixDays(() => pay([{ uetr: uetrAt(2), amount: "1.00" }], "FILE-2"));
+    expect(await send(payer, marked(marks[0], uetrAt(2)))).toBe("503");
   });
 
   test("with a new date after the duplicate window, if its document was created before", async () => {

@@ -19,14 +19,7 @@ import { decisionKey } from "../decisions.ts";
 import { replayExecuted } from "../pre-signing-checks.ts";
 import { refusePayments } from "../refuse-payments.ts";
 import { declineFile, type FileResult, NOT_EXECUTED_YET, UNDECIDED } from "../submission-results.ts";
-import {
-  createNumberCheck,
-  NO_ORIGINAL_YET,
-  type Originals,
-  readAllFollowUps,
-  routeLike,
-  tieTo,
-} from "./traced-file.ts";
+import { createNumberCheck, NO_ORIGINAL_YET, type Originals, readAllFollowUps, tieTo } from "./traced-file.ts";
 
 const CANCELLED = receiptCode("cancelled");
 const DUPLICATE_PENDING = receiptCode("duplicate-pending");
@@ -37,7 +30,7 @@ const RESOLVED = {
   cancelled: resolved("CNCL", "the payment was cancelled while it waited"),
   unpaid: resolved("CNCL", "the payment has ended unpaid already, and will not settle"),
   returned: resolved("ARDT", "the whole amount has been returned"),
-  none: resolved("NOOR", "no payment of yours with these references has settled or waits"),
+  none: resolved("NOOR", "no payment of yours with these references is known"),
   several: resolved("NOOR", "several payments have these references; quote the UETR or OrgnlMsgId"),
   replaced: resolved(
     "NOOR",
@@ -133,7 +126,7 @@ export async function judgeRecalls(
     if (isRejection(original.code)) return RESOLVED.unpaid;
     if (isReturned(original, returns!.get(nameOfPayment(original))!)) return RESOLVED.returned;
     const before = recalls!.get(nameOfPayment(original))!;
-    if (before === "forgotten") return routeLike(payment, original, "recall");
+    if (before === "forgotten") return tieTo(payment, original, "recall");
     return checkNumber(original, before.length) ?? tieTo(payment, original, "recall", before.length);
   }
   return { ...valid, checked: await runCooperatively(refusePayments(valid.checked, judge)) };

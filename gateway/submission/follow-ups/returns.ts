@@ -15,14 +15,7 @@ import { applyCheck, replayExecuted } from "../pre-signing-checks.ts";
 import { forEachConcurrently } from "../reconciliation.ts";
 import { declineFile, type FileResult } from "../submission-results.ts";
 import { judgeReturn, type Return, type ReturnVerdict } from "./return-rules.ts";
-import {
-  createNumberCheck,
-  NO_ORIGINAL_YET,
-  type Originals,
-  readAllFollowUps,
-  routeLike,
-  tieTo,
-} from "./traced-file.ts";
+import { createNumberCheck, NO_ORIGINAL_YET, type Originals, readAllFollowUps, tieTo } from "./traced-file.ts";
 
 const UNCHECKED = "no original payment is known here, so the amount was not compared";
 const NOT_ADDED_UP = "earlier returns of this payment are no longer known, so they were not added up";
@@ -62,6 +55,9 @@ function findingOf(verdict: ReturnVerdict<Earlier>, currency: number): Finding |
       };
     }
     case "resend":
+      // DU03 would say that the other one is paid, which the ledger has yet to decide.
+      if (verdict.of.code === undefined)
+        return { code: "AM05", element: "RtrId", message: "it repeats an earlier return of this file" };
       return {
         code: "DU03",
         element: "RtrId",
@@ -123,7 +119,7 @@ export async function judgeReturns(
     const finding = findingOf(verdict, original.record.currency) ?? checkNumber(original, before.length);
     if (finding) return finding;
     earlier.push({ record });
-    if (known === "forgotten") return { ...routeLike(payment, original, "return"), note: NOT_ADDED_UP };
+    if (known === "forgotten") return { ...tieTo(payment, original, "return"), note: NOT_ADDED_UP };
     return tieTo(payment, original, "return", before.length);
   }
   const verdicts = valid.checked.payments.map(judge);

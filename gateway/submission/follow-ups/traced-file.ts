@@ -36,19 +36,13 @@ export async function readAllFollowUps(
   return hasFailed ? undefined : lists;
 }
 
-/** Ties a payment to its original, between the same two accounts, after so many follow-ups of its kind. */
-export function tieTo(payment: Payment, original: KnownPayment, kind: FollowUpKind, followUps: number): Payment {
+/** Ties a payment to its original, between the same two accounts, after so many follow-ups of its kind, if known. */
+export function tieTo(payment: Payment, original: KnownPayment, kind: FollowUpKind, followUps?: number): Payment {
   const sequence = sequenceOf(original, kind);
   const { debtor: debtorAccount, creditor: creditorAccount } = sequence;
   const tie = { sequence, fields: original.fields, followUps };
   return { ...payment, debtorAccount, creditorAccount, currency: original.record.currency, tie };
 }
-
-/** Sends a payment between its original's accounts without a number: its earlier follow-ups are forgotten. */
-export const routeLike = (payment: Payment, original: KnownPayment, kind: FollowUpKind): Payment => ({
-  ...tieTo(payment, original, kind, 0),
-  tie: undefined,
-});
 
 /**
  * Returns a check that counts each follow-up of the file against its original's numbers. The parts of a split file are

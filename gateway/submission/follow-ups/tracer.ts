@@ -5,6 +5,7 @@
  */
 import { crc32 } from "node:zlib";
 import { codeIndexOf, referenceOfNumber } from "../../../protocol/codec/follow-up.ts";
+import { isRejection } from "../../../protocol/ledger/payments/receipt-codes.ts";
 import { readExecutedHeights } from "../../chain/payment-lookup.ts";
 import { parseDate } from "../../iso20022/field-validation.ts";
 import type { FollowUpKind } from "../../iso20022/message-type.ts";
@@ -14,11 +15,11 @@ import { uuidFromBytes } from "../../iso20022/uetr.ts";
 import { runTask, type Task, wait } from "../../runtime/tasks.ts";
 import { nameOfSequence } from "../../search/follow-ups.ts";
 import { ownerOf } from "../../search/known-payment.ts";
-import { findOriginals, type Quote } from "../../search/originals.ts";
+import { findOriginals, keysOfQuote, type Original, type Quote } from "../../search/originals.ts";
 import { awaitNewestBlock } from "../../search/scan.ts";
+import type { FoundPayment } from "../../store/idempotency-store.ts";
 import { isDone } from "../../store/message-state.ts";
-import { type PreparedFile, type Route, type SubmissionAttempt, searchScopeOf } from "../attempt.ts";
-import { wasSettled } from "../idempotency.ts";
+import { awaitBlocks, type PreparedFile, type Route, type SubmissionAttempt, searchScopeOf } from "../attempt.ts";
 import type { RecordedFile } from "../routes/ledger.ts";
 import { type FileResult, NOT_EXECUTED_YET, unavailable } from "../submission-results.ts";
 import { judgeAnswers, judgeRecalls } from "./recalls.ts";
@@ -65,23 +66,37 @@ export async function acceptFollowUps(
 }
 
 async function findAll(attempt: SubmissionAttempt, kind: FollowUpKind, { checked }: PreparedFile) {
-  const { options, institution, transfer } = attempt;
+  const { institution, transfer } = attempt;
   const scope = searchScopeOf(attempt);
   const quotes = checked.payments.map(({ transaction, creditorAccount }): Quote => {
     const quoted = { ...originalOf(transfer.group, transaction), date: parseDate(transaction.originalDate ?? "") };
     if (kind === "recall") return { ...quoted, sender: institution };
     return { ...quoted, debtorAgent: transaction.creditorAgent, sender: ownerOf(attempt, creditorAccount)! };
   });
-  // A payment that this gateway has accepted may be on its way into a block.
-  for (const { uetr, transactionId, endToEndId, instructionId, messageId } of kind === "recall" ? quotes : []) {
-    const references =
-      (transactionId ?? endToEndId ?? instructionId) ? { transactionId, endToEndId, instructionId } : { messageId };
-    const stored = uetr === undefined ? await options.store.search(institution, references) : [];
-    const questions = stored.map(({ file, at }) => ({ uetr: file.payments[at]!.uetr, since: options.now() }));
-    if (!(await wasSettled({ ...scope, books: undefined, awaitsPending: true }, questions))) return undefined;
-  }
+  const isOnItsWay = kind === "recall" ? await awaitAccepted(attempt, quotes) : [];
   const found = await findOriginals(scope, kind === "recall" ? "sent" : "received", quotes);
-  return found && new Map(checked.payments.map(({ index }, at) => [index, { quote: quotes[at]!, found: found[at]! }]));
+  const looksUnpaid = (one: Original) => typeof one === "string" || isRejection(one.code);
+  if (found === undefined || found.some((one, at) => isOnItsWay[at] && looksUnpaid(one))) return undefined;
+  return new Map(checked.payments.map(({ index }, at) => [index, { quote: quotes[at]!, found: found[at]! }]));
+}
+
+/** Waits for the blocks of the quoted payments that this gateway has accepted. Returns which still have none. */
+async function awaitAccepted(attempt: SubmissionAttempt, quotes: readonly Quote[]): Promise<readonly boolean[]> {
+  const accepted: (readonly FoundPayment[])[] = [];
+  for (const quote of quotes) accepted.push(await findAccepted(attempt, quote));
+  const listOpen = () => accepted.map((some) => some.some(({ file }) => !isDone(file.parts)));
+  await awaitBlocks(attempt.options, () => !listOpen().includes(true));
+  return listOpen();
+}
+
+async function findAccepted(attempt: SubmissionAttempt, quote: Quote): Promise<readonly FoundPayment[]> {
+  const { uetr, transactionId, endToEndId, instructionId, messageId } = quote;
+  const references =
+    (transactionId ?? endToEndId ?? instructionId) ? { transactionId, endToEndId, instructionId } : { messageId };
+  const queries = uetr === undefined ? [references] : keysOfQuote(searchScopeOf(attempt), quote);
+  const stored = await Promise.all(queries.map((query) => attempt.options.store.search(attempt.institution, query)));
+  // A recall is recorded with the references that it quotes.
+  return stored.flat().filter(({ file, at }) => file.payments[at]!.kind !== attempt.transfer.type.kind);
 }
 
 /** Resolves when no other document of this gateway follows up the first original, and keeps it so until `done`. */
@@ -102,7 +117,7 @@ function withNumbers(kind: FollowUpKind, prepared: PreparedFile): PreparedFile {
   const payments = prepared.checked.payments.map((payment): Payment => {
     const { tie, transaction } = payment;
     const codeIndex = codeIndexOf(kind === "answer" ? transaction.status : transaction.reasonCode);
-    if (tie === undefined) return { ...payment, codeIndex };
+    if (tie?.followUps === undefined) return { ...payment, codeIndex };
     const { sequence } = tie;
     const number = (last.get(nameOfSequence(sequence)) ?? tie.followUps) + 1;
     last.set(nameOfSequence(sequence), number);

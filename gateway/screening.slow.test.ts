@@ -6,6 +6,7 @@ import { afterAll, expect, onTestFinished, test, vi } from "vitest";
 import { listenLocally } from "../lib/testing/free-port.ts";
 import { parseMessage, readRecord } from "../protocol/codec/payment-message.ts";
 import { unwrap } from "../protocol/codec/testing/unwrap.ts";
+import { failLookups } from "../testkit/virtual-time/lying-proxy.ts";
 import { MAX_ANSWER_BYTES, TIMED_OUT } from "./screening/connection.ts";
 import { type ScreeningRequest, screeningRequest } from "./screening/schema.ts";
 import { watchScreening } from "./screening/watch.ts";
@@ -42,7 +43,7 @@ const service = createServer(async (request, response) => {
 const port = await listenLocally(service);
 afterAll(() => service.close().closeAllConnections());
 
-async function start(behaviour: Behaviour, hook = {}, volume = "data") {
+async function start(behaviour: Behaviour, hook = {}, volume = "data", bank = {}) {
   [behave, requests] = [behaviour, []];
   const screening = {
     url: `http://127.0.0.1:${port}/`,
@@ -50,7 +51,7 @@ async function start(behaviour: Behaviour, hook = {}, volume = "data") {
     ...hook,
   };
   await it.restart({
-    institutions: BANKS.map((each) => ({ bic: each, keyFile: join(it.folder, each), screening })),
+    institutions: BANKS.map((each) => ({ bic: each, keyFile: join(it.folder, each), screening, ...bank })),
     dataDir: join(it.folder, volume),
   });
 }
@@ -233,6 +234,42 @@ test("a transfer between banks is screened, and a return with the UETR and the p
   expect(requests.at(-1)?.subjects).toMatchObject([
     { uetr: uetrAt(1), originalDetails: expect.stringContaining("Listed Ltd") },
   ]);
+});
+
+test("a return that cannot be added up is screened with what is known of its original", async () => {
+  await start(answering(), {}, "data", { allowUnknownOriginals: true });
+  await it.settle();
+  await it.swarm.forget();
+  await send(writeFile({ payments: [{ debtorName: "Listed Ltd" }] }));
+  await it.settle();
+  const returns = [{ transactionId: "TX-1" }, { uetr: uetrAt(9) }].map((quote) => ({ ...quote, amount: "1.00" }));
+  await send(writeReturn(returns), { "x-institution": "QSWDSESSXXX" });
+  expect(requests.at(-1)?.subjects).toMatchObject([
+    { uetr: uetrAt(1), originalDetails: expect.stringContaining("Listed Ltd") },
+    { uetr: uetrAt(9) },
+  ]);
+});
+
+test("the desk sees the original's parties of a held return, and no verdict that was made without them", async () => {
+  await start(answering());
+  await send(writeFile({ payments: [{ debtorName: "Listed Ltd" }] }));
+  await it.settle();
+  behave = answering("hold");
+  await send(writeReturn({ uetr: uetrAt(1), amount: "1.00" }), { "x-institution": "QSWDSESSXXX" });
+  const readHold = async () => (await (await it.get("/desk/holds", "QSWDSESSXXX")).json()).holds[0];
+  expect((await readHold()).originalDetails).toContain("Listed Ltd");
+  it.swarm.scriptAll(failLookups);
+  expect((await readHold()).screening).toBeUndefined();
+});
+
+test("a suspension ends a held payment, so that the desk has nothing to reject", async () => {
+  await start(answering("hold"));
+  await send(writeFile());
+  await it.settle();
+  expect(it.swarm.pending()).toHaveLength(1);
+  await it.swarm.validator.govern({ kind: "suspend-institution", bic });
+  for (const _ of [1, 2]) await it.settle();
+  expect([(await it.statusOf()).status, it.swarm.pending()]).toEqual(["RJCT", []]);
 });
 
 test("concurrent documents share a request, and a large file is split", async () => {

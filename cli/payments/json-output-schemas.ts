@@ -168,6 +168,7 @@ export const holdsSchema = z.object({
         since: text("When it was held."),
         deadline: text("When it is rejected without a decision."),
         details: text("XML of its parties and remittance.").optional(),
+        originalDetails: text("The same of the payment that a return sends back.").optional(),
         screening: z.object(screeningResult).optional().meta({ description: "What the service answers now." }),
       }),
     )

@@ -49,19 +49,21 @@ export async function listHolds(
       ...describePending(scope.directory, payment),
       messageId,
       details: subject?.details,
+      originalDetails: subject?.originalDetails,
       screening: results[at],
     };
   });
   return jsonResponse({ holds, next: page.next });
 }
 
-/** Leaves out the payments whose private fields are not served. */
+/** Leaves out the payments whose private fields are not served, and returns whose original cannot be read now. */
 async function readSubjects(scope: SearchScope, payments: readonly PendingPayment[]) {
   const found: { payment: PendingPayment; messageId: string; subject: ReturnType<typeof paymentSubject> }[] = [];
   await forEachConcurrently(await withPayloads(scope, payments), async ({ record, pending, fields }) => {
     if (fields === undefined) return;
     const { uetr, amount, currency, debtor: debtorAccount, creditor: creditorAccount } = record;
     const tie = await readTie(scope, record);
+    if (tie === "unknown") return;
     const terms = { uetr: uuidFromBytes(uetr), amount: BigInt(amount), currency, debtorAccount, creditorAccount, tie };
     const subject = paymentSubject(scope.directory, terms, fields, fields);
     found.push({ payment: pending!, messageId: fields.messageId, subject });
@@ -72,10 +74,11 @@ async function readSubjects(scope: SearchScope, payments: readonly PendingPaymen
 /** Finds the original of a return, which was screened with it. */
 async function readTie(scope: SearchScope, record: PaymentRecord) {
   const key = originalKeyOf(record);
-  const found =
-    key && (await findOnAnyRoute(scope, "received", { uetr: uuidFromBytes(key) }, ownerOf(scope, record.creditor)));
-  if (typeof found !== "object") return undefined;
-  return { sequence: sequenceOf(found, "return"), fields: (await withFields(scope, found))?.fields, followUps: 0 };
+  if (key === undefined) return undefined;
+  const found = await findOnAnyRoute(scope, "received", { uetr: uuidFromBytes(key) }, ownerOf(scope, record.creditor));
+  if (typeof found === "string") return undefined;
+  const original = found && (await withFields(scope, found));
+  return original ? { sequence: sequenceOf(original, "return"), fields: original.fields } : "unknown";
 }
 
 export async function decideHold(

@@ -17,6 +17,7 @@ const hold = pendingPayment
   .extend({
     messageId: z.string().optional(),
     details: z.string().optional().describe("XML of parties and remittance; absent while no validator serves it"),
+    originalDetails: z.string().optional().describe("The same of the payment that a return sends back"),
     screening: result.optional().describe("What the service answers now"),
   })
   .meta({ id: "Hold" });

@@ -3,25 +3,33 @@ import { statedUetrOf } from "../../protocol/codec/stated-uetr.ts";
 import { currencyByNumber } from "../../protocol/ledger/accounts/currencies.ts";
 import type { Directory } from "../chain/participant-directory.ts";
 import { formatMinorUnits } from "../iso20022/money.ts";
+import type { Transaction } from "../iso20022/pacs008/types.ts";
 import type { Payment } from "../iso20022/pacs008/validation.ts";
 import type { PrivateFields } from "../iso20022/private-fields.ts";
 import { isUetr, uuidFromBytes, uuidToBytes } from "../iso20022/uetr.ts";
 import type { Subject } from "./schema.ts";
 
+const uetrBehind = (key: Uint8Array) => uuidFromBytes(statedUetrOf(key));
+const ownUetr = (key: string) => (isUetr(key) ? key : uetrBehind(uuidToBytes(key)));
+
 /** Describes a payment to the service, alike from its document and from the chain. */
 export function paymentSubject(
   { accounts, institutions }: Directory,
   payment: Pick<Payment, "uetr" | "amount" | "currency" | "debtorAccount" | "creditorAccount" | "tie">,
-  fields: Pick<PrivateFields, "endToEndId" | "instructingAgent" | "instructedAgent" | "terms" | "parties">,
+  fields: Pick<
+    PrivateFields,
+    "endToEndId" | "instructingAgent" | "instructedAgent" | "terms" | "parties" | "statedUetr"
+  > &
+    Partial<Pick<Transaction, "originalUetr">>,
   { version: message, groupDetails = "" }: Pick<PrivateFields, "version" | "groupDetails">,
   scheme?: string,
 ): Subject & { readonly kind: "payment" } {
   const ownerOf = (account: number) => institutions.get(accounts.get(account)?.institution ?? -1)?.bic ?? "";
   const { code: currency = "XXX", digits = 0 } = currencyByNumber(payment.currency) ?? {};
   const { tie } = payment;
-  const key = tie?.sequence.original;
-  const uetr =
-    key || !isUetr(payment.uetr) ? uuidFromBytes(statedUetrOf(key ?? uuidToBytes(payment.uetr))) : payment.uetr;
+  const uetr = tie
+    ? uetrBehind(tie.sequence.original)
+    : (fields.originalUetr ?? fields.statedUetr ?? ownUetr(payment.uetr));
   const originalDetails = tie?.fields && tie.fields.terms + tie.fields.parties;
   const { endToEndId, instructingAgent, instructedAgent } = fields;
   const amount = formatMinorUnits(payment.amount, digits);

@@ -13,6 +13,7 @@ import type { OriginalPayment } from "../iso20022/original-payment.ts";
 import type { PaymentKeys } from "../iso20022/payment-keys.ts";
 import { debtorAgentIn } from "../iso20022/private-fields.ts";
 import { uuidFromBytes } from "../iso20022/uetr.ts";
+import { OVERRIDING_REASONS } from "../submission/idempotency.ts";
 import { forEachConcurrently } from "../submission/reconciliation.ts";
 import { findByKey, type Lookup } from "./by-key.ts";
 import { isTransfer, type KnownPayment, type SearchScope, type Side } from "./known-payment.ts";
@@ -218,11 +219,13 @@ async function behindCopy(scope: SearchScope, found: Original): Promise<Original
   const described = found.code === REFUSED ? await withFields(scope, found) : found;
   const other = reference ? await findOnAnyRoute(scope, "sent", { reference: uuidFromBytes(reference) }) : "none";
   if (described === undefined || other === undefined) return undefined;
-  const hasSettled = found.code === receiptCode("duplicate-payment") || described.fields?.reason?.code === "DU03";
+  const refusal = described.fields?.reason?.code;
+  const hasSettled = found.code === receiptCode("duplicate-payment") || refusal === OVERRIDING_REASONS.settled.code;
   const isCopy = hasSettled || found.code === receiptCode("duplicate-pending");
   if (isLive(other) && (isCopy || isNear(valueDate, other.record.valueDate))) return other;
-  if (found.code === receiptCode("forgotten-date")) return withUetr;
-  return hasSettled ? "forgotten" : found;
+  const mayHaveSettled =
+    found.code === receiptCode("forgotten-date") || refusal === OVERRIDING_REASONS["no-longer-known"].code;
+  return hasSettled || mayHaveSettled ? "forgotten" : found;
 }
 
 /** Returns whether a bank other than the quoted one has paid under this UETR; undefined if that is not known. */

@@ -399,7 +399,7 @@ describe("a recall", () => {
     now += 6 * DAY;
     await it.swarm.forget(now);
     await startGateway();
-    await pay([{ endToEndId: "E-1", date: utcDayOf(morning) }], "COPY");
+    await pay([{ endToEndId: "E-1", date: utcDayOf(morning) }, { amount: "1.00" }], "COPY");
     expect(await recall([first, { transactionId: "TX-1" }, { endToEndId: "E-1" }])).toBe(
       "forwarded forwarded forwarded",
     );

@@ -11,6 +11,7 @@ import {
 import { type BookAccount, type Booking, type BusinessDates, bookRange } from "../protocol/ledger/payments/bookings.ts";
 import { businessDayAt } from "../protocol/ledger/payments/business-days.ts";
 import { verifyRange } from "../protocol/ledger/proofs/block-range.ts";
+import type { RangeBlock } from "../protocol/ledger/proofs/block-range-codec.ts";
 import { verifyBalances } from "../protocol/ledger/proofs/proven-balances.ts";
 import { decodeHandover, type Handover } from "../protocol/ledger/proofs/settlement-proof-codec.ts";
 import type { Ancestor, ExportedChain } from "./chain.ts";
@@ -38,6 +39,37 @@ export interface Cursor {
   /** By the ledger's account index. */
   readonly accounts: readonly CursorAccount[];
   readonly dates: BusinessDates;
+  /** Each currency's newest closings, oldest first, which a restore may undo. */
+  readonly closings?: readonly ClosedDay[];
+}
+
+/** `date`, yyyymmdd, was the currency's business day below `height`. */
+interface ClosedDay {
+  readonly currency: string;
+  readonly date: number;
+  readonly height: number;
+}
+
+/** A day closes while its date is today somewhere, so after three more closings it is over under every calendar. */
+const keptClosings = 3;
+
+function closingsAfter(before: Cursor | undefined, blocks: readonly RangeBlock[]): readonly ClosedDay[] {
+  const added = blocks.flatMap(({ height, closings }) =>
+    closings.map(({ currency, date }) => ({ currency, date, height })),
+  );
+  const byCurrency = Map.groupBy([...(before?.closings ?? []), ...added], ({ currency }) => currency);
+  return [...byCurrency.values()].flatMap((days) => days.slice(-keptClosings));
+}
+
+/** Returns the days as they were at a height. The blocks above may have had another calendar, or more currencies. */
+function daysAt({ accounts, dates, closings = [] }: Cursor, height: number): Pick<Cursor, "dates" | "closings"> {
+  const currencies = new Set(accounts.filter(({ openedAt }) => openedAt <= height).map(({ currency }) => currency));
+  const dateOf = (currency: string) =>
+    closings.find((day) => day.currency === currency && day.height > height)?.date ?? dates[currency]!;
+  return {
+    dates: Object.fromEntries([...currencies].map((currency) => [currency, dateOf(currency)])),
+    closings: closings.filter((day) => day.height <= height),
+  };
 }
 
 /** The part of a `GetBlockRangeResponse` that proves bookings. */
@@ -153,6 +185,7 @@ export function advance(before: Cursor | undefined, response: RangeResponse, cha
     trusted: storedSet(proven.trusted.height > anchor.height ? proven.trusted : anchor),
     accounts: move(accounts, bookings, 1),
     dates: books.dates,
+    closings: closingsAfter(before, proven.range.blocks),
   };
   const { rootHeight, time } = proven.range.proof.header;
   return { kind: "advanced", after, bookings, head: { height: rootHeight, time } };
@@ -184,8 +217,7 @@ export function planRestore(before: Cursor, chain: ExportedChain): Restore | Ref
       );
     const ancestors = [...chain.ancestors.slice(0, i + 1), ...own.slice(at + 1)];
     const to = { chainId, genesisTime: genesis.time, ancestors, height, trusted: storedSet(chain.anchor) };
-    // If the lost blocks closed a day, the restored chain's first block closes it again.
-    return { kind: "restore", before, to: { ...to, ...startOf(before), dates: before.dates } };
+    return { kind: "restore", before, to: { ...to, ...startOf(before), ...daysAt(before, height) } };
   }
   return refuse(`the sink holds chain ${before.chainId}, from which chain ${chainId} is not known to descend`);
 }

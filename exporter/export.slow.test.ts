@@ -4,6 +4,7 @@ import { PGlite } from "@electric-sql/pglite";
 import { afterAll, expect, onTestFinished, test, vi } from "vitest";
 import { listenLocally } from "../lib/testing/free-port.ts";
 import { temporaryFolder } from "../lib/testing/temporary-folder.ts";
+import { codeIndexOf, referenceOfNumber } from "../protocol/codec/follow-up.ts";
 import type { BlockRange } from "../protocol/ledger/proofs/block-range-codec.ts";
 import { newReference } from "../protocol/ledger/testing/chain.ts";
 import { settleFirstCycle } from "../protocol/ledger/testing/netting.ts";
@@ -16,10 +17,12 @@ import {
   settingsFor,
 } from "../validator/archive/testing/archive-fixture.ts";
 import { BlockPrunedError } from "../validator/driver/service-interfaces.ts";
+import { signerNamed } from "../validator/driver/testing/payment-messages.ts";
 import { createSwarm } from "../validator/driver/testing/swarm.ts";
 import { allSettled } from "../validator/driver/testing/swarm-helpers.ts";
 import { connectSources } from "./connect-sources.ts";
 import { createExport, maxIdleBlocks } from "./export.ts";
+import { recordsOf } from "./kafka/record.ts";
 import { createPostgresSink } from "./postgres/sink.ts";
 import { CursorMovedError, type Sink, SinkRefusedError } from "./sink.ts";
 import { exportedChain } from "./testing/ranges.ts";
@@ -71,9 +74,9 @@ test("a netting cycle books each net against the outside", async () => {
   await exportOf(sinkOf("nets"), [served]).catchUp();
   await expectLedgerBalances("nets", served);
   const nets = "nets.account_statement where kind = 'netting' and counterparty = 'OUTSIDE'";
-  expect(await rows(`select bic, debit, credit from ${nets} order by number`)).toEqual([
-    [institution, "7.50", "0.00"],
-    ["QSWBUS33XXX", "0.00", "7.50"],
+  expect(await rows(`select bic, debit, credit, cycle from ${nets} order by number`)).toEqual([
+    [institution, "7.50", "0.00", "retail/1"],
+    ["QSWBUS33XXX", "0.00", "7.50", "retail/1"],
   ]);
 });
 
@@ -93,14 +96,62 @@ test("the views show exact major units, and the bookings cannot be changed", asy
     ["customer-transfer", "QSWBUS33XXX", "10.50", "999989.50"],
     ["withdraw", "OUTSIDE", "0.01", "999989.49"],
   ]);
-  const totals = `select value_date::text, entries, debits from views.daily_totals ${own} and currency = 'EUR'`;
-  expect(await rows(totals)).toEqual([["2026-01-01", 3, "10.51"]]);
+  const totals = `select value_date::text, entries, debits, credits from views.daily_totals ${own} and currency = 'EUR'`;
+  expect(await rows(totals)).toEqual([["2026-01-01", 2, "10.51", "0.00"]]);
   const payment = `select booked_at, amount from views.journal where uetr = '${Buffer.from(uetr).toString("hex")}'`;
   expect(await rows(payment)).toEqual([[new Date("2026-01-01T00:00:02Z"), "10.50"]]);
   for (const sql of ["delete from views.bookings", "truncate views.bookings", "update views.bookings set height = 1"])
     await expect(rows(sql)).rejects.toThrow("append-only");
   await rows("insert into views.export_migrations values (99)");
   await expect(exportOf(sinkOf("views"), [served]).catchUp()).rejects.toThrow(SinkRefusedError);
+});
+
+/** Closes the euro's first day, a Thursday, at noon, and lets the evening come. Monday's is the next. */
+function closeForWeekend({ chain }: ServedChain): void {
+  const days = [1, 5].map((day) => ({ date: 2026_01_00 + day, closesAt: Date.UTC(2026, 0, day, 12) }));
+  chain.execute([], [{ kind: "set-calendar", currency: "EUR", days }]);
+  chain.wait(18 * 3_600_000);
+}
+
+test("SQL and Kafka give a return its business day, its reason, and the UETR and key of its original", async () => {
+  const served = await serveChain();
+  const [uetr, key] = [4, 6].map((version) => `7d3c5a10-0000-${version}000-8000-000000000001`);
+  const original = Buffer.from(key!.replaceAll("-", ""), "hex");
+  served.pay("cover", { terms: { type: "institution-transfer", uetr: original } });
+  closeForWeekend(served);
+  const back = { type: "return", debtor: 2, creditor: 0, occurrence: 0 } as const;
+  const reference = referenceOfNumber({ ...back, original }, 1);
+  const terms = { ...back, reference, number: 1, codeIndex: codeIndexOf("AC04") };
+  served.pay("back", { institution: 1, signer: signerNamed("payee"), terms });
+  const sink = sinkOf("tied");
+  const commit = vi.spyOn(sink, "commit");
+  await exportOf(sink, [served]).catchUp();
+  const columns = "value_date::text, payment_key, original_key, return_reason";
+  expect(await rows(`select ${columns} from tied.journal where uetr = '${uetr}' order by number`)).toEqual([
+    ["2026-01-01", key, null, null],
+    ["2026-01-05", expect.any(String), key, "AC04"],
+  ]);
+  expect(commit.mock.calls.flatMap(([{ bookings, after }]) => recordsOf(bookings, after)).slice(-2)).toMatchObject([
+    { valueDate: "2026-01-01", uetr, paymentKey: key, exponent: 2 },
+    { valueDate: "2026-01-05", uetr, originalKey: key, returnReason: "AC04" },
+  ]);
+});
+
+test("a restore also undoes the days of a lost calendar and of a lost currency", async () => {
+  const live = await serveChain();
+  live.pay("kept");
+  const restored = await serveChain(createSignedChain(...restorePoint(live.chain.ledger(), "later", 19 * 3_600_000)));
+  closeForWeekend(live);
+  live.chain.execute([], [opening("JPY")]);
+  await exportOf(sinkOf("days"), [live]).catchUp();
+  restored.pay("in the evening");
+  restored.chain.wait(24 * 3_600_000);
+  restored.chain.execute([], [opening("JPY")]);
+  await exportOf(sinkOf("days"), [restored]).catchUp();
+  expect(await rows("select currency, value_date::text from days.journal order by number desc limit 2")).toEqual([
+    ["JPY", "2026-01-02"],
+    ["EUR", "2026-01-01"],
+  ]);
 });
 
 test("neither a second exporter nor a lost answer to a commit books twice", async () => {
@@ -190,6 +241,10 @@ test("a restored chain needs consent to open a sink, and a settled block to reve
   restored.chain.skip(1);
   await catchUp();
   await expectLedgerBalances("consent", restored);
+  expect(await rows("select entries, debits, credits from consent.daily_totals")).toEqual([
+    [1, "0.01", "0.00"],
+    [1, "0.00", "0.01"],
+  ]);
 });
 
 test("books that are ahead, behind, empty or two restores old all reach the restored balances", async () => {

@@ -102,10 +102,12 @@ cross join lateral (values
 join accounts a on a.id = side.account
 join accounts other on other.id = side.other;
 
+-- As in a statement, the balances of genesis are no entries, and neither is what a restore has undone.
 create view daily_totals as
-select value_date, bic, currency, account, count(*) as entries,
-  sum(debit) as debits, sum(credit) as credits, sum(credit - debit) as net
-from account_statement group by 1, 2, 3, 4 order by 1, 2, 3, 4;
+select value_date, bic, currency, account, sum(case when reversal then -1 else 1 end) as entries,
+  sum(case when reversal then -credit else debit end) as debits,
+  sum(case when reversal then -debit else credit end) as credits, sum(credit - debit) as net
+from account_statement where height > 0 and debit + credit > 0 group by 1, 2, 3, 4 order by 1, 2, 3, 4;
 `;
 
 /** Version n is the result of the first n scripts. A released script never changes. */

@@ -99,8 +99,10 @@ async function postgresBooks(schema: string) {
   const [counts] = await postgres.query(`select count(*) filter (where not reversal)::int as bookings,
     count(*) filter (where reversal)::int as reversals,
     (count(uetr) - count(distinct uetr) - count(uetr) filter (where reversal))::int as duplicates from ${schema}.bookings`);
+  const changes = `select bic, net from ${schema}.daily_totals
+    union all select bic, credit from ${schema}.account_statement where height = 0`;
   const sums = await postgres.query(`select bic, (100 * sum(net))::bigint as cents, sum(net) = balance as agrees
-    from ${schema}.daily_totals join ${schema}.balances using (bic) group by bic, balance`);
+    from (${changes}) changes join ${schema}.balances using (bic) group by bic, balance`);
   expect(sums.filter(({ agrees }) => !agrees)).toEqual([]);
   return { ...counts, balances: banks.map((bic) => BigInt(sums.find((row) => row.bic === bic).cents)) };
 }

@@ -144,6 +144,10 @@ export function createSignedChain(
     ledger: () => ledger,
     now: () => time,
     execute,
+    /** Delays the next block. Unlike after `skip`, that closes the days which have ended. */
+    wait(ms: number): void {
+      time += ms;
+    },
     /** Adds empty blocks, at least one, and lets days pass. */
     skip(count: number, days = 0): void {
       const content = unwrap(decodeSnapshot(ledger.snapshot()));

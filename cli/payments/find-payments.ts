@@ -60,8 +60,7 @@ async function readPages(
     found.next = page.next;
     found.note ??= page.note;
     if (page.next === undefined || found.payments.length >= limit || performance.now() > endsAt) return found;
-    if (!output.json)
-      output.error(`${found.payments.length} found; searching before block ${Number.parseInt(page.next, 10) + 1} …`);
+    if (!output.json) output.error(`${found.payments.length} found; searching on with --after ${page.next} …`);
   }
 }
 
@@ -72,10 +71,11 @@ const money = ({ amount, currency }: Pick<Found, "amount" | "currency">) =>
 const words = (...parts: readonly (string | undefined)[]) => parts.filter(Boolean).join(" ");
 
 function rowsOf(payment: Found): string[][] {
-  const { direction, type, from, to = "–", status, reason, settlementDate = "–", followUps } = payment;
+  const { direction, type, from, to = "–", status, reason, date = "–", followUps } = payment;
   const party = direction === "sent" ? `to ${to}` : `from ${from}`;
   const detail = reason?.code ?? payment.creditorStatus ?? payment.returnReason ?? payment.cycle;
-  const reference = payment.transactionId ?? payment.endToEndId ?? payment.messageId ?? "–";
+  // With a line end, the other bank could write rows of its own.
+  const reference = (payment.transactionId ?? payment.endToEndId ?? payment.messageId ?? "–").replace(/\s/g, " ");
   const uetr = payment.statedUetr ?? payment.uetr;
   const later = followUps?.map((one) => [
     one.date ?? "–",
@@ -87,7 +87,7 @@ function rowsOf(payment: Found): string[][] {
     "",
   ]);
   return [
-    [settlementDate, type, party, money(payment), words(status, detail), reference, uetr],
+    [date, type, party, money(payment), words(status, detail), reference, uetr],
     ...(later ?? [["", "  history unknown", "", "", "", "", ""]]),
   ];
 }

@@ -135,6 +135,7 @@ export const paymentsResultSchema = z.object({
         status: text("`ACSC` settled or delivered, `ACSP` or `PDNG` open, `RJCT` rejected."),
         reason: reason.optional().meta({ description: "Why it was rejected." }),
         creditorStatus: optional("`ACWP` if its receiver accepted it without posting it."),
+        date: optional("Business date of its status."),
         settlementDate: optional("Business date on which it was booked."),
         cycle: optional("The cycle that settled it off the ledger."),
         original: optional("Key of the payment that it returns or recalls."),

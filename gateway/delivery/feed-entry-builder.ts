@@ -15,8 +15,7 @@ import { deriveMessageId, messageIdFor } from "../iso20022/envelope.ts";
 import { agentName, formatTime } from "../iso20022/field-validation.ts";
 import { type Output, reportOutput, writeDelivery } from "../iso20022/output.ts";
 import type { PaymentKeys } from "../iso20022/payment-keys.ts";
-import { readPrivateFields } from "../iso20022/private-fields.ts";
-import { isDeliverable, usualVersionOf } from "../iso20022/received-fields.ts";
+import { readReceivedFields, usualVersionOf } from "../iso20022/received-fields.ts";
 import { isUetr, uuidFromBytes } from "../iso20022/uetr.ts";
 import type { SettledPayment } from "../iso20022/writers/delivery.ts";
 import type { StatusReport } from "../iso20022/writers/pacs002-status.ts";
@@ -174,8 +173,7 @@ export function toSettledPayment(
   directory: Directory,
 ): SettledPayment {
   const { type = "customer-transfer" } = record;
-  const read = item && readPrivateFields(item.content);
-  const fields = read && isDeliverable(read, type) ? read : undefined;
+  const fields = item && readReceivedFields(item.content, type);
   const creditorAccount = directory.accounts.get(record.creditor);
   return {
     version: fields?.version ?? usualVersionOf(type),

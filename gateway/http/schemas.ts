@@ -26,7 +26,7 @@ const cursorGone = problem
   .extend({ from: text("Cursor to resume from"), restoredHeight: z.int().optional() })
   .meta({ id: "CursorGone" });
 
-const date = z.string().regex(/^\d{4}-\d\d-\d\d$/);
+export const date = z.string().regex(/^\d{4}-\d\d-\d\d$/);
 const waiting = z.object({
   waitsFor: z
     .enum(["decision", "funds", "date", "review"])

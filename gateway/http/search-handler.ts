@@ -5,7 +5,7 @@ import { TOO_MANY_UNREAD } from "../api/status-query-handlers.ts";
 import { parseDate } from "../iso20022/field-validation.ts";
 import { type HttpResponse, jsonResponse, problem, retryLater } from "../runtime/http-responses.ts";
 import { searchPayments } from "../search/desk-search.ts";
-import { describeFollowUps, describePayment } from "../search/history.ts";
+import { dateOf, describeFollowUps, describePayment } from "../search/history.ts";
 import { isTransfer } from "../search/known-payment.ts";
 import { findOnAnyRoute } from "../search/originals.ts";
 import { forEachConcurrently } from "../submission/reconciliation.ts";
@@ -24,15 +24,15 @@ export async function getSearchResponse(exchange: Exchange, query: SearchQuery):
   if (query.date !== undefined && parseDate(query.date) === undefined) return problem(400, "`date`: too early");
   // A scan holds as many payloads as a file.
   if (!exchange.takeFile(Number.POSITIVE_INFINITY)) return TOO_MANY_UNREAD;
-  const [height, skip] = query.after?.split(".").map(Number) ?? [];
-  const after = height === undefined ? undefined : { height, skip: skip! };
+  const [height, position] = query.after?.split(".").map(Number) ?? [];
+  const after = height === undefined ? undefined : { height, position };
   const page = await searchPayments(scope, { ...query, counterparty, after });
   if (page === undefined) return NO_SOURCE;
   const payments: object[] = [];
   await forEachConcurrently([...page.payments.entries()], async ([at, payment]) => {
     payments[at] = await describePayment(scope, payment);
   });
-  const next = page.next && `${page.next.height}.${page.next.skip}`;
+  const next = page.next && [page.next.height, page.next.position ?? []].flat().join(".");
   return jsonResponse({ payments, next, note: page.hasGaps ? GAPS : undefined });
 }
 
@@ -47,5 +47,7 @@ export async function withFollowUps({ gateway, caller }: Exchange, status: HttpR
   const isSent = sent === undefined || (typeof sent === "object" && sent.code === 0);
   const payment = isSent ? sent : await findOnAnyRoute(scope, "received", keys);
   if (typeof payment !== "object" || !isTransfer(payment.record)) return status;
-  return jsonResponse({ ...body, followUps: await describeFollowUps(scope, payment) });
+  // A status from the ledger's keys alone lacks the currency, and so the date.
+  const settlementDate = body.payments ? undefined : (body.settlementDate ?? dateOf(scope, payment));
+  return jsonResponse({ ...body, settlementDate, followUps: await describeFollowUps(scope, payment) });
 }

@@ -1,6 +1,6 @@
 /** The operation that finds a bank's payments. */
 import { z } from "zod";
-import { amount, describeResponse, followUps, lookupErrors, paymentStatus } from "./schemas.ts";
+import { amount, date, describeResponse, followUps, lookupErrors, paymentStatus } from "./schemas.ts";
 
 const text = (description: string) => z.string().describe(description);
 
@@ -17,6 +17,7 @@ const foundPayment = paymentStatus
     to: text("BIC; absent if it was refused before it had a receiver").optional(),
     amount: amount.optional(),
     currency: text("ISO 4217").optional(),
+    date: date.optional().describe("Business date of its status"),
     height: z.int().optional(),
     original: text("For a return or notice: the key of the payment that it follows up").optional(),
     returnReason: text("ExternalReturnReason1Code").optional(),
@@ -40,7 +41,7 @@ const querystring = z.strictObject({
   direction: z.enum(["sent", "received"]).optional(),
   after: z
     .string()
-    .regex(/^\d{1,15}\.\d{1,6}$/, "must be the `next` of a page")
+    .regex(/^\d{1,15}(\.\d{1,15})?$/, "must be the `next` of a page")
     .optional()
     .describe("`next` of the previous page"),
   limit: z.coerce.number().int().min(1).max(200).default(50),

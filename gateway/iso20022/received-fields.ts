@@ -8,7 +8,7 @@ import { codeUnitsOf, GREATER_THAN, isAt, LESS_THAN, SLASH } from "./code-units.
 import { NOT_XML } from "./escape.ts";
 import { ORDER_TYPES, orderTypeOf } from "./message-table.ts";
 import { namespaceOf, type Version, versionOf } from "./pacs008/types.ts";
-import type { PrivateFields } from "./private-fields.ts";
+import { type PrivateFields, readPrivateFields } from "./private-fields.ts";
 import { childAt, type Element, treeOf } from "./schema-element-tree.ts";
 import { CURRENCY } from "./tokenizers/tag.ts";
 
@@ -53,7 +53,7 @@ const UNKNOWN_ENTITY = /&(?!amp;|lt;|gt;|quot;|#13;)/;
  * True if the fields are of a message that fits the record's type, and their XML is well-formed and has only elements
  * that the schema has at their place. Their order and texts are not checked.
  */
-export function isDeliverable(fields: PrivateFields, recordType: RecordType): boolean {
+function isDeliverable(fields: PrivateFields, recordType: RecordType): boolean {
   const layout = layoutOf(fields.version);
   if (layout?.recordType !== recordType) return false;
   const { instructionId = "", endToEndId = "", transactionId = "", clearingSystemReference = "" } = fields;
@@ -66,6 +66,12 @@ export function isDeliverable(fields: PrivateFields, recordType: RecordType): bo
       : isFragment(fields.terms, layout.transaction, "terms")) &&
     isFragment(fields.parties, layout.transaction, "parties")
   );
+}
+
+/** Reads the fields that another bank wrote; undefined unless they are deliverable. */
+export function readReceivedFields(content: Uint8Array, recordType: RecordType = "customer-transfer") {
+  const fields = readPrivateFields(content);
+  return fields && isDeliverable(fields, recordType) ? fields : undefined;
 }
 
 /** Returns a child of the innermost open element, if it may stand there: those of the first must belong to `part`. */

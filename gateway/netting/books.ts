@@ -3,6 +3,7 @@
 import { messageKey } from "../../protocol/codec/payment-message.ts";
 import { sha256 } from "../../protocol/crypto/hash.ts";
 import type { LookupScope } from "../chain/message-lookup.ts";
+import { placeOf } from "../delivery/feed-cursor.ts";
 import type { PaymentKeys } from "../iso20022/payment-keys.ts";
 import { orUnknown } from "../store/database.ts";
 import type {
@@ -51,8 +52,18 @@ function booksOf(writer: WriterApi, scope: LookupScope): OffLedgerBooks {
     claimToken: (message) => claimToken(writer, message),
     findFile: (messageId) => orUnknown(writer.findFile({ messageId }).then(withReport)),
     search: (query) => orUnknown(writer.search(query).then((all) => all.map((one) => toKnownPayment(scope, one)))),
+    prunedHeight: () => orUnknown(readPrunedHeight(writer)),
     findPayment: (keys) => orUnknown(writer.findPayment(keys).then(withReport)),
   };
+}
+
+/** No entry follows this cursor. */
+const END_OF_FEED = `${2n ** 63n - 1n}`;
+
+/** A payment is kept for as long as its entry in the feed. */
+async function readPrunedHeight(writer: WriterApi): Promise<number> {
+  const { prunedUntil } = await writer.readFeed({ after: END_OF_FEED });
+  return placeOf(BigInt(prunedUntil)).height;
 }
 
 const KEYS_PER_CALL = 2_000;

@@ -4,9 +4,9 @@ import { currencyByNumber } from "../../protocol/ledger/accounts/currencies.ts";
 import { businessDayAt } from "../../protocol/ledger/payments/business-days.ts";
 import type { LookupScope } from "../chain/message-lookup.ts";
 import { HELD, REFUSED } from "../chain/message-outcome.ts";
-import { readPrivateFields } from "../iso20022/private-fields.ts";
+import { readReceivedFields } from "../iso20022/received-fields.ts";
 import { uuidToBytes } from "../iso20022/uetr.ts";
-import type { BooksQuery, KnownPayment } from "../search/known-payment.ts";
+import { type BooksQuery, type KnownPayment, OFF_LEDGER_POSITION } from "../search/known-payment.ts";
 import type { Statement } from "../store/database.ts";
 import type { Journal } from "./journal.ts";
 import { outcomeOf } from "./report.ts";
@@ -17,7 +17,8 @@ const REFERENCES = ["transactionId", "endToEndId", "instructionId", "messageId"]
 const UUID = /^[0-9a-f-]{36}$/;
 
 /** Returns SQL with its values. A key has an index; other references are compared in every row. */
-function conditionsOf(journals: readonly Journal[], { texts, side, counterparty, amounts, heights }: BooksQuery) {
+function conditionsOf(journals: readonly Journal[], query: BooksQuery) {
+  const { texts, side, counterparty, amounts, heights, lastPosition } = query;
   // A rejection is final only once its file is closed.
   const conditions: Statement[] = [
     ["state NOT IN ('refused', 'void') OR (SELECT closed FROM files WHERE files.file = payments.file)"],
@@ -34,6 +35,8 @@ function conditionsOf(journals: readonly Journal[], { texts, side, counterparty,
   }
   if (side) conditions.push([`state ${side === "received" ? "=" : "!="} 'received'`]);
   if (heights) conditions.push(["height BETWEEN ? AND ?", ...heights]);
+  if (heights && lastPosition !== undefined)
+    conditions.push(["height < ? OR id <= ?", heights[1], lastPosition - OFF_LEDGER_POSITION]);
   if (amounts)
     conditions.push([
       `(refs ->> 'currency') || '/' || amount IN ${LISTED}`,
@@ -64,12 +67,13 @@ export async function searchPayments(tables: WriterTables, journals: readonly Jo
     const members = journals.find(({ name }) => name === row.journal)?.group.members;
     const counterparty = members?.[row.state === "received" ? row.debtor : row.creditor]?.bic;
     const content = row.details ? tables.decrypt(row)?.content : undefined;
-    return { ...toNettedPayment(row), messageId: row.file, counterparty, amount: row.amount ?? 0, content };
+    const position = OFF_LEDGER_POSITION + row.id;
+    return { ...toNettedPayment(row), position, messageId: row.file, counterparty, amount: row.amount ?? 0, content };
   });
 }
 
 export function toKnownPayment({ directory, institution }: LookupScope, payment: FoundNetted): KnownPayment {
-  const { state, references, amount, counterparty = "", content, height, time, messageId } = payment;
+  const { state, references, amount, counterparty = "", content, height, position, time, messageId } = payment;
   const { currency = 0, uetr = "", instructionId, endToEndId, transactionId } = references;
   const other = directory.institution(counterparty);
   const [payer, payee] = state === "received" ? [other, institution] : [institution, other];
@@ -84,7 +88,12 @@ export function toKnownPayment({ directory, institution }: LookupScope, payment:
     commitment: new Uint8Array(0),
   };
   const known = { version: "pacs.008.001.08", messageId: messageId ?? "", instructionId, endToEndId, transactionId };
-  const fields = readPrivateFields(Buffer.from(content ?? "")) ?? { ...known, paymentType: "", terms: "", parties: "" };
+  const fields = readReceivedFields(Buffer.from(content ?? "")) ?? {
+    ...known,
+    paymentType: "",
+    terms: "",
+    parties: "",
+  };
   const code = state === "open" ? HELD : height > 0 ? 0 : REFUSED;
-  return { sender: payer ?? -1, record, code, height, time, fields, outcome: outcomeOf(payment, directory) };
+  return { sender: payer ?? -1, record, code, height, position, time, fields, outcome: outcomeOf(payment, directory) };
 }

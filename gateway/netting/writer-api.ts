@@ -36,6 +36,8 @@ export interface NettedPayment {
 }
 
 export interface FoundNetted extends NettedPayment {
+  /** See `KnownPayment`. */
+  readonly position: number;
   /** Null for a received one. */
   readonly messageId: string | null;
   /** BIC; absent for one that was refused. */

@@ -1,15 +1,34 @@
 /** `GET /payments`, and `swarm payments` on top of it. */
-import { beforeEach, expect, test } from "vitest";
+import { Code } from "@connectrpc/connect";
+import { beforeEach, expect, onTestFinished, test, vi } from "vitest";
+import { ed25519Signer } from "../../lib/keys/ed25519.ts";
 import { runProcess } from "../../lib/testing/run-process.ts";
 import { utcDayOf } from "../../lib/utc-day.ts";
-import { BANKS } from "../testing/directory-fixture.ts";
+import { messageKey, type PaymentRecord, recordLength, writeRecord } from "../../protocol/codec/payment-message.ts";
+import { commitment, encodePrivatePayload, privateRoot } from "../../protocol/codec/private-payload.ts";
+import { messageWith } from "../../protocol/codec/testing/builders.ts";
+import { dateAt } from "../../protocol/ledger/executed-keys/duplicate-window.ts";
+import { failWith } from "../../testkit/virtual-time/lying-proxy.ts";
+import { cursorOf } from "../delivery/feed-cursor.ts";
+import { uuidToBytes } from "../iso20022/uetr.ts";
+import { asOffLedger } from "../netting/books.ts";
+import type { Netting } from "../netting/netting.ts";
+import { searchPayments } from "../netting/search.ts";
+import { WriterTables } from "../netting/tables.ts";
+import type { WriterApi } from "../netting/writer-api.ts";
+import { BANKS, bankSeed } from "../testing/directory-fixture.ts";
 import { writeRecall, writeReturn } from "../testing/follow-up-documents.ts";
 import { harness } from "../testing/harness.ts";
+import { writeHeld } from "../testing/instant-fixtures.ts";
 import { uetrAt, writeFile } from "../testing/pacs008-fixtures.ts";
 
 const morning = new Date().setUTCHours(6);
 const today = utcDayOf(morning);
-const it = harness({ time: morning, euro: { queue: true, openingBalance: 200_000 }, startsGateway: false });
+const it = harness({
+  time: morning,
+  euro: { queue: true, confirmInstant: true, openingBalance: 200_000 },
+  startsGateway: false,
+});
 const [payer, stranger, third, payee] = BANKS;
 
 /** Payments 1 and 2 reach Stockholm, 3 reaches Singapore, and 4 is queued. */
@@ -68,20 +87,114 @@ test("says that older payments may be missing once their blocks are gone", async
     expect(await page(`reference=${reference}`)).toEqual({ payments: [], note: expect.stringContaining("no longer") });
 });
 
+test("a page continues where the last one ended, also if a listed payment has ended since", async () => {
+  const { payments, next } = await page("limit=1");
+  expect(payments).toMatchObject([{ uetr: uetrAt(4), status: "PDNG", date: today }]);
+  await it.swarm.decide(it.swarm.pending()[0]!, "cancel");
+  await it.settle(morning);
+  expect(await find("limit=1", payer, `&after=${next}`)).toEqual([1, 2, 3]);
+});
+
+test("payloads that only a silent zone may have are not said to be gone", async () => {
+  it.swarm.scriptAll({ getPrivate: failWith("of another zone", Code.NotFound) });
+  it.swarm.scripts.set("d", { getPrivate: failWith("down", Code.Unavailable) });
+  expect((await it.get("/payments?reference=INVOICE-7")).status).toBe(503);
+});
+
+test("a held payment lists the recall that was forwarded", async () => {
+  const held = writeHeld({ messageId: "HELD", payments: [{ uetr: uetrAt(5), transactionId: "HELD" }] });
+  await it.post(held.replace(/(?<=<(AccptncDtTm|CreDtTm)>)[^<]+/g, new Date(morning).toISOString()));
+  await it.settle(morning);
+  await it.post(writeRecall({ uetr: uetrAt(5) }));
+  expect((await page(`reference=${uetrAt(5)}`)).payments).toMatchObject([{ followUps: [{ kind: "recall" }] }]);
+});
+
+/** New York sends Stockholm a record of 7.00 with a program of its own. */
+async function forge(number: number, fields: object, terms: Partial<PaymentRecord> = {}): Promise<void> {
+  const written = { version: "pacs.008.001.08", messageId: "OWN", paymentType: "", terms: "", parties: "", ...fields };
+  const item = { salt: new Uint8Array(16), content: Buffer.from(JSON.stringify(written)) };
+  const record = new Uint8Array(recordLength);
+  const money = { debtor: 2, creditor: 6, amount: 700, currency: 978, valueDate: dateAt(morning) };
+  writeRecord(record, 0, { uetr: uuidToBytes(uetrAt(number)), ...money, commitment: commitment(item), ...terms });
+  const { chain, services } = it.swarm.validator;
+  const sender = { institution: 1, chainId: chain.chainId, expiry: morning + 60_000 };
+  const header = { ...sender, messageKey: messageKey(`${number}`), privateRoot: privateRoot([item]) };
+  const message = messageWith(header, record, ed25519Signer(bankSeed(stranger)).sign);
+  expect(await services.submit(message, encodePrivatePayload([item]), "")).toMatchObject({ kind: "accepted" });
+  await it.settle(morning);
+}
+
+test("a sender can neither pass a notice off as money, nor hide a payment or have it shown as rejected", async () => {
+  await forge(5, { closed: true });
+  await forge(6, { reason: { code: "AM04", message: "" } });
+  await forge(7, {}, { type: "notice" });
+  const [notice, ...paid] = (await page(`counterparty=${stranger}`, payee)).payments;
+  expect([notice.type, notice.amount]).toEqual(["camt.056", undefined]);
+  expect(paid).toMatchObject([{ status: "ACSC" }, { status: "ACSC" }]);
+  expect(await find("amount=7", payee)).toEqual([5, 6]);
+});
+
+test("a UETR finds what its key does not lead to: an unchecked return, and with a date each bank's payment", async () => {
+  await forge(5, { version: "pacs.004.001.10", statedUetr: uetrAt(9) }, { type: "return" });
+  await forge(1, {});
+  expect(await find(`reference=${uetrAt(9)}`, payee)).toEqual([5]);
+  expect(await find(`reference=${uetrAt(1)}&date=${today}`, payee)).toEqual([1, 1]);
+});
+
+/** Gives the bank a netting writer, where 5 and 6 have settled in the newest block, and 7 to 9 are open. */
+async function addNetted(prunedHeight = 0): Promise<void> {
+  const tables = await WriterTables.open(`${it.folder}/writer.db`, 1 << 24);
+  onTestFinished(() => tables.database.close());
+  for (const number of [5, 6, 7, 8, 9]) {
+    const uetr = uetrAt(number);
+    const row = {
+      uetr,
+      journal: "retail/1",
+      amount: 100,
+      time: morning,
+      refs: JSON.stringify({ uetr, currency: 978 }),
+    };
+    const settled = { ...row, state: "settled", height: it.swarm.height, cycle: 2 } as const;
+    await tables.database.run(tables.savePayment(number < 7 ? settled : { ...row, state: "open", height: 0 }));
+  }
+  const writer: Partial<WriterApi> = {
+    search: async (query) => (await searchPayments(tables, [], query)).map((one) => ({ ...one, counterparty: payee })),
+    readFeed: async () => ({ entries: [], prunedUntil: `${cursorOf({ height: prunedHeight, position: 0 })}` }),
+  };
+  const { booksOf } = asOffLedger({ ofMember: () => writer } as unknown as Netting, it.gateway.scopeOf);
+  vi.spyOn(it.gateway.offLedger, "booksOf").mockImplementation(booksOf);
+}
+
+test("pages list each netted payment once, open ones too, and a settled one names its cycle", async () => {
+  await addNetted();
+  for (const query of ["limit=1", "limit=4", `limit=2&date=${today}`])
+    expect(await find(query), query).toEqual([1, 2, 3, 4, 5, 6, 7, 8, 9]);
+  expect(await page(`reference=${uetrAt(5)}`)).toEqual({
+    payments: [expect.objectContaining({ cycle: "retail/2", settlementDate: today })],
+  });
+});
+
+test("says that older payments may be missing once the netting writer has dropped some", async () => {
+  await addNetted(1);
+  expect(await page("reference=OLD")).toEqual({ payments: [], note: expect.stringContaining("no longer") });
+});
+
+async function print(reference: string, bic: string): Promise<string> {
+  const cli = new URL("../../cli/main.ts", import.meta.url).pathname;
+  const args = ["payments", reference, "--as", bic, "--gateway", it.base];
+  const { stdout, stderr } = await runProcess(process.execPath, [cli, ...args]);
+  return stderr + stdout.replaceAll(today, "2027-01-08");
+}
+
+test("another bank's reference adds no row to the command's table", async () => {
+  await forge(5, { transactionId: "TX\nforged" });
+  expect(await print(uetrAt(5), payee)).toContain("TX forged");
+});
+
 test("the command prints a payment with its history", async () => {
   await it.post(writeRecall({ uetr: uetrAt(1) }));
   await it.post(writeReturn({ uetr: uetrAt(1), amount: "250.00", reason: "FOCR" }), { "x-institution": payee });
-  const cli = new URL("../../cli/main.ts", import.meta.url).pathname;
-  const { stdout, stderr } = await runProcess(process.execPath, [
-    cli,
-    "payments",
-    "INVOICE-7",
-    "--as",
-    payer,
-    "--gateway",
-    it.base,
-  ]);
-  expect(stderr + stdout.replaceAll(today, "2027-01-08")).toMatchInlineSnapshot(`
+  expect(await print("INVOICE-7", payer)).toMatchInlineSnapshot(`
     "date        message        counterparty          amount  status  reference  UETR
     2027-01-08  pacs.008       to QSWDSESSXXX  1,250.00 EUR  ACSC    TX-1       7d3c5a10-0000-4000-8000-000000000001
     2027-01-08    recall DUPL                                ACSC

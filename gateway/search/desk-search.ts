@@ -12,7 +12,7 @@ import { keyOfStatedUetr, keysOf, type PaymentKeys } from "../iso20022/payment-k
 import { isUetr, normalizeUuid, uuidFromBytes } from "../iso20022/uetr.ts";
 import { findByKey } from "./by-key.ts";
 import { dateOf } from "./history.ts";
-import { counterpartyOf, type KnownPayment, type SearchScope, type Side } from "./known-payment.ts";
+import { counterpartyOf, type KnownPayment, movedBy, type SearchScope, type Side } from "./known-payment.ts";
 import { awaitNewestBlock, heightsOfDay, scanPayments, withFields } from "./scan.ts";
 
 export interface DeskQuery {
@@ -25,8 +25,8 @@ export interface DeskQuery {
   /** Decimal, in major units. */
   readonly amount?: string | undefined;
   readonly currency?: string | undefined;
-  /** The page begins in this block, after so many of its results. */
-  readonly after?: { readonly height: number; readonly skip: number } | undefined;
+  /** The page begins at this place. Height 0, of payments that have no block, comes first. */
+  readonly after?: { readonly height: number; readonly position?: number | undefined } | undefined;
   readonly limit: number;
 }
 
@@ -65,7 +65,7 @@ function filterOf(scope: SearchScope, query: DeskQuery): (payment: KnownPayment)
     if (reference !== undefined && !hasReference(payment, reference)) return false;
     if (counterparty !== undefined && counterpartyOf(scope, payment) !== counterparty) return false;
     if (currency !== undefined && currencyByNumber(record.currency)?.code !== currency) return false;
-    if (amounts && !amounts.some(([numeric, minor]) => numeric === record.currency && minor === record.amount))
+    if (amounts && !amounts.some(([numeric, minor]) => numeric === record.currency && minor === movedBy(record)))
       return false;
     return date === undefined || dateOf(scope, payment) === date;
   };
@@ -119,6 +119,21 @@ async function findByMessageId(scope: SearchScope, messageId: string) {
 const nameOf = ({ sender, record, height }: KnownPayment) =>
   `${sender}/${height}/${toHex(record.uetr)}/${toHex(record.commitment)}`;
 
+/** Returns one more than fits a page, from the query's place on. */
+async function searchBooks(scope: SearchScope, query: DeskQuery, heights: readonly [number, number]) {
+  if (scope.books === undefined) return [];
+  const { reference, direction, counterparty = -1, after, limit } = query;
+  return scope.books.search({
+    texts: reference === undefined ? undefined : [normalizeUuid(reference) ?? reference],
+    side: direction,
+    counterparty: scope.directory.institutions.get(counterparty)?.bic,
+    amounts: amountsOf(scope, query),
+    heights,
+    lastPosition: after?.height === heights[1] ? after.position : undefined,
+    limit: limit + 1,
+  });
+}
+
 /**
  * Returns a page, newest first; undefined while a source does not answer. The first page also has the older payments
  * that keys lead to. A page may be empty and still have a next one: a scan has a budget.
@@ -126,42 +141,37 @@ const nameOf = ({ sender, record, height }: KnownPayment) =>
 export async function searchPayments(scope: SearchScope, query: DeskQuery): Promise<DeskPage | undefined> {
   const { reference, direction: side, date, counterparty, after, limit } = query;
   const isWanted = filterOf(scope, query);
+  // These come first, so that one which settles meanwhile is found in its block.
+  const unsettled = after?.height ? [] : await searchBooks(scope, query, [0, 0]);
   const newest = await awaitNewestBlock(scope);
   const keyed = reference === undefined ? { payments: [], hasGaps: false } : await findByKeys(scope, query);
-  if (newest === undefined || keyed === undefined) return undefined;
+  if (unsettled === undefined || newest === undefined || keyed === undefined) return undefined;
   const direct = new Map(keyed.payments.filter(isWanted).map((one) => [nameOf(one), one]));
 
   const [first, top] = date === undefined ? [1, newest] : heightsOfDay(scope, parseDate(date)!);
-  const last = Math.min(top, after?.height ?? top);
-  const isKey = normalizeUuid(reference ?? "") !== undefined;
-  const isNew = (one: KnownPayment) => isWanted(one) && !direct.has(nameOf(one));
-  const scanned = isKey
-    ? { payments: [], first, unreadUpTo: 0 }
-    : await scanPayments(scope, [first, last], { side, sender: counterparty, isWanted: isNew });
+  const last = Math.min(top, after?.height || top);
+  const booked = await searchBooks(scope, query, [first, last]);
+  const pruned = scope.books ? await scope.books.prunedHeight() : 0;
+  if (booked === undefined || pruned === undefined) return undefined;
+
+  // A key leads to one payment. Old rejections, unchecked returns and other uses of a UETR are only in the blocks.
+  const isUetrAlone = normalizeUuid(reference ?? "") !== undefined && date === undefined;
+  const isAnswered = isUetrAlone && [...direct.values(), ...unsettled, ...booked].some(isWanted);
+  const wasListed = ({ height, position = 0 }: KnownPayment) =>
+    height === after?.height && position > (after.position ?? position);
+  const isNew = (one: KnownPayment) => !wasListed(one) && isWanted(one) && !direct.has(nameOf(one));
+  const scanned =
+    isAnswered || unsettled.length > limit
+      ? { payments: [], first, unreadUpTo: 0 }
+      : await scanPayments(scope, [first, last], { side, sender: counterparty, isWanted: isNew });
   if (scanned === undefined) return undefined;
 
-  const skip = after?.skip ?? 0;
-  const search = async (heights: readonly [number, number], count: number) => {
-    const texts = reference === undefined ? undefined : [normalizeUuid(reference) ?? reference];
-    const bic = scope.directory.institutions.get(counterparty ?? -1)?.bic;
-    const filter = { texts, side, counterparty: bic, amounts: amountsOf(scope, query), heights, limit: count };
-    return scope.books ? scope.books.search(filter) : [];
-  };
-  const booked = await search([scanned.first, last], skip + limit + 1);
-  const unsettled = after === undefined && date === undefined ? await search([0, 0], limit) : [];
-  if (booked === undefined || unsettled === undefined) return undefined;
-
-  // Filtering comes last, so that the books' limit cannot hide the rest of a span.
-  const all = [...scanned.payments, ...booked].sort((a, b) => b.height - a.height);
-  const end = all[skip + limit];
-  const within = end && {
-    height: end.height,
-    skip: skip + limit - all.findIndex(({ height }) => height === end.height),
-  };
-  const onTop = after === undefined ? [...unsettled, ...direct.values()] : [];
+  const inBlocks = [...scanned.payments, ...booked.filter(({ height }) => height >= scanned.first)];
+  const all = [...unsettled, ...inBlocks.sort((a, b) => b.height - a.height || b.position! - a.position!)];
   return {
-    payments: [...onTop, ...all.slice(skip, skip + limit)].filter(isWanted),
-    next: within ?? (scanned.first > first ? { height: scanned.first - 1, skip: 0 } : undefined),
-    hasGaps: isKey ? keyed.hasGaps : scanned.unreadUpTo > 0,
+    // Filtering comes last, so that the books' limit cannot hide the rest of a span.
+    payments: [...(after ? [] : direct.values()), ...all.slice(0, limit).filter(isWanted)],
+    next: all[limit] ?? (scanned.first > first ? { height: scanned.first - 1 } : undefined),
+    hasGaps: isAnswered ? keyed.hasGaps : scanned.unreadUpTo > 0 || pruned >= scanned.first,
   };
 }

@@ -3,6 +3,7 @@ import { followUpCodeOf } from "../../protocol/codec/follow-up.ts";
 import { currencyByNumber } from "../../protocol/ledger/accounts/currencies.ts";
 import { identityOf } from "../../protocol/ledger/payments/bookings.ts";
 import { isPending, isReceived } from "../../protocol/ledger/payments/receipt-codes.ts";
+import { HELD, REFUSED } from "../chain/message-outcome.ts";
 import { settlementDateOf } from "../chain/settlement-date.ts";
 import type { FollowUpKind } from "../iso20022/message-type.ts";
 import { formatMinorUnits } from "../iso20022/money.ts";
@@ -10,24 +11,24 @@ import { usualVersionOf } from "../iso20022/received-fields.ts";
 import { isUetr, uuidFromBytes } from "../iso20022/uetr.ts";
 import { type Outcome, outcomeOfPending, outcomeOfResolution } from "../submission/status-report-builder.ts";
 import { readFollowUps } from "./follow-ups.ts";
-import { isTransfer, type KnownPayment, ownerOf, type SearchScope } from "./known-payment.ts";
+import { isTransfer, type KnownPayment, movedBy, ownerOf, type SearchScope } from "./known-payment.ts";
 
 function outcomeOf({ directory }: SearchScope, payment: KnownPayment): Outcome {
   const { outcome, code, pending, record, fields, height, time, reasonCode = "" } = payment;
   if (outcome) return outcome;
   if (isPending(code) && pending) return outcomeOfPending(pending);
-  if (fields?.reason) return { status: "RJCT", reason: fields.reason };
+  if (code === REFUSED && fields?.reason) return { status: "RJCT", reason: fields.reason };
   return outcomeOfResolution(directory, { height, time, code, reasonCode }, record.currency);
 }
 
 function amountOf({ record }: KnownPayment) {
-  const currency = record.amount > 0 ? currencyByNumber(record.currency) : undefined;
+  const currency = movedBy(record) > 0 ? currencyByNumber(record.currency) : undefined;
   return currency && { amount: formatMinorUnits(BigInt(record.amount), currency.digits), currency: currency.code };
 }
 
-/** Returns the business date, YYYY-MM-DD, of the payment's newest receipt. */
+/** Returns the business date, YYYY-MM-DD, of the payment's newest receipt or, off the ledger, its last change. */
 export const dateOf = ({ directory }: SearchScope, payment: KnownPayment): string | undefined =>
-  payment.height === 0 ? undefined : settlementDateOf(directory, payment.record.currency, payment);
+  settlementDateOf(directory, payment.record.currency, payment);
 
 /** Between two agents behind one account, recalls and answers share their numbers. */
 const ANSWER_CODES = /^(ACCC|BLCK|PDNG|RJCT|ACCR|CNCL|PDCR|PECR|RJCR)$/;
@@ -54,11 +55,12 @@ export async function describeFollowUps(scope: SearchScope, payment: KnownPaymen
 }
 
 export async function describePayment(scope: SearchScope, payment: KnownPayment) {
-  const { sender, record, fields, height, deliveryId, code } = payment;
+  const { sender, record, fields, height, deliveryId, code, pending } = payment;
   const bicOf = (institution = -1) => scope.directory.institutions.get(institution)?.bic;
   const { uetr, original, returnReason } = identityOf(record);
   const stated = [uuidFromBytes(uetr), fields?.statedUetr ?? ""].find(isUetr);
-  const mayHaveFollowUps = isTransfer(record) && code === 0;
+  // The recall of a payment that is held, or open off the ledger, is forwarded too.
+  const mayHaveFollowUps = isTransfer(record) && (code === 0 || code === HELD || pending?.reason === HELD);
   return {
     direction: sender === scope.institution ? "sent" : "received",
     type: (fields?.version ?? usualVersionOf(record.type ?? "customer-transfer")).slice(0, 8),
@@ -73,6 +75,7 @@ export async function describePayment(scope: SearchScope, payment: KnownPayment)
     to: bicOf(ownerOf(scope, record.creditor)),
     ...amountOf(payment),
     ...outcomeOf(scope, payment),
+    date: dateOf(scope, payment),
     height: height || undefined,
     original: original && uuidFromBytes(original),
     returnReason,

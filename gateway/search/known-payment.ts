@@ -20,6 +20,8 @@ export interface KnownPayment {
   /** Of the block with that receipt; 0 without one. `time`: ms since the Unix epoch. */
   readonly height: number;
   readonly time?: number | undefined;
+  /** Orders a bank's payments of one height. Absent if a key of the ledger has found it. */
+  readonly position?: number | undefined;
   /** Absent off the ledger. */
   readonly messageKey?: Uint8Array | undefined;
   /** Present while it waits in the ledger, and if that is where it ended. */
@@ -32,6 +34,9 @@ export interface KnownPayment {
   readonly outcome?: Outcome | undefined;
 }
 
+/** Payments off the ledger have the positions from here on, which no block reaches. */
+export const OFF_LEDGER_POSITION = 100_000_000;
+
 /** Selects the payments that meet every given condition, newest first. */
 export interface BooksQuery {
   /** One of these is its key, its MsgId or one of its references. */
@@ -43,12 +48,16 @@ export interface BooksQuery {
   readonly amounts?: readonly (readonly [currency: number, amount: number])[] | undefined;
   /** The first and last height. From 0, it includes payments that have none. */
   readonly heights?: readonly [number, number] | undefined;
+  /** The greatest position at the last height. */
+  readonly lastPosition?: number | undefined;
   readonly limit: number;
 }
 
 export interface SearchableBooks extends KeyChecker {
   /** Resolves with undefined while the books cannot answer. */
   search(query: BooksQuery): Promise<readonly KnownPayment[] | undefined>;
+  /** Resolves with the greatest height whose payments may be gone; 0 if all are kept. */
+  prunedHeight(): Promise<number | undefined>;
 }
 
 /** One bank's view. */
@@ -64,6 +73,9 @@ export const ownerOf = ({ directory }: Pick<LookupScope, "directory">, account: 
 /** Returns the bank on the other side; undefined for a payment that was refused before it had one. */
 export const counterpartyOf = (scope: LookupScope, { sender, record }: KnownPayment): number | undefined =>
   sender === scope.institution ? ownerOf(scope, record.creditor) : sender;
+
+/** Returns minor units. A notice moves nothing, whatever amount its sender has put into the record. */
+export const movedBy = ({ type, amount }: PaymentRecord): number => (type === "notice" ? 0 : amount);
 
 /** True for a transfer to another bank's account, which may be returned. */
 export const isTransfer = ({ type = "customer-transfer" }: PaymentRecord): boolean =>

@@ -15,6 +15,7 @@ import { bookingsOf, type Placed, placeBlock } from "../delivery/block-places.ts
 import { deliveryIdsOf } from "../delivery/feed-entry-builder.ts";
 import { type FetchedMessage, fetchSettled, groupMessages } from "../delivery/message-fetcher.ts";
 import { readPrivateFields } from "../iso20022/private-fields.ts";
+import { readReceivedFields } from "../iso20022/received-fields.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import { isDecisionKey } from "../submission/decisions.ts";
 import { forEachConcurrently } from "../submission/reconciliation.ts";
@@ -80,10 +81,10 @@ export async function scanPayments(
     let lowest = window.first;
     for (const [at, { group, payments }] of groups.entries()) {
       const fetched = await fetchPlaces(scope, group, signal);
-      if (signal.aborted) return undefined;
+      if (signal.aborted || fetched.values().some((message) => message === "delayed")) return undefined;
       found.push(...(await runCooperatively(paymentsIn(scope, group, fetched, filter))));
       for (const { name, height } of group)
-        if (typeof fetched.get(name) === "string") unreadUpTo = Math.max(unreadUpTo, height);
+        if (fetched.get(name) === "erased") unreadUpTo = Math.max(unreadUpTo, height);
       read += payments;
       // The next group may continue this one's last block.
       const following = groups[at + 1]?.group[0]?.height;
@@ -171,13 +172,17 @@ function* paymentsIn(
       const { index, code, height, time, resolution } = bookings[at]!;
       const record = readRecord(opened.message.records, index);
       if (deliveryIdAt && !(isReceived(code) && ownerOf(scope, record.creditor) === scope.institution)) continue;
-      const fields = fieldsAt(opened, index);
+      const item = opened.items?.[index];
+      const fields = deliveryIdAt ? item && readReceivedFields(item.content, record.type) : fieldsAt(opened, index);
       // It stands for a whole file, or only uses up an id.
-      if (fields?.closed || (fields?.standsFor ?? 1) !== 1) continue;
+      if (record.refused && (fields?.closed || (fields?.standsFor ?? 1) !== 1)) continue;
       const { payment: pending, reasonCode } = resolution ?? {};
       const id = isPending(code) ? toHex(pendingId(message, index)) : undefined;
       const deliveryId = deliveryIdAt?.(at);
-      const payment = { sender, record, code, reasonCode, height, time, messageKey, pending, fields, deliveryId, id };
+      // Reports and deliveries each count their own positions.
+      const position = 2 * bookings[at]!.position + (deliveryIdAt ? 1 : 0);
+      const receipt = { code, reasonCode, height, position, time };
+      const payment = { sender, record, ...receipt, messageKey, pending, fields, deliveryId, id };
       if (isWanted(payment)) payments.push(payment);
     }
   }

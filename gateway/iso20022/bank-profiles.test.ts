@@ -51,7 +51,14 @@ test("a release's list of reasons applies to proprietary ones too", () => {
 });
 
 test("a rejection that follows ACWP has a reason of the receiver's scheme", () => {
-  const posting = { uetr: SAMPLE_UETR, pendingId: "", payer: "", fields: undefined, status: "RJCT" };
+  const posting = {
+    uetr: SAMPLE_UETR,
+    documentId: "STATUS-1",
+    pendingId: "",
+    payer: "",
+    fields: undefined,
+    status: "RJCT",
+  };
   const { version, transactions } = postingNotice({ ...posting, reasonCode: "AC03" }, 0);
   const fields = { parties: transactions[0]!.parties };
   const payments = [{ version, fields, instructingAgent: "", instructedAgent: "" } as SettledPayment];

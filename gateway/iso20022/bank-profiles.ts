@@ -79,6 +79,10 @@ const FORMS: Readonly<Record<ProfileName, Form>> = {
 export const isOneEach = (profile: ProfileName | undefined): boolean =>
   profile !== undefined && FORMS[profile].header !== undefined;
 
+/** Returns a document's identifier as a bank with this profile gets it; `time` in ms since the Unix epoch. */
+export const idUnder = (profile: ProfileName | undefined, id: string, time: number): string =>
+  (profile && FORMS[profile].messageId?.(id, time)) ?? id;
+
 export const USUAL_RECEIPT_VERSION = "camt.025.001.05";
 
 export function createProfile(name: ProfileName, rules: DocumentRules): BankProfile {

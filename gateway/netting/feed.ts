@@ -9,11 +9,11 @@ import { placeOf } from "../delivery/feed-cursor.ts";
 import { buildEntry, buildReportEntry, type FeedEntry, toSettledPayment } from "../delivery/feed-entry-builder.ts";
 import { type FeedSources, recipientFor } from "../delivery/feed-page.ts";
 import type { Recipient } from "../iso20022/bank-profiles.ts";
-import { deriveMessageId } from "../iso20022/envelope.ts";
 import { writeDelivery } from "../iso20022/output.ts";
 import { uuidToBytes } from "../iso20022/uetr.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import { orUnknown } from "../store/database.ts";
+import { deliveryIdOf } from "./deliveries.ts";
 import type { Netting } from "./netting.ts";
 import { buildNettedReport } from "./report.ts";
 import type { NettedEntry } from "./writer-api.ts";
@@ -83,8 +83,7 @@ function* toFeedEntry(entry: NettedEntry, scope: LookupScope, to: Recipient | un
     payments.push({ ...payment, fields: payment.fields && { ...payment.fields, clearingSystemReference: cycle } });
     yield;
   }
-  // A rebuilt writer delivers under the same id.
-  const messageId = deriveMessageId("D", `netted/${sender}/${time}/${entry.credits[0]!.leaf}`);
+  const messageId = deliveryIdOf(entry.sender, time, entry.credits[0]!.leaf);
   const uetrs = payments.map(({ uetr }) => uetr);
   return { ...buildEntry(writeDelivery({ messageId, time, payments }, to), uetrs, sender, place, directory), cycle };
 }

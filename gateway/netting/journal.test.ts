@@ -50,7 +50,7 @@ function cycleOf(segments: readonly Segment[]) {
   };
 }
 
-async function openWriter(bic = "A", maxBytes = 1 << 24, isOneEach = false) {
+async function openWriter(bic = "A", maxBytes = 1 << 24, profile?: "T2") {
   const folder = mkdtempSync(join(tmpdir(), "writer-"));
   const tables = await WriterTables.open(join(folder, "db"), maxBytes);
   onTestFinished(() => tables.database.close().then(() => rmSync(folder, { recursive: true })));
@@ -63,7 +63,7 @@ async function openWriter(bic = "A", maxBytes = 1 << 24, isOneEach = false) {
       id: "first",
       bic,
       tables,
-      isOneEach,
+      profile,
       now: () => clock.time,
       feedStart: BigInt,
       readLeftToday: async () => account.leftToday,
@@ -133,7 +133,7 @@ test("admits covered payments once, and cuts segments within the cycle limit", a
 });
 
 test("a bank whose profile takes one payment at a time gets a report for each", async () => {
-  const { pay, cut, settle, tables } = await openWriter("A", undefined, true);
+  const { pay, cut, settle, tables } = await openWriter("A", undefined, "T2");
   await pay("F", [1, 20], [2, 10]);
   await settle(await cut());
   expect(await tables.all("SELECT ids FROM feed ORDER BY cursor")).toEqual([{ ids: "[1]" }, { ids: "[2]" }]);

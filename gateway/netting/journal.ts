@@ -4,6 +4,8 @@ import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { fieldToHex, type NettingGroup, type SettledCycle, totalAfter } from "../../protocol/netting/group.ts";
 import { headOf } from "../../protocol/netting/segment.ts";
 import { type Segment, SegmentSchema } from "../../protocol/proto/netting/v1/agent_pb.js";
+import type { ProfileName } from "../../protocol/schemes/releases.ts";
+import { isOneEach } from "../iso20022/bank-profiles.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import type { Statement } from "../store/database.ts";
 import { refusalOf } from "./controls.ts";
@@ -16,8 +18,8 @@ export interface JournalOwner {
   readonly id: string;
   readonly tables: WriterTables;
   readonly now: () => number;
-  /** Each payment has a feed entry of its own, as the bank's profile needs. */
-  readonly isOneEach?: boolean;
+  /** It decides how payments are grouped into feed entries, and the form of their ids. */
+  readonly profile?: ProfileName | undefined;
   /** Returns the first feed cursor of the newest block, or of this one if it is later. */
   readonly feedStart: (height: number) => bigint;
   /** Returns what is left of an account's day limit, minor units. */
@@ -318,9 +320,9 @@ export class Journal {
     [selected, ...values]: Statement,
     { state, cycle, height, time }: Pick<PaymentRow, "state" | "cycle" | "height" | "time">,
   ): readonly Statement[] {
-    const { bic, now, feedStart, isOneEach } = this.owner;
+    const { bic, now, feedStart, profile } = this.owner;
     const table = state === "void" ? "rejections" : "feed";
-    const reports = `SELECT ?, ?, ?, json_group_array(id) FROM payments INDEXED BY open_payments WHERE ${selected} GROUP BY ${isOneEach ? "id" : "file"} ORDER BY min(id)`;
+    const reports = `SELECT ?, ?, ?, json_group_array(id) FROM payments INDEXED BY open_payments WHERE ${selected} GROUP BY ${isOneEach(profile) ? "id" : "file"} ORDER BY min(id)`;
     return [
       ...advanceFeed(feedStart(height)),
       [

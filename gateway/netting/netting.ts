@@ -10,7 +10,6 @@ import { readSettledHeight } from "../chain/block-history.ts";
 import type { LookupScope } from "../chain/message-lookup.ts";
 import type { RecentBlocks } from "../chain/recent-blocks.ts";
 import { cursorOf } from "../delivery/feed-cursor.ts";
-import { isOneEach } from "../iso20022/bank-profiles.ts";
 import { type GatewayConfig, isNettingWriter, outsideZoneError } from "../runtime/config.ts";
 import type { Metrics } from "../runtime/metrics.ts";
 import { orUnknown } from "../store/database.ts";
@@ -158,7 +157,7 @@ export class Netting {
         scope,
         log: log.child({ bic }),
         tables: await WriterTables.open(join(config.dataDir, `netting-${bic}.db`), maxBytes),
-        isOneEach: isOneEach(this.options.institutions.get(bic)?.profile),
+        profile: this.options.institutions.get(bic)?.profile,
         bankKey: () => this.bankKey(bic),
         heldKeys: () => this.options.institutions.get(bic)?.keys.all() ?? [],
         readLeftToday: (account) => readLeftToday(scope(), account),

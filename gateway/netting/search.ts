@@ -13,7 +13,7 @@ import { outcomeOf } from "./report.ts";
 import { LISTED, type StoredPayment, toNettedPayment, type WriterTables } from "./tables.ts";
 import type { FoundNetted } from "./writer-api.ts";
 
-const REFERENCES = ["transactionId", "endToEndId", "instructionId", "messageId"];
+const REFERENCES = ["transactionId", "endToEndId", "instructionId", "messageId", "deliveryId"];
 const UUID = /^[0-9a-f-]{36}$/;
 
 /** Returns SQL with its values. A key has an index; other references are compared in every row. */
@@ -74,7 +74,7 @@ export async function searchPayments(tables: WriterTables, journals: readonly Jo
 
 export function toKnownPayment({ directory, institution }: LookupScope, payment: FoundNetted): KnownPayment {
   const { state, references, amount, counterparty = "", content, height, position, time, messageId } = payment;
-  const { currency = 0, uetr = "", instructionId, endToEndId, transactionId } = references;
+  const { currency = 0, uetr = "", instructionId, endToEndId, transactionId, deliveryId } = references;
   const other = directory.institution(counterparty);
   const [payer, payee] = state === "received" ? [other, institution] : [institution, other];
   const accountOf = (owner = -1) => directory.account(owner, currencyByNumber(currency)?.code ?? "") ?? accountMask;
@@ -95,5 +95,6 @@ export function toKnownPayment({ directory, institution }: LookupScope, payment:
     parties: "",
   };
   const code = state === "open" ? HELD : height > 0 ? 0 : REFUSED;
-  return { sender: payer ?? -1, record, code, height, position, time, fields, outcome: outcomeOf(payment, directory) };
+  const outcome = outcomeOf(payment, directory);
+  return { sender: payer ?? -1, record, code, height, position, time, fields, deliveryId, outcome };
 }

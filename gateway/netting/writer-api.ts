@@ -26,7 +26,8 @@ export interface Offer {
 export interface NettedPayment {
   /** `void`: accepted, but no head that covers it can settle any more. */
   readonly state: "refused" | "open" | "settled" | "void" | "received";
-  readonly references: FilePayment;
+  /** `deliveryId`: the MsgId under which the bank got a received one. */
+  readonly references: FilePayment & { readonly deliveryId?: string };
   /** Of its cycle's block; 0 without one. */
   readonly height: number;
   /** Of its last change. */

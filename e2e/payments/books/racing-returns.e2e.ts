@@ -96,6 +96,17 @@ const racedAtOnce = step("500 returns race within the duplicate window", async (
   return race();
 });
 
+step("a netted payment is returned by the MsgId of its delivery, and not above its amount", async () => {
+  const { swarm, now } = await shared();
+  const original = { ...newTransfer(frankfurt, 10_000), to: stockholm };
+  const payee = swarm.bank(stockholm);
+  await swarm.bank(frankfurt).post(writeTransfers([original], now(), utcDayOf(now()), true));
+  const { messageId } = await payee.entry("netting", original.uetr);
+  const giveBack = (amount: string) => payee.post(writeReturn({ messageId, amount }, { time: now() }), "?wait=30");
+  expect((await giveBack("90000.00")).body).toContain("AM09");
+  expect((await giveBack("100.00")).body).toContain("ACSC");
+});
+
 step("500 more race after validators have forgotten the payments and those returns", async () => {
   await racedAtOnce();
   const { swarm, now, moveClocksTo } = await shared();

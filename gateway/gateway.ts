@@ -36,6 +36,7 @@ import { createLeaseClient } from "./runtime/lease-client.ts";
 import { createMetrics, type Metrics, metricTable } from "./runtime/metrics.ts";
 import { ScreeningService } from "./screening/service.ts";
 import { watchScreening } from "./screening/watch.ts";
+import { createDeepScanner } from "./search/deep-scan.ts";
 import { Store } from "./store/idempotency-store.ts";
 import { createOutbox } from "./store/outbox.ts";
 import { openTables } from "./store/tables.ts";
@@ -228,7 +229,8 @@ function createSubmission(parts: SubmissionParts, keys: GatewayKeys, decider: De
   const bundles = createBundles({ keys: keys.delegate, directory, store, resubmitter, now });
   const locks = { withLargeMessageLock: createKeyedMutex(), withFollowUpLock: createKeyedMutex() };
   const decide = decider.decide.bind(decider);
-  return { ...parts, ...locks, bundles, resubmitter, decide, submitTimeoutMs, messageLifetimeMs };
+  const scanDeeply = createDeepScanner();
+  return { ...parts, ...locks, bundles, resubmitter, decide, scanDeeply, submitTimeoutMs, messageLifetimeMs };
 }
 
 /** Rejects when one of the tasks fails before the signal aborts. */

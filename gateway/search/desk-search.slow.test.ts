@@ -179,6 +179,19 @@ test("says that older payments may be missing once the netting writer has droppe
   expect(await page("reference=OLD")).toEqual({ payments: [], note: expect.stringContaining("no longer") });
 });
 
+test.for([
+  [0, "unknown"],
+  [1, "forwarded"],
+] as const)(
+  "if the writer has dropped %i blocks, the recall of a payment that it lacks is %s",
+  async ([pruned, resolution]) => {
+    await addNetted(pruned);
+    const recall = writeRecall([{ uetr: uetrAt(77) }, { endToEndId: "OLD" }], { time: morning });
+    const response = await it.post(recall, { "x-institution": BANKS[0], accept: "application/json" });
+    expect(await response.json()).toMatchObject({ payments: [{ resolution }, { resolution }] });
+  },
+);
+
 async function print(reference: string, bic: string): Promise<string> {
   const cli = new URL("../../cli/main.ts", import.meta.url).pathname;
   const args = ["payments", reference, "--as", bic, "--gateway", it.base];

@@ -1,4 +1,5 @@
 /** Finds the payments that returns, recalls and answers refer to, by whichever references they quote. */
+import { hash } from "node:crypto";
 import { bytesEqual, toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { statedUetrOf } from "../../protocol/codec/stated-uetr.ts";
 import { dayMs } from "../../protocol/ledger/executed-keys/duplicate-window.ts";
@@ -16,6 +17,7 @@ import { uuidFromBytes } from "../iso20022/uetr.ts";
 import { OVERRIDING_REASONS } from "../submission/idempotency.ts";
 import { forEachConcurrently } from "../submission/reconciliation.ts";
 import { findByKey, type Lookup } from "./by-key.ts";
+import type { DeepScanner } from "./deep-scan.ts";
 import { isTransfer, type KnownPayment, type SearchScope, type Side } from "./known-payment.ts";
 import { awaitNewestBlock, heightsOfDay, SCAN_BUDGET, scanPayments, scanWaiting, withFields } from "./scan.ts";
 
@@ -123,7 +125,11 @@ export async function findOnAnyRoute(scope: SearchScope, side: Side, keys: Payme
   const own = booked.filter(
     (one) => uuidFromBytes(one.record.uetr) === keys.uetr && one.sender === (sender ?? one.sender),
   );
-  return own.find(isLive) ?? (onLedger === "none" ? (own[0] ?? onLedger) : onLedger);
+  const found = own.find(isLive) ?? (onLedger === "none" ? (own[0] ?? onLedger) : onLedger);
+  if (found !== "none") return found;
+  const pruned = await scope.books.prunedHeight();
+  if (pruned === undefined) return undefined;
+  return pruned > 0 ? "forgotten" : "none";
 }
 
 async function findByKeys(scope: SearchScope, side: Side, quote: Quote): Promise<Lookup> {
@@ -147,8 +153,32 @@ const textsOf = (quote: Quote): readonly string[] => {
   return quoted.length > 0 ? quoted.slice(0, 1) : [quote.messageId ?? ""];
 };
 
+/** Lets the search for a document's received payments go on when that is sent again. */
+export interface Continuation {
+  readonly scanDeeply: DeepScanner;
+  readonly documentId: string;
+}
+
+interface Pass {
+  /** The business day that the span stands for, yyyymmdd; undefined for the whole chain. */
+  readonly date: number | undefined;
+  readonly span: readonly [number, number];
+  readonly quotes: readonly Quote[];
+  /** Those of them for which a scan that can be continued reads the whole span. */
+  readonly needed: readonly Quote[];
+}
+
 /** Returns each quote's payment among those in the blocks of a span, and off the ledger. One scan serves all. */
-async function findByScan(scope: SearchScope, side: Side, quotes: readonly Quote[], span: readonly [number, number]) {
+async function findByScan(
+  scope: SearchScope,
+  side: Side,
+  { date, span, quotes, needed }: Pass,
+  continuation?: Continuation,
+) {
+  const query = { texts: quotes.flatMap(textsOf), side, limit: SCAN_BUDGET.found };
+  const booked = scope.books ? await scope.books.search(query) : [];
+  const pruned = scope.books ? await scope.books.prunedHeight() : 0;
+  if (booked === undefined || pruned === undefined) return undefined;
   const byText = Map.groupBy(quotes, (quote) => textsOf(quote)[0]);
   const isWanted = (payment: KnownPayment) =>
     [
@@ -159,20 +189,24 @@ async function findByScan(scope: SearchScope, side: Side, quotes: readonly Quote
     ].some((text) => byText.get(text)?.some((quote) => matches(quote, payment)));
   const senders = new Set(quotes.map(({ sender }) => sender));
   const sender = senders.size === 1 ? quotes[0]!.sender : undefined;
-  const scanned = await scanPayments(scope, span, { side, sender, isWanted });
+  const filter = { side, sender, isWanted };
+  const isAmong = (payments: readonly KnownPayment[], quote: Quote) => payments.some((one) => matches(quote, one));
+  const isEnough = (found: readonly KnownPayment[]) =>
+    needed.every((quote) => isAmong(found, quote) || isAmong(booked, quote));
+  const name = hash("sha256", JSON.stringify([continuation?.documentId, date, quotes]));
+  const scanned = await (continuation?.scanDeeply(scope, { name, span, filter, isEnough }) ??
+    scanPayments(scope, span, filter));
   if (scanned === undefined) return undefined;
   const isComplete = scanned.first <= span[0] && scanned.unreadUpTo === 0;
   const waiting = side === "sent" && !isComplete ? await scanWaiting(scope, isWanted) : [];
-  const query = { texts: quotes.flatMap(textsOf), side, limit: SCAN_BUDGET.found };
-  const booked = scope.books ? await scope.books.search(query) : [];
-  if (waiting === undefined || booked === undefined) return undefined;
+  if (waiting === undefined) return undefined;
   const all = [...scanned.payments, ...waiting, ...booked];
   return quotes.map((quote): Original => {
     const chosen = choose(
       quote,
       all.filter((one) => matches(quote, one)),
     );
-    return chosen ?? (isComplete ? "none" : "forgotten");
+    return chosen ?? (isComplete && pruned < span[0] ? "none" : "forgotten");
   });
 }
 
@@ -180,8 +214,14 @@ async function findByScan(scope: SearchScope, side: Side, quotes: readonly Quote
  * Returns the payment that each quote names, among those that the bank sent or received; undefined while a source that
  * may have one does not answer. A UETR or second reference is found at any age. Other references are sought on the
  * quoted date, and then among the newest payments. So is a key whose payment has another date or MsgId than quoted.
+ * With a continuation, the result is undefined until the whole day or, without a date, the whole chain has been read.
  */
-export async function findOriginals(scope: SearchScope, side: Side, quotes: readonly Quote[]) {
+export async function findOriginals(
+  scope: SearchScope,
+  side: Side,
+  quotes: readonly Quote[],
+  continuation?: Continuation,
+) {
   const found = new Map<Quote, Original | undefined>();
   let hasFailed = false;
   await forEachConcurrently(quotes, async (quote) => {
@@ -196,10 +236,14 @@ export async function findOriginals(scope: SearchScope, side: Side, quotes: read
   const newest = quotes.some(isOpen) ? await awaitNewestBlock(scope) : 0;
   if (newest === undefined) return undefined;
   const dates = new Set(quotes.filter(isOpen).flatMap(({ date }) => date ?? []));
-  for (const date of [...dates.values().take(MAX_SCANNED_DAYS), undefined]) {
+  const days = [...dates.values().take(MAX_SCANNED_DAYS)];
+  const dayOf = (quote: Quote) => days.find((day) => day === quote.date);
+  for (const date of [...days, undefined]) {
     const open = quotes.filter((quote) => isOpen(quote) && (date ? quote.date === date : quote.uetr === undefined));
     if (open.length === 0) continue;
-    const scanned = await findByScan(scope, side, open, date === undefined ? [1, newest] : heightsOfDay(scope, date));
+    const span = date === undefined ? ([1, newest] as const) : heightsOfDay(scope, date);
+    const needed = open.filter((quote) => dayOf(quote) === date && (date || typeof found.get(quote) === "string"));
+    const scanned = await findByScan(scope, side, { date, span, quotes: open, needed }, continuation);
     if (scanned === undefined) return undefined;
     for (const [at, quote] of open.entries()) found.set(quote, betterOf(quote, found.get(quote)!, scanned[at]!));
   }

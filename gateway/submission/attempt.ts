@@ -16,6 +16,7 @@ import type { StatusReport } from "../iso20022/writers/pacs002-status.ts";
 import type { Metrics } from "../runtime/metrics.ts";
 import type { Task } from "../runtime/tasks.ts";
 import type { ScreeningService } from "../screening/service.ts";
+import type { DeepScanner } from "../search/deep-scan.ts";
 import type { SearchableBooks, SearchScope } from "../search/known-payment.ts";
 import type { FilePayment, FileRecord, FileState, ScreeningResult } from "../store/file-record.ts";
 import type { Store } from "../store/idempotency-store.ts";
@@ -60,6 +61,7 @@ export interface SubmissionOptions {
   readonly withLargeMessageLock: KeyedMutex;
   /** Gives the follow-ups of one payment their turns, so that they do not race for its next number. */
   readonly withFollowUpLock: KeyedMutex;
+  readonly scanDeeply: DeepScanner;
   /** Resolves with how a pending payment has ended, by this decision or otherwise; see `Decider`. */
   readonly decide: (sender: Sender, decision: Decision, messageKey: Uint8Array) => Promise<Resolved | undefined>;
   readonly messageLifetimeMs: number;

@@ -13,6 +13,7 @@ import { acceptAndDrop, failWith } from "../../../testkit/virtual-time/lying-pro
 import { recordBytes } from "../../../validator/driver/queries/pending-queries.ts";
 import { requestIdOf } from "../../chain/pending-lookup.ts";
 import { uuidToBytes } from "../../iso20022/uetr.ts";
+import { SCAN_BUDGET } from "../../search/scan.ts";
 import { BANKS } from "../../testing/directory-fixture.ts";
 import {
   type Envelope,
@@ -111,6 +112,24 @@ describe("a return", () => {
       "AM09 ACSC AM09 ACSC",
     );
     expect(balanceOf(payer)).toBe(2_000);
+  });
+
+  test("finds its original behind more payments than one attempt reads", async () => {
+    await begin();
+    const perFile = 3_500;
+    for (let file = 1; file <= 1 + Math.ceil(SCAN_BUDGET.payments / perFile); file++) {
+      const later = Array.from({ length: perFile }, (_, at) => ({ uetr: uetrAt(file * perFile + at), amount: "0.01" }));
+      await pay(later, `LATER-${file}`);
+    }
+    for (const [endToEndId, outcome] of [
+      ["E-1", "ACSC"],
+      ["NEVER", "AG09"],
+    ]) {
+      const document = writeReturn({ endToEndId, amount: "600.00" }, { time: now });
+      const answers = [await send(payee, document)];
+      while (answers.at(-1) === "503" && answers.length < 10) answers.push(await send(payee, document));
+      expect([...new Set(answers)]).toEqual(["503", outcome]);
+    }
   });
 
   test("is judged and reported anew when another gateway takes its number", async () => {

@@ -16,7 +16,7 @@ import { unavailable } from "../submission-results.ts";
 export type Originals = ReadonlyMap<number, { readonly quote: Quote; readonly found: Original }>;
 
 export const NO_ORIGINAL_YET = unavailable(
-  "the original payment and its returns cannot be looked up now: validators or the archive do not answer",
+  "the original payment and its returns cannot be looked up now: validators or the archive do not answer, or the search of older payments goes on with the next attempt",
 );
 
 /** Returns the follow-ups of each of these payments by `nameOfPayment`; undefined while some cannot be read. */

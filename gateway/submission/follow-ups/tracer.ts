@@ -74,7 +74,10 @@ async function findAll(attempt: SubmissionAttempt, kind: FollowUpKind, { checked
     return { ...quoted, debtorAgent: transaction.creditorAgent, sender: ownerOf(attempt, creditorAccount)! };
   });
   const isOnItsWay = kind === "recall" ? await awaitAccepted(attempt, quotes) : [];
-  const found = await findOriginals(scope, kind === "recall" ? "sent" : "received", quotes);
+  // A recall or an answer is forwarded without its original, but a return would be refused for good.
+  const documentId = `${attempt.file.isDryRun ? "tried" : "sent"} ${attempt.messageId}`;
+  const continuation = kind === "return" ? { scanDeeply: attempt.options.scanDeeply, documentId } : undefined;
+  const found = await findOriginals(scope, kind === "recall" ? "sent" : "received", quotes, continuation);
   const looksUnpaid = (one: Original) => typeof one === "string" || isRejection(one.code);
   if (found === undefined || found.some((one, at) => isOnItsWay[at] && looksUnpaid(one))) return undefined;
   return new Map(checked.payments.map(({ index }, at) => [index, { quote: quotes[at]!, found: found[at]! }]));

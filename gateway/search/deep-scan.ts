@@ -1,0 +1,43 @@
+/** A scan that outlasts the budget of one request. Each resend of its document continues it. */
+import { createCache } from "../../lib/cache.ts";
+import type { KnownPayment, SearchScope } from "./known-payment.ts";
+import { SCAN_BUDGET, type ScanFilter, type Scanned, scanPayments } from "./scan.ts";
+
+/** Of one bank: its scans and the payments that they have found, and how long each waits for a resend, ms. */
+const KEPT = { size: 2 * SCAN_BUDGET.found, ms: 3_600_000 };
+
+const createProgress = () => createCache<string, Scanned>(KEPT.size, ({ payments }) => 1 + payments.length);
+
+export interface DeepScan {
+  /** The same for each resend, and for no other scan of the bank. */
+  readonly name: string;
+  readonly span: readonly [first: number, last: number];
+  /** Only received payments stay as they were found. */
+  readonly filter: Omit<ScanFilter, "side">;
+  readonly isEnough: (found: readonly KnownPayment[]) => boolean;
+}
+
+/** Scans received payments. Resolves with undefined until it has enough, or has read the whole span. */
+export type DeepScanner = (scope: SearchScope, scan: DeepScan) => Promise<Scanned | undefined>;
+
+export function createDeepScanner(): DeepScanner {
+  const byBank = new Map<number, ReturnType<typeof createProgress>>();
+  return async (scope, { name, span: [first, last], filter, isEnough }) => {
+    const progress = byBank.get(scope.institution) ?? createProgress();
+    byBank.set(scope.institution, progress);
+    const isOver = (scanned: Scanned) =>
+      scanned.first <= first || scanned.payments.length >= SCAN_BUDGET.found || isEnough(scanned.payments);
+    const before = progress.get(name);
+    // The document may have come again for another of its scans.
+    if (before && isOver(before)) return before;
+    const more = await scanPayments(scope, [first, before ? before.first - 1 : last], { ...filter, side: "received" });
+    if (more === undefined || (before === undefined && isOver(more))) return more;
+    const all = {
+      payments: [...(before?.payments ?? []), ...more.payments],
+      first: more.first,
+      unreadUpTo: Math.max(before?.unreadUpTo ?? 0, more.unreadUpTo),
+    };
+    progress.set(name, all, { ttl: KEPT.ms });
+    return isOver(all) ? all : undefined;
+  };
+}

@@ -1,24 +1,12 @@
 /** A scan that outlasts the budget of one request. Each resend of its document continues it. */
 import { createCache } from "../../lib/cache.ts";
-import type { KnownPayment, SearchScope } from "./known-payment.ts";
-import { SCAN_BUDGET, type ScanFilter, type Scanned, scanPayments } from "./scan.ts";
+import { SCAN_BUDGET, scanPayments } from "./scan.ts";
+import type { DeepScanner, Scanned } from "./scan-types.ts";
 
 /** Of one bank: its scans and the payments that they have found, and how long each waits for a resend, ms. */
 const KEPT = { size: 2 * SCAN_BUDGET.found, ms: 3_600_000 };
 
 const createProgress = () => createCache<string, Scanned>(KEPT.size, ({ payments }) => 1 + payments.length);
-
-export interface DeepScan {
-  /** The same for each resend, and for no other scan of the bank. */
-  readonly name: string;
-  readonly span: readonly [first: number, last: number];
-  /** Only received payments stay as they were found. */
-  readonly filter: Omit<ScanFilter, "side">;
-  readonly isEnough: (found: readonly KnownPayment[]) => boolean;
-}
-
-/** Scans received payments. Resolves with undefined until it has enough, or has read the whole span. */
-export type DeepScanner = (scope: SearchScope, scan: DeepScan) => Promise<Scanned | undefined>;
 
 export function createDeepScanner(): DeepScanner {
   const byBank = new Map<number, ReturnType<typeof createProgress>>();

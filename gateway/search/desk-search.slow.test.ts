@@ -159,6 +159,7 @@ async function addNetted(prunedHeight = 0): Promise<void> {
   }
   const writer: Partial<WriterApi> = {
     search: async (query) => (await searchPayments(tables, [], query)).map((one) => ({ ...one, counterparty: payee })),
+    checkKeys: async ({ keys }) => keys.map(() => "not-settled"),
     readFeed: async () => ({ entries: [], prunedUntil: `${cursorOf({ height: prunedHeight, position: 0 })}` }),
   };
   const { booksOf } = asOffLedger({ ofMember: () => writer } as unknown as Netting, it.gateway.scopeOf);

@@ -17,9 +17,9 @@ import { uuidFromBytes } from "../iso20022/uetr.ts";
 import { OVERRIDING_REASONS } from "../submission/idempotency.ts";
 import { forEachConcurrently } from "../submission/reconciliation.ts";
 import { findByKey, type Lookup } from "./by-key.ts";
-import type { DeepScanner } from "./deep-scan.ts";
 import { isTransfer, type KnownPayment, type SearchScope, type Side } from "./known-payment.ts";
 import { awaitNewestBlock, heightsOfDay, SCAN_BUDGET, scanPayments, scanWaiting, withFields } from "./scan.ts";
+import type { DeepScanner } from "./scan-types.ts";
 
 /** What a document says about an earlier payment. */
 export interface Quote extends OriginalPayment {

@@ -19,25 +19,8 @@ import { readReceivedFields } from "../iso20022/received-fields.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import { isDecisionKey } from "../submission/decisions.ts";
 import { forEachConcurrently } from "../submission/reconciliation.ts";
-import { type KnownPayment, ownerOf, type SearchScope, type Side } from "./known-payment.ts";
-
-export interface ScanFilter {
-  /** Default: both. */
-  readonly side?: Side | undefined;
-  /** Only received payments of this institution are fetched. */
-  readonly sender?: number | undefined;
-  readonly messageKey?: Uint8Array | undefined;
-  readonly isWanted: (payment: KnownPayment) => boolean;
-}
-
-export interface Scanned {
-  /** Newest first. One that was pending appears once, with its newest receipt. */
-  readonly payments: readonly KnownPayment[];
-  /** The lowest height that was read. */
-  readonly first: number;
-  /** The greatest height whose block or personal data is no longer kept; 0 if all was there. */
-  readonly unreadUpTo: number;
-}
+import { type KnownPayment, ownerOf, type SearchScope } from "./known-payment.ts";
+import type { ScanFilter, Scanned } from "./scan-types.ts";
 
 /** A scan ends with the block that reaches one of these: payments that were read, those that were wanted, ms. */
 export const SCAN_BUDGET = { payments: 10_000, found: 1_000, ms: 5_000 };

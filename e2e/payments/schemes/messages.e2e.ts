@@ -90,12 +90,17 @@ scenario("swarm check and swarm submit take each sample", async () => {
     });
 });
 
-scenario("a cover settles beside the customer transfer with its UETR, and each has its own status", async () => {
-  await eachType();
-  expect(await banks.call(frankfurt, `/payments/${COVER_UETR}`, 1)).toMatch(/pacs\.009.*ACSC/);
-  expect(await banks.send(frankfurt, sample("pacs.009", { [COVER_UETR]: SAMPLE_UETR, FIRST: "SECOND" }))).toBe("ACSC");
-  expect(await banks.call(frankfurt, `/payments/${SAMPLE_UETR}`)).toMatch(/pacs\.008.*ACSC/);
-});
+const covered = step(
+  "a cover settles beside the customer transfer with its UETR, and each has its own status",
+  async () => {
+    await eachType();
+    expect(await banks.call(frankfurt, `/payments/${COVER_UETR}`, 1)).toMatch(/pacs\.009.*ACSC/);
+    expect(await banks.send(frankfurt, sample("pacs.009", { [COVER_UETR]: SAMPLE_UETR, FIRST: "SECOND" }))).toBe(
+      "ACSC",
+    );
+    expect(await banks.call(frankfurt, `/payments/${SAMPLE_UETR}`)).toMatch(/pacs\.008.*ACSC/);
+  },
+);
 
 const returning = (id: string, amount: string, more = {}) =>
   sample("pacs.004", { "FIRST-RETURN": id, "RETURN-1": id, "250000.00": amount, ...more });
@@ -225,7 +230,7 @@ scenario("a decision that is sent twice settles once, and its payment is a known
 });
 
 const unposted = step("the status that follows ACWP is delivered to the debtor's bank", async () => {
-  await eachType();
+  await covered();
   const outcome = banks.send(
     newYork,
     instantSample({ [frankfurt]: newYork, [SAMPLE_UETR]: randomUUID(), FIRST: "UNPOSTED" }),
@@ -234,7 +239,7 @@ const unposted = step("the status that follows ACWP is delivered to the debtor's
   const REQUEST = /<MsgId>(\w+)/.exec((await banks.feed(stockholm, "requests"))[0]!.xml)![1]!;
   for (const RJCT of ["ACWP", "BLCK"]) await banks.post(stockholm, sample("pacs.002", { REQUEST, RJCT }));
   expect(await outcome).toBe("ACWP");
-  await expectFeed(newYork, "pacs.009 pacs.002");
+  await expectFeed(newYork, "pacs.009 pacs.009 pacs.002");
 });
 
 const fedwire = step("two banks with the Fedwire profile exchange each of its messages", async () => {

@@ -4,7 +4,7 @@ import { generateDocument } from "../schemas/document-generator.ts";
 export const payer = "QSWADEFFXXX";
 export const payee = "QSWDSESSXXX";
 
-const AGENTS = { InstgAgt: payer, DbtrAgt: payer, InstdAgt: payee, CdtrAgt: payee } as const;
+const AGENTS = { InstgAgt: payer, DbtrAgt: payer, InstdAgt: payee, IntrmyAgt1: payee, CdtrAgt: payee } as const;
 
 /** Pairs of elements in which the first requires the second, by message rules that no schema expresses. */
 const ELEMENT_DEPENDENCIES = [

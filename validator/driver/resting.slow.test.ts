@@ -129,9 +129,9 @@ test("the chain ticks while a learner shadows it, and while erased data may be i
   expect(await blocksIn(shadowed, 25_000)).toBeGreaterThanOrEqual(24);
 
   const swarm = await restingSwarm({ parameters: { checkpointInterval: 4 } });
-  const height = swarm.status(0).settledHeight;
+  const { settledHeight } = swarm.status(0);
   const report = { zone: "", zones: [], time: 0, expiredBefore: "", erased: [], problem: "" };
-  void swarm.driver(2).services.reportArchive({ ...report, height, dropUpTo: height });
+  void swarm.driver(2).services.reportArchive({ ...report, height: settledHeight, dropUpTo: settledHeight });
   expect(await blocksIn(swarm, 21_000)).toBeGreaterThanOrEqual(20);
   await swarm.until(() => swarm.status(0).restedMs > 5_000, 30_000);
 });
@@ -141,4 +141,17 @@ test("checkpoints come as often as on a ticking chain", async () => {
   await swarm.world.runFor(75_000);
   expect(swarm.status(0).finalizedHeight).toBeLessThan(30);
   expect(swarm.nodes[0]?.events.filter(({ kind }) => kind === "checkpoint")).toHaveLength(2);
+});
+
+test("a member that restarts goes on with the others' checkpoints, since sites are restored from one height", async () => {
+  const swarm = await restingSwarm({ parameters: { checkpointInterval: 90 } });
+  const heightsOf = (node: number) =>
+    swarm.nodes[node]!.events.flatMap((event) => (event.kind === "checkpoint" ? event.height : []));
+  await swarm.until(() => heightsOf(3).length === 1, 100_000);
+  await swarm.world.runFor(25_000);
+  swarm.kill(3);
+  await swarm.start(3);
+  await swarm.until(() => heightsOf(0).length === 3, 200_000);
+  await swarm.world.runFor(25_000);
+  expect(heightsOf(3)).toEqual(heightsOf(0));
 });

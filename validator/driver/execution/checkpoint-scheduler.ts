@@ -40,9 +40,14 @@ const maxCachedHeaders = 256;
 /** Returns whether the log is larger than the room for payments. That is at about a third of its space. */
 const isLowOnSpace = ({ space }: Pick<Store, "space">): boolean => space.log > space.left - space.reserve;
 
-/** Returns whether a chain that rests would have had a checkpoint in so many ms of block time, had it ticked. */
-const isOverdue = ({ checkpointInterval, tickInterval, idleInterval }: Parameters, elapsed: number): boolean =>
-  idleInterval > tickInterval && elapsed > checkpointInterval * tickInterval;
+/**
+ * Returns whether a period of `checkpointInterval` ticks has ended between two block times, on a chain that may rest.
+ * The periods are fixed, so that all members choose the same heights: sites can only be restored from a common one.
+ */
+function isOverdue({ checkpointInterval, tickInterval, idleInterval }: Parameters, since: number, time: number) {
+  const periodMs = checkpointInterval * tickInterval;
+  return idleInterval > tickInterval && Math.floor(time / periodMs) > Math.floor(since / periodMs);
+}
 
 export function createCheckpoints(options: CheckpointsOptions): Checkpoints {
   const { store, guard, ledger, state, observe } = options;
@@ -104,7 +109,7 @@ export function createCheckpoints(options: CheckpointsOptions): Checkpoints {
       newestTime ??= time;
       // Headers may pass over a root that is due by time alone. One of a later empty block replaces it.
       const wasSkipped = unproven?.height === timedHeight && block.header.rootHeight > timedHeight + 1;
-      const isTimed = isOverdue(parameters, time - newestTime) || (wasSkipped && block.body.batches.length === 0);
+      const isTimed = isOverdue(parameters, newestTime, time) || (wasSkipped && block.body.batches.length === 0);
       if (isTimed) timedHeight = height;
       const isDue = height % parameters.checkpointInterval === 0 || isTimed;
       if (!isDue && !closing && !isEarly) return;

@@ -21,22 +21,33 @@ const repeatMs = awakeMs - 2_000;
 const erasureIntervals = 5;
 
 /** Returns whether this validator waits for something that only blocks bring about. */
-function hasReason({ state, ledger, store, chain }: DriverContext): boolean {
+function hasReason({ state, ledger, chain }: DriverContext): boolean {
   const core = state();
   const { config, self = 0 } = core;
   // Only blocks show the others that it does not vote, and only after one does it measure its volume again.
   if (!maySign(core) || core.reserveOnly) return true;
-  const { dropUpTo } = store.archive;
-  if (dropUpTo > 0 && core.finalized.height < dropUpTo + erasureIntervals * config.parameters.checkpointInterval)
-    return true;
   // A leader declares the protocol version that it knows in its own blocks.
   const { version, declared } = ledger().state.governance.protocol;
   return versionToDeclare(version, chain.rules) !== declared?.[config.members[self]?.blsKey ?? ""];
 }
 
+/** Returns a function that says whether the log may still have erased payloads. */
+function watchErasures({ state, store }: DriverContext): () => boolean {
+  let known = store.archive.dropUpTo;
+  let from = known;
+  return () => {
+    const { finalized, config } = state();
+    const { dropUpTo } = store.archive;
+    // However old the payloads are, their segment may stay until the newest blocks in it are pruned.
+    if (dropUpTo > known) [known, from] = [dropUpTo, Math.max(dropUpTo, finalized.height)];
+    return known > 0 && finalized.height < from + erasureIntervals * config.parameters.checkpointInterval;
+  };
+}
+
 /** `hasDeferred`: returns whether a governance transaction waits for a later block time. */
 export function createBlockDemand(context: DriverContext, hasDeferred: () => boolean): BlockDemand {
   const { clock, network, state, feed } = context;
+  const reasons = [hasDeferred, watchErasures(context), () => hasReason(context)];
   let requestedAt = Number.NEGATIVE_INFINITY;
   let sentAt = Number.NEGATIVE_INFINITY;
 
@@ -44,7 +55,7 @@ export function createBlockDemand(context: DriverContext, hasDeferred: () => boo
     const { self } = state();
     const now = clock.now().monotonic;
     if (self === undefined || !mayRest(state()) || now - sentAt < repeatMs) return;
-    if (requestedAt <= sentAt && !hasDeferred() && !hasReason(context)) return;
+    if (requestedAt <= sentAt && !reasons.some((applies) => applies())) return;
     sentAt = now;
     network.broadcast(encodeGossip({ kind: "wake" }));
     feed({ kind: "wake", from: self });

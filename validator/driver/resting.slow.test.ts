@@ -155,3 +155,25 @@ test("a member that restarts goes on with the others' checkpoints, since sites a
   await swarm.world.runFor(25_000);
   expect(heightsOf(3)).toEqual(heightsOf(0));
 });
+
+test("an erasure of an old day empties the log as soon as on a ticking chain", async () => {
+  const checkpointInterval = 10;
+  const swarm = await restingSwarm({ parameters: { checkpointInterval }, segmentBytes: 1 << 26, batchGrace: 4 });
+  async function pay(id: string, payments: number): Promise<void> {
+    const options = { id, payments, private: "a name and an IBAN" };
+    const settled = swarm.settled(0);
+    swarm.submit(0, swarm.message(options), swarm.privateOf(options));
+    await swarm.until(allSettled(swarm, settled + payments), 5_000);
+  }
+  for (let paid = 0; paid <= 5 * checkpointInterval; paid++) await pay(`old ${paid}`, 1);
+  // These outweigh the rest of the segment, which is therefore not rewritten while they are needed.
+  await pay("recent", 2_000);
+  const { disk, store } = swarm.nodes[2]!;
+  const logFiles = () => [...disk.files().keys()].filter((path) => path.includes("/log/"));
+  const [segment] = logFiles();
+  const report = { zone: "", zones: [], time: 0, expiredBefore: "", erased: [], problem: "" };
+  void store?.reportArchive({ ...report, height: swarm.status(0).settledHeight, dropUpTo: 12 });
+  await swarm.world.runFor(5 * checkpointInterval * 1_000);
+  expect(logFiles()).not.toContain(segment);
+  await swarm.until(() => swarm.status(0).restedMs > 5_000, 30_000);
+});

@@ -44,10 +44,24 @@ function watchErasures({ state, store }: DriverContext): () => boolean {
   };
 }
 
+/** Returns a function that says whether the trail waits for its first anchor, which only an own block gives it. */
+function watchAnchor({ state, store }: DriverContext): () => boolean {
+  let isAnchored = false;
+  return () => {
+    const { config, self, rounds } = state();
+    if (isAnchored || self === undefined || !store.trail?.head) return false;
+    isAnchored = rounds
+      .values()
+      .some(({ leader, finalization, proposal }) => leader === self && finalization && proposal?.block.header.trail);
+    const mayLead = (config.members[self]?.power ?? 0) > 0 && !config.convicted?.includes(self);
+    return mayLead && !isAnchored;
+  };
+}
+
 /** `hasDeferred`: returns whether a governance transaction waits for a later block time. */
 export function createBlockDemand(context: DriverContext, hasDeferred: () => boolean): BlockDemand {
   const { clock, network, state, feed } = context;
-  const reasons = [hasDeferred, watchErasures(context), () => hasReason(context)];
+  const reasons = [hasDeferred, watchErasures(context), watchAnchor(context), () => hasReason(context)];
   let requestedAt = Number.NEGATIVE_INFINITY;
   let sentAt = Number.NEGATIVE_INFINITY;
 

@@ -1,9 +1,10 @@
 import { expect, test } from "vitest";
 import { decodeGossip, encodeGossip } from "../../protocol/codec/gossip.ts";
 import { defaultParameters } from "../../protocol/consensus/parameters.ts";
+import { height } from "../../protocol/consensus/types.ts";
 import { dayMs } from "../../protocol/ledger/executed-keys/duplicate-window.ts";
 import { type Swarm, type SwarmOptions, startSwarm, trueTime } from "./testing/swarm.ts";
-import { allMembers, allSettled } from "./testing/swarm-helpers.ts";
+import { allMembers, allSettled, awaitResult } from "./testing/swarm-helpers.ts";
 
 const { idleInterval } = defaultParameters;
 
@@ -176,4 +177,15 @@ test("an erasure of an old day empties the log as soon as on a ticking chain", a
   await swarm.world.runFor(5 * checkpointInterval * 1_000);
   expect(logFiles()).not.toContain(segment);
   await swarm.until(() => swarm.status(0).restedMs > 5_000, 30_000);
+});
+
+test("the chain ticks until it has anchored every member's trail", async () => {
+  const swarm = await startSwarm({ seed: 1, members: 7, trails: true, parameters: { idleInterval } });
+  await swarm.world.runFor(5_000);
+  for (const { store } of swarm.nodes) void store?.trail?.publish();
+  await swarm.until(() => swarm.status(0).restedMs > 1_500, 90_000);
+  const heights = Array.from({ length: swarm.status(0).finalizedHeight }, (_, at) => height(at + 1));
+  const finals = await awaitResult(swarm, Promise.all(heights.map((at) => swarm.nodes[0]!.store!.finalBlock(at))));
+  const anchoring = finals.flatMap((final) => (final?.block.header.trail ? final.block.header.proposer : []));
+  expect(new Set(anchoring).size).toBe(7);
 });

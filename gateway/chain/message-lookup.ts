@@ -1,11 +1,12 @@
 /** Quorum reads of messages that another gateway of the institution submitted, to replay their outcome. */
 
-import { oncePerValidator, quorumRead } from "../../client/quorum-read.ts";
+import { identityOfReply, oncePerValidator, quorumRead } from "../../client/quorum-read.ts";
 import type { Validator } from "../../client/validator-pool.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { readRecord } from "../../protocol/codec/payment-message.ts";
 import { isReceived } from "../../protocol/ledger/payments/receipt-codes.ts";
 import {
+  type GetMessageResponse,
   type MessageOutcome,
   GetMessageResponse_State as State,
 } from "../../protocol/proto/validator/v1/validator_pb.js";
@@ -38,6 +39,17 @@ export function archiveScope(scope: LookupScope): LookupScope | undefined {
   const directory = { ...scope.directory, powers: new Map([[archive.seat, 1]]), faultPower: 0 };
   return { ...scope, validators: [archive], directory, archives: scope.archives?.filter(({ zone }) => zone) ?? [] };
 }
+
+/** Quorum read of what `judge` makes of each validator's reply. A validator for which that is undefined abstains. */
+export const agreeOn = <Reply, Answer>(
+  { validators, directory }: LookupScope,
+  ask: (client: Validator["client"]) => Promise<Reply>,
+  judge: (reply: Reply) => Answer | undefined,
+  identityOf: (answer: Answer) => string = identityOfReply,
+) => quorumRead(validators, directory, (client) => ask(client).then(judge), identityOf);
+
+const askForMessage = ({ institution, timeoutMs }: LookupScope, messageKey: Uint8Array) =>
+  oncePerValidator(({ getMessage }) => getMessage({ institution, messageKey }, { timeoutMs }));
 
 export const payloadSources = ({ validators, archives = [] }: Pick<LookupScope, "validators" | "archives">) => [
   ...validators,
@@ -120,33 +132,20 @@ export async function readSettledMessage(scope: LookupScope, key: Uint8Array) {
 }
 
 /** Quorum read of a message whose block is gone: `rejected` of its records moved no money there, and may be pending. */
-function readPrunedMessage(
-  { validators, directory, institution, timeoutMs }: LookupScope,
-  messageKey: Uint8Array,
-): Promise<{ readonly height: bigint; readonly rejected: number } | undefined> {
-  const query = async ({ getMessage }: Validator["client"]) => {
-    const { state, height, outcome, rejected } = await getMessage({ institution, messageKey }, { timeoutMs });
-    return state === State.SETTLED && outcome === undefined ? { height, rejected } : undefined;
-  };
-  return quorumRead(validators, directory, query, ({ height, rejected }) => `${height}/${rejected}`);
-}
+const readPrunedMessage = (scope: LookupScope, key: Uint8Array) =>
+  agreeOn(scope, askForMessage(scope, key), ({ state, height, outcome, rejected }) =>
+    state === State.SETTLED && outcome === undefined ? { height, rejected } : undefined,
+  );
 
 /**
  * Quorum read of whether the ledger may forget a used id while gateways still accept this date, yyyymmdd. A file that is
  * rejected for that id could then be sent again, and be paid. `time`: the chain's, ms. Undefined without a quorum.
  */
-export async function mayOutliveId(
-  { validators, directory, institution, timeoutMs }: LookupScope,
-  messageKey: Uint8Array,
-  lastDate: number | undefined,
-  time: number,
-): Promise<boolean | undefined> {
+export async function mayOutliveId(scope: LookupScope, key: Uint8Array, lastDate: number | undefined, time: number) {
   if (lastDate === undefined || endOfDate(lastDate) < time) return false;
-  const query = async ({ getMessage }: Validator["client"]) => {
-    const { state, keptFor } = await getMessage({ institution, messageKey }, { timeoutMs });
-    return state === State.SETTLED ? { outlives: hasClosed(directory, keptFor, endOfDate(lastDate)) } : undefined;
-  };
-  return (await quorumRead(validators, directory, query, ({ outlives }) => String(outlives)))?.outlives;
+  return agreeOn(scope, askForMessage(scope, key), ({ state, keptFor }) =>
+    state === State.SETTLED ? hasClosed(scope.directory, keptFor, endOfDate(lastDate)) : undefined,
+  );
 }
 
 /** Outcome of a message, and the height of its block. */
@@ -155,31 +154,22 @@ export interface SettledOutcome {
   readonly outcome: MessageOutcome;
 }
 
+/** What settled under a message's id; without an outcome when validators no longer keep the block. */
+export type FoundSettlement = Pick<SettledOutcome, "height"> & Partial<SettledOutcome>;
+
+export const identityOfSettlement = ({ height, outcome }: FoundSettlement): string =>
+  [height, outcome && [toHex(outcome.message), toHex(outcome.reasons), outcome.settled, outcome.rejected]].join("/");
+
 /** Quorum read of a message's outcome; undefined until it has settled. */
-export async function readMessageOutcome(
-  { validators, directory, institution, timeoutMs }: LookupScope,
-  messageKey: Uint8Array,
-): Promise<SettledOutcome | undefined> {
-  const query = async ({ getMessage }: Validator["client"]): Promise<SettledOutcome | undefined> => {
-    const { state, height, outcome } = await getMessage({ institution, messageKey }, { timeoutMs });
-    return state === State.SETTLED && outcome !== undefined ? { height, outcome } : undefined;
-  };
-  const identityOf = ({ height, outcome: { message, reasons, settled, rejected } }: SettledOutcome) =>
-    [height, toHex(message), toHex(reasons), settled, rejected].join("/");
-  return quorumRead(validators, directory, query, identityOf);
+export function readMessageOutcome(scope: LookupScope, key: Uint8Array): Promise<SettledOutcome | undefined> {
+  const judge = ({ state, height, outcome }: GetMessageResponse) =>
+    state === State.SETTLED && outcome !== undefined ? { height, outcome } : undefined;
+  return agreeOn(scope, askForMessage(scope, key), judge, identityOfSettlement);
 }
 
 /** Quorum read of whether validators have the message, in a block or not; undefined without a quorum. */
-export async function isMessageKnown(
-  { validators, directory, institution, timeoutMs }: LookupScope,
-  messageKey: Uint8Array,
-): Promise<boolean | undefined> {
-  const ask = oncePerValidator(({ getMessage }) => getMessage({ institution, messageKey }, { timeoutMs }));
-  const agreeThat = (isHeld: boolean): Promise<true | undefined> => {
-    const query = async (client: Validator["client"]) =>
-      ((await ask(client)).state !== State.UNKNOWN) === isHeld || undefined;
-    return quorumRead(validators, directory, query, String);
-  };
-  if (await agreeThat(true)) return true;
-  return (await agreeThat(false)) ? false : undefined;
+export async function isMessageKnown(scope: LookupScope, key: Uint8Array): Promise<boolean | undefined> {
+  const ask = askForMessage(scope, key);
+  const isHeld = await agreeOn(scope, ask, ({ state }) => (state === State.UNKNOWN ? undefined : true));
+  return isHeld ?? agreeOn(scope, ask, ({ state }) => (state === State.UNKNOWN ? false : undefined));
 }

@@ -5,13 +5,14 @@ import type { Validator } from "../../client/validator-pool.ts";
 import { maxMessagePayments } from "../../protocol/codec/payment-message.ts";
 import { isRejection } from "../../protocol/ledger/payments/receipt-codes.ts";
 import {
+  type GetPaymentResponse,
   type PendingPayment,
   GetMessageResponse_State as State,
 } from "../../protocol/proto/validator/v1/validator_pb.js";
 import type { PaymentKeys } from "../iso20022/payment-keys.ts";
 import { uuidToBytes } from "../iso20022/uetr.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
-import { archiveScope, type LookupScope } from "./message-lookup.ts";
+import { agreeOn, archiveScope, type LookupScope } from "./message-lookup.ts";
 
 /** Stands for the height of a payment that is held, queued or scheduled. */
 export const PENDING_HEIGHT = -1;
@@ -95,20 +96,18 @@ export async function readPayment(
   { uetr, reference = "" }: PaymentKeys,
   minHeight: number,
 ): Promise<AgreedPayment | "no-quorum" | undefined> {
-  const { validators, directory, institution, timeoutMs } = scope;
+  const { institution, timeoutMs } = scope;
   let mayBeForgotten = false;
   const key = uetr === undefined ? { reference: uuidToBytes(reference) } : { uetr: uuidToBytes(uetr) };
   const method = side === "sent" ? "getPayment" : "getReceivedPayment";
   const ask = oncePerValidator((client) => client[method]({ institution, ...key }, { timeoutMs }));
-  const executed = async (client: Validator["client"]): Promise<AgreedPayment | undefined> => {
-    const answer = await ask(client);
+  const executed = (answer: GetPaymentResponse): AgreedPayment | undefined => {
     if (answer.state !== State.SETTLED) return undefined;
     const { sender, height, reason, messageKey } = answer;
     return { sender: side === "sent" ? institution : sender, height: Number(height), reason, messageKey };
   };
-  const waited = async (client: Validator["client"]): Promise<AgreedPayment | undefined> => {
-    const answer = await ask(client);
-    if (answer.pending === undefined) return executed(client);
+  const waited = (answer: GetPaymentResponse): AgreedPayment | undefined => {
+    if (answer.pending === undefined) return executed(answer);
     const { pending, reasonCode, state } = answer;
     // An outcome counts only once its block has settled.
     const { height, reason } = state === State.SETTLED ? answer : pending;
@@ -121,18 +120,15 @@ export async function readPayment(
       reasonCode,
     };
   };
-  const denies = async (client: Validator["client"]) => {
-    const { state, reason, horizon, pending } = await ask(client);
+  const denies = ({ state, reason, horizon, pending }: GetPaymentResponse) => {
     mayBeForgotten ||= (horizon?.forgottenUntil ?? 0) > 0;
     const mayBePaid =
       state === State.ORDERED || (state === State.SETTLED ? !isRejection(reason) : pending !== undefined);
     return !mayBePaid && horizon !== undefined && horizon.height >= minHeight ? true : undefined;
   };
   const identityOf = ({ messageKey, ...agreed }: AgreedPayment) => identityOfReply(agreed);
-  const agreed =
-    (await quorumRead(validators, directory, waited, identityOf)) ??
-    (await quorumRead(validators, directory, executed, identityOf));
-  if (agreed === undefined && !(await quorumRead(validators, directory, denies, String))) return "no-quorum";
+  const agreed = (await agreeOn(scope, ask, waited, identityOf)) ?? (await agreeOn(scope, ask, executed, identityOf));
+  if (agreed === undefined && !(await agreeOn(scope, ask, denies))) return "no-quorum";
   // A second reference may be used again after the duplicate window, so only a UETR identifies an older payment.
   const archive = uetr === undefined ? undefined : archiveScope(scope);
   if (archive === undefined || (agreed && (side === "received" || agreed.messageKey.some(Boolean)))) return agreed;

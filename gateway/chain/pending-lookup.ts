@@ -1,6 +1,6 @@
 /** Quorum reads of pending payments. Gateways store no resolutions: the ledger keeps them for the duplicate window. */
 import { Code, ConnectError } from "@connectrpc/connect";
-import { identityOfReply, oncePerValidator, quorumRead } from "../../client/quorum-read.ts";
+import { oncePerValidator, quorumRead } from "../../client/quorum-read.ts";
 import { agreedHeight } from "../../client/trust.ts";
 import type { Validator } from "../../client/validator-pool.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
@@ -10,7 +10,7 @@ import {
   PendingStatus_State as State,
 } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { readUntilAgreed } from "./account-lookup.ts";
-import { archiveScope, type LookupScope } from "./message-lookup.ts";
+import { agreeOn, archiveScope, type LookupScope } from "./message-lookup.ts";
 import type { Directory } from "./participant-directory.ts";
 import type { RecentBlocks, Resolved } from "./recent-blocks.ts";
 
@@ -70,16 +70,11 @@ function resolvedIn(status: PendingStatus | undefined): Resolved | undefined {
 }
 
 async function agreeOnState(
-  { validators, directory }: LookupScope,
+  scope: LookupScope,
   ask: (client: Validator["client"]) => Promise<PendingStatus | undefined>,
 ): Promise<PendingState | undefined> {
   const agree = (judge: (status: PendingStatus) => PendingState | undefined) =>
-    quorumRead<PendingState>(
-      validators,
-      directory,
-      (client) => ask(client).then((one) => one && judge(one)),
-      identityOfReply,
-    );
+    agreeOn(scope, ask, (one) => one && judge(one));
   return (
     (await agree((one) => resolvedIn(one) ?? (one.payment && { kind: "pending", payment: one.payment }))) ??
     agree(({ state }) => ({ kind: state === State.UNKNOWN ? "unknown" : "pending" }))

@@ -1,5 +1,5 @@
 /** Finds a record by one of its keys: at a quorum of validators, and in the archive for what they no longer keep. */
-import { identityOfReply, oncePerValidator, quorumRead } from "../../client/quorum-read.ts";
+import { oncePerValidator } from "../../client/quorum-read.ts";
 import type { Validator } from "../../client/validator-pool.ts";
 import { readRecord, recordLength } from "../../protocol/codec/payment-message.ts";
 import { isRejection, receiptCode } from "../../protocol/ledger/payments/receipt-codes.ts";
@@ -7,7 +7,7 @@ import {
   type GetPaymentResponse,
   GetMessageResponse_State as State,
 } from "../../protocol/proto/validator/v1/validator_pb.js";
-import { archiveScope } from "../chain/message-lookup.ts";
+import { agreeOn, archiveScope } from "../chain/message-lookup.ts";
 import { NO_RECEIPT } from "../chain/message-outcome.ts";
 import type { PaymentKeys } from "../iso20022/payment-keys.ts";
 import { uuidToBytes } from "../iso20022/uetr.ts";
@@ -38,8 +38,7 @@ async function agreeOnRecord(
   isCovered: IsCovered,
   minHeight = 0n,
 ): Promise<Lookup | { readonly prunedAt: bigint }> {
-  const agree = <Answer>(judge: (reply: GetPaymentResponse) => Answer | undefined) =>
-    quorumRead<Answer>(scope.validators, scope.directory, (client) => ask(client).then(judge), identityOfReply);
+  const agree = <Answer>(judge: (reply: GetPaymentResponse) => Answer | undefined) => agreeOn(scope, ask, judge);
   const lacks = ({ state, horizon }: GetPaymentResponse) =>
     state === State.UNKNOWN &&
     horizon !== undefined &&
@@ -87,7 +86,7 @@ const unpaidIn = (reply: GetPaymentResponse | undefined) =>
  * rejected, which is known only briefly, or to the archive. `sender`: of a received one; default: any.
  */
 export function findByKey(scope: SearchScope, side: Side, keys: PaymentKeys, sender?: number): Promise<Lookup> {
-  const { institution, timeoutMs, validators, directory } = scope;
+  const { institution, timeoutMs } = scope;
   const key = { uetr: uuidToBytes(keys.uetr ?? ""), reference: uuidToBytes(keys.reference ?? "") };
   return withRetries<Lookup>(async () => {
     const ask = oncePerValidator(async (client) =>
@@ -101,12 +100,7 @@ export function findByKey(scope: SearchScope, side: Side, keys: PaymentKeys, sen
     };
     const paid = await readRecordByKey(scope, askForPaid, (until) => until === 0);
     if (typeof paid !== "string") return paid;
-    const recent = await quorumRead<KnownPayment>(
-      validators,
-      directory,
-      (client) => ask(client).then(unpaidIn),
-      identityOfReply,
-    );
+    const recent = await agreeOn(scope, ask, unpaidIn);
     return recent ?? (archiveScope(scope) && unpaidIn(await askArchive(scope, ask))) ?? paid;
   });
 }

@@ -14,11 +14,12 @@ import {
 import {
   archiveScope,
   compareExecuted,
+  type FoundSettlement,
+  identityOfSettlement,
   type LookupScope,
   mayOutliveId,
   type PriorSubmission,
   readMessageOutcome,
-  type SettledOutcome,
 } from "../chain/message-lookup.ts";
 import { HELD, isAllRejected, isRefusal, NO_RECEIPT } from "../chain/message-outcome.ts";
 import type { Directory } from "../chain/participant-directory.ts";
@@ -230,9 +231,6 @@ export async function reconcileIndeterminate(
   return !results.includes("no-quorum") && !results.includes("settled-later");
 }
 
-/** What settled under a message's id; without an outcome when validators no longer keep the block. */
-type FoundSettlement = Pick<SettledOutcome, "height"> & Partial<SettledOutcome>;
-
 /**
  * Quorum read of what settled up to block `last`; undefined without a quorum. A greater height means that it settled in
  * a later block: a copy of the file sent by another gateway may expire later.
@@ -250,11 +248,9 @@ function readSettlementUpTo(
     if (state === State.SETTLED) return outcome && height <= last ? { height, outcome } : { height };
     return executed < last || (state === State.ORDERED && height <= last) ? undefined : "unsettled";
   };
-  return quorumRead(validators, directory, query, (found) => {
-    if (found === "unsettled") return found;
-    const { message = [], reasons = [], settled } = found.outcome ?? {};
-    return [found.height, settled, ...[message, reasons].map((bytes) => Buffer.from(bytes).toString("hex"))].join("/");
-  });
+  const identityOf = (found: FoundSettlement | "unsettled") =>
+    found === "unsettled" ? found : identityOfSettlement(found);
+  return quorumRead(validators, directory, query, identityOf);
 }
 
 async function resolveOutcome(

@@ -2,7 +2,7 @@
 import { setTimeout } from "node:timers/promises";
 import { identityOfReply, quorumRead, type ReplyTally } from "../../client/quorum-read.ts";
 import type { Validator } from "../../client/validator-pool.ts";
-import type { Directory } from "./participant-directory.ts";
+import type { LookupScope } from "./message-lookup.ts";
 
 const QUERY_TIMEOUT_MS = 2_000;
 /** Deadline for retries: under load validators may be a block apart. Earlier replies still count. */
@@ -10,25 +10,19 @@ const READ_DEADLINE_MS = 3_000;
 const RETRY_DELAY_MS = 25;
 
 /** Returns the accounts as of the newest block on which enough validators agree; undefined when too few do. */
-export const readAccounts = (
-  validators: readonly Validator[],
-  directory: () => Directory | undefined,
-  institution: number,
-) => readUntilAgreed(validators, directory, ({ getAccounts }, options) => getAccounts({ institution }, options));
+export const readAccounts = (scope: LookupScope) =>
+  readUntilAgreed(scope, ({ getAccounts }, options) => getAccounts({ institution: scope.institution }, options));
 
 /** Repeats a query until F + 1 voting power has returned the same reply; undefined after three seconds. */
 export async function readUntilAgreed<Reply>(
-  validators: readonly Validator[],
-  directory: () => Directory | undefined,
+  { validators, directory }: LookupScope,
   ask: (client: Validator["client"], options: { readonly timeoutMs: number }) => Promise<Reply>,
 ): Promise<Reply | undefined> {
   const tally: ReplyTally = new Map();
   const began = performance.now();
   while (performance.now() - began < READ_DEADLINE_MS) {
-    const known = directory();
-    if (known === undefined) return undefined;
     const query = (client: Validator["client"]) => ask(client, { timeoutMs: QUERY_TIMEOUT_MS });
-    const agreed = await quorumRead(validators, known, query, identityOfReply, tally);
+    const agreed = await quorumRead(validators, directory, query, identityOfReply, tally);
     if (agreed !== undefined) return agreed;
     await setTimeout(RETRY_DELAY_MS);
   }

@@ -11,7 +11,6 @@ import {
 } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { readUntilAgreed } from "./account-lookup.ts";
 import { agreeOn, archiveScope, type LookupScope } from "./message-lookup.ts";
-import type { Directory } from "./participant-directory.ts";
 import type { RecentBlocks, Resolved } from "./recent-blocks.ts";
 
 export type PendingState =
@@ -82,14 +81,8 @@ async function agreeOnState(
 }
 
 /** Reads a page of `ListPending`; `invalid` for a wrong token, undefined without a quorum. */
-export const readPendingPage = (
-  {
-    validators,
-    directory,
-  }: { readonly validators: readonly Validator[]; readonly directory: () => Directory | undefined },
-  request: Parameters<Validator["client"]["listPending"]>[0],
-) =>
-  readUntilAgreed(validators, directory, ({ listPending }, options) =>
+export const readPendingPage = (scope: LookupScope, request: Parameters<Validator["client"]["listPending"]>[0]) =>
+  readUntilAgreed(scope, ({ listPending }, options) =>
     listPending(request, options).then(
       ({ payments, nextPageToken }) => ({ payments, next: nextPageToken || undefined }),
       (error) =>

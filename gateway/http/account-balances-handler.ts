@@ -8,7 +8,7 @@ import { formatMinorUnits } from "../iso20022/money.ts";
 import { type HttpResponse, jsonResponse, retryLater } from "../runtime/http-responses.ts";
 
 export async function getAccountsResponse(gateway: GatewayContext, institution: number): Promise<HttpResponse> {
-  const states = await readAccounts(gateway.validators, gateway.directory, institution);
+  const states = await readAccounts(gateway.scopeOf(institution));
   if (states === undefined) return retryLater(503, 1000, "too few validators agree on these accounts");
   const accounts = states.accounts.map((account) => {
     const { currency, balance, debitCap, paymentLimit, dayLimit, paidToday, held } = account;

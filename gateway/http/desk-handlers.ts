@@ -33,10 +33,10 @@ export async function listHolds(
   const { gateway, caller } = exchange;
   // The payloads of a page may be as large as a file.
   if (!exchange.takeFile(Number.POSITIVE_INFINITY)) return TOO_MANY_UNREAD;
-  const page = await readPendingPage(gateway, { institution: caller.index, underReview: true, pageToken, pageSize });
+  const scope = searchScopeFor(gateway, caller);
+  const page = await readPendingPage(scope, { institution: caller.index, underReview: true, pageToken, pageSize });
   if (page === undefined) return UNKNOWN;
   if (page === "invalid") return problem(400, "`after`: not the `next` of a page");
-  const scope = searchScopeFor(gateway, caller);
   const found = await readSubjects(scope, page.payments);
   const results = await caller.institution.screening!.ask(
     "review",

@@ -18,12 +18,11 @@ export async function getPendingResponse(
   { after: pageToken, limit: pageSize }: { readonly after: string; readonly limit: number },
 ): Promise<HttpResponse> {
   if (!reserveCapacity(pageSize)) return TOO_MANY_UNREAD;
-  const page = await readPendingPage(gateway, { institution, pageToken, pageSize });
+  const scope = gateway.scopeOf(institution);
+  const page = await readPendingPage(scope, { institution, pageToken, pageSize });
   if (page === undefined) return retryLater(503, 1000, "too few validators agree on the pending payments");
   if (page === "invalid") return problem(400, "`after`: not the `next` of a page");
-  const { directory } = gateway.scopeOf(institution);
-  const body = { ...page, payments: page.payments.map((one) => describePending(directory, one)) };
-  return jsonResponse(body);
+  return jsonResponse({ ...page, payments: page.payments.map((one) => describePending(scope.directory, one)) });
 }
 
 export function describePending({ institutions }: Directory, payment: PendingPayment) {

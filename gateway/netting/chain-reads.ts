@@ -27,18 +27,12 @@ export async function readGroups(scope: LookupScope): Promise<readonly NettingGr
 }
 
 /** Quorum read of what an account may still pay today, minor units. Throws `WriterUnavailable` without a quorum. */
-export async function readLeftToday(
-  { validators, directory, institution }: LookupScope,
-  account: number,
-): Promise<number> {
-  const left = await readUntilAgreed(
-    validators,
-    () => directory,
-    async ({ getAccounts }, options) => {
-      const found = (await getAccounts({ institution }, options)).accounts.find(({ index }) => index === account);
-      return found && (found.dayLimit === undefined ? noLimit : Number(found.dayLimit - found.paidToday));
-    },
-  );
+export async function readLeftToday(scope: LookupScope, account: number): Promise<number> {
+  const { institution } = scope;
+  const left = await readUntilAgreed(scope, async ({ getAccounts }, options) => {
+    const found = (await getAccounts({ institution }, options)).accounts.find(({ index }) => index === account);
+    return found && (found.dayLimit === undefined ? noLimit : Number(found.dayLimit - found.paidToday));
+  });
   if (left === undefined) throw new WriterUnavailable("too few validators agree on the use of your day limit");
   return left;
 }
@@ -48,20 +42,16 @@ export async function readLeftToday(
  * time (ms) may deny it. Undefined without a quorum, or while such a message waits for a block.
  */
 export function isIdUsed(
-  { validators, directory, institution }: LookupScope,
+  scope: LookupScope,
   messageKey: Uint8Array,
   reached: { readonly height: number; readonly time: number },
 ): Promise<boolean | undefined> {
-  return readUntilAgreed(
-    validators,
-    () => directory,
-    async ({ getMessage }, options) => {
-      const { state, horizon } = await getMessage({ institution, messageKey }, options);
-      if (state === State.SETTLED) return true;
-      const isCurrent = horizon && horizon.height >= reached.height && horizon.time >= reached.time;
-      return state === State.UNKNOWN && isCurrent ? false : undefined;
-    },
-  );
+  return readUntilAgreed(scope, async ({ getMessage }, options) => {
+    const { state, horizon } = await getMessage({ institution: scope.institution, messageKey }, options);
+    if (state === State.SETTLED) return true;
+    const isCurrent = horizon && horizon.height >= reached.height && horizon.time >= reached.time;
+    return state === State.UNKNOWN && isCurrent ? false : undefined;
+  });
 }
 
 /** Other sites serve no block ranges. */

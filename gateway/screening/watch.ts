@@ -1,7 +1,7 @@
 /** Background work for each institution with a hook: screens the participants, and measures its desk's backlog. */
 
-import type { Validator } from "../../client/validator-pool.ts";
 import { sleep } from "../../lib/async/sleep.ts";
+import type { LookupScope } from "../chain/message-lookup.ts";
 import type { Directory } from "../chain/participant-directory.ts";
 import { readPendingPage } from "../chain/pending-lookup.ts";
 import type { Metrics } from "../runtime/metrics.ts";
@@ -13,7 +13,7 @@ export const DIRECTORY_OVERDUE_MS = 86_400_000;
 
 interface WatchOptions {
   readonly institutions: ReadonlyMap<string, { readonly screening?: ScreeningService | undefined }>;
-  readonly validators: readonly Validator[];
+  readonly scopeOf: (institution: number) => LookupScope;
   readonly directory: () => Directory | undefined;
   readonly metrics: Metrics;
   readonly now: () => number;
@@ -57,10 +57,10 @@ async function screenParticipants(
   return true;
 }
 
-async function measureReviews(options: WatchOptions, bic: string, institution: number | undefined): Promise<void> {
-  const { gateway_payments_under_review: reviews, gateway_review_deadline_timestamp_seconds: reviewDeadline } =
-    options.metrics;
-  const page = institution !== undefined && (await readPendingPage(options, { institution, underReview: true }));
+async function measureReviews({ scopeOf, metrics }: WatchOptions, bic: string, institution: number | undefined) {
+  const { gateway_payments_under_review: reviews, gateway_review_deadline_timestamp_seconds: reviewDeadline } = metrics;
+  const page =
+    institution !== undefined && (await readPendingPage(scopeOf(institution), { institution, underReview: true }));
   if (typeof page !== "object") return reviews.remove({ bic });
   reviews.set({ bic }, page.payments.length);
   reviewDeadline.set({ bic }, Math.min(...page.payments.map(({ deadline }) => Number(deadline) / 1_000)));

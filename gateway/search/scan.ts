@@ -221,10 +221,10 @@ export async function withPayloads(
 
 /** Lists the wanted ones among all payments of the bank that wait in the ledger. Undefined without a quorum. */
 export async function scanWaiting(scope: SearchScope, isWanted: ScanFilter["isWanted"]) {
-  const { validators, directory, institution } = scope;
+  const { institution } = scope;
   const found: KnownPayment[] = [];
   for (let pageToken: string | undefined = ""; pageToken !== undefined; ) {
-    const page = await readPendingPage({ validators, directory: () => directory }, { institution, pageToken });
+    const page = await readPendingPage(scope, { institution, pageToken });
     if (page === undefined || page === "invalid") return undefined;
     const own = page.payments.filter(({ sender }) => sender === institution);
     found.push(...(await withPayloads(scope, own, isWanted)));

@@ -40,12 +40,12 @@ export async function predictFile(attempt: SubmissionAttempt, prepared: Prepared
 
 /** Returns the ledger's receipt code for each payment, message by message; undefined while balances are not known. */
 async function predictReceipts(
-  { options, directory, institution }: SubmissionAttempt,
+  attempt: SubmissionAttempt,
   messages: readonly UnsignedMessage[],
   verdicts: readonly Verdict[],
 ): Promise<readonly Uint8Array[] | undefined> {
-  const { validators, now } = options;
-  const states = await readAccounts(validators, () => directory, institution);
+  const { options, directory } = attempt;
+  const states = await readAccounts(lookupScopeOf(attempt));
   if (states === undefined) return undefined;
   const own = new Map(states.accounts.map((account) => [account.index, account]));
   const accounts = Array.from({ length: Math.max(-1, ...directory.accounts.keys()) + 1 }, (_, index) => {
@@ -70,7 +70,7 @@ async function predictReceipts(
   for (const { index, suspended: isSuspended } of directory.institutions.values())
     if (isSuspended) suspended[index] = 1;
   const calendars = directory.calendars.entries().map(([numeric, days]) => [currencyByNumber(numeric)?.code, days]);
-  const ledger = createDryRun(accounts, suspended, now(), undefined, Object.fromEntries(calendars));
+  const ledger = createDryRun(accounts, suspended, options.now(), undefined, Object.fromEntries(calendars));
   const codes: Uint8Array[] = [];
   let first = 0;
   for (const message of messages) {

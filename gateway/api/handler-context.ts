@@ -6,7 +6,6 @@ import { type Directory, recipientOf } from "../chain/participant-directory.ts";
 import type { ReadFeed } from "../delivery/feed.ts";
 import type { FeedSources } from "../delivery/feed-page.ts";
 import type { GatewayConfig } from "../runtime/config.ts";
-import type { SearchScope } from "../search/known-payment.ts";
 import type { ClientInstitution } from "../submission/attempt.ts";
 import type { Decider } from "../submission/decisions.ts";
 import type { Pipeline } from "../submission/pipeline.ts";
@@ -39,7 +38,7 @@ export interface GatewayContext extends FeedSources {
 export function searchScopeFor(
   gateway: GatewayContext,
   { index, institution }: { readonly index: number; readonly institution: ClientInstitution },
-): SearchScope {
+) {
   const { store, recent, offLedger } = gateway;
   const scope = gateway.scopeOf(index);
   return { ...scope, store, recent, books: offLedger.booksOf(index), to: recipientOf(institution, scope.directory) };

@@ -8,7 +8,6 @@ import { isPending, isRejection } from "../../protocol/ledger/payments/receipt-c
 import { GetMessageResponse_State as State } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { archiveScope } from "../chain/message-lookup.ts";
 import { HELD, isRefusal } from "../chain/message-outcome.ts";
-import { recipientOf } from "../chain/participant-directory.ts";
 import { type AgreedPayment, readPayment } from "../chain/payment-lookup.ts";
 import { isOfFile } from "../chain/signed-message-builder.ts";
 import { deriveMessageId } from "../iso20022/envelope.ts";
@@ -44,6 +43,7 @@ import {
   PENDING_COPY,
 } from "../submission/status-report-builder.ts";
 import type { Exchange } from "./exchange.ts";
+import { searchScopeFor } from "./handler-context.ts";
 import { type TimelineStep, timelineInFile, timelineOnLedger } from "./payment-timeline.ts";
 
 /** Maximum messages of a file that are looked up at validators per query. */
@@ -62,24 +62,13 @@ export interface StatusQuery extends SearchScope {
 }
 
 export async function runStatusQuery(
-  { gateway, caller: { index: institution, institution: bank }, reserveCapacity }: Exchange,
+  { gateway, caller, reserveCapacity }: Exchange,
   xml: boolean,
   handle: (query: StatusQuery) => Promise<HttpResponse>,
 ): Promise<HttpResponse> {
-  const { store, recent, offLedger } = gateway;
-  const directory = gateway.directory();
-  if (directory === undefined) return problem(503, "the gateway does not know the participants yet; try again");
-  const query = {
-    ...gateway.scopeOf(institution),
-    timeoutMs: QUERY_TIMEOUT_MS,
-    store,
-    books: offLedger.booksOf(institution),
-    recent,
-    to: recipientOf(bank, directory),
-    bank,
-    xml,
-    reserveCapacity,
-  };
+  if (!gateway.directory()) return problem(503, "the gateway does not know the participants yet; try again");
+  const scope = searchScopeFor(gateway, caller);
+  const query = { ...scope, timeoutMs: QUERY_TIMEOUT_MS, bank: caller.institution, xml, reserveCapacity };
   const answer = await handle(query);
   if (answer !== TRY_AGAIN || !query.archives?.length) return answer;
   // An archive that fails must not hide what validators or the store know. Without it, "not found" is no answer.

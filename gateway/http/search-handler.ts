@@ -8,7 +8,7 @@ import { searchPayments } from "../search/desk-search.ts";
 import { dateOf, describeFollowUps, describePayment } from "../search/history.ts";
 import { isTransfer } from "../search/known-payment.ts";
 import { findOnAnyRoute } from "../search/originals.ts";
-import { forEachConcurrently } from "../submission/reconciliation.ts";
+import { lookUpAll } from "../submission/reconciliation.ts";
 import type { SearchQuery } from "./search-schemas.ts";
 
 const NO_SOURCE = retryLater(503, 1_000, "validators, the archive or your other books do not answer; try again");
@@ -28,10 +28,7 @@ export async function getSearchResponse(exchange: Exchange, query: SearchQuery):
   const after = height === undefined ? undefined : { height, position };
   const page = await searchPayments(scope, { ...query, counterparty, after });
   if (page === undefined) return NO_SOURCE;
-  const payments: object[] = [];
-  await forEachConcurrently([...page.payments.entries()], async ([at, payment]) => {
-    payments[at] = await describePayment(scope, payment);
-  });
+  const payments = await lookUpAll(page.payments, (payment) => describePayment(scope, payment));
   const next = page.next && [page.next.height, page.next.position ?? []].flat().join(".");
   return jsonResponse({ payments, next, note: page.hasGaps ? GAPS : undefined });
 }

@@ -15,7 +15,7 @@ import type { PaymentKeys } from "../iso20022/payment-keys.ts";
 import { debtorAgentIn } from "../iso20022/private-fields.ts";
 import { uuidFromBytes } from "../iso20022/uetr.ts";
 import { OVERRIDING_REASONS } from "../submission/idempotency.ts";
-import { forEachConcurrently } from "../submission/reconciliation.ts";
+import { lookUpAll } from "../submission/reconciliation.ts";
 import { findByKey, type Lookup } from "./by-key.ts";
 import { isTransfer, type KnownPayment, type SearchScope, type Side } from "./known-payment.ts";
 import { awaitNewestBlock, heightsOfDay, SCAN_BUDGET, scanPayments, scanWaiting, withFields } from "./scan.ts";
@@ -222,13 +222,9 @@ export async function findOriginals(
   quotes: readonly Quote[],
   continuation?: Continuation,
 ) {
-  const found = new Map<Quote, Original | undefined>();
-  let hasFailed = false;
-  await forEachConcurrently(quotes, async (quote) => {
-    found.set(quote, hasFailed ? undefined : await findByKeys(scope, side, quote));
-    hasFailed ||= found.get(quote) === undefined;
-  });
-  if (hasFailed) return undefined;
+  const keyed = await lookUpAll(quotes, (quote) => findByKeys(scope, side, quote));
+  if (keyed === undefined) return undefined;
+  const found = new Map<Quote, Original>(quotes.map((quote, at) => [quote, keyed[at]!]));
   function isOpen(quote: Quote): boolean {
     const known = found.get(quote);
     return typeof known === "object" ? !isCertain(quote, known) : known !== "several" && quote.uetr === undefined;
@@ -247,11 +243,8 @@ export async function findOriginals(
     if (scanned === undefined) return undefined;
     for (const [at, quote] of open.entries()) found.set(quote, betterOf(quote, found.get(quote)!, scanned[at]!));
   }
-  await forEachConcurrently(side === "sent" ? quotes : [], async (quote) => {
-    found.set(quote, await behindCopy(scope, found.get(quote)!));
-  });
-  const originals = quotes.map((quote) => found.get(quote));
-  return originals.every((one) => one !== undefined) ? originals : undefined;
+  const originals = quotes.map((quote) => found.get(quote)!);
+  return side === "sent" ? lookUpAll(originals, (one) => behindCopy(scope, one)) : originals;
 }
 
 /** A rejected record may be the copy of a payment that has settled or waits, and then stands for that. */

@@ -151,6 +151,20 @@ export async function forEachConcurrently<Item>(items: readonly Item[], work: (i
     await Promise.all(items.slice(at, at + LOOKUP_CONCURRENCY).map(work));
 }
 
+/** Returns the answer for each item; undefined once one has none, without asking about the rest. */
+export async function lookUpAll<Item, Found>(
+  items: readonly Item[],
+  lookUp: (item: Item) => Promise<Found | undefined>,
+) {
+  const all: Found[] = [];
+  for (let at = 0; at < items.length; at += LOOKUP_CONCURRENCY) {
+    const some = await Promise.all(items.slice(at, at + LOOKUP_CONCURRENCY).map(lookUp));
+    if (some.includes(undefined)) return undefined;
+    all.push(...(some as Found[]));
+  }
+  return all;
+}
+
 /**
  * True for a file that was never acknowledged, and whose outcome no one waits for. Its sender was told to retry, so it
  * is not rejected. While a swarm is overloaded, thousands of them expire, and reconciling each would delay all banks.

@@ -8,11 +8,11 @@ import { profileOf } from "../../iso20022/rulebook.ts";
 import { uuidToBytes } from "../../iso20022/uetr.ts";
 import { isPaidOrPending } from "../../search/follow-ups.ts";
 import { isTransfer, type KnownPayment } from "../../search/known-payment.ts";
-import { isFromOtherBank, nameOfPayment, type Original } from "../../search/originals.ts";
+import { isFromOtherBank, nameOfPayment, type Original, type Quote } from "../../search/originals.ts";
 import { withFields } from "../../search/scan.ts";
 import { type PreparedFile, type SubmissionAttempt, searchScopeOf } from "../attempt.ts";
 import { applyCheck, replayExecuted } from "../pre-signing-checks.ts";
-import { forEachConcurrently } from "../reconciliation.ts";
+import { lookUpAll } from "../reconciliation.ts";
 import { declineFile, type FileResult } from "../submission-results.ts";
 import { judgeReturn, type Return, type ReturnVerdict } from "./return-rules.ts";
 import { createNumberCheck, NO_ORIGINAL_YET, type Originals, readAllFollowUps, tieTo } from "./traced-file.ts";
@@ -71,20 +71,17 @@ function findingOf(verdict: ReturnVerdict<Earlier>, currency: number): Finding |
 /** Returns what each return is tied to, by its position; undefined while a source does not answer. */
 async function traceAll(attempt: SubmissionAttempt, originals: Originals) {
   const scope = searchScopeOf(attempt);
-  async function trace(found: Original, isElsewhere: () => Promise<boolean | undefined>): Promise<Traced | undefined> {
+  async function trace(quote: Quote, found: Original): Promise<Traced | undefined> {
     if (typeof found === "object" && found.code === 0 && isTransfer(found.record))
       return attempt.client.screening ? withFields(scope, found) : found;
     if (found === "several") return found;
-    const isOfOtherBank = await isElsewhere();
+    const isOfOtherBank = await isFromOtherBank(scope, quote);
     if (isOfOtherBank !== false) return isOfOtherBank && "other-bank";
     if (typeof found === "string") return found;
     return isPending(found.code) || isRejection(found.code) ? "unpaid" : "no-transfer";
   }
-  const traced = new Map<number, Traced | undefined>();
-  await forEachConcurrently([...originals], async ([index, { quote, found }]) => {
-    traced.set(index, await trace(found, () => isFromOtherBank(scope, quote)));
-  });
-  return traced.values().some((one) => one === undefined) ? undefined : (traced as ReadonlyMap<number, Traced>);
+  const traced = await lookUpAll([...originals.values()], ({ quote, found }) => trace(quote, found));
+  return traced && new Map(originals.keys().map((index, at) => [index, traced[at]!]));
 }
 
 export async function judgeReturns(

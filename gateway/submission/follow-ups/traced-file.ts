@@ -9,7 +9,7 @@ import type { KnownPayment } from "../../search/known-payment.ts";
 import { nameOfPayment, type Original, type Quote } from "../../search/originals.ts";
 import { type PreparedFile, type SubmissionAttempt, searchScopeOf, signingKeysOf } from "../attempt.ts";
 import { buildUnsignedMessages } from "../pre-signing-checks.ts";
-import { forEachConcurrently } from "../reconciliation.ts";
+import { lookUpAll } from "../reconciliation.ts";
 import { unavailable } from "../submission-results.ts";
 
 /** By the position of a valid transaction in its file. */
@@ -25,15 +25,9 @@ export async function readAllFollowUps(
   payments: Iterable<KnownPayment>,
   kind: FollowUpKind,
 ) {
-  const lists = new Map<string, readonly KnownPayment[] | "forgotten">();
   const distinct = new Map(Array.from(payments, (one) => [nameOfPayment(one), one]));
-  let hasFailed = false;
-  await forEachConcurrently([...distinct], async ([name, one]) => {
-    const list = hasFailed ? undefined : await readFollowUps(searchScopeOf(attempt), one, kind);
-    if (list === undefined) hasFailed = true;
-    else lists.set(name, list);
-  });
-  return hasFailed ? undefined : lists;
+  const lists = await lookUpAll([...distinct.values()], (one) => readFollowUps(searchScopeOf(attempt), one, kind));
+  return lists && new Map(distinct.keys().map((name, at) => [name, lists[at]!]));
 }
 
 /** Ties a payment to its original, between the same two accounts, after so many follow-ups of its kind, if known. */

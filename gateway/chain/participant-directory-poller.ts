@@ -37,11 +37,11 @@ const RETRY_DELAY_MS = 300;
 export function watchDirectory(options: DirectoryWatchOptions): DirectoryWatch {
   const { validators, prepare, log, timeoutMs, signal } = options;
   const outdated = Promise.withResolvers<void>();
-  let newest: Directory | undefined;
-  let isReachable = false;
-  let isOutdated = false;
+  const none = undefined as Directory | undefined;
+  const watch = { newest: none, served: none, isReachable: false };
   const run = async (): Promise<void> => {
     while (!signal.aborted) {
+      const { newest } = watch;
       const agreed = await fetchDirectory(validators, timeoutMs, options.unlistedPower());
       const found = agreed && (newest || (await prepare(agreed))) ? agreed : undefined;
       if (found && newest && !bytesEqual(found.chainId, newest.chainId)) {
@@ -49,27 +49,15 @@ export function watchDirectory(options: DirectoryWatchOptions): DirectoryWatch {
           { restored: found.restored?.height },
           "the validators are on a different chain than the records in use",
         );
-        isOutdated = true;
+        watch.served = undefined;
         return outdated.resolve();
       }
       if (found && !newest) log.info({ institutions: found.institutions.size }, "directory agreed");
-      isReachable = found !== undefined;
-      newest = found ?? newest;
+      watch.isReachable = found !== undefined;
+      watch.newest = watch.served = found ?? newest;
       options.onPoll();
-      await sleep(isReachable ? POLL_INTERVAL_MS : RETRY_DELAY_MS, signal);
+      await sleep(found ? POLL_INTERVAL_MS : RETRY_DELAY_MS, signal);
     }
   };
-  return {
-    get newest() {
-      return newest;
-    },
-    get served() {
-      return isOutdated ? undefined : newest;
-    },
-    get isReachable() {
-      return isReachable;
-    },
-    outdated: outdated.promise,
-    running: run(),
-  };
+  return Object.assign(watch, { outdated: outdated.promise, running: run() });
 }

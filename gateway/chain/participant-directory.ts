@@ -163,6 +163,7 @@ export function readDirectory(response: GetDirectoryResponse): Directory {
       if (!byOwner.has(key)) byOwner.set(key, index);
     }
   }
+  const accountsOf = Map.groupBy(accounts.values(), ({ institution }) => institution);
   const calendars = new Map(response.calendars.map(readCalendar));
   return {
     chainId: response.chainId,
@@ -185,8 +186,7 @@ export function readDirectory(response: GetDirectoryResponse): Directory {
     agent: (name) => (name.includes("/") ? findMember(byParty, name) : findBank(byParty, name)),
     clearingSystems: [...new Set(byParty.keys().flatMap((party) => party.match(/^[^/]+(?=\/)/) ?? []))],
     account: (institution, currency, id = "") => byOwner.get(`${institution}/${currency}/${id}`),
-    currencies: (institution) =>
-      response.accounts.flatMap((one) => (one.institution === institution ? one.currency : [])),
+    currencies: (institution) => accountsOf.get(institution)?.map(({ currency }) => currency) ?? [],
     openDate(time, currency) {
       if (currency !== undefined) return plannedDateAt(calendars.get(currency) ?? NO_DAYS, time);
       let latest = 0;

@@ -9,17 +9,10 @@ export async function getInstitutionsResponse(directory: Directory | undefined):
   return { status: 200, type: "application/json", body };
 }
 
-function* serializeInstitutions({ institutions, accounts }: Directory): Generator<string> {
-  const currencies = new Map<number, string[]>();
-  for (const { institution, currency } of accounts.values()) {
-    const own = currencies.get(institution);
-    if (own === undefined) currencies.set(institution, [currency]);
-    else own.push(currency);
-    yield "";
-  }
+function* serializeInstitutions({ institutions, currencies }: Directory): Generator<string> {
   let before = '{"institutions":[';
   for (const { index, bic, lei, suspended, reachableParties } of institutions.values()) {
-    yield before + JSON.stringify({ bic, lei, currencies: currencies.get(index) ?? [], suspended, reachableParties });
+    yield before + JSON.stringify({ bic, lei, currencies: currencies(index), suspended, reachableParties });
     before = ",";
   }
   yield "]}\n";

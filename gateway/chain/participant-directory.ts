@@ -54,8 +54,8 @@ export interface Directory extends Participants, Trust {
   readonly institutions: ReadonlyMap<number, DirectoryInstitution>;
   readonly accounts: ReadonlyMap<number, DirectoryAccount>;
   readonly zones: readonly string[];
-  /** How far ahead of block time a message may expire, ms. */
-  readonly expiryWindow: number;
+  /** How long a new message may be valid, ms: less than the chain allows, since block time is behind the clock. */
+  readonly maxLifetime: number;
   /** How long the ledger remembers a settled payment at least, ms. */
   readonly duplicateWindow: number;
   /** Business days by ISO 4217 numeric code. */
@@ -172,7 +172,7 @@ export function readDirectory(response: GetDirectoryResponse): Directory {
     accounts,
     zones: response.zones,
     nettingMembers: response.nettingMembers,
-    expiryWindow: Number(response.expiryWindow),
+    maxLifetime: Math.floor(0.9 * Number(response.expiryWindow)),
     duplicateWindow: Number(response.duplicateWindow),
     calendars,
     ...statedTrust(response),

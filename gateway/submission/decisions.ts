@@ -145,8 +145,8 @@ export class Decider {
 
   /** Decisions have no private data, so they belong to no residency zone. */
   private commonFields() {
-    const { chainDigest: chainId, expiryWindow } = this.options.scopeOf(0).directory;
-    const expiry = this.options.now() + Math.min(maxHoldMs, Math.floor(0.9 * expiryWindow));
+    const { chainDigest: chainId, maxLifetime } = this.options.scopeOf(0).directory;
+    const expiry = this.options.now() + Math.min(maxHoldMs, maxLifetime);
     return { expiry, chainId, zone: 0, privateRoot: new Uint8Array(32) };
   }
 

@@ -378,7 +378,7 @@ async function isCorrected(attempt: SubmissionAttempt, { payments, received }: F
  * counts from now when the creation time is older than half a lifetime or too far in the future.
  */
 export function expiryOf({ options, directory }: Sender, group: Partial<GroupHeader>): number {
-  const lifetime = Math.min(options.messageLifetimeMs, Math.floor(directory.expiryWindow * 0.9));
+  const lifetime = Math.min(options.messageLifetimeMs, directory.maxLifetime);
   const now = options.now();
   const created = Date.parse(group.creationTime ?? "");
   const isRecent = created >= now - lifetime / 2 && created <= now + lifetime / 20;

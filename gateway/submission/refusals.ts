@@ -47,8 +47,7 @@ type Decided = { readonly kind: "final"; readonly height?: number } | Executed;
 type Refusal = Pick<Parameters<typeof buildRefusal>[0], "key" | "payments" | "fields">;
 
 const timeOf = ({ options }: Sender) => Math.max(options.now(), options.recent.time);
-export const refusalExpiryOf = (sender: Sender) =>
-  timeOf(sender) + Math.min(LIFETIME_MS, Math.floor(0.9 * sender.directory.expiryWindow));
+export const refusalExpiryOf = (sender: Sender) => timeOf(sender) + Math.min(LIFETIME_MS, sender.directory.maxLifetime);
 
 /** Signs the refusal of one of a file's messages, by its number from 0. That of the first holds for the whole file. */
 async function signRefusal(sender: Sender, file: FileRecord, part: number, reason: StatusReason) {

@@ -93,7 +93,7 @@ function signDecision(
   const verdict = decision.action === "release" ? "accept" : "reject";
   const record = decisionRecord({ pendingId: payment.id, record: readRecord(payment.record, 0), verdict });
   writeRecord(records, 0, { ...record, commitment: leaves });
-  const expiry = Date.parse(decision.time) + Math.min(LIFETIME_MS, Math.floor(0.9 * directory.expiryWindow));
+  const expiry = Date.parse(decision.time) + Math.min(LIFETIME_MS, directory.maxLifetime);
   const zone = zoneIndex({ zone: client.zone, directory });
   const chainId = directory.chainDigest;
   const fields = { kind: creditTransfer, atomic: false, messageKey: key, institution, zone, chainId, expiry };

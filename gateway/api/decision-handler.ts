@@ -64,25 +64,16 @@ export async function answerDecisions(
 ): Promise<HttpResponse> {
   const { directory } = creditor.gateway.scopeOf(creditor.caller.index);
   const to = recipientOf(creditor.caller.institution, directory);
+  const decline = (status: number, reason: string, description = "") =>
+    rejectResponse(status, { reference: document.messageId, reason, description, time: Date.now() }, xml, to);
   const holds = await findHolds(creditor, document);
-  if ("status" in holds) {
-    const reason = holds.status === 404 ? "NOOR" : "AGNT";
-    const reject = { reference: document.messageId, reason, description: holds.detail ?? "", time: Date.now() };
-    return holds === NO_OUTCOME ? holds : rejectResponse(holds.status, reject, xml, to);
-  }
+  if (holds === NO_OUTCOME) return NO_OUTCOME;
+  if ("status" in holds) return decline(holds.status, holds.status === 404 ? "NOOR" : "AGNT", holds.detail);
   const misplaced = holds.filter(
     ({ resolved }, at) => onlyFollowsAcwp(document.decisions[at]!) && !isUnposted(resolved),
   );
   if (misplaced.some(({ resolved, record }) => !resolved && !record)) return NO_OUTCOME;
-  if (misplaced.length > 0) {
-    const reject = {
-      reference: document.messageId,
-      reason: "CH16",
-      description: `CH16 TxSts: ${NO_DECISION}`,
-      time: Date.now(),
-    };
-    return rejectResponse(422, reject, xml, to);
-  }
+  if (misplaced.length > 0) return decline(422, "CH16", `CH16 TxSts: ${NO_DECISION}`);
   const ends = await Promise.all(holds.map((hold, at) => decide(creditor, hold, document.decisions[at]!)));
   if (ends.some((end, at) => !end && document.decisions[at]!.verdict)) return NO_OUTCOME;
   // A decision may find that ACWP has ended its hold, and is then the status that follows.

@@ -1,7 +1,7 @@
 /** The database of one bank's writer (docs/decisions/netting.md). Heads are hexadecimal. */
 
 import { createMutex } from "../../lib/async/mutex.ts";
-import { type Database, openDatabase, PAGE_BYTES, type Statement } from "../store/database.ts";
+import { type Database, openDatabase, type Statement, USED_BYTES } from "../store/database.ts";
 import {
   type HeldSeeds,
   openDetails,
@@ -38,6 +38,8 @@ const SCHEMA = `
   CREATE TABLE IF NOT EXISTS feed (
     cursor INTEGER PRIMARY KEY AUTOINCREMENT, sender TEXT, height INTEGER, time INTEGER, ids TEXT);
   CREATE INDEX IF NOT EXISTS feed_by_time ON feed (time);`;
+
+const TABLES = SCHEMA.match(/(?<=TABLE IF NOT EXISTS )\w+/g)!;
 
 export interface PaymentRow extends PaymentDetails, Pick<NettedPayment, "state" | "height" | "time"> {
   readonly id: number;
@@ -160,10 +162,8 @@ export class WriterTables {
 
   /** Returns the share of the bound that is in use. */
   async usage(): Promise<number> {
-    const used = await this.one<{ pages: number }>(
-      "SELECT page_count - freelist_count AS pages FROM pragma_page_count, pragma_freelist_count",
-    );
-    return (used!.pages * PAGE_BYTES) / this.maxBytes;
+    const used = await this.one<{ bytes: number }>(`SELECT ${USED_BYTES} AS bytes`);
+    return used!.bytes / this.maxBytes;
   }
 
   /** Deletes ended claims, and what ended before `horizon`, in short transactions. */
@@ -208,18 +208,7 @@ export class WriterTables {
             // The journal takes its head from that cycle again, and then voids what is open.
             [`UPDATE journals SET generation = -1, head = NULL, cycle = (SELECT coalesce(max(cycle), 0) ${kept})`],
           ]
-        : [
-            "settings",
-            "journals",
-            "files",
-            "payments",
-            "claims",
-            "segments",
-            "cycles",
-            "rejections",
-            "feed",
-            "sqlite_sequence",
-          ].map((table) => [`DELETE FROM ${table}`]);
+        : [...TABLES, "sqlite_sequence"].map((table) => [`DELETE FROM ${table}`]);
     await this.database.run(...changes, saveSetting("chain", chainId));
   }
 }

@@ -55,7 +55,9 @@ parentPort.on("message", (group) => {
 });
 parentPort.postMessage("ready");`;
 
-export const PAGE_BYTES = 4096;
+const PAGE_BYTES = 4096;
+/** SQL for the size of a database without its free pages. */
+export const USED_BYTES = `(SELECT (page_count - freelist_count) * ${PAGE_BYTES} FROM pragma_page_count, pragma_freelist_count)`;
 
 /** Opens or creates a database of at most `maxBytes`, plus its write-ahead log. Rejects if it cannot. */
 export async function openDatabase(file: string, schema: string, maxBytes: number): Promise<Database> {

@@ -1,7 +1,7 @@
 /** The store's tables, and their bounds in bytes and age (docs/decisions/gateway.md). */
 import { readdir, rm, stat, statfs } from "node:fs/promises";
 import { join } from "node:path";
-import { type Database, openDatabase, PAGE_BYTES, type Statement } from "./database.ts";
+import { type Database, openDatabase, type Statement, USED_BYTES } from "./database.ts";
 
 /** A record holds the files of a bundle, or others that came together. What changes is in a small row of its own. */
 const SCHEMA = `
@@ -32,7 +32,6 @@ export interface Tables extends Database {
   removeOtherChains(time: number): Promise<void>;
 }
 
-const USED_BYTES = `(SELECT (page_count - freelist_count) * ${PAGE_BYTES} FROM pragma_page_count, pragma_freelist_count)`;
 const OLDEST =
   "SELECT id, expiry, length(files) AS size FROM records JOIN states USING (id) WHERE NOT open ORDER BY id LIMIT 64";
 const TRIM = `DELETE FROM records WHERE id IN (

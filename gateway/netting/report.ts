@@ -1,6 +1,5 @@
-/** Status reports on netted payments. */
-import { hash } from "node:crypto";
 import type { Directory } from "../chain/participant-directory.ts";
+import { deriveMessageId } from "../iso20022/envelope.ts";
 import type { StatusReport } from "../iso20022/writers/pacs002-status.ts";
 import type { FileRecord } from "../store/file-record.ts";
 import { EMPTY_RECORD } from "../submission/rebuild-file-from-chain.ts";
@@ -32,15 +31,13 @@ export function* buildNettedReport(
   const record = {
     ...EMPTY_RECORD,
     institution,
-    messageId: "",
-    version: "pacs.008.001.08",
     ...file,
     messages: [],
     payments: payments.map(({ references }) => references),
   };
-  const id = hash("sha256", `${institution}/${file?.digest}/${transactions.map(({ uetr, status }) => uetr + status)}`);
+  const statuses = transactions.map(({ uetr, status }) => uetr + status);
   const report = {
-    messageId: `N${id.slice(0, 34)}`,
+    messageId: deriveMessageId("N", `${institution}/${file?.digest}/${statuses}`),
     time: payments.reduce((last, { time }) => Math.max(last, time), 0),
     version: record.version,
     original: { ...record.original, messageId: file?.messageId },

@@ -29,15 +29,9 @@ export function rootOf(namespace: string): Particle | undefined {
   return name === undefined ? undefined : { name, minOccurs: 1, maxOccurs: 1, type: Number(type) };
 }
 
-const values = new Map<number, ValueType>();
-
 function valueAt(line: number): ValueType {
-  const known = values.get(line);
-  if (known !== undefined) return known;
   const [kind = "", ...facets] = lines[line]!.split(" ");
-  const value = valueType(kind, facets);
-  values.set(line, value);
-  return value;
+  return valueType(kind, facets);
 }
 
 /** Returns the type on a line of the tables. */

@@ -466,8 +466,4 @@ function identityOf(transaction: Transaction): string {
 const intermediariesOf = ({ intermediary1 = "", intermediary2 = "", intermediary3 = "" }: Transaction): string =>
   [intermediary1, intermediary2, intermediary3].map(agentName).join(" ");
 
-/** True for white space only: XML allows no other characters up to code 32. */
-function isSpace(text: string): boolean {
-  for (let at = 0; at < text.length; at++) if (text.charCodeAt(at) > 32) return false;
-  return true;
-}
+const isSpace = (text: string): boolean => collapse(text) === "";

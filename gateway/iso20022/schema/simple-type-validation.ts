@@ -57,7 +57,7 @@ function textType(minLength: number, maxLength: number, pattern: string): ValueT
   }
   return {
     kind: "text",
-    admits: (text) => (text.length <= maxLength || length(text) <= maxLength) && text.length >= minLength,
+    admits: (text) => text.length >= minLength && !isLongerThan(text, maxLength),
     fault:
       minLength > 0
         ? `the text is empty or longer than ${maxLength} characters`
@@ -72,11 +72,8 @@ function codes(all: readonly string[]): ValueType {
 }
 
 /** Counts characters as XML Schema does: a surrogate pair is one. */
-function length(text: string): number {
-  let count = 0;
-  for (let at = 0; at < text.length; at++) if ((text.charCodeAt(at) & 0xfc00) !== 0xdc00) count += 1;
-  return count;
-}
+const isLongerThan = (text: string, characters: number): boolean =>
+  text.length > characters && (text.length > 2 * characters || [...text].length > characters);
 
 /** Trims white space, which matters in texts only. XML allows no other characters up to code 32. */
 export function collapse(text: string): string {

@@ -22,8 +22,8 @@ export type PendingState =
 
 /** Ids of one request, whose replies are compared without yielding. */
 export const MAX_LOOKED_UP_IDS = 500;
-/** Ids that are looked up in the archive, where each costs dozens of reads. */
-const MAX_ARCHIVE_LOOKUPS = 16;
+/** Ids or payments of one request that are looked up in the archive, where each costs dozens of reads. */
+export const MAX_ARCHIVE_LOOKUPS = 16;
 
 /** Returns the state of each pending id, hexadecimal; undefined for those without a quorum. */
 export async function readPendingStates(

@@ -363,10 +363,10 @@ export function zoneIndex({ zone, directory }: Pick<BuildOptions, "zone" | "dire
 /** Each run of payments with one deadline becomes a message, which the gateway signs, stores and tracks by itself. */
 export const MAX_DEADLINE_RUNS = 8_000;
 
-/** True if the key is that of one of the file's messages, or no file is named. */
-export function* isOfFile(key: Uint8Array, messageId: string | undefined): Generator<void, boolean> {
+/** True if the key is that of one of the file's messages. */
+export function* isOfFile(key: Uint8Array, messageId: string): Generator<void, boolean> {
   for (let part = 1; part <= MAX_DEADLINE_RUNS; part++) {
-    if (messageId === undefined || bytesEqual(messageKey(messageId, part, sha256), key)) return true;
+    if (bytesEqual(messageKey(messageId, part, sha256), key)) return true;
     yield;
   }
   return false;

@@ -1,9 +1,8 @@
 /** Parameters and responses of the compliance desk's operations. */
 import { z } from "zod";
 import { reviewDecision } from "../submission/review-decisions.ts";
-import { describeProblem, describeResponse, lookupErrors, pendingPayment } from "./schemas.ts";
+import { describeProblem, describeResponse, lookupErrors, pendingPayment, time } from "./schemas.ts";
 
-const time = z.string().meta({ format: "date-time" });
 const result = z
   .object({
     verdict: z.enum(["clear", "refuse", "hold", "outage"]),

@@ -5,8 +5,8 @@ import { resources } from "../../protocol/ledger/shares/allocation.ts";
 import { ENTRY_KINDS } from "../iso20022/message-table.ts";
 import { RECALL_RESOLUTIONS } from "../iso20022/writers/recall-resolution.ts";
 
-const text = (description: string) => z.string().describe(description);
-const time = z.string().meta({ format: "date-time" });
+export const text = (description: string) => z.string().describe(description);
+export const time = z.string().meta({ format: "date-time" });
 export const amount = z
   .string()
   .regex(/^-?\d+(\.\d+)?$/)
@@ -265,7 +265,7 @@ export const submitFile = {
     ...lookupErrors,
     200: describeResponse(
       "The pacs.002 for a pacs.028, a decision, `wait` or a dry run; the camt.029 of a cancellation",
-      { ...xml, [JSON_TYPE]: z.union([statusReport, ledgerStatus]) },
+      paymentReport,
       repeated,
     ),
     202: describeResponse("Accepted: pacs.002 ACTC or PART", fileReport, {

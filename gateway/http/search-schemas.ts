@@ -1,8 +1,6 @@
 /** The operation that finds a bank's payments. */
 import { z } from "zod";
-import { amount, date, describeResponse, followUps, lookupErrors, paymentStatus } from "./schemas.ts";
-
-const text = (description: string) => z.string().describe(description);
+import { amount, date, describeResponse, followUps, lookupErrors, paymentStatus, text } from "./schemas.ts";
 
 const foundPayment = paymentStatus
   .omit({ note: true, resolution: true })

@@ -7,6 +7,7 @@ import type { PaymentKeys } from "../iso20022/payment-keys.ts";
 import type { StatusReason } from "../iso20022/writers/pacs002-status.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import type { Statement } from "../store/database.ts";
+import { OVERRIDING_REASONS } from "../submission/idempotency.ts";
 import { refusalOf } from "./controls.ts";
 import type { Journal } from "./journal.ts";
 import {
@@ -31,7 +32,7 @@ import {
 const MAX_USAGE = 0.6;
 
 export const DUPLICATE_REASONS = {
-  settled: { code: "DU03", message: "a payment with this UETR or reference has settled" },
+  settled: OVERRIDING_REASONS.settled,
   pending: { code: "DUPL", message: "it repeated a payment that was pending" },
 } as const;
 

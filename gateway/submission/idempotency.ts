@@ -8,6 +8,7 @@ import { createHash } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
 import { archiveScope, type LookupScope } from "../chain/message-lookup.ts";
 import { type LedgerHorizon, PENDING_HEIGHT, readExecutedHeights } from "../chain/payment-lookup.ts";
+import { MAX_ARCHIVE_LOOKUPS } from "../chain/pending-lookup.ts";
 import { DATE_SPAN_MS } from "../iso20022/field-validation.ts";
 import type { PaymentKeys } from "../iso20022/payment-keys.ts";
 import type { StatusReport } from "../iso20022/writers/pacs002-status.ts";
@@ -108,9 +109,6 @@ async function askLedger(
   const verdicts = await withRetries(() => readExecutedHeights(scope, questions, judge, scope.awaitsPending));
   return verdicts && askArchive(scope, questions, verdicts, forgottenUntil);
 }
-
-/** Payments of one request that are looked up in the archive, where each key costs dozens of reads. */
-export const MAX_ARCHIVE_LOOKUPS = 16;
 
 /** Resolves what validators have forgotten, up to that time; undefined if the archive is unreachable or damaged. */
 async function askArchive(

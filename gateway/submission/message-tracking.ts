@@ -34,6 +34,7 @@ import { type ClientInstitution, claimToken, type Sender, type SubmissionOptions
 import { answerAt, type BundledPayment, type BundlePlace, splitBundle } from "./payment-bundler.ts";
 import { adoptedFrom, reconcileMessage } from "./reconciliation.ts";
 import type { SentEntry, TrackedMessage } from "./resubmission.ts";
+import { NO_KEY } from "./submission-results.ts";
 
 /** True if a block that this gateway has applied contains a message with this id. */
 const isExecuted = (outcome: SubmitResult, appliedHeight: number): boolean =>
@@ -234,7 +235,7 @@ class TrackedEntry extends Tracked implements BundledPayment {
   async submitUnbundled(submitOptions: SubmitOptions): Promise<SubmitResult> {
     const [own] = signingKeysOf(this.sender);
     const signed = own && (await signMessage(this.toMessage(), own.signer));
-    if (signed === undefined) return { kind: "unavailable", reason: "the institution's key cannot be used now" };
+    if (signed === undefined) return NO_KEY;
     return submitSigned(this.sender, signed, submitOptions, this.key !== "");
   }
 

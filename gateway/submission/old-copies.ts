@@ -1,10 +1,11 @@
 /** Asks the archive about documents that may be copies of payments which the ledger has forgotten. */
 import { earliestZoneMs } from "../../protocol/ledger/executed-keys/duplicate-window.ts";
+import { MAX_ARCHIVE_LOOKUPS } from "../chain/pending-lookup.ts";
 import { parseDateTime } from "../iso20022/field-validation.ts";
 import type { Payment } from "../iso20022/pacs008/validation.ts";
 import { findByKey } from "../search/by-key.ts";
 import { type SubmissionAttempt, searchScopeOf } from "./attempt.ts";
-import { MAX_ARCHIVE_LOOKUPS, wasSettled } from "./idempotency.ts";
+import { wasSettled } from "./idempotency.ts";
 
 /** True if the document was created before the duplicate window, or its header calls it a possible duplicate. */
 export function mayBeOldCopy({ options, directory, transfer }: SubmissionAttempt): boolean {

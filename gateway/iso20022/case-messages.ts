@@ -11,7 +11,6 @@ import {
   ORIGINAL_PAYMENT,
   originalMessage,
   reason,
-  text,
   within,
 } from "./field-mapping.ts";
 import { formatTime } from "./field-validation.ts";
@@ -35,7 +34,7 @@ export const ASSIGNMENT = within({
 export const noticeTransaction = (children: Mappings): FieldMapping => ({
   role: "transaction",
   partOf: () => "parties",
-  children: { ...ORIGINAL_PAYMENT, OrgnlIntrBkSttlmAmt: text("originalAmount"), ...children },
+  children: { ...ORIGINAL_PAYMENT, ...children },
 });
 
 /** Maps a list of such transactions. `shared` names their original message, with reasons in `reasons`. */

@@ -91,7 +91,6 @@ export const pacs004: OrderType = {
     TxInf: payment(layout.amount, {
       ...ORIGINAL_PAYMENT,
       RtrId: text("transactionId"),
-      OrgnlIntrBkSttlmAmt: text("originalAmount"),
       RtrChain: within({ ...AGENTS, Cdtr: within({ Agt: agent(text("creditorBank")) }) }),
       RtrRsnInf: reason(text),
       OrgnlTxRef: within(REVERSED_AGENTS),

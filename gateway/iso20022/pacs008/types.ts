@@ -71,7 +71,6 @@ export interface Transaction extends OriginalMessage {
   originalUetr?: string | undefined;
   originalTransactionId?: string | undefined;
   originalInstructionId?: string | undefined;
-  originalAmount?: string | undefined;
   originalDate?: string | undefined;
   caseId?: string | undefined;
   /** Debtor and creditor where they are banks, named like agents. */

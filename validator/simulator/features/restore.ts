@@ -83,8 +83,10 @@ async function restoreFrom(lost: HostileWorld, { height, stateRoot, parts }: Bac
   const statement = await signRecovery(swarm.chain.chainId, state.governance.keys.map(keys.holderOf));
   const all = [...parts, { kind: "end", content: Buffer.from(JSON.stringify(statement)) } as const];
 
+  const chain = { ...swarm.chain, rules: world.scenario.rules };
+
   async function provide(store: Store): Promise<void> {
-    const receiver = createStateReceiver(swarm.chain, swarm.chain.genesis.restored!, store);
+    const receiver = createStateReceiver(chain, chain.genesis.restored!, store);
     for (const [index, part] of all.entries()) {
       const result = await receiver.receivePart({ index, ...part });
       if (result.kind === "refused") throw new Error(`the restore is refused: ${result.reason}`);

@@ -14,16 +14,22 @@ const MAX_DOCUMENT_FIELDS = 16;
 
 const malformed = () => new ConnectError("the message is truncated or malformed", Code.InvalidArgument);
 
-/** Passes each request to `take`, which must keep none of its bytes: they count against the quota until it resolves. */
+type Pause = () => Promise<void> | undefined;
+
+/**
+ * Passes each request to `take`, which must keep none of its bytes: they count against the quota until it resolves.
+ * `pause` delays a request that follows a silence, so that more are read with it.
+ */
 export async function readRequests<Schema extends DescMessage>(
   stream: ServerHttp2Stream,
   schema: Schema,
   call: Call,
   take: (request: MessageShape<Schema>) => Promise<void> | void,
+  pause?: Pause,
 ): Promise<void> {
   const { exchange, pacer } = call;
   const { signal } = call.intake;
-  const fill = createFiller(stream, signal);
+  const fill = createFiller(stream, signal, pause);
   const prefix = Buffer.alloc(PREFIX_BYTES);
   // A function of its own, so that no variable retains a message while the next is awaited.
   async function readBody(length: number): Promise<void> {
@@ -54,7 +60,7 @@ export async function readRequests<Schema extends DescMessage>(
 }
 
 /** Returns a function that fills a buffer from an offset; it resolves with false if the stream ends at offset 0. */
-function createFiller(stream: ServerHttp2Stream, signal: AbortSignal) {
+function createFiller(stream: ServerHttp2Stream, signal: AbortSignal, pause: Pause | undefined) {
   const changed = createCondition();
   stream.on("readable", changed.notify).on("end", changed.notify);
   signal.addEventListener("abort", changed.notify);
@@ -75,6 +81,7 @@ function createFiller(stream: ServerHttp2Stream, signal: AbortSignal) {
         } else {
           if (at > 0) deadline ??= setTimeout(() => stream.close(constants.NGHTTP2_CANCEL), STALLED_MS);
           await changed.wait();
+          if (at === 0 && pause) await pause();
         }
       }
       return true;

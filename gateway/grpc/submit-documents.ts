@@ -7,6 +7,7 @@ import {
   type Document,
   DocumentResultSchema,
   Outcome,
+  type SubmitDocumentsRequest,
   SubmitDocumentsRequestSchema,
   SubmitDocumentsResponseSchema,
 } from "../../protocol/proto/gateway/v1/gateway_pb.js";
@@ -113,13 +114,14 @@ export class DocumentStream {
 
   private async read(stream: ServerHttp2Stream): Promise<void> {
     const { intake, exchange, pacer } = this.call;
+    const take = async ({ documents }: SubmitDocumentsRequest) => {
+      if (documents.length === 0) return pacer.charge(WASTE_COST);
+      const deadline = performance.now() + MAX_WAIT_MS;
+      await this.turns(exchange.caller.index, () => this.admit(documents, deadline));
+      while (this.unsent.length >= MAX_UNSENT && !intake.signal.aborted) await this.changed.wait();
+    };
     try {
-      await readRequests(stream, SubmitDocumentsRequestSchema, this.call, async ({ documents }) => {
-        if (documents.length === 0) return pacer.charge(WASTE_COST);
-        const deadline = performance.now() + MAX_WAIT_MS;
-        await this.turns(exchange.caller.index, () => this.admit(documents, deadline));
-        while (this.unsent.length >= MAX_UNSENT && !intake.signal.aborted) await this.changed.wait();
-      });
+      await readRequests(stream, SubmitDocumentsRequestSchema, this.call, take, exchange.gateway.files.readPause);
     } catch (error) {
       intake.abort(ConnectError.from(error, Code.Internal));
     }

@@ -1,6 +1,6 @@
 import { performance } from "node:perf_hooks";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { createLinger } from "./linger.ts";
+import { createLinger, createReadPause } from "./linger.ts";
 
 test.each([
   { when: "the gateway has spare CPU", utilization: 0.5, queued: [200], waits: 0 },
@@ -33,4 +33,21 @@ test("a validator's advice delays a bundle until it is full, and at most for a m
   expect(await waitOf(1, 100)).toBeGreaterThanOrEqual(100);
   expect(await waitOf(512, 3_600_000)).toBeLessThan(400);
   expect(await waitOf(1, 3_600_000)).toBeLessThan(3_000);
+});
+
+test("readers share a pause that ends well before the bundle leaves, whatever a validator advises", async () => {
+  const pause = createReadPause();
+  expect(pause.current()).toBeUndefined();
+  pause.gatherUntil(performance.now() + 30);
+  expect(pause.current()).toBeUndefined();
+
+  const start = performance.now();
+  pause.gatherUntil(start + 3_600_000);
+  const first = pause.current();
+  expect(pause.current()).toBe(first);
+  await first;
+  expect(performance.now() - start).toBeGreaterThan(200);
+  let pauses = 1;
+  for (let next = pause.current(); next; next = pause.current(), pauses++) await next;
+  expect(pauses).toBeLessThanOrEqual(5);
 });

@@ -5,7 +5,9 @@
 import { performance } from "node:perf_hooks";
 import { setTimeout as delay } from "node:timers/promises";
 
-/** Longest time from one bundle to the next, and between two checks, ms. */
+/** Longest wait on a validator's advice, ms. */
+const MAX_ADVICE_MS = 500;
+/** Longest time from one bundle of a saturated gateway to the next, and between two checks, ms. */
 const MAX_INTERVAL_MS = 400;
 const CHECK_MS = 10;
 /** Share of the time since the last bundle that the event loop must have been busy. */
@@ -25,7 +27,7 @@ const MAX_PAYMENTS = 512;
 export function createLinger(minRate = MIN_RATE): (queued: () => number, gatherUntil?: number) => Promise<void> {
   let last = { rate: 0, loop: performance.eventLoopUtilization() };
   return async (queued, gatherUntil = 0) => {
-    const end = Math.min(gatherUntil, performance.now() + MAX_INTERVAL_MS);
+    const end = Math.min(gatherUntil, performance.now() + MAX_ADVICE_MS);
     for (let left = end - performance.now(); left > 0 && queued() < MAX_PAYMENTS; left = end - performance.now())
       await delay(Math.min(left, 5 * CHECK_MS));
     for (; ; await delay(CHECK_MS)) {
@@ -37,5 +39,35 @@ export function createLinger(minRate = MIN_RATE): (queued: () => number, gatherU
       last = { rate, loop: performance.eventLoopUtilization() };
       return;
     }
+  };
+}
+
+/** A shorter pause would gather too few documents to be worth its timer, ms. */
+const MIN_PAUSE_MS = 20;
+
+/**
+ * Lets documents wait unread while their bundle would wait anyway. One that is processed alone finds the CPU's caches
+ * cold, and costs twice as much as one of a batch.
+ */
+export interface ReadPause {
+  /** `time`: when the next bundle leaves, as `performance.now()`. */
+  gatherUntil(time: number): void;
+  /** Returns the pause that all readers share; undefined if a bundle leaves soon, or none is gathered. */
+  current(): Promise<void> | undefined;
+}
+
+export function createReadPause(): ReadPause {
+  let leavesAt = 0;
+  let pause: Promise<void> | undefined;
+  return {
+    gatherUntil(time) {
+      leavesAt = Math.min(time, performance.now() + MAX_ADVICE_MS);
+    },
+    current() {
+      // The other half is for the work on the documents, however many come.
+      const ms = (leavesAt - performance.now()) / 2;
+      if (ms >= MIN_PAUSE_MS) pause ??= delay(ms).finally(() => (pause = undefined));
+      return pause;
+    },
   };
 }

@@ -28,7 +28,7 @@ import type { SubmitOptions, SubmitResult } from "../chain/validator-client.ts";
 import type { Payment } from "../iso20022/pacs008/validation.ts";
 import { type Batcher, createBatcher } from "../runtime/batcher.ts";
 import { runAsInstitution } from "../runtime/fair-cpu-scheduler.ts";
-import { createLinger } from "../runtime/linger.ts";
+import { createLinger, createReadPause, type ReadPause } from "../runtime/linger.ts";
 import { type Task, wait } from "../runtime/tasks.ts";
 import type { FileRecord, FileState } from "../store/file-record.ts";
 import type { Store } from "../store/idempotency-store.ts";
@@ -67,6 +67,7 @@ export interface Bundles {
   maySign(directory: Directory, institution: number, payment: Payment | undefined): boolean;
   /** Throws a `StorageError` if the entry's file cannot be recorded. */
   join(pending: PendingEntry): Task<BundlePlace>;
+  readonly readPause: ReadPause["current"];
 }
 
 /** Returns the payments of a bundle with these entries and private items. */
@@ -92,11 +93,13 @@ export interface BundlesOptions {
 export function createBundles(options: BundlesOptions): Bundles {
   /** By delegate and zone, since a bundle has one of each. */
   const queues = new Map<InstitutionKey | undefined, Batcher<PendingEntry, BundlePlace | Error>[]>();
+  const readPause = createReadPause();
   function delegateOf(directory: Directory | undefined, institution: number): InstitutionKey | undefined {
     const named = directory?.institutions.get(institution)?.delegate;
     return named && options.keys?.all().find(({ signer }) => bytesEqual(signer.publicKey, named.key));
   }
   return {
+    readPause: readPause.current,
     maySign(directory, institution, payment) {
       if (delegateOf(directory, institution) === undefined) return false;
       const { limits } = directory.institutions.get(institution)!.delegate!;
@@ -105,7 +108,7 @@ export function createBundles(options: BundlesOptions): Bundles {
     *join(pending) {
       const delegate = delegateOf(options.directory(), pending.institution);
       const byZone = queues.get(delegate) ?? queues.set(delegate, []).get(delegate)!;
-      byZone[pending.zone] ??= createQueue(options, delegate);
+      byZone[pending.zone] ??= createQueue(options, delegate, readPause);
       const { answers, at } = byZone[pending.zone]!.join(pending);
       const place = (yield* wait(answers))[at]!;
       if (place instanceof Error) throw place;
@@ -114,21 +117,24 @@ export function createBundles(options: BundlesOptions): Bundles {
   };
 }
 
-function createQueue(options: BundlesOptions, delegate: InstitutionKey | undefined) {
+function createQueue(options: BundlesOptions, delegate: InstitutionKey | undefined, readPause: ReadPause) {
   const linger = createLinger();
   /** Resolves when the last bundle is submitted, with the time until which the next may gather payments. */
   let inFlight: Promise<number> | undefined;
 
   async function recordAndSubmit(queued: readonly PendingEntry[]): Promise<readonly (BundlePlace | Error)[]> {
+    // The next bundle will take as long to be recorded, signed and accepted, so the advice counts from here.
+    const began = performance.now();
     const files = queued.map(({ file }) => file).filter((file) => file !== undefined);
     const states = files.length === 0 ? [] : await options.store.addAll(files).catch((error: Error) => error);
     // The refusals that end open files have no record, and must leave even while the store is full.
     const leaving = states instanceof Error ? queued.filter(({ file }) => !file) : queued;
     const answers = signAndSubmit(options, delegate, leaving);
     inFlight = answers.then(
-      ([first]) => performance.now() + (first?.kind === "accepted" ? (first.gatherMs ?? 0) : 0),
+      ([first]) => began + (first?.kind === "accepted" ? (first.gatherMs ?? 0) : 0),
       () => 0,
     );
+    void inFlight.then(readPause.gatherUntil);
     let recorded = 0;
     let at = 0;
     return queued.map(({ file }) => {

@@ -102,6 +102,8 @@ function* makeFinal(
 /** Submits the files of this gateway's institutions. */
 export interface Pipeline {
   receive(client: ClientInstitution, file: ReceivedFile): Task<FileResult>;
+  /** Returns a time in which documents can be left unread without missing their bundle, if there is one. */
+  readPause(): Promise<void> | undefined;
   /** Asks the ledger, in the background, to reject a message that has expired. */
   refuseExpired(part: FilePart): void;
   /** True while a file with this institution and message id is being processed. */
@@ -169,6 +171,7 @@ export function createPipeline(options: SubmissionOptions, clients: ReadonlyMap<
       };
       return file.isDryRun ? accept(attempt) : answerOnce(attempt, startedAt);
     },
+    readPause: options.bundles.readPause,
     refuseExpired: createExpiryQueue(options, clients),
     isInFlight: (institution, messageId) => inFlight.has(keyOf(institution, messageId)),
     resume: () => options.resubmitter.resume((sent) => restoreTracking(options, clients, sent)),

@@ -85,10 +85,12 @@ export function paceWaitMs(state: State, parent: Parent, body: Body, now: number
   return Math.max(0, Math.min(rhythm.from, state.enteredAt) + Math.min(rhythm.interval, limit) - now);
 }
 
-/** Part of the interval in which a message gets from a client to the leader, beyond the network's delay. */
-const leadShare = 1 / 5;
+/** Part of the interval in which an accepted message gets to the leader, beyond the network's delay. */
+const leadShare = 1 / 16;
+/** Part of the interval that is too short to gather a second message for the same block. */
+const minGatherShare = 1 / 4;
 
-/** Returns how long a client may gather payments from now on and still reach the next block that it can, ms. */
+/** Returns how long after a message that is accepted now the client's next one should be accepted, ms. */
 export function gatherMs(state: State, now: number): number {
   const justified = justifiedParent(state, state.view);
   const parent = justified.kind === "justified" ? directParent(state, justified.parent) : undefined;
@@ -98,6 +100,6 @@ export function gatherMs(state: State, now: number): number {
   const lead =
     leadShare * interval + quorumRoundTrip(state.pacemaker, state.config, state.self, ({ mean }) => mean) / 2;
   // An overdue block is proposed as soon as there is a payment.
-  const next = Math.max(now, from + interval);
-  return Math.floor(Math.max(0, (next - lead > now ? next : next + interval) - lead - now));
+  const left = Math.max(now, from + interval) - lead - now;
+  return Math.floor(Math.max(0, left > minGatherShare * interval ? left : left + interval));
 }

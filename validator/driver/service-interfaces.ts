@@ -439,7 +439,7 @@ export interface ValidatorServices {
    * Returns the response of `submit` if there is no capacity for an institution's message of this size; else undefined.
    */
   shed(header: { readonly institution: number; readonly count: number }): Overloaded | undefined;
-  /** Returns how long a client may gather payments without missing a paced block, ms. */
+  /** Returns how long after its last submission a client's next one is just in time for a paced block, ms. */
   gatherMs(): number;
   /** Keeps an idle chain from resting for some seconds. */
   requestBlocks(): void;

@@ -131,8 +131,8 @@ export declare type SubmitResponse = Message<"validator.v1.SubmitResponse"> & {
   height: bigint;
 
   /**
-   * While blocks are paced, a message that is submitted this many ms from now settles as early as one submitted at once.
-   * A client that gathers payments meanwhile saves itself and the validators work. It should bound this advice.
+   * While blocks are paced, a client that begins its next submission this many ms after it began this one is just in time
+   * for a block. If it gathers payments meanwhile, it saves itself and the validators work. It should bound this advice.
    *
    * @generated from field: uint32 gather_ms = 6;
    */

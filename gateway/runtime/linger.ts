@@ -47,7 +47,7 @@ const MIN_PAUSE_MS = 20;
 
 /**
  * Lets documents wait unread while their bundle would wait anyway. One that is processed alone finds the CPU's caches
- * cold, and costs twice as much as one of a batch.
+ * cold, and costs far more than one of a batch.
  */
 export interface ReadPause {
   /** `time`: when the next bundle leaves, as `performance.now()`. */

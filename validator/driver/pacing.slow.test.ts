@@ -85,3 +85,12 @@ test("a client that gathers for as long as it is told gets one message into each
     expect(swarm.status(0).blockPayments).toBe(30);
   }
 });
+
+test("a client that comes a little early is not told to send a second message for the same block", async () => {
+  const swarm = await startSwarm(slowMachines);
+  const { services } = swarm.driver(0);
+  await payFor(swarm, 1_000);
+  await nextBlock(swarm);
+  await swarm.world.runFor(services.gatherMs() - 30);
+  expect(services.gatherMs()).toBeGreaterThan(maxPace / 2);
+});

@@ -156,7 +156,8 @@ function assembleGateway(
   const { signal } = stop;
   const prepare = (found: Directory) => openStore(gateway, found);
   const onPoll = () => void measure(gateway);
-  const watch = watchDirectory({ validators, unlistedPower, log, timeoutMs, signal, prepare, onPoll });
+  const chainTime = () => recent.time || now();
+  const watch = watchDirectory({ validators, unlistedPower, chainTime, log, timeoutMs, signal, prepare, onPoll });
   void watch.outdated.then(() => stop.abort());
   const directory = () => watch.served;
   const scopeOf = (institution: number) => ({ validators, archives, directory: watch.newest!, institution, timeoutMs });
@@ -184,6 +185,7 @@ function assembleGateway(
     institutions,
     useValidators,
     includedUpTo: 0,
+    directoryTime: () => watch.asOf,
     files: createPipeline(submission, institutions),
     decider,
     sentEntries,

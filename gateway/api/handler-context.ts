@@ -29,6 +29,8 @@ export interface GatewayContext extends FeedSources {
   readonly proveOffLedger: (bic: string, uetr: string, fromEpoch: number) => Promise<string | null>;
   readonly validators: readonly Validator[];
   readonly directory: () => Directory | undefined;
+  /** Returns the block time up to which the directory, which is polled, is complete; ms since the Unix epoch. */
+  readonly directoryTime: () => number;
   /** Returns why the gateway cannot serve now; undefined when it can. */
   readonly notReady: () => string | undefined;
   /** BICs of institutions whose key cannot be used now: they get feeds and answers, but cannot send files. */

@@ -11,6 +11,8 @@ export interface DirectoryWatch {
   readonly newest: Directory | undefined;
   /** The same, but undefined once validators are on another chain: stale records must not be served. */
   readonly served: Directory | undefined;
+  /** What `chainTime` returned before it was requested. Later blocks may have changed it. */
+  readonly asOf: number;
   /** True when enough validators agreed at the last request. */
   readonly isReachable: boolean;
   /** Resolves when the validators are on a different chain than the records. */
@@ -21,6 +23,8 @@ export interface DirectoryWatch {
 export interface DirectoryWatchOptions {
   readonly validators: readonly Validator[];
   readonly unlistedPower: () => number;
+  /** Returns the time of the newest block that the gateway has, ms since the Unix epoch. */
+  readonly chainTime: () => number;
   /** Prepares the gateway for its chain. It is called again until it returns true. */
   readonly prepare: (directory: Directory) => Promise<boolean>;
   readonly log: Logger;
@@ -38,10 +42,11 @@ export function watchDirectory(options: DirectoryWatchOptions): DirectoryWatch {
   const { validators, prepare, log, timeoutMs, signal } = options;
   const outdated = Promise.withResolvers<void>();
   const none = undefined as Directory | undefined;
-  const watch = { newest: none, served: none, isReachable: false };
+  const watch = { newest: none, served: none, asOf: 0, isReachable: false };
   const run = async (): Promise<void> => {
     while (!signal.aborted) {
       const { newest } = watch;
+      const time = options.chainTime();
       const agreed = await fetchDirectory(validators, timeoutMs, options.unlistedPower());
       const found = agreed && (newest || (await prepare(agreed))) ? agreed : undefined;
       if (found && newest && !bytesEqual(found.chainId, newest.chainId)) {
@@ -53,6 +58,7 @@ export function watchDirectory(options: DirectoryWatchOptions): DirectoryWatch {
         return outdated.resolve();
       }
       if (found && !newest) log.info({ institutions: found.institutions.size }, "directory agreed");
+      if (found) watch.asOf = time;
       watch.isReachable = found !== undefined;
       watch.newest = watch.served = found ?? newest;
       options.onPoll();

@@ -20,6 +20,7 @@ import {
   findNotification,
   findReport,
   findStatement,
+  requireCurrent,
   startOfOpenDay,
 } from "../statements/period.ts";
 
@@ -70,6 +71,7 @@ async function sendDocument({ gateway, caller }: Exchange, query: StatementQuery
   const closed = new AbortController();
   onResponseClosed(response, () => closed.abort());
   const calendar = directory.calendars.get(currencyOf(query.currency)?.numeric ?? 0) ?? [];
+  if (query.from === undefined) requireCurrent(calendar, gateway.directoryTime(), gateway.recent.time);
   const allDays = [...directory.calendars.values()].flat();
   const books = { account, calendar, allDays, read: openAccountHistory(scope, account, closed.signal) };
   const period = await findPeriod(books, query, directory);

@@ -1,7 +1,14 @@
 import { expect, test } from "vitest";
 import { maxClosedDays } from "../../protocol/ledger/payments/business-days.ts";
 import type { AccountBlock } from "./account-history.ts";
-import { type AccountBooks, findNotification, findReport, findStatement, NOTIFICATION_LIMITS } from "./period.ts";
+import {
+  type AccountBooks,
+  findNotification,
+  findReport,
+  findStatement,
+  NOTIFICATION_LIMITS,
+  requireCurrent,
+} from "./period.ts";
 
 const block = (height: number, closingBalance: bigint | undefined, ...amounts: number[]): AccountBlock => ({
   height,
@@ -52,6 +59,15 @@ test.each([
 ])("there is no statement if %s", (_, blocks, date, status) =>
   expect(findStatement(booksOf(blocks), date)).rejects.toMatchObject({ status }),
 );
+
+test("a day that has closed since the calendar was read is not taken for open", () => {
+  expect(() => requireCurrent(calendar, 25, 29)).not.toThrow();
+  expect(() => requireCurrent(calendar, 25, 30)).toThrow(expect.objectContaining({ status: 503 }));
+  // The calendar is newer than it was known to be.
+  expect(() => requireCurrent(calendar, 15, 25)).not.toThrow();
+  // Days without a block never close.
+  expect(() => requireCurrent(calendar.slice(0, 2), Date.UTC(2027, 0, 20), Date.UTC(2027, 0, 20, 12))).not.toThrow();
+});
 
 test("the oldest day of a full calendar is not taken for the chain's first", async () => {
   const full = Array.from({ length: maxClosedDays }, (_, at) => ({ date: at + 1, closesAt: at, height: at }));

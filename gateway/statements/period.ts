@@ -43,6 +43,16 @@ function startOfFirstDay({ calendar, allDays }: AccountBooks): number {
   return closed.findLast(({ closesAt }) => closesAt <= time)?.height ?? 0;
 }
 
+/**
+ * Throws `StatementError` if a day has closed between the calendar's time and the newest block's, ms, and the calendar
+ * does not show it. That day would pass for open, and the one before for the newest statement.
+ */
+export function requireCurrent(calendar: Calendar, asOf: number, blockTime: number): void {
+  const { date, closesAt } = businessDayAt(calendar, Math.max(asOf, closedDays(calendar).at(-1)?.closesAt ?? 0));
+  if (closesAt <= blockTime)
+    throw new StatementError(503, `this gateway is still reading the close of ${formatDate(date)}`);
+}
+
 /** Returns the first height of the open day; 0 on the chain's first day. */
 export const startOfOpenDay = (books: AccountBooks): number =>
   closedDays(books.calendar).at(-1)?.height ?? startOfFirstDay(books);

@@ -35,7 +35,7 @@ spec:
           description: Whether the swarm is ready.
         - name: Status
           type: string
-          jsonPath: .status.conditions[?(@.type=="Progressing")].reason
+          jsonPath: .status.conditions[?(@.type=="Reconciling")].reason
           description: What the operator is doing.
         - name: Seats
           type: integer
@@ -3724,10 +3724,10 @@ spec:
                   minimum: 0
                   maximum: 9007199254740991
                 conditions:
-                  description: "Ready: Every desired seat is voting, and a gateway accepts payments. Progressing: The operator is changing the swarm, or waits until it can. GenesisMatches: The chain started from the spec's `genesis`. Degraded: A seat that should vote does not. PlacementSatisfied: The current validator set satisfies `placement`. QuorumAvailable: Enough voting power is seen voting to form a quorum. RolloutHealthy: No rollout is halted or rolled back. EvictionAllowed: A seat's pod may be evicted now, for example by `kubectl drain`. ZonesAvailable: More than two thirds of each residency zone's power votes, so its payments can settle. GatewaysAvailable: A gateway accepts payments, or the spec requests none. CheckpointFresh: The newest verified checkpoint is younger than `checkpoints.maxAgeSeconds`, and the newest run verified its checkpoint, stored the audit trails and removed old ones. CapacitySufficient: The memory and volumes of the spec carry `capacity.paymentsPerDay`. If not, the swarm still runs."
+                  description: "Ready: Every desired seat is voting, and a gateway accepts payments. Reconciling: What the spec asks for does not run yet, and the operator works on it. Stalled: What the spec asks for cannot run until a person acts. Absent otherwise. GenesisMatches: The chain started from the spec's `genesis`. Degraded: A seat that should vote does not. PlacementSatisfied: The current validator set satisfies `placement`. QuorumAvailable: Enough voting power is seen voting to form a quorum. RolloutHealthy: No rollout is halted or rolled back. EvictionAllowed: A seat's pod may be evicted now, for example by `kubectl drain`. ZonesAvailable: More than two thirds of each residency zone's power votes, so its payments can settle. GatewaysAvailable: A gateway accepts payments, or the spec requests none. CheckpointFresh: The newest verified checkpoint is younger than `checkpoints.maxAgeSeconds`, and the newest run verified its checkpoint, stored the audit trails and removed old ones. CapacitySufficient: The memory and volumes of the spec carry `capacity.paymentsPerDay`. If not, the swarm still runs."
                   type: array
                   default: []
-                  maxItems: 12
+                  maxItems: 13
                   items:
                     type: object
                     required:
@@ -3743,7 +3743,8 @@ spec:
                         type: string
                         enum:
                           - Ready
-                          - Progressing
+                          - Reconciling
+                          - Stalled
                           - GenesisMatches
                           - Degraded
                           - PlacementSatisfied
@@ -5444,6 +5445,15 @@ spec:
                           format: int64
                           minimum: 0
                           maximum: 9007199254740991
+              default:
+                observedGeneration: 0
+                conditions:
+                  - type: Reconciling
+                    status: "True"
+                    reason: AwaitingOperator
+                    message: No operator has seen this object yet.
+                    observedGeneration: 0
+                    lastTransitionTime: "1970-01-01T00:00:00Z"
           x-kubernetes-validations:
             - rule: self.metadata.name.matches('^[a-z]([a-z0-9-]{0,38}[a-z0-9])?$')
               message: metadata.name must be lower-case letters, digits and dashes, start with a letter, and be at most 40 characters.

@@ -247,7 +247,7 @@ describe("a running swarm", () => {
     const rejection = "pods is forbidden: exceeded quota: small, requested: pods=1, used: pods=4, limited: pods=4";
     const explanation = { resource: "/v1/configmaps", namespace, name: "quickstart-explain" };
     const isExplained = () => JSON.stringify(read(explanation)["data"]).includes(rejection);
-    const progressing = (swarm: JsonRecord) => conditionOf(swarm, "Progressing");
+    const progressing = (swarm: JsonRecord) => conditionOf(swarm, "Reconciling");
     const isReported = (swarm: JsonRecord) => textAt(progressing(swarm), "message").includes(rejection);
     fixture.server.admission(({ resource }) =>
       resource === "/v1/pods" ? statusError(403, "Forbidden", rejection) : undefined,

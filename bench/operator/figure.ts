@@ -237,6 +237,6 @@ function isReconciled({ metadata, status }: StoredObject, replicas: number): boo
     arrayAt(status, "conditions").some((each) => textAt(each, "type") === type && textAt(each, "status") === value);
   const seen = numberAt(status, "observedGeneration") === metadata.generation;
   return (
-    seen && is("Ready", "True") && is("Progressing", "False") && isRecord(status) && status["replicas"] === replicas
+    seen && is("Ready", "True") && is("Reconciling", "False") && isRecord(status) && status["replicas"] === replicas
   );
 }

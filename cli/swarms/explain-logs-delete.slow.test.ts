@@ -63,7 +63,7 @@ Waits:
     const paused = "The operator changes nothing, because spec.paused is true.";
     const conditions = [
       condition("Ready", "False", "SeatsMissing", "Not voting yet: quickstart-eu-west-0."),
-      condition("Progressing", "False", "Paused", paused),
+      condition("Reconciling", "False", "Paused", paused),
     ];
     putQuickstart(cluster, healthyStatus({ conditions }));
     cluster.put(mapResource, "quickstart-explain", { data: explanationData(idle) });

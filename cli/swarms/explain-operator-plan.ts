@@ -48,6 +48,6 @@ export async function explainSwarm(cluster: ClusterAccess, name: string, output:
   output.line(`${bold(name)}  ${dim(`namespace ${cluster.namespace}`)}`);
   if (!observed) output.line(yellow("This is about an older spec: the operator has not seen the newest one yet."));
   if (notReady !== "") output.line(`${yellow("Not ready.")} ${notReady}`);
-  output.line(formatExplanation(explanation, falseConditionText("Progressing")));
+  output.line(formatExplanation(explanation, falseConditionText("Reconciling")));
   return exitCodes.ok;
 }

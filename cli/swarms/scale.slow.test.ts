@@ -61,7 +61,7 @@ test("--wait follows epochs and power until all seats vote", async () => {
       power: { total: 48, available, fault: 15, faultBudgetLeft: 15 },
       conditions: [
         condition("Ready", seats === 7 ? "True" : "False", "SeatsMissing", "Not voting yet."),
-        condition("Progressing", seats === 7 ? "False" : "True", "ScaleUp", "A seat joins."),
+        condition("Reconciling", seats === 7 ? "False" : "True", "ScaleUp", "A seat joins."),
       ],
     });
   for await (const line of running.lines) {
@@ -88,7 +88,7 @@ describe("--wait ends", () => {
         observedGeneration: 2,
         conditions: [
           condition("Ready", "False", "SeatsMissing", "Not voting yet."),
-          condition("Progressing", "True", "LockAcquired", "Waits for a restart."),
+          condition("Reconciling", "True", "LockAcquired", "Waits for a restart."),
         ],
       }),
     );

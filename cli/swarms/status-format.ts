@@ -215,7 +215,7 @@ function healthText({ health, replacedAt }: SeatReport): string {
 /** All conditions with their sentences; the colour marks the bad ones. */
 function conditionLines(conditions: SwarmReport["conditions"]): readonly string[] {
   const isHealthy = ({ type, status }: SwarmReport["conditions"][number]) =>
-    type === "Degraded" || type === "Progressing" ? status === "False" : status === "True";
+    type === "Degraded" || type === "Reconciling" ? status === "False" : status === "True";
   return table(
     [{ title: "condition" }, { title: "" }, { title: "" }],
     conditions.map((each) => [
@@ -247,7 +247,7 @@ function swarmTable(swarms: readonly SwarmReport[]): readonly string[] {
       power ? String(power.fault) : "-",
       power ? describeTolerance({ regions, power }) : "-",
       String(epoch),
-      conditions.find(({ type }) => type === "Progressing")?.message ?? "",
+      conditions.find(({ type }) => type === "Reconciling")?.message ?? "",
     ]),
   );
 }

@@ -45,7 +45,7 @@ test("a swarm as a tree by region", async () => {
     healthyStatus({
       conditions: [
         condition("Ready", "False", "SeatsMissing", "Not voting yet: quickstart-ap-south-0."),
-        condition("Progressing", "True", "IdentityLost", "Its volume is gone."),
+        condition("Reconciling", "True", "IdentityLost", "Its volume is gone."),
         condition("Degraded", "True", "SeatsDown", "quickstart-us-east-0 with 1 power, of F = 1 that may fail."),
       ],
       power: { total: 4, available: 3, fault: 1, faultBudgetLeft: 0 },
@@ -104,7 +104,7 @@ lock    rotate quickstart-us-east-0, membership of quickstart-us-east-0, 0 power
 gateway quickstart-gateway-7f9c-x2x  Running
 condition
 Ready        False  SeatsMissing: Not voting yet: quickstart-ap-south-0.
-Progressing  True   IdentityLost: Its volume is gone.
+Reconciling  True   IdentityLost: Its volume is gone.
 Degraded     True   SeatsDown: quickstart-us-east-0 with 1 power, of F = 1 that may fail.
 `);
 });

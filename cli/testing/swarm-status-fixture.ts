@@ -34,7 +34,7 @@ export function healthyStatus(fields: JsonObject = {}): JsonObject {
     observedGeneration: 1,
     conditions: [
       condition("Ready", "True", "AllSeatsVoting", "4 of 4 power votes in epoch 3."),
-      condition("Progressing", "False", "Reconciled", "The swarm matches the spec."),
+      condition("Reconciling", "False", "Reconciled", "The swarm matches the spec."),
     ],
     replicas: 4,
     selector: "",

@@ -25,7 +25,7 @@ scenario("a rollout while the archiver is away", async () => {
   await swarm.patchSpec({ monitoring: { logLevel: "warn" } });
   await swarm.waitForStatus(
     "the blues wait for the archive",
-    (status) => findCondition(status, "Progressing")?.reason === "AwaitingArchive",
+    (status) => findCondition(status, "Reconciling")?.reason === "AwaitingArchive",
     240_000,
   );
   await load.stop();

@@ -55,7 +55,7 @@ function until(site: Site, list: "conditions" | "seats" | "sites", fields: objec
 /** Stops a swarm and its cluster, and leaves the institution's keys for its successor. */
 async function retire(site: Site, successor: string): Promise<void> {
   await site.patchSpec({ hibernate: true });
-  await until(site, "conditions", { type: "Progressing", reason: "Hibernating" });
+  await until(site, "conditions", { type: "Reconciling", reason: "Hibernating" });
   const { data } = await site.objects.get(secrets, institutionKeys(site.name));
   await site.objects.create(secrets, institutionKeys(successor), { data });
   await site.close();

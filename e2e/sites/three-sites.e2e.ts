@@ -55,7 +55,7 @@ scenario("a seat above F gets new keys by the proposal that its operator shows",
   const { name: stolen, seat } = third.validator(0);
   await third.run(`swarm replace ${seat}`);
   const change = await eventually(async () => {
-    const { message = "" } = findCondition(third.status()!, "Progressing") ?? {};
+    const { message = "" } = findCondition(third.status()!, "Reconciling") ?? {};
     expect(message).toContain("Propose: ");
     return JSON.parse(message.split("Propose: ")[1]!);
   }, 90_000);

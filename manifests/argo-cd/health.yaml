@@ -23,7 +23,7 @@ data:
     if quorum == "QuorumLost" or quorum == "TooFewReports" or quorum == "ChainNotSeen" or quorum == "Expelled" then
       return health("Degraded", "QuorumAvailable")
     end
-    if is("Progressing").status == "True" then return health("Progressing", "Progressing") end
+    if is("Reconciling").status == "True" then return health("Progressing", "Reconciling") end
     return health("Degraded", "Ready")
   resource.customizations.health.validatorswarm.io_SwarmCheckpoint: |
     local status = obj.status

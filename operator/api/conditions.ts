@@ -1,11 +1,12 @@
 /** Conditions as in the Kubernetes API. */
 import { z } from "zod";
+import { progressConditions } from "./progress.ts";
 import { anyText, listMap } from "./spec/schema-field-builders.ts";
 
 /** Conditions of a ValidatorSwarm. The operator sets all of them in its first reconcile. */
 export const swarmConditions = {
   Ready: "Every desired seat is voting, and a gateway accepts payments.",
-  Progressing: "The operator is changing the swarm, or waits until it can.",
+  ...progressConditions,
   GenesisMatches: "The chain started from the spec's `genesis`.",
   Degraded: "A seat that should vote does not.",
   PlacementSatisfied: "The current validator set satisfies `placement`.",

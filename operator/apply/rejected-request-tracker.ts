@@ -35,7 +35,7 @@ export function createRefusals(): Refusals {
 }
 
 /**
- * Adds refusals to the conditions: `Progressing` is false while there are any, and an unmet `Ready` quotes them too.
+ * Adds refusals to the conditions: `Reconciling` is false while there are any, and an unmet `Ready` quotes them too.
  */
 export function statusWithRefusals(
   status: ValidatorSwarmStatus,
@@ -47,10 +47,10 @@ export function statusWithRefusals(
   if (!first) return status;
   const messages = refused.map(({ message }) => message).join(" ");
   const message = truncateMessage(messages);
-  const old = before?.conditions.find(({ type }) => type === "Progressing");
+  const old = before?.conditions.find(({ type }) => type === "Reconciling");
   const lastTransitionTime = old?.status === "False" ? old.lastTransitionTime : formatTime(now);
   const conditions = status.conditions.map((each) => {
-    if (each.type === "Progressing")
+    if (each.type === "Reconciling")
       return { ...each, status: "False" as const, reason: first.reason, message, lastTransitionTime };
     const isOpen = each.type === "Ready" && each.status === "False";
     return isOpen ? { ...each, message: truncateMessage(`${each.message} ${messages}`) } : each;

@@ -198,9 +198,9 @@ function testConditions(session: () => Session): void {
       return arrayAt(recordAt(body, "status"), "conditions").map((each) => textAt(each, "type"));
     };
     await applied(["Ready", "RolloutHealthy"]);
-    const all = ["Ready", "Progressing", "Degraded", "RolloutHealthy"];
+    const all = ["Ready", "QuorumAvailable", "Degraded", "RolloutHealthy"];
     expect(await applied(all)).toEqual(all);
-    const shared = ["RolloutHealthy", "Progressing"];
+    const shared = ["RolloutHealthy", "QuorumAvailable"];
     expect(await applied(shared, "second")).toEqual(["Ready", "Degraded", ...shared]);
     expect(await applied(all.toReversed())).toEqual(all.toReversed());
     bodyOf(await remove(validatorSwarms, name));

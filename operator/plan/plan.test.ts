@@ -38,7 +38,7 @@ describe("bootstrap", () => {
     const { conditions } = planFor(emptyWorld(base), base).status;
     expect(conditions.map(({ type }) => type)).toEqual([
       "Ready",
-      "Progressing",
+      "Reconciling",
       "GenesisMatches",
       "Degraded",
       "PlacementSatisfied",
@@ -194,7 +194,7 @@ describe("settlement coverage", () => {
     const world = afterSpecChange(covered);
     expect(kinds(planFor(world, covered))).toEqual([]);
     expect(waits(planFor(world, covered))).toContain("CoverageAtRisk");
-    expect(conditionIn(planFor(world, covered), "Progressing")?.message).toContain("allowSettlementPause");
+    expect(conditionIn(planFor(world, covered), "Reconciling")?.message).toContain("allowSettlementPause");
   });
 
   test("a seat of a residency zone is not restarted while the zone needs it because another is down", () => {
@@ -357,7 +357,7 @@ describe("lifecycle and hibernation", () => {
     const paused = scenarioOf(four, { ...four, podRevision: "b", paused: true });
     const world = afterSpecChange(paused);
     expect(kinds(planFor(world, paused))).toEqual([]);
-    expect(conditionIn(planFor(world, paused), "Progressing")?.reason).toBe("Paused");
+    expect(conditionIn(planFor(world, paused), "Reconciling")?.reason).toBe("Paused");
   });
 
   test("hibernation ends every pod and keeps every volume", () => {

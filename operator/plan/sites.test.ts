@@ -82,7 +82,7 @@ describe("a site", () => {
       now,
     );
     expect([requestsOf(planned), planned.status.power.fault]).toEqual([[], 15]);
-    expect(conditionIn(planned, "Progressing")).toMatchObject({
+    expect(conditionIn(planned, "Reconciling")).toMatchObject({
       reason: "GovernanceRequired",
       message: expect.stringContaining("spec.regions (granted: r0 12); spec.consensus.epochBlocks (granted: 100)"),
     });

@@ -177,9 +177,9 @@ function computeConditions(
   now: number,
 ): readonly Condition[] {
   const { snapshot } = facts;
-  const findings: Readonly<Record<Exclude<ConditionType, "CapacitySufficient">, ConditionValue>> = {
+  const findings: Readonly<Record<Exclude<ConditionType, "CapacitySufficient" | "Stalled">, ConditionValue>> = {
     Ready: readyCondition(facts, decisions),
-    Progressing: progressingCondition(facts, decisions, rollouts),
+    Reconciling: reconcilingCondition(facts, decisions, rollouts),
     GenesisMatches: genesisCondition(facts),
     Degraded: degradedCondition(facts),
     PlacementSatisfied: placementCondition(facts),
@@ -216,7 +216,7 @@ function readyCondition(facts: Facts, decisions: readonly Decision[]): Condition
   return yes("AllSeatsVoting", `${chain.available} of ${chain.total} power votes in epoch ${chain.epoch}.`);
 }
 
-function progressingCondition(facts: Facts, decisions: readonly Decision[], { rollout }: RolloutState): ConditionValue {
+function reconcilingCondition(facts: Facts, decisions: readonly Decision[], { rollout }: RolloutState): ConditionValue {
   const { desired, snapshot } = facts;
   if (desired.paused && !snapshot.swarm.deleting)
     return no("Paused", "The operator changes nothing, because spec.paused is true.");

@@ -17,7 +17,7 @@ export async function waitUntilReconciled(swarm: Swarm, ms = 120_000): Promise<v
     (status) =>
       status.observedGeneration === generation &&
       isSteady(status) &&
-      findCondition(status, "Progressing")?.reason === "Reconciled" &&
+      findCondition(status, "Reconciling")?.reason === "Reconciled" &&
       status.disruptionLock === undefined &&
       swarm.pods("validator").length === swarm.view.swarm.spec.replicas,
     ms,

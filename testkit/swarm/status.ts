@@ -5,7 +5,7 @@ export const findCondition = (status: ValidatorSwarmStatus, type: string) =>
   status.conditions.find((each) => each.type === type);
 
 export const isSteady = (status: ValidatorSwarmStatus) =>
-  findCondition(status, "Ready")?.status === "True" && findCondition(status, "Progressing")?.status === "False";
+  findCondition(status, "Ready")?.status === "True" && findCondition(status, "Reconciling")?.status === "False";
 
 export const inStage = (stage: RolloutStage) => (status: ValidatorSwarmStatus) => status.rollout?.stage === stage;
 type RolloutStage = NonNullable<ValidatorSwarmStatus["rollout"]>["stage"];

@@ -1,7 +1,9 @@
 /** Builds the CustomResourceDefinitions: schemas, rules, columns, subresources. */
 
 import type { V1CustomResourceSubresources } from "@kubernetes/client-node";
+import type { z } from "zod";
 import { buildManifest, type Manifest } from "../../kube/typed-manifest-builder.ts";
+import { defaultStatus } from "../progress.ts";
 import { checkpointChangeRules, checkpointRules } from "../rules/checkpoint-rules.ts";
 import type { ChangeRule, Rule } from "../rules/rule.ts";
 import { changeRules, objectChangeRules, objectRules, specRules } from "../rules/swarm-rules.ts";
@@ -54,13 +56,13 @@ const swarm: Kind = {
     required: ["spec"],
     properties: {
       spec: withRules(toStructuralSchema(spec), specRules, changeRules),
-      status: withDescription(toStructuralSchema(status), "State of the swarm, as the operator last saw it."),
+      status: statusSchema(status, "State of the swarm, as the operator last saw it."),
     },
     "x-kubernetes-validations": [...objectRules.map(toValidation), ...objectChangeRules.map(toChangeValidation)],
   },
   columns: [
     column("Ready", "string", condition("Ready", "status"), "Whether the swarm is ready."),
-    column("Status", "string", condition("Progressing", "reason"), "What the operator is doing."),
+    column("Status", "string", condition("Reconciling", "reason"), "What the operator is doing."),
     column("Seats", "integer", ".status.replicas", "Seats in the current validator set."),
     column("Desired", "integer", ".spec.replicas", "Seats that the spec asks for."),
     column("Power", "integer", ".status.power.available", "Voting power that is seen voting."),
@@ -205,6 +207,11 @@ function withRules<Subject>(
     ...withDescription(schema, "Desired state."),
     "x-kubernetes-validations": [...rules.map(toValidation), ...changes.map(toChangeValidation)],
   };
+}
+
+/** The status must have the conditions of `progressConditions`, and its writer must always set `Reconciling`. */
+function statusSchema(schema: z.ZodType, description: string): StructuralSchema {
+  return { ...withDescription(toStructuralSchema(schema), description), default: defaultStatus };
 }
 
 function withDescription(schema: StructuralSchema, description: string): StructuralSchema {

@@ -32,7 +32,7 @@ test("the budget is open only at the beginning of the site's turn, and the opera
   expect(planAt(turnAt + 10_600)).toMatchObject({ minAvailable: 0, requeueAfterMs: 400 });
   expect(planAt(turnAt + 11_000)).toMatchObject({ minAvailable: 1, status: { turn: { nextAt: turnAt + 120_000 } } });
   expect(planAt(turnAt + 11_000, { spec: { paused: true } }).minAvailable).toBe(1);
-  expect(conditionIn(planAt(turnAt), "Progressing")?.status).toBe("False");
+  expect(conditionIn(planAt(turnAt), "Reconciling")?.status).toBe("False");
 });
 
 test("only the plans of an open turn have a deadline", () => {

@@ -28,7 +28,7 @@ test("a rollout moves no seat until the keys in the status are approved", () => 
   const { members } = world.chain!.current;
   const waiting = planWith(world, scenario, approvalOf(members));
   expect(waiting.status.memory.rollout?.stage).toBe("AwaitingPromotion");
-  expect(conditionIn(waiting, "Progressing")?.message).toContain("`swarm approve-keys s --sign OWNER_KEY`");
+  expect(conditionIn(waiting, "Reconciling")?.message).toContain("`swarm approve-keys s --sign OWNER_KEY`");
   const { unapproved } = toStatus(waiting.status, observe(world, scenario), "").keyApproval!;
   expect(unapproved.map(({ identity }) => identity)).toEqual(members.map(({ id }) => `${id}-g2`));
   expect(planWith(world, scenario, approvalOf([...members, ...unapproved])).status.memory.rollout?.stage).toBe(
@@ -49,7 +49,7 @@ test("the day's first repair needs nobody, and the second waits for the owner", 
       gainedAt: { [world.chain!.current.members[1]!.peerKey]: now - hours * 3_600_000 },
     });
   expect([rotates(afterRepair(25)), rotates(afterRepair(23))]).toEqual([true, false]);
-  expect(conditionIn(afterRepair(23), "Progressing")).toMatchObject({
+  expect(conditionIn(afterRepair(23), "Reconciling")).toMatchObject({
     reason: "AwaitingKeyApproval",
     message: expect.stringContaining("would get 4 power in a day, above F = 2"),
   });

@@ -1,0 +1,55 @@
+/**
+ * Whether a resource is what its spec asks for, and the conditions by which kstatus reads that. Helm and Flux wait by
+ * kstatus, and the health check for Argo CD follows it.
+ */
+
+/** The states have the names that kstatus gives them. */
+export interface Progress {
+  /** Failed: it will not get there unless a person changes something. The operator keeps trying all the same. */
+  readonly state: "Current" | "InProgress" | "Failed";
+  /** One word in CamelCase. */
+  readonly reason: string;
+  readonly message: string;
+}
+
+export const current = (reason: string, message: string): Progress => ({ state: "Current", reason, message });
+export const inProgress = (reason: string, message: string): Progress => ({ state: "InProgress", reason, message });
+export const failed = (reason: string, message: string): Progress => ({ state: "Failed", reason, message });
+
+/** The first part that has failed, else the first in progress; undefined when all are current. */
+export const worstOf = (parts: readonly (Progress | undefined)[]): Progress | undefined =>
+  parts.find((part) => part?.state === "Failed") ?? parts.find((part) => part?.state === "InProgress");
+
+/** Descriptions of the two conditions, for the table of every kind. */
+export const progressConditions = {
+  Reconciling: "What the spec asks for does not run yet, and the operator works on it.",
+  Stalled: "What the spec asks for cannot run until a person acts. Absent otherwise.",
+} as const;
+
+/** A condition without its generation and time. */
+export interface ConditionValue<Type extends string = string> {
+  readonly type: Type;
+  readonly status: "True" | "False" | "Unknown";
+  readonly reason: string;
+  readonly message: string;
+}
+
+/**
+ * `Reconciling` is always there, and its reason names the state in a word. The two are never both true, because kstatus
+ * believes whichever comes first.
+ */
+export function progressAsConditions({ state, reason, message }: Progress) {
+  const conditions: ConditionValue<keyof typeof progressConditions>[] = [
+    { type: "Reconciling", status: state === "InProgress" ? "True" : "False", reason, message },
+  ];
+  if (state === "Failed") conditions.push({ type: "Stalled", status: "True", reason, message });
+  return conditions;
+}
+
+/** What the API server shows until an operator writes a status. kstatus takes an object without one for current. */
+export const defaultStatus = {
+  observedGeneration: 0,
+  conditions: progressAsConditions(inProgress("AwaitingOperator", "No operator has seen this object yet.")).map(
+    (condition) => ({ ...condition, observedGeneration: 0, lastTransitionTime: "1970-01-01T00:00:00Z" }),
+  ),
+};

@@ -1,0 +1,173 @@
+/** Says whether pods run, are starting or cannot run, in the words of the kubelet, the scheduler or the API server. */
+import { current, failed, inProgress, type Progress, worstOf } from "../api/progress.ts";
+import { arrayAt, isRecord, numberAt, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
+import { isOnLostNode, isReady } from "./pod.ts";
+
+/** The newest Warning Event about an object. */
+export interface Warning {
+  readonly reason: string;
+  readonly message: string;
+  /** When it first occurred, ms since the Unix epoch. */
+  readonly since: number;
+}
+
+export interface Surroundings {
+  /** May include those of other workloads, as `claims` may. */
+  readonly pods: readonly StoredObject[];
+  readonly claims: readonly StoredObject[];
+  /** ms since the Unix epoch. Time alone turns InProgress into Failed, so ask again after `recheckMs`. */
+  readonly now: number;
+  /** Only Events say why a StatefulSet has no pod, or a volume is not mounted. Asked only about objects that wait. */
+  readonly warningOf?: ((object: StoredObject) => Warning | undefined) | undefined;
+}
+
+export const recheckMs = 5_000;
+
+/** How long an obstacle may last before it counts as a failure, ms. Many go away by themselves. */
+export const patienceMs = {
+  /** A registry that fails once, a Secret that is being issued, a quota that has not counted a deleted pod yet. */
+  refusal: 30_000,
+  /** An autoscaler adds a node, or a volume is provisioned or detached from another node. */
+  infrastructure: 300_000,
+} as const;
+
+/** A program may end once or twice while what it needs is starting. */
+const crashLoopRestarts = 3;
+/** A container that has run for this long after a restart has left its crash loop, ms. */
+const recoveredMs = 30_000;
+const maxMessageLength = 1_000;
+
+/** Progress of a Deployment or StatefulSet: current when all its pods are ready and of its template. */
+export function workloadProgress(workload: StoredObject, around: Surroundings): Progress {
+  const { kind, metadata, spec, status } = workload;
+  const title = `${kind} ${metadata.name}`;
+  if ((numberAt(status, "observedGeneration") ?? 0) < (metadata.generation ?? 0))
+    return inProgress("Updating", `${title} has changed, and its controller has not seen that yet.`);
+  const wanted = numberAt(spec, "replicas") ?? 1;
+  // A server omits zeros.
+  const count = (field: string) => numberAt(status, field) ?? 0;
+  // An evicted pod stays beside its successor.
+  const pods = around.pods.filter((pod) => isSelected(workload, pod) && !hasEnded(pod));
+  const ofPods = worstOf(pods.map((pod) => podProgress(pod, around)));
+  const obstacle = worstOf([controllerObstacle(workload, around.now), ofPods]);
+  if (obstacle) return obstacle;
+  if (count("replicas") < wanted) {
+    const missing = `${title} has ${count("replicas")} of ${wanted} pods`;
+    const warning = around.warningOf?.(workload);
+    if (!warning) return inProgress("PodsMissing", `${missing}.`);
+    return quote(missing, warning, around.now - warning.since >= patienceMs.refusal);
+  }
+  if (count("updatedReplicas") < count("replicas"))
+    return inProgress("Updating", `${title} has updated ${count("updatedReplicas")} of ${count("replicas")} pods.`);
+  const ready = `${title} has ${count("availableReplicas")} of ${wanted} pods ready.`;
+  return count("availableReplicas") < wanted ? inProgress("PodNotReady", ready) : current("Running", ready);
+}
+
+/** What a Deployment's conditions say against it. A StatefulSet has none. */
+function controllerObstacle(workload: StoredObject, now: number): Progress | undefined {
+  const title = `${workload.kind} ${workload.metadata.name}`;
+  const refusal = conditionOf(workload, "ReplicaFailure", "True");
+  if (refusal) return quote(title, wordsOf(refusal), ageOf(refusal, "lastTransitionTime", now) >= patienceMs.refusal);
+  const stuck = conditionOf(workload, "Progressing", "False");
+  // The deadline names no cause, and passes for a pod that is merely slow. The pods say more.
+  const hasCause = stuck !== undefined && textAt(stuck, "reason") !== "ProgressDeadlineExceeded";
+  return hasCause ? quote(title, wordsOf(stuck), true) : undefined;
+}
+
+/** Progress of one pod: current when it is ready. One that runs without being ready is slow, and never fails. */
+export function podProgress(pod: StoredObject, around: Omit<Surroundings, "pods">): Progress {
+  const { metadata, status } = pod;
+  const title = `Pod ${metadata.name}`;
+  const { now } = around;
+  if (isOnLostNode(pod)) {
+    const isLong = ageOf(conditionOf(pod, "Ready", "False"), "lastTransitionTime", now) >= patienceMs.infrastructure;
+    const message = `The node of ${metadata.name} does not answer. Bring it back, or declare it out of service.`;
+    return (isLong ? failed : inProgress)("NodeLost", message);
+  }
+  if (metadata.deletionTimestamp !== undefined) return inProgress("Terminating", `${title} is ending.`);
+  if (isReady(pod)) return current("Running", `${title} is ready.`);
+  if (hasEnded(pod)) return quote(`${title} has ended`, wordsOf(status, "PodEnded"), false);
+  const containers = [...arrayAt(status, "initContainerStatuses"), ...arrayAt(status, "containerStatuses")];
+  const ofContainers = worstOf(containers.map((container) => containerObstacle(pod, container, now)));
+  if (ofContainers) return ofContainers;
+  const hasStarted = containers.some((container) => !stateOf(container, "state", "waiting"));
+  return hasStarted ? inProgress("PodNotReady", `${title} runs, but is not ready.`) : pendingProgress(pod, around);
+}
+
+/** Why no container of a pod has started: its volumes, the scheduler, or what the kubelet tells only in Events. */
+function pendingProgress(pod: StoredObject, { claims, now, warningOf }: Omit<Surroundings, "pods">): Progress {
+  const title = `Pod ${pod.metadata.name}`;
+  const isLong = ageOf(pod.metadata, "creationTimestamp", now) >= patienceMs.infrastructure;
+  const mounted = arrayAt(pod["spec"], "volumes").map((each) =>
+    textAt(fieldOf(each, "persistentVolumeClaim"), "claimName"),
+  );
+  for (const claim of claims.filter(({ metadata }) => mounted.includes(metadata.name))) {
+    const name = `PersistentVolumeClaim ${claim.metadata.name}`;
+    const phase = textAt(claim["status"], "phase");
+    if (phase === "Lost") return failed("VolumeLost", `${name} has lost its volume.`);
+    const warning = phase === "Bound" ? undefined : warningOf?.(claim);
+    if (warning) return quote(name, warning, isLong);
+  }
+  const unscheduled = conditionOf(pod, "PodScheduled", "False");
+  if (unscheduled) return quote(title, wordsOf(unscheduled, "Unschedulable"), isLong);
+  const warning = warningOf?.(pod);
+  // The scheduler's complaints are over once the pod has a node.
+  if (warning && warning.reason !== "FailedScheduling") return quote(title, warning, isLong);
+  return inProgress("PodStarting", `${title} is starting.`);
+}
+
+/** The kubelet's reasons for a container that waits although nothing is wrong with it. */
+const harmlessWaits: ReadonlySet<string> = new Set(["", "ContainerCreating", "PodInitializing"]);
+
+function containerObstacle(pod: StoredObject, container: unknown, now: number): Progress | undefined {
+  if (fieldOf(container, "ready") === true) return undefined;
+  const title = `Container ${textAt(container, "name")} of pod ${pod.metadata.name}`;
+  const waiting = stateOf(container, "state", "waiting");
+  const reason = textAt(waiting, "reason");
+  if (!harmlessWaits.has(reason) && reason !== "CrashLoopBackOff") {
+    // The kubelet sets this condition, so its age leaves out the wait for a node.
+    const since = conditionOf(pod, "ContainersReady", "False");
+    const age = since ? ageOf(since, "lastTransitionTime", now) : ageOf(pod.metadata, "creationTimestamp", now);
+    const subject = `${title}, image ${textAt(container, "image")}`;
+    return quote(subject, wordsOf(waiting), age >= patienceMs.refusal);
+  }
+  // A crash loop goes through all three states, and must look the same in each.
+  const end = stateOf(container, "state", "terminated") ?? stateOf(container, "lastState", "terminated");
+  const running = stateOf(container, "state", "running");
+  if (!end || (running && ageOf(running, "startedAt", now) >= recoveredMs)) return undefined;
+  const message = `${textAt(end, "reason")}, exit code ${numberAt(end, "exitCode")}. ${textAt(end, "message")}`;
+  const isLoop = (numberAt(container, "restartCount") ?? 0) >= crashLoopRestarts;
+  return quote(`${title} ended`, { reason: isLoop ? "CrashLoopBackOff" : "ContainerEnded", message }, isLoop);
+}
+
+type Words = Pick<Warning, "reason" | "message">;
+
+/** Other programs choose these words, and the API server refuses a whole status for one malformed reason. */
+function quote(subject: string, { reason, message }: Words, hasFailed: boolean): Progress {
+  const word = /^[A-Za-z][A-Za-z0-9]{0,63}$/.test(reason) ? reason : "CannotRun";
+  const sentence = `${subject}: ${message.trim() || word}`.slice(0, maxMessageLength);
+  return (hasFailed ? failed : inProgress)(word, sentence.endsWith(".") ? sentence : `${sentence}.`);
+}
+
+const wordsOf = (source: unknown, reason = ""): Words => ({
+  reason: textAt(source, "reason") || reason,
+  message: textAt(source, "message"),
+});
+
+const fieldOf = (value: unknown, field: string): unknown => (isRecord(value) ? value[field] : undefined);
+
+const stateOf = (container: unknown, when: "state" | "lastState", state: "waiting" | "running" | "terminated") =>
+  fieldOf(fieldOf(container, when), state);
+
+const conditionOf = ({ status }: StoredObject, type: string, holds: "True" | "False") =>
+  arrayAt(status, "conditions").find((each) => textAt(each, "type") === type && textAt(each, "status") === holds);
+
+/** ms since the time in a field; 0 if there is none, so that an unknown age fails nothing. */
+const ageOf = (source: unknown, field: string, now: number) => now - Date.parse(textAt(source, field)) || 0;
+
+const hasEnded = ({ status }: StoredObject) => ["Failed", "Succeeded"].includes(textAt(status, "phase"));
+
+function isSelected({ spec }: StoredObject, { metadata }: StoredObject): boolean {
+  const labels = fieldOf(fieldOf(spec, "selector"), "matchLabels");
+  return isRecord(labels) && Object.entries(labels).every(([label, value]) => metadata.labels?.[label] === value);
+}

@@ -106,7 +106,7 @@ spec:
                 - genesis
               properties:
                 image:
-                  description: Container image of validators and gateways; on the devnet, the digest of a program bundle. If unset, new pods run the operator's own image; an upgrade of the operator replaces no running validator.
+                  description: Container image of the swarm's pods; on the devnet, the digest of a program bundle. If unset, a new swarm takes the operator's own image, and a running one keeps `status.image`.
                   type: string
                   maxLength: 512
                   x-kubernetes-validations:
@@ -3802,6 +3802,10 @@ spec:
                   type: string
                   default: ""
                   maxLength: 64
+                image:
+                  description: Image that all seats last ran, apart from canaries. The swarm keeps it while the spec names none.
+                  type: string
+                  maxLength: 512
                 wokenAt:
                   description: When the swarm last woke from hibernation, which confirms that date.
                   type: string
@@ -4418,10 +4422,6 @@ spec:
                       type: string
                       default: ""
                       maxLength: 80
-                    image:
-                      description: Image that the spec asks for.
-                      type: string
-                      maxLength: 512
                     seats:
                       description: Both identities of every seat, while a green fleet runs.
                       type: array
@@ -4456,6 +4456,12 @@ spec:
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - seat
+                    startedSeats:
+                      description: Number of greens started so far. Unset without a green fleet.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
                     updatedSeats:
                       description: Number of seats that run the new revision.
                       type: integer
@@ -4495,6 +4501,10 @@ spec:
                       type: string
                       default: ""
                       maxLength: 1024
+                    waitingReason:
+                      description: The same in one word, such as SettlementSuffers.
+                      type: string
+                      maxLength: 80
                     analysis:
                       description: Comparison of the seats that moved with the others, since the last step.
                       type: array
@@ -5166,6 +5176,27 @@ spec:
                           description: When the promotion started waiting for gateways.
                           type: string
                           format: date-time
+                        stalledSince:
+                          description: Since when settlement stalls beside the greens.
+                          type: string
+                          format: date-time
+                        withdrawn:
+                          description: Set once the greens were stopped, because settlement stalled.
+                          type: object
+                          required:
+                            - at
+                            - times
+                          properties:
+                            at:
+                              description: When that last happened.
+                              type: string
+                              format: date-time
+                            times:
+                              description: How often it has happened.
+                              type: integer
+                              format: int64
+                              minimum: 0
+                              maximum: 9007199254740991
                         seats:
                           description: Both identities of every seat.
                           type: array
@@ -5194,6 +5225,9 @@ spec:
                                 format: int64
                                 minimum: 0
                                 maximum: 9007199254740991
+                              deferred:
+                                description: Whether the green identity waits for its step.
+                                type: boolean
                               blueIneligible:
                                 description: Whether the seat cannot return to its blue identity, because its green was replaced since.
                                 type: boolean

@@ -189,7 +189,6 @@ const rollout = z.strictObject({
   stage: z.enum(["Idle", "Restarting", ...stages]).meta({ description: "Stage of the rollout." }),
   revision: anyText(80).meta({ description: "Revision that is being rolled out, or the current one." }),
   previous: anyText(80).default("").meta({ description: "Revision to which the rollout can go back; empty: none." }),
-  image: anyText(512).optional().meta({ description: "Image that the spec asks for." }),
   seats: entries(
     z.strictObject({
       seat: name().meta({ description: "Seat." }),
@@ -200,6 +199,9 @@ const rollout = z.strictObject({
     ["seat"],
     maxIdentities,
   ).meta({ description: "Both identities of every seat, while a green fleet runs." }),
+  startedSeats: count()
+    .optional()
+    .meta({ description: "Number of greens started so far. Unset without a green fleet." }),
   updatedSeats: count().meta({ description: "Number of seats that run the new revision." }),
   updatedPower: count().meta({ description: "Voting power of these seats." }),
   shadowedBlocks: count()
@@ -211,6 +213,7 @@ const rollout = z.strictObject({
     .meta({ description: "Rate of defective payments that these results exclude with 95 % confidence, per million." }),
   paused: z.boolean().default(false).meta({ description: "Whether a user has paused the rollout." }),
   waitingFor: anyText(1_024).default("").meta({ description: "What the rollout waits for; empty: nothing." }),
+  waitingReason: anyText(80).optional().meta({ description: "The same in one word, such as SettlementSuffers." }),
   analysis: entries(finding, ["metric"], 5).meta({
     description: "Comparison of the seats that moved with the others, since the last step.",
   }),
@@ -296,11 +299,20 @@ const greenRollout = z.strictObject({
   idleSince: time().optional().meta({ description: "When the swarm was hibernated or paused." }),
   heldSince: time().optional().meta({ description: "When a user paused the rollout." }),
   gatewaysSince: time().optional().meta({ description: "When the promotion started waiting for gateways." }),
+  stalledSince: time().optional().meta({ description: "Since when settlement stalls beside the greens." }),
+  withdrawn: z
+    .strictObject({
+      at: time().meta({ description: "When that last happened." }),
+      times: count().meta({ description: "How often it has happened." }),
+    })
+    .optional()
+    .meta({ description: "Set once the greens were stopped, because settlement stalled." }),
   seats: entries(
     z.strictObject({
       seat: name().meta({ description: "Seat." }),
       blue: count().meta({ description: "Generation of the blue identity, to which the seat can return." }),
       green: count().meta({ description: "Generation of the green identity." }),
+      deferred: z.boolean().optional().meta({ description: "Whether the green identity waits for its step." }),
       blueIneligible: z.boolean().optional().meta({
         description: "Whether the seat cannot return to its blue identity, because its green was replaced since.",
       }),
@@ -439,6 +451,9 @@ export const status = z.strictObject({
   replicas: count().default(0).meta({ description: "Number of the operator's seats in the current validator set." }),
   selector: anyText(253).default("").meta({ description: "Label selector of the voting pods, for autoscalers." }),
   chainId: digest().default("").meta({ description: "ID of the swarm's chain, hexadecimal; empty before genesis." }),
+  image: anyText(512).optional().meta({
+    description: "Image that all seats last ran, apart from canaries. The swarm keeps it while the spec names none.",
+  }),
   wokenAt: time()
     .optional()
     .meta({ description: "When the swarm last woke from hibernation, which confirms that date." }),

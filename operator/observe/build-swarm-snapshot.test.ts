@@ -18,7 +18,8 @@ function observeOnly(object: StoredObject, configMap?: StoredObject, pods: reado
     childrenOf: (of) => pods.filter((pod) => pod.kind === of.kind),
     hasReached: () => true,
   };
-  return observeSwarm({ object, objects, seesNodes: false, reports: [], samples: { windows: [], problem: "" } });
+  const samples = { windows: [], problem: "" };
+  return observeSwarm({ object, objects, seesNodes: false, reports: [], samples, defaultImage: "validator:1" });
 }
 const seen = (chainId: string, deletion: { readonly deletionTimestamp?: string } = {}) =>
   observeOnly({ apiVersion, kind, metadata: { ...metadata, ...deletion }, spec, status: { chainId } });

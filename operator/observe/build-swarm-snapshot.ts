@@ -37,14 +37,15 @@ import { readGenesis, readLock, readRevision, swarmFormat } from "../objects/sta
 import { readVolume } from "../objects/volume.ts";
 import { desiredOf, memoryOf } from "../plan/api-conversion.ts";
 import type { Desired } from "../plan/desired-state.ts";
-import type { Report, Samples, Snapshot } from "../plan/observed-state-types.ts";
-import { revisionAliases } from "../plan/rollout/revision.ts";
+import type { Pod, Report, Samples, Snapshot } from "../plan/observed-state-types.ts";
+import { imagesOfRevisions, revisionAliases } from "../plan/rollout/revision.ts";
 import type { Directory } from "../sites/directory.ts";
 import { readDirectory } from "../sites/records.ts";
 import type { ValidatorTarget } from "./validator-client-interface.ts";
 
 /** The inputs of one reconcile. */
 export interface Observed {
+  /** Its spec always names an image: the user's, or else the one that the swarm has. */
   readonly swarm: ValidatorSwarm;
   readonly desired: Desired;
   readonly snapshot: Snapshot;
@@ -55,6 +56,8 @@ export interface Observed {
   /** The last proven sites; undefined before genesis. */
   readonly directory: Directory | undefined;
   readonly targets: readonly ValidatorTarget[];
+  /** Images by recorded revision. */
+  readonly images: ReadonlyMap<string, string>;
   /** PersistentVolumeClaims behind `snapshot.volumes`. */
   readonly claims: readonly StoredObject[];
 }
@@ -73,15 +76,17 @@ export interface ObserveOptions {
   readonly seesNodes: boolean;
   readonly reports: readonly Report[];
   readonly samples: Samples;
+  /** Image of a new swarm whose spec names none. */
+  readonly defaultImage: string;
 }
 
-export function observeSwarm({ object, objects, seesNodes, reports, samples }: ObserveOptions): Observation {
+export function observeSwarm(options: ObserveOptions): Observation {
+  const { object, objects, seesNodes, reports, samples, defaultImage } = options;
   const { status: written, ...document } = object;
   const deleting = object.metadata.deletionTimestamp !== undefined;
   const checked = checkValidatorSwarm(document, true);
   const parsed = deleting ? ignoreRuleViolations(checked) : checked;
   if (parsed.kind === "invalid") return parsed;
-  const { swarm } = parsed;
   const read = readStatus(written);
   if (read.kind === "damaged") {
     const message = `${read.field} was not written by the operator. Restore the status, or remove all of it.`;
@@ -108,6 +113,9 @@ export function observeSwarm({ object, objects, seesNodes, reports, samples }: O
   const podObjects = own(pods);
   const claims = own(persistentVolumeClaims);
   const revisions = own(configMaps).flatMap((each) => readRevision(each) ?? []);
+  const validatorPods = podObjects.flatMap((each) => readPod(each, outOfService) ?? []);
+  const images = imagesOfRevisions(revisions);
+  const swarm = withImage(parsed.swarm, status?.image ?? startedImage(validatorPods, images) ?? defaultImage);
   const names = revisionAliases(swarm.spec, revisions);
   const nameOf = (revision: string) => names.get(revision) ?? revision;
   const memory = memoryOf(status, nameOf);
@@ -124,10 +132,7 @@ export function observeSwarm({ object, objects, seesNodes, reports, samples }: O
     swarm: { generation, deleting, finalizer: finalizers.includes(swarmFinalizer) },
     memory,
     conditions: status?.conditions ?? [],
-    pods: podObjects.flatMap((each) => {
-      const pod = readPod(each, outOfService);
-      return pod ? [{ ...pod, revision: nameOf(pod.revision) }] : [];
-    }),
+    pods: validatorPods.map((pod) => ({ ...pod, revision: nameOf(pod.revision) })),
     volumes,
     services: own(services).map(({ metadata }) => metadata.name),
     budgets: own(podDisruptionBudgets)
@@ -142,7 +147,20 @@ export function observeSwarm({ object, objects, seesNodes, reports, samples }: O
     gateways: readGateways(name, swarm.spec, [...own(statefulSets), ...own(deployments)], podObjects),
   };
   const targets = podObjects.flatMap((pod) => targetOf(object, pod) ?? []);
-  return { kind: "ok", claims, swarm, desired, snapshot, status, genesis: stored?.document, directory, targets };
+  const found = { claims, swarm, desired, snapshot, status, directory, targets, images };
+  return { kind: "ok", ...found, genesis: stored?.document };
+}
+
+/** Gives a spec that names no image this one. */
+const withImage = (swarm: ValidatorSwarm, image: string): ValidatorSwarm => ({
+  ...swarm,
+  spec: { ...swarm.spec, image: swarm.spec.image ?? image },
+});
+
+/** The image of the oldest identity that has started. It counts while the status names none, or was lost. */
+function startedImage(pods: readonly Pod[], images: Observed["images"]): string | undefined {
+  const [oldest] = pods.filter(({ started }) => started).toSorted((a, b) => a.generation - b.generation);
+  return oldest && images.get(oldest.revision);
 }
 
 function targetOf({ metadata: swarm }: StoredObject, pod: StoredObject): ValidatorTarget | undefined {

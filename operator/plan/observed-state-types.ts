@@ -196,6 +196,8 @@ export interface Report {
   readonly liveMembers: readonly string[];
   /** Time of the newest final block, as it says, ms since the Unix epoch. */
   readonly blockTime?: number;
+  /** How late a block was in a stall that lasts or has just ended, as it says, ms; absent without one. */
+  readonly stallMs?: number;
   /** Why it cannot reach members; absent if it reaches all. */
   readonly dialErrors?: readonly { readonly seat: string; readonly address: string; readonly reason: DialFailure }[];
   /** True while its chain of seals does not reach the current validator set, but still can. */

@@ -20,6 +20,7 @@ import { planScale } from "./membership/scale.ts";
 import type { Snapshot } from "./observed-state-types.ts";
 import { planCanary, type SamplingRequest, samplingRequestOf } from "./rollout/canary.ts";
 import { planProtocol } from "./rollout/protocol-upgrade.ts";
+import { runningRevision } from "./rollout/release.ts";
 import { planRollout } from "./rollout/rolling-update.ts";
 import { planDeletion, planFinalizer, planHibernation } from "./shutdown.ts";
 import { planProfile, planStanding, planUngranted } from "./site-profile.ts";
@@ -37,6 +38,8 @@ export interface Plan {
   readonly watch: SamplingRequest | undefined;
   /** Revisions that gateways are made from. */
   readonly gateways: GatewayRevisions;
+  /** Revision that every seat runs; undefined while they differ. */
+  readonly running: string | undefined;
   /** Seats of the card to publish; undefined for none. */
   readonly card: readonly MemberChange[] | undefined;
   /** Every decision with its reason, for `explainPlan`. */
@@ -87,6 +90,7 @@ export function plan(desired: Desired, snapshot: Snapshot, now: number): Plan {
     requeueAfterMs: requeueDelayMs(facts, decisions),
     watch: samplingRequestOf(facts),
     gateways: gatewayRevisions(facts),
+    running: runningRevision(facts),
     card: desired.joins ? seatsOfCard(facts) : undefined,
     decisions,
   };

@@ -11,6 +11,7 @@ const timeFields = [
   "gatewaysSince",
   "heldSince",
   "idleSince",
+  "stalledSince",
   "startedAt",
 ] as const;
 type TimeField = (typeof timeFields)[number];

@@ -23,7 +23,12 @@ export async function ensureResources(
 ): Promise<EnsureResult> {
   const { snapshot, genesis, claims, chainId, checkpoints } = observed;
   const { spec } = observed.swarm;
-  const shared = applyContextOf(context, spec);
+  // What has no revision of its own, such as archivers, follows once every seat runs a release.
+  const platform = {
+    ...context.options.platform,
+    image: observed.image ?? spec.image ?? context.options.platform.image,
+  };
+  const shared = { ...applyContextOf(context, spec), platform };
   const { voting, reachable } = identitiesOf(status);
   // Until reports have shown the newest epoch, seats seem to have their former holders.
   const isCurrent = status.epoch >= (status.operatorState?.epoch ?? 0);

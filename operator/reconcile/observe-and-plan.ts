@@ -16,6 +16,8 @@ export interface ObservedState extends Observed {
   /** "" before genesis. */
   readonly chainId: string;
   readonly planned: Plan;
+  /** Image that all seats run, or last ran; undefined until they have started. */
+  readonly image: string | undefined;
   readonly checkpoints: PlannedCheckpoints;
   readonly restoreInput: RestoreInput;
 }
@@ -27,7 +29,8 @@ export function observeAndPlan(
   const { objects, key } = run;
   const { validators, seesNodes } = options;
   const reports = validators.reports(key);
-  const observed = observeSwarm({ object, objects, seesNodes, reports, samples: validators.samples(key) });
+  const samples = validators.samples(key);
+  const observed = observeSwarm({ object, objects, seesNodes, reports, samples, defaultImage: options.platform.image });
   if (observed.kind === "invalid") return { kind: "unclear", finding: invalidSpecFinding(observed.problems) };
   if (observed.kind === "damaged")
     return { kind: "unclear", finding: { reason: "RecordsCorrupted", message: observed.message } };
@@ -48,7 +51,8 @@ export function observeAndPlan(
   const waiting = restoreTargets(snapshot.reports, snapshot.pods);
   const restoreInput = { swarm: object, spec, objects, genesis, waiting, now };
   const planned = plan(desired, snapshot, now);
-  return { ...observed, kind: "seen", snapshot, chainId, planned, checkpoints, restoreInput };
+  const image = observed.images.get(planned.running ?? "") ?? before?.image;
+  return { ...observed, kind: "seen", snapshot, chainId, planned, image, checkpoints, restoreInput };
 }
 
 function invalidSpecFinding(problems: readonly Problem[]): Finding {

@@ -46,6 +46,7 @@ export async function updateStatus(
     ...toStatus(planned.status, snapshot, selectorOf(object.metadata.name)),
     ...trackWaking(before, observed.desired.hibernate, now),
     chainId: observed.chainId,
+    ...(observed.image !== undefined && { image: observed.image }),
   };
   const last = before?.governance;
   const governance = deleting ? last : await reconcileGovernance(object, last, options.validators);

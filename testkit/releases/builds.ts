@@ -176,7 +176,8 @@ export async function buildReleaseImage(
   const { bundles } = kubeletLayout(devnetDirectory);
   const staging = join(bundles, `making-${name}`);
   mkdirSync(staging, { recursive: true });
-  await bundleInto(staging, programs, { plugins: [plugin] });
+  // These follow the validators to every release.
+  await bundleInto(staging, [...programs, "archiver", "checkpoint"], { plugins: [plugin] });
   const digest = digestOfBundle(staging);
   const directory = join(bundles, `sha256-${digest}`);
   rmSync(directory, { recursive: true, force: true });

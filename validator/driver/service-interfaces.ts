@@ -345,6 +345,8 @@ export interface ValidatorStatus {
   readonly blockTime: number;
   /** Time since then in which the chain has rested, ms. */
   readonly restedMs: number;
+  /** How late a block was in a stall that lasts or has just ended, ms; 0 without one (`stall-detector.ts`). */
+  readonly stallMs: number;
   readonly block: Digest;
   readonly blockPayments: number;
   readonly blockView: number;

@@ -22,7 +22,7 @@ import { capacity, checkpoints, restoreFrom, storage } from "./storage.ts";
 export const spec = z.strictObject({
   image: image().optional().meta({
     description:
-      "Container image of validators and gateways; on the devnet, the digest of a program bundle. If unset, new pods run the operator's own image; an upgrade of the operator replaces no running validator.",
+      "Container image of the swarm's pods; on the devnet, the digest of a program bundle. If unset, a new swarm takes the operator's own image, and a running one keeps `status.image`.",
   }),
   protocolVersion: integer(1, 1_000).default(1).meta({
     description:

@@ -14,7 +14,8 @@ import type { PublicKeys } from "../../plan/governance-transaction-types.ts";
 import type { Claim, Report } from "../../plan/observed-state-types.ts";
 
 /** A validator's unproven statements about itself. */
-export interface ClaimedStatus extends Pick<Report, "archive" | "awaitsSeal" | "dateProblem" | "dialErrors"> {
+export interface ClaimedStatus
+  extends Pick<Report, "archive" | "awaitsSeal" | "dateProblem" | "dialErrors" | "stallMs"> {
   readonly role: Report["role"];
   readonly voting: boolean;
   readonly epoch: number;
@@ -62,6 +63,7 @@ export function readStatus(status: GetStatusResponse): ClaimedStatus {
   return {
     ...(dialErrors.length > 0 && { dialErrors }),
     ...(status.awaitsSeal && { awaitsSeal: true }),
+    ...(status.stallMs > 0 && { stallMs: status.stallMs }),
     ...(dateProblem && { dateProblem }),
     role,
     ...(archive && {

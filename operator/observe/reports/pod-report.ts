@@ -1,6 +1,7 @@
 /** The state of one pod's validator: its latest status, and what its last chain report has proven. */
 
 import type { LightClient } from "../../../client/light-client.ts";
+import { severeStallMs } from "../../plan/blue-green/surge.ts";
 import type { PublicKeys } from "../../plan/governance-transaction-types.ts";
 import type { Claim, Report } from "../../plan/observed-state-types.ts";
 import type { ReportTarget } from "./connection.ts";
@@ -78,6 +79,7 @@ export function digestOf(report: Report | undefined): string {
     report.awaitsSeal,
     report.dateProblem,
     report.dialErrors,
+    report.stallMs && (report.stallMs >= severeStallMs ? "severe" : "stalled"),
   ];
   // The counters are left out, because they grow with every block.
   const compared = shadow && [shadow.kind, shadow.kind === "verified" ? shadow.value.mismatch : undefined];

@@ -302,7 +302,7 @@ describe("gateways", () => {
     });
     expect(Object.fromEntries(made)).toEqual({
       "-": { serving: "b", green: undefined },
-      Starting: { serving: "a", green: "b" },
+      Starting: { serving: "a", green: undefined },
       Shadowing: { serving: "a", green: "b" },
       AwaitingPromotion: { serving: "a", green: "b" },
       Promoting: { serving: "b", green: undefined },

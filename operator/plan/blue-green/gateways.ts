@@ -27,7 +27,9 @@ export function gatewayRevisions(facts: Facts): GatewayRevisions {
   const { rollout } = facts.memory;
   const { wanted = 0, revision = "" } = facts.snapshot.gateways ?? {};
   switch (rollout?.stage) {
+    // The green gateway is the last step, and is withdrawn with the validators.
     case "Starting":
+      return { serving: rollout.from, green: undefined };
     case "Shadowing":
     case "AwaitingPromotion":
       return { serving: rollout.from, green: wanted > 0 ? rollout.to : undefined };

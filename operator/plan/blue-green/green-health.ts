@@ -206,13 +206,15 @@ function checkUnhealthyTimeout(
 
 function checkDeadline(
   { now, desired }: Facts,
-  { stage, startedAt, heldSince = now }: GreenRollout,
+  { stage, startedAt, heldSince = now, withdrawn }: GreenRollout,
 ): Fault | undefined {
   if ((stage !== "Starting" && stage !== "Shadowing") || heldSince - startedAt < desired.rollout.deadline)
     return undefined;
+  const times = withdrawn?.times === 1 ? "once" : `${withdrawn?.times} times`;
+  const why = withdrawn ? ` Stalled settlement had it withdrawn ${times}.` : "";
   return fault(
     "DeadlineExceeded",
-    `The green fleet was not ready for promotion ${desired.rollout.deadline / 1_000} s after it began (rollout.deadlineSeconds).`,
+    `The green fleet was not ready for promotion ${desired.rollout.deadline / 1_000} s after it began (rollout.deadlineSeconds).${why}`,
   );
 }
 

@@ -13,8 +13,9 @@ import { act, type Decision, wait } from "../sub-planner-decision-types.ts";
 import { formatTime } from "../time.ts";
 import { describeGatewayWait } from "./gateways.ts";
 import { excludedPerMillion, type GreenSeat, greenSeats, minShadowEvidence } from "./green-health.ts";
-import { type GreenRollout, prePromotionCheckpointName } from "./rollout-state.ts";
+import { type GreenRollout, greenName, isBeforePromotion, prePromotionCheckpointName } from "./rollout-state.ts";
 import { findRolloutBlocker, isPaused, isRolloutNeeded, promotionWindow, stepPassed } from "./stages.ts";
+import { waitForSettlement } from "./surge.ts";
 
 export function planBlueGreen(facts: Facts): readonly Decision[] {
   const { chain, memory } = facts;
@@ -24,6 +25,8 @@ export function planBlueGreen(facts: Facts): readonly Decision[] {
     const open = isRolloutNeeded(facts) ? findRolloutBlocker(facts, chain) : undefined;
     return open === undefined ? [] : [wait("BlueGreen", "RolloutPending", open)];
   }
+  const suffering = isBeforePromotion(rollout) ? waitForSettlement(facts, rollout) : undefined;
+  if (suffering) return [suffering];
   switch (rollout.stage) {
     case "Starting":
       return admitGreens(facts, chain, rollout);
@@ -42,20 +45,23 @@ export function planBlueGreen(facts: Facts): readonly Decision[] {
   }
 }
 
-/** Admits the greens together, because each transaction ends an epoch. */
+/** Admits the greens of a step together, because each transaction ends an epoch. */
 function admitGreens(facts: Facts, chain: Chain, rollout: GreenRollout): readonly Decision[] {
-  const seats = greenSeats(facts, rollout);
+  const seats = greenSeats(facts, rollout).filter(({ pair }) => !pair.deferred);
   const keyless = seats.filter(({ green }) => !green?.keys);
   if (keyless.length > 0) {
-    const message = `The green fleet joins the chain once the green pods of ${keyless.map(({ pair }) => pair.seat).join(", ")} report their keys.`;
+    const message = `Greens join the chain once they report their keys: ${keyless.map(({ pair }) => greenName(pair)).join(", ")}.`;
     return [wait("BlueGreen", "GreensStarting", message)];
   }
   const greens = seats.flatMap(({ green }) => green ?? []);
   const admitted = claimAdmission(facts, chain, greens, "BlueGreen");
   if (admitted) return [waitIfChainBusy(facts, chain) ?? admitted];
   const behind = greens.filter(({ name }) => !rollout.caughtUp.includes(name));
-  return behind.flatMap((green) => inTopic(waitForCatchUp(chain, green)));
+  const waits = behind.flatMap((green) => inTopic(waitForCatchUp(chain, green)));
+  return waits.length === 0 && isPaused(facts, rollout) ? [wait("BlueGreen", "Paused", pausedMessage)] : waits;
 }
+
+const pausedMessage = "The rollout is paused; continue it with swarm resume.";
 
 const inTopic = (decision: Decision | undefined): readonly Decision[] =>
   decision?.kind === "wait" ? [{ ...decision, topic: "BlueGreen" }] : [];
@@ -83,8 +89,7 @@ function describeEvidence({ evidence }: GreenRollout): string {
 function awaitPromotion(facts: Facts, rollout: GreenRollout): Decision {
   const { desired, snapshot } = facts;
   const proven = describeEvidence(rollout);
-  if (isPaused(facts, rollout))
-    return wait("BlueGreen", "Paused", `${proven} The rollout is paused; continue it with swarm resume.`);
+  if (isPaused(facts, rollout)) return wait("BlueGreen", "Paused", `${proven} ${pausedMessage}`);
   const unapproved = waitForFleetApproval(facts);
   if (unapproved) return unapproved;
   if (!rollout.approved)
@@ -130,9 +135,11 @@ function promote(facts: Facts, chain: Chain, rollout: GreenRollout): readonly De
     return gateways === undefined ? [] : [wait("BlueGreen", "GatewaysUpdating", gateways)];
   }
   if (isPaused(facts, rollout)) {
-    const message = `${moved.length} of ${seats.length} seats have moved. The rollout is paused; continue it with swarm resume.`;
+    const message = `${moved.length} of ${seats.length} seats have moved. ${pausedMessage}`;
     return [wait("BlueGreen", "Paused", message)];
   }
+  const suffering = waitForSettlement(facts, rollout);
+  if (suffering) return [suffering];
   const step = moved.length > 0 ? stepPassed(facts, rollout) : { passed: true, message: "" };
   if (!step.passed) return [wait("BlueGreen", "StepAnalysed", step.message)];
   const { stepPower = chain.fault } = facts.desired.rollout;

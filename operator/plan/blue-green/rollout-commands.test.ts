@@ -35,8 +35,20 @@ const after = (rounds: number, before: World, spec = 0) => runRounds(rounds, { .
 const settled = (before: World, spec?: number) => after(60, before, spec);
 const stageOf = ({ memory }: World) => memory?.rollout?.stage ?? memory?.failedRollout?.reason;
 
+/** A rollout that was paused as its last green began to start. */
+function pausedInLastStep(): World {
+  let world = after(1, runningWorld(scenario), green);
+  while (world.memory?.rollout?.seats.some(({ deferred }) => deferred)) world = after(1, world, green);
+  return settled(world, pausedOnce);
+}
+
+test("a paused rollout starts no further green", () => {
+  const held = settled(after(2, runningWorld(scenario), green), pausedOnce);
+  expect(planFor(held, scenario).status.rollout).toMatchObject({ startedSeats: 1, waitingReason: "Paused" });
+});
+
 test("a rollout is paused, resumed and paused again", () => {
-  const held = settled(after(1, runningWorld(scenario), green), pausedOnce);
+  const held = pausedInLastStep();
   expect(stageOf(held)).toBe("Starting");
   expect(planFor(held, scenario).status.rollout).toMatchObject({ stage: "Starting", paused: true, until: undefined });
   const further = after(1, held, resumed);
@@ -49,7 +61,7 @@ test("a rollout is paused, resumed and paused again", () => {
 });
 
 test("paused time does not count towards a rollout's deadline", () => {
-  const held = settled(after(1, runningWorld(scenario), green), pausedOnce);
+  const held = pausedInLastStep();
   const seen = observe(held, scenario);
   const { deadline } = four.rollout;
   const later = (desired: Desired, memory: PlannerState | undefined, at: number): PlannerState => {

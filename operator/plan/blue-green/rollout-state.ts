@@ -3,7 +3,7 @@ import { identityName } from "../desired-state.ts";
 import type { OperatorState } from "../status-form.ts";
 
 export type RolloutStage =
-  /** Greens are created, admitted as learners, and catch up. */
+  /** Greens are started in steps, admitted as learners, and catch up. */
   | "Starting"
   /** Greens execute live blocks, and their state roots are compared. */
   | "Shadowing"
@@ -54,6 +54,10 @@ const pairOf = (memory: RolloutMemory, seat: string): BlueGreenPair | undefined 
 export const isGreen = (memory: RolloutMemory, { seat, generation }: { seat: string; generation: number }): boolean =>
   pairOf(memory, seat)?.green === generation;
 
+/** Whether this green is not to run yet, or was withdrawn (`surge.ts`). */
+export const isDeferred = (memory: RolloutMemory, identity: { seat: string; generation: number }): boolean =>
+  isGreen(memory, identity) && pairOf(memory, identity.seat)?.deferred === true;
+
 /** An identity, as far as its revision depends on it. */
 export interface IdentityGeneration {
   readonly seat: string;
@@ -86,3 +90,7 @@ export function prePromotionCheckpointName(swarm: string, { to, seats }: GreenRo
 
 /** Whether seats go back, or run the former revision again. */
 export const isRollingBack = ({ stage }: GreenRollout): boolean => stage === "RollingBack" || stage === "Recovering";
+
+/** Whether no green has been asked to take a seat yet. */
+export const isBeforePromotion = ({ stage }: GreenRollout): boolean =>
+  stage === "Starting" || stage === "Shadowing" || stage === "AwaitingPromotion";

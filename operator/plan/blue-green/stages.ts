@@ -27,12 +27,14 @@ import {
   type Failure,
   type GreenRollout,
   greenName,
+  isBeforePromotion,
   isRollingBack,
   isSuccessor,
   prePromotionCheckpointName,
   type RolloutStage,
   type StepTrial,
 } from "./rollout-state.ts";
+import { findStall, withdrawIfStalled, withNextStep } from "./surge.ts";
 
 /** How long the analysis of a step may stay inconclusive before the rollout fails, ms. */
 const analysisTimeoutMs = 600_000;
@@ -57,8 +59,10 @@ export function nextRollout(facts: Facts): RolloutState {
   // The rollout may already be going back for the first of the failed greens; the new failure says that all are down.
   const recovering = { ...enterStage(rollout, "Recovering", now), failure: undefined };
   if (died) return { ...same, rollout: { ...recovering, failure: failureOf(facts, recovering, died) } };
-  if (!chain.trusted) return same;
-  const resumed = withoutPausedTime(facts, withoutIdleTime(rollout, now));
+  // What was seen before a pause or a sleep says nothing about now.
+  const guarded = rollout.idleSince === undefined ? withdrawIfStalled(facts, rollout) : rollout;
+  if (!chain.trusted) return { ...same, rollout: guarded };
+  const resumed = withoutPausedTime(facts, withoutIdleTime(guarded, now));
   return advanceRollout(facts, chain, withObservations(facts, chain, resumed), same);
 }
 
@@ -89,6 +93,7 @@ function withoutIdleTime(rollout: GreenRollout, now: number): GreenRollout {
     step: undefined,
     // Gateways start again as well, and get as long as the first time.
     gatewaysSince: undefined,
+    stalledSince: undefined,
   };
 }
 
@@ -165,7 +170,8 @@ function beginRollout(facts: Facts): GreenRollout {
       if (!plan || !holder) return [];
       // A generation that was handed out but never made can still be used.
       const known = memory?.generation ?? holder.generation;
-      return [{ seat: id, blue: holder.generation, green: memory && !memory.volumeSeen ? known : known + 1 }];
+      const green = memory && !memory.volumeSeen ? known : known + 1;
+      return [{ seat: id, blue: holder.generation, green, deferred: true }];
     }),
   };
 }
@@ -221,9 +227,10 @@ function withObservations(facts: Facts, chain: Chain, rollout: GreenRollout): Gr
     if (!holder || holder.generation === pair.green) return pair;
     return isSuccessor(facts.memory, holder)
       ? { ...pair, green: holder.generation, blueIneligible: true }
-      : { seat: pair.seat, blue: holder.generation, green: pair.green };
+      : { seat: pair.seat, blue: holder.generation, green: pair.green, ...(pair.deferred && { deferred: true }) };
   });
-  const following = seats.flatMap(({ green, seat, moved }) =>
+  const started = seats.filter(({ pair }) => !pair.deferred);
+  const following = started.flatMap(({ green, seat, moved }) =>
     green && (moved ? chain.voting.get(seat.id) === "yes" : waitForCatchUp(chain, green) === undefined)
       ? [green.name]
       : [],
@@ -231,12 +238,14 @@ function withObservations(facts: Facts, chain: Chain, rollout: GreenRollout): Gr
   const caughtUp = [...new Set([...rollout.caughtUp, ...following])].sort();
   const approved = rollout.approved || desired.rollout.auto || activeCommand(facts, rollout) === "promote";
   const observed = { ...rollout, seats: pairs, caughtUp, approved };
+  const isStalled = findStall(facts) !== undefined;
   // A gateway on a lost node can be replaced by no release.
   const waits =
     rollout.stage === "Promoting" && !snapshot.gateways?.nodeLost && describeGatewayWait(facts, rollout) !== undefined;
   return {
     ...observed,
-    unhealthy: findUnhealthyGreens(facts, chain, observed),
+    // A learner that starves with the blues says nothing about its release.
+    unhealthy: findUnhealthyGreens(facts, chain, observed).filter(({ reason }) => reason !== "behind" || !isStalled),
     step: updateStepAnalysis(facts, chain, observed, seats),
     gatewaysSince: waits ? (rollout.gatewaysSince ?? facts.now) : undefined,
   };
@@ -265,8 +274,10 @@ function advanceRollout(facts: Facts, chain: Chain, rollout: GreenRollout, same:
   if (wrong) return rollBack(wrong);
   const over = stage === "Promoted" && now - rollout.since >= desired.rollout.rollbackWindow;
   if (over) return promoted(to);
-  const next = isPaused(facts, rollout) ? stage : stageAfter(facts, chain, rollout);
-  return going(next === stage ? rollout : { ...enterStage(rollout, next, now), ...proofFor(facts, rollout, next) });
+  if (isPaused(facts, rollout)) return going(rollout);
+  const next = stageAfter(facts, chain, rollout);
+  if (next !== stage) return going({ ...enterStage(rollout, next, now), ...proofFor(facts, rollout, next) });
+  return going(isBeforePromotion(rollout) ? withNextStep(facts, rollout) : rollout);
 }
 
 const enterStage = (rollout: GreenRollout, stage: RolloutStage, now: number): GreenRollout => ({
@@ -288,6 +299,7 @@ function proofFor(facts: Facts, rollout: GreenRollout, next: RolloutStage): Part
 function stageAfter(facts: Facts, chain: Chain, rollout: GreenRollout): RolloutStage {
   const seats = greenSeats(facts, rollout);
   const { stage } = rollout;
+  if (isBeforePromotion(rollout) && findStall(facts)) return stage;
   switch (stage) {
     case "Starting":
       return seats.every(({ pair }) => rollout.caughtUp.includes(greenName(pair))) ? "Shadowing" : stage;

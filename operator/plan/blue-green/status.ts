@@ -30,6 +30,7 @@ export function describeRollout(
       stage: rollout.stage,
       revision: rollout.to,
       previous: rollout.from,
+      startedSeats: seats.filter(({ pair }) => !pair.deferred).length,
       updatedSeats: updated.length,
       updatedPower: updated.reduce((sum, { power }) => sum + power, 0),
       seats: rollout.seats.map((pair) => ({
@@ -43,6 +44,7 @@ export function describeRollout(
       excludedDefectsPerMillion: evidence && excludedPerMillion(evidence.payments),
       paused: rollout.stage !== "Promoted" && !isRollingBack(rollout) && isPaused(facts, rollout),
       waitingFor: rollout.stage === "Promoted" ? describeRollbackWindow(facts, rollout) : messageOf(waiting),
+      waitingReason: rollout.stage === "Promoted" ? "RollbackWindow" : reasonOf(waiting),
       analysis: rollout.step ? evaluateAnalysis(facts.desired.rollout.analysis, rollout.step.tallies).findings : [],
       message: rollout.failure?.message ?? "",
       since: rollout.since,
@@ -60,6 +62,7 @@ export function describeRollout(
     seats: [],
     paused: false,
     waitingFor: messageOf(waiting),
+    waitingReason: reasonOf(waiting),
     analysis: [],
     message: failedRollout?.message ?? "",
     since: failedRollout?.endedAt,
@@ -67,3 +70,4 @@ export function describeRollout(
 }
 
 const messageOf = (decision: Decision | undefined) => (decision && "message" in decision ? decision.message : "");
+const reasonOf = (decision: Decision | undefined) => (decision && "reason" in decision ? decision.reason : undefined);

@@ -3,6 +3,7 @@
 import type { PodLocation } from "../actions.ts";
 import { awaitsArchive } from "../archive.ts";
 import { revisionFor } from "../blue-green/revision-for-pod.ts";
+import { isDeferred } from "../blue-green/rollout-state.ts";
 import { describeLoss } from "../bootstrap.ts";
 import type { Chain } from "../chain-state.ts";
 import { isNodeReachable } from "../chain-state.ts";
@@ -28,6 +29,7 @@ function planPod(facts: Facts, identity: Identity): readonly Decision[] {
     const message = `The pod of ${name} has certainly ended.`;
     return [act("Repair", { kind: "release-pod", identity: name, uid: pod.uid, reason: "PodEnded", message })];
   }
+  if (isDeferred(facts.memory, identity)) return pod && !pod.deleting ? [withdraw(pod)] : [];
   if (pod?.state === "unscheduled") {
     const message = `The pod of ${name} has no node yet. If that lasts, see its events: its region needs a node with free capacity that can mount its volume.`;
     return [wait("Repair", "NotScheduled", message)];
@@ -54,6 +56,16 @@ function planPod(facts: Facts, identity: Identity): readonly Decision[] {
     }),
   ];
 }
+
+const withdraw = ({ name, uid }: Pod): Decision =>
+  act("BlueGreen", {
+    kind: "delete-pod",
+    identity: name,
+    uid,
+    version: undefined,
+    reason: "GreenWithdrawn",
+    message: `${name} is stopped, because settlement stalls. It keeps its volume, and starts again later.`,
+  });
 
 const placeOf = ({ plan, member, id }: Seat): PodLocation => ({
   region: plan?.region ?? member?.region ?? id,

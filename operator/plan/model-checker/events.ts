@@ -3,7 +3,7 @@ import type { GreenRollout } from "../blue-green/rollout-state.ts";
 import type { CanaryTrial } from "../observed-state-types.ts";
 import { execute, isForbidden, keysAfter } from "./apply-actions-to-model.ts";
 import { mayEvict } from "./disruption-budgets.ts";
-import { externalVoters, votingPower } from "./voting.ts";
+import { externalVoters, isStarved, votingPower } from "./voting.ts";
 import {
   copyWorld,
   editRegion,
@@ -178,7 +178,7 @@ function dropVolume(region: ModelRegion, name: string): void {
 
 function chainProgress(world: World, scenario: Scenario): readonly Event[] {
   const { chain } = world;
-  if (!chain || votingPower(world, false) < quorumOf(world, scenario)) return [];
+  if (!chain || votingPower(world, false) < quorumOf(world, scenario) || isStarved(world, scenario)) return [];
   if (chain.pending)
     return [
       event(world, "progress", `epoch ${chain.pending.epoch} begins`, (begun) => {
@@ -273,13 +273,15 @@ export function timeEvents(world: World): readonly Event[] {
 }
 
 function ageRollout(rollout: GreenRollout, age: (at: number) => number): GreenRollout {
-  const { since, startedAt, idleSince, heldSince, unhealthy, step } = rollout;
+  const { since, startedAt, idleSince, heldSince, stalledSince, withdrawn, unhealthy, step } = rollout;
   return {
     ...rollout,
     since: age(since),
     startedAt: age(startedAt),
     ...(idleSince === undefined ? {} : { idleSince: age(idleSince) }),
     ...(heldSince === undefined ? {} : { heldSince: age(heldSince) }),
+    ...(stalledSince === undefined ? {} : { stalledSince: age(stalledSince) }),
+    ...(withdrawn && { withdrawn: { ...withdrawn, at: age(withdrawn.at) } }),
     step: step && { ...step, since: age(step.since) },
     unhealthy: unhealthy.map((each) => ({ ...each, since: age(each.since) })),
   };

@@ -162,6 +162,9 @@ function releaseScenarios(base: Desired): readonly Scenario[] {
     createScenario("blue-green that stalls", upgrade, { releases: { b: "stalls" } }),
     createScenario("blue-green that dies of a seat", upgrade, { releases: { b: "dies" } }),
     createScenario("blue-green that dies at last", upgrade, { releases: { b: "dies late" } }),
+    createScenario("blue-green that starves the blues", [blueGreen("a"), blueGreen("b", { deadline: tick })], {
+      releases: { b: "starves" },
+    }),
     createScenario("blue-green in steps that are analysed", analysed, { measured: "as good" }),
     createScenario("blue-green that is measured to be worse", analysed, { measured: "worse" }),
     createScenario("blue-green with manual commands", [

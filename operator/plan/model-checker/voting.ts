@@ -1,7 +1,7 @@
 /** Decides which processes vote in a model world, and with how much power. */
 import type { SetMember } from "../observed-state-types.ts";
 import { powerToEvict } from "./disruption-budgets.ts";
-import { type ModelProcess, type ModelRegion, nodeOf, type World } from "./world.ts";
+import { type ModelProcess, type ModelRegion, nodeOf, type Scenario, type World } from "./world.ts";
 
 /** Whether a process signs votes: its key is in the set, its volume is there, it is healthy, and peers hear it. */
 export function votes(world: World, region: ModelRegion, process: ModelProcess): boolean {
@@ -45,4 +45,10 @@ export function votingPower(world: World, staying: boolean, only?: string): numb
   const sum = voters.reduce((total, { power }) => total + power, others);
   const withPod = voters.flatMap(({ pod, ...voter }) => (pod ? [{ ...voter, pod }] : []));
   return staying ? sum - powerToEvict(world, withPod) : sum;
+}
+
+/** Whether processes of a release take so much of the machines that no block becomes final. */
+export function isStarved({ regions }: World, { releases = {} }: Scenario): boolean {
+  const pods = regions.flatMap((region) => region.pods);
+  return pods.filter(({ state, revision }) => state === "running" && releases[revision] === "starves").length > 1;
 }

@@ -1,9 +1,10 @@
 /** The model's observer builds the planner's snapshot of a world. */
+import { severeStallMs } from "../blue-green/surge.ts";
 import { maxLearnerLag } from "../membership/governed-changes.ts";
 import type { Node, Pod, Report, Snapshot, Volume } from "../observed-state-types.ts";
 import { budgetVersion } from "./disruption-budgets.ts";
 import { generateSamples } from "./simulated-metric-samples.ts";
-import { externalVoters, votes, votingPower } from "./voting.ts";
+import { externalVoters, isStarved, votes, votingPower } from "./voting.ts";
 import {
   keysFor,
   type ModelPod,
@@ -112,6 +113,7 @@ function reportsOf(world: World, scenario: Scenario): readonly Report[] {
   const liveMembers = members
     .filter((each) => stands || voters.includes(each.blsKey) || others.includes(each))
     .map(({ id }) => id);
+  const stall = isStarved(world, scenario) && { stallMs: severeStallMs };
   return world.regions.flatMap((region) =>
     region.processes.flatMap((process) => {
       const pod = region.pods.find(({ uid }) => uid === process.podUid);
@@ -121,7 +123,7 @@ function reportsOf(world: World, scenario: Scenario): readonly Report[] {
         nodeOf(region, process.node)?.state === "up" &&
         !region.mute.includes(process.identity);
       if (!answers) return [];
-      const report = reportOf(world, scenario, region, process, liveMembers);
+      const report = { ...reportOf(world, scenario, region, process, liveMembers), ...stall };
       return [stands || report.sets.kind === "absent" ? report : { ...report, blockTime: now }];
     }),
   );

@@ -141,9 +141,10 @@ export interface ModelChain {
 
 /**
  * Flaw of a release. `never starts`: its image does not exist. `differs`: it computes another state. `dies`: it crashes
- * as soon as it is a member. `dies late`: all pods crash at once when every seat has the release.
+ * as soon as it is a member. `dies late`: all pods crash at once when every seat has the release. `starves`: with
+ * a second process of it the chain stands still, and the members say so.
  */
-export type Flaw = "never starts" | "differs" | "crashes" | "stalls" | "dies" | "dies late";
+export type Flaw = "never starts" | "differs" | "crashes" | "stalls" | "dies" | "dies late" | "starves";
 
 /** A spec, with the members that other sites bring to its genesis. Each is a site of its own name. */
 export interface ModelSpec extends Desired {

@@ -14,8 +14,7 @@ import type { DesiredCanary } from "../desired-state.ts";
 
 /**
  * Digest of what every validator's process is started with, the fields that the API's parameter table calls `rolling`:
- * it changes if and only if all running pods have to be replaced. It leaves out a canary's overrides, and an image
- * that the spec does not name, so that an upgrade of the operator restarts no pod.
+ * it changes if and only if all running pods have to be replaced. It leaves out a canary's overrides.
  */
 export const revisionOf = (spec: ValidatorSwarmSpec): string => digestOf(revisionText(spec));
 
@@ -26,6 +25,23 @@ export function revisionText({ canary: _, ...spec }: ValidatorSwarmSpec): string
   const { tracing } = spec.monitoring;
   const monitoring = { ...spec.monitoring, tracing: tracing.endpoint === undefined ? undefined : tracing };
   return canonical(pickFields({ ...spec, monitoring }, "", isRolling) ?? {});
+}
+
+/** The image of each revision, from the records that `revisionText` made. A record that was changed has no revision's name. */
+export function imagesOfRevisions(records: readonly string[]): ReadonlyMap<string, string> {
+  const entries = records.flatMap((record): [string, string][] => {
+    const image = imageIn(record);
+    return typeof image === "string" ? [[digestOf(record), image]] : [];
+  });
+  return new Map(entries);
+}
+
+function imageIn(record: string): unknown {
+  try {
+    return Object(JSON.parse(record)).image;
+  } catch {
+    return undefined;
+  }
 }
 
 /** Digest of the resources; equal amounts have equal digests, however they are written. */

@@ -181,6 +181,7 @@ export function createStatus(options: StatusOptions): Status {
         timeouts,
         ...describeBlock(newest ?? now.blocks.get(now.finalized.hash), now),
         restedMs: Math.max(0, Math.floor(restedUntil(now, clock.now().monotonic) - now.finalAt)),
+        stallMs: stallDetector.recentStallMs,
         liveMembers: liveness.liveMembers(now).filter((id) => !departedMembers(now).includes(id)),
       };
     },

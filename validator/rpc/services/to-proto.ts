@@ -209,6 +209,7 @@ export function statusMessage(
     settlementP99: latency.p99,
     blockTime: BigInt(status.blockTime),
     restedMs: status.restedMs,
+    stallMs: status.stallMs,
     block: bytesOf(status.block),
     blockPayments: status.blockPayments,
     blockView: BigInt(status.blockView),

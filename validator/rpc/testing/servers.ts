@@ -100,6 +100,7 @@ export const status: ValidatorStatus = {
   timeouts: 2,
   blockTime: 1_700_000_000_000,
   restedMs: 0,
+  stallMs: 0,
   block: digest("cd".repeat(32)),
   blockPayments: 9,
   blockView: 4,

@@ -3009,6 +3009,13 @@ export declare type GetStatusResponse = Message<"validator.v1.GetStatusResponse"
   restedMs: number;
 
   /**
+   * How late a block was at most in a stall that lasts, or ended less than 10 s ago, ms. 0 without such a stall.
+   *
+   * @generated from field: uint32 stall_ms = 44;
+   */
+  stallMs: number;
+
+  /**
    * @generated from field: bytes block = 21;
    */
   block: Uint8Array;

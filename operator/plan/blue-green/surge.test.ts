@@ -1,0 +1,102 @@
+/** Greens start in steps, wait while settlement stalls, and are withdrawn if that lasts. */
+import { describe, expect, test } from "vitest";
+import { findScenario } from "../model-checker/scenarios.ts";
+import { now, type World } from "../model-checker/world.ts";
+import { observe } from "../model-checker/world-to-snapshot.ts";
+import type { Snapshot } from "../observed-state-types.ts";
+import { plan } from "../plan.ts";
+import { traceFrom, traceOf } from "../testing/model.ts";
+import type { GreenRollout } from "./rollout-state.ts";
+
+const scenario = findScenario("blue-green");
+const worlds = traceOf(scenario);
+const greensOf = ({ regions }: World) => regions.flatMap(({ pods }) => pods).filter(({ revision }) => revision === "b");
+const distinct = <T>(all: readonly T[]) => all.filter((each, i) => each !== all[i - 1]);
+const firstOf = (stage: string) => worlds.findIndex(({ memory }) => memory?.rollout?.stage === stage);
+/** The last world before the third green is started. */
+const betweenSteps = worlds.findLast(({ memory }) => memory?.rollout?.seats[2]?.deferred)!;
+
+/** Plans with a changed snapshot, and a rollout that has these fields. */
+function planWith(world: World, change: (snapshot: Snapshot) => Partial<Snapshot>, state: Partial<GreenRollout> = {}) {
+  const snapshot = observe(world, scenario);
+  const memory = { ...world.memory!, rollout: { ...world.memory!.rollout!, ...state } };
+  const { status, actions } = plan(scenario.specs[1]!, { ...snapshot, memory, ...change(snapshot) }, now);
+  return { ...status.rollout!, state: status.memory.rollout!, actions };
+}
+
+const isBlueOf = (seats: number) => (name: string) => name.endsWith("-g1") && name < `s-r${seats}`;
+/** The blues of the first seats report a stall. */
+const stalling =
+  (seats: number, stallMs = 6_000) =>
+  ({ reports }: Snapshot) => ({
+    reports: reports.map((report) => (isBlueOf(seats)(report.identity) ? { ...report, stallMs } : report)),
+  });
+
+describe("greens start", () => {
+  test.each([
+    [4, [0, 1, 2, 3, 4]],
+    [7, [0, 2, 4, 6, 7]],
+  ])("in four steps for %i seats, each when those before have caught up", (seats, steps) => {
+    const trace = traceOf(findScenario("blue-green", seats)).filter(({ memory }) => memory?.rollout);
+    expect(distinct(trace.map((world) => greensOf(world).length))).toEqual(steps);
+    for (const world of trace)
+      expect(greensOf(world).length - world.memory!.rollout!.caughtUp.length).toBeLessThanOrEqual(steps[1]!);
+  });
+
+  test("although members with F power claim a stall", () => {
+    expect(planWith(betweenSteps, stalling(1, 60_000))).toMatchObject({ startedSeats: 3 });
+  });
+
+  test("not while more than that do", () => {
+    expect(planWith(betweenSteps, stalling(2))).toMatchObject({
+      startedSeats: 2,
+      waitingReason: "SettlementSuffers",
+      waitingFor: "Blocks are late at 2 seats, among them s-r0-0. The rollout waits until they are in time.",
+    });
+  });
+});
+
+describe("greens are withdrawn", () => {
+  const shadowing = worlds[firstOf("Shadowing")]!;
+  const withdrawn = { stage: "Starting", startedSeats: 0, state: { withdrawn: { at: now, times: 1 }, caughtUp: [] } };
+
+  test("at once by a severe stall while they start, later only by stalls that go on", () => {
+    expect(planWith(betweenSteps, stalling(2, 8_000))).toMatchObject(withdrawn);
+    expect(planWith(shadowing, stalling(2, 8_000))).toMatchObject({ stage: "Shadowing", state: { stalledSince: now } });
+    expect(planWith(shadowing, stalling(2), { stalledSince: now - 30_000 })).toMatchObject(withdrawn);
+    expect(planWith(shadowing, () => ({}), { stalledSince: now - 30_000 }).state).not.toHaveProperty("stalledSince");
+  });
+
+  test("when blues are too starved to report, but not because an operator has just started", () => {
+    const starved = ({ pods }: Snapshot) => ({ reports: [], pods: pods.map((pod) => ({ ...pod, ready: false })) });
+    const lasting = { stalledSince: now - 30_000 };
+    expect(planWith(shadowing, starved, lasting)).toMatchObject(withdrawn);
+    expect(planWith(shadowing, () => ({ reports: [] }), lasting)).toMatchObject({ stage: "Shadowing" });
+  });
+
+  test("never once seats move: then the next seat waits", () => {
+    const promoting = worlds[firstOf("Promoting")]!;
+    const claims = ({ actions }: ReturnType<typeof planWith>) => actions.filter(({ kind }) => kind === "acquire-lock");
+    const stalled = planWith(promoting, stalling(4, 60_000), { stalledSince: now - 600_000 });
+    expect(stalled).toMatchObject({ stage: "Promoting", startedSeats: 4, waitingReason: "SettlementSuffers" });
+    expect([claims(stalled).length, claims(planWith(promoting, () => ({}))).length]).toEqual([0, 1]);
+  });
+
+  test("for twice as long each time, up to 16 minutes", () => {
+    const { state } = planWith(betweenSteps, stalling(2, 8_000));
+    const startedAfter = (times: number, ms: number) =>
+      planWith(betweenSteps, () => ({}), { ...state, withdrawn: { at: now - ms, times } }).startedSeats;
+    expect([startedAfter(1, 29_000), startedAfter(1, 30_000)]).toEqual([0, 1]);
+    expect([startedAfter(2, 59_000), startedAfter(2, 60_000)]).toEqual([0, 1]);
+    expect([startedAfter(99, 959_000), startedAfter(99, 960_000)]).toEqual([0, 1]);
+  });
+
+  test("with their volumes kept, and take every seat once the machines carry them", () => {
+    const starved = traceOf(findScenario("blue-green that starves the blues"));
+    const resting = starved.findLast(({ memory }) => memory?.rollout?.withdrawn?.at === now)!;
+    expect(greensOf(resting)).toEqual([]);
+    expect(starved.at(-1)?.memory?.failedRollout?.message).toContain("Stalled settlement had it withdrawn once");
+    const end = traceFrom(resting, scenario).at(-1);
+    expect(end?.chain?.current.members.map(({ blsKey }) => blsKey.slice(-2))).toEqual(["g2", "g2", "g2", "g2"]);
+  });
+});

@@ -1,0 +1,111 @@
+/**
+ * Decides how many greens run beside the blues. They share nodes and peers with them, so they start in steps, wait
+ * while settlement stalls, and are withdrawn before promotion if that lasts.
+ */
+import { provesKey } from "../chain-state.ts";
+import type { Facts, Seat } from "../derived-facts.ts";
+import { type Decision, wait } from "../sub-planner-decision-types.ts";
+import { formatTime } from "../time.ts";
+import { greenSeats } from "./green-health.ts";
+import { type GreenRollout, greenName, isBeforePromotion } from "./rollout-state.ts";
+
+/** Each step ends an epoch, so their number does not grow with the swarm. */
+const maxSteps = 4;
+/** A block this late withdraws greens that are still starting at once, ms: they have no evidence to lose. */
+export const severeStallMs = 8_000;
+/** How long stalls may go on before any greens are withdrawn, ms. One failed leader does not explain so long. */
+const lastingStallMs = 30_000;
+/** Rest after the first withdrawal, ms. It doubles with each further one, up to `maxDoublings` times. */
+const firstBackoffMs = 30_000;
+const maxDoublings = 5;
+
+interface Stall {
+  /** The seats here that stall. */
+  readonly seats: readonly string[];
+  /** Whether a block was `severeStallMs` late. */
+  readonly isSevere: boolean;
+}
+
+/**
+ * Whether settlement stalls, or did so a moment ago. Members with up to F power can neither feign nor hide that, unless
+ * they are most of this site.
+ */
+export function findStall({ chain, seats }: Facts): Stall | undefined {
+  if (!chain) return undefined;
+  const own = seats.filter(({ member }) => member !== undefined);
+  const isEnough = (some: readonly Seat[]) => powerOfSeats(some) > Math.min(chain.fault, powerOfSeats(own) / 2);
+  const stalled = own.filter((seat) => stallMsOf(seat) > 0 || isUnresponsive(seat));
+  if (!isEnough(stalled)) return undefined;
+  const isSevere = isEnough(own.filter((seat) => stallMsOf(seat) >= severeStallMs));
+  return { seats: stalled.map(({ id }) => id), isSevere };
+}
+
+const powerOfSeats = (seats: readonly Seat[]) => seats.reduce((sum, { member }) => sum + (member?.power ?? 0), 0);
+
+const stallMsOf = ({ holder, member }: Seat): number =>
+  holder?.report && member && provesKey(holder.report, member.blsKey) ? (holder.report.stallMs ?? 0) : 0;
+
+/** A starved validator cannot say that it stalls. A new operator has no reports either, so the kubelet must agree. */
+const isUnresponsive = ({ holder }: Seat): boolean =>
+  holder?.pod?.state === "running" && holder.pod.started && !holder.pod.ready && holder.report === undefined;
+
+/**
+ * Withdraws all greens if settlement stalls too badly. That needs no quorum's reports, which are what a starved swarm
+ * lacks: before promotion no green has a seat, or was asked to take one. Volumes and admissions stay.
+ */
+export function withdrawIfStalled(facts: Facts, rollout: GreenRollout): GreenRollout {
+  const { now } = facts;
+  const areRunning = isBeforePromotion(rollout) && rollout.seats.some(({ deferred }) => !deferred);
+  const stall = areRunning ? findStall(facts) : undefined;
+  const { stalledSince = now, ...rest } = rollout;
+  if (!stall) return rest;
+  const isUrgent = stall.isSevere && rollout.stage === "Starting";
+  if (!isUrgent && now - stalledSince < lastingStallMs) return { ...rest, stalledSince };
+  return {
+    ...rest,
+    stage: "Starting",
+    since: now,
+    seats: rollout.seats.map((pair) => ({ ...pair, deferred: true })),
+    caughtUp: [],
+    unhealthy: [],
+    evidence: undefined,
+    withdrawn: { at: now, times: (rollout.withdrawn?.times ?? 0) + 1 },
+  };
+}
+
+/** When greens may start again, ms since the Unix epoch. */
+function retryAt({ withdrawn }: GreenRollout): number {
+  if (!withdrawn) return 0;
+  return withdrawn.at + firstBackoffMs * 2 ** Math.min(withdrawn.times - 1, maxDoublings);
+}
+
+/** Starts the next greens, once those before have caught up and settlement has not suffered from them. */
+export function withNextStep(facts: Facts, rollout: GreenRollout): GreenRollout {
+  const pairs = greenSeats(facts, rollout).map(({ pair }) => pair);
+  const isSettled = pairs.every((pair) => pair.deferred || rollout.caughtUp.includes(greenName(pair)));
+  if (!isSettled || waitForSettlement(facts, rollout)) return rollout;
+  const next = pairs.filter(({ deferred }) => deferred).slice(0, Math.ceil(pairs.length / maxSteps));
+  const seats = rollout.seats.map((pair) => {
+    const { deferred: _, ...started } = pair;
+    return next.includes(pair) ? started : pair;
+  });
+  return { ...rollout, seats };
+}
+
+/** Says why the rollout may not add to the swarm's work now; undefined when it may. */
+export function waitForSettlement(facts: Facts, rollout: GreenRollout): Decision | undefined {
+  const stall = findStall(facts);
+  const until = retryAt(rollout);
+  if (isBeforePromotion(rollout) && facts.now < until) {
+    const message = `The greens were withdrawn, because settlement stalled beside them. They start again at ${formatTime(until)}. If that repeats, give the nodes more processor time.`;
+    return wait("BlueGreen", "SettlementSuffers", message);
+  }
+  if (!stall) return undefined;
+  const [first, ...others] = stall.seats;
+  const where = others.length === 0 ? first : `${stall.seats.length} seats, among them ${first}`;
+  return wait(
+    "BlueGreen",
+    "SettlementSuffers",
+    `Blocks are late at ${where}. The rollout waits until they are in time.`,
+  );
+}

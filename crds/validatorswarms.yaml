@@ -1032,63 +1032,418 @@ spec:
                       description: "Whether each checkpoint is verified: restored into a scratch validator that replays blocks up to a later certified state root."
                       type: boolean
                       default: true
-                    nodeSelector:
-                      description: Labels of the nodes on which these pods may run. If empty, any node.
+                    podTemplate:
+                      description: Pods that write, verify and restore checkpoints. Without `resources` they get those of validators. Without `checkpoints` they get the validators' template, except for its sidecars.
                       type: object
                       default: {}
-                      maxProperties: 16
-                      additionalProperties:
-                        type: string
-                        maxLength: 63
-                        x-kubernetes-validations:
-                          - rule: self.matches('^([A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?)?$')
-                            message: "Must be the value of a label: at most 63 letters, digits, dots, dashes and underscores."
-                    affinity:
-                      description: Kubernetes Affinity of these pods.
-                      type: object
-                      x-kubernetes-preserve-unknown-fields: true
-                    tolerations:
-                      description: Taints that these pods tolerate.
-                      type: array
-                      default: []
-                      maxItems: 16
-                      items:
-                        type: object
-                        properties:
-                          key:
-                            description: "Taint key. Default: every key."
-                            type: string
-                            maxLength: 317
-                            x-kubernetes-validations:
-                              - rule: self.matches('^([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?\\/)?[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$')
-                                message: Must be the key of a label, such as topology.kubernetes.io/zone.
-                          operator:
-                            description: "How `value` is compared. Default: Equal."
-                            type: string
-                            enum:
-                              - Exists
-                              - Equal
-                          value:
-                            description: Taint value, for Equal.
+                      properties:
+                        labels:
+                          description: Labels of the pods, which override those of `inheritedMetadata`.
+                          type: object
+                          default: {}
+                          maxProperties: 32
+                          additionalProperties:
                             type: string
                             maxLength: 63
                             x-kubernetes-validations:
                               - rule: self.matches('^([A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?)?$')
                                 message: "Must be the value of a label: at most 63 letters, digits, dots, dashes and underscores."
-                          effect:
-                            description: "Taint effect. Default: every effect."
+                        annotations:
+                          description: Annotations of the pods, of those that the installation allows.
+                          type: object
+                          default: {}
+                          maxProperties: 32
+                          additionalProperties:
                             type: string
-                            enum:
-                              - NoSchedule
-                              - PreferNoSchedule
-                              - NoExecute
-                          tolerationSeconds:
-                            description: "How long a pod may stay on a node tainted NoExecute, seconds. Default: forever."
-                            type: integer
-                            format: int32
-                            minimum: 0
-                            maximum: 86400
-                      x-kubernetes-list-type: atomic
+                            maxLength: 16384
+                        resources:
+                          description: "Requests and limits of the pods' own container. Default: requests as in docs/operations/sizing.md."
+                          type: object
+                          default: {}
+                          properties:
+                            requests:
+                              description: Resources that the scheduler reserves.
+                              type: object
+                              default: {}
+                              properties:
+                                cpu:
+                                  description: CPU cores, such as 500m or 2.
+                                  x-kubernetes-int-or-string: true
+                                  anyOf:
+                                    - type: integer
+                                    - type: string
+                                  pattern: ^([0-9]{1,15}|[0-9]{1,6}(\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$
+                                  minimum: 0
+                                  maximum: 999999999999999
+                                memory:
+                                  description: Memory in bytes, such as 2Gi.
+                                  x-kubernetes-int-or-string: true
+                                  anyOf:
+                                    - type: integer
+                                    - type: string
+                                  pattern: ^([0-9]{1,15}|[0-9]{1,6}(\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$
+                                  minimum: 0
+                                  maximum: 999999999999999
+                            limits:
+                              description: "Resources that the container may not exceed. Default: no limit."
+                              type: object
+                              default: {}
+                              properties:
+                                cpu:
+                                  description: CPU cores, such as 500m or 2.
+                                  x-kubernetes-int-or-string: true
+                                  anyOf:
+                                    - type: integer
+                                    - type: string
+                                  pattern: ^([0-9]{1,15}|[0-9]{1,6}(\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$
+                                  minimum: 0
+                                  maximum: 999999999999999
+                                memory:
+                                  description: Memory in bytes, such as 2Gi.
+                                  x-kubernetes-int-or-string: true
+                                  anyOf:
+                                    - type: integer
+                                    - type: string
+                                  pattern: ^([0-9]{1,15}|[0-9]{1,6}(\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$
+                                  minimum: 0
+                                  maximum: 999999999999999
+                        nodeSelector:
+                          description: Labels of the nodes on which the pods may run.
+                          type: object
+                          default: {}
+                          maxProperties: 16
+                          additionalProperties:
+                            type: string
+                            maxLength: 63
+                            x-kubernetes-validations:
+                              - rule: self.matches('^([A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?)?$')
+                                message: "Must be the value of a label: at most 63 letters, digits, dots, dashes and underscores."
+                        affinity:
+                          description: Kubernetes Affinity of the pods.
+                          type: object
+                          x-kubernetes-preserve-unknown-fields: true
+                        tolerations:
+                          description: Taints that the pods tolerate.
+                          type: array
+                          default: []
+                          maxItems: 16
+                          items:
+                            type: object
+                            properties:
+                              key:
+                                description: "Taint key. Default: every key."
+                                type: string
+                                maxLength: 317
+                                x-kubernetes-validations:
+                                  - rule: self.matches('^([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?\\/)?[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$')
+                                    message: Must be the key of a label, such as topology.kubernetes.io/zone.
+                              operator:
+                                description: "How `value` is compared. Default: Equal."
+                                type: string
+                                enum:
+                                  - Exists
+                                  - Equal
+                              value:
+                                description: Taint value, for Equal.
+                                type: string
+                                maxLength: 63
+                                x-kubernetes-validations:
+                                  - rule: self.matches('^([A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?)?$')
+                                    message: "Must be the value of a label: at most 63 letters, digits, dots, dashes and underscores."
+                              effect:
+                                description: "Taint effect. Default: every effect."
+                                type: string
+                                enum:
+                                  - NoSchedule
+                                  - PreferNoSchedule
+                                  - NoExecute
+                              tolerationSeconds:
+                                description: "How long a pod may stay on a node tainted NoExecute, seconds. Default: forever."
+                                type: integer
+                                format: int32
+                                minimum: 0
+                                maximum: 86400
+                          x-kubernetes-list-type: atomic
+                        topologySpreadConstraints:
+                          description: How the pods are spread.
+                          type: array
+                          maxItems: 8
+                          items:
+                            type: object
+                            required:
+                              - topologyKey
+                            properties:
+                              topologyKey:
+                                description: Node label by which the pods are spread.
+                                type: string
+                                maxLength: 317
+                                x-kubernetes-validations:
+                                  - rule: self.matches('^([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?\\/)?[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$')
+                                    message: Must be the key of a label, such as topology.kubernetes.io/zone.
+                              maxSkew:
+                                description: "By how many pods one value of the label may exceed another. Default: 1."
+                                type: integer
+                                format: int32
+                                minimum: 1
+                                maximum: 100
+                              whenUnsatisfiable:
+                                description: "What happens to a pod that would exceed `maxSkew`. Default: ScheduleAnyway."
+                                type: string
+                                enum:
+                                  - ScheduleAnyway
+                                  - DoNotSchedule
+                              labelSelector:
+                                description: "Which pods are counted. Default: those of the same component."
+                                type: object
+                                x-kubernetes-preserve-unknown-fields: true
+                          x-kubernetes-list-type: map
+                          x-kubernetes-list-map-keys:
+                            - topologyKey
+                        priorityClassName:
+                          description: "PriorityClass of the pods. Default: none."
+                          type: string
+                          maxLength: 253
+                          x-kubernetes-validations:
+                            - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
+                              message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
+                        serviceAccountName:
+                          description: "ServiceAccount of the pods, not with `sidecars`. Its token is never mounted. Default: `default`."
+                          type: string
+                          maxLength: 253
+                          x-kubernetes-validations:
+                            - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
+                              message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
+                        terminationGracePeriodSeconds:
+                          description: "How long a pod may take to stop, seconds. Default: 30; 10 for a checkpoint's."
+                          type: integer
+                          format: int32
+                          minimum: 5
+                          maximum: 600
+                        imagePullPolicy:
+                          description: When images are pulled.
+                          type: string
+                          enum:
+                            - IfNotPresent
+                            - Always
+                            - Never
+                          default: IfNotPresent
+                        volumes:
+                          description: "Volumes for `sidecars`. Default: none."
+                          type: array
+                          maxItems: 8
+                          items:
+                            type: object
+                            required:
+                              - name
+                            properties:
+                              name:
+                                description: Name of the volume.
+                                type: string
+                                pattern: ^[a-z0-9]([a-z0-9-]*[a-z0-9])?$
+                                maxLength: 55
+                              configMap:
+                                description: Files from a ConfigMap.
+                                type: object
+                                required:
+                                  - name
+                                properties:
+                                  name:
+                                    description: Name of the ConfigMap.
+                                    type: string
+                                    maxLength: 253
+                                    x-kubernetes-validations:
+                                      - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
+                                        message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
+                              emptyDir:
+                                description: An empty folder that is deleted with the pod.
+                                type: object
+                                properties:
+                                  sizeLimit:
+                                    description: "Maximum size of the volume, such as 1Gi. Default: no limit."
+                                    x-kubernetes-int-or-string: true
+                                    anyOf:
+                                      - type: integer
+                                      - type: string
+                                    pattern: ^([0-9]{1,15}|[0-9]{1,6}(\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$
+                                    minimum: 0
+                                    maximum: 999999999999999
+                          x-kubernetes-list-type: map
+                          x-kubernetes-list-map-keys:
+                            - name
+                        sidecars:
+                          description: "Native sidecars, with the restrictions of the pods' own container. They see neither its files nor its processes. The devnet does not run them. Default: none."
+                          type: array
+                          maxItems: 4
+                          items:
+                            type: object
+                            required:
+                              - name
+                              - image
+                            properties:
+                              name:
+                                description: Name of the container.
+                                type: string
+                                maxLength: 63
+                                x-kubernetes-validations:
+                                  - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?$') && self != 'checkpoint'
+                                    message: "Must be lower-case letters, digits and dashes, and not checkpoint: that is the operator's."
+                              image:
+                                description: Image of the container, from a repository that the installation allows.
+                                type: string
+                                maxLength: 512
+                                x-kubernetes-validations:
+                                  - rule: self.matches('^[a-zA-Z0-9][a-zA-Z0-9._:/-]*(@sha256:[0-9a-f]{64})?$')
+                                    message: Must be an image reference such as registry.example.org/validator@sha256:… with a digest of 64 hexadecimal digits.
+                              command:
+                                description: Command that replaces the image's entrypoint.
+                                type: array
+                                maxItems: 64
+                                items:
+                                  type: string
+                                  maxLength: 1024
+                                x-kubernetes-list-type: atomic
+                              args:
+                                description: Arguments of the command.
+                                type: array
+                                maxItems: 64
+                                items:
+                                  type: string
+                                  maxLength: 1024
+                                x-kubernetes-list-type: atomic
+                              env:
+                                description: Environment of the container.
+                                type: array
+                                maxItems: 32
+                                items:
+                                  type: object
+                                  required:
+                                    - name
+                                  properties:
+                                    name:
+                                      description: Name of the variable.
+                                      type: string
+                                      maxLength: 128
+                                      x-kubernetes-validations:
+                                        - rule: self.matches('^[A-Za-z_][A-Za-z0-9_]*$')
+                                          message: "Must be the name of an environment variable: letters, digits and underscores."
+                                    value:
+                                      description: Value of the variable.
+                                      type: string
+                                      maxLength: 4096
+                                    valueFrom:
+                                      description: Where the value comes from, instead of `value`. Secrets are not allowed, because users who may edit a swarm need not be allowed to read them.
+                                      type: object
+                                      properties:
+                                        fieldRef:
+                                          description: A field of the pod.
+                                          type: object
+                                          required:
+                                            - fieldPath
+                                          properties:
+                                            fieldPath:
+                                              description: Path of the field, such as `spec.nodeName`.
+                                              type: string
+                                              maxLength: 512
+                                        configMapKeyRef:
+                                          description: A key of a ConfigMap.
+                                          type: object
+                                          required:
+                                            - name
+                                            - key
+                                          properties:
+                                            name:
+                                              description: Name of the ConfigMap.
+                                              type: string
+                                              maxLength: 253
+                                              x-kubernetes-validations:
+                                                - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
+                                                  message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
+                                            key:
+                                              description: Key in the ConfigMap.
+                                              type: string
+                                              maxLength: 253
+                                x-kubernetes-list-type: map
+                                x-kubernetes-list-map-keys:
+                                  - name
+                              resources:
+                                description: "Requests and limits. Default: it requests 10m and 32Mi."
+                                type: object
+                                properties:
+                                  requests:
+                                    description: Resources that the scheduler reserves.
+                                    type: object
+                                    properties:
+                                      cpu:
+                                        description: CPU cores, such as 500m or 2.
+                                        x-kubernetes-int-or-string: true
+                                        anyOf:
+                                          - type: integer
+                                          - type: string
+                                        pattern: ^([0-9]{1,15}|[0-9]{1,6}(\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$
+                                        minimum: 0
+                                        maximum: 999999999999999
+                                      memory:
+                                        description: Memory in bytes, such as 2Gi.
+                                        x-kubernetes-int-or-string: true
+                                        anyOf:
+                                          - type: integer
+                                          - type: string
+                                        pattern: ^([0-9]{1,15}|[0-9]{1,6}(\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$
+                                        minimum: 0
+                                        maximum: 999999999999999
+                                  limits:
+                                    description: "Resources that the container may not exceed. Default: no limit."
+                                    type: object
+                                    properties:
+                                      cpu:
+                                        description: CPU cores, such as 500m or 2.
+                                        x-kubernetes-int-or-string: true
+                                        anyOf:
+                                          - type: integer
+                                          - type: string
+                                        pattern: ^([0-9]{1,15}|[0-9]{1,6}(\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$
+                                        minimum: 0
+                                        maximum: 999999999999999
+                                      memory:
+                                        description: Memory in bytes, such as 2Gi.
+                                        x-kubernetes-int-or-string: true
+                                        anyOf:
+                                          - type: integer
+                                          - type: string
+                                        pattern: ^([0-9]{1,15}|[0-9]{1,6}(\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$
+                                        minimum: 0
+                                        maximum: 999999999999999
+                              volumeMounts:
+                                description: Volumes that the container sees.
+                                type: array
+                                maxItems: 8
+                                items:
+                                  type: object
+                                  required:
+                                    - name
+                                    - mountPath
+                                  properties:
+                                    name:
+                                      description: Name of one of `volumes`.
+                                      type: string
+                                      pattern: ^[a-z0-9]([a-z0-9-]*[a-z0-9])?$
+                                      maxLength: 55
+                                    mountPath:
+                                      description: Path of the volume in the container.
+                                      type: string
+                                      maxLength: 512
+                                      x-kubernetes-validations:
+                                        - rule: self.matches('^\\/[^:]*$')
+                                          message: Must be an absolute path.
+                                    readOnly:
+                                      description: "Whether the container can only read the volume. Default: false."
+                                      type: boolean
+                                x-kubernetes-list-type: map
+                                x-kubernetes-list-map-keys:
+                                  - mountPath
+                          x-kubernetes-list-type: map
+                          x-kubernetes-list-map-keys:
+                            - name
                 archive:
                   description: "Archive of settled payments (docs/operations/archive.md). It cannot be removed again. Default: none; payments are known only while validators keep them."
                   type: object
@@ -1606,114 +1961,418 @@ spec:
                           x-kubernetes-list-map-keys:
                             - bic
                             - day
-                    resources:
-                      description: Resource requests and limits of each archiver.
+                    podTemplate:
+                      description: Pods of the archivers. That of a zone runs in the zone's regions, whatever `nodeSelector` and `affinity` say.
                       type: object
                       default: {}
                       properties:
-                        requests:
-                          description: Resources that the scheduler reserves.
+                        labels:
+                          description: Labels of the pods, which override those of `inheritedMetadata`.
                           type: object
                           default: {}
-                          properties:
-                            cpu:
-                              description: CPU cores, such as 500m or 2.
-                              x-kubernetes-int-or-string: true
-                              anyOf:
-                                - type: integer
-                                - type: string
-                              pattern: ^([0-9]{1,15}|[0-9]{1,6}(\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$
-                              minimum: 0
-                              maximum: 999999999999999
-                            memory:
-                              description: Memory in bytes, such as 2Gi.
-                              x-kubernetes-int-or-string: true
-                              anyOf:
-                                - type: integer
-                                - type: string
-                              pattern: ^([0-9]{1,15}|[0-9]{1,6}(\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$
-                              minimum: 0
-                              maximum: 999999999999999
-                        limits:
-                          description: "Resources that the container may not exceed. Default: no limit."
-                          type: object
-                          default: {}
-                          properties:
-                            cpu:
-                              description: CPU cores, such as 500m or 2.
-                              x-kubernetes-int-or-string: true
-                              anyOf:
-                                - type: integer
-                                - type: string
-                              pattern: ^([0-9]{1,15}|[0-9]{1,6}(\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$
-                              minimum: 0
-                              maximum: 999999999999999
-                            memory:
-                              description: Memory in bytes, such as 2Gi.
-                              x-kubernetes-int-or-string: true
-                              anyOf:
-                                - type: integer
-                                - type: string
-                              pattern: ^([0-9]{1,15}|[0-9]{1,6}(\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$
-                              minimum: 0
-                              maximum: 999999999999999
-                    nodeSelector:
-                      description: Labels of the nodes on which these pods may run. If empty, any node.
-                      type: object
-                      default: {}
-                      maxProperties: 16
-                      additionalProperties:
-                        type: string
-                        maxLength: 63
-                        x-kubernetes-validations:
-                          - rule: self.matches('^([A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?)?$')
-                            message: "Must be the value of a label: at most 63 letters, digits, dots, dashes and underscores."
-                    affinity:
-                      description: Kubernetes Affinity of these pods.
-                      type: object
-                      x-kubernetes-preserve-unknown-fields: true
-                    tolerations:
-                      description: Taints that these pods tolerate.
-                      type: array
-                      default: []
-                      maxItems: 16
-                      items:
-                        type: object
-                        properties:
-                          key:
-                            description: "Taint key. Default: every key."
-                            type: string
-                            maxLength: 317
-                            x-kubernetes-validations:
-                              - rule: self.matches('^([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?\\/)?[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$')
-                                message: Must be the key of a label, such as topology.kubernetes.io/zone.
-                          operator:
-                            description: "How `value` is compared. Default: Equal."
-                            type: string
-                            enum:
-                              - Exists
-                              - Equal
-                          value:
-                            description: Taint value, for Equal.
+                          maxProperties: 32
+                          additionalProperties:
                             type: string
                             maxLength: 63
                             x-kubernetes-validations:
                               - rule: self.matches('^([A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?)?$')
                                 message: "Must be the value of a label: at most 63 letters, digits, dots, dashes and underscores."
-                          effect:
-                            description: "Taint effect. Default: every effect."
+                        annotations:
+                          description: Annotations of the pods, of those that the installation allows.
+                          type: object
+                          default: {}
+                          maxProperties: 32
+                          additionalProperties:
                             type: string
-                            enum:
-                              - NoSchedule
-                              - PreferNoSchedule
-                              - NoExecute
-                          tolerationSeconds:
-                            description: "How long a pod may stay on a node tainted NoExecute, seconds. Default: forever."
-                            type: integer
-                            format: int32
-                            minimum: 0
-                            maximum: 86400
-                      x-kubernetes-list-type: atomic
+                            maxLength: 16384
+                        resources:
+                          description: "Requests and limits of the pods' own container. Default: requests as in docs/operations/sizing.md."
+                          type: object
+                          default: {}
+                          properties:
+                            requests:
+                              description: Resources that the scheduler reserves.
+                              type: object
+                              default: {}
+                              properties:
+                                cpu:
+                                  description: CPU cores, such as 500m or 2.
+                                  x-kubernetes-int-or-string: true
+                                  anyOf:
+                                    - type: integer
+                                    - type: string
+                                  pattern: ^([0-9]{1,15}|[0-9]{1,6}(\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$
+                                  minimum: 0
+                                  maximum: 999999999999999
+                                memory:
+                                  description: Memory in bytes, such as 2Gi.
+                                  x-kubernetes-int-or-string: true
+                                  anyOf:
+                                    - type: integer
+                                    - type: string
+                                  pattern: ^([0-9]{1,15}|[0-9]{1,6}(\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$
+                                  minimum: 0
+                                  maximum: 999999999999999
+                            limits:
+                              description: "Resources that the container may not exceed. Default: no limit."
+                              type: object
+                              default: {}
+                              properties:
+                                cpu:
+                                  description: CPU cores, such as 500m or 2.
+                                  x-kubernetes-int-or-string: true
+                                  anyOf:
+                                    - type: integer
+                                    - type: string
+                                  pattern: ^([0-9]{1,15}|[0-9]{1,6}(\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$
+                                  minimum: 0
+                                  maximum: 999999999999999
+                                memory:
+                                  description: Memory in bytes, such as 2Gi.
+                                  x-kubernetes-int-or-string: true
+                                  anyOf:
+                                    - type: integer
+                                    - type: string
+                                  pattern: ^([0-9]{1,15}|[0-9]{1,6}(\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$
+                                  minimum: 0
+                                  maximum: 999999999999999
+                        nodeSelector:
+                          description: Labels of the nodes on which the pods may run.
+                          type: object
+                          default: {}
+                          maxProperties: 16
+                          additionalProperties:
+                            type: string
+                            maxLength: 63
+                            x-kubernetes-validations:
+                              - rule: self.matches('^([A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?)?$')
+                                message: "Must be the value of a label: at most 63 letters, digits, dots, dashes and underscores."
+                        affinity:
+                          description: Kubernetes Affinity of the pods.
+                          type: object
+                          x-kubernetes-preserve-unknown-fields: true
+                        tolerations:
+                          description: Taints that the pods tolerate.
+                          type: array
+                          default: []
+                          maxItems: 16
+                          items:
+                            type: object
+                            properties:
+                              key:
+                                description: "Taint key. Default: every key."
+                                type: string
+                                maxLength: 317
+                                x-kubernetes-validations:
+                                  - rule: self.matches('^([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?\\/)?[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$')
+                                    message: Must be the key of a label, such as topology.kubernetes.io/zone.
+                              operator:
+                                description: "How `value` is compared. Default: Equal."
+                                type: string
+                                enum:
+                                  - Exists
+                                  - Equal
+                              value:
+                                description: Taint value, for Equal.
+                                type: string
+                                maxLength: 63
+                                x-kubernetes-validations:
+                                  - rule: self.matches('^([A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?)?$')
+                                    message: "Must be the value of a label: at most 63 letters, digits, dots, dashes and underscores."
+                              effect:
+                                description: "Taint effect. Default: every effect."
+                                type: string
+                                enum:
+                                  - NoSchedule
+                                  - PreferNoSchedule
+                                  - NoExecute
+                              tolerationSeconds:
+                                description: "How long a pod may stay on a node tainted NoExecute, seconds. Default: forever."
+                                type: integer
+                                format: int32
+                                minimum: 0
+                                maximum: 86400
+                          x-kubernetes-list-type: atomic
+                        topologySpreadConstraints:
+                          description: How the pods are spread.
+                          type: array
+                          maxItems: 8
+                          items:
+                            type: object
+                            required:
+                              - topologyKey
+                            properties:
+                              topologyKey:
+                                description: Node label by which the pods are spread.
+                                type: string
+                                maxLength: 317
+                                x-kubernetes-validations:
+                                  - rule: self.matches('^([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?\\/)?[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$')
+                                    message: Must be the key of a label, such as topology.kubernetes.io/zone.
+                              maxSkew:
+                                description: "By how many pods one value of the label may exceed another. Default: 1."
+                                type: integer
+                                format: int32
+                                minimum: 1
+                                maximum: 100
+                              whenUnsatisfiable:
+                                description: "What happens to a pod that would exceed `maxSkew`. Default: ScheduleAnyway."
+                                type: string
+                                enum:
+                                  - ScheduleAnyway
+                                  - DoNotSchedule
+                              labelSelector:
+                                description: "Which pods are counted. Default: those of the same component."
+                                type: object
+                                x-kubernetes-preserve-unknown-fields: true
+                          x-kubernetes-list-type: map
+                          x-kubernetes-list-map-keys:
+                            - topologyKey
+                        priorityClassName:
+                          description: "PriorityClass of the pods. Default: none."
+                          type: string
+                          maxLength: 253
+                          x-kubernetes-validations:
+                            - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
+                              message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
+                        serviceAccountName:
+                          description: "ServiceAccount of the pods, not with `sidecars`. Its token is never mounted. Default: `default`."
+                          type: string
+                          maxLength: 253
+                          x-kubernetes-validations:
+                            - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
+                              message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
+                        terminationGracePeriodSeconds:
+                          description: "How long a pod may take to stop, seconds. Default: 30; 10 for a checkpoint's."
+                          type: integer
+                          format: int32
+                          minimum: 5
+                          maximum: 600
+                        imagePullPolicy:
+                          description: When images are pulled.
+                          type: string
+                          enum:
+                            - IfNotPresent
+                            - Always
+                            - Never
+                          default: IfNotPresent
+                        volumes:
+                          description: "Volumes for `sidecars`. Default: none."
+                          type: array
+                          maxItems: 8
+                          items:
+                            type: object
+                            required:
+                              - name
+                            properties:
+                              name:
+                                description: Name of the volume.
+                                type: string
+                                pattern: ^[a-z0-9]([a-z0-9-]*[a-z0-9])?$
+                                maxLength: 55
+                              configMap:
+                                description: Files from a ConfigMap.
+                                type: object
+                                required:
+                                  - name
+                                properties:
+                                  name:
+                                    description: Name of the ConfigMap.
+                                    type: string
+                                    maxLength: 253
+                                    x-kubernetes-validations:
+                                      - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
+                                        message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
+                              emptyDir:
+                                description: An empty folder that is deleted with the pod.
+                                type: object
+                                properties:
+                                  sizeLimit:
+                                    description: "Maximum size of the volume, such as 1Gi. Default: no limit."
+                                    x-kubernetes-int-or-string: true
+                                    anyOf:
+                                      - type: integer
+                                      - type: string
+                                    pattern: ^([0-9]{1,15}|[0-9]{1,6}(\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$
+                                    minimum: 0
+                                    maximum: 999999999999999
+                          x-kubernetes-list-type: map
+                          x-kubernetes-list-map-keys:
+                            - name
+                        sidecars:
+                          description: "Native sidecars, with the restrictions of the pods' own container. They see neither its files nor its processes. The devnet does not run them. Default: none."
+                          type: array
+                          maxItems: 4
+                          items:
+                            type: object
+                            required:
+                              - name
+                              - image
+                            properties:
+                              name:
+                                description: Name of the container.
+                                type: string
+                                maxLength: 63
+                                x-kubernetes-validations:
+                                  - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?$') && self != 'archiver'
+                                    message: "Must be lower-case letters, digits and dashes, and not archiver: that is the operator's."
+                              image:
+                                description: Image of the container, from a repository that the installation allows.
+                                type: string
+                                maxLength: 512
+                                x-kubernetes-validations:
+                                  - rule: self.matches('^[a-zA-Z0-9][a-zA-Z0-9._:/-]*(@sha256:[0-9a-f]{64})?$')
+                                    message: Must be an image reference such as registry.example.org/validator@sha256:… with a digest of 64 hexadecimal digits.
+                              command:
+                                description: Command that replaces the image's entrypoint.
+                                type: array
+                                maxItems: 64
+                                items:
+                                  type: string
+                                  maxLength: 1024
+                                x-kubernetes-list-type: atomic
+                              args:
+                                description: Arguments of the command.
+                                type: array
+                                maxItems: 64
+                                items:
+                                  type: string
+                                  maxLength: 1024
+                                x-kubernetes-list-type: atomic
+                              env:
+                                description: Environment of the container.
+                                type: array
+                                maxItems: 32
+                                items:
+                                  type: object
+                                  required:
+                                    - name
+                                  properties:
+                                    name:
+                                      description: Name of the variable.
+                                      type: string
+                                      maxLength: 128
+                                      x-kubernetes-validations:
+                                        - rule: self.matches('^[A-Za-z_][A-Za-z0-9_]*$')
+                                          message: "Must be the name of an environment variable: letters, digits and underscores."
+                                    value:
+                                      description: Value of the variable.
+                                      type: string
+                                      maxLength: 4096
+                                    valueFrom:
+                                      description: Where the value comes from, instead of `value`. Secrets are not allowed, because users who may edit a swarm need not be allowed to read them.
+                                      type: object
+                                      properties:
+                                        fieldRef:
+                                          description: A field of the pod.
+                                          type: object
+                                          required:
+                                            - fieldPath
+                                          properties:
+                                            fieldPath:
+                                              description: Path of the field, such as `spec.nodeName`.
+                                              type: string
+                                              maxLength: 512
+                                        configMapKeyRef:
+                                          description: A key of a ConfigMap.
+                                          type: object
+                                          required:
+                                            - name
+                                            - key
+                                          properties:
+                                            name:
+                                              description: Name of the ConfigMap.
+                                              type: string
+                                              maxLength: 253
+                                              x-kubernetes-validations:
+                                                - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
+                                                  message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
+                                            key:
+                                              description: Key in the ConfigMap.
+                                              type: string
+                                              maxLength: 253
+                                x-kubernetes-list-type: map
+                                x-kubernetes-list-map-keys:
+                                  - name
+                              resources:
+                                description: "Requests and limits. Default: it requests 10m and 32Mi."
+                                type: object
+                                properties:
+                                  requests:
+                                    description: Resources that the scheduler reserves.
+                                    type: object
+                                    properties:
+                                      cpu:
+                                        description: CPU cores, such as 500m or 2.
+                                        x-kubernetes-int-or-string: true
+                                        anyOf:
+                                          - type: integer
+                                          - type: string
+                                        pattern: ^([0-9]{1,15}|[0-9]{1,6}(\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$
+                                        minimum: 0
+                                        maximum: 999999999999999
+                                      memory:
+                                        description: Memory in bytes, such as 2Gi.
+                                        x-kubernetes-int-or-string: true
+                                        anyOf:
+                                          - type: integer
+                                          - type: string
+                                        pattern: ^([0-9]{1,15}|[0-9]{1,6}(\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$
+                                        minimum: 0
+                                        maximum: 999999999999999
+                                  limits:
+                                    description: "Resources that the container may not exceed. Default: no limit."
+                                    type: object
+                                    properties:
+                                      cpu:
+                                        description: CPU cores, such as 500m or 2.
+                                        x-kubernetes-int-or-string: true
+                                        anyOf:
+                                          - type: integer
+                                          - type: string
+                                        pattern: ^([0-9]{1,15}|[0-9]{1,6}(\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$
+                                        minimum: 0
+                                        maximum: 999999999999999
+                                      memory:
+                                        description: Memory in bytes, such as 2Gi.
+                                        x-kubernetes-int-or-string: true
+                                        anyOf:
+                                          - type: integer
+                                          - type: string
+                                        pattern: ^([0-9]{1,15}|[0-9]{1,6}(\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$
+                                        minimum: 0
+                                        maximum: 999999999999999
+                              volumeMounts:
+                                description: Volumes that the container sees.
+                                type: array
+                                maxItems: 8
+                                items:
+                                  type: object
+                                  required:
+                                    - name
+                                    - mountPath
+                                  properties:
+                                    name:
+                                      description: Name of one of `volumes`.
+                                      type: string
+                                      pattern: ^[a-z0-9]([a-z0-9-]*[a-z0-9])?$
+                                      maxLength: 55
+                                    mountPath:
+                                      description: Path of the volume in the container.
+                                      type: string
+                                      maxLength: 512
+                                      x-kubernetes-validations:
+                                        - rule: self.matches('^\\/[^:]*$')
+                                          message: Must be an absolute path.
+                                    readOnly:
+                                      description: "Whether the container can only read the volume. Default: false."
+                                      type: boolean
+                                x-kubernetes-list-type: map
+                                x-kubernetes-list-map-keys:
+                                  - mountPath
+                          x-kubernetes-list-type: map
+                          x-kubernetes-list-map-keys:
+                            - name
                 exports:
                   description: Systems that receive every booking exactly once (docs/integration/exports.md). Removing an entry leaves its data.
                   type: array
@@ -1851,109 +2510,409 @@ spec:
                         x-kubernetes-validations:
                           - rule: self.matches('^[0-9a-f]{64}$')
                             message: Must be a chain id.
-                      resources:
-                        description: Resource requests and limits of the exporter.
+                      podTemplate:
+                        description: Pod of the exporter.
                         type: object
                         properties:
-                          requests:
-                            description: Resources that the scheduler reserves.
+                          labels:
+                            description: Labels of the pods, which override those of `inheritedMetadata`.
                             type: object
-                            properties:
-                              cpu:
-                                description: CPU cores, such as 500m or 2.
-                                x-kubernetes-int-or-string: true
-                                anyOf:
-                                  - type: integer
-                                  - type: string
-                                pattern: ^([0-9]{1,15}|[0-9]{1,6}(\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$
-                                minimum: 0
-                                maximum: 999999999999999
-                              memory:
-                                description: Memory in bytes, such as 2Gi.
-                                x-kubernetes-int-or-string: true
-                                anyOf:
-                                  - type: integer
-                                  - type: string
-                                pattern: ^([0-9]{1,15}|[0-9]{1,6}(\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$
-                                minimum: 0
-                                maximum: 999999999999999
-                          limits:
-                            description: "Resources that the container may not exceed. Default: no limit."
-                            type: object
-                            properties:
-                              cpu:
-                                description: CPU cores, such as 500m or 2.
-                                x-kubernetes-int-or-string: true
-                                anyOf:
-                                  - type: integer
-                                  - type: string
-                                pattern: ^([0-9]{1,15}|[0-9]{1,6}(\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$
-                                minimum: 0
-                                maximum: 999999999999999
-                              memory:
-                                description: Memory in bytes, such as 2Gi.
-                                x-kubernetes-int-or-string: true
-                                anyOf:
-                                  - type: integer
-                                  - type: string
-                                pattern: ^([0-9]{1,15}|[0-9]{1,6}(\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$
-                                minimum: 0
-                                maximum: 999999999999999
-                      nodeSelector:
-                        description: Labels of the nodes on which these pods may run. If empty, any node.
-                        type: object
-                        maxProperties: 16
-                        additionalProperties:
-                          type: string
-                          maxLength: 63
-                          x-kubernetes-validations:
-                            - rule: self.matches('^([A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?)?$')
-                              message: "Must be the value of a label: at most 63 letters, digits, dots, dashes and underscores."
-                      affinity:
-                        description: Kubernetes Affinity of these pods.
-                        type: object
-                        x-kubernetes-preserve-unknown-fields: true
-                      tolerations:
-                        description: Taints that these pods tolerate.
-                        type: array
-                        maxItems: 16
-                        items:
-                          type: object
-                          properties:
-                            key:
-                              description: "Taint key. Default: every key."
-                              type: string
-                              maxLength: 317
-                              x-kubernetes-validations:
-                                - rule: self.matches('^([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?\\/)?[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$')
-                                  message: Must be the key of a label, such as topology.kubernetes.io/zone.
-                            operator:
-                              description: "How `value` is compared. Default: Equal."
-                              type: string
-                              enum:
-                                - Exists
-                                - Equal
-                            value:
-                              description: Taint value, for Equal.
+                            maxProperties: 32
+                            additionalProperties:
                               type: string
                               maxLength: 63
                               x-kubernetes-validations:
                                 - rule: self.matches('^([A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?)?$')
                                   message: "Must be the value of a label: at most 63 letters, digits, dots, dashes and underscores."
-                            effect:
-                              description: "Taint effect. Default: every effect."
+                          annotations:
+                            description: Annotations of the pods, of those that the installation allows.
+                            type: object
+                            maxProperties: 32
+                            additionalProperties:
                               type: string
-                              enum:
-                                - NoSchedule
-                                - PreferNoSchedule
-                                - NoExecute
-                            tolerationSeconds:
-                              description: "How long a pod may stay on a node tainted NoExecute, seconds. Default: forever."
-                              type: integer
-                              format: int32
-                              minimum: 0
-                              maximum: 86400
-                        x-kubernetes-list-type: atomic
+                              maxLength: 16384
+                          resources:
+                            description: "Requests and limits of the pods' own container. Default: requests as in docs/operations/sizing.md."
+                            type: object
+                            properties:
+                              requests:
+                                description: Resources that the scheduler reserves.
+                                type: object
+                                properties:
+                                  cpu:
+                                    description: CPU cores, such as 500m or 2.
+                                    x-kubernetes-int-or-string: true
+                                    anyOf:
+                                      - type: integer
+                                      - type: string
+                                    pattern: ^([0-9]{1,15}|[0-9]{1,6}(\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$
+                                    minimum: 0
+                                    maximum: 999999999999999
+                                  memory:
+                                    description: Memory in bytes, such as 2Gi.
+                                    x-kubernetes-int-or-string: true
+                                    anyOf:
+                                      - type: integer
+                                      - type: string
+                                    pattern: ^([0-9]{1,15}|[0-9]{1,6}(\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$
+                                    minimum: 0
+                                    maximum: 999999999999999
+                              limits:
+                                description: "Resources that the container may not exceed. Default: no limit."
+                                type: object
+                                properties:
+                                  cpu:
+                                    description: CPU cores, such as 500m or 2.
+                                    x-kubernetes-int-or-string: true
+                                    anyOf:
+                                      - type: integer
+                                      - type: string
+                                    pattern: ^([0-9]{1,15}|[0-9]{1,6}(\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$
+                                    minimum: 0
+                                    maximum: 999999999999999
+                                  memory:
+                                    description: Memory in bytes, such as 2Gi.
+                                    x-kubernetes-int-or-string: true
+                                    anyOf:
+                                      - type: integer
+                                      - type: string
+                                    pattern: ^([0-9]{1,15}|[0-9]{1,6}(\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$
+                                    minimum: 0
+                                    maximum: 999999999999999
+                          nodeSelector:
+                            description: Labels of the nodes on which the pods may run.
+                            type: object
+                            maxProperties: 16
+                            additionalProperties:
+                              type: string
+                              maxLength: 63
+                              x-kubernetes-validations:
+                                - rule: self.matches('^([A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?)?$')
+                                  message: "Must be the value of a label: at most 63 letters, digits, dots, dashes and underscores."
+                          affinity:
+                            description: Kubernetes Affinity of the pods.
+                            type: object
+                            x-kubernetes-preserve-unknown-fields: true
+                          tolerations:
+                            description: Taints that the pods tolerate.
+                            type: array
+                            maxItems: 16
+                            items:
+                              type: object
+                              properties:
+                                key:
+                                  description: "Taint key. Default: every key."
+                                  type: string
+                                  maxLength: 317
+                                  x-kubernetes-validations:
+                                    - rule: self.matches('^([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?\\/)?[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$')
+                                      message: Must be the key of a label, such as topology.kubernetes.io/zone.
+                                operator:
+                                  description: "How `value` is compared. Default: Equal."
+                                  type: string
+                                  enum:
+                                    - Exists
+                                    - Equal
+                                value:
+                                  description: Taint value, for Equal.
+                                  type: string
+                                  maxLength: 63
+                                  x-kubernetes-validations:
+                                    - rule: self.matches('^([A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?)?$')
+                                      message: "Must be the value of a label: at most 63 letters, digits, dots, dashes and underscores."
+                                effect:
+                                  description: "Taint effect. Default: every effect."
+                                  type: string
+                                  enum:
+                                    - NoSchedule
+                                    - PreferNoSchedule
+                                    - NoExecute
+                                tolerationSeconds:
+                                  description: "How long a pod may stay on a node tainted NoExecute, seconds. Default: forever."
+                                  type: integer
+                                  format: int32
+                                  minimum: 0
+                                  maximum: 86400
+                            x-kubernetes-list-type: atomic
+                          topologySpreadConstraints:
+                            description: How the pods are spread.
+                            type: array
+                            maxItems: 8
+                            items:
+                              type: object
+                              required:
+                                - topologyKey
+                              properties:
+                                topologyKey:
+                                  description: Node label by which the pods are spread.
+                                  type: string
+                                  maxLength: 317
+                                  x-kubernetes-validations:
+                                    - rule: self.matches('^([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?\\/)?[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$')
+                                      message: Must be the key of a label, such as topology.kubernetes.io/zone.
+                                maxSkew:
+                                  description: "By how many pods one value of the label may exceed another. Default: 1."
+                                  type: integer
+                                  format: int32
+                                  minimum: 1
+                                  maximum: 100
+                                whenUnsatisfiable:
+                                  description: "What happens to a pod that would exceed `maxSkew`. Default: ScheduleAnyway."
+                                  type: string
+                                  enum:
+                                    - ScheduleAnyway
+                                    - DoNotSchedule
+                                labelSelector:
+                                  description: "Which pods are counted. Default: those of the same component."
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                            x-kubernetes-list-type: map
+                            x-kubernetes-list-map-keys:
+                              - topologyKey
+                          priorityClassName:
+                            description: "PriorityClass of the pods. Default: none."
+                            type: string
+                            maxLength: 253
+                            x-kubernetes-validations:
+                              - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
+                                message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
+                          serviceAccountName:
+                            description: "ServiceAccount of the pods, not with `sidecars`. Its token is never mounted. Default: `default`."
+                            type: string
+                            maxLength: 253
+                            x-kubernetes-validations:
+                              - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
+                                message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
+                          terminationGracePeriodSeconds:
+                            description: "How long a pod may take to stop, seconds. Default: 30; 10 for a checkpoint's."
+                            type: integer
+                            format: int32
+                            minimum: 5
+                            maximum: 600
+                          imagePullPolicy:
+                            description: "When images are pulled. Default: IfNotPresent."
+                            type: string
+                            enum:
+                              - IfNotPresent
+                              - Always
+                              - Never
+                          volumes:
+                            description: "Volumes for `sidecars`. Default: none."
+                            type: array
+                            maxItems: 8
+                            items:
+                              type: object
+                              required:
+                                - name
+                              properties:
+                                name:
+                                  description: Name of the volume.
+                                  type: string
+                                  pattern: ^[a-z0-9]([a-z0-9-]*[a-z0-9])?$
+                                  maxLength: 55
+                                configMap:
+                                  description: Files from a ConfigMap.
+                                  type: object
+                                  required:
+                                    - name
+                                  properties:
+                                    name:
+                                      description: Name of the ConfigMap.
+                                      type: string
+                                      maxLength: 253
+                                      x-kubernetes-validations:
+                                        - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
+                                          message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
+                                emptyDir:
+                                  description: An empty folder that is deleted with the pod.
+                                  type: object
+                                  properties:
+                                    sizeLimit:
+                                      description: "Maximum size of the volume, such as 1Gi. Default: no limit."
+                                      x-kubernetes-int-or-string: true
+                                      anyOf:
+                                        - type: integer
+                                        - type: string
+                                      pattern: ^([0-9]{1,15}|[0-9]{1,6}(\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$
+                                      minimum: 0
+                                      maximum: 999999999999999
+                            x-kubernetes-list-type: map
+                            x-kubernetes-list-map-keys:
+                              - name
+                          sidecars:
+                            description: "Native sidecars, with the restrictions of the pods' own container. They see neither its files nor its processes. The devnet does not run them. Default: none."
+                            type: array
+                            maxItems: 4
+                            items:
+                              type: object
+                              required:
+                                - name
+                                - image
+                              properties:
+                                name:
+                                  description: Name of the container.
+                                  type: string
+                                  maxLength: 63
+                                  x-kubernetes-validations:
+                                    - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?$') && self != 'exporter'
+                                      message: "Must be lower-case letters, digits and dashes, and not exporter: that is the operator's."
+                                image:
+                                  description: Image of the container, from a repository that the installation allows.
+                                  type: string
+                                  maxLength: 512
+                                  x-kubernetes-validations:
+                                    - rule: self.matches('^[a-zA-Z0-9][a-zA-Z0-9._:/-]*(@sha256:[0-9a-f]{64})?$')
+                                      message: Must be an image reference such as registry.example.org/validator@sha256:… with a digest of 64 hexadecimal digits.
+                                command:
+                                  description: Command that replaces the image's entrypoint.
+                                  type: array
+                                  maxItems: 64
+                                  items:
+                                    type: string
+                                    maxLength: 1024
+                                  x-kubernetes-list-type: atomic
+                                args:
+                                  description: Arguments of the command.
+                                  type: array
+                                  maxItems: 64
+                                  items:
+                                    type: string
+                                    maxLength: 1024
+                                  x-kubernetes-list-type: atomic
+                                env:
+                                  description: Environment of the container.
+                                  type: array
+                                  maxItems: 32
+                                  items:
+                                    type: object
+                                    required:
+                                      - name
+                                    properties:
+                                      name:
+                                        description: Name of the variable.
+                                        type: string
+                                        maxLength: 128
+                                        x-kubernetes-validations:
+                                          - rule: self.matches('^[A-Za-z_][A-Za-z0-9_]*$')
+                                            message: "Must be the name of an environment variable: letters, digits and underscores."
+                                      value:
+                                        description: Value of the variable.
+                                        type: string
+                                        maxLength: 4096
+                                      valueFrom:
+                                        description: Where the value comes from, instead of `value`. Secrets are not allowed, because users who may edit a swarm need not be allowed to read them.
+                                        type: object
+                                        properties:
+                                          fieldRef:
+                                            description: A field of the pod.
+                                            type: object
+                                            required:
+                                              - fieldPath
+                                            properties:
+                                              fieldPath:
+                                                description: Path of the field, such as `spec.nodeName`.
+                                                type: string
+                                                maxLength: 512
+                                          configMapKeyRef:
+                                            description: A key of a ConfigMap.
+                                            type: object
+                                            required:
+                                              - name
+                                              - key
+                                            properties:
+                                              name:
+                                                description: Name of the ConfigMap.
+                                                type: string
+                                                maxLength: 253
+                                                x-kubernetes-validations:
+                                                  - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
+                                                    message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
+                                              key:
+                                                description: Key in the ConfigMap.
+                                                type: string
+                                                maxLength: 253
+                                  x-kubernetes-list-type: map
+                                  x-kubernetes-list-map-keys:
+                                    - name
+                                resources:
+                                  description: "Requests and limits. Default: it requests 10m and 32Mi."
+                                  type: object
+                                  properties:
+                                    requests:
+                                      description: Resources that the scheduler reserves.
+                                      type: object
+                                      properties:
+                                        cpu:
+                                          description: CPU cores, such as 500m or 2.
+                                          x-kubernetes-int-or-string: true
+                                          anyOf:
+                                            - type: integer
+                                            - type: string
+                                          pattern: ^([0-9]{1,15}|[0-9]{1,6}(\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$
+                                          minimum: 0
+                                          maximum: 999999999999999
+                                        memory:
+                                          description: Memory in bytes, such as 2Gi.
+                                          x-kubernetes-int-or-string: true
+                                          anyOf:
+                                            - type: integer
+                                            - type: string
+                                          pattern: ^([0-9]{1,15}|[0-9]{1,6}(\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$
+                                          minimum: 0
+                                          maximum: 999999999999999
+                                    limits:
+                                      description: "Resources that the container may not exceed. Default: no limit."
+                                      type: object
+                                      properties:
+                                        cpu:
+                                          description: CPU cores, such as 500m or 2.
+                                          x-kubernetes-int-or-string: true
+                                          anyOf:
+                                            - type: integer
+                                            - type: string
+                                          pattern: ^([0-9]{1,15}|[0-9]{1,6}(\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$
+                                          minimum: 0
+                                          maximum: 999999999999999
+                                        memory:
+                                          description: Memory in bytes, such as 2Gi.
+                                          x-kubernetes-int-or-string: true
+                                          anyOf:
+                                            - type: integer
+                                            - type: string
+                                          pattern: ^([0-9]{1,15}|[0-9]{1,6}(\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$
+                                          minimum: 0
+                                          maximum: 999999999999999
+                                volumeMounts:
+                                  description: Volumes that the container sees.
+                                  type: array
+                                  maxItems: 8
+                                  items:
+                                    type: object
+                                    required:
+                                      - name
+                                      - mountPath
+                                    properties:
+                                      name:
+                                        description: Name of one of `volumes`.
+                                        type: string
+                                        pattern: ^[a-z0-9]([a-z0-9-]*[a-z0-9])?$
+                                        maxLength: 55
+                                      mountPath:
+                                        description: Path of the volume in the container.
+                                        type: string
+                                        maxLength: 512
+                                        x-kubernetes-validations:
+                                          - rule: self.matches('^\\/[^:]*$')
+                                            message: Must be an absolute path.
+                                      readOnly:
+                                        description: "Whether the container can only read the volume. Default: false."
+                                        type: boolean
+                                  x-kubernetes-list-type: map
+                                  x-kubernetes-list-map-keys:
+                                    - mountPath
+                            x-kubernetes-list-type: map
+                            x-kubernetes-list-map-keys:
+                              - name
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - name
@@ -2031,109 +2990,409 @@ spec:
                         type: string
                         pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
                         maxLength: 253
-                      resources:
-                        description: Resource requests and limits of the agent and its prover.
+                      podTemplate:
+                        description: Pod of the agent and its prover.
                         type: object
                         properties:
-                          requests:
-                            description: Resources that the scheduler reserves.
+                          labels:
+                            description: Labels of the pods, which override those of `inheritedMetadata`.
                             type: object
-                            properties:
-                              cpu:
-                                description: CPU cores, such as 500m or 2.
-                                x-kubernetes-int-or-string: true
-                                anyOf:
-                                  - type: integer
-                                  - type: string
-                                pattern: ^([0-9]{1,15}|[0-9]{1,6}(\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$
-                                minimum: 0
-                                maximum: 999999999999999
-                              memory:
-                                description: Memory in bytes, such as 2Gi.
-                                x-kubernetes-int-or-string: true
-                                anyOf:
-                                  - type: integer
-                                  - type: string
-                                pattern: ^([0-9]{1,15}|[0-9]{1,6}(\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$
-                                minimum: 0
-                                maximum: 999999999999999
-                          limits:
-                            description: "Resources that the container may not exceed. Default: no limit."
-                            type: object
-                            properties:
-                              cpu:
-                                description: CPU cores, such as 500m or 2.
-                                x-kubernetes-int-or-string: true
-                                anyOf:
-                                  - type: integer
-                                  - type: string
-                                pattern: ^([0-9]{1,15}|[0-9]{1,6}(\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$
-                                minimum: 0
-                                maximum: 999999999999999
-                              memory:
-                                description: Memory in bytes, such as 2Gi.
-                                x-kubernetes-int-or-string: true
-                                anyOf:
-                                  - type: integer
-                                  - type: string
-                                pattern: ^([0-9]{1,15}|[0-9]{1,6}(\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$
-                                minimum: 0
-                                maximum: 999999999999999
-                      nodeSelector:
-                        description: Labels of the nodes on which these pods may run. If empty, any node.
-                        type: object
-                        maxProperties: 16
-                        additionalProperties:
-                          type: string
-                          maxLength: 63
-                          x-kubernetes-validations:
-                            - rule: self.matches('^([A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?)?$')
-                              message: "Must be the value of a label: at most 63 letters, digits, dots, dashes and underscores."
-                      affinity:
-                        description: Kubernetes Affinity of these pods.
-                        type: object
-                        x-kubernetes-preserve-unknown-fields: true
-                      tolerations:
-                        description: Taints that these pods tolerate.
-                        type: array
-                        maxItems: 16
-                        items:
-                          type: object
-                          properties:
-                            key:
-                              description: "Taint key. Default: every key."
-                              type: string
-                              maxLength: 317
-                              x-kubernetes-validations:
-                                - rule: self.matches('^([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?\\/)?[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$')
-                                  message: Must be the key of a label, such as topology.kubernetes.io/zone.
-                            operator:
-                              description: "How `value` is compared. Default: Equal."
-                              type: string
-                              enum:
-                                - Exists
-                                - Equal
-                            value:
-                              description: Taint value, for Equal.
+                            maxProperties: 32
+                            additionalProperties:
                               type: string
                               maxLength: 63
                               x-kubernetes-validations:
                                 - rule: self.matches('^([A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?)?$')
                                   message: "Must be the value of a label: at most 63 letters, digits, dots, dashes and underscores."
-                            effect:
-                              description: "Taint effect. Default: every effect."
+                          annotations:
+                            description: Annotations of the pods, of those that the installation allows.
+                            type: object
+                            maxProperties: 32
+                            additionalProperties:
                               type: string
-                              enum:
-                                - NoSchedule
-                                - PreferNoSchedule
-                                - NoExecute
-                            tolerationSeconds:
-                              description: "How long a pod may stay on a node tainted NoExecute, seconds. Default: forever."
-                              type: integer
-                              format: int32
-                              minimum: 0
-                              maximum: 86400
-                        x-kubernetes-list-type: atomic
+                              maxLength: 16384
+                          resources:
+                            description: "Requests and limits of the pods' own container. Default: requests as in docs/operations/sizing.md."
+                            type: object
+                            properties:
+                              requests:
+                                description: Resources that the scheduler reserves.
+                                type: object
+                                properties:
+                                  cpu:
+                                    description: CPU cores, such as 500m or 2.
+                                    x-kubernetes-int-or-string: true
+                                    anyOf:
+                                      - type: integer
+                                      - type: string
+                                    pattern: ^([0-9]{1,15}|[0-9]{1,6}(\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$
+                                    minimum: 0
+                                    maximum: 999999999999999
+                                  memory:
+                                    description: Memory in bytes, such as 2Gi.
+                                    x-kubernetes-int-or-string: true
+                                    anyOf:
+                                      - type: integer
+                                      - type: string
+                                    pattern: ^([0-9]{1,15}|[0-9]{1,6}(\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$
+                                    minimum: 0
+                                    maximum: 999999999999999
+                              limits:
+                                description: "Resources that the container may not exceed. Default: no limit."
+                                type: object
+                                properties:
+                                  cpu:
+                                    description: CPU cores, such as 500m or 2.
+                                    x-kubernetes-int-or-string: true
+                                    anyOf:
+                                      - type: integer
+                                      - type: string
+                                    pattern: ^([0-9]{1,15}|[0-9]{1,6}(\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$
+                                    minimum: 0
+                                    maximum: 999999999999999
+                                  memory:
+                                    description: Memory in bytes, such as 2Gi.
+                                    x-kubernetes-int-or-string: true
+                                    anyOf:
+                                      - type: integer
+                                      - type: string
+                                    pattern: ^([0-9]{1,15}|[0-9]{1,6}(\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$
+                                    minimum: 0
+                                    maximum: 999999999999999
+                          nodeSelector:
+                            description: Labels of the nodes on which the pods may run.
+                            type: object
+                            maxProperties: 16
+                            additionalProperties:
+                              type: string
+                              maxLength: 63
+                              x-kubernetes-validations:
+                                - rule: self.matches('^([A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?)?$')
+                                  message: "Must be the value of a label: at most 63 letters, digits, dots, dashes and underscores."
+                          affinity:
+                            description: Kubernetes Affinity of the pods.
+                            type: object
+                            x-kubernetes-preserve-unknown-fields: true
+                          tolerations:
+                            description: Taints that the pods tolerate.
+                            type: array
+                            maxItems: 16
+                            items:
+                              type: object
+                              properties:
+                                key:
+                                  description: "Taint key. Default: every key."
+                                  type: string
+                                  maxLength: 317
+                                  x-kubernetes-validations:
+                                    - rule: self.matches('^([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?\\/)?[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$')
+                                      message: Must be the key of a label, such as topology.kubernetes.io/zone.
+                                operator:
+                                  description: "How `value` is compared. Default: Equal."
+                                  type: string
+                                  enum:
+                                    - Exists
+                                    - Equal
+                                value:
+                                  description: Taint value, for Equal.
+                                  type: string
+                                  maxLength: 63
+                                  x-kubernetes-validations:
+                                    - rule: self.matches('^([A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?)?$')
+                                      message: "Must be the value of a label: at most 63 letters, digits, dots, dashes and underscores."
+                                effect:
+                                  description: "Taint effect. Default: every effect."
+                                  type: string
+                                  enum:
+                                    - NoSchedule
+                                    - PreferNoSchedule
+                                    - NoExecute
+                                tolerationSeconds:
+                                  description: "How long a pod may stay on a node tainted NoExecute, seconds. Default: forever."
+                                  type: integer
+                                  format: int32
+                                  minimum: 0
+                                  maximum: 86400
+                            x-kubernetes-list-type: atomic
+                          topologySpreadConstraints:
+                            description: How the pods are spread.
+                            type: array
+                            maxItems: 8
+                            items:
+                              type: object
+                              required:
+                                - topologyKey
+                              properties:
+                                topologyKey:
+                                  description: Node label by which the pods are spread.
+                                  type: string
+                                  maxLength: 317
+                                  x-kubernetes-validations:
+                                    - rule: self.matches('^([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?\\/)?[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$')
+                                      message: Must be the key of a label, such as topology.kubernetes.io/zone.
+                                maxSkew:
+                                  description: "By how many pods one value of the label may exceed another. Default: 1."
+                                  type: integer
+                                  format: int32
+                                  minimum: 1
+                                  maximum: 100
+                                whenUnsatisfiable:
+                                  description: "What happens to a pod that would exceed `maxSkew`. Default: ScheduleAnyway."
+                                  type: string
+                                  enum:
+                                    - ScheduleAnyway
+                                    - DoNotSchedule
+                                labelSelector:
+                                  description: "Which pods are counted. Default: those of the same component."
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                            x-kubernetes-list-type: map
+                            x-kubernetes-list-map-keys:
+                              - topologyKey
+                          priorityClassName:
+                            description: "PriorityClass of the pods. Default: none."
+                            type: string
+                            maxLength: 253
+                            x-kubernetes-validations:
+                              - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
+                                message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
+                          serviceAccountName:
+                            description: "ServiceAccount of the pods, not with `sidecars`. Its token is never mounted. Default: `default`."
+                            type: string
+                            maxLength: 253
+                            x-kubernetes-validations:
+                              - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
+                                message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
+                          terminationGracePeriodSeconds:
+                            description: "How long a pod may take to stop, seconds. Default: 30; 10 for a checkpoint's."
+                            type: integer
+                            format: int32
+                            minimum: 5
+                            maximum: 600
+                          imagePullPolicy:
+                            description: "When images are pulled. Default: IfNotPresent."
+                            type: string
+                            enum:
+                              - IfNotPresent
+                              - Always
+                              - Never
+                          volumes:
+                            description: "Volumes for `sidecars`. Default: none."
+                            type: array
+                            maxItems: 8
+                            items:
+                              type: object
+                              required:
+                                - name
+                              properties:
+                                name:
+                                  description: Name of the volume.
+                                  type: string
+                                  pattern: ^[a-z0-9]([a-z0-9-]*[a-z0-9])?$
+                                  maxLength: 55
+                                configMap:
+                                  description: Files from a ConfigMap.
+                                  type: object
+                                  required:
+                                    - name
+                                  properties:
+                                    name:
+                                      description: Name of the ConfigMap.
+                                      type: string
+                                      maxLength: 253
+                                      x-kubernetes-validations:
+                                        - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
+                                          message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
+                                emptyDir:
+                                  description: An empty folder that is deleted with the pod.
+                                  type: object
+                                  properties:
+                                    sizeLimit:
+                                      description: "Maximum size of the volume, such as 1Gi. Default: no limit."
+                                      x-kubernetes-int-or-string: true
+                                      anyOf:
+                                        - type: integer
+                                        - type: string
+                                      pattern: ^([0-9]{1,15}|[0-9]{1,6}(\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$
+                                      minimum: 0
+                                      maximum: 999999999999999
+                            x-kubernetes-list-type: map
+                            x-kubernetes-list-map-keys:
+                              - name
+                          sidecars:
+                            description: "Native sidecars, with the restrictions of the pods' own container. They see neither its files nor its processes. The devnet does not run them. Default: none."
+                            type: array
+                            maxItems: 4
+                            items:
+                              type: object
+                              required:
+                                - name
+                                - image
+                              properties:
+                                name:
+                                  description: Name of the container.
+                                  type: string
+                                  maxLength: 63
+                                  x-kubernetes-validations:
+                                    - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?$') && self != 'netting'
+                                      message: "Must be lower-case letters, digits and dashes, and not netting: that is the operator's."
+                                image:
+                                  description: Image of the container, from a repository that the installation allows.
+                                  type: string
+                                  maxLength: 512
+                                  x-kubernetes-validations:
+                                    - rule: self.matches('^[a-zA-Z0-9][a-zA-Z0-9._:/-]*(@sha256:[0-9a-f]{64})?$')
+                                      message: Must be an image reference such as registry.example.org/validator@sha256:… with a digest of 64 hexadecimal digits.
+                                command:
+                                  description: Command that replaces the image's entrypoint.
+                                  type: array
+                                  maxItems: 64
+                                  items:
+                                    type: string
+                                    maxLength: 1024
+                                  x-kubernetes-list-type: atomic
+                                args:
+                                  description: Arguments of the command.
+                                  type: array
+                                  maxItems: 64
+                                  items:
+                                    type: string
+                                    maxLength: 1024
+                                  x-kubernetes-list-type: atomic
+                                env:
+                                  description: Environment of the container.
+                                  type: array
+                                  maxItems: 32
+                                  items:
+                                    type: object
+                                    required:
+                                      - name
+                                    properties:
+                                      name:
+                                        description: Name of the variable.
+                                        type: string
+                                        maxLength: 128
+                                        x-kubernetes-validations:
+                                          - rule: self.matches('^[A-Za-z_][A-Za-z0-9_]*$')
+                                            message: "Must be the name of an environment variable: letters, digits and underscores."
+                                      value:
+                                        description: Value of the variable.
+                                        type: string
+                                        maxLength: 4096
+                                      valueFrom:
+                                        description: Where the value comes from, instead of `value`. Secrets are not allowed, because users who may edit a swarm need not be allowed to read them.
+                                        type: object
+                                        properties:
+                                          fieldRef:
+                                            description: A field of the pod.
+                                            type: object
+                                            required:
+                                              - fieldPath
+                                            properties:
+                                              fieldPath:
+                                                description: Path of the field, such as `spec.nodeName`.
+                                                type: string
+                                                maxLength: 512
+                                          configMapKeyRef:
+                                            description: A key of a ConfigMap.
+                                            type: object
+                                            required:
+                                              - name
+                                              - key
+                                            properties:
+                                              name:
+                                                description: Name of the ConfigMap.
+                                                type: string
+                                                maxLength: 253
+                                                x-kubernetes-validations:
+                                                  - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
+                                                    message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
+                                              key:
+                                                description: Key in the ConfigMap.
+                                                type: string
+                                                maxLength: 253
+                                  x-kubernetes-list-type: map
+                                  x-kubernetes-list-map-keys:
+                                    - name
+                                resources:
+                                  description: "Requests and limits. Default: it requests 10m and 32Mi."
+                                  type: object
+                                  properties:
+                                    requests:
+                                      description: Resources that the scheduler reserves.
+                                      type: object
+                                      properties:
+                                        cpu:
+                                          description: CPU cores, such as 500m or 2.
+                                          x-kubernetes-int-or-string: true
+                                          anyOf:
+                                            - type: integer
+                                            - type: string
+                                          pattern: ^([0-9]{1,15}|[0-9]{1,6}(\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$
+                                          minimum: 0
+                                          maximum: 999999999999999
+                                        memory:
+                                          description: Memory in bytes, such as 2Gi.
+                                          x-kubernetes-int-or-string: true
+                                          anyOf:
+                                            - type: integer
+                                            - type: string
+                                          pattern: ^([0-9]{1,15}|[0-9]{1,6}(\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$
+                                          minimum: 0
+                                          maximum: 999999999999999
+                                    limits:
+                                      description: "Resources that the container may not exceed. Default: no limit."
+                                      type: object
+                                      properties:
+                                        cpu:
+                                          description: CPU cores, such as 500m or 2.
+                                          x-kubernetes-int-or-string: true
+                                          anyOf:
+                                            - type: integer
+                                            - type: string
+                                          pattern: ^([0-9]{1,15}|[0-9]{1,6}(\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$
+                                          minimum: 0
+                                          maximum: 999999999999999
+                                        memory:
+                                          description: Memory in bytes, such as 2Gi.
+                                          x-kubernetes-int-or-string: true
+                                          anyOf:
+                                            - type: integer
+                                            - type: string
+                                          pattern: ^([0-9]{1,15}|[0-9]{1,6}(\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$
+                                          minimum: 0
+                                          maximum: 999999999999999
+                                volumeMounts:
+                                  description: Volumes that the container sees.
+                                  type: array
+                                  maxItems: 8
+                                  items:
+                                    type: object
+                                    required:
+                                      - name
+                                      - mountPath
+                                    properties:
+                                      name:
+                                        description: Name of one of `volumes`.
+                                        type: string
+                                        pattern: ^[a-z0-9]([a-z0-9-]*[a-z0-9])?$
+                                        maxLength: 55
+                                      mountPath:
+                                        description: Path of the volume in the container.
+                                        type: string
+                                        maxLength: 512
+                                        x-kubernetes-validations:
+                                          - rule: self.matches('^\\/[^:]*$')
+                                            message: Must be an absolute path.
+                                      readOnly:
+                                        description: "Whether the container can only read the volume. Default: false."
+                                        type: boolean
+                                  x-kubernetes-list-type: map
+                                  x-kubernetes-list-map-keys:
+                                    - mountPath
+                            x-kubernetes-list-type: map
+                            x-kubernetes-list-map-keys:
+                              - name
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - group
@@ -2235,64 +3494,13 @@ spec:
                         - Retain
                         - Delete
                       default: Retain
-                resources:
-                  description: Resource requests and limits of each validator.
-                  type: object
-                  default: {}
-                  properties:
-                    requests:
-                      description: Resources that the scheduler reserves.
-                      type: object
-                      default: {}
-                      properties:
-                        cpu:
-                          description: CPU cores, such as 500m or 2.
-                          x-kubernetes-int-or-string: true
-                          anyOf:
-                            - type: integer
-                            - type: string
-                          x-kubernetes-validations:
-                            - rule: string(self).matches('^([0-9]{1,15}|[0-9]{1,6}(\\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$')
-                              message: Must be a quantity such as 500m, 2 or 4Gi.
-                        memory:
-                          description: Memory in bytes, such as 2Gi.
-                          x-kubernetes-int-or-string: true
-                          anyOf:
-                            - type: integer
-                            - type: string
-                          x-kubernetes-validations:
-                            - rule: string(self).matches('^([0-9]{1,15}|[0-9]{1,6}(\\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$')
-                              message: Must be a quantity such as 500m, 2 or 4Gi.
-                    limits:
-                      description: "Resources that the container may not exceed. Default: no limit."
-                      type: object
-                      default: {}
-                      properties:
-                        cpu:
-                          description: CPU cores, such as 500m or 2.
-                          x-kubernetes-int-or-string: true
-                          anyOf:
-                            - type: integer
-                            - type: string
-                          x-kubernetes-validations:
-                            - rule: string(self).matches('^([0-9]{1,15}|[0-9]{1,6}(\\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$')
-                              message: Must be a quantity such as 500m, 2 or 4Gi.
-                        memory:
-                          description: Memory in bytes, such as 2Gi.
-                          x-kubernetes-int-or-string: true
-                          anyOf:
-                            - type: integer
-                            - type: string
-                          x-kubernetes-validations:
-                            - rule: string(self).matches('^([0-9]{1,15}|[0-9]{1,6}(\\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$')
-                              message: Must be a quantity such as 500m, 2 or 4Gi.
                 podTemplate:
-                  description: Additions to the validators' pods.
+                  description: Pods of the validators. Their placement adds to that of `regions` and `placement`.
                   type: object
                   default: {}
                   properties:
                     labels:
-                      description: Labels added to validators' pods. The operator's own labels take precedence.
+                      description: Labels of the pods, which override those of `inheritedMetadata`.
                       type: object
                       default: {}
                       maxProperties: 32
@@ -2303,100 +3511,123 @@ spec:
                           - rule: self.matches('^([A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?)?$')
                             message: "Must be the value of a label: at most 63 letters, digits, dots, dashes and underscores."
                     annotations:
-                      description: Annotations added to validators' pods, of those that the installation allows.
+                      description: Annotations of the pods, of those that the installation allows.
                       type: object
                       default: {}
                       maxProperties: 32
                       additionalProperties:
                         type: string
                         maxLength: 16384
-                    env:
-                      description: Environment of validators.
+                    resources:
+                      description: "Requests and limits of the pods' own container. Default: requests as in docs/operations/sizing.md."
+                      type: object
+                      default: {}
+                      properties:
+                        requests:
+                          description: Resources that the scheduler reserves.
+                          type: object
+                          default: {}
+                          properties:
+                            cpu:
+                              description: CPU cores, such as 500m or 2.
+                              x-kubernetes-int-or-string: true
+                              anyOf:
+                                - type: integer
+                                - type: string
+                              x-kubernetes-validations:
+                                - rule: string(self).matches('^([0-9]{1,15}|[0-9]{1,6}(\\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$')
+                                  message: Must be a quantity such as 500m, 2 or 4Gi.
+                            memory:
+                              description: Memory in bytes, such as 2Gi.
+                              x-kubernetes-int-or-string: true
+                              anyOf:
+                                - type: integer
+                                - type: string
+                              x-kubernetes-validations:
+                                - rule: string(self).matches('^([0-9]{1,15}|[0-9]{1,6}(\\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$')
+                                  message: Must be a quantity such as 500m, 2 or 4Gi.
+                        limits:
+                          description: "Resources that the container may not exceed. Default: no limit."
+                          type: object
+                          default: {}
+                          properties:
+                            cpu:
+                              description: CPU cores, such as 500m or 2.
+                              x-kubernetes-int-or-string: true
+                              anyOf:
+                                - type: integer
+                                - type: string
+                              x-kubernetes-validations:
+                                - rule: string(self).matches('^([0-9]{1,15}|[0-9]{1,6}(\\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$')
+                                  message: Must be a quantity such as 500m, 2 or 4Gi.
+                            memory:
+                              description: Memory in bytes, such as 2Gi.
+                              x-kubernetes-int-or-string: true
+                              anyOf:
+                                - type: integer
+                                - type: string
+                              x-kubernetes-validations:
+                                - rule: string(self).matches('^([0-9]{1,15}|[0-9]{1,6}(\\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$')
+                                  message: Must be a quantity such as 500m, 2 or 4Gi.
+                    nodeSelector:
+                      description: Labels of the nodes on which the pods may run.
+                      type: object
+                      default: {}
+                      maxProperties: 16
+                      additionalProperties:
+                        type: string
+                        maxLength: 63
+                        x-kubernetes-validations:
+                          - rule: self.matches('^([A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?)?$')
+                            message: "Must be the value of a label: at most 63 letters, digits, dots, dashes and underscores."
+                    affinity:
+                      description: Kubernetes Affinity of the pods.
+                      type: object
+                      x-kubernetes-preserve-unknown-fields: true
+                    tolerations:
+                      description: Taints that the pods tolerate.
                       type: array
                       default: []
-                      maxItems: 64
+                      maxItems: 16
                       items:
                         type: object
-                        required:
-                          - name
                         properties:
-                          name:
-                            description: Name of the variable. Names that begin with SWARM_, NODE_, LD_ and OTEL_ are reserved for the operator.
+                          key:
+                            description: "Taint key. Default: every key."
                             type: string
-                            maxLength: 128
+                            maxLength: 317
                             x-kubernetes-validations:
-                              - rule: self.matches('^[A-Za-z_][A-Za-z0-9_]*$')
-                                message: "Must be the name of an environment variable: letters, digits and underscores."
-                          value:
-                            description: Value of the variable.
+                              - rule: self.matches('^([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?\\/)?[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$')
+                                message: Must be the key of a label, such as topology.kubernetes.io/zone.
+                          operator:
+                            description: "How `value` is compared. Default: Equal."
                             type: string
-                            maxLength: 4096
-                          valueFrom:
-                            description: Where the value comes from, instead of `value`. Secrets are not allowed, because users who may edit a swarm need not be allowed to read them.
-                            type: object
-                            properties:
-                              fieldRef:
-                                description: A field of the pod.
-                                type: object
-                                required:
-                                  - fieldPath
-                                properties:
-                                  fieldPath:
-                                    description: Path of the field, such as `spec.nodeName`.
-                                    type: string
-                                    maxLength: 512
-                              configMapKeyRef:
-                                description: A key of a ConfigMap.
-                                type: object
-                                required:
-                                  - name
-                                  - key
-                                properties:
-                                  name:
-                                    description: Name of the ConfigMap.
-                                    type: string
-                                    maxLength: 253
-                                    x-kubernetes-validations:
-                                      - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
-                                        message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
-                                  key:
-                                    description: Key in the ConfigMap.
-                                    type: string
-                                    maxLength: 253
-                      x-kubernetes-list-type: map
-                      x-kubernetes-list-map-keys:
-                        - name
-                    serviceAccountName:
-                      description: "ServiceAccount of the pods, which must exist. Its token is never mounted. Default, and always for validators with `sidecars`: `default`."
-                      type: string
-                      maxLength: 253
-                      x-kubernetes-validations:
-                        - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
-                          message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
-                    priorityClassName:
-                      description: "PriorityClass of the pods. Default: none."
-                      type: string
-                      maxLength: 253
-                      x-kubernetes-validations:
-                        - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
-                          message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
-                    terminationGracePeriodSeconds:
-                      description: How long a validator may take to stop, seconds.
-                      type: integer
-                      default: 30
-                      format: int32
-                      minimum: 5
-                      maximum: 600
-                    imagePullPolicy:
-                      description: When the image is pulled.
-                      type: string
-                      enum:
-                        - IfNotPresent
-                        - Always
-                        - Never
-                      default: IfNotPresent
+                            enum:
+                              - Exists
+                              - Equal
+                          value:
+                            description: Taint value, for Equal.
+                            type: string
+                            maxLength: 63
+                            x-kubernetes-validations:
+                              - rule: self.matches('^([A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?)?$')
+                                message: "Must be the value of a label: at most 63 letters, digits, dots, dashes and underscores."
+                          effect:
+                            description: "Taint effect. Default: every effect."
+                            type: string
+                            enum:
+                              - NoSchedule
+                              - PreferNoSchedule
+                              - NoExecute
+                          tolerationSeconds:
+                            description: "How long a pod may stay on a node tainted NoExecute, seconds. Default: forever."
+                            type: integer
+                            format: int32
+                            minimum: 0
+                            maximum: 86400
+                      x-kubernetes-list-type: atomic
                     topologySpreadConstraints:
-                      description: "How validators are spread inside their regions, in addition to `placement`. Default: by `placement` alone."
+                      description: How the pods are spread.
                       type: array
                       maxItems: 8
                       items:
@@ -2424,12 +3655,40 @@ spec:
                               - ScheduleAnyway
                               - DoNotSchedule
                           labelSelector:
-                            description: "Which pods are counted. Default: those of the same kind."
+                            description: "Which pods are counted. Default: those of the same component."
                             type: object
                             x-kubernetes-preserve-unknown-fields: true
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - topologyKey
+                    priorityClassName:
+                      description: "PriorityClass of the pods. Default: none."
+                      type: string
+                      maxLength: 253
+                      x-kubernetes-validations:
+                        - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
+                          message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
+                    serviceAccountName:
+                      description: "ServiceAccount of the pods, not with `sidecars`. Its token is never mounted. Default: `default`."
+                      type: string
+                      maxLength: 253
+                      x-kubernetes-validations:
+                        - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
+                          message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
+                    terminationGracePeriodSeconds:
+                      description: "How long a pod may take to stop, seconds. Default: 30; 10 for a checkpoint's."
+                      type: integer
+                      format: int32
+                      minimum: 5
+                      maximum: 600
+                    imagePullPolicy:
+                      description: When images are pulled.
+                      type: string
+                      enum:
+                        - IfNotPresent
+                        - Always
+                        - Never
+                      default: IfNotPresent
                     volumes:
                       description: "Volumes for `sidecars`. Default: none."
                       type: array
@@ -2442,10 +3701,8 @@ spec:
                           name:
                             description: Name of the volume.
                             type: string
-                            maxLength: 63
-                            x-kubernetes-validations:
-                              - rule: self.matches('^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$') && !(self in ['data', 'config', 'tls'])
-                                message: "Must be lower-case letters, digits and dashes, and not data, config, tls: those are the operator's."
+                            pattern: ^[a-z0-9]([a-z0-9-]*[a-z0-9])?$
+                            maxLength: 55
                           configMap:
                             description: Files from a ConfigMap.
                             type: object
@@ -2476,7 +3733,7 @@ spec:
                       x-kubernetes-list-map-keys:
                         - name
                     sidecars:
-                      description: "Containers that run beside each validator, with the same restrictions. They see neither its files nor its processes. The devnet does not run them. Default: none."
+                      description: "Native sidecars, with the restrictions of the pods' own container. They see neither its files nor its processes. The devnet does not run them. Default: none."
                       type: array
                       maxItems: 4
                       items:
@@ -2490,8 +3747,8 @@ spec:
                             type: string
                             maxLength: 63
                             x-kubernetes-validations:
-                              - rule: self.matches('^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$') && !(self in ['validator'])
-                                message: "Must be lower-case letters, digits and dashes, and not validator: those are the operator's."
+                              - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?$') && self != 'validator'
+                                message: "Must be lower-case letters, digits and dashes, and not validator: that is the operator's."
                           image:
                             description: Image of the container, from a repository that the installation allows.
                             type: string
@@ -2525,7 +3782,7 @@ spec:
                                 - name
                               properties:
                                 name:
-                                  description: Name of the variable. Names that begin with SWARM_, NODE_, LD_ and OTEL_ are reserved for the operator.
+                                  description: Name of the variable.
                                   type: string
                                   maxLength: 128
                                   x-kubernetes-validations:
@@ -2571,7 +3828,7 @@ spec:
                             x-kubernetes-list-map-keys:
                               - name
                           resources:
-                            description: Resource requests and limits of the container.
+                            description: "Requests and limits. Default: it requests 10m and 32Mi."
                             type: object
                             properties:
                               requests:
@@ -2631,10 +3888,8 @@ spec:
                                 name:
                                   description: Name of one of `volumes`.
                                   type: string
-                                  maxLength: 63
-                                  x-kubernetes-validations:
-                                    - rule: self.matches('^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$') && !(self in ['data', 'config', 'tls'])
-                                      message: "Must be lower-case letters, digits and dashes, and not data, config, tls: those are the operator's."
+                                  pattern: ^[a-z0-9]([a-z0-9-]*[a-z0-9])?$
+                                  maxLength: 55
                                 mountPath:
                                   description: Path of the volume in the container.
                                   type: string
@@ -2651,6 +3906,86 @@ spec:
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - name
+                    env:
+                      description: Environment of validators. Names that begin with SWARM_, NODE_, LD_ and OTEL_ are reserved.
+                      type: array
+                      default: []
+                      maxItems: 64
+                      items:
+                        type: object
+                        required:
+                          - name
+                        properties:
+                          name:
+                            description: Name of the variable.
+                            type: string
+                            maxLength: 128
+                            x-kubernetes-validations:
+                              - rule: self.matches('^[A-Za-z_][A-Za-z0-9_]*$')
+                                message: "Must be the name of an environment variable: letters, digits and underscores."
+                          value:
+                            description: Value of the variable.
+                            type: string
+                            maxLength: 4096
+                          valueFrom:
+                            description: Where the value comes from, instead of `value`. Secrets are not allowed, because users who may edit a swarm need not be allowed to read them.
+                            type: object
+                            properties:
+                              fieldRef:
+                                description: A field of the pod.
+                                type: object
+                                required:
+                                  - fieldPath
+                                properties:
+                                  fieldPath:
+                                    description: Path of the field, such as `spec.nodeName`.
+                                    type: string
+                                    maxLength: 512
+                              configMapKeyRef:
+                                description: A key of a ConfigMap.
+                                type: object
+                                required:
+                                  - name
+                                  - key
+                                properties:
+                                  name:
+                                    description: Name of the ConfigMap.
+                                    type: string
+                                    maxLength: 253
+                                    x-kubernetes-validations:
+                                      - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
+                                        message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
+                                  key:
+                                    description: Key in the ConfigMap.
+                                    type: string
+                                    maxLength: 253
+                      x-kubernetes-list-type: map
+                      x-kubernetes-list-map-keys:
+                        - name
+                inheritedMetadata:
+                  description: Labels and annotations of all objects that the operator makes for the swarm, pods included.
+                  type: object
+                  default: {}
+                  properties:
+                    labels:
+                      description: Labels of every object. The operator's own cannot be overridden.
+                      type: object
+                      default: {}
+                      maxProperties: 32
+                      additionalProperties:
+                        type: string
+                        maxLength: 63
+                        x-kubernetes-validations:
+                          - rule: self.matches('^([A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?)?$')
+                            message: "Must be the value of a label: at most 63 letters, digits, dots, dashes and underscores."
+                    annotations:
+                      description: Annotations of every object, of those that the installation allows.
+                      type: object
+                      default: {}
+                      maxProperties: 32
+                      additionalProperties:
+                        type: string
+                        maxLength: 16384
                 imagePullSecrets:
                   description: Secrets with which the image is pulled.
                   type: array
@@ -3135,156 +4470,418 @@ spec:
                                           x-kubernetes-list-type: atomic
                                     x-kubernetes-list-type: atomic
                           x-kubernetes-list-type: atomic
-                    resources:
-                      description: Resource requests and limits of each gateway.
+                    podTemplate:
+                      description: Pods of the gateways. By default they are spread over zones and nodes, where possible. With webhooks their account is `<swarm>-webhooks`, and they take no sidecars.
                       type: object
                       default: {}
                       properties:
-                        requests:
-                          description: Resources that the scheduler reserves.
+                        labels:
+                          description: Labels of the pods, which override those of `inheritedMetadata`.
                           type: object
                           default: {}
-                          properties:
-                            cpu:
-                              description: CPU cores, such as 500m or 2.
-                              x-kubernetes-int-or-string: true
-                              anyOf:
-                                - type: integer
-                                - type: string
-                              x-kubernetes-validations:
-                                - rule: string(self).matches('^([0-9]{1,15}|[0-9]{1,6}(\\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$')
-                                  message: Must be a quantity such as 500m, 2 or 4Gi.
-                            memory:
-                              description: Memory in bytes, such as 2Gi.
-                              x-kubernetes-int-or-string: true
-                              anyOf:
-                                - type: integer
-                                - type: string
-                              x-kubernetes-validations:
-                                - rule: string(self).matches('^([0-9]{1,15}|[0-9]{1,6}(\\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$')
-                                  message: Must be a quantity such as 500m, 2 or 4Gi.
-                        limits:
-                          description: "Resources that the container may not exceed. Default: no limit."
-                          type: object
-                          default: {}
-                          properties:
-                            cpu:
-                              description: CPU cores, such as 500m or 2.
-                              x-kubernetes-int-or-string: true
-                              anyOf:
-                                - type: integer
-                                - type: string
-                              x-kubernetes-validations:
-                                - rule: string(self).matches('^([0-9]{1,15}|[0-9]{1,6}(\\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$')
-                                  message: Must be a quantity such as 500m, 2 or 4Gi.
-                            memory:
-                              description: Memory in bytes, such as 2Gi.
-                              x-kubernetes-int-or-string: true
-                              anyOf:
-                                - type: integer
-                                - type: string
-                              x-kubernetes-validations:
-                                - rule: string(self).matches('^([0-9]{1,15}|[0-9]{1,6}(\\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$')
-                                  message: Must be a quantity such as 500m, 2 or 4Gi.
-                    serviceAccountName:
-                      description: "ServiceAccount of the gateways, such as one that may sign with AWS KMS. Its token is never mounted. With webhooks, `<swarm>-webhooks` is used instead. Default: `podTemplate.serviceAccountName`."
-                      type: string
-                      maxLength: 253
-                      x-kubernetes-validations:
-                        - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
-                          message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
-                    nodeSelector:
-                      description: Labels of the nodes on which these pods may run. If empty, any node.
-                      type: object
-                      default: {}
-                      maxProperties: 16
-                      additionalProperties:
-                        type: string
-                        maxLength: 63
-                        x-kubernetes-validations:
-                          - rule: self.matches('^([A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?)?$')
-                            message: "Must be the value of a label: at most 63 letters, digits, dots, dashes and underscores."
-                    affinity:
-                      description: Kubernetes Affinity of these pods.
-                      type: object
-                      x-kubernetes-preserve-unknown-fields: true
-                    tolerations:
-                      description: Taints that these pods tolerate.
-                      type: array
-                      default: []
-                      maxItems: 16
-                      items:
-                        type: object
-                        properties:
-                          key:
-                            description: "Taint key. Default: every key."
-                            type: string
-                            maxLength: 317
-                            x-kubernetes-validations:
-                              - rule: self.matches('^([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?\\/)?[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$')
-                                message: Must be the key of a label, such as topology.kubernetes.io/zone.
-                          operator:
-                            description: "How `value` is compared. Default: Equal."
-                            type: string
-                            enum:
-                              - Exists
-                              - Equal
-                          value:
-                            description: Taint value, for Equal.
+                          maxProperties: 32
+                          additionalProperties:
                             type: string
                             maxLength: 63
                             x-kubernetes-validations:
                               - rule: self.matches('^([A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?)?$')
                                 message: "Must be the value of a label: at most 63 letters, digits, dots, dashes and underscores."
-                          effect:
-                            description: "Taint effect. Default: every effect."
+                        annotations:
+                          description: Annotations of the pods, of those that the installation allows.
+                          type: object
+                          default: {}
+                          maxProperties: 32
+                          additionalProperties:
                             type: string
-                            enum:
-                              - NoSchedule
-                              - PreferNoSchedule
-                              - NoExecute
-                          tolerationSeconds:
-                            description: "How long a pod may stay on a node tainted NoExecute, seconds. Default: forever."
-                            type: integer
-                            format: int32
-                            minimum: 0
-                            maximum: 86400
-                      x-kubernetes-list-type: atomic
-                    topologySpreadConstraints:
-                      description: "How gateways are spread. Default: over zones and nodes, where possible."
-                      type: array
-                      maxItems: 8
-                      items:
-                        type: object
-                        required:
-                          - topologyKey
-                        properties:
-                          topologyKey:
-                            description: Node label by which the pods are spread.
+                            maxLength: 16384
+                        resources:
+                          description: "Requests and limits of the pods' own container. Default: requests as in docs/operations/sizing.md."
+                          type: object
+                          default: {}
+                          properties:
+                            requests:
+                              description: Resources that the scheduler reserves.
+                              type: object
+                              default: {}
+                              properties:
+                                cpu:
+                                  description: CPU cores, such as 500m or 2.
+                                  x-kubernetes-int-or-string: true
+                                  anyOf:
+                                    - type: integer
+                                    - type: string
+                                  x-kubernetes-validations:
+                                    - rule: string(self).matches('^([0-9]{1,15}|[0-9]{1,6}(\\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$')
+                                      message: Must be a quantity such as 500m, 2 or 4Gi.
+                                memory:
+                                  description: Memory in bytes, such as 2Gi.
+                                  x-kubernetes-int-or-string: true
+                                  anyOf:
+                                    - type: integer
+                                    - type: string
+                                  x-kubernetes-validations:
+                                    - rule: string(self).matches('^([0-9]{1,15}|[0-9]{1,6}(\\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$')
+                                      message: Must be a quantity such as 500m, 2 or 4Gi.
+                            limits:
+                              description: "Resources that the container may not exceed. Default: no limit."
+                              type: object
+                              default: {}
+                              properties:
+                                cpu:
+                                  description: CPU cores, such as 500m or 2.
+                                  x-kubernetes-int-or-string: true
+                                  anyOf:
+                                    - type: integer
+                                    - type: string
+                                  x-kubernetes-validations:
+                                    - rule: string(self).matches('^([0-9]{1,15}|[0-9]{1,6}(\\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$')
+                                      message: Must be a quantity such as 500m, 2 or 4Gi.
+                                memory:
+                                  description: Memory in bytes, such as 2Gi.
+                                  x-kubernetes-int-or-string: true
+                                  anyOf:
+                                    - type: integer
+                                    - type: string
+                                  x-kubernetes-validations:
+                                    - rule: string(self).matches('^([0-9]{1,15}|[0-9]{1,6}(\\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$')
+                                      message: Must be a quantity such as 500m, 2 or 4Gi.
+                        nodeSelector:
+                          description: Labels of the nodes on which the pods may run.
+                          type: object
+                          default: {}
+                          maxProperties: 16
+                          additionalProperties:
                             type: string
-                            maxLength: 317
+                            maxLength: 63
                             x-kubernetes-validations:
-                              - rule: self.matches('^([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?\\/)?[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$')
-                                message: Must be the key of a label, such as topology.kubernetes.io/zone.
-                          maxSkew:
-                            description: "By how many pods one value of the label may exceed another. Default: 1."
-                            type: integer
-                            format: int32
-                            minimum: 1
-                            maximum: 100
-                          whenUnsatisfiable:
-                            description: "What happens to a pod that would exceed `maxSkew`. Default: ScheduleAnyway."
-                            type: string
-                            enum:
-                              - ScheduleAnyway
-                              - DoNotSchedule
-                          labelSelector:
-                            description: "Which pods are counted. Default: those of the same kind."
+                              - rule: self.matches('^([A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?)?$')
+                                message: "Must be the value of a label: at most 63 letters, digits, dots, dashes and underscores."
+                        affinity:
+                          description: Kubernetes Affinity of the pods.
+                          type: object
+                          x-kubernetes-preserve-unknown-fields: true
+                        tolerations:
+                          description: Taints that the pods tolerate.
+                          type: array
+                          default: []
+                          maxItems: 16
+                          items:
                             type: object
-                            x-kubernetes-preserve-unknown-fields: true
-                      x-kubernetes-list-type: map
-                      x-kubernetes-list-map-keys:
-                        - topologyKey
+                            properties:
+                              key:
+                                description: "Taint key. Default: every key."
+                                type: string
+                                maxLength: 317
+                                x-kubernetes-validations:
+                                  - rule: self.matches('^([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?\\/)?[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$')
+                                    message: Must be the key of a label, such as topology.kubernetes.io/zone.
+                              operator:
+                                description: "How `value` is compared. Default: Equal."
+                                type: string
+                                enum:
+                                  - Exists
+                                  - Equal
+                              value:
+                                description: Taint value, for Equal.
+                                type: string
+                                maxLength: 63
+                                x-kubernetes-validations:
+                                  - rule: self.matches('^([A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?)?$')
+                                    message: "Must be the value of a label: at most 63 letters, digits, dots, dashes and underscores."
+                              effect:
+                                description: "Taint effect. Default: every effect."
+                                type: string
+                                enum:
+                                  - NoSchedule
+                                  - PreferNoSchedule
+                                  - NoExecute
+                              tolerationSeconds:
+                                description: "How long a pod may stay on a node tainted NoExecute, seconds. Default: forever."
+                                type: integer
+                                format: int32
+                                minimum: 0
+                                maximum: 86400
+                          x-kubernetes-list-type: atomic
+                        topologySpreadConstraints:
+                          description: How the pods are spread.
+                          type: array
+                          maxItems: 8
+                          items:
+                            type: object
+                            required:
+                              - topologyKey
+                            properties:
+                              topologyKey:
+                                description: Node label by which the pods are spread.
+                                type: string
+                                maxLength: 317
+                                x-kubernetes-validations:
+                                  - rule: self.matches('^([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?\\/)?[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$')
+                                    message: Must be the key of a label, such as topology.kubernetes.io/zone.
+                              maxSkew:
+                                description: "By how many pods one value of the label may exceed another. Default: 1."
+                                type: integer
+                                format: int32
+                                minimum: 1
+                                maximum: 100
+                              whenUnsatisfiable:
+                                description: "What happens to a pod that would exceed `maxSkew`. Default: ScheduleAnyway."
+                                type: string
+                                enum:
+                                  - ScheduleAnyway
+                                  - DoNotSchedule
+                              labelSelector:
+                                description: "Which pods are counted. Default: those of the same component."
+                                type: object
+                                x-kubernetes-preserve-unknown-fields: true
+                          x-kubernetes-list-type: map
+                          x-kubernetes-list-map-keys:
+                            - topologyKey
+                        priorityClassName:
+                          description: "PriorityClass of the pods. Default: none."
+                          type: string
+                          maxLength: 253
+                          x-kubernetes-validations:
+                            - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
+                              message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
+                        serviceAccountName:
+                          description: "ServiceAccount of the pods, not with `sidecars`. Its token is never mounted. Default: `default`."
+                          type: string
+                          maxLength: 253
+                          x-kubernetes-validations:
+                            - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
+                              message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
+                        terminationGracePeriodSeconds:
+                          description: "How long a pod may take to stop, seconds. Default: 30; 10 for a checkpoint's."
+                          type: integer
+                          format: int32
+                          minimum: 5
+                          maximum: 600
+                        imagePullPolicy:
+                          description: When images are pulled.
+                          type: string
+                          enum:
+                            - IfNotPresent
+                            - Always
+                            - Never
+                          default: IfNotPresent
+                        volumes:
+                          description: "Volumes for `sidecars`. Default: none."
+                          type: array
+                          maxItems: 8
+                          items:
+                            type: object
+                            required:
+                              - name
+                            properties:
+                              name:
+                                description: Name of the volume.
+                                type: string
+                                pattern: ^[a-z0-9]([a-z0-9-]*[a-z0-9])?$
+                                maxLength: 55
+                              configMap:
+                                description: Files from a ConfigMap.
+                                type: object
+                                required:
+                                  - name
+                                properties:
+                                  name:
+                                    description: Name of the ConfigMap.
+                                    type: string
+                                    maxLength: 253
+                                    x-kubernetes-validations:
+                                      - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
+                                        message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
+                              emptyDir:
+                                description: An empty folder that is deleted with the pod.
+                                type: object
+                                properties:
+                                  sizeLimit:
+                                    description: "Maximum size of the volume, such as 1Gi. Default: no limit."
+                                    x-kubernetes-int-or-string: true
+                                    anyOf:
+                                      - type: integer
+                                      - type: string
+                                    pattern: ^([0-9]{1,15}|[0-9]{1,6}(\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$
+                                    minimum: 0
+                                    maximum: 999999999999999
+                          x-kubernetes-list-type: map
+                          x-kubernetes-list-map-keys:
+                            - name
+                        sidecars:
+                          description: "Native sidecars, with the restrictions of the pods' own container. They see neither its files nor its processes. The devnet does not run them. Default: none."
+                          type: array
+                          maxItems: 4
+                          items:
+                            type: object
+                            required:
+                              - name
+                              - image
+                            properties:
+                              name:
+                                description: Name of the container.
+                                type: string
+                                maxLength: 63
+                                x-kubernetes-validations:
+                                  - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?$') && self != 'gateway'
+                                    message: "Must be lower-case letters, digits and dashes, and not gateway: that is the operator's."
+                              image:
+                                description: Image of the container, from a repository that the installation allows.
+                                type: string
+                                maxLength: 512
+                                x-kubernetes-validations:
+                                  - rule: self.matches('^[a-zA-Z0-9][a-zA-Z0-9._:/-]*(@sha256:[0-9a-f]{64})?$')
+                                    message: Must be an image reference such as registry.example.org/validator@sha256:… with a digest of 64 hexadecimal digits.
+                              command:
+                                description: Command that replaces the image's entrypoint.
+                                type: array
+                                maxItems: 64
+                                items:
+                                  type: string
+                                  maxLength: 1024
+                                x-kubernetes-list-type: atomic
+                              args:
+                                description: Arguments of the command.
+                                type: array
+                                maxItems: 64
+                                items:
+                                  type: string
+                                  maxLength: 1024
+                                x-kubernetes-list-type: atomic
+                              env:
+                                description: Environment of the container.
+                                type: array
+                                maxItems: 32
+                                items:
+                                  type: object
+                                  required:
+                                    - name
+                                  properties:
+                                    name:
+                                      description: Name of the variable.
+                                      type: string
+                                      maxLength: 128
+                                      x-kubernetes-validations:
+                                        - rule: self.matches('^[A-Za-z_][A-Za-z0-9_]*$')
+                                          message: "Must be the name of an environment variable: letters, digits and underscores."
+                                    value:
+                                      description: Value of the variable.
+                                      type: string
+                                      maxLength: 4096
+                                    valueFrom:
+                                      description: Where the value comes from, instead of `value`. Secrets are not allowed, because users who may edit a swarm need not be allowed to read them.
+                                      type: object
+                                      properties:
+                                        fieldRef:
+                                          description: A field of the pod.
+                                          type: object
+                                          required:
+                                            - fieldPath
+                                          properties:
+                                            fieldPath:
+                                              description: Path of the field, such as `spec.nodeName`.
+                                              type: string
+                                              maxLength: 512
+                                        configMapKeyRef:
+                                          description: A key of a ConfigMap.
+                                          type: object
+                                          required:
+                                            - name
+                                            - key
+                                          properties:
+                                            name:
+                                              description: Name of the ConfigMap.
+                                              type: string
+                                              maxLength: 253
+                                              x-kubernetes-validations:
+                                                - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
+                                                  message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
+                                            key:
+                                              description: Key in the ConfigMap.
+                                              type: string
+                                              maxLength: 253
+                                x-kubernetes-list-type: map
+                                x-kubernetes-list-map-keys:
+                                  - name
+                              resources:
+                                description: "Requests and limits. Default: it requests 10m and 32Mi."
+                                type: object
+                                properties:
+                                  requests:
+                                    description: Resources that the scheduler reserves.
+                                    type: object
+                                    properties:
+                                      cpu:
+                                        description: CPU cores, such as 500m or 2.
+                                        x-kubernetes-int-or-string: true
+                                        anyOf:
+                                          - type: integer
+                                          - type: string
+                                        pattern: ^([0-9]{1,15}|[0-9]{1,6}(\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$
+                                        minimum: 0
+                                        maximum: 999999999999999
+                                      memory:
+                                        description: Memory in bytes, such as 2Gi.
+                                        x-kubernetes-int-or-string: true
+                                        anyOf:
+                                          - type: integer
+                                          - type: string
+                                        pattern: ^([0-9]{1,15}|[0-9]{1,6}(\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$
+                                        minimum: 0
+                                        maximum: 999999999999999
+                                  limits:
+                                    description: "Resources that the container may not exceed. Default: no limit."
+                                    type: object
+                                    properties:
+                                      cpu:
+                                        description: CPU cores, such as 500m or 2.
+                                        x-kubernetes-int-or-string: true
+                                        anyOf:
+                                          - type: integer
+                                          - type: string
+                                        pattern: ^([0-9]{1,15}|[0-9]{1,6}(\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$
+                                        minimum: 0
+                                        maximum: 999999999999999
+                                      memory:
+                                        description: Memory in bytes, such as 2Gi.
+                                        x-kubernetes-int-or-string: true
+                                        anyOf:
+                                          - type: integer
+                                          - type: string
+                                        pattern: ^([0-9]{1,15}|[0-9]{1,6}(\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$
+                                        minimum: 0
+                                        maximum: 999999999999999
+                              volumeMounts:
+                                description: Volumes that the container sees.
+                                type: array
+                                maxItems: 8
+                                items:
+                                  type: object
+                                  required:
+                                    - name
+                                    - mountPath
+                                  properties:
+                                    name:
+                                      description: Name of one of `volumes`.
+                                      type: string
+                                      pattern: ^[a-z0-9]([a-z0-9-]*[a-z0-9])?$
+                                      maxLength: 55
+                                    mountPath:
+                                      description: Path of the volume in the container.
+                                      type: string
+                                      maxLength: 512
+                                      x-kubernetes-validations:
+                                        - rule: self.matches('^\\/[^:]*$')
+                                          message: Must be an absolute path.
+                                    readOnly:
+                                      description: "Whether the container can only read the volume. Default: false."
+                                      type: boolean
+                                x-kubernetes-list-type: map
+                                x-kubernetes-list-map-keys:
+                                  - mountPath
+                          x-kubernetes-list-type: map
+                          x-kubernetes-list-map-keys:
+                            - name
                     tls:
                       description: "Certificate that gateways present to clients. Default: one from `spec.tls`."
                       type: object
@@ -3633,22 +5230,6 @@ spec:
                 - rule: "!has(self.restoreFrom) || !has(self.restoreFrom.s3) || has(self.restoreFrom.s3.endpoint) || self.restoreFrom.s3.region != ''"
                   message: The store has no address. Set region for AWS, or endpoint for another store.
                   fieldPath: .restoreFrom.s3
-                - rule: "!has(self.resources.requests.cpu) || !has(self.resources.limits.cpu) || !isQuantity(string(self.resources.requests.cpu)) || !isQuantity(string(self.resources.limits.cpu)) || quantity(string(self.resources.requests.cpu)).compareTo(quantity(string(self.resources.limits.cpu))) <= 0"
-                  message: The request is above the limit. Lower it, or raise resources.limits.cpu.
-                  messageExpression: "'A request of %s is above the limit of %s. Lower it, or raise resources.limits.cpu.'.format([string(self.resources.requests.cpu), string(self.resources.limits.cpu)])"
-                  fieldPath: .resources.requests.cpu
-                - rule: "!has(self.resources.requests.memory) || !has(self.resources.limits.memory) || !isQuantity(string(self.resources.requests.memory)) || !isQuantity(string(self.resources.limits.memory)) || quantity(string(self.resources.requests.memory)).compareTo(quantity(string(self.resources.limits.memory))) <= 0"
-                  message: The request is above the limit. Lower it, or raise resources.limits.memory.
-                  messageExpression: "'A request of %s is above the limit of %s. Lower it, or raise resources.limits.memory.'.format([string(self.resources.requests.memory), string(self.resources.limits.memory)])"
-                  fieldPath: .resources.requests.memory
-                - rule: "!has(self.gateway.resources.requests.cpu) || !has(self.gateway.resources.limits.cpu) || !isQuantity(string(self.gateway.resources.requests.cpu)) || !isQuantity(string(self.gateway.resources.limits.cpu)) || quantity(string(self.gateway.resources.requests.cpu)).compareTo(quantity(string(self.gateway.resources.limits.cpu))) <= 0"
-                  message: The request is above the limit. Lower it, or raise gateway.resources.limits.cpu.
-                  messageExpression: "'A request of %s is above the limit of %s. Lower it, or raise gateway.resources.limits.cpu.'.format([string(self.gateway.resources.requests.cpu), string(self.gateway.resources.limits.cpu)])"
-                  fieldPath: .gateway.resources.requests.cpu
-                - rule: "!has(self.gateway.resources.requests.memory) || !has(self.gateway.resources.limits.memory) || !isQuantity(string(self.gateway.resources.requests.memory)) || !isQuantity(string(self.gateway.resources.limits.memory)) || quantity(string(self.gateway.resources.requests.memory)).compareTo(quantity(string(self.gateway.resources.limits.memory))) <= 0"
-                  message: The request is above the limit. Lower it, or raise gateway.resources.limits.memory.
-                  messageExpression: "'A request of %s is above the limit of %s. Lower it, or raise gateway.resources.limits.memory.'.format([string(self.gateway.resources.requests.memory), string(self.gateway.resources.limits.memory)])"
-                  fieldPath: .gateway.resources.requests.memory
                 - rule: "!(self.exposure.port in [7101, 7102])"
                   message: Validators use the ports 7101 and 7102 for requests and metrics. Use another port.
                   fieldPath: .exposure.port
@@ -3661,30 +5242,107 @@ spec:
                 - rule: self.regions.all(r, !has(r.tolerations) || r.tolerations.all(t, !has(t.tolerationSeconds) || (has(t.effect) && t.effect == 'NoExecute')))
                   message: tolerationSeconds needs the effect NoExecute. Set this effect, or remove tolerationSeconds.
                   fieldPath: .regions
-                - rule: "self.gateway.tolerations.all(t, has(t.operator) && t.operator == 'Exists' ? !has(t.value) : has(t.key))"
+                - rule: "!has(self.podTemplate.resources.requests.cpu) || !has(self.podTemplate.resources.limits.cpu) || !isQuantity(string(self.podTemplate.resources.requests.cpu)) || !isQuantity(string(self.podTemplate.resources.limits.cpu)) || quantity(string(self.podTemplate.resources.requests.cpu)).compareTo(quantity(string(self.podTemplate.resources.limits.cpu))) <= 0"
+                  message: The request is above the limit. Lower it, or raise podTemplate.resources.limits.cpu.
+                  messageExpression: "'A request of %s is above the limit of %s. Lower it, or raise podTemplate.resources.limits.cpu.'.format([string(self.podTemplate.resources.requests.cpu), string(self.podTemplate.resources.limits.cpu)])"
+                  fieldPath: .podTemplate.resources.requests.cpu
+                - rule: "!has(self.podTemplate.resources.requests.memory) || !has(self.podTemplate.resources.limits.memory) || !isQuantity(string(self.podTemplate.resources.requests.memory)) || !isQuantity(string(self.podTemplate.resources.limits.memory)) || quantity(string(self.podTemplate.resources.requests.memory)).compareTo(quantity(string(self.podTemplate.resources.limits.memory))) <= 0"
+                  message: The request is above the limit. Lower it, or raise podTemplate.resources.limits.memory.
+                  messageExpression: "'A request of %s is above the limit of %s. Lower it, or raise podTemplate.resources.limits.memory.'.format([string(self.podTemplate.resources.requests.memory), string(self.podTemplate.resources.limits.memory)])"
+                  fieldPath: .podTemplate.resources.requests.memory
+                - rule: "self.podTemplate.tolerations.all(t, has(t.operator) && t.operator == 'Exists' ? !has(t.value) : has(t.key))"
                   message: A toleration with Exists takes no value, and one with Equal needs a key. Remove the value or add a key.
-                  fieldPath: .gateway.tolerations
-                - rule: self.gateway.tolerations.all(t, !has(t.tolerationSeconds) || (has(t.effect) && t.effect == 'NoExecute'))
+                  fieldPath: .podTemplate.tolerations
+                - rule: self.podTemplate.tolerations.all(t, !has(t.tolerationSeconds) || (has(t.effect) && t.effect == 'NoExecute'))
                   message: tolerationSeconds needs the effect NoExecute. Set this effect, or remove tolerationSeconds.
-                  fieldPath: .gateway.tolerations
-                - rule: "!has(self.checkpoints) || self.checkpoints.tolerations.all(t, has(t.operator) && t.operator == 'Exists' ? !has(t.value) : has(t.key))"
-                  message: A toleration with Exists takes no value, and one with Equal needs a key. Remove the value or add a key.
-                  fieldPath: .checkpoints.tolerations
-                - rule: "!has(self.checkpoints) || self.checkpoints.tolerations.all(t, !has(t.tolerationSeconds) || (has(t.effect) && t.effect == 'NoExecute'))"
-                  message: tolerationSeconds needs the effect NoExecute. Set this effect, or remove tolerationSeconds.
-                  fieldPath: .checkpoints.tolerations
-                - rule: self.podTemplate.env.all(e, !e.name.matches('^(SWARM|NODE|LD|OTEL)_'))
-                  message: Names that begin with SWARM_, NODE_, LD_ and OTEL_ are reserved for the operator. Use another name, or monitoring.tracing.
-                  fieldPath: .podTemplate.env
-                - rule: self.podTemplate.env.all(e, has(e.value) != has(e.valueFrom) && (!has(e.valueFrom) || has(e.valueFrom.fieldRef) != has(e.valueFrom.configMapKeyRef)))
-                  message: Each variable needs exactly one of value, valueFrom.fieldRef and valueFrom.configMapKeyRef. Remove or add one.
-                  fieldPath: .podTemplate.env
+                  fieldPath: .podTemplate.tolerations
                 - rule: "!has(self.podTemplate.volumes) || self.podTemplate.volumes.all(v, has(v.configMap) != has(v.emptyDir))"
                   message: Each volume needs exactly one of configMap and emptyDir. Remove or add one.
                   fieldPath: .podTemplate.volumes
                 - rule: "!has(self.podTemplate.sidecars) || self.podTemplate.sidecars.all(s, !has(s.volumeMounts) || s.volumeMounts.all(m, has(self.podTemplate.volumes) && self.podTemplate.volumes.exists(v, v.name == m.name)))"
                   message: A sidecar can only mount volumes that podTemplate.volumes lists. Add the volume there, or remove the mount.
                   fieldPath: .podTemplate.sidecars
+                - rule: "!has(self.podTemplate.serviceAccountName) || !has(self.podTemplate.sidecars) || size(self.podTemplate.sidecars) == 0"
+                  message: Sidecars would get the cloud permissions of this account. Remove the account or the sidecars.
+                  fieldPath: .podTemplate.serviceAccountName
+                - rule: "!has(self.gateway.podTemplate.resources.requests.cpu) || !has(self.gateway.podTemplate.resources.limits.cpu) || !isQuantity(string(self.gateway.podTemplate.resources.requests.cpu)) || !isQuantity(string(self.gateway.podTemplate.resources.limits.cpu)) || quantity(string(self.gateway.podTemplate.resources.requests.cpu)).compareTo(quantity(string(self.gateway.podTemplate.resources.limits.cpu))) <= 0"
+                  message: The request is above the limit. Lower it, or raise gateway.podTemplate.resources.limits.cpu.
+                  messageExpression: "'A request of %s is above the limit of %s. Lower it, or raise gateway.podTemplate.resources.limits.cpu.'.format([string(self.gateway.podTemplate.resources.requests.cpu), string(self.gateway.podTemplate.resources.limits.cpu)])"
+                  fieldPath: .gateway.podTemplate.resources.requests.cpu
+                - rule: "!has(self.gateway.podTemplate.resources.requests.memory) || !has(self.gateway.podTemplate.resources.limits.memory) || !isQuantity(string(self.gateway.podTemplate.resources.requests.memory)) || !isQuantity(string(self.gateway.podTemplate.resources.limits.memory)) || quantity(string(self.gateway.podTemplate.resources.requests.memory)).compareTo(quantity(string(self.gateway.podTemplate.resources.limits.memory))) <= 0"
+                  message: The request is above the limit. Lower it, or raise gateway.podTemplate.resources.limits.memory.
+                  messageExpression: "'A request of %s is above the limit of %s. Lower it, or raise gateway.podTemplate.resources.limits.memory.'.format([string(self.gateway.podTemplate.resources.requests.memory), string(self.gateway.podTemplate.resources.limits.memory)])"
+                  fieldPath: .gateway.podTemplate.resources.requests.memory
+                - rule: "self.gateway.podTemplate.tolerations.all(t, has(t.operator) && t.operator == 'Exists' ? !has(t.value) : has(t.key))"
+                  message: A toleration with Exists takes no value, and one with Equal needs a key. Remove the value or add a key.
+                  fieldPath: .gateway.podTemplate.tolerations
+                - rule: self.gateway.podTemplate.tolerations.all(t, !has(t.tolerationSeconds) || (has(t.effect) && t.effect == 'NoExecute'))
+                  message: tolerationSeconds needs the effect NoExecute. Set this effect, or remove tolerationSeconds.
+                  fieldPath: .gateway.podTemplate.tolerations
+                - rule: "!has(self.gateway.podTemplate.volumes) || self.gateway.podTemplate.volumes.all(v, has(v.configMap) != has(v.emptyDir))"
+                  message: Each volume needs exactly one of configMap and emptyDir. Remove or add one.
+                  fieldPath: .gateway.podTemplate.volumes
+                - rule: "!has(self.gateway.podTemplate.sidecars) || self.gateway.podTemplate.sidecars.all(s, !has(s.volumeMounts) || s.volumeMounts.all(m, has(self.gateway.podTemplate.volumes) && self.gateway.podTemplate.volumes.exists(v, v.name == m.name)))"
+                  message: A sidecar can only mount volumes that podTemplate.volumes lists. Add the volume there, or remove the mount.
+                  fieldPath: .gateway.podTemplate.sidecars
+                - rule: "!has(self.gateway.podTemplate.serviceAccountName) || !has(self.gateway.podTemplate.sidecars) || size(self.gateway.podTemplate.sidecars) == 0"
+                  message: Sidecars would get the cloud permissions of this account. Remove the account or the sidecars.
+                  fieldPath: .gateway.podTemplate.serviceAccountName
+                - rule: "!has(self.archive) || !has(self.archive.podTemplate.resources.requests.cpu) || !has(self.archive.podTemplate.resources.limits.cpu) || !isQuantity(string(self.archive.podTemplate.resources.requests.cpu)) || !isQuantity(string(self.archive.podTemplate.resources.limits.cpu)) || quantity(string(self.archive.podTemplate.resources.requests.cpu)).compareTo(quantity(string(self.archive.podTemplate.resources.limits.cpu))) <= 0"
+                  message: The request is above the limit. Lower it, or raise archive.podTemplate.resources.limits.cpu.
+                  messageExpression: "'A request of %s is above the limit of %s. Lower it, or raise archive.podTemplate.resources.limits.cpu.'.format([string(self.archive.podTemplate.resources.requests.cpu), string(self.archive.podTemplate.resources.limits.cpu)])"
+                  fieldPath: .archive.podTemplate.resources.requests.cpu
+                - rule: "!has(self.archive) || !has(self.archive.podTemplate.resources.requests.memory) || !has(self.archive.podTemplate.resources.limits.memory) || !isQuantity(string(self.archive.podTemplate.resources.requests.memory)) || !isQuantity(string(self.archive.podTemplate.resources.limits.memory)) || quantity(string(self.archive.podTemplate.resources.requests.memory)).compareTo(quantity(string(self.archive.podTemplate.resources.limits.memory))) <= 0"
+                  message: The request is above the limit. Lower it, or raise archive.podTemplate.resources.limits.memory.
+                  messageExpression: "'A request of %s is above the limit of %s. Lower it, or raise archive.podTemplate.resources.limits.memory.'.format([string(self.archive.podTemplate.resources.requests.memory), string(self.archive.podTemplate.resources.limits.memory)])"
+                  fieldPath: .archive.podTemplate.resources.requests.memory
+                - rule: "!has(self.archive) || self.archive.podTemplate.tolerations.all(t, has(t.operator) && t.operator == 'Exists' ? !has(t.value) : has(t.key))"
+                  message: A toleration with Exists takes no value, and one with Equal needs a key. Remove the value or add a key.
+                  fieldPath: .archive.podTemplate.tolerations
+                - rule: "!has(self.archive) || self.archive.podTemplate.tolerations.all(t, !has(t.tolerationSeconds) || (has(t.effect) && t.effect == 'NoExecute'))"
+                  message: tolerationSeconds needs the effect NoExecute. Set this effect, or remove tolerationSeconds.
+                  fieldPath: .archive.podTemplate.tolerations
+                - rule: "!has(self.archive) || !has(self.archive.podTemplate.volumes) || self.archive.podTemplate.volumes.all(v, has(v.configMap) != has(v.emptyDir))"
+                  message: Each volume needs exactly one of configMap and emptyDir. Remove or add one.
+                  fieldPath: .archive.podTemplate.volumes
+                - rule: "!has(self.archive) || !has(self.archive.podTemplate.sidecars) || self.archive.podTemplate.sidecars.all(s, !has(s.volumeMounts) || s.volumeMounts.all(m, has(self.archive.podTemplate.volumes) && self.archive.podTemplate.volumes.exists(v, v.name == m.name)))"
+                  message: A sidecar can only mount volumes that podTemplate.volumes lists. Add the volume there, or remove the mount.
+                  fieldPath: .archive.podTemplate.sidecars
+                - rule: "!has(self.archive) || !has(self.archive.podTemplate.serviceAccountName) || !has(self.archive.podTemplate.sidecars) || size(self.archive.podTemplate.sidecars) == 0"
+                  message: Sidecars would get the cloud permissions of this account. Remove the account or the sidecars.
+                  fieldPath: .archive.podTemplate.serviceAccountName
+                - rule: "!has(self.checkpoints) || !has(self.checkpoints.podTemplate.resources.requests.cpu) || !has(self.checkpoints.podTemplate.resources.limits.cpu) || !isQuantity(string(self.checkpoints.podTemplate.resources.requests.cpu)) || !isQuantity(string(self.checkpoints.podTemplate.resources.limits.cpu)) || quantity(string(self.checkpoints.podTemplate.resources.requests.cpu)).compareTo(quantity(string(self.checkpoints.podTemplate.resources.limits.cpu))) <= 0"
+                  message: The request is above the limit. Lower it, or raise checkpoints.podTemplate.resources.limits.cpu.
+                  messageExpression: "'A request of %s is above the limit of %s. Lower it, or raise checkpoints.podTemplate.resources.limits.cpu.'.format([string(self.checkpoints.podTemplate.resources.requests.cpu), string(self.checkpoints.podTemplate.resources.limits.cpu)])"
+                  fieldPath: .checkpoints.podTemplate.resources.requests.cpu
+                - rule: "!has(self.checkpoints) || !has(self.checkpoints.podTemplate.resources.requests.memory) || !has(self.checkpoints.podTemplate.resources.limits.memory) || !isQuantity(string(self.checkpoints.podTemplate.resources.requests.memory)) || !isQuantity(string(self.checkpoints.podTemplate.resources.limits.memory)) || quantity(string(self.checkpoints.podTemplate.resources.requests.memory)).compareTo(quantity(string(self.checkpoints.podTemplate.resources.limits.memory))) <= 0"
+                  message: The request is above the limit. Lower it, or raise checkpoints.podTemplate.resources.limits.memory.
+                  messageExpression: "'A request of %s is above the limit of %s. Lower it, or raise checkpoints.podTemplate.resources.limits.memory.'.format([string(self.checkpoints.podTemplate.resources.requests.memory), string(self.checkpoints.podTemplate.resources.limits.memory)])"
+                  fieldPath: .checkpoints.podTemplate.resources.requests.memory
+                - rule: "!has(self.checkpoints) || self.checkpoints.podTemplate.tolerations.all(t, has(t.operator) && t.operator == 'Exists' ? !has(t.value) : has(t.key))"
+                  message: A toleration with Exists takes no value, and one with Equal needs a key. Remove the value or add a key.
+                  fieldPath: .checkpoints.podTemplate.tolerations
+                - rule: "!has(self.checkpoints) || self.checkpoints.podTemplate.tolerations.all(t, !has(t.tolerationSeconds) || (has(t.effect) && t.effect == 'NoExecute'))"
+                  message: tolerationSeconds needs the effect NoExecute. Set this effect, or remove tolerationSeconds.
+                  fieldPath: .checkpoints.podTemplate.tolerations
+                - rule: "!has(self.checkpoints) || !has(self.checkpoints.podTemplate.volumes) || self.checkpoints.podTemplate.volumes.all(v, has(v.configMap) != has(v.emptyDir))"
+                  message: Each volume needs exactly one of configMap and emptyDir. Remove or add one.
+                  fieldPath: .checkpoints.podTemplate.volumes
+                - rule: "!has(self.checkpoints) || !has(self.checkpoints.podTemplate.sidecars) || self.checkpoints.podTemplate.sidecars.all(s, !has(s.volumeMounts) || s.volumeMounts.all(m, has(self.checkpoints.podTemplate.volumes) && self.checkpoints.podTemplate.volumes.exists(v, v.name == m.name)))"
+                  message: A sidecar can only mount volumes that podTemplate.volumes lists. Add the volume there, or remove the mount.
+                  fieldPath: .checkpoints.podTemplate.sidecars
+                - rule: "!has(self.checkpoints) || !has(self.checkpoints.podTemplate.serviceAccountName) || !has(self.checkpoints.podTemplate.sidecars) || size(self.checkpoints.podTemplate.sidecars) == 0"
+                  message: Sidecars would get the cloud permissions of this account. Remove the account or the sidecars.
+                  fieldPath: .checkpoints.podTemplate.serviceAccountName
+                - rule: "!has(self.gateway.podTemplate.sidecars) || size(self.gateway.podTemplate.sidecars) == 0 || self.gateway.institutions.all(i, !has(i.webhook))"
+                  message: Sidecars would get the token of the webhooks' account. Remove the sidecars or the webhooks.
+                  fieldPath: .gateway.podTemplate.sidecars
+                - rule: self.podTemplate.env.all(e, !e.name.matches('^(SWARM|NODE|LD|OTEL)_'))
+                  message: Names that begin with SWARM_, NODE_, LD_ and OTEL_ are reserved for the operator. Use another name, or monitoring.tracing.
+                  fieldPath: .podTemplate.env
+                - rule: self.podTemplate.env.all(e, has(e.value) != has(e.valueFrom) && (!has(e.valueFrom) || has(e.valueFrom.fieldRef) != has(e.valueFrom.configMapKeyRef)))
+                  message: Each variable needs exactly one of value, valueFrom.fieldRef and valueFrom.configMapKeyRef. Remove or add one.
+                  fieldPath: .podTemplate.env
                 - rule: "!(has(self.tls.issuerRef) && has(self.tls.selfManaged))"
                   message: issuerRef and selfManaged exclude each other. Remove one of them.
                   fieldPath: .tls

@@ -223,7 +223,7 @@ describe("a running swarm", () => {
     // This server cannot resize pods in place, so they are restarted one at a time.
     const cpu = () =>
       JSON.stringify(list(pods).map(({ spec }) => arrayAt(spec, "containers"))).split('"cpu":"2"').length;
-    change({ resources: { requests: { cpu: "2" } } });
+    change({ podTemplate: { resources: { requests: { cpu: "2" } } } });
     await waitForObjects(() => cpu() === 6);
     await waitForSwarm((each) => isTrue(each, "Ready") && isObserved(each));
     const after = uids();

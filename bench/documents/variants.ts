@@ -70,8 +70,14 @@ const production: Variant = async (launch) => {
     monitoring: null,
     autoscaling: null,
     checkpoints: null,
-    gateway: { nodeSelector: null, tls: null },
-    archive: { nodeSelector: null, destination: { s3: null, pvc: {} }, keys: null, second: null, zones: null },
+    gateway: { podTemplate: { nodeSelector: null }, tls: null },
+    archive: {
+      podTemplate: { nodeSelector: null },
+      destination: { s3: null, pvc: {} },
+      keys: null,
+      second: null,
+      zones: null,
+    },
     genesis: { delegate: { key: null } },
   };
   return [await launch(manifest, spec)];
@@ -93,7 +99,7 @@ const variants: Readonly<Record<VariantName, Variant>> = {
 export const departures = {
   // Shorter than a round, so that a round pays for archiving its own payments.
   archive: { intervalSeconds: 2 },
-  gateway: { resources: { limits: { memory: "1Gi" } } },
+  gateway: { podTemplate: { resources: { limits: { memory: "1Gi" } } } },
 };
 
 /** Node sizes its heap by a container's memory limit, which a process here cannot see. These are its sizes for 1Gi. */

@@ -60,7 +60,7 @@ editorPolicy:
     - http://otel-collector.monitoring.svc:4318
   # ClusterIssuers of cert-manager for `tls.issuerRef`. Any holder of a certificate in a bank's name from one of them can act for that bank, so name only issuers that limit the names.
   clusterIssuers: []
-  # Annotations for `podTemplate`, or their prefixes up to the slash. With others, programs such as Istio mount any Secret.
+  # Annotations for `inheritedMetadata` and every `podTemplate`, or their prefixes up to the slash. With others, Istio mounts any Secret.
   podAnnotations:
     - prometheus.io
     - cluster-autoscaler.kubernetes.io

@@ -43,7 +43,6 @@ const smallArchive = {
   second: undefined,
   zones: [],
   intervalSeconds: 10,
-  resources: {},
 };
 
 /** Writes the manifest, keys and certificates into the terminal's folder. */
@@ -69,8 +68,10 @@ export async function openBank({ kubectl }: Suite, terminal: Terminal): Promise<
 
   spec.capacity = { paymentsPerDay: 100_000 };
   const requests = { cpu: "50m", memory: "128Mi" };
-  spec.resources = { requests, limits: { memory: "1Gi" } };
-  spec.gateway = { ...spec.gateway, replicas: 2, resources: { requests, limits: { memory: "512Mi" } } };
+  spec.podTemplate.resources = { requests, limits: { memory: "1Gi" } };
+  spec.gateway.replicas = 2;
+  spec.gateway.podTemplate.resources = { requests, limits: { memory: "512Mi" } };
+  spec.archive.podTemplate.resources = { requests };
   // Few empty blocks: while a release is replaced, each block costs sixteen validators processor time.
   spec.consensus = { ...spec.consensus, tickInterval: 10_000 };
   // There are few files, so all are traced.

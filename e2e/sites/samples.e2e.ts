@@ -22,7 +22,8 @@ async function launchSample(name: string): Promise<Site> {
   const manifest = readManifest(name);
   const { spec } = manifest;
   spec.archive &&= { ...spec.archive, destination: { pvc: {} }, keys: undefined, second: undefined, zones: undefined };
-  for (const placed of [...spec.regions, spec.gateway ?? {}, spec.archive ?? {}]) placed.nodeSelector = undefined;
+  for (const placed of [...spec.regions, spec.gateway?.podTemplate ?? {}, spec.archive?.podTemplate ?? {}])
+    placed.nodeSelector = undefined;
   const keyFiles: Record<string, string> = {};
   for (const holder of spec.genesis.institutions.concat(spec.genesis.delegate ?? [])) {
     const seed = seedFor(holder.key);

@@ -367,12 +367,49 @@ spec:
     - name: specs
       expression: "[dyn(object.spec), oldObject == null ? dyn({}) : dyn(oldObject.spec)]"
     - name: chosen_repositories
-      expression: variables.specs.map(spec, [spec.?image.orValue(''), spec.?canary.?overrides.?image.orValue('')] +
-        spec.?podTemplate.?sidecars.orValue([]).map(it, it.image))
+      expression: variables.specs.map(spec, [spec.?image.orValue(''), spec.?canary.?overrides.?image.orValue('')])
     - name: refused_repositories
       expression: variables.chosen_repositories[0].filter(it, it != '' && !(it in variables.chosen_repositories[1]) &&
         !variables.repositories.exists(one, one == '*' || it == one || ((it.startsWith(one + ':') || it.startsWith(one +
         '@')) && !it.substring(size(one)).contains('/'))))
+    - name: chosen_checkpoints_podTemplate_sidecars
+      expression: variables.specs.map(spec, spec.?checkpoints.?podTemplate.?sidecars.orValue([]).map(each, each.image))
+    - name: refused_checkpoints_podTemplate_sidecars
+      expression: variables.chosen_checkpoints_podTemplate_sidecars[0].filter(it, it != '' && !(it in
+        variables.chosen_checkpoints_podTemplate_sidecars[1]) && !variables.repositories.exists(one, one == '*' || it ==
+        one || ((it.startsWith(one + ':') || it.startsWith(one + '@')) && !it.substring(size(one)).contains('/'))))
+    - name: chosen_archive_podTemplate_sidecars
+      expression: variables.specs.map(spec, spec.?archive.?podTemplate.?sidecars.orValue([]).map(each, each.image))
+    - name: refused_archive_podTemplate_sidecars
+      expression: variables.chosen_archive_podTemplate_sidecars[0].filter(it, it != '' && !(it in
+        variables.chosen_archive_podTemplate_sidecars[1]) && !variables.repositories.exists(one, one == '*' || it == one
+        || ((it.startsWith(one + ':') || it.startsWith(one + '@')) && !it.substring(size(one)).contains('/'))))
+    - name: chosen_exports_podTemplate_sidecars
+      expression: variables.specs.map(spec, spec.?exports.orValue([]).map(it, it.?podTemplate.?sidecars.orValue([]).map(each,
+        each.image).join('\n')).join('\n').split('\n'))
+    - name: refused_exports_podTemplate_sidecars
+      expression: variables.chosen_exports_podTemplate_sidecars[0].filter(it, it != '' && !(it in
+        variables.chosen_exports_podTemplate_sidecars[1]) && !variables.repositories.exists(one, one == '*' || it == one
+        || ((it.startsWith(one + ':') || it.startsWith(one + '@')) && !it.substring(size(one)).contains('/'))))
+    - name: chosen_nettingAgents_podTemplate_sidecars
+      expression: variables.specs.map(spec, spec.?nettingAgents.orValue([]).map(it,
+        it.?podTemplate.?sidecars.orValue([]).map(each, each.image).join('\n')).join('\n').split('\n'))
+    - name: refused_nettingAgents_podTemplate_sidecars
+      expression: variables.chosen_nettingAgents_podTemplate_sidecars[0].filter(it, it != '' && !(it in
+        variables.chosen_nettingAgents_podTemplate_sidecars[1]) && !variables.repositories.exists(one, one == '*' || it
+        == one || ((it.startsWith(one + ':') || it.startsWith(one + '@')) && !it.substring(size(one)).contains('/'))))
+    - name: chosen_podTemplate_sidecars
+      expression: variables.specs.map(spec, spec.?podTemplate.?sidecars.orValue([]).map(each, each.image))
+    - name: refused_podTemplate_sidecars
+      expression: variables.chosen_podTemplate_sidecars[0].filter(it, it != '' && !(it in
+        variables.chosen_podTemplate_sidecars[1]) && !variables.repositories.exists(one, one == '*' || it == one ||
+        ((it.startsWith(one + ':') || it.startsWith(one + '@')) && !it.substring(size(one)).contains('/'))))
+    - name: chosen_gateway_podTemplate_sidecars
+      expression: variables.specs.map(spec, spec.?gateway.?podTemplate.?sidecars.orValue([]).map(each, each.image))
+    - name: refused_gateway_podTemplate_sidecars
+      expression: variables.chosen_gateway_podTemplate_sidecars[0].filter(it, it != '' && !(it in
+        variables.chosen_gateway_podTemplate_sidecars[1]) && !variables.repositories.exists(one, one == '*' || it == one
+        || ((it.startsWith(one + ':') || it.startsWith(one + '@')) && !it.substring(size(one)).contains('/'))))
     - name: chosen_checkpoints_destination_s3
       expression: "variables.specs.map(spec, [spec.?checkpoints.?destination.?s3.hasValue() ?
         (spec.?checkpoints.?destination.?s3.?endpoint.hasValue() ?
@@ -504,16 +541,79 @@ spec:
     - name: refused_clusterIssuers
       expression: variables.chosen_clusterIssuers[0].filter(it, it != '' && !(it in variables.chosen_clusterIssuers[1]) &&
         !variables.clusterIssuers.exists(one, one == '*' || it == one))
-    - name: chosen_podAnnotations
+    - name: chosen_checkpoints_podTemplate_annotations
+      expression: variables.specs.map(spec, spec.?checkpoints.?podTemplate.?annotations.orValue({}).map(key, key + '=' +
+        spec.?checkpoints.?podTemplate.?annotations.orValue({})[key]))
+    - name: refused_checkpoints_podTemplate_annotations
+      expression: variables.chosen_checkpoints_podTemplate_annotations[0].filter(it, it != '' && !(it in
+        variables.chosen_checkpoints_podTemplate_annotations[1]) && !variables.podAnnotations.exists(one, one == '*' ||
+        it.startsWith(one + '=') || it.startsWith(one + '/')))
+    - name: chosen_archive_podTemplate_annotations
+      expression: variables.specs.map(spec, spec.?archive.?podTemplate.?annotations.orValue({}).map(key, key + '=' +
+        spec.?archive.?podTemplate.?annotations.orValue({})[key]))
+    - name: refused_archive_podTemplate_annotations
+      expression: variables.chosen_archive_podTemplate_annotations[0].filter(it, it != '' && !(it in
+        variables.chosen_archive_podTemplate_annotations[1]) && !variables.podAnnotations.exists(one, one == '*' ||
+        it.startsWith(one + '=') || it.startsWith(one + '/')))
+    - name: chosen_exports_podTemplate_annotations
+      expression: variables.specs.map(spec, spec.?exports.orValue([]).map(it,
+        it.?podTemplate.?annotations.orValue({}).map(key, key + '=' +
+        it.?podTemplate.?annotations.orValue({})[key]).join('\n')).join('\n').split('\n'))
+    - name: refused_exports_podTemplate_annotations
+      expression: variables.chosen_exports_podTemplate_annotations[0].filter(it, it != '' && !(it in
+        variables.chosen_exports_podTemplate_annotations[1]) && !variables.podAnnotations.exists(one, one == '*' ||
+        it.startsWith(one + '=') || it.startsWith(one + '/')))
+    - name: chosen_nettingAgents_podTemplate_annotations
+      expression: variables.specs.map(spec, spec.?nettingAgents.orValue([]).map(it,
+        it.?podTemplate.?annotations.orValue({}).map(key, key + '=' +
+        it.?podTemplate.?annotations.orValue({})[key]).join('\n')).join('\n').split('\n'))
+    - name: refused_nettingAgents_podTemplate_annotations
+      expression: variables.chosen_nettingAgents_podTemplate_annotations[0].filter(it, it != '' && !(it in
+        variables.chosen_nettingAgents_podTemplate_annotations[1]) && !variables.podAnnotations.exists(one, one == '*'
+        || it.startsWith(one + '=') || it.startsWith(one + '/')))
+    - name: chosen_podTemplate_annotations
       expression: variables.specs.map(spec, spec.?podTemplate.?annotations.orValue({}).map(key, key + '=' +
-        spec.podTemplate.annotations[key]))
-    - name: refused_podAnnotations
-      expression: variables.chosen_podAnnotations[0].filter(it, it != '' && !(it in variables.chosen_podAnnotations[1]) &&
-        !variables.podAnnotations.exists(one, one == '*' || it.startsWith(one + '=') || it.startsWith(one + '/')))
+        spec.?podTemplate.?annotations.orValue({})[key]))
+    - name: refused_podTemplate_annotations
+      expression: variables.chosen_podTemplate_annotations[0].filter(it, it != '' && !(it in
+        variables.chosen_podTemplate_annotations[1]) && !variables.podAnnotations.exists(one, one == '*' ||
+        it.startsWith(one + '=') || it.startsWith(one + '/')))
+    - name: chosen_inheritedMetadata_annotations
+      expression: variables.specs.map(spec, spec.?inheritedMetadata.?annotations.orValue({}).map(key, key + '=' +
+        spec.?inheritedMetadata.?annotations.orValue({})[key]))
+    - name: refused_inheritedMetadata_annotations
+      expression: variables.chosen_inheritedMetadata_annotations[0].filter(it, it != '' && !(it in
+        variables.chosen_inheritedMetadata_annotations[1]) && !variables.podAnnotations.exists(one, one == '*' ||
+        it.startsWith(one + '=') || it.startsWith(one + '/')))
+    - name: chosen_gateway_podTemplate_annotations
+      expression: variables.specs.map(spec, spec.?gateway.?podTemplate.?annotations.orValue({}).map(key, key + '=' +
+        spec.?gateway.?podTemplate.?annotations.orValue({})[key]))
+    - name: refused_gateway_podTemplate_annotations
+      expression: variables.chosen_gateway_podTemplate_annotations[0].filter(it, it != '' && !(it in
+        variables.chosen_gateway_podTemplate_annotations[1]) && !variables.podAnnotations.exists(one, one == '*' ||
+        it.startsWith(one + '=') || it.startsWith(one + '/')))
   validations:
     - expression: size(variables.refused_repositories) == 0
       messageExpression: "variables.refused_repositories[0].split('=')[0] + ' is not allowed: an image runs with the keys of
         the swarm. The administrator of the operator can add it to imagePolicy.repositories.'"
+    - expression: size(variables.refused_checkpoints_podTemplate_sidecars) == 0
+      messageExpression: "variables.refused_checkpoints_podTemplate_sidecars[0].split('=')[0] + ' is not allowed: a sidecar
+        runs in the network of the swarm. The administrator of the operator can add it to imagePolicy.repositories.'"
+    - expression: size(variables.refused_archive_podTemplate_sidecars) == 0
+      messageExpression: "variables.refused_archive_podTemplate_sidecars[0].split('=')[0] + ' is not allowed: a sidecar runs
+        in the network of the swarm. The administrator of the operator can add it to imagePolicy.repositories.'"
+    - expression: size(variables.refused_exports_podTemplate_sidecars) == 0
+      messageExpression: "variables.refused_exports_podTemplate_sidecars[0].split('=')[0] + ' is not allowed: a sidecar runs
+        in the network of the swarm. The administrator of the operator can add it to imagePolicy.repositories.'"
+    - expression: size(variables.refused_nettingAgents_podTemplate_sidecars) == 0
+      messageExpression: "variables.refused_nettingAgents_podTemplate_sidecars[0].split('=')[0] + ' is not allowed: a sidecar
+        runs in the network of the swarm. The administrator of the operator can add it to imagePolicy.repositories.'"
+    - expression: size(variables.refused_podTemplate_sidecars) == 0
+      messageExpression: "variables.refused_podTemplate_sidecars[0].split('=')[0] + ' is not allowed: a sidecar runs in the
+        network of the swarm. The administrator of the operator can add it to imagePolicy.repositories.'"
+    - expression: size(variables.refused_gateway_podTemplate_sidecars) == 0
+      messageExpression: "variables.refused_gateway_podTemplate_sidecars[0].split('=')[0] + ' is not allowed: a sidecar runs
+        in the network of the swarm. The administrator of the operator can add it to imagePolicy.repositories.'"
     - expression: size(variables.refused_checkpoints_destination_s3) == 0
       messageExpression: "variables.refused_checkpoints_destination_s3[0].split('=')[0] + ' is not allowed:
         spec.checkpoints.destination.s3 entrusts the records of the swarm to that bucket. The administrator of the
@@ -590,10 +690,34 @@ spec:
       messageExpression: "variables.refused_clusterIssuers[0].split('=')[0] + ' is not allowed: other tenants might get
         certificates in the name of a bank from this issuer. The administrator of the operator can add it to
         editorPolicy.clusterIssuers.'"
-    - expression: size(variables.refused_podAnnotations) == 0
-      messageExpression: "variables.refused_podAnnotations[0].split('=')[0] + ' is not allowed: some annotations make other
-        programs of a cluster mount Secrets into a pod. The administrator of the operator can add it to
+    - expression: size(variables.refused_checkpoints_podTemplate_annotations) == 0
+      messageExpression: "variables.refused_checkpoints_podTemplate_annotations[0].split('=')[0] + ' is not allowed: some
+        annotations make other programs of a cluster mount or copy Secrets. The administrator of the operator can add it
+        to editorPolicy.podAnnotations.'"
+    - expression: size(variables.refused_archive_podTemplate_annotations) == 0
+      messageExpression: "variables.refused_archive_podTemplate_annotations[0].split('=')[0] + ' is not allowed: some
+        annotations make other programs of a cluster mount or copy Secrets. The administrator of the operator can add it
+        to editorPolicy.podAnnotations.'"
+    - expression: size(variables.refused_exports_podTemplate_annotations) == 0
+      messageExpression: "variables.refused_exports_podTemplate_annotations[0].split('=')[0] + ' is not allowed: some
+        annotations make other programs of a cluster mount or copy Secrets. The administrator of the operator can add it
+        to editorPolicy.podAnnotations.'"
+    - expression: size(variables.refused_nettingAgents_podTemplate_annotations) == 0
+      messageExpression: "variables.refused_nettingAgents_podTemplate_annotations[0].split('=')[0] + ' is not allowed: some
+        annotations make other programs of a cluster mount or copy Secrets. The administrator of the operator can add it
+        to editorPolicy.podAnnotations.'"
+    - expression: size(variables.refused_podTemplate_annotations) == 0
+      messageExpression: "variables.refused_podTemplate_annotations[0].split('=')[0] + ' is not allowed: some annotations make
+        other programs of a cluster mount or copy Secrets. The administrator of the operator can add it to
         editorPolicy.podAnnotations.'"
+    - expression: size(variables.refused_inheritedMetadata_annotations) == 0
+      messageExpression: "variables.refused_inheritedMetadata_annotations[0].split('=')[0] + ' is not allowed: some
+        annotations make other programs of a cluster mount or copy Secrets. The administrator of the operator can add it
+        to editorPolicy.podAnnotations.'"
+    - expression: size(variables.refused_gateway_podTemplate_annotations) == 0
+      messageExpression: "variables.refused_gateway_podTemplate_annotations[0].split('=')[0] + ' is not allowed: some
+        annotations make other programs of a cluster mount or copy Secrets. The administrator of the operator can add it
+        to editorPolicy.podAnnotations.'"
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

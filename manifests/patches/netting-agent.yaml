@@ -12,5 +12,6 @@ spec:
       # provingKeysClaim: retail-proving-keys
       # For members at other sites.
       # serviceType: LoadBalancer
-      resources:
-        requests: { cpu: 500m, memory: 1Gi }
+      podTemplate:
+        resources:
+          requests: { cpu: 500m, memory: 1Gi }

@@ -32,20 +32,22 @@ spec:
     paymentsPerDay: 86400000
   storage:
     storageClassName: fast-ssd
-  resources:
-    requests: { cpu: "2" }
   podTemplate:
+    resources:
+      requests: { cpu: "2" }
     priorityClassName: settlement
 
   gateway:
     replicas: 3
     service:
       type: LoadBalancer
-    resources:
-      requests: { cpu: 500m, memory: 512Mi }
-      limits: { memory: 1Gi }
-    nodeSelector: { bank.example/pool: settlement }
-    tolerations: *settlement
+    podTemplate:
+      resources:
+        requests: { cpu: 500m, memory: 512Mi }
+        limits: { memory: 1Gi }
+      nodeSelector: { bank.example/pool: settlement }
+      tolerations: *settlement
+      priorityClassName: settlement
     tls:
       secretName: gateway-server
 
@@ -58,8 +60,10 @@ spec:
     schedule: "0 */6 * * *"
     retention: 56
     maxAgeSeconds: 28800
-    nodeSelector: { bank.example/pool: settlement }
-    tolerations: *settlement
+    podTemplate:
+      nodeSelector: { bank.example/pool: settlement }
+      tolerations: *settlement
+      priorityClassName: settlement
     destination:
       s3:
         bucket: bank-settlement-dublin-checkpoints
@@ -103,11 +107,13 @@ spec:
             credentialsSecret: archive-store-eu-2
             objectLock: { mode: Compliance, days: 3653 }
           keys: { bucket: bank-settlement-dublin-keys-eu-2, region: eu-central-1, credentialsSecret: archive-keys-eu-2 }
-    resources:
-      requests: { cpu: 500m, memory: 512Mi }
-      limits: { memory: 1Gi }
-    nodeSelector: { bank.example/pool: settlement }
-    tolerations: *settlement
+    podTemplate:
+      resources:
+        requests: { cpu: 500m, memory: 512Mi }
+        limits: { memory: 1Gi }
+      nodeSelector: { bank.example/pool: settlement }
+      tolerations: *settlement
+      priorityClassName: settlement
   monitoring:
     prometheus:
       url: http://prometheus.monitoring.svc:9090

@@ -31,20 +31,22 @@ spec:
     paymentsPerDay: 86400000
   storage:
     storageClassName: fast-ssd
-  resources:
-    requests: { cpu: "2" }
   podTemplate:
+    resources:
+      requests: { cpu: "2" }
     priorityClassName: settlement
 
   gateway:
     replicas: 3
     service:
       type: LoadBalancer
-    resources:
-      requests: { cpu: 500m, memory: 512Mi }
-      limits: { memory: 1Gi }
-    nodeSelector: { bank.example/pool: settlement }
-    tolerations: *settlement
+    podTemplate:
+      resources:
+        requests: { cpu: 500m, memory: 512Mi }
+        limits: { memory: 1Gi }
+      nodeSelector: { bank.example/pool: settlement }
+      tolerations: *settlement
+      priorityClassName: settlement
     tls:
       secretName: gateway-server
 
@@ -57,8 +59,10 @@ spec:
     schedule: "0 */6 * * *"
     retention: 56
     maxAgeSeconds: 28800
-    nodeSelector: { bank.example/pool: settlement }
-    tolerations: *settlement
+    podTemplate:
+      nodeSelector: { bank.example/pool: settlement }
+      tolerations: *settlement
+      priorityClassName: settlement
     destination:
       s3:
         bucket: bank-settlement-mumbai-checkpoints
@@ -86,11 +90,13 @@ spec:
         credentialsSecret: archive-store-2
         objectLock: { mode: Compliance, days: 3653 }
       keys: { bucket: bank-settlement-mumbai-keys-2, region: ap-south-2, credentialsSecret: archive-keys-2 }
-    resources:
-      requests: { cpu: 500m, memory: 512Mi }
-      limits: { memory: 1Gi }
-    nodeSelector: { bank.example/pool: settlement }
-    tolerations: *settlement
+    podTemplate:
+      resources:
+        requests: { cpu: 500m, memory: 512Mi }
+        limits: { memory: 1Gi }
+      nodeSelector: { bank.example/pool: settlement }
+      tolerations: *settlement
+      priorityClassName: settlement
   monitoring:
     prometheus:
       url: http://prometheus.monitoring.svc:9090

@@ -7,6 +7,7 @@ import {
 } from "../../protocol/ledger/executed-keys/capacity.ts";
 import { sharedCapacity } from "../../protocol/ledger/shares/allocation.ts";
 import { compareQuantities } from "./rules/quantities.ts";
+import type { PodTemplate } from "./spec/pod-template.ts";
 import type { ValidatorSwarmSpec } from "./spec/spec.ts";
 import type { ValidatorSwarmStatus } from "./status.ts";
 
@@ -73,22 +74,38 @@ export function volumeSizes(spec: ValidatorSwarmSpec) {
   };
 }
 
-/**
- * Returns the containers' resources. Where the spec names no memory, the computed amount is requested.
- * No limit is added: all validators would reach it at the same time.
- */
-export function podResources(spec: ValidatorSwarmSpec) {
+type Resources = PodTemplate["resources"];
+
+/** What a container requests by default, as Kubernetes quantities. */
+export type Requests = Readonly<Record<"cpu" | "memory", string>>;
+
+/** Returns the default requests of a swarm's containers. The CPU is small enough for a trial on any node. */
+export function defaultRequests(spec: ValidatorSwarmSpec) {
   const { validatorMemory, gatewayMemory } = computeSizing(spec);
-  const withMemory = (given: ValidatorSwarmSpec["resources"], memory: string) =>
-    memoryOf(given) === undefined ? { ...given, requests: { ...given.requests, memory } } : given;
   return {
-    validator: withMemory(spec.resources, validatorMemory),
-    gateway: withMemory(spec.gateway.resources, gatewayMemory),
+    validator: { cpu: "100m", memory: validatorMemory },
+    gateway: { cpu: "100m", memory: gatewayMemory },
+    archiver: { cpu: "50m", memory: archiverMemory },
   };
 }
 
-/** Returns the memory that a container can count on. Kubernetes takes a missing request from the limit. */
-const memoryOf = ({ requests, limits }: ValidatorSwarmSpec["resources"]) => requests.memory ?? limits.memory;
+/**
+ * Adds the requests that are missing, so that a quota on requests admits the pod. Where there is a limit, Kubernetes
+ * requests that. No limit is added: all validators would reach it at the same time.
+ */
+export function withDefaultRequests({ requests, limits }: Resources, defaults: Requests): Resources {
+  const missing = (["cpu", "memory"] as const).filter((name) => (requests[name] ?? limits[name]) === undefined);
+  return { requests: { ...requests, ...Object.fromEntries(missing.map((name) => [name, defaults[name]])) }, limits };
+}
+
+/** Returns the resources of the containers that are sized by the declared rate. */
+export function podResources(spec: ValidatorSwarmSpec) {
+  const { validator, gateway } = defaultRequests(spec);
+  return {
+    validator: withDefaultRequests(spec.podTemplate.resources, validator),
+    gateway: withDefaultRequests(spec.gateway.podTemplate.resources, gateway),
+  };
+}
 
 /** Returns a phrase with both numbers for each field that is too small. */
 export function findShortfalls(spec: ValidatorSwarmSpec, needed: Sizing): readonly string[] {
@@ -97,12 +114,12 @@ export function findShortfalls(spec: ValidatorSwarmSpec, needed: Sizing): readon
   const peakMemory = inMi(memoryForKeys(mostKeys(needed.paymentsPerDay, needed.duplicateWindowDays)));
   const fields = [
     ["storage.size", volumes.validator, needed.validatorVolume],
-    ["resources.requests.memory", validator.requests.memory, needed.validatorMemory],
-    ["resources.limits.memory", validator.limits.memory, peakMemory],
+    ["podTemplate.resources.requests.memory", validator.requests.memory, needed.validatorMemory],
+    ["podTemplate.resources.limits.memory", validator.limits.memory, peakMemory],
     ["gateway.storage.size", volumes.gateway, needed.gatewayVolume],
-    ["gateway.resources.requests.memory", gateway.requests.memory, needed.gatewayMemory],
-    ["gateway.resources.limits.memory", gateway.limits.memory, needed.gatewayMemory],
-    ["archive.resources.limits.memory", spec.archive?.resources.limits.memory, archiverMemory],
+    ["gateway.podTemplate.resources.requests.memory", gateway.requests.memory, needed.gatewayMemory],
+    ["gateway.podTemplate.resources.limits.memory", gateway.limits.memory, needed.gatewayMemory],
+    ["archive.podTemplate.resources.limits.memory", spec.archive?.podTemplate.resources.limits.memory, archiverMemory],
   ] as const;
   return fields
     .filter(([field]) => spec.gateway.replicas > 0 || !field.startsWith("gateway"))

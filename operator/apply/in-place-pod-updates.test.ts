@@ -32,7 +32,13 @@ test("a resize changes only the validator container, not service mesh sidecars",
 
   const resources = { requests: { cpu: "4", memory: "1Gi" }, limits: {} };
   const made = { snapshot: { volumes: [] }, genesis: undefined, platform: clusterPlatform("image", "operators") };
-  const context = { swarm, spec: { ...spec, resources }, objects, writer, writes: createExpectations() };
+  const context = {
+    swarm,
+    spec: { ...spec, podTemplate: { ...spec.podTemplate, resources } },
+    objects,
+    writer,
+    writes: createExpectations(),
+  };
   await updateRunningPods({ ...context, ...made });
   expect(resized).toEqual([{ containers: [proxy, { name: "validator", resources }] }]);
 });

@@ -3,18 +3,13 @@
  * resize pods in place. A pod that cannot be resized is marked, and restarted when the planner can spare it.
  */
 import { podResources } from "../api/capacity.ts";
-import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
+import type { PodTemplate } from "../api/spec/pod-template.ts";
 import { pods } from "../kube/kinds.ts";
-import { arrayAt, isRecord, keyOf, type StoredObject } from "../kube/object-types-and-accessors.ts";
+import { arrayAt, keyOf, type StoredObject } from "../kube/object-types-and-accessors.ts";
 import type { WriteResult } from "../kube/writer.ts";
-import {
-  annotationsAnnotation,
-  identityOf,
-  labelsAnnotation,
-  refusedResources,
-  resourcesAnnotation,
-  userPodMetadata,
-} from "../objects/names.ts";
+import { mainContainer } from "../objects/containers.ts";
+import { userMetadataPatch } from "../objects/metadata.ts";
+import { identityOf, refusedResources, resourcesAnnotation } from "../objects/names.ts";
 import { resourcesOf } from "../plan/rollout/revision.ts";
 import { type EnsureResult, ensured } from "./ensure-result.ts";
 import { type ConfigurationContext, ensureConfiguration } from "./validator-config.ts";
@@ -38,9 +33,11 @@ export async function updateRunningPods(context: ConfigurationContext): Promise<
 }
 
 /** Updates one pod; undefined when nothing has to change. */
-async function updatePod({ spec, writer }: ConfigurationContext, pod: StoredObject): Promise<WriteResult | undefined> {
-  const { labels = {}, annotations = {} } = pod.metadata;
-  const given = userPodMetadata(spec);
+async function updatePod(
+  { swarm, spec, writer }: ConfigurationContext,
+  pod: StoredObject,
+): Promise<WriteResult | undefined> {
+  const { annotations = {} } = pod.metadata;
   const wanted = resourcesOf(spec);
   let has = annotations[resourcesAnnotation] ?? "";
   if (has !== wanted && has !== refusedResources(wanted)) {
@@ -49,31 +46,17 @@ async function updatePod({ spec, writer }: ConfigurationContext, pod: StoredObje
     if (resized.kind === "unavailable" || resized.kind === "conflict") return resized;
     has = resized.kind === "applied" || resized.kind === "unchanged" ? wanted : refusedResources(wanted);
   }
-  const desired = { ...given.annotations, [resourcesAnnotation]: has };
-  const metadata = {
-    labels: diffMetadata(labels, given.labels, annotations[labelsAnnotation]),
-    annotations: diffMetadata(annotations, desired, annotations[annotationsAnnotation]),
-  };
-  const isSame = Object.keys({ ...metadata.labels, ...metadata.annotations }).length === 0;
-  return isSame ? undefined : writer.merge(pods, pod, { metadata });
+  const patch = userMetadataPatch(swarm, pod, spec.podTemplate);
+  if (!patch && has === annotations[resourcesAnnotation]) return undefined;
+  const metadata = { ...patch, annotations: { ...patch?.annotations, [resourcesAnnotation]: has } };
+  return writer.merge(pods, pod, { metadata });
 }
 
 /**
  * A merge patch replaces lists as a whole; a resize uses only the resources in them. Containers that a service mesh has
  * added keep theirs.
  */
-const withResources = ({ spec }: StoredObject, resources: ValidatorSwarmSpec["resources"]) =>
-  arrayAt(spec, "containers").map((container) =>
-    isRecord(container) && container["name"] === "validator" ? { ...container, resources } : container,
-  );
-
-type Values = Readonly<Record<string, string>>;
-
-/**
- * Changes to write. Null removes a value that the spec gave before (`names`, separated by spaces) and no longer gives.
- */
-function diffMetadata(current: Values, desired: Values, names = ""): Readonly<Record<string, string | null>> {
-  const gone = names.split(" ").filter((name) => name in current && !(name in desired));
-  const changed = Object.entries(desired).filter(([name, value]) => current[name] !== value);
-  return Object.fromEntries([...gone.map((name) => [name, null] as const), ...changed]);
+function withResources(pod: StoredObject, resources: PodTemplate["resources"]) {
+  const own = mainContainer(pod);
+  return arrayAt(pod["spec"], "containers").map((each) => (each === own ? { ...own, resources } : each));
 }

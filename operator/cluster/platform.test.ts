@@ -174,7 +174,8 @@ test("gateways get a screening hook with its Secret, and start without that Secr
 test("only gateways with webhooks get a token, and never that of an account that the spec names", () => {
   const made = (url?: string) => {
     const institutions = [{ bic: "QSWADEFFXXX", ...(url && { webhook: { url } }) }];
-    return gatewaysOf({ ...spec, gateway: { ...spec.gateway, institutions, serviceAccountName: "admin" } });
+    const podTemplate = { ...spec.gateway.podTemplate, serviceAccountName: "admin" };
+    return gatewaysOf({ ...spec, gateway: { ...spec.gateway, institutions, podTemplate } });
   };
   const { config, template } = made("https://bank.example/a");
   expect(parseConfig(gatewayProgram, config)).toMatchObject({ webhookLease: { name: "quickstart-webhooks" } });
@@ -199,7 +200,7 @@ test("gateways run only inside the zones that they serve, whatever affinity the 
     const { config, template } = gatewaysOf({
       ...spec,
       regions,
-      gateway: { ...spec.gateway, institutions, affinity, nodeSelector },
+      gateway: { ...spec.gateway, institutions, podTemplate: { ...spec.gateway.podTemplate, affinity, nodeSelector } },
     });
     const terms: { matchExpressions: typeof matchExpressions }[] =
       template.spec.affinity.nodeAffinity[required].nodeSelectorTerms;

@@ -3,6 +3,8 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { parse, parseAllDocuments } from "yaml";
+import { kinds } from "../api/crd/definitions.ts";
+import { fieldsOf } from "../api/crd/reference-docs.ts";
 import type { Edits } from "../api/testing/invalid-spec-types.ts";
 import { withEdits } from "../api/testing/invalid-specs.ts";
 import { evaluate } from "../api/testing/offline-cel-evaluator.ts";
@@ -44,12 +46,19 @@ const chosen = (edits: Edits, before?: Edits, lists = {}) => {
 const s3 = { bucket: "theirs", credentialsSecret: "any", endpoint: "https://theirs.example/x" };
 const aws = { bucket: "ours", credentialsSecret: "any", region: "eu-central-1" };
 const tracing = { endpoint: "http://otel-collector.monitoring.svc:4318", headersSecretName: "any" };
+/** Paths of the pod templates of all kinds. */
+const templates = kinds
+  .flatMap(({ schema }) => fieldsOf(schema.properties?.["spec"] ?? {}))
+  .flatMap(({ path }) => (path.endsWith("podTemplate") ? `spec.${path}` : []));
+function setAt(path: string, podTemplate: object): Edits {
+  const [list = "", inItem] = path.split("[]");
+  return inItem ? { [list]: [{}, { podTemplate }] } : { [path]: podTemplate };
+}
 const foreign: readonly (readonly [what: string, edits: Edits])[] = [
   ["an image", { "spec.image": "evil/x" }],
   ["an image of a registry named like the repository", { "spec.image": "validator-swarm:5000/evil/x:1" }],
   ["an image of a repository with the same prefix", { "spec.image": "validator-swarm-other:1" }],
   ["a canary's image", { "spec.canary": { seats: 1, overrides: { image: "evil/x" } } }],
-  ["a sidecar's image", { "spec.podTemplate.sidecars": [{ name: "agent", image: "evil/x" }] }],
   ["a store for checkpoints", { "spec.checkpoints": { everyBlocks: 100, destination: { s3 } } }],
   ["a store for one checkpoint", { "spec.destination": { s3 } }],
   ["a webhook for requests", { "spec.gateway.institutions": [{ bic: "B", webhook: { requestsUrl: s3.endpoint } }] }],
@@ -67,7 +76,14 @@ const foreign: readonly (readonly [what: string, edits: Edits])[] = [
   ["a port with the same prefix", { "spec.monitoring.tracing": { endpoint: `${tracing.endpoint}0` } }],
   ["a receiver of headers from a Secret", { "spec.monitoring.tracing": tracing }],
   ["an issuer that tenants share", { "spec.tls.issuerRef": { kind: "ClusterIssuer", name: "shared" } }],
-  ["an annotation for Istio", { "spec.podTemplate.annotations": { "sidecar.istio.io/userVolume": "a\nb" } }],
+  ...templates.flatMap((path): [string, Edits][] => [
+    [`a sidecar's image in ${path}`, setAt(path, { sidecars: [{ name: "agent", image: "evil/x" }] })],
+    [`an annotation for Istio in ${path}`, setAt(path, { annotations: { "sidecar.istio.io/userVolume": "[]" } })],
+  ]),
+  [
+    "an annotation of every object",
+    { "spec.inheritedMetadata.annotations": { "sidecar.istio.io/userVolume": "a\nb" } },
+  ],
   ["an annotation with the same prefix", { "spec.podTemplate.annotations": { "prometheus.io.evil/x": "" } }],
 ];
 
@@ -88,6 +104,13 @@ test("a receiver that a swarm has gets no Secret's headers later", () => {
 test("a URL that a swarm has in one field is not allowed in another", () => {
   const before = { "spec.restoreFrom": { s3 } };
   expect(chosen({ ...before, "spec.checkpoints": { destination: { s3 } } }, before)).toHaveLength(1);
+});
+
+test("an image that one component has is not allowed in another", () => {
+  const sidecars = [{ name: "agent", image: "evil/x" }];
+  const before = { "spec.podTemplate.sidecars": sidecars };
+  expect(chosen({ ...before, "spec.gateway.podTemplate.sidecars": sidecars }, before)).toHaveLength(1);
+  expect(chosen({ ...before, "spec.image": "evil/x" }, before)).toHaveLength(1);
 });
 
 test("a listed or exempt bucket is allowed only at its store, and for its zone", () => {

@@ -56,14 +56,18 @@ function findFields(matches: (field: StructuralSchema) => boolean): readonly str
 
 const isUrl = ({ type, "x-kubernetes-validations": rules = [] }: StructuralSchema) =>
   type === "string" && rules.some(({ rule }) => /https?\??:/.test(rule));
+const isPodTemplate = ({ properties = {} }: StructuralSchema) => "sidecars" in properties;
+const isMetadata = ({ properties = {} }: StructuralSchema) => "labels" in properties && "annotations" in properties;
 const isBucket = ({ properties = {} }: StructuralSchema) => "bucket" in properties;
+
+const optional = (path: string) => path.replaceAll(".", ".?");
 
 /**
  * Each field has its own rule: a value that is exempt in one field must not be copied to another. `choiceIn` makes the
  * CEL of a choice from that of the optional field; the item of a list is `it`.
  */
 function fieldRule(path: string, list: keyof Allowlists, choiceIn: (field: string) => string) {
-  const [field, inItem, nested] = path.replaceAll(".", ".?").split("[]");
+  const [field, inItem, nested] = optional(path).split("[]");
   if (inItem === "" || nested !== undefined) throw new Error(`the editor policy cannot select spec${path}`);
   return {
     list,
@@ -104,6 +108,34 @@ function bucketRule(path: string): AllowlistRule {
   };
 }
 
+/** In `name:5000/other`, the name is a registry's host. */
+const allowsImage =
+  "it == one || ((it.startsWith(one + ':') || it.startsWith(one + '@')) && !it.substring(size(one)).contains('/'))";
+
+/** As `fieldRule`, for a field that holds a list of choices. Inside a list, each line of a choice counts as one. */
+function listRule(path: string, list: keyof Allowlists, choicesIn: (field: string) => string) {
+  if (!path.includes("[]")) return { ...fieldRule(path, list, choicesIn), chosen: choicesIn(`spec${optional(path)}`) };
+  const rule = fieldRule(path, list, (field) => `${choicesIn(field)}.join('\\n')`);
+  return { ...rule, chosen: `${rule.chosen}.join('\\n').split('\\n')` };
+}
+
+const sidecarRule = (template: string): AllowlistRule => ({
+  ...listRule(`${template}.sidecars`, "repositories", (all) => `${all}.orValue([]).map(each, each.image)`),
+  value: "imagePolicy.repositories",
+  allows: allowsImage,
+  why: "a sidecar runs in the network of the swarm",
+});
+
+/** A choice is `KEY=VALUE`, so that an exempt annotation gets no other value. */
+function annotationRule(metadata: string): AllowlistRule {
+  const choicesIn = (all: string) => `${all}.orValue({}).map(key, key + '=' + ${all}.orValue({})[key])`;
+  return {
+    ...listRule(`${metadata}.annotations`, "podAnnotations", choicesIn),
+    allows: "it.startsWith(one + '=') || it.startsWith(one + '/')",
+    why: "some annotations make other programs of a cluster mount or copy Secrets",
+  };
+}
+
 const bucketFields = findFields(isBucket);
 const urlFields = findFields(isUrl).filter((path) => !bucketFields.some((bucket) => path === `${bucket}.endpoint`));
 
@@ -111,13 +143,11 @@ const allowlistRules: readonly AllowlistRule[] = [
   {
     list: "repositories",
     value: "imagePolicy.repositories",
-    chosen:
-      "[spec.?image.orValue(''), spec.?canary.?overrides.?image.orValue('')] + spec.?podTemplate.?sidecars.orValue([]).map(it, it.image)",
-    // In `name:5000/other`, the name is a registry's host.
-    allows:
-      "it == one || ((it.startsWith(one + ':') || it.startsWith(one + '@')) && !it.substring(size(one)).contains('/'))",
+    chosen: "[spec.?image.orValue(''), spec.?canary.?overrides.?image.orValue('')]",
+    allows: allowsImage,
     why: "an image runs with the keys of the swarm",
   },
+  ...findFields(isPodTemplate).map(sidecarRule),
   ...bucketFields.map(bucketRule),
   ...urlFields.map((path) => (path.startsWith(".gateway.institutions[]") ? bankUrlRule(path) : urlRule(path))),
   {
@@ -142,13 +172,7 @@ const allowlistRules: readonly AllowlistRule[] = [
     allows: "it == one",
     why: "other tenants might get certificates in the name of a bank from this issuer",
   },
-  {
-    list: "podAnnotations",
-    value: "editorPolicy.podAnnotations",
-    chosen: "spec.?podTemplate.?annotations.orValue({}).map(key, key + '=' + spec.podTemplate.annotations[key])",
-    allows: "it.startsWith(one + '=') || it.startsWith(one + '/')",
-    why: "some annotations make other programs of a cluster mount Secrets into a pod",
-  },
+  ...findFields(isMetadata).map(annotationRule),
 ];
 
 /** Variables of the policy that follow those of the lists. */

@@ -6,27 +6,13 @@ import type { Kind, KubeObject } from "../kube/object-types-and-accessors.ts";
 import { buildManifest } from "../kube/typed-manifest-builder.ts";
 import { buildStoreVolume } from "../objects/checkpoint-job-pod.ts";
 import { livenessProbe } from "../objects/liveness-probe.ts";
-import { ownedMetadata } from "../objects/metadata.ts";
-import {
-  configMount,
-  type Mount,
-  mountPath,
-  relativePath,
-  secretMount,
-  tlsFilesOf,
-  workingDir,
-} from "../objects/mounts.ts";
-import {
-  configAnnotation,
-  exportTlsSecret,
-  nettingGroupLabel,
-  swarmLabels,
-  withAnnotationNames,
-} from "../objects/names.ts";
+import { annotated, ownedMetadata, withAnnotationNames } from "../objects/metadata.ts";
+import { claimMount, configMount, mountPath, relativePath, secretMount, tlsFilesOf } from "../objects/mounts.ts";
+import { configAnnotation, exportTlsSecret, nettingGroupLabel, swarmLabels } from "../objects/names.ts";
 import type { Platform } from "../objects/platform-interface.ts";
 import { allocatorEnv, keyExchangeEnv } from "../objects/pod.ts";
-import { restrictedContainer, restrictedPod, schedulingFields } from "../objects/pod-security-context.ts";
 import { type ClientInput, validatorsOf } from "../objects/validator-list.ts";
+import { buildDeployment, type Workload } from "../objects/workload.ts";
 
 type Agent = ValidatorSwarmSpec["nettingAgents"][number];
 
@@ -54,7 +40,7 @@ export function nettingAgentObjects(
     const config = { ...startupConfig(input, agent, platform), ...validatorsOf(input, platform) };
     const data = { "config.json": `${JSON.stringify(config, undefined, 2)}\n` };
     const service = buildManifest("Service", {
-      metadata: { ...metadata, annotations: withAnnotationNames(agent.serviceAnnotations) },
+      metadata: annotated(metadata, withAnnotationNames(agent.serviceAnnotations)),
       spec: {
         type: agent.serviceType,
         selector,
@@ -65,7 +51,7 @@ export function nettingAgentObjects(
       { kind: persistentVolumeClaims, object: buildStoreVolume(swarm, own, "netting-agent", agent) },
       { kind: configMaps, object: buildManifest("ConfigMap", { metadata, data }) },
       { kind: services, object: service },
-      { kind: deployments, object: buildDeployment(input, agent, platform) },
+      { kind: deployments, object: agentDeployment(input, agent, platform) },
     ];
   });
 }
@@ -87,60 +73,40 @@ function startupConfig(input: ClientInput, agent: Agent, platform: Platform) {
   };
 }
 
-const claimMount = (name: Mount, claimName: string, options = {}) => ({
-  volumes: [{ name, persistentVolumeClaim: { claimName, ...options } }],
-  volumeMounts: [{ name, mountPath: mountPath(name), ...options }],
-});
-
-function buildDeployment(input: ClientInput, agent: Agent, platform: Platform): KubeObject {
+function agentDeployment(input: ClientInput, agent: Agent, platform: Platform): KubeObject {
   const { swarm, spec } = input;
   const own = nameOf(input, agent);
-  const labels = labelsOf(input, agent);
   const startup = startupConfig(input, agent, platform);
-  const mounts = [
-    configMount(own),
-    claimMount("data", own),
-    secretMount("agent-key", agent.keySecret),
-    secretMount("tls", startup.tls && exportTlsSecret(swarm.metadata.name)),
-    ...(agent.provingKeysClaim ? [claimMount("proving-keys", agent.provingKeysClaim, { readOnly: true })] : []),
-  ];
   const probe = { httpGet: { path: "/healthz", port: "metrics" }, timeoutSeconds: 5, failureThreshold: 6 };
-  const container = {
-    name: "netting",
-    // Editors of the swarm choose its image, and must not get the agent's key or its volumes that way.
-    image: platform.image,
-    imagePullPolicy: spec.podTemplate.imagePullPolicy,
-    command: ["node", "/app/netting.mjs"],
-    args: ["--config", `${mountPath("config")}/config.json`],
-    workingDir,
-    ports: [
-      { name: "netting", containerPort: agent.port },
-      { name: "metrics", containerPort: startup.metricsPort },
-    ],
-    env: [...allocatorEnv, ...keyExchangeEnv(spec)],
-    readinessProbe: { ...probe, periodSeconds: 5 },
-    livenessProbe: livenessProbe("metrics"),
-    resources: agent.resources,
-    securityContext: restrictedContainer,
-    volumeMounts: mounts.flatMap(({ volumeMounts }) => [...volumeMounts]),
-  };
-  const settings = [startup, agent.resources, schedulingFields(agent)];
-  return buildManifest("Deployment", {
-    metadata: ownedMetadata(swarm, own, labels),
-    spec: {
-      replicas: spec.hibernate ? 0 : 1,
-      selector: { matchLabels: labels },
-      // A volume cannot be attached to two nodes.
-      strategy: { type: "Recreate" },
-      template: {
-        metadata: { labels, annotations: { [configAnnotation]: hash("sha256", JSON.stringify(settings)) } },
-        spec: {
-          ...restrictedPod(spec, undefined),
-          ...schedulingFields(agent),
-          containers: [container],
-          volumes: mounts.flatMap(({ volumes }) => [...volumes]),
-        },
-      },
+  const workload: Workload = {
+    swarm,
+    component: "netting-agent",
+    name: own,
+    labels: labelsOf(input, agent),
+    annotations: { [configAnnotation]: hash("sha256", JSON.stringify(startup)) },
+    template: agent.podTemplate,
+    access: spec,
+    container: {
+      // Editors of the swarm choose its image, and must not get the agent's key or its volumes that way.
+      image: platform.image,
+      args: ["--config", `${mountPath("config")}/config.json`],
+      ports: [
+        { name: "netting", containerPort: agent.port },
+        { name: "metrics", containerPort: startup.metricsPort },
+      ],
+      env: [...allocatorEnv, ...keyExchangeEnv(spec)],
+      readinessProbe: { ...probe, periodSeconds: 5 },
+      livenessProbe: livenessProbe("metrics"),
     },
-  });
+    requests: { cpu: "50m", memory: "256Mi" },
+    mounts: [
+      configMount(own),
+      claimMount("data", own),
+      secretMount("agent-key", agent.keySecret),
+      secretMount("tls", startup.tls && exportTlsSecret(swarm.metadata.name)),
+      ...(agent.provingKeysClaim ? [claimMount("proving-keys", agent.provingKeysClaim, { readOnly: true })] : []),
+    ],
+  };
+  // A volume cannot be attached to two nodes.
+  return buildDeployment(workload, { replicas: spec.hibernate ? 0 : 1, strategy: { type: "Recreate" } });
 }

@@ -1,13 +1,14 @@
 /** Builds the archivers' objects: one Deployment for the swarm, and one inside each residency zone. */
 
 import { createHash } from "node:crypto";
+import { defaultRequests } from "../api/capacity.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { configMaps, deployments, networkPolicies, persistentVolumeClaims, services } from "../kube/kinds.ts";
 import type { Kind, KubeObject, StoredObject } from "../kube/object-types-and-accessors.ts";
 import { buildManifest } from "../kube/typed-manifest-builder.ts";
 import { buildStoreVolume, destinationConfig } from "./checkpoint-job-pod.ts";
 import { ownedMetadata } from "./metadata.ts";
-import { configMount, mountPath, secretMount, tlsFilesOf, workingDir } from "./mounts.ts";
+import { claimMount, configMount, mountPath, secretMount, tlsFilesOf } from "./mounts.ts";
 import {
   archiveName,
   archiverLabel,
@@ -20,10 +21,11 @@ import {
   swarmSubject,
 } from "./names.ts";
 import { archiverNetworkPolicy } from "./network-policy.ts";
+import { affinityToAnyOf } from "./placement.ts";
 import type { Platform } from "./platform-interface.ts";
 import { allocatorEnv, keyExchangeEnv, nodeSelectorOf } from "./pod.ts";
-import { restrictedContainer, restrictedPod, schedulingFields } from "./pod-security-context.ts";
 import { remoteSeats, type SiteDirectory, trustBySite } from "./seat-endpoints.ts";
+import { buildDeployment, type Workload } from "./workload.ts";
 
 type ArchiveSpec = NonNullable<ValidatorSwarmSpec["archive"]>;
 
@@ -122,7 +124,7 @@ export function archiverObjects(
           kind: configMaps,
           object: buildManifest("ConfigMap", { metadata: ownedMetadata(swarm, name, labels), data }),
         },
-        { kind: deployments, object: buildDeployment(input, instance, platform) },
+        { kind: deployments, object: archiverDeployment(input, instance, platform) },
       ];
     }),
   ];
@@ -198,35 +200,23 @@ function configOf(input: ArchiverInput, instance: Instance, platform: Platform) 
   };
 }
 
-/** A zone's archiver may run in any of the zone's regions, and nowhere else. */
-function zonePlacement(spec: ValidatorSwarmSpec, zone: string) {
+/** A zone's archiver may run in any of the zone's regions, and nowhere else. The template selects the main one's nodes. */
+function placedTemplate({ spec, archive }: ArchiverInput, zone: string): Pick<Workload, "template" | "placements"> {
+  if (zone === "") return { template: archive.podTemplate };
   const regions = regionsOf(spec, zone);
-  const nodeSelectorTerms = regions.map(({ name }) => ({
-    matchExpressions: Object.entries(nodeSelectorOf(spec, name)).map(([key, value]) => ({
-      key,
-      operator: "In",
-      values: [value],
-    })),
-  }));
-  const tolerations = new Map(
-    regions.flatMap((region) => region.tolerations).map((each) => [JSON.stringify(each), each]),
-  );
+  const affinity = affinityToAnyOf(regions.map(({ name }) => nodeSelectorOf(spec, name)));
   return {
-    affinity: { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms } } },
-    tolerations: [...tolerations.values()],
+    template: { ...archive.podTemplate, nodeSelector: {}, affinity },
+    placements: regions.map(({ tolerations }) => ({ tolerations })),
   };
 }
 
 function mountsOf({ swarm, spec }: ArchiverInput, instance: Instance, tlsSecret: string | undefined) {
   const { destination, keys, second } = instance;
   const own = nameOf(swarm, instance);
-  const volume = {
-    volumes: [{ name: "data", persistentVolumeClaim: { claimName: own } }],
-    volumeMounts: [{ name: "data", mountPath: mountPath("data") }],
-  };
   return [
     configMount(own),
-    ...(destination.pvc ? [volume] : []),
+    ...(destination.pvc ? [claimMount("data", own)] : []),
     secretMount("tls", tlsSecret),
     secretMount("store-keys", destination.s3?.credentialsSecret),
     secretMount("key-store-keys", keys?.credentialsSecret),
@@ -236,57 +226,38 @@ function mountsOf({ swarm, spec }: ArchiverInput, instance: Instance, tlsSecret:
   ];
 }
 
-function buildDeployment(input: ArchiverInput, instance: Instance, platform: Platform): KubeObject {
-  const { swarm, spec, archive } = input;
+function archiverDeployment(input: ArchiverInput, instance: Instance, platform: Platform): KubeObject {
+  const { swarm, spec } = input;
   const { name } = swarm.metadata;
-  const own = nameOf(swarm, instance);
-  const labels = { ...swarmLabels(name, "archiver"), [archiverLabel]: hostnameOf(instance) };
   const startup = startupConfig(input, instance, platform);
-  const mounts = mountsOf(input, instance, startup.tls && archiveTlsSecret(name, instance.name));
-  const container = {
-    name: "archiver",
-    // The operator's own image, because the archive must not depend on an image that is being rolled out.
-    image: platform.image,
-    imagePullPolicy: spec.podTemplate.imagePullPolicy,
-    command: ["node", "/app/archiver.mjs"],
-    args: ["--config", `${mountPath("config")}/config.json`],
-    workingDir,
-    ports: [
-      { name: "rpc", containerPort: startup.listen.port },
-      { name: "health", containerPort: startup.healthPort },
-    ],
-    env: [...allocatorEnv, ...keyExchangeEnv(spec)],
-    readinessProbe: {
-      httpGet: { path: "/readyz", port: "health" },
-      periodSeconds: 5,
-      timeoutSeconds: 5,
-      failureThreshold: 6,
-    },
-    resources: archive.resources,
-    securityContext: restrictedContainer,
-    volumeMounts: mounts.flatMap(({ volumeMounts }) => volumeMounts),
-  };
-  return buildManifest("Deployment", {
-    metadata: ownedMetadata(swarm, own, labels),
-    spec: {
-      replicas: spec.hibernate ? 0 : 1,
-      selector: { matchLabels: labels },
-      // A volume cannot be attached to two nodes.
-      strategy: { type: "Recreate" },
-      template: {
-        metadata: {
-          labels,
-          annotations: { [configAnnotation]: createHash("sha256").update(JSON.stringify(startup)).digest("hex") },
-        },
-        spec: {
-          ...restrictedPod(spec, spec.podTemplate.serviceAccountName),
-          ...(instance.name === "" ? schedulingFields(archive) : zonePlacement(spec, instance.name)),
-          hostname: hostnameOf(instance),
-          subdomain: archiveName(name),
-          containers: [container],
-          volumes: mounts.flatMap(({ volumes }) => [...volumes]),
-        },
+  const workload: Workload = {
+    swarm,
+    component: "archiver",
+    name: nameOf(swarm, instance),
+    labels: { [archiverLabel]: hostnameOf(instance) },
+    annotations: { [configAnnotation]: createHash("sha256").update(JSON.stringify(startup)).digest("hex") },
+    ...placedTemplate(input, instance.name),
+    access: spec,
+    container: {
+      // The operator's own image, because the archive must not depend on an image that is being rolled out.
+      image: platform.image,
+      args: ["--config", `${mountPath("config")}/config.json`],
+      ports: [
+        { name: "rpc", containerPort: startup.listen.port },
+        { name: "health", containerPort: startup.healthPort },
+      ],
+      env: [...allocatorEnv, ...keyExchangeEnv(spec)],
+      readinessProbe: {
+        httpGet: { path: "/readyz", port: "health" },
+        periodSeconds: 5,
+        timeoutSeconds: 5,
+        failureThreshold: 6,
       },
     },
-  });
+    requests: defaultRequests(spec).archiver,
+    mounts: mountsOf(input, instance, startup.tls && archiveTlsSecret(name, instance.name)),
+    pod: { hostname: hostnameOf(instance), subdomain: archiveName(name) },
+  };
+  // A volume cannot be attached to two nodes.
+  return buildDeployment(workload, { replicas: spec.hibernate ? 0 : 1, strategy: { type: "Recreate" } });
 }

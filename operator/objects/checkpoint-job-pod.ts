@@ -4,7 +4,8 @@
  */
 
 import { createHash } from "node:crypto";
-import { podResources } from "../api/capacity.ts";
+import { defaultRequests } from "../api/capacity.ts";
+import type { PodTemplate } from "../api/spec/pod-template.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { configMaps, persistentVolumeClaims, pods } from "../kube/kinds.ts";
 import {
@@ -18,12 +19,22 @@ import {
 } from "../kube/object-types-and-accessors.ts";
 import { buildManifest } from "../kube/typed-manifest-builder.ts";
 import type { IdentityLabels } from "../plan/observed-state-types.ts";
+import { mainContainerStatus } from "./containers.ts";
 import { ownedMetadata, unownedMetadata } from "./metadata.ts";
-import { type Mount, mountPath, relativePath, secretMount, tlsFilesOf, workingDir } from "./mounts.ts";
+import {
+  claimMount,
+  configMount,
+  type Mount,
+  mountPath,
+  relativePath,
+  scratchMount,
+  secretMount,
+  tlsFilesOf,
+} from "./mounts.ts";
 import { type Component, checkpointTlsSecret, swarmLabels } from "./names.ts";
 import type { Platform } from "./platform-interface.ts";
-import { isOnLostNode, keyExchangeEnv, mainContainerStatus } from "./pod.ts";
-import { restrictedContainer, restrictedPod, schedulingFields } from "./pod-security-context.ts";
+import { isOnLostNode, keyExchangeEnv } from "./pod.ts";
+import { buildPod } from "./workload.ts";
 
 /** Exactly one of the two. */
 export type Destination = NonNullable<NonNullable<ValidatorSwarmSpec["checkpoints"]>["destination"]>;
@@ -62,7 +73,7 @@ export function runObjects(
         ]
       : []),
     { kind: configMaps, object: buildConfigMap(input, platform) },
-    { kind: pods, object: buildPod(input, platform) },
+    { kind: pods, object: runPod(input, platform) },
   ];
 }
 
@@ -135,51 +146,46 @@ export function destinationConfig(
   };
 }
 
-/** Builds the pod, restricted like every pod of a swarm; its termination message is the run's result. */
-function buildPod(input: RunInput, platform: Platform): KubeObject {
-  const { swarm, spec, destination, command } = input;
-  const { name } = swarm.metadata;
-  const tls = secretMount("tls", platform.tlsSecret(name) === undefined ? undefined : checkpointTlsSecret(name));
-  const keys = secretMount("store-keys", destination.s3?.credentialsSecret);
-  const kept = destination.pvc ? [{ name: "checkpoints", mountPath: mountPath("checkpoints") }] : [];
-  return buildManifest("Pod", {
-    metadata: buildMetadata(input),
-    spec: {
-      ...restrictedPod(spec, spec.podTemplate.serviceAccountName),
-      ...(spec.checkpoints ? schedulingFields(spec.checkpoints) : {}),
-      restartPolicy: "Never",
-      terminationGracePeriodSeconds: 10,
-      containers: [
-        {
-          name: "checkpoint",
-          // The operator's own image, because a checkpoint must not depend on an image that is being rolled out.
-          image: platform.image,
-          imagePullPolicy: spec.podTemplate.imagePullPolicy,
-          command: ["node", "/app/checkpoint.mjs"],
-          args: [command, "--config", `${mountPath("config")}/config.json`],
-          workingDir,
-          env: keyExchangeEnv(spec),
-          resources: podResources(spec).validator,
-          terminationMessagePath: `${mountPath("data")}/result`,
-          terminationMessagePolicy: "FallbackToLogsOnError",
-          securityContext: restrictedContainer,
-          volumeMounts: [
-            { name: "data", mountPath: mountPath("data") },
-            { name: "config", mountPath: mountPath("config"), readOnly: true },
-            ...kept,
-            ...keys.volumeMounts,
-            ...tls.volumeMounts,
-          ],
-        },
-      ],
-      volumes: [
-        { name: "data", emptyDir: {} },
-        { name: "config", configMap: { name: input.name } },
-        ...(destination.pvc ? [{ name: "checkpoints", persistentVolumeClaim: { claimName: input.claim } }] : []),
-        ...keys.volumes,
-        ...tls.volumes,
-      ],
+/**
+ * A run restores a validator's state, so by default it needs a validator's resources. A swarm without
+ * `spec.checkpoints` can still be restored or asked for a checkpoint.
+ */
+function templateOf({ checkpoints, podTemplate: ofValidators }: ValidatorSwarmSpec): PodTemplate {
+  if (!checkpoints) return { ...ofValidators, sidecars: [], volumes: [] };
+  const { requests, limits } = checkpoints.podTemplate.resources;
+  const hasResources = Object.keys({ ...requests, ...limits }).length > 0;
+  return hasResources ? checkpoints.podTemplate : { ...checkpoints.podTemplate, resources: ofValidators.resources };
+}
+
+/** Builds the pod; its termination message is the run's result. */
+function runPod(input: RunInput, platform: Platform): KubeObject {
+  const { swarm, spec, name, owner, labels, destination, command } = input;
+  const isSecured = platform.tlsSecret(swarm.metadata.name) !== undefined;
+  return buildPod({
+    swarm,
+    owner,
+    component: "checkpoint",
+    name,
+    labels,
+    template: templateOf(spec),
+    access: spec,
+    container: {
+      // The operator's own image, because a checkpoint must not depend on an image that is being rolled out.
+      image: platform.image,
+      args: [command, "--config", `${mountPath("config")}/config.json`],
+      env: keyExchangeEnv(spec),
+      terminationMessagePath: `${mountPath("data")}/result`,
+      terminationMessagePolicy: "FallbackToLogsOnError",
     },
+    requests: defaultRequests(spec).validator,
+    mounts: [
+      scratchMount,
+      configMount(name),
+      ...(destination.pvc ? [claimMount("checkpoints", input.claim)] : []),
+      secretMount("store-keys", destination.s3?.credentialsSecret),
+      secretMount("tls", isSecured ? checkpointTlsSecret(swarm.metadata.name) : undefined),
+    ],
+    pod: { restartPolicy: "Never", terminationGracePeriodSeconds: 10 },
   });
 }
 

@@ -27,7 +27,12 @@ test("the exporter accepts each sink's configuration, and reads validators and t
 
 test("an exporter mounts the read-only certificate, its own credentials, and no authority's key", () => {
   const sources = [{ secret: { name: "books-app" } }, { secret: { name: "books-ca", items: [{ key: "ca.crt" }] } }];
-  const volumes = [{ name: "config" }, { secret: { secretName: "a-export-tls" } }, { projected: { sources } }];
+  const volumes = [
+    { name: "config" },
+    { secret: { secretName: "a-export-tls" } },
+    { projected: { sources } },
+    { name: "sidecar-rules" },
+  ];
   expect(objectsOf("Deployment")[0]).toMatchObject({ spec: { template: { spec: { volumes } } } });
 });
 

@@ -8,11 +8,11 @@ import { buildManifest } from "../kube/typed-manifest-builder.ts";
 import { archiveEndpoints, type FollowerInput } from "./archiver.ts";
 import { livenessProbe } from "./liveness-probe.ts";
 import { ownedMetadata } from "./metadata.ts";
-import { configMount, mountPath, relativePath, secretMount, tlsFilesOf, workingDir } from "./mounts.ts";
+import { configMount, mountPath, relativePath, secretMount, tlsFilesOf } from "./mounts.ts";
 import { configAnnotation, exporterName, exportLabel, exportTlsSecret, swarmLabels } from "./names.ts";
 import type { Platform } from "./platform-interface.ts";
 import { allocatorEnv, keyExchangeEnv } from "./pod.ts";
-import { restrictedContainer, restrictedPod, schedulingFields } from "./pod-security-context.ts";
+import { buildDeployment, type Workload } from "./workload.ts";
 
 type Export = ValidatorSwarmSpec["exports"][number];
 
@@ -35,7 +35,7 @@ export function exporterObjects(
     const data = { "config.json": `${JSON.stringify(config, undefined, 2)}\n` };
     return [
       { kind: configMaps, object: buildManifest("ConfigMap", { metadata, data }) },
-      { kind: deployments, object: buildDeployment(input, entry, platform) },
+      { kind: deployments, object: exporterDeployment(input, entry, platform) },
     ];
   });
 }
@@ -80,52 +80,34 @@ function sinkMount({ credentialsSecret, caSecret }: Export) {
   };
 }
 
-function buildDeployment(input: FollowerInput, entry: Export, platform: Platform): KubeObject {
+function exporterDeployment(input: FollowerInput, entry: Export, platform: Platform): KubeObject {
   const { swarm, spec } = input;
   const { name } = swarm.metadata;
   const own = exporterName(name, entry.name);
-  const labels = { ...swarmLabels(name, "exporter"), [exportLabel]: entry.name };
   const startup = startupConfig(input, entry, platform);
-  const mounts = [configMount(own), secretMount("tls", startup.tls && exportTlsSecret(name)), sinkMount(entry)];
-  const container = {
-    name: "exporter",
-    // Editors of the swarm choose its image, and must not get the sink's credentials that way.
-    image: platform.image,
-    imagePullPolicy: spec.podTemplate.imagePullPolicy,
-    command: ["node", "/app/exporter.mjs"],
-    args: ["--config", `${mountPath("config")}/config.json`],
-    workingDir,
-    ports: [{ name: "metrics", containerPort: startup.listen.port }],
-    env: [...allocatorEnv, ...keyExchangeEnv(spec)],
-    readinessProbe: { httpGet: { path: "/readyz", port: "metrics" }, periodSeconds: 5, timeoutSeconds: 5 },
-    livenessProbe: livenessProbe("metrics"),
-    resources: entry.resources,
-    securityContext: restrictedContainer,
-    volumeMounts: mounts.flatMap(({ volumeMounts }) => volumeMounts),
-  };
-  return buildManifest("Deployment", {
-    metadata: ownedMetadata(swarm, own, labels),
-    spec: {
-      replicas: spec.hibernate ? 0 : 1,
-      selector: { matchLabels: labels },
-      // Two exporters are safe, but one with old settings must not outlive a successor that cannot get ready.
-      strategy: { type: "RollingUpdate", rollingUpdate: { maxSurge: 0, maxUnavailable: 1 } },
-      template: {
-        metadata: {
-          labels,
-          annotations: {
-            [configAnnotation]: createHash("sha256")
-              .update(JSON.stringify([startup, entry]))
-              .digest("hex"),
-          },
-        },
-        spec: {
-          ...restrictedPod(spec, undefined),
-          ...schedulingFields(entry),
-          containers: [container],
-          volumes: mounts.flatMap(({ volumes }) => [...volumes]),
-        },
-      },
+  const workload: Workload = {
+    swarm,
+    component: "exporter",
+    name: own,
+    labels: { [exportLabel]: entry.name },
+    annotations: { [configAnnotation]: createHash("sha256").update(JSON.stringify(startup)).digest("hex") },
+    template: entry.podTemplate,
+    access: spec,
+    container: {
+      // Editors of the swarm choose its image, and must not get the sink's credentials that way.
+      image: platform.image,
+      args: ["--config", `${mountPath("config")}/config.json`],
+      ports: [{ name: "metrics", containerPort: startup.listen.port }],
+      env: [...allocatorEnv, ...keyExchangeEnv(spec)],
+      readinessProbe: { httpGet: { path: "/readyz", port: "metrics" }, periodSeconds: 5, timeoutSeconds: 5 },
+      livenessProbe: livenessProbe("metrics"),
     },
+    requests: { cpu: "50m", memory: "256Mi" },
+    mounts: [configMount(own), secretMount("tls", startup.tls && exportTlsSecret(name)), sinkMount(entry)],
+  };
+  return buildDeployment(workload, {
+    replicas: spec.hibernate ? 0 : 1,
+    // Two exporters are safe, but one with old settings must not outlive a successor that cannot get ready.
+    strategy: { type: "RollingUpdate", rollingUpdate: { maxSurge: 0, maxUnavailable: 1 } },
   });
 }

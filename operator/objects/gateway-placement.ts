@@ -1,8 +1,6 @@
 /** Keeps gateways inside the residency zones of the institutions that they serve. */
-import type { V1NodeSelectorTerm } from "@kubernetes/client-node";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
-import { arrayAt, isRecord } from "../kube/object-types-and-accessors.ts";
-import type { Manifest } from "../kube/typed-manifest-builder.ts";
+import { affinityToAnyOf, type Placement } from "./placement.ts";
 import { nodeSelectorOf } from "./pod.ts";
 
 /**
@@ -18,9 +16,9 @@ export function servedInstitutions({
   return [...all.values()];
 }
 
-/** Returns the regions that are in all these zones, and that `gateway.nodeSelector` does not rule out. */
+/** Returns the regions that are in all these zones, and that the gateways' `nodeSelector` does not rule out. */
 function regionsIn(spec: ValidatorSwarmSpec, wanted: readonly string[]) {
-  const isAllowed = ([key, value]: [string, string]) => (spec.gateway.nodeSelector[key] ?? value) === value;
+  const isAllowed = ([key, value]: [string, string]) => (spec.gateway.podTemplate.nodeSelector[key] ?? value) === value;
   return spec.regions.filter(
     ({ name, zones }) =>
       wanted.every((zone) => zones.includes(zone)) && Object.entries(nodeSelectorOf(spec, name)).every(isAllowed),
@@ -43,26 +41,9 @@ export function unservedZones(spec: ValidatorSwarmSpec): readonly string[] {
   return [...wanted.difference(new Set(gatewayZones(spec)))];
 }
 
-const required = "requiredDuringSchedulingIgnoredDuringExecution";
-
-/** Returns the pod's field `affinity`: that of the spec, narrowed to those zones. Empty if there are none. */
-export function zoneAffinity(spec: ValidatorSwarmSpec) {
+/** Returns the placement inside those zones; any node if there are none. */
+export function zonePlacement(spec: ValidatorSwarmSpec): Placement {
   const zones = gatewayZones(spec);
   if (zones.length === 0) return {};
-  const { affinity = {} } = spec.gateway;
-  const nodeAffinity = isRecord(affinity["nodeAffinity"]) ? affinity["nodeAffinity"] : {};
-  const given = arrayAt(nodeAffinity[required], "nodeSelectorTerms") as readonly Manifest<V1NodeSelectorTerm>[];
-  // Terms are alternatives, so each of the spec's is combined with each region.
-  const nodeSelectorTerms = regionsIn(spec, zones).flatMap(({ name }) => {
-    const labels = Object.entries(nodeSelectorOf(spec, name)).map(([key, value]) => ({
-      key,
-      operator: "In",
-      values: [value],
-    }));
-    return (given.length > 0 ? given : [{}]).map((term) => ({
-      ...term,
-      matchExpressions: [...(term.matchExpressions ?? []), ...labels],
-    }));
-  });
-  return { affinity: { ...affinity, nodeAffinity: { ...nodeAffinity, [required]: { nodeSelectorTerms } } } };
+  return { affinity: affinityToAnyOf(regionsIn(spec, zones).map(({ name }) => nodeSelectorOf(spec, name))) };
 }

@@ -2,9 +2,10 @@
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { arrayAt, isRecord, numberAt, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
 import type { Gateways, GreenGateway } from "../plan/observed-state-types.ts";
+import { mainContainerStatus } from "./containers.ts";
 import { unservedZones } from "./gateway-placement.ts";
 import { type Component, gatewayName, greenGatewayName, revisionAnnotation, swarmLabels } from "./names.ts";
-import { historyOf, isOnLostNode, isReady, mainContainerStatus } from "./pod.ts";
+import { historyOf, isOnLostNode, isReady } from "./pod.ts";
 
 /** `workloads`: the swarm's StatefulSets and Deployments. */
 export function readGateways(

@@ -4,24 +4,24 @@
  */
 
 import { createHash } from "node:crypto";
-import { podResources, volumeSizes } from "../api/capacity.ts";
+import { defaultRequests, volumeSizes } from "../api/capacity.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { configMaps, deployments, podDisruptionBudgets, services, statefulSets } from "../kube/kinds.ts";
 import type { Kind, KubeObject, StoredObject } from "../kube/object-types-and-accessors.ts";
 import { buildManifest } from "../kube/typed-manifest-builder.ts";
 import { podNameEnv, writerConfig, writerService, writerServiceName } from "../netting/writer.ts";
 import { archiveEndpoints, archiverHosts } from "./archiver.ts";
-import { gatewayZones, servedInstitutions, zoneAffinity } from "./gateway-placement.ts";
-import { ownedMetadata } from "./metadata.ts";
+import { gatewayZones, servedInstitutions, zonePlacement } from "./gateway-placement.ts";
+import { annotated, ownedMetadata, withAnnotationNames } from "./metadata.ts";
 import {
+  configMount,
   mountPath,
   relativePath,
-  type SecretMount,
+  scratchMount,
   screeningMount,
   screeningMountOf,
   secretMount,
   tlsFilesOf,
-  workingDir,
 } from "./mounts.ts";
 import {
   configAnnotation,
@@ -33,12 +33,11 @@ import {
   revisionAnnotation,
   swarmLabels,
   webhooksName,
-  withAnnotationNames,
 } from "./names.ts";
 import type { Platform } from "./platform-interface.ts";
 import { keyExchangeEnv, mallocEnv, tracingEnv } from "./pod.ts";
-import { restrictedContainer, restrictedPod, schedulingFields } from "./pod-security-context.ts";
 import { type ClientInput, validatorsOf } from "./validator-list.ts";
+import { buildDeployment, buildStatefulSet, type Mounts, type Workload } from "./workload.ts";
 
 /** The present spec decides which institutions the gateways serve, and how clients reach them. */
 export interface GatewayInput extends ClientInput {
@@ -84,7 +83,7 @@ export function gatewayObjects(input: GatewayInput, platform: Platform): readonl
       ? [{ kind: services, object: writerService(input.swarm, input.spec, platform) }]
       : []),
     { kind: podDisruptionBudgets, object: buildDisruptionBudget(input) },
-    { kind: statefulSets, object: buildStatefulSet(input, platform) },
+    { kind: statefulSets, object: buildServingSet(input, platform) },
     ...(green ? [{ kind: deployments, object: buildGreenDeployment(input, green, platform) }] : []),
   ];
 }
@@ -212,7 +211,7 @@ function buildService(input: GatewayInput, platform: Platform): KubeObject {
   const { name } = swarm.metadata;
   const { ports } = servingRole(input, platform);
   return buildManifest("Service", {
-    metadata: { ...gatewayMetadata(swarm), annotations: withAnnotationNames(spec.gateway.service.annotations) },
+    metadata: annotated(gatewayMetadata(swarm), withAnnotationNames(spec.gateway.service.annotations)),
     spec: {
       type: spec.gateway.service.type,
       selector: swarmLabels(name, "gateway"),
@@ -236,70 +235,54 @@ function buildDisruptionBudget({ swarm }: GatewayInput): KubeObject {
 
 /** Spreads gateways over zones and nodes, so that the loss of one does not take all of them. */
 function spreadOf({ gateway, placement }: ValidatorSwarmSpec) {
-  const evenly = { maxSkew: 1, whenUnsatisfiable: "ScheduleAnyway" };
+  const evenly = { maxSkew: 1, whenUnsatisfiable: "ScheduleAnyway" } as const;
   const keys = new Set([placement.topologyKey, "kubernetes.io/hostname"]);
-  return gateway.topologySpreadConstraints ?? [...keys].map((topologyKey) => ({ topologyKey, ...evenly }));
+  return gateway.podTemplate.topologySpreadConstraints ?? [...keys].map((topologyKey) => ({ topologyKey, ...evenly }));
 }
 
 /**
  * The gateways that take payments. Each keeps its records on a volume of its own, which the next pod of its name gets
  * again.
  */
-function buildStatefulSet(input: GatewayInput, platform: Platform): KubeObject {
-  const { swarm, serving } = input;
+function buildServingSet(input: GatewayInput, platform: Platform): KubeObject {
+  const { serving } = input;
   const role = servingRole(input, platform);
   const { gateway, storage } = serving.spec;
   const { storageClassName = storage.storageClassName } = gateway.storage;
-  const labels = swarmLabels(swarm.metadata.name, role.component);
-  return buildManifest("StatefulSet", {
-    metadata: workloadMetadata(input, serving, role),
-    spec: {
+  const data = {
+    accessModes: ["ReadWriteOncePod"],
+    resources: { requests: { storage: volumeSizes(serving.spec).gateway } },
+    ...(storageClassName === undefined ? {} : { storageClassName }),
+  };
+  return buildStatefulSet(
+    workloadOf(input, serving, role, platform),
+    {
       replicas: input.spec.hibernate ? 0 : gateway.replicas,
-      selector: { matchLabels: labels },
       serviceName: role.name,
       // Otherwise a gateway that cannot start would keep the others from starting, and itself from a better template.
       podManagementPolicy: "Parallel",
       updateStrategy: { type: "RollingUpdate" },
       // The operator decides on the volumes when the swarm is deleted.
       persistentVolumeClaimRetentionPolicy: { whenDeleted: "Retain", whenScaled: "Retain" },
-      template: podTemplate(input, serving, role, platform),
-      volumeClaimTemplates: [
-        {
-          metadata: { name: "data", labels },
-          spec: {
-            accessModes: ["ReadWriteOncePod"],
-            resources: { requests: { storage: volumeSizes(serving.spec).gateway } },
-            ...(storageClassName === undefined ? {} : { storageClassName }),
-          },
-        },
-      ],
     },
-  });
+    { data },
+    { [revisionAnnotation]: serving.revision },
+  );
 }
 
-/** The gateway of a release that is being proven. It takes no payments, so it has nothing to keep. */
 function buildGreenDeployment(input: GatewayInput, green: GatewayRelease, platform: Platform): KubeObject {
-  const role = greenRole(input, platform);
-  const { spec, ...template } = podTemplate(input, green, role, platform);
-  return buildManifest("Deployment", {
-    metadata: workloadMetadata(input, green, role),
-    spec: {
-      replicas: input.spec.hibernate ? 0 : 1,
-      selector: { matchLabels: swarmLabels(input.swarm.metadata.name, role.component) },
-      template: { ...template, spec: { ...spec, volumes: [{ name: "data", emptyDir: {} }, ...spec.volumes] } },
-    },
-  });
+  const workload = workloadOf(input, green, greenRole(input, platform), platform);
+  return buildDeployment(
+    workload,
+    { replicas: input.spec.hibernate ? 0 : 1 },
+    { [revisionAnnotation]: green.revision },
+  );
 }
-
-const workloadMetadata = ({ swarm }: GatewayInput, { revision }: GatewayRelease, { component, name }: Role) => ({
-  ...ownedMetadata(swarm, name, swarmLabels(swarm.metadata.name, component)),
-  annotations: { [revisionAnnotation]: revision },
-});
 
 const sampler = { name: "OTEL_TRACES_SAMPLER", value: "parentbased_traceidratio" };
 
 /** `secret`: that of the swarm's own certificate, if it has one. */
-function certificateMounts({ gateway }: ValidatorSwarmSpec, secret: string | undefined): readonly SecretMount[] {
+function certificateMounts({ gateway }: ValidatorSwarmSpec, secret: string | undefined): readonly Mounts[] {
   const own = secret === undefined ? undefined : gateway.tls;
   return [
     secretMount("tls", secret),
@@ -311,72 +294,56 @@ function certificateMounts({ gateway }: ValidatorSwarmSpec, secret: string | und
   ];
 }
 
-/** The template of gateways' pods, without the volume `data`. */
-function podTemplate(
+function workloadOf(
   { swarm, directory }: GatewayInput,
   { spec }: GatewayRelease,
-  { component, file, ports }: Role,
+  { component, name, file, ports }: Role,
   platform: Platform,
-) {
-  const { name } = swarm.metadata;
-  const labels = swarmLabels(name, component);
+): Workload {
+  const swarmName = swarm.metadata.name;
   const traced = tracingEnv(spec);
-  const tls = certificateMounts(spec, platform.tlsSecret(name));
+  const keys = {
+    volumes: [{ name: "keys", secret: { secretName: institutionKeys(swarmName) } }],
+    volumeMounts: [{ name: "keys", mountPath: mountPath("keys"), readOnly: true }],
+  };
   return {
-    metadata: { labels, ...restartAnnotations(spec, ungranted({ swarm, spec, directory })) },
-    spec: {
-      ...restrictedPod(spec, spec.gateway.serviceAccountName ?? spec.podTemplate.serviceAccountName),
-      // The name is fixed: an editor of the spec must not get the token of an account of their choice.
-      ...(sendsWebhooks(spec, component) && {
-        serviceAccountName: webhooksName(name),
-        automountServiceAccountToken: true,
-      }),
-      ...schedulingFields(spec.gateway),
-      ...zoneAffinity(spec),
-      topologySpreadConstraints: spreadOf(spec).map((each) => ({
-        labelSelector: { matchLabels: labels },
-        ...each,
-      })),
-      containers: [
-        {
-          name: "gateway",
-          image: spec.image ?? platform.image,
-          imagePullPolicy: spec.podTemplate.imagePullPolicy,
-          command: ["node", "/app/gateway.mjs"],
-          args: ["--config", `${mountPath("config")}/${file}`],
-          workingDir,
-          // Gateways decide which traces are sampled; validators follow.
-          env: [
-            ...mallocEnv,
-            ...(spec.gateway.netting ? [podNameEnv] : []),
-            ...keyExchangeEnv(spec),
-            ...(traced.length === 0 ? [] : [...traced, sampler]),
-          ],
-          ports: [
-            { name: "clients", containerPort: ports.clients },
-            { name: "metrics", containerPort: ports.metrics },
-            { name: "grpc", containerPort: ports.grpc },
-          ],
-          resources: podResources(spec).gateway,
-          // With the default timeout of 1 s, overload would take all gateways out of the Service at once.
-          readinessProbe: { httpGet: { path: "/readyz", port: "metrics" }, periodSeconds: 1, timeoutSeconds: 5 },
-          // Gives load balancers time to stop sending clients here before the process ends.
-          lifecycle: { preStop: { sleep: { seconds: 5 } } },
-          securityContext: restrictedContainer,
-          volumeMounts: [
-            { name: "data", mountPath: mountPath("data") },
-            { name: "config", mountPath: mountPath("config"), readOnly: true },
-            { name: "keys", mountPath: mountPath("keys"), readOnly: true },
-            ...tls.flatMap(({ volumeMounts }) => volumeMounts),
-          ],
-        },
+    swarm,
+    component,
+    name,
+    annotations: restartAnnotations(spec, ungranted({ swarm, spec, directory })),
+    template: { ...spec.gateway.podTemplate, topologySpreadConstraints: spreadOf(spec) },
+    access: spec,
+    container: {
+      image: spec.image ?? platform.image,
+      args: ["--config", `${mountPath("config")}/${file}`],
+      // Gateways decide which traces are sampled; validators follow.
+      env: [
+        ...mallocEnv,
+        ...(spec.gateway.netting ? [podNameEnv] : []),
+        ...keyExchangeEnv(spec),
+        ...(traced.length === 0 ? [] : [...traced, sampler]),
       ],
-      volumes: [
-        { name: "config", configMap: { name: gatewayName(name) } },
-        { name: "keys", secret: { secretName: institutionKeys(name) } },
-        ...tls.flatMap(({ volumes }) => volumes),
+      ports: [
+        { name: "clients", containerPort: ports.clients },
+        { name: "metrics", containerPort: ports.metrics },
+        { name: "grpc", containerPort: ports.grpc },
       ],
+      // With the default timeout of 1 s, overload would take all gateways out of the Service at once.
+      readinessProbe: { httpGet: { path: "/readyz", port: "metrics" }, periodSeconds: 1, timeoutSeconds: 5 },
+      // Gives load balancers time to stop sending clients here before the process ends.
+      lifecycle: { preStop: { sleep: { seconds: 5 } } },
     },
+    requests: defaultRequests(spec).gateway,
+    mounts: [
+      // The StatefulSet adds the volume. The green gateway takes no payments, so it has nothing to keep.
+      component === "gateway" ? { ...scratchMount, volumes: [] } : scratchMount,
+      configMount(gatewayName(swarmName)),
+      keys,
+      ...certificateMounts(spec, platform.tlsSecret(swarmName)),
+    ],
+    placements: [zonePlacement(spec)],
+    // The name is fixed: an editor of the spec must not get the token of an account of their choice.
+    tokenAccount: sendsWebhooks(spec, component) ? webhooksName(swarmName) : undefined,
   };
 }
 
@@ -385,5 +352,5 @@ function restartAnnotations(spec: ValidatorSwarmSpec, leftOut: readonly string[]
   const settings = spec.gateway.institutions.map((each) => JSON.stringify(each));
   settings.push(...archiverHosts(spec), ...leftOut);
   if (spec.gateway.netting) settings.push(JSON.stringify(spec.gateway.netting));
-  return settings.length === 0 ? {} : { annotations: { [institutionsAnnotation]: digestOf(settings.sort()) } };
+  return settings.length === 0 ? {} : { [institutionsAnnotation]: digestOf(settings.sort()) };
 }

@@ -60,10 +60,17 @@ export const configMount = (name: string) => ({
   volumeMounts: [{ name: "config", mountPath: mountPath("config"), readOnly: true }],
 });
 
-export interface SecretMount {
-  readonly volumes: readonly { name: Mount; secret: { secretName: string } }[];
-  readonly volumeMounts: readonly { name: Mount; mountPath: string }[];
-}
+/** Volume and mount of a PersistentVolumeClaim. */
+export const claimMount = (name: Mount, claimName: string, options: { readonly readOnly?: true } = {}) => ({
+  volumes: [{ name, persistentVolumeClaim: { claimName, ...options } }],
+  volumeMounts: [{ name, mountPath: mountPath(name), ...options }],
+});
+
+/** Volume and mount of a data folder that ends with the pod. */
+export const scratchMount = {
+  volumes: [{ name: "data", emptyDir: {} }],
+  volumeMounts: [{ name: "data", mountPath: mountPath("data") }],
+};
 
 export const screeningMountOf = (bic: string): Mount => `screening-${bic}`.toLowerCase() as Mount;
 

@@ -1,5 +1,4 @@
 /** Names and labels of a swarm's objects, and how to find an object's swarm, seat and generation from them. */
-import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import type { StoredObject } from "../kube/object-types-and-accessors.ts";
 import type { RolloutCommand } from "../plan/desired-state.ts";
 import type { IdentityLabels } from "../plan/observed-state-types.ts";
@@ -51,27 +50,25 @@ export const configAnnotation = qualified("config");
 /** On gateways' pods: digest of `spec.gateway.institutions` and of the archivers' names. */
 export const institutionsAnnotation = qualified("institutions");
 
-/** On Services and pods: names of the annotations and labels that the spec gave them. */
-export const annotationsAnnotation = qualified("annotations");
-export const labelsAnnotation = qualified("labels");
+/** On Services and pods: names of the labels and annotations that the spec gave to them alone. */
+export const givenNamesAnnotations = { labels: qualified("labels"), annotations: qualified("annotations") } as const;
+/** On every object: names of those that it has from `spec.inheritedMetadata`. */
+export const inheritedNamesAnnotations = {
+  labels: qualified("inherited-labels"),
+  annotations: qualified("inherited-annotations"),
+} as const;
+/** On Deployments and StatefulSets: digest of their pod template. */
+export const templateAnnotation = qualified("template");
+/** On pods: the container that `kubectl logs` and `kubectl exec` choose. */
+export const defaultContainerAnnotation = "kubectl.kubernetes.io/default-container";
 
-const namesIn = (given: Readonly<Record<string, string>>) => Object.keys(given).sort().join(" ");
+/** Keys that Kubernetes' own controllers and tools write. The operator would overwrite them for ever. */
+const keysOfKubernetes =
+  /^(pod-template-hash|controller-revision-hash|(apps|deployment|statefulset|kubectl|pv|volume|volume\.beta)\.kubernetes\.io\/.*)$/;
 
-/** Adds the list of names, so that an object with an annotation that the spec has dropped is seen to differ. */
-export const withAnnotationNames = (given: Readonly<Record<string, string>>): Readonly<Record<string, string>> => ({
-  ...given,
-  [annotationsAnnotation]: namesIn(given),
-});
-
-/** Labels and annotations that a spec adds to its pods, with their names. The operator's own cannot be overridden. */
-export function userPodMetadata({ podTemplate }: ValidatorSwarmSpec) {
-  const ours = swarmLabels("", "validator");
-  const theirs = (given: Readonly<Record<string, string>>) =>
-    Object.fromEntries(Object.entries(given).filter(([name]) => !name.startsWith(qualified("")) && !(name in ours)));
-  const labels = theirs(podTemplate.labels);
-  const annotations = { ...withAnnotationNames(theirs(podTemplate.annotations)), [labelsAnnotation]: namesIn(labels) };
-  return { labels, annotations };
-}
+/** Whether a label or annotation is the operator's or Kubernetes' own, which no spec can set. */
+export const isReservedKey = (key: string): boolean =>
+  key.startsWith(qualified("")) || Object.hasOwn(swarmLabels("", "validator"), key) || keysOfKubernetes.test(key);
 
 /** On a swarm: the last rollout command, `<verb> <revision> <time>`. */
 export const rolloutAnnotation = qualified("rollout");
@@ -111,7 +108,7 @@ export const keyAnnotations = {
 } as const;
 
 const instanceLabel = "app.kubernetes.io/instance";
-const componentLabel = "app.kubernetes.io/component";
+export const componentLabel = "app.kubernetes.io/component";
 const managedByLabel = "app.kubernetes.io/managed-by";
 
 /**

@@ -13,7 +13,9 @@ export function readNode(object: StoredObject, spec: ValidatorSwarmSpec): Node {
   const reachable = textAt(ready, "status") === "True";
   const since = Date.parse(textAt(ready, "lastTransitionTime"));
   const region = spec.regions.find((each) =>
-    Object.entries(nodeSelectorOf(spec, each.name)).every(([label, value]) => labels[label] === value),
+    Object.entries({ ...spec.podTemplate.nodeSelector, ...nodeSelectorOf(spec, each.name) }).every(
+      ([label, value]) => labels[label] === value,
+    ),
   );
   const own = object["spec"];
   return {

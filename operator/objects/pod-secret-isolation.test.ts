@@ -74,20 +74,12 @@ test("of the Secrets that a spec names, pods get the keys that they need, and no
 });
 
 test("no editor-chosen container runs under a privileged service account, such as the gateways' signing account", () => {
-  const accounts = (podTemplate: object, gateway: object = {}) =>
-    Object.entries(
-      podsOf({
-        ...full,
-        podTemplate: { ...full.podTemplate, serviceAccountName: "signer", ...podTemplate },
-        gateway: { ...full.gateway, ...gateway },
-      }),
-    ).map(([name, of]) => `${name} ${of["serviceAccountName"]}`);
-  expect(full.podTemplate.sidecars).toHaveLength(1);
-  expect(accounts({})).toEqual(["validator undefined", "gateway signer", "checkpoint signer"]);
-  expect(accounts({ sidecars: [] })).toContain("validator signer");
-  expect(accounts({ sidecars: undefined }, { serviceAccountName: "bank-gateway" })).toEqual([
-    "validator signer",
-    "gateway bank-gateway",
-    "checkpoint signer",
-  ]);
+  const accounts = (sidecars: ValidatorSwarmSpec["podTemplate"]["sidecars"]) => {
+    const podTemplate = { ...full.podTemplate, serviceAccountName: "signer", sidecars };
+    const checkpoints = full.checkpoints && { ...full.checkpoints, podTemplate };
+    const pods = podsOf({ ...full, podTemplate, gateway: { ...full.gateway, podTemplate }, checkpoints });
+    return Object.values(pods).map((of) => of["serviceAccountName"]);
+  };
+  expect(accounts(full.podTemplate.sidecars)).toEqual([undefined, undefined, undefined]);
+  expect(accounts([])).toEqual(["signer", "signer", "signer"]);
 });

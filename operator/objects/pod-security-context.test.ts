@@ -8,7 +8,7 @@ const quickstart = readQuickstartDocument();
 function contextOf(security: object | undefined) {
   const checked = checkValidatorSwarm({ ...quickstart, spec: { ...quickstart.spec, security } });
   if (checked.kind === "invalid") throw new Error(JSON.stringify(checked.problems));
-  return restrictedPod(checked.swarm.spec, undefined)["securityContext"];
+  return restrictedPod(checked.swarm.spec)["securityContext"];
 }
 
 test("a pod names a user only when its swarm does, and no group where the cluster chooses one", () => {

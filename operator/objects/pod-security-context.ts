@@ -1,18 +1,15 @@
 /** Restrictions of every pod of a swarm: the `restricted` Pod Security Standard, and no service-account token. */
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 
-/** Fields of a pod's spec. The account is the one of the namespace that is called `default` when it is undefined. */
-export function restrictedPod(
-  { podTemplate, imagePullSecrets, security }: ValidatorSwarmSpec,
-  serviceAccountName: string | undefined,
-) {
-  const { priorityClassName } = podTemplate;
+/** The fields of a swarm's spec that all its pods share. */
+export type PodAccess = Pick<ValidatorSwarmSpec, "imagePullSecrets" | "security">;
+
+/** Fields of a pod's spec. */
+export function restrictedPod({ imagePullSecrets, security }: PodAccess) {
   const { runAsUser, fsGroup } = security;
   return {
     automountServiceAccountToken: false,
     enableServiceLinks: false,
-    ...(serviceAccountName === undefined ? {} : { serviceAccountName }),
-    ...(priorityClassName === undefined ? {} : { priorityClassName }),
     ...(imagePullSecrets.length > 0 ? { imagePullSecrets } : {}),
     securityContext: {
       runAsNonRoot: true,
@@ -23,17 +20,6 @@ export function restrictedPod(
     },
   };
 }
-
-/** Scheduling fields of a pod that is bound to no region. */
-export const schedulingFields = ({
-  nodeSelector,
-  affinity,
-  tolerations,
-}: Pick<ValidatorSwarmSpec["gateway"], "nodeSelector" | "affinity" | "tolerations">) => ({
-  nodeSelector,
-  ...(affinity === undefined ? {} : { affinity }),
-  tolerations,
-});
 
 /** A container's `securityContext`. */
 export const restrictedContainer = {

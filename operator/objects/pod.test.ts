@@ -1,12 +1,13 @@
 import { expect, test } from "vitest";
 import type { StoredObject } from "../kube/object-types-and-accessors.ts";
+import { identityLabels } from "./names.ts";
 import { portAddress, readPod } from "./pod.ts";
 
 const metadata = {
   name: "q-eu-0-g1",
   uid: "u",
   resourceVersion: "1",
-  labels: { "validatorswarm.io/seat": "q-eu-0", "validatorswarm.io/generation": "1" },
+  labels: identityLabels("q", { seat: "q-eu-0", generation: 1 }),
 };
 
 test("a service mesh's container is not mistaken for the validator", () => {

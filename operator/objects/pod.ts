@@ -1,8 +1,7 @@
 /** Builds the pod of an identity, and reads it for the planner. */
 
-import type { V1PodSpec, V1PreferredSchedulingTerm } from "@kubernetes/client-node";
 import { keyExchangeVariable } from "../../lib/net/key-exchange.ts";
-import { podResources } from "../api/capacity.ts";
+import { defaultRequests } from "../api/capacity.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import {
   arrayAt,
@@ -12,15 +11,13 @@ import {
   type StoredObject,
   textAt,
 } from "../kube/object-types-and-accessors.ts";
-import { buildManifest, type Manifest } from "../kube/typed-manifest-builder.ts";
 import type { PodLocation } from "../plan/actions.ts";
 import type { IdentityLabels, Pod } from "../plan/observed-state-types.ts";
 import { placingsOf, resourcesOf } from "../plan/rollout/revision.ts";
+import { mainContainer, mainContainerStatus } from "./containers.ts";
 import { livenessProbe } from "./liveness-probe.ts";
-import { ownedMetadata } from "./metadata.ts";
-import { mountPath, secretMount, workingDir } from "./mounts.ts";
+import { claimMount, configMount, mountPath, secretMount } from "./mounts.ts";
 import {
-  containerOfComponent,
   identityFinalizer,
   identityLabels,
   identityOf,
@@ -32,11 +29,10 @@ import {
   restartAnnotation,
   restartOf,
   revisionAnnotation,
-  swarmLabels,
-  userPodMetadata,
 } from "./names.ts";
+import type { Placement } from "./placement.ts";
 import type { Platform } from "./platform-interface.ts";
-import { restrictedContainer, restrictedPod } from "./pod-security-context.ts";
+import { buildPod, type Workload } from "./workload.ts";
 
 /** Variables that bound the freed memory that a process keeps (docs/operations/running-a-validator.md). */
 export const mallocEnv = [
@@ -69,83 +65,47 @@ export function podObject(
   platform: Platform,
 ): KubeObject {
   const { name } = swarm.metadata;
-  const { podTemplate } = spec;
-  const given = userPodMetadata(spec);
-  const labels = { ...given.labels, ...identityLabels(name, identity), [regionLabel]: place.region };
-  const region = spec.regions.find((each) => each.name === place.region);
   const ports = platform.portsOf(identity.name, spec.exposure.port);
-  const tls = secretMount("tls", platform.tlsSecret(name));
-  return buildManifest("Pod", {
-    metadata: {
-      ...ownedMetadata(swarm, identity.name, labels),
-      annotations: {
-        ...given.annotations,
-        ...(restart === undefined ? {} : { [restartAnnotation]: restart }),
-        [revisionAnnotation]: revision,
-        [placingAnnotation]: placingsOf(spec)[place.region] ?? "",
-        [resourcesAnnotation]: resourcesOf(spec),
+  const workload: Workload = {
+    swarm,
+    component: "validator",
+    name: identity.name,
+    labels: { ...identityLabels(name, identity), [regionLabel]: place.region },
+    annotations: {
+      ...(restart === undefined ? {} : { [restartAnnotation]: restart }),
+      [revisionAnnotation]: revision,
+      [placingAnnotation]: placingsOf(spec)[place.region] ?? "",
+      [resourcesAnnotation]: resourcesOf(spec),
+    },
+    template: spec.podTemplate,
+    access: spec,
+    container: {
+      image: spec.image ?? platform.image,
+      args: ["--config", `${mountPath("config")}/config.json`],
+      env: dedupeEnv([...allocatorEnv, ...keyExchangeEnv(spec), ...tracingEnv(spec), ...spec.podTemplate.env]),
+      ports: [
+        { name: "p2p", containerPort: ports.p2p },
+        { name: "rpc", containerPort: ports.rpc },
+        { name: "metrics", containerPort: ports.metrics },
+      ],
+      readinessProbe: {
+        httpGet: { path: "/readyz", port: "metrics" },
+        periodSeconds: 1,
+        timeoutSeconds: 2,
+        failureThreshold: 2,
       },
-      finalizers: [identityFinalizer],
+      livenessProbe: livenessProbe("metrics"),
     },
-    spec: {
-      hostname: identity.name,
-      subdomain: peersService(name),
-      restartPolicy: "Always",
-      terminationGracePeriodSeconds: podTemplate.terminationGracePeriodSeconds,
-      // Cloud providers grant a service account's permissions to all containers of a pod, and editors choose the
-      // sidecars.
-      ...restrictedPod(spec, podTemplate.sidecars?.length ? undefined : podTemplate.serviceAccountName),
-      ...placement(spec, place),
-      tolerations: region?.tolerations ?? [],
-      topologySpreadConstraints: (podTemplate.topologySpreadConstraints ?? []).map((each) => ({
-        labelSelector: { matchLabels: swarmLabels(name, "validator") },
-        ...each,
-      })),
-      initContainers: (podTemplate.sidecars ?? []).map((sidecar) => ({
-        ...sidecar,
-        imagePullPolicy: podTemplate.imagePullPolicy,
-        // Makes the init container a sidecar: it runs as long as the validator, and ends after it.
-        restartPolicy: "Always",
-        securityContext: restrictedContainer,
-      })),
-      containers: [
-        {
-          name: "validator",
-          image: spec.image ?? platform.image,
-          imagePullPolicy: podTemplate.imagePullPolicy,
-          command: ["node", "/app/validator.mjs"],
-          args: ["--config", `${mountPath("config")}/config.json`],
-          workingDir,
-          env: dedupeEnv([...allocatorEnv, ...keyExchangeEnv(spec), ...tracingEnv(spec), ...podTemplate.env]),
-          ports: [
-            { name: "p2p", containerPort: ports.p2p },
-            { name: "rpc", containerPort: ports.rpc },
-            { name: "metrics", containerPort: ports.metrics },
-          ],
-          resources: podResources(spec).validator,
-          readinessProbe: {
-            httpGet: { path: "/readyz", port: "metrics" },
-            periodSeconds: 1,
-            timeoutSeconds: 2,
-            failureThreshold: 2,
-          },
-          livenessProbe: livenessProbe("metrics"),
-          securityContext: restrictedContainer,
-          volumeMounts: [
-            { name: "data", mountPath: mountPath("data") },
-            { name: "config", mountPath: mountPath("config"), readOnly: true },
-            ...tls.volumeMounts,
-          ],
-        },
-      ],
-      volumes: [
-        { name: "data", persistentVolumeClaim: { claimName: identity.name } },
-        { name: "config", configMap: { name: identity.name } },
-        ...tls.volumes,
-        ...(podTemplate.volumes ?? []),
-      ],
-    },
-  });
+    requests: defaultRequests(spec).validator,
+    mounts: [
+      claimMount("data", identity.name),
+      configMount(identity.name),
+      secretMount("tls", platform.tlsSecret(name)),
+    ],
+    placements: placementsOf(spec, place),
+    pod: { hostname: identity.name, subdomain: peersService(name), restartPolicy: "Always" },
+  };
+  return buildPod(workload, { finalizers: [identityFinalizer] });
 }
 
 /** Keeps the last variable of each name, because a server refuses duplicates; those of the spec come last. */
@@ -170,31 +130,15 @@ const headersFrom = (name: string) => ({
   valueFrom: { secretKeyRef: { name, key: "headers" } },
 });
 
-type Placement = Manifest<Pick<V1PodSpec, "nodeSelector" | "affinity">>;
-type Preference = Manifest<V1PreferredSchedulingTerm>;
-
-/** Node selector and affinity: the region and zone are required, the node is preferred. */
-function placement(spec: ValidatorSwarmSpec, place: PodLocation): Placement {
-  const region = spec.regions.find((each) => each.name === place.region);
-  const affinity = region?.affinity ?? {};
-  const nodeAffinity = isRecord(affinity["nodeAffinity"]) ? affinity["nodeAffinity"] : {};
-  const field = "preferredDuringSchedulingIgnoredDuringExecution";
-  // The API server validates the terms that come from the spec.
-  const given = arrayAt(nodeAffinity, field) as readonly Preference[];
-  const preferred: Preference = {
-    weight: 100,
-    preference: { matchFields: [{ key: "metadata.name", operator: "In", values: [place.node ?? ""] }] },
-  };
-  return {
-    nodeSelector: {
-      ...nodeSelectorOf(spec, place.region),
-      ...(place.zone ? { [spec.placement.topologyKey]: place.zone } : {}),
-    },
-    affinity:
-      place.node === undefined
-        ? affinity
-        : { ...affinity, nodeAffinity: { ...nodeAffinity, [field]: [...given, preferred] } },
-  };
+/** The region and zone are required, the node is preferred. */
+function placementsOf(spec: ValidatorSwarmSpec, { region, zone, node }: PodLocation): readonly Placement[] {
+  const preference = { matchFields: [{ key: "metadata.name", operator: "In", values: [node] }] };
+  const nodeAffinity = { preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, preference }] };
+  return [
+    { ...spec.regions.find(({ name }) => name === region), nodeSelector: nodeSelectorOf(spec, region) },
+    zone ? { nodeSelector: { [spec.placement.topologyKey]: zone } } : {},
+    node === undefined ? {} : { affinity: { nodeAffinity } },
+  ];
 }
 
 /** Labels that a region's nodes must have. */
@@ -244,16 +188,6 @@ function refusedOf({ metadata, status }: StoredObject): string | undefined {
 /** Whether the kubelet reports the pod as ready. */
 export const isReady = ({ status }: StoredObject): boolean =>
   arrayAt(status, "conditions").some((each) => textAt(each, "type") === "Ready" && textAt(each, "status") === "True");
-
-/**
- * Names of the operator's own containers. A service mesh or another admission webhook may add containers, even before
- * them.
- */
-const ownContainers: ReadonlySet<string> = new Set(Object.values(containerOfComponent));
-const ownOf = (containers: readonly unknown[]) => containers.find((each) => ownContainers.has(textAt(each, "name")));
-
-/** Status of the pod's own container. */
-export const mainContainerStatus = ({ status }: StoredObject): unknown => ownOf(arrayAt(status, "containerStatuses"));
 
 /** Whether its own container ever started, how often it restarted, and how it last ended. */
 export function historyOf(object: StoredObject): Pick<Pod, "started" | "restarts" | "lastEnd"> {
@@ -313,7 +247,7 @@ export function portAddress(
   port: "p2p" | "rpc" | "metrics" | "clients" | "grpc",
 ): string | undefined {
   const ip = textAt(object["status"], "podIP");
-  const container = ownOf(arrayAt(object["spec"], "containers"));
+  const container = mainContainer(object);
   const found = arrayAt(container, "ports").find((each) => textAt(each, "name") === port);
   const number = isRecord(found) ? found["containerPort"] : undefined;
   if (ip === "" || typeof number !== "number") return undefined;

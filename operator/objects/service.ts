@@ -7,8 +7,8 @@ import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import type { KubeObject, StoredObject } from "../kube/object-types-and-accessors.ts";
 import { buildManifest } from "../kube/typed-manifest-builder.ts";
 import type { IdentityLabels } from "../plan/observed-state-types.ts";
-import { ownedMetadata } from "./metadata.ts";
-import { identityLabels, seatLabel, swarmLabels, withAnnotationNames } from "./names.ts";
+import { annotated, ownedMetadata, withAnnotationNames } from "./metadata.ts";
+import { identityLabels, seatLabel, swarmLabels } from "./names.ts";
 
 export function serviceObject(
   swarm: StoredObject,
@@ -41,10 +41,10 @@ export function seatServiceObject(
 ): KubeObject {
   const { name } = swarm.metadata;
   return buildManifest("Service", {
-    metadata: {
-      ...ownedMetadata(swarm, seat, { ...swarmLabels(name, "validator"), [seatLabel]: seat }),
-      annotations: withAnnotationNames(exposure.annotations),
-    },
+    metadata: annotated(
+      ownedMetadata(swarm, seat, { ...swarmLabels(name, "validator"), [seatLabel]: seat }),
+      withAnnotationNames(exposure.annotations),
+    ),
     spec: {
       type: exposure.type,
       selector: identityLabels(name, { seat, generation }),

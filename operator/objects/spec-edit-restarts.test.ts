@@ -12,8 +12,9 @@ import { withEdits } from "../api/testing/invalid-specs.ts";
 import { storedSwarm } from "../api/testing/quickstart.ts";
 import { checkValidatorSwarm, type ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { clusterPlatform } from "../cluster/platform.ts";
-import { arrayAt, isRecord, textAt } from "../kube/object-types-and-accessors.ts";
+import { isRecord, textAt } from "../kube/object-types-and-accessors.ts";
 import { desiredOf } from "../plan/api-conversion.ts";
+import { mainContainer } from "./containers.ts";
 import { podObject } from "./pod.ts";
 import { configObject } from "./validator-config.ts";
 
@@ -36,7 +37,7 @@ const withAll = withEdits(manifest, {
     volumes: [{ name: "room", emptyDir: {} }],
     sidecars: [{ name: "agent", image: "agent:1", volumeMounts: [{ name: "room", mountPath: "/room" }] }],
   },
-  "spec.resources": { requests: { cpu: 1, memory: "2Gi" } },
+  "spec.podTemplate.resources": { requests: { cpu: 1, memory: "2Gi" } },
   "spec.monitoring.tracing": { endpoint: "https://traces.example" },
 });
 const checked = checkValidatorSwarm(withAll);
@@ -52,8 +53,7 @@ function startedWith(of: ValidatorSwarmSpec, { region, seat }: typeof one & {}):
   const identity = { name: `${seat}-g1`, seat, generation: 1 };
   const place = { region, zone: undefined, node: undefined };
   const pod = podObject({ swarm, spec: of, identity, revision: "", place }, platform);
-  const [container] = arrayAt(pod["spec"], "containers");
-  const { image, command, args, env, securityContext } = isRecord(container) ? container : {};
+  const { image, command, args, env, securityContext } = mainContainer(pod) ?? {};
   const { peers, ...config } = JSON.parse(
     textAt(configObject({ swarm, spec: of, identity, region, genesis, others: [] }, platform)["data"], "config.json"),
   );
@@ -100,7 +100,7 @@ describe("a changed value restarts exactly the affected seats", () => {
 
 test("equal quantities in different notation are not a change", () => {
   const { resources } = desiredOf(name, spec);
-  const of = (requests: object) => desiredOf(name, changed({ "resources.requests": requests })).resources;
+  const of = (requests: object) => desiredOf(name, changed({ "podTemplate.resources.requests": requests })).resources;
   expect([of({ cpu: "1000m", memory: "2048Mi" }) === resources, of({ cpu: "2" }) === resources]).toEqual([true, false]);
 });
 

@@ -36,6 +36,7 @@ const elsewhere: Readonly<Record<string, string>> = {
   autoscaling: "operator/api/testing/invalid-field-combinations.ts: it bounds `replicas`.",
   "capacity.duplicateWindowDays": "operator/plan/capacity-status.test.ts: it changes only defaults.",
   "authority.keySecretName": "e2e/kubernetes/api/swarm-lifecycle-scenarios.ts",
+  inheritedMetadata: "operator/workloads.test.ts",
   restoreFrom: "e2e/faults/restore.e2e.ts",
   "archive.zones[]": "operator/objects/archiver.test.ts",
   "monitoring.prometheus": "e2e/faults/rollouts/canary.e2e.ts",
@@ -62,7 +63,6 @@ const own: MemberChange = { id: identity.seat, power: 1, region: region?.name ??
 /** Only the first region is used, because each seat's proof would be verified again for every field. */
 const spec: ValidatorSwarmSpec = {
   ...fullSpec,
-  gateway: { ...fullSpec.gateway, topologySpreadConstraints: fullSpec.podTemplate.topologySpreadConstraints },
   consensus: { ...fullSpec.consensus, coverage: { requiredRegions: { [own.region]: 1 } } },
 };
 
@@ -134,8 +134,10 @@ const leaves = fields.filter(
   ({ path }) =>
     !fields.some((other) => /^(\[\])?\./.test(other.path.slice(path.length)) && other.path.startsWith(path)),
 );
+/** These templates have sidecars, which exclude an account (pod-secret-isolation.test.ts). */
+const isAccount = (path: string) => path.endsWith("podTemplate.serviceAccountName");
 const isElsewhere = (path: string) =>
-  Object.keys(elsewhere).some((each) => path === each || path.startsWith(`${each}.`));
+  isAccount(path) || Object.keys(elsewhere).some((each) => path === each || path.startsWith(`${each}.`));
 
 test("every field has an effect", () => {
   const before = effects(spec);

@@ -12,7 +12,7 @@ import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { isRecord, type KubeObject, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
 import { buildManifest } from "../kube/typed-manifest-builder.ts";
 import type { IdentityLabels } from "../plan/observed-state-types.ts";
-import { ownedMetadata } from "./metadata.ts";
+import { annotated, ownedMetadata } from "./metadata.ts";
 import { relativePath, tlsFilesOf } from "./mounts.ts";
 import {
   archiveSubject,
@@ -50,13 +50,10 @@ export function configObject(input: ConfigInput, platform: Platform): KubeObject
   const { name } = swarm.metadata;
   const digest = remotePeersDigest(swarm, input.directory);
   return buildManifest("ConfigMap", {
-    metadata: {
-      ...ownedMetadata(swarm, identity.name, identityLabels(name, identity)),
-      annotations: {
-        [regionAnnotation]: JSON.stringify(spec.regions.find((each) => each.name === region) ?? null),
-        ...(digest && { [configAnnotation]: digest }),
-      },
-    },
+    metadata: annotated(ownedMetadata(swarm, identity.name, identityLabels(name, identity)), {
+      [regionAnnotation]: JSON.stringify(spec.regions.find((each) => each.name === region) ?? null),
+      ...(digest && { [configAnnotation]: digest }),
+    }),
     data: { "config.json": `${JSON.stringify(validatorConfig(input, platform), undefined, 2)}\n` },
   });
 }

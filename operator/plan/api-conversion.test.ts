@@ -45,7 +45,7 @@ describe("a pod is replaced", () => {
     ["a governed parameter", { consensus: { ...spec.consensus, epochBlocks: spec.consensus.epochBlocks + 1 } }],
     ["replicas", { replicas: 7 }],
     ["gateways", { gateway: { ...spec.gateway, replicas: 0 } }],
-    ["resources", { resources: { requests: { cpu: "2" }, limits: {} } }],
+    ["resources", { podTemplate: { ...spec.podTemplate, resources: { requests: { cpu: "2" }, limits: {} } } }],
     ["a pause", { paused: true }],
     ["a pod selector", { regions: spec.regions.map((region) => ({ ...region, nodeSelector: { disk: "ssd" } })) }],
   ] as const)("not for %s", (_, change) => {

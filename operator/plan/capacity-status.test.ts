@@ -33,13 +33,14 @@ test("the samples carry their rates, and the defaults carry any", () => {
 });
 
 test("a spec that is too small keeps its values, and its condition gives the numbers", () => {
-  const resources = { requests: {}, limits: { memory: "2Gi" } };
-  const spec = { ...declared, resources, storage: { ...declared.storage, size: "200Gi" } };
+  const resources = { requests: { cpu: 1 }, limits: { memory: "2Gi" } };
+  const podTemplate = { ...declared.podTemplate, resources };
+  const spec = { ...declared, podTemplate, storage: { ...declared.storage, size: "200Gi" } };
   expect([podResources(spec).validator, volumeSizes(spec).validator]).toEqual([resources, "200Gi"]);
   expect(conditionOf(spec)).toMatchObject({
     status: "False",
     message:
-      "For 86,400,000 payments a day with a duplicate window of 5 days, storage.size is 200Gi and needs 251Gi; resources.limits.memory is 2Gi and needs 3840Mi.",
+      "For 86,400,000 payments a day with a duplicate window of 5 days, storage.size is 200Gi and needs 251Gi; podTemplate.resources.limits.memory is 2Gi and needs 3840Mi.",
   });
 });
 

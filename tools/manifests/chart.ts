@@ -143,7 +143,7 @@ export const chartValues = z.strictObject({
         ])
         .meta({
           description:
-            "Annotations for `podTemplate`, or their prefixes up to the slash. With others, programs such as Istio mount any Secret.",
+            "Annotations for `inheritedMetadata` and every `podTemplate`, or their prefixes up to the slash. With others, Istio mounts any Secret.",
         }),
     })
     .prefault({})

@@ -34,7 +34,7 @@ if (isLong) faults.push({ release: brokenReleases.stalls, when: beforePromotion,
 const shared = useSwarm("quickstart", {
   ...validatorsOnly,
   rollout: { strategy: "BlueGreen" },
-  resources: { requests: {}, limits: { memory: "700Mi" } },
+  podTemplate: { resources: { requests: {}, limits: { memory: "700Mi" } } },
 });
 
 function diagnosisOf(swarm: Swarm): string {

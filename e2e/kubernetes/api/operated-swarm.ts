@@ -55,7 +55,10 @@ export async function applyQuickstart(suite: Suite<PlaneForDevnet>, directory: s
 
   startOperator();
   // Without an archive, former validators need not wait for it.
-  const manifest = deriveManifest("quickstart", { archive: null, resources: { requests: { memory: "64Mi" } } });
+  const manifest = deriveManifest("quickstart", {
+    archive: null,
+    podTemplate: { resources: { requests: { memory: "64Mi" } } },
+  });
   writeFileSync(join(directory, "quickstart.yaml"), JSON.stringify(manifest));
   await suite.kubectl(["apply", "-f", "-"], await cli("make-keys", "quickstart.yaml"));
   const watcher = watchSwarm(suite, "default", "quickstart");

@@ -147,7 +147,7 @@ async function testDiskLoss(): Promise<void> {
 
 async function testResize(): Promise<void> {
   const before = await processes();
-  await patchSpec({ resources: { requests: { memory: "96Mi" } } });
+  await patchSpec({ podTemplate: { resources: { requests: { memory: "96Mi" } } } });
   await eventually(async () => {
     for (const pod of await swarm.objects.list(pods, "validator"))
       expect(pod).toHaveProperty("spec.containers.0.resources.requests.memory", "96Mi");
@@ -171,11 +171,13 @@ async function testGateways(defer: (cleanup: () => unknown) => void): Promise<vo
 
 /** A spec that the server normalizes: it drops empty fields and canonicalizes quantities. */
 const nonCanonicalGateway = {
-  resources: { requests: { cpu: "1000m", memory: "1024Mi" }, limits: {} },
   service: { annotations: { "example.org/a": "" } },
-  affinity: { nodeAffinity: {}, podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: [] } },
-  tolerations: [{ key: "a", value: "" }, { operator: "Exists" }],
-  topologySpreadConstraints: [{ topologyKey: "kubernetes.io/hostname", labelSelector: { matchLabels: {} } }],
+  podTemplate: {
+    resources: { requests: { cpu: "1000m", memory: "1024Mi" }, limits: {} },
+    affinity: { nodeAffinity: {}, podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: [] } },
+    tolerations: [{ key: "a", value: "" }, { operator: "Exists" }],
+    topologySpreadConstraints: [{ topologyKey: "kubernetes.io/hostname", labelSelector: { matchLabels: {} } }],
+  },
 };
 
 async function testIdleOperator(suite: Suite<PlaneForDevnet>): Promise<void> {

@@ -58,6 +58,20 @@ const tolerations = fc.array(
   ),
   { maxLength: 2 },
 );
+const volumes = fc.uniqueArray(
+  fc.record(
+    { name: fc.constantFrom("a", "b"), configMap: fc.constant({ name: "a" }), emptyDir: fc.constant({}) },
+    { requiredKeys: ["name"] },
+  ),
+  { maxLength: 2, selector: ({ name }) => name },
+);
+const sidecars = fc
+  .constantFrom("a", "b")
+  .map((name) => [{ name: "agent", image: "agent:1", volumeMounts: [{ name, mountPath: "/a" }] }]);
+const podTemplate = fc.record(
+  { resources, tolerations, volumes, sidecars, serviceAccountName: fc.constant("signer") },
+  { requiredKeys: [] },
+);
 const anyEdits = fc.record({
   "spec.faultModel": fc.constantFrom("Byzantine", "Crash"),
   "spec.replicas": upTo(9),
@@ -90,13 +104,13 @@ const anyEdits = fc.record({
   ),
   "spec.archive": optional(
     fc.record(
-      { destination, keys: fc.constant({ bucket: "keys", region: "eu", credentialsSecret: "keys" }) },
+      { destination, podTemplate, keys: fc.constant({ bucket: "keys", region: "eu", credentialsSecret: "keys" }) },
       { requiredKeys: ["destination"] },
     ),
   ),
   "spec.checkpoints": optional(
     fc.record(
-      { schedule: fc.constant("0 * * * *"), everyBlocks: hundreds, destination, tolerations },
+      { schedule: fc.constant("0 * * * *"), everyBlocks: hundreds, destination, podTemplate },
       { requiredKeys: ["destination"] },
     ),
   ),
@@ -109,8 +123,8 @@ const anyEdits = fc.record({
       { requiredKeys: [] },
     ),
   ),
-  "spec.resources": resources,
-  "spec.gateway.resources": resources,
+  "spec.podTemplate": podTemplate,
+  "spec.gateway.podTemplate": podTemplate,
   "spec.genesis.governance": fc.record({
     threshold: upTo(3),
     keys: fc
@@ -121,7 +135,7 @@ const anyEdits = fc.record({
     .uniqueArray(fc.constantFrom("QSWADEFFXXX", "NOSUDEFFXXX"), { maxLength: 2 })
     .map((all) => all.map((institution) => ({ institution, currency: "EUR" }))),
   "spec.genesis.institutions.0.zone": optional(fc.constant("EU")),
-  "spec.gateway.institutions": fc.constantFrom([], [{ bic: "KLNBDE33XXX", zone: "EU" }]),
+  "spec.gateway.institutions": fc.constantFrom([], [{ bic: "KLNBDE33XXX", zone: "EU", webhook: {} }]),
   "spec.authority": fc.record({
     keySecretName: optional(fc.constant("key")),
   }),
@@ -132,19 +146,6 @@ const anyEdits = fc.record({
     .uniqueArray(fc.constantFrom(0, 1, 2, 3), { maxLength: 4 })
     .map((all) => all.map((i) => ({ seat: `seat-${i}`, host: "seat.example.org" }))),
   "spec.regions.0.tolerations": tolerations,
-  "spec.gateway.tolerations": tolerations,
-  "spec.podTemplate.volumes": fc.uniqueArray(
-    fc.record(
-      { name: fc.constantFrom("a", "b"), configMap: fc.constant({ name: "a" }), emptyDir: fc.constant({}) },
-      { requiredKeys: ["name"] },
-    ),
-    { maxLength: 2, selector: ({ name }) => name },
-  ),
-  "spec.podTemplate.sidecars": optional(
-    fc
-      .constantFrom("a", "b")
-      .map((name) => [{ name: "agent", image: "agent:1", volumeMounts: [{ name, mountPath: "/a" }] }]),
-  ),
   "spec.podTemplate.env": fc.uniqueArray(
     fc.record(
       {

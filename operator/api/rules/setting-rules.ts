@@ -1,31 +1,9 @@
 /** Rules about parameters, storage, pods and certificates. */
 import type { ValidatorSwarmSpec } from "../spec/spec.ts";
-import { compareQuantities } from "./quantities.ts";
+import { podTemplateRules, tolerationRules } from "./pod-template-rules.ts";
 import type { Rule } from "./rule.ts";
 
 type Spec = ValidatorSwarmSpec;
-
-function requestWithinLimitRule(
-  field: "resources" | "gateway.resources",
-  name: "cpu" | "memory",
-  of: (spec: Spec) => Spec["resources"],
-): Rule<Spec> {
-  const request = `self.${field}.requests.${name}`;
-  const limit = `self.${field}.limits.${name}`;
-  return {
-    field: `${field}.requests.${name}`,
-    // An invalid quantity is reported at its own field, and must not cause an error here.
-    cel: `!has(${request}) || !has(${limit}) || !isQuantity(string(${request})) || !isQuantity(string(${limit})) || quantity(string(${request})).compareTo(quantity(string(${limit}))) <= 0`,
-    sentence: {
-      plain: `The request is above the limit. Lower it, or raise ${field}.limits.${name}.`,
-      cel: `'A request of %s is above the limit of %s. Lower it, or raise ${field}.limits.${name}.'.format([string(${request}), string(${limit})])`,
-      of: (spec) =>
-        `A request of ${of(spec).requests[name]} is above the limit of ${of(spec).limits[name]}. Lower it, or raise ${field}.limits.${name}.`,
-    },
-    holds: (spec) =>
-      compareQuantities(of(spec).requests[name] ?? 0, of(spec).limits[name] ?? Number.MAX_SAFE_INTEGER) <= 0,
-  };
-}
 
 type Bucket = { readonly endpoint?: string | undefined; readonly region: string } | undefined;
 function bucketAddressRule(field: string, optional: readonly string[], of: (spec: Spec) => Bucket): Rule<Spec> {
@@ -39,31 +17,6 @@ function bucketAddressRule(field: string, optional: readonly string[], of: (spec
       return bucket === undefined || bucket.endpoint !== undefined || bucket.region !== "";
     },
   };
-}
-
-/** Kubernetes' requirements for a toleration. `all` turns a rule about each toleration `t` into one about the spec. */
-function tolerationRules(
-  field: string,
-  all: (rule: string) => string,
-  of: (spec: Spec) => Spec["gateway"]["tolerations"],
-): readonly Rule<Spec>[] {
-  return [
-    {
-      field,
-      cel: all("has(t.operator) && t.operator == 'Exists' ? !has(t.value) : has(t.key)"),
-      sentence:
-        "A toleration with Exists takes no value, and one with Equal needs a key. Remove the value or add a key.",
-      holds: (spec) =>
-        of(spec).every(({ operator, key, value }) => (operator === "Exists" ? value === undefined : key !== undefined)),
-    },
-    {
-      field,
-      cel: all("!has(t.tolerationSeconds) || (has(t.effect) && t.effect == 'NoExecute')"),
-      sentence: "tolerationSeconds needs the effect NoExecute. Set this effect, or remove tolerationSeconds.",
-      holds: (spec) =>
-        of(spec).every(({ effect, tolerationSeconds }) => tolerationSeconds === undefined || effect === "NoExecute"),
-    },
-  ];
 }
 
 /** Maximum comparisons (accounts times institutions) within the API server's cost limit for a rule. */
@@ -237,10 +190,6 @@ export const settingRules: readonly Rule<Spec>[] = [
       !restoreFrom || (restoreFrom.checkpoint !== undefined) !== (restoreFrom.s3 !== undefined),
   },
   bucketAddressRule("restoreFrom.s3", ["restoreFrom", "restoreFrom.s3"], ({ restoreFrom }) => restoreFrom?.s3),
-  requestWithinLimitRule("resources", "cpu", ({ resources }) => resources),
-  requestWithinLimitRule("resources", "memory", ({ resources }) => resources),
-  requestWithinLimitRule("gateway.resources", "cpu", ({ gateway }) => gateway.resources),
-  requestWithinLimitRule("gateway.resources", "memory", ({ gateway }) => gateway.resources),
   {
     field: "exposure.port",
     cel: "!(self.exposure.port in [7101, 7102])",
@@ -254,21 +203,22 @@ export const settingRules: readonly Rule<Spec>[] = [
       "Gateways need different ports for HTTP (default 8443), gRPC (default 8444) and metrics (7102). Change gateway.port or gateway.grpcPort.",
     holds: ({ gateway: { port = 8_443, grpcPort = 8_444 } }) => new Set([port, grpcPort, 7_102]).size === 3,
   },
-  ...tolerationRules(
+  ...tolerationRules<Spec>(
     "regions",
     (rule) => `self.regions.all(r, !has(r.tolerations) || r.tolerations.all(t, ${rule}))`,
     ({ regions }) => regions.flatMap(({ tolerations }) => tolerations),
   ),
-  ...tolerationRules(
-    "gateway.tolerations",
-    (rule) => `self.gateway.tolerations.all(t, ${rule})`,
-    ({ gateway }) => gateway.tolerations,
-  ),
-  ...tolerationRules(
-    "checkpoints.tolerations",
-    (rule) => `!has(self.checkpoints) || self.checkpoints.tolerations.all(t, ${rule})`,
-    ({ checkpoints }) => checkpoints?.tolerations ?? [],
-  ),
+  ...podTemplateRules<Spec>("podTemplate", ({ podTemplate }) => podTemplate),
+  ...podTemplateRules<Spec>("gateway.podTemplate", ({ gateway }) => gateway.podTemplate),
+  ...podTemplateRules<Spec>("archive.podTemplate", ({ archive }) => archive?.podTemplate, "archive"),
+  ...podTemplateRules<Spec>("checkpoints.podTemplate", ({ checkpoints }) => checkpoints?.podTemplate, "checkpoints"),
+  {
+    field: "gateway.podTemplate.sidecars",
+    cel: "!has(self.gateway.podTemplate.sidecars) || size(self.gateway.podTemplate.sidecars) == 0 || self.gateway.institutions.all(i, !has(i.webhook))",
+    sentence: "Sidecars would get the token of the webhooks' account. Remove the sidecars or the webhooks.",
+    holds: ({ gateway }) =>
+      !gateway.podTemplate.sidecars?.length || gateway.institutions.every(({ webhook }) => webhook === undefined),
+  },
   {
     field: "podTemplate.env",
     cel: "self.podTemplate.env.all(e, !e.name.matches('^(SWARM|NODE|LD|OTEL)_'))",
@@ -286,23 +236,6 @@ export const settingRules: readonly Rule<Spec>[] = [
         valueFrom === undefined
           ? value !== undefined
           : value === undefined && (valueFrom.fieldRef === undefined) !== (valueFrom.configMapKeyRef === undefined),
-      ),
-  },
-  {
-    field: "podTemplate.volumes",
-    cel: "!has(self.podTemplate.volumes) || self.podTemplate.volumes.all(v, has(v.configMap) != has(v.emptyDir))",
-    sentence: "Each volume needs exactly one of configMap and emptyDir. Remove or add one.",
-    holds: ({ podTemplate: { volumes = [] } }) =>
-      volumes.every(({ configMap, emptyDir }) => (configMap === undefined) !== (emptyDir === undefined)),
-  },
-  {
-    field: "podTemplate.sidecars",
-    cel: "!has(self.podTemplate.sidecars) || self.podTemplate.sidecars.all(s, !has(s.volumeMounts) || s.volumeMounts.all(m, has(self.podTemplate.volumes) && self.podTemplate.volumes.exists(v, v.name == m.name)))",
-    sentence:
-      "A sidecar can only mount volumes that podTemplate.volumes lists. Add the volume there, or remove the mount.",
-    holds: ({ podTemplate: { sidecars = [], volumes = [] } }) =>
-      sidecars.every(({ volumeMounts }) =>
-        volumeMounts.every((mount) => volumes.some(({ name }) => name === mount.name)),
       ),
   },
   {

@@ -1,8 +1,7 @@
 /** `spec.archive` (docs/operations/archive.md). */
 
 import { z } from "zod";
-import { resources } from "./pods.ts";
-import { scheduling } from "./scheduling.ts";
+import { podTemplate } from "./pod-template.ts";
 import { bic, integer, listMap, residencyZone, text } from "./schema-field-builders.ts";
 import { bucketDestination, destination } from "./storage.ts";
 
@@ -63,6 +62,8 @@ export const archive = z.strictObject({
     })
     .prefault({})
     .meta({ description: "Retention and erasure of private payloads." }),
-  resources: resources(true).meta({ description: "Resource requests and limits of each archiver." }),
-  ...scheduling(),
+  podTemplate: podTemplate("archiver").meta({
+    description:
+      "Pods of the archivers. That of a zone runs in the zone's regions, whatever `nodeSelector` and `affinity` say.",
+  }),
 });

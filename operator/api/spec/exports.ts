@@ -1,8 +1,7 @@
 /** `spec.exports` (docs/integration/exports.md). */
 
 import { z } from "zod";
-import { resources } from "./pods.ts";
-import { scheduling } from "./scheduling.ts";
+import { podTemplate } from "./pod-template.ts";
 import { listMap, objectName, setOf, text } from "./schema-field-builders.ts";
 
 export const maxExports = 4;
@@ -69,8 +68,7 @@ const entry = z.strictObject({
       description:
         "A restored swarm exports only if this is its chain id. Bookings above the restored height are then reversed, and the sink refuses the earlier chain. Never set it in a rehearsal that names a live sink.",
     }),
-  resources: resources(true).meta({ description: "Resource requests and limits of the exporter." }),
-  ...scheduling(),
+  podTemplate: podTemplate("exporter").meta({ description: "Pod of the exporter." }),
 });
 
 export const exportList = listMap(entry, ["name"], maxExports).default([]);

@@ -3,8 +3,7 @@ import { z } from "zod";
 import { maxMembers } from "../../../protocol/ledger/membership/seat-limits.ts";
 import { profileNames, schemeReleases } from "../../../protocol/schemes/releases.ts";
 import { gatewayExtensionFields } from "./extensions.ts";
-import { resources } from "./pods.ts";
-import { scheduling, topologySpreadConstraints } from "./scheduling.ts";
+import { podTemplate } from "./pod-template.ts";
 import {
   annotations,
   anyText,
@@ -185,14 +184,9 @@ export const gateway = z
     schemeReleases: schemeReleases.optional().meta({
       description: "Releases of payment schemes' rules, which override the built-in ones from their first day on.",
     }),
-    resources: resources().meta({ description: "Resource requests and limits of each gateway." }),
-    serviceAccountName: objectName().optional().meta({
+    podTemplate: podTemplate("gateway", false).meta({
       description:
-        "ServiceAccount of the gateways, such as one that may sign with AWS KMS. Its token is never mounted. With webhooks, `<swarm>-webhooks` is used instead. Default: `podTemplate.serviceAccountName`.",
-    }),
-    ...scheduling(),
-    topologySpreadConstraints: topologySpreadConstraints().optional().meta({
-      description: "How gateways are spread. Default: over zones and nodes, where possible.",
+        "Pods of the gateways. By default they are spread over zones and nodes, where possible. With webhooks their account is `<swarm>-webhooks`, and they take no sidecars.",
     }),
     tls: z
       .strictObject({

@@ -1,11 +1,16 @@
-/** Additions to validators' pods. None of them gives a person who edits a swarm access to a key (docs/concepts/trust.md). */
+/**
+ * The pod template that each component has, and the metadata that all objects inherit. Nothing here gives a person who
+ * edits a swarm access to a key (docs/concepts/trust.md).
+ */
 import { z } from "zod";
 import { image, resources } from "./pods.ts";
-import { topologySpreadConstraints } from "./scheduling.ts";
+import { nodeSelector, tolerations } from "./regions.ts";
 import {
   annotations,
   anyText,
+  embedded,
   integer,
+  labelKey,
   labels,
   listMap,
   objectName,
@@ -19,10 +24,7 @@ const environmentVariable = z.strictObject({
     /^[A-Za-z_][A-Za-z0-9_]*$/,
     128,
     "must be the name of an environment variable: letters, digits and underscores",
-  ).meta({
-    description:
-      "Name of the variable. Names that begin with SWARM_, NODE_, LD_ and OTEL_ are reserved for the operator.",
-  }),
+  ).meta({ description: "Name of the variable." }),
   value: anyText(4_096).optional().meta({ description: "Value of the variable." }),
   valueFrom: z
     .strictObject({
@@ -47,18 +49,18 @@ const environmentVariable = z.strictObject({
 
 const environment = (maxItems: number) => listMap(environmentVariable, ["name"], maxItems).default([]);
 
-/** Name of a container or volume that is not reserved by the operator. */
-function unreservedName(reserved: readonly string[]) {
-  const isFree: TextRule = {
-    holds: (value) => !reserved.includes(value),
-    cel: `!(self in [${reserved.map((name) => `'${name}'`).join(", ")}])`,
-  };
-  const what = `must be lower-case letters, digits and dashes, and not ${reserved.join(", ")}: those are the operator's`;
-  return text(/^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/, 63, what, isFree);
+const namePattern = /^[a-z0-9]([a-z0-9-]*[a-z0-9])?$/;
+const nameRequirement = "must be lower-case letters, digits and dashes";
+/** Leaves room for the prefix that the pod's volume gets. */
+const volumeName = () => z.string().max(55).regex(namePattern, nameRequirement);
+
+function sidecarName(container: string) {
+  const isFree: TextRule = { holds: (value) => value !== container, cel: `self != '${container}'` };
+  return text(namePattern, 63, `${nameRequirement}, and not ${container}: that is the operator's`, isFree);
 }
 
 const volume = z.strictObject({
-  name: unreservedName(["data", "config", "tls"]).meta({ description: "Name of the volume." }),
+  name: volumeName().meta({ description: "Name of the volume." }),
   configMap: z
     .strictObject({ name: objectName().meta({ description: "Name of the ConfigMap." }) })
     .optional()
@@ -73,62 +75,105 @@ const volume = z.strictObject({
     .meta({ description: "An empty folder that is deleted with the pod." }),
 });
 
-const sidecar = z.strictObject({
-  name: unreservedName(["validator"]).meta({ description: "Name of the container." }),
-  image: image().meta({ description: "Image of the container, from a repository that the installation allows." }),
-  command: z
-    .array(anyText(1_024))
-    .max(64)
-    .optional()
-    .meta({ description: "Command that replaces the image's entrypoint." }),
-  args: z.array(anyText(1_024)).max(64).optional().meta({ description: "Arguments of the command." }),
-  env: environment(32).meta({ description: "Environment of the container." }),
-  resources: resources(true).meta({ description: "Resource requests and limits of the container." }),
-  volumeMounts: listMap(
-    z.strictObject({
-      name: unreservedName(["data", "config", "tls"]).meta({ description: "Name of one of `volumes`." }),
-      mountPath: text(/^\/[^:]*$/, 512, "must be an absolute path").meta({
-        description: "Path of the volume in the container.",
+const sidecar = (container: string) =>
+  z.strictObject({
+    name: sidecarName(container).meta({ description: "Name of the container." }),
+    image: image().meta({ description: "Image of the container, from a repository that the installation allows." }),
+    command: z
+      .array(anyText(1_024))
+      .max(64)
+      .optional()
+      .meta({ description: "Command that replaces the image's entrypoint." }),
+    args: z.array(anyText(1_024)).max(64).optional().meta({ description: "Arguments of the command." }),
+    env: environment(32).meta({ description: "Environment of the container." }),
+    resources: resources(true).meta({ description: "Requests and limits. Default: it requests 10m and 32Mi." }),
+    volumeMounts: listMap(
+      z.strictObject({
+        name: volumeName().meta({ description: "Name of one of `volumes`." }),
+        mountPath: text(/^\/[^:]*$/, 512, "must be an absolute path").meta({
+          description: "Path of the volume in the container.",
+        }),
+        readOnly: z.boolean().default(false).meta({ description: "Whether the container can only read the volume." }),
       }),
-      readOnly: z.boolean().default(false).meta({ description: "Whether the container can only read the volume." }),
-    }),
-    ["mountPath"],
-    8,
-  )
-    .default([])
-    .meta({ description: "Volumes that the container sees." }),
+      ["mountPath"],
+      8,
+    )
+      .default([])
+      .meta({ description: "Volumes that the container sees." }),
+  });
+
+const spread = z.strictObject({
+  topologyKey: labelKey().meta({ description: "Node label by which the pods are spread." }),
+  maxSkew: integer(1, 100)
+    .default(1)
+    .meta({ description: "By how many pods one value of the label may exceed another." }),
+  whenUnsatisfiable: z
+    .enum(["ScheduleAnyway", "DoNotSchedule"])
+    .default("ScheduleAnyway")
+    .meta({ description: "What happens to a pod that would exceed `maxSkew`." }),
+  labelSelector: embedded("LabelSelector")
+    .optional()
+    .meta({ description: "Which pods are counted. Default: those of the same component." }),
 });
 
-/** `spec.podTemplate`. */
-export const podTemplate = z
+const templateFields = (container: string, byPattern: boolean) => ({
+  labels: labels(32).meta({ description: "Labels of the pods, which override those of `inheritedMetadata`." }),
+  annotations: annotations(32).meta({ description: "Annotations of the pods, of those that the installation allows." }),
+  resources: resources(byPattern).meta({
+    description: "Requests and limits of the pods' own container. Default: requests as in docs/operations/sizing.md.",
+  }),
+  nodeSelector: nodeSelector().meta({ description: "Labels of the nodes on which the pods may run." }),
+  affinity: embedded("Affinity").optional().meta({ description: "Kubernetes Affinity of the pods." }),
+  tolerations: tolerations().meta({ description: "Taints that the pods tolerate." }),
+  topologySpreadConstraints: listMap(spread, ["topologyKey"], 8)
+    .optional()
+    .meta({ description: "How the pods are spread." }),
+  priorityClassName: objectName().optional().meta({ description: "PriorityClass of the pods. Default: none." }),
+  serviceAccountName: objectName().optional().meta({
+    description: "ServiceAccount of the pods, not with `sidecars`. Its token is never mounted. Default: `default`.",
+  }),
+  terminationGracePeriodSeconds: integer(5, 600)
+    .optional()
+    .meta({ description: "How long a pod may take to stop, seconds. Default: 30; 10 for a checkpoint's." }),
+  imagePullPolicy: z
+    .enum(["IfNotPresent", "Always", "Never"])
+    .default("IfNotPresent")
+    .meta({ description: "When images are pulled." }),
+  volumes: listMap(volume, ["name"], 8).optional().meta({ description: "Volumes for `sidecars`. Default: none." }),
+  sidecars: listMap(sidecar(container), ["name"], 4).optional().meta({
+    description:
+      "Native sidecars, with the restrictions of the pods' own container. They see neither its files nor its processes. The devnet does not run them. Default: none.",
+  }),
+});
+
+/**
+ * A component's `podTemplate`, which also needs `podTemplateRules`. `container`: the name of its pods' own container.
+ * See `quantityOrNumber` for `byPattern`.
+ */
+export const podTemplate = (container: string, byPattern = true) =>
+  z.strictObject(templateFields(container, byPattern)).prefault({});
+
+export type PodTemplate = z.infer<ReturnType<typeof podTemplate>>;
+
+/**
+ * `spec.podTemplate`. Only validators take variables: the libraries of other components read addresses from theirs,
+ * which would bypass the installation's allowlists.
+ */
+export const validatorPodTemplate = z
   .strictObject({
-    labels: labels(32).meta({
-      description: "Labels added to validators' pods. The operator's own labels take precedence.",
+    ...templateFields("validator", false),
+    env: environment(64).meta({
+      description: "Environment of validators. Names that begin with SWARM_, NODE_, LD_ and OTEL_ are reserved.",
     }),
+  })
+  .prefault({});
+
+/** `spec.inheritedMetadata`. */
+export const inheritedMetadata = z
+  .strictObject({
+    labels: labels(32).meta({ description: "Labels of every object. The operator's own cannot be overridden." }),
     annotations: annotations(32).meta({
-      description: "Annotations added to validators' pods, of those that the installation allows.",
-    }),
-    env: environment(64).meta({ description: "Environment of validators." }),
-    serviceAccountName: objectName().optional().meta({
-      description:
-        "ServiceAccount of the pods, which must exist. Its token is never mounted. Default, and always for validators with `sidecars`: `default`.",
-    }),
-    priorityClassName: objectName().optional().meta({ description: "PriorityClass of the pods. Default: none." }),
-    terminationGracePeriodSeconds: integer(5, 600)
-      .default(30)
-      .meta({ description: "How long a validator may take to stop, seconds." }),
-    imagePullPolicy: z
-      .enum(["IfNotPresent", "Always", "Never"])
-      .default("IfNotPresent")
-      .meta({ description: "When the image is pulled." }),
-    topologySpreadConstraints: topologySpreadConstraints().optional().meta({
-      description:
-        "How validators are spread inside their regions, in addition to `placement`. Default: by `placement` alone.",
-    }),
-    volumes: listMap(volume, ["name"], 8).optional().meta({ description: "Volumes for `sidecars`. Default: none." }),
-    sidecars: listMap(sidecar, ["name"], 4).optional().meta({
-      description:
-        "Containers that run beside each validator, with the same restrictions. They see neither its files nor its processes. The devnet does not run them. Default: none.",
+      description: "Annotations of every object, of those that the installation allows.",
     }),
   })
   .prefault({});

@@ -10,8 +10,8 @@ import { audit, exposure, gateway, monitoring, tls } from "./exposure-gateway-mo
 import { extensionFields } from "./extensions.ts";
 import { genesis } from "./genesis.ts";
 import { authority } from "./operator-chain-authority.ts";
-import { podTemplate } from "./pod-template.ts";
-import { image, imagePullSecrets, resources, security } from "./pods.ts";
+import { inheritedMetadata, validatorPodTemplate } from "./pod-template.ts";
+import { image, imagePullSecrets, security } from "./pods.ts";
 import { placement, regions } from "./regions.ts";
 import { canary, rollout } from "./rollout.ts";
 import { integer } from "./schema-field-builders.ts";
@@ -71,8 +71,12 @@ export const spec = z.strictObject({
     description: "Load from which default memory requests and volumes are computed (docs/operations/sizing.md).",
   }),
   storage: storage.meta({ description: "Volumes of the validators." }),
-  resources: resources().meta({ description: "Resource requests and limits of each validator." }),
-  podTemplate: podTemplate.meta({ description: "Additions to the validators' pods." }),
+  podTemplate: validatorPodTemplate.meta({
+    description: "Pods of the validators. Their placement adds to that of `regions` and `placement`.",
+  }),
+  inheritedMetadata: inheritedMetadata.meta({
+    description: "Labels and annotations of all objects that the operator makes for the swarm, pods included.",
+  }),
   imagePullSecrets: imagePullSecrets.meta({ description: "Secrets with which the image is pulled." }),
   exposure: exposure.meta({ description: "How other members reach the seats." }),
   gateway: gateway.meta({ description: "ISO 20022 gateways, which run as a StatefulSet." }),

@@ -2,7 +2,7 @@
 
 import { z } from "zod";
 import { defaultPaymentsPerDay, maxPaymentsPerDay } from "../../../protocol/ledger/executed-keys/capacity.ts";
-import { scheduling } from "./scheduling.ts";
+import { podTemplate } from "./pod-template.ts";
 import { anyText, integer, objectName, type TextRule, text, volumeSize } from "./schema-field-builders.ts";
 
 /** `spec.capacity`. */
@@ -127,7 +127,10 @@ export const checkpoints = z.strictObject({
     description:
       "Whether each checkpoint is verified: restored into a scratch validator that replays blocks up to a later certified state root.",
   }),
-  ...scheduling(),
+  podTemplate: podTemplate("checkpoint").meta({
+    description:
+      "Pods that write, verify and restore checkpoints. Without `resources` they get those of validators. Without `checkpoints` they get the validators' template, except for its sidecars.",
+  }),
 });
 
 /** `spec.restoreFrom`. */

@@ -7,6 +7,17 @@ const quickstart: unknown = readQuickstartDocument();
 const s3 = { bucket: "swarm", region: "eu-central-1", credentialsSecret: "bucket", endpoint: "https://s3.example.org" };
 const second = { s3: { ...s3, bucket: "second", objectLock: { days: 1 } }, keys: s3 };
 const auditorKey = Buffer.alloc(1_216, 1).toString("base64");
+const podTemplate = {
+  labels: { team: "a" },
+  annotations: { "example.org/a": "b" },
+  resources: { requests: { cpu: "1", memory: "1Gi" }, limits: { cpu: 2, memory: "2Gi" } },
+  nodeSelector: { pool: "settlement" },
+  tolerations: [{ key: "pool", value: "settlement", effect: "NoExecute", tolerationSeconds: 1 }],
+  priorityClassName: "high",
+  topologySpreadConstraints: [{ topologyKey: "rack", labelSelector: {} }],
+  volumes: [{ name: "rules", configMap: { name: "rules" } }],
+  sidecars: [{ name: "agent", image: "agent:1", volumeMounts: [{ name: "rules", mountPath: "/rules" }] }],
+};
 const written = withEdits(quickstart, {
   "spec.image": "validator:1",
   "spec.genesis.institutions": [
@@ -32,6 +43,7 @@ const written = withEdits(quickstart, {
   "spec.checkpoints": {
     schedule: "0 0 * * *",
     everyBlocks: 200,
+    podTemplate,
     destination: { s3: { ...s3, objectLock: { days: 1 } } },
   },
   "spec.archive.personalData": { erasures: [{ bic: "QSWADEFFXXX", day: "2027-01-31" }] },
@@ -41,7 +53,7 @@ const written = withEdits(quickstart, {
       keySecret: "agent",
       provingKeysClaim: "keys",
       storageClassName: "fast",
-      tolerations: [{ key: "a", operator: "Exists" }],
+      podTemplate,
     },
   ],
   "spec.exports": [
@@ -52,7 +64,7 @@ const written = withEdits(quickstart, {
       caSecret: "books-ca",
       startFromBalances: true,
       restoredChainId: "ab".repeat(32),
-      tolerations: [{ key: "a", operator: "Exists" }],
+      podTemplate,
     },
     {
       name: "events",
@@ -67,6 +79,7 @@ const written = withEdits(quickstart, {
   ],
   "spec.security": { readers: ["CN=books"] },
   "spec.archive.auditGigabytes": 15,
+  "spec.archive.podTemplate": podTemplate,
   "spec.archive.keys": s3,
   "spec.archive.zones": [{ name: "EU", destination: { s3 }, keys: s3, second }],
   "spec.archive.second": second,
@@ -75,23 +88,8 @@ const written = withEdits(quickstart, {
   "spec.storage.size": "30Gi",
   "spec.gateway.storage.size": "30Gi",
   "spec.storage.storageClassName": "fast",
-  "spec.resources": { requests: { cpu: "1", memory: "1Gi" }, limits: { cpu: 2, memory: "2Gi" } },
-  "spec.podTemplate": {
-    labels: { team: "a" },
-    annotations: { "example.org/a": "b" },
-    env: [{ name: "A", value: "x" }],
-    serviceAccountName: "account",
-    priorityClassName: "high",
-    topologySpreadConstraints: [{ topologyKey: "rack", labelSelector: {} }],
-    volumes: [{ name: "rules", configMap: { name: "rules" } }],
-    sidecars: [
-      {
-        name: "agent",
-        image: "agent:1",
-        volumeMounts: [{ name: "rules", mountPath: "/rules" }],
-      },
-    ],
-  },
+  "spec.podTemplate": { ...podTemplate, env: [{ name: "A", value: "x" }] },
+  "spec.inheritedMetadata": { labels: { owner: "bank" }, annotations: { "example.org/owner": "bank" } },
   "spec.disruption": { maintenanceWindows: [{ schedule: "0 22 * * 6", durationSeconds: 3_600 }] },
   "spec.imagePullSecrets": [{ name: "pull" }],
   "spec.exposure": {
@@ -101,6 +99,7 @@ const written = withEdits(quickstart, {
   },
   "spec.gateway": {
     port: 8_443,
+    podTemplate,
     netting: { reconciledUntil: "2026-01-01T00:00:00Z" },
     tls: { secretName: "tls", clientCaSecretName: "ca" },
   },

@@ -5,7 +5,6 @@ import type { InvalidSpec } from "./invalid-spec-types.ts";
 
 const reachable = { "spec.exposure.type": "LoadBalancer" };
 const bucket = { bucket: "checkpoints", credentialsSecret: "bucket" };
-const checkpoints = { everyBlocks: 1_000, destination: { pvc: {} } };
 const everyHour = "0 * * * *";
 const invalidAmountMessage =
   "The amount has more decimals than its currency (ISO 4217), or is above 9000000000000000 of the currency's smallest unit. Round or lower it.";
@@ -153,45 +152,13 @@ export const invalidRules: readonly InvalidSpec[] = [
     message: "tolerationSeconds needs the effect NoExecute. Set this effect, or remove tolerationSeconds.",
   },
   {
-    name: "a gateway's toleration of a value without a key",
-    set: { "spec.gateway.tolerations": [{ value: "x" }] },
-    field: "spec.gateway.tolerations",
-    message: "A toleration with Exists takes no value, and one with Equal needs a key. Remove the value or add a key.",
-  },
-  {
-    name: "a gateway's tolerationSeconds without NoExecute",
-    set: { "spec.gateway.tolerations": [{ key: "a", tolerationSeconds: 5 }] },
-    field: "spec.gateway.tolerations",
-    message: "tolerationSeconds needs the effect NoExecute. Set this effect, or remove tolerationSeconds.",
-  },
-  {
-    name: "a checkpoint pod's toleration of every key with a value",
-    set: { "spec.checkpoints": { ...checkpoints, tolerations: [{ operator: "Exists", value: "x" }] } },
-    field: "spec.checkpoints.tolerations",
-    message: "A toleration with Exists takes no value, and one with Equal needs a key. Remove the value or add a key.",
-  },
-  {
-    name: "a checkpoint pod's tolerationSeconds without NoExecute",
-    set: { "spec.checkpoints": { ...checkpoints, tolerations: [{ key: "a", tolerationSeconds: 5 }] } },
-    field: "spec.checkpoints.tolerations",
-    message: "tolerationSeconds needs the effect NoExecute. Set this effect, or remove tolerationSeconds.",
-  },
-  {
-    name: "a volume with two sources",
-    set: { "spec.podTemplate.volumes": [{ name: "rules", configMap: { name: "rules" }, emptyDir: {} }] },
-    field: "spec.podTemplate.volumes",
-    message: "Each volume needs exactly one of configMap and emptyDir. Remove or add one.",
-  },
-  {
-    name: "a sidecar that mounts an undeclared volume",
+    name: "a gateway's sidecar with webhooks",
     set: {
-      "spec.podTemplate.sidecars": [
-        { name: "agent", image: "agent:1", volumeMounts: [{ name: "keys", mountPath: "/keys" }] },
-      ],
+      "spec.gateway.podTemplate.sidecars": [{ name: "agent", image: "agent:1" }],
+      "spec.gateway.institutions": [{ bic: "QSWADEFFXXX", webhook: { url: "https://bank.example" } }],
     },
-    field: "spec.podTemplate.sidecars",
-    message:
-      "A sidecar can only mount volumes that podTemplate.volumes lists. Add the volume there, or remove the mount.",
+    field: "spec.gateway.podTemplate.sidecars",
+    message: "Sidecars would get the token of the webhooks' account. Remove the sidecars or the webhooks.",
   },
   {
     name: "more signatures than keys",
@@ -266,30 +233,6 @@ export const invalidRules: readonly InvalidSpec[] = [
     set: { "spec.restoreFrom": { s3: { ...bucket, manifest: "m.json" } } },
     field: "spec.restoreFrom.s3",
     message: "The store has no address. Set region for AWS, or endpoint for another store.",
-  },
-  {
-    name: "more memory asked for than allowed",
-    set: { "spec.resources": { requests: { memory: "4Gi" }, limits: { memory: "4G" } } },
-    field: "spec.resources.requests.memory",
-    message: "A request of 4Gi is above the limit of 4G. Lower it, or raise resources.limits.memory.",
-  },
-  {
-    name: "a gateway with more cores than allowed",
-    set: { "spec.gateway.resources": { requests: { cpu: "1.5" }, limits: { cpu: 1 } } },
-    field: "spec.gateway.resources.requests.cpu",
-    message: "A request of 1.5 is above the limit of 1. Lower it, or raise gateway.resources.limits.cpu.",
-  },
-  {
-    name: "a request above its limit",
-    set: { "spec.resources": { requests: { cpu: 2 }, limits: { cpu: "500m" } } },
-    field: "spec.resources.requests.cpu",
-    message: "A request of 2 is above the limit of 500m. Lower it, or raise resources.limits.cpu.",
-  },
-  {
-    name: "a gateway's request above its limit",
-    set: { "spec.gateway.resources": { requests: { memory: "1Gi" }, limits: { memory: "1G" } } },
-    field: "spec.gateway.resources.requests.memory",
-    message: "A request of 1Gi is above the limit of 1G. Lower it, or raise gateway.resources.limits.memory.",
   },
   {
     name: "a variable that is the operator's",

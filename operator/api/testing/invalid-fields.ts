@@ -183,8 +183,8 @@ export const invalidFields: readonly InvalidSpec[] = [
   },
   {
     name: "a request in words",
-    set: { "spec.resources.requests.cpu": "lots" },
-    field: "spec.resources.requests.cpu",
+    set: { "spec.podTemplate.resources.requests.cpu": "lots" },
+    field: "spec.podTemplate.resources.requests.cpu",
     message: "Must be a quantity such as 500m, 2 or 4Gi.",
   },
   {
@@ -213,8 +213,8 @@ export const invalidFields: readonly InvalidSpec[] = [
   },
   {
     name: "a negative request",
-    set: { "spec.resources.requests.memory": -1 },
-    field: "spec.resources.requests.memory",
+    set: { "spec.podTemplate.resources.requests.memory": -1 },
+    field: "spec.podTemplate.resources.requests.memory",
     message: "Must be a quantity such as 500m, 2 or 4Gi.",
   },
   {

@@ -5,11 +5,15 @@
 import { invalidChanges } from "./invalid-changes.ts";
 import { invalidRules } from "./invalid-field-combinations.ts";
 import { invalidFields } from "./invalid-fields.ts";
+import { invalidPodTemplates } from "./invalid-pod-templates.ts";
 import type { Edits, InvalidSpec } from "./invalid-spec-types.ts";
 
-export const invalidSpecs: readonly InvalidSpec[] = [...invalidFields, ...invalidRules, ...invalidChanges].map(
-  (each) => ({ layer: "schema", ...each }),
-);
+export const invalidSpecs: readonly InvalidSpec[] = [
+  ...invalidFields,
+  ...invalidRules,
+  ...invalidPodTemplates,
+  ...invalidChanges,
+].map((each) => ({ layer: "schema", ...each }));
 
 /** Returns a copy of a manifest with some edits. */
 export function withEdits(manifest: unknown, edits: Edits): unknown {

@@ -103,7 +103,7 @@ export function specOfRevision(
   const found = known.find((each) => revisionOf(each) === revision);
   if (found || record === undefined || digestOf(record) !== revision) return found;
   // Resources apply to running pods, so they follow the present capacity.
-  const present = { ...all, resources: podResources(spec).validator };
+  const present = { ...all, podTemplate: { ...all.podTemplate, resources: podResources(spec).validator } };
   // An upgraded operator may know more fields; the schema fills them in.
   return parseStored(schema, withRollingFields(present, JSON.parse(record), "")).data;
 }

@@ -3,8 +3,7 @@
  * budget is nearly spent.
  */
 import { z } from "zod";
-import { resources } from "../pods.ts";
-import { scheduling } from "../scheduling.ts";
+import { podTemplate } from "../pod-template.ts";
 import { annotations, integer, listMap } from "../schema-field-builders.ts";
 
 const nameOf = (kind: string) =>
@@ -51,8 +50,7 @@ const entry = z.strictObject({
   storageClassName: nameOf("StorageClass")
     .optional()
     .meta({ description: "StorageClass of that volume. Default: the cluster's default class." }),
-  resources: resources(true).meta({ description: "Resource requests and limits of the agent and its prover." }),
-  ...scheduling(),
+  podTemplate: podTemplate("netting").meta({ description: "Pod of the agent and its prover." }),
 });
 
 export const nettingAgents = listMap(entry, ["group"], 8).default([]).meta({

@@ -7,7 +7,6 @@ import { generateApiFiles } from "../operator/api/generate.ts";
 import { operatorMetricsDocument } from "../operator/kube/metric-definitions.ts";
 import { defaultParameters, type ParameterRow, parameterTable } from "../protocol/consensus/parameters.ts";
 import { logEventsDocument } from "../validator/rpc/monitoring/log-events.ts";
-import { renderDockerfile } from "./image/config.ts";
 import { generateOperatorFiles } from "./manifests/operator-manifests.ts";
 import { generateMonitoringFiles } from "./monitoring/generated-files.ts";
 import { configurationPage, metricsPage } from "./program-pages.ts";
@@ -34,7 +33,6 @@ export function generateFiles(): readonly GeneratedFile[] {
     ...generateOperatorFiles(),
     operatorMetrics,
     { path: "docs/reference/kafka-booking.schema.json", content: `${JSON.stringify(recordJsonSchema(), null, 2)}\n` },
-    { path: "tools/image/Dockerfile", content: renderDockerfile() },
     ...generateMonitoringFiles(),
   ];
 }

@@ -93,6 +93,7 @@ test("untested blocks are few and each gives a reason", () => {
   );
   expect(untried).toEqual([
     "operations/hardware-keys.md#a-key-in-aws-kms: an AWS account",
+    "operations/install.md#the-image: a container engine and a registry",
     "operations/install.md#the-image: a registry",
   ]);
 });

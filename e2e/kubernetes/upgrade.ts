@@ -1,13 +1,10 @@
 /** Rolls out a new release of the image beside the old one, and rolls it back. */
 import assert from "node:assert/strict";
-import { writeFileSync } from "node:fs";
-import { join } from "node:path";
-import type { Plugin } from "esbuild";
 import { runDocCommands } from "../../testkit/docs/command-runner.ts";
 import { createPatchPlugin, nextRelease } from "../../testkit/releases/builds.ts";
-import { buildImageLayers } from "../../tools/image/layers.ts";
-import { buildOciArchive } from "../../tools/image/oci-archive.ts";
+import { extensionsImage, mainImage } from "../../tools/image/config.ts";
 import type { AnyCluster } from "./cluster/cluster.ts";
+import { loadImage } from "./cluster/load-image.ts";
 import { terminalOf } from "./on-call-shell-fixture.ts";
 import { namespace, repository, swarm } from "./production-manifest-fixture.ts";
 import type { ScenarioContext } from "./scenario-context.ts";
@@ -17,18 +14,15 @@ const seats = 8;
 const rolloutTimeoutMs = 300_000;
 
 /**
- * Loads the image of these sources into every node. Loads the next release's image too, now, because loading it later
+ * Loads the images of these sources into every node. Loads the next release's too, now, because loading it later
  * would slow down the swarm.
  */
 export async function loadReleases(cluster: AnyCluster): Promise<void> {
-  await loadImage(cluster, "0.1.0");
-  await loadImage(cluster, "0.2.0", [createPatchPlugin(nextRelease)]);
-}
-
-async function loadImage({ plane, load }: AnyCluster, tag: string, plugins: Plugin[] = []): Promise<void> {
-  const archive = join(plane.directory, `${tag}.tar`);
-  writeFileSync(archive, buildOciArchive(await buildImageLayers(plugins), { name: `${repository}:${tag}` }).bytes);
-  await load(archive);
+  const releases = { "0.1.0": [], "0.2.0": [createPatchPlugin(nextRelease)] };
+  for (const [tag, plugins] of Object.entries(releases)) {
+    await loadImage(cluster, mainImage, `${repository}:${tag}`, plugins);
+    await loadImage(cluster, extensionsImage, `${repository}-extensions:${tag}`);
+  }
 }
 
 export async function testUpgrade({ suite, watcher }: ScenarioContext): Promise<string> {

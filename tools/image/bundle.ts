@@ -1,6 +1,6 @@
 /** Bundles programs for images: one JavaScript file each, and the native modules that they load. */
 import { writeFileSync } from "node:fs";
-import { join, relative } from "node:path";
+import { basename, dirname, join, relative } from "node:path";
 import { build, type Metafile, type Plugin } from "esbuild";
 
 export const root = join(import.meta.dirname, "../..");
@@ -29,14 +29,15 @@ export interface BundleOptions {
   readonly sourceMapsFor?: string;
 }
 
-/** Replaces the path of Koffi's native module, which it computes at run time, by that for this machine. */
+/** Replaces the path of Koffi's native module, which it computes at run time, by that for the installed platform. */
 export const koffi: Plugin = {
   name: "koffi",
   setup({ onLoad, onResolve }) {
     onResolve({ filter: /^koffi$/ }, () => ({ path: join(root, "node_modules/koffi/index.cjs") }));
-    onLoad({ filter: /@koromix\/koffi-[\w-]+\/index\.js$/ }, () => ({
-      contents: `module.exports = require("./${process.platform}_${process.arch}/koffi.node");`,
-    }));
+    onLoad({ filter: /@koromix\/koffi-[\w-]+\/index\.js$/ }, ({ path }) => {
+      const [, platform, arch] = basename(dirname(path)).split("-");
+      return { contents: `module.exports = require("./${platform}_${arch}/koffi.node");` };
+    });
   },
 };
 

@@ -1,12 +1,36 @@
-/** The image's configuration, for its OCI manifest and the generated Dockerfile. */
+/** The two images: their names, programs and configuration. The Dockerfile has a target of each name. */
 import packageJson from "../../package.json" with { type: "json" };
 
-const { version, description, license } = packageJson;
+const { name, version, description, license } = packageJson;
+
+export interface Image {
+  /** Its repository, without a registry. */
+  readonly name: string;
+  readonly description: string;
+  /** Each becomes `/app/PROGRAM.mjs`. The others start `keys`, for keys in devices. */
+  readonly programs: readonly string[];
+}
+
+export const mainImage: Image = {
+  name,
+  description,
+  programs: ["operator", "validator", "gateway", "checkpoint", "archiver", "keys"],
+};
+
+/** Apart, so that the clients of Kafka, PostgreSQL and Fabric are in no pod that holds a validator's keys. */
+export const extensionsImage: Image = {
+  name: `${name}-extensions`,
+  description: "The exporter, the Fabric chaincode and the netting agent of Validator Swarm",
+  programs: ["exporter", "chaincode", "netting", "keys"],
+};
+
+export const images = [mainImage, extensionsImage] as const;
 
 /** Name in manifests; without a registry, it is the name after loading the image. */
-export const imageName = `${packageJson.name}:${version}`;
+export const referenceOf = (image: Image) => `${image.name}:${version}`;
+export const imageName = referenceOf(mainImage);
 
-/** Folders of the build context, one a layer. The first changes least: most releases change only the programs. */
+/** The first layer changes least: most releases change only the programs. */
 export const layerNames = ["runtime", "programs"] as const;
 export type LayerName = (typeof layerNames)[number];
 
@@ -19,30 +43,16 @@ export interface ImageFile {
 export type Layers = Readonly<Record<LayerName, readonly ImageFile[]>>;
 
 /** `config` of the OCI image specification. Pods can override user and command. */
-export const imageConfig = {
+export const configOf = (image: Image) => ({
   User: "65532:65532",
   // Some clusters assign a user without an entry in passwd, who has no other home.
   Env: ["PATH=/usr/local/bin", "HOME=/"],
   Entrypoint: ["node"],
   WorkingDir: "/",
   Labels: {
-    "org.opencontainers.image.title": packageJson.name,
-    "org.opencontainers.image.description": description,
+    "org.opencontainers.image.title": image.name,
+    "org.opencontainers.image.description": image.description,
     "org.opencontainers.image.version": version,
     "org.opencontainers.image.licenses": license,
   },
-} as const;
-
-export function renderDockerfile(): string {
-  const { User, Env, Entrypoint, WorkingDir, Labels } = imageConfig;
-  const labels = Object.entries(Labels).map(([name, value]) => `LABEL ${name}=${JSON.stringify(value)}`);
-  return `# Made by \`npm run generate\` from tools/image/config.ts. Its context is dist/image, made by \`npm run image\`.
-FROM scratch
-${layerNames.map((name) => `COPY ${name}/ /`).join("\n")}
-${Env.map((variable) => `ENV ${variable}`).join("\n")}
-USER ${User}
-WORKDIR ${WorkingDir}
-ENTRYPOINT ${JSON.stringify(Entrypoint)}
-${labels.join("\n")}
-`;
-}
+});

@@ -3,8 +3,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import packageJson from "../../package.json" with { type: "json" };
 import { root } from "./bundle.ts";
-import type { GoModule } from "./prover.ts";
-import { findDebianPackage } from "./sbom.ts";
+import { type Contents, findDebianPackage } from "./sbom.ts";
 
 interface Part {
   readonly name: string;
@@ -15,8 +14,8 @@ const ownLicence = "LICENSE";
 /** Licence files, from the repository's root, of packages that bring none and are not under Apache-2.0 alone. */
 const licenceOverrides: Readonly<Record<string, readonly string[]>> = {
   "@bufbuild/protobuf": [ownLicence, "node_modules/@bufbuild/protobuf/dist/esm/wire/varint.js"],
-  [`@chainsafe/hashtree-${process.platform}-${process.arch}-gnu`]: ["node_modules/@chainsafe/hashtree/LICENSE"],
-  [`@koromix/koffi-${process.platform}-${process.arch}`]: ["node_modules/koffi/LICENSE.txt"],
+  "@chainsafe/hashtree-*": ["node_modules/@chainsafe/hashtree/LICENSE"],
+  "@koromix/koffi-*": ["node_modules/koffi/LICENSE.txt"],
   "abstract-logging": ["tools/image/abstract-logging.licence.txt"],
   "get-params": ["tools/image/get-params.licence.txt"],
   "mcl-wasm": ["tools/image/mcl-wasm.licence.txt"],
@@ -25,15 +24,11 @@ const licenceOverrides: Readonly<Record<string, readonly string[]>> = {
   saxes: ["tools/image/saxes.licence.txt"],
 };
 
-/** Takes `packages` and `libraries` like `buildSbom`. Throws when a package's licence is not known. */
-export function collectLicences(
-  packages: readonly string[],
-  libraries: readonly string[],
-  goModules: readonly GoModule[] = [],
-): string {
+/** Throws when a package's licence is not known. */
+export function collectLicences({ node, packages, libraries = [], goModules = [] }: Contents): string {
   const parts = [
     { name: `${packageJson.name} ${packageJson.version}`, terms: read(ownLicence) },
-    { name: `node ${process.versions.node}`, terms: read(nodeLicence) },
+    { name: `node ${process.versions.node}`, terms: read(node.licence) },
     ...packages.map(packagePart),
     ...librariesParts(libraries),
     ...goModules,
@@ -46,8 +41,8 @@ export function collectLicences(
 const rule = "=".repeat(80);
 const namesOf = (parts: readonly Part[]) => [...new Set(parts.map(({ name }) => name))].join("\n");
 const read = (path: string) => readFileSync(resolve(root, path), "utf8").trim();
-/** The npm package `node` installs another package with the binary for this machine. */
-const nodeLicence = `node_modules/node/node_modules/node-${process.platform}-${process.arch}/LICENSE`;
+/** Packages of native modules are named after their platform. */
+const withoutPlatform = (name: string) => name.replace(/-(linux|darwin)-.*/, "-*");
 
 function packagePart(folder: string): Part {
   const { name, version, license } = JSON.parse(read(join(folder, "package.json")));
@@ -58,7 +53,7 @@ function packagePart(folder: string): Part {
   const files =
     shipped.length > 0
       ? shipped
-      : (licenceOverrides[name] ?? (/^Apache-2.0( OR MIT)?$/.test(license) ? [ownLicence] : []));
+      : (licenceOverrides[withoutPlatform(name)] ?? (/^Apache-2.0( OR MIT)?$/.test(license) ? [ownLicence] : []));
   if (files.length === 0)
     throw new Error(`${name} is under ${license} and brings no text of it: tools/image/licences.ts needs one`);
   // The name as in the bill of materials: a package may be installed under an alias.

@@ -7,6 +7,7 @@ import "@chainsafe/hashtree";
 import "koffi";
 import type { ImageFile } from "./config.ts";
 import known from "./node.json" with { type: "json" };
+import type { ShippedNode } from "./sbom.ts";
 
 export interface Runtime {
   readonly files: readonly ImageFile[];
@@ -19,10 +20,16 @@ const minGlibc = 2.34;
 
 /** SHA-256 of Node's binary by platform, because npm installs it by a script that checks no lock file. */
 const digests: Readonly<Record<string, string>> = known.sha256;
+const platform = `${process.platform}-${process.arch}`;
+
+/** The npm package `node` installs another package with the binary for this machine. */
+export const packagedNode: ShippedNode = {
+  licence: `node_modules/node/node_modules/${platform === "darwin-arm64" ? "node-bin" : "node"}-${platform}/LICENSE`,
+  sha256: digests[platform],
+};
 
 /** Returns this machine's Node. Throws when `program` is not the binary that tools/image/node.json names. */
 export function verifyNodeBinary(program: Uint8Array = readFileSync(process.execPath)): Uint8Array {
-  const platform = `${process.platform}-${process.arch}`;
   const digest = createHash("sha256").update(program).digest("hex");
   if (digest !== digests[platform])
     throw new Error(
@@ -31,16 +38,25 @@ export function verifyNodeBinary(program: Uint8Array = readFileSync(process.exec
   return program;
 }
 
-/** Throws unless this machine has Linux with glibc, whose libraries the image needs. */
-export function collectRuntime(): Runtime {
-  const report = process.report.getReport() as {
+const readReport = () =>
+  process.report.getReport() as {
     readonly header: { readonly glibcVersionRuntime?: string };
     readonly sharedObjects: readonly string[];
   };
-  const glibc = Number(report.header.glibcVersionRuntime ?? 0);
-  if (!(glibc >= minGlibc))
-    throw new Error(`the image is made of this machine's libraries: that takes Linux with glibc ${minGlibc} or later`);
-  const libraries = report.sharedObjects.filter((path) => /^\/.*\.so\b/.test(path)).sort();
+
+/** Returns why this machine's libraries do not make an image; undefined if they do. */
+export function findHostProblem(): string | undefined {
+  if (Number(readReport().header.glibcVersionRuntime ?? 0) >= minGlibc) return undefined;
+  return `This build copies the machine's libraries, which takes Linux with glibc ${minGlibc} or later. Use the Dockerfile: docker build .`;
+}
+
+/** Throws what `findHostProblem` finds. */
+export function collectRuntime(): Runtime {
+  const problem = findHostProblem();
+  if (problem !== undefined) throw new Error(problem);
+  const libraries = readReport()
+    .sharedObjects.filter((path) => /^\/.*\.so\b/.test(path))
+    .sort();
   const executable = (path: string, from: string) => ({ path, contents: readFileSync(from), executable: true });
   return {
     files: [

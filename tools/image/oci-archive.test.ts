@@ -1,7 +1,7 @@
 import { entriesSync, type ReadEntrySync } from "tar";
 import { expect, test } from "vitest";
-import type { ImageFile, Layers } from "./config.ts";
-import { buildOciArchive } from "./oci-archive.ts";
+import { type ImageFile, type Layers, mainImage } from "./config.ts";
+import { buildImageArchive } from "./oci-archive.ts";
 
 const file = (path: string, text: string, executable = false): ImageFile => ({
   path,
@@ -23,7 +23,7 @@ function read(archive: Uint8Array) {
 const json = (contents: Uint8Array = new Uint8Array()) => JSON.parse(Buffer.from(contents).toString());
 
 test("layers hold root-owned, world-readable files without dates, each folder before its content", () => {
-  const archive = read(buildOciArchive(layers).bytes);
+  const archive = read(buildImageArchive(mainImage, layers).bytes);
   const blob = (digest: string) => archive.get(`blobs/${digest.replace(":", "/")}`)?.contents ?? new Uint8Array();
   const index = json(archive.get("index.json")?.contents);
   const manifest = json(blob(index.manifests[0].digest));
@@ -42,9 +42,9 @@ test("layers hold root-owned, world-readable files without dates, each folder be
 });
 
 test("the digest follows the content: a changed program changes only the programs layer", () => {
-  const first = buildOciArchive(layers);
-  const next = buildOciArchive({ ...layers, programs: [file("app/operator.mjs", "1")] });
-  expect(buildOciArchive(layers).digest).toBe(first.digest);
+  const first = buildImageArchive(mainImage, layers);
+  const next = buildImageArchive(mainImage, { ...layers, programs: [file("app/operator.mjs", "1")] });
+  expect(buildImageArchive(mainImage, layers).digest).toBe(first.digest);
   expect(next.digest).not.toBe(first.digest);
   const names = [first, next].map(({ bytes }) => [...read(bytes).keys()]);
   const shared = names[0]?.filter((name) => /^blobs.sha256../.test(name) && names[1]?.includes(name));

@@ -1,7 +1,7 @@
 /** Writes an OCI image as one file, for registries and container tools. The same files give the same bytes. */
 import { createHash } from "node:crypto";
 import { zstdCompressSync } from "node:zlib";
-import { type ImageFile, imageConfig, imageName, type Layers, layerNames } from "./config.ts";
+import { configOf, type Image, type ImageFile, type Layers, layerNames, referenceOf } from "./config.ts";
 import { buildTar } from "./tar.ts";
 
 export interface ImageArchive {
@@ -19,19 +19,23 @@ interface Blob {
 }
 
 interface ArchiveOptions {
-  readonly name?: string;
-  readonly config?: { readonly User: string; readonly Entrypoint: readonly string[] };
+  /** The image's name on nodes that load the file. */
+  readonly name: string;
+  readonly config: { readonly User: string; readonly Entrypoint: readonly string[] };
 }
 
 const architectures: Readonly<Record<string, string>> = { x64: "amd64" };
 /** This machine's architecture, named as container tools do. */
 export const architecture = architectures[process.arch] ?? process.arch;
 
-/** `name` is the image's name on nodes that load the file. */
-export function buildOciArchive(
-  layers: Layers,
-  { name = imageName, config: wanted = imageConfig }: ArchiveOptions = {},
-): ImageArchive {
+export const archiveNameOf = (image: Image) => `${referenceOf(image).replace(":", "-")}-${architecture}.oci.tar`;
+
+/** Archives one of our own images. */
+export function buildImageArchive(image: Image, layers: Layers, name = referenceOf(image)): ImageArchive {
+  return buildOciArchive(layers, { name, config: configOf(image) });
+}
+
+export function buildOciArchive(layers: Layers, { name, config: wanted }: ArchiveOptions): ImageArchive {
   const blobs = new Map<string, ImageFile>();
   const blob = (type: string, contents: Uint8Array): Blob => {
     const digest = digestOf(contents);

@@ -1,4 +1,4 @@
-/** The image's bill of materials in CycloneDX 1.5, for vulnerability scanners and licence checks. */
+/** An image's bill of materials in CycloneDX 1.5, for vulnerability scanners and licence checks. */
 import { execFileSync, spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { readFileSync, realpathSync } from "node:fs";
@@ -16,21 +16,30 @@ interface Component {
   readonly hashes?: readonly { readonly alg: string; readonly content: string }[];
 }
 
-const image: Component = { type: "container", name: packageJson.name };
+/** The Node that is shipped. */
+export interface ShippedNode {
+  /** Path of its licence, absolute or from the repository's root. */
+  readonly licence: string;
+  /** Absent if the binary comes from a base image. */
+  readonly sha256?: string | undefined;
+}
 
-/**
- * `packages`: folders of npm packages in the programs; `libraries`: shared libraries of this machine; `subject`: the
- * component that contains them. There is no date or serial number, so the output is reproducible. Throws when npm does
- * not know a package.
- */
-export function buildSbom(
-  packages: readonly string[],
-  libraries: readonly string[],
-  subject = image,
-  goModules: readonly GoModule[] = [],
-): string {
+/** The third parties' work in an image or an executable. */
+export interface Contents {
+  readonly node: ShippedNode;
+  /** Folders of the bundled npm packages. */
+  readonly packages: readonly string[];
+  /** Paths of shared libraries of this machine. */
+  readonly libraries?: readonly string[];
+  readonly goModules?: readonly GoModule[];
+}
+
+/** There is no date or serial number, so the output is reproducible. Throws when npm does not know a package. */
+export function buildSbom(subject: Component, { node, packages, libraries = [], goModules = [] }: Contents): string {
+  // From the lock file, because npm refuses an installation that lacks the development packages.
+  const args = ["sbom", "--sbom-format", "cyclonedx", "--package-lock-only"];
   const { $schema, bomFormat, specVersion, components } = JSON.parse(
-    execFileSync("npm", ["sbom", "--sbom-format", "cyclonedx"], { cwd: root, encoding: "utf8", maxBuffer: 64 << 20 }),
+    execFileSync("npm", args, { cwd: root, encoding: "utf8", maxBuffer: 64 << 20 }),
   ) as { readonly components: readonly Component[] } & Readonly<Record<string, unknown>>;
   const known = new Map(components.map((component) => [component["bom-ref"], component]));
   const bundled = packages.map((folder) => {
@@ -46,7 +55,7 @@ export function buildSbom(
     version: 1,
     metadata: { component: { ...subject, version: packageJson.version } },
     components: [
-      nodeComponent(),
+      nodeComponent(node),
       ...librariesOf(libraries),
       ...new Set(bundled),
       ...goModules.map(({ name, version }) => ({
@@ -60,10 +69,10 @@ export function buildSbom(
   return `${JSON.stringify(bill, undefined, 2)}\n`;
 }
 
-function nodeComponent(): Component & { readonly purl: string; readonly cpe: string } {
+function nodeComponent({ sha256 }: ShippedNode): Component & { readonly purl: string; readonly cpe: string } {
   const { node: version } = process.versions;
   const cpe = `cpe:2.3:a:nodejs:node.js:${version}:*:*:*:*:*:*:*`;
-  const { hashes } = fileOf(process.execPath);
+  const hashes = sha256 === undefined ? [] : [{ alg: "SHA-256", content: sha256 }];
   return { type: "application", name: "node", version, purl: `pkg:generic/node@${version}`, cpe, hashes };
 }
 

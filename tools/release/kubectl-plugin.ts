@@ -16,7 +16,7 @@ import { deviceSubcommand } from "../../lib/keys/device-process-client.ts";
 import packageJson from "../../package.json" with { type: "json" };
 import { koffi, packagesOf, root } from "../image/bundle.ts";
 import { collectLicences } from "../image/licences.ts";
-import { verifyNodeBinary } from "../image/node-and-shared-libraries.ts";
+import { packagedNode, verifyNodeBinary } from "../image/node-and-shared-libraries.ts";
 import { architecture } from "../image/oci-archive.ts";
 import { buildSbom } from "../image/sbom.ts";
 import { buildTar } from "../image/tar.ts";
@@ -94,12 +94,12 @@ export async function buildKubectlPlugin(): Promise<PluginFiles> {
     external: ["@electric-sql/pglite"],
     plugins: [nativeModulesPlugin(assets), koffi, kubeConfig],
   });
-  const packages = packagesOf(metafile);
-  const bill = Buffer.from(buildSbom(packages, [], { type: "application", name: pluginName }));
+  const shipped = { node: packagedNode, packages: packagesOf(metafile) };
+  const bill = Buffer.from(buildSbom({ type: "application", name: pluginName }, shipped));
   const contents = await buildExecutable(outputFiles[0]?.contents ?? new Uint8Array(), assets);
   const archive = buildTar([
     { path: pluginName, contents, executable: true },
-    { path: "LICENSES.txt", contents: Buffer.from(collectLicences(packages, [])), executable: false },
+    { path: "LICENSES.txt", contents: Buffer.from(collectLicences(shipped)), executable: false },
   ]);
   return { archive: gzipSync(archive), bill };
 }

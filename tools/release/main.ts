@@ -13,9 +13,9 @@ import packageJson from "../../package.json" with { type: "json" };
 import { auditDependencies } from "../audit/audit.ts";
 import { formatAudit } from "../audit/result.ts";
 import { root } from "../image/bundle.ts";
-import { imageName } from "../image/config.ts";
+import { extensionsImage, type Image, mainImage, referenceOf } from "../image/config.ts";
 import { buildImageLayers } from "../image/layers.ts";
-import { architecture, buildOciArchive } from "../image/oci-archive.ts";
+import { architecture, archiveNameOf, buildImageArchive } from "../image/oci-archive.ts";
 import { archiveFolder } from "./folder-archive.ts";
 import { buildKrewManifest, buildKubectlPlugin, pluginName } from "./kubectl-plugin.ts";
 import { buildProvenance } from "./provenance.ts";
@@ -70,14 +70,12 @@ async function requirePassedAudit(): Promise<void> {
 
 /** Returns the release's files by name; the last one has the checksums of all others. */
 async function buildRelease(commit: string): Promise<Readonly<Record<string, Uint8Array>>> {
-  const layers = await buildImageLayers();
-  const image = buildOciArchive(layers);
-  const bill = layers.programs.find(({ path }) => path.endsWith(".cdx.json"))?.contents ?? new Uint8Array();
+  const [main, extensions] = [await buildImage(mainImage), await buildImage(extensionsImage)];
   const { archive, bill: pluginBill } = await buildKubectlPlugin();
   const archiveName = `${pluginName}-${versionSuffix}.tar.gz`;
   const artifacts = {
-    [`${name}-${versionSuffix}.oci.tar`]: image.bytes,
-    [`${name}-${versionSuffix}.cdx.json`]: bill,
+    ...main.files,
+    ...extensions.files,
     [`${name}-${version}.tgz`]: archiveFolder("charts/validator-swarm"),
     [`${name}-${version}-manifests.tgz`]: archiveFolder("manifests"),
     [`${name}-${version}-crds.yaml`]: concatenateCrds(),
@@ -87,13 +85,24 @@ async function buildRelease(commit: string): Promise<Readonly<Record<string, Uin
     [`${pluginName}-${versionSuffix}.cdx.json`]: pluginBill,
     [`${pluginName}-${versionSuffix}.krew.yaml`]: buildKrewManifest(archiveName, digestOf(archive)),
   };
-  const subjects = { ...digestsOf(artifacts), [imageName]: image.digest.replace("sha256:", "") };
+  const subjects = { ...digestsOf(artifacts), ...main.subject, ...extensions.subject };
   const all = {
     ...artifacts,
-    [`${name}-${versionSuffix}.provenance.json`]: buildProvenance({ commit, subjects, bill }),
+    [`${name}-${versionSuffix}.provenance.json`]: buildProvenance({ commit, subjects, bill: main.bill }),
   };
   const lines = Object.entries(digestsOf(all)).map(([file, digest]) => `${digest}  ${file}\n`);
   return { ...all, [checksums]: Buffer.from(lines.join("")) };
+}
+
+async function buildImage(image: Image) {
+  const layers = await buildImageLayers(image);
+  const { bytes, digest } = buildImageArchive(image, layers);
+  const bill = layers.programs.find(({ path }) => path.endsWith(".cdx.json"))?.contents ?? new Uint8Array();
+  return {
+    files: { [archiveNameOf(image)]: bytes, [`${image.name}-${versionSuffix}.cdx.json`]: bill },
+    subject: { [referenceOf(image)]: digest.replace("sha256:", "") },
+    bill,
+  };
 }
 
 function digestOf(bytes: Uint8Array): string {

@@ -1,15 +1,14 @@
 /**
  * `node e2e/kubernetes/cluster/main.ts up | down`: a Kubernetes cluster for development, with four nodes in four regions and this
- * repository's image on each. `up` prints its address and returns; the cluster runs until `down` or the machine's
+ * repository's images on each. `up` prints its address and returns; the cluster runs until `down` or the machine's
  * shutdown.
  */
-import { writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { dirname } from "node:path";
 import { commands, runDaemonCommand } from "../../../testkit/control-plane/daemon-up-down-commands.ts";
 import { install } from "../../../testkit/programs.ts";
-import { buildImageLayers } from "../../../tools/image/layers.ts";
-import { buildOciArchive } from "../../../tools/image/oci-archive.ts";
+import { images } from "../../../tools/image/config.ts";
 import { installClusterPrograms, startCluster } from "./cluster.ts";
+import { loadImage } from "./load-image.ts";
 
 const regions = ["eu-west", "us-east", "ap-south", "eu-north"];
 
@@ -23,10 +22,9 @@ if (command === "up") installClusterPrograms();
 await runDaemonCommand(command, {
   name: "cluster",
   async start() {
-    const { plane, nodes, load, stop } = await startCluster({ regions });
-    const archive = join(plane.directory, "image.tar");
-    writeFileSync(archive, buildOciArchive(await buildImageLayers()).bytes);
-    await load(archive);
+    const cluster = await startCluster({ regions });
+    const { plane, nodes, stop } = cluster;
+    for (const image of images) await loadImage(cluster, image);
     const inside = nodes.map(({ name, pid }) => `# on ${name}: nsenter --target ${pid} --mount --net COMMAND`);
     return {
       message: [...inside, `export KUBECONFIG=${plane.kubeconfig} PATH=${dirname(install("kubectl"))}:$PATH`].join(

@@ -26,7 +26,7 @@ export interface UnpackedImage {
 export function unpackImage(archive: string, directory: string): UnpackedImage {
   const layout = join(directory, "layout");
   const root = join(directory, "root");
-  for (const made of [layout, root]) mkdirSync(made);
+  for (const made of [layout, root]) mkdirSync(made, { recursive: true });
   extractSync({ file: archive, cwd: layout });
   const blob = ({ digest }: Descriptor) => {
     const bytes = readFileSync(join(layout, "blobs", digest.replace(":", "/")));

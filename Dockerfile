@@ -1,0 +1,32 @@
+# Both images, for linux/amd64 and linux/arm64, from any host: docs/operations/install.md.
+# Nothing runs on the target's architecture, so no emulator is needed.
+
+FROM node:24.21.0-bookworm-slim@sha256:0e0ff40c39bc087845bfb27465a0df4ea419520094bc35842ff83dd8cbe6f9b6 AS node
+
+FROM --platform=$BUILDPLATFORM node:24.21.0-bookworm-slim@sha256:0e0ff40c39bc087845bfb27465a0df4ea419520094bc35842ff83dd8cbe6f9b6 AS build
+WORKDIR /source
+COPY package.json package-lock.json .npmrc ./
+# The bundler must be of the builder's architecture, and the native modules that it copies of the target's.
+RUN npm ci --omit=dev --ignore-scripts && cp node_modules/@esbuild/*/bin/esbuild esbuild
+ARG TARGETARCH
+RUN npm ci --omit=dev --ignore-scripts --cpu="$(echo "$TARGETARCH" | sed s/amd64/x64/)"
+COPY . .
+RUN ESBUILD_BINARY_PATH="$PWD/esbuild" node tools/image/write-programs.ts dist
+
+# What Node's image is built on, without npm and Yarn.
+FROM debian:bookworm-20260918-slim@sha256:3783cc01769c7b2b1b83a5c5ad96c815348e28ed7da68e2e3687004faa906251 AS runtime
+COPY --from=node /usr/local/bin/node /usr/local/bin/node
+# Some clusters assign a user without an entry in passwd, who has no other home.
+ENV HOME=/
+USER 65532:65532
+ENTRYPOINT ["node"]
+LABEL org.opencontainers.image.licenses="Apache-2.0"
+
+FROM runtime AS validator-swarm-extensions
+COPY --from=build /source/dist/validator-swarm-extensions/app /app
+LABEL org.opencontainers.image.title="validator-swarm-extensions"
+
+# The last target is the default.
+FROM runtime AS validator-swarm
+COPY --from=build /source/dist/validator-swarm/app /app
+LABEL org.opencontainers.image.title="validator-swarm"

@@ -5,6 +5,7 @@
 import { closeTurn, createTurnWatchdog } from "./apply/close-turn.ts";
 import { createExpectations } from "./apply/pending-write-expectations.ts";
 import { createRefusals } from "./apply/rejected-request-tracker.ts";
+import { releaseEndedPods } from "./apply/release-ended-pods.ts";
 import { createStatusWriter } from "./apply/status-writer.ts";
 import type { Run } from "./kube/controller-runtime.ts";
 import { validatorSwarms } from "./kube/kinds.ts";
@@ -40,13 +41,13 @@ export function createReconciler(options: ReconcileOptions): (run: Run) => Promi
     // appear.
     if (run.writer !== writer) [writer, writes] = [run.writer, createExpectations()];
     const object = objects.get(validatorSwarms, key);
-    if (!object) return forget(key);
+    if (!object) return endWithoutActions(run, forget(key));
     if (!writes.areSatisfied(key, objects)) return { kind: "again", afterMs: staleCacheRequeueMs };
     const now = clock.wall();
     const statusWriter = createStatusWriter({ run, object, writes, now, onProblem });
     const context = { options, run, object, now, writes, refusals, monitorExports, statusWriter, onProblem };
 
-    const giveUp = (result: RunResult) => closeTurn(run, object).then(() => result);
+    const giveUp = (result: RunResult) => closeTurn(run, object).then(() => endWithoutActions(run, result));
     const observed = observeAndPlan(context);
     if (observed.kind === "unclear") return giveUp(await reportBlocked(context, observed.finding));
     const prepared = await ensurePrerequisites(context, observed, keys);
@@ -56,8 +57,9 @@ export function createReconciler(options: ReconcileOptions): (run: Run) => Promi
     const { turn } = observed.planned.status;
     void watchTurn(run, turn);
     const result = await executePlan(context, observed, prepared, updated);
+    if (!turn || result.kind !== "retry") return result;
     // A backoff must not skip the site's turns, or an action that keeps failing would block its drains.
-    return turn && result.kind === "retry" ? { ...result, atMostMs: turn.recheckMs } : result;
+    return { ...result, atMostMs: Math.min(turn.recheckMs, result.atMostMs ?? turn.recheckMs) };
   }
 
   function forget(key: ObjectKey): RunResult {
@@ -82,8 +84,14 @@ export function createReconciler(options: ReconcileOptions): (run: Run) => Promi
         reason: "InternalError",
         message: sentence,
       });
-    return { kind: "retry", atLeastMs: internalErrorRequeueMs };
+    return endWithoutActions(run, { kind: "retry", atLeastMs: internalErrorRequeueMs });
   }
 
   return (run) => reconcile(run).catch((error: unknown) => fail(run, error));
+}
+
+/** Ends a reconcile that performs no plan. Releasing pods needs none. */
+async function endWithoutActions(run: Run, result: RunResult): Promise<RunResult> {
+  const isReleased = await releaseEndedPods(run);
+  return isReleased || result.kind !== "done" ? result : { kind: "retry" };
 }

@@ -7,3 +7,10 @@ export type EnsureResult =
   | { readonly kind: "failed"; readonly retryAfterMs: number };
 
 export const ensured: EnsureResult = { kind: "ensured" };
+
+/** The result of independent writes: the first unknown outcome, or else every refusal. */
+export function combineResults(results: readonly EnsureResult[]): EnsureResult {
+  const messages = new Set(results.flatMap((each) => (each.kind === "refused" ? [each.message] : [])));
+  const refused: EnsureResult = messages.size > 0 ? { kind: "refused", message: [...messages].join(" ") } : ensured;
+  return results.find(({ kind }) => kind === "failed") ?? refused;
+}

@@ -21,7 +21,7 @@ import type { GatewayRevisions } from "../plan/blue-green/gateways.ts";
 import { readDirectory } from "../sites/records.ts";
 import { contains } from "./compare.ts";
 import type { ApplyContext } from "./context.ts";
-import { type EnsureResult, ensured } from "./ensure-result.ts";
+import { combineResults, type EnsureResult, ensured } from "./ensure-result.ts";
 import { trackWrite } from "./pending-write-expectations.ts";
 import { removeObject } from "./remove-object.ts";
 import { resolveRevision } from "./revisions.ts";
@@ -44,23 +44,19 @@ export async function ensureGateways(context: GatewayContext): Promise<EnsureRes
   let refused: EnsureResult = leftOut === "" ? ensured : { kind: "refused", message };
   for (const { kind, object } of wanted) {
     const result = await ensureObject(context, kind, object);
-    if (result.kind === "failed") return result;
     // A conflicting edit of one object does not block updates to the others.
-    if (result.kind === "refused") refused = result;
+    refused = combineResults([refused, result]);
   }
   for (const name of unwantedServices(input)) {
     const service = objects.get(services, objectKey(swarm.metadata.namespace, name));
     const isOwn = service?.metadata.ownerReferences?.some(({ uid }) => uid === swarm.metadata.uid);
     if (!service || !isOwn || service.metadata.deletionTimestamp !== undefined) continue;
-    const removed = await removeObject(context, services, service);
-    if (removed.kind !== "ensured") return removed;
+    refused = combineResults([refused, await removeObject(context, services, service)]);
   }
   // The green gateway goes when its rollout is over: the result is in the status.
   const found = objects.get(deployments, objectKey(swarm.metadata.namespace, greenGatewayName(swarm.metadata.name)));
-  if (!green && found && found.metadata.deletionTimestamp === undefined) {
-    const removed = await removeObject(context, deployments, found);
-    if (removed.kind !== "ensured") return removed;
-  }
+  if (!green && found && found.metadata.deletionTimestamp === undefined)
+    refused = combineResults([refused, await removeObject(context, deployments, found)]);
   for (const object of gatewayPods(input, platform, objects.childrenOf(pods, key))) {
     if (contains(objects.get(pods, keyOf(object)), object)) continue;
     // The pod may be gone by now, and then needs nothing.
@@ -68,7 +64,7 @@ export async function ensureGateways(context: GatewayContext): Promise<EnsureRes
     if (written.kind === "unavailable") return { kind: "failed", retryAfterMs: written.retryAfterMs };
     if (written.kind === "applied") writes.expectWrite(key, pods, written.object);
   }
-  return refused.kind === "refused" ? refused : checkStorageClass(context, wanted);
+  return refused.kind !== "ensured" ? refused : checkStorageClass(context, wanted);
 }
 
 /**

@@ -11,7 +11,7 @@ import { buildManifest } from "../kube/typed-manifest-builder.ts";
 import { componentOf } from "../objects/names.ts";
 import { keyRecord, readVolume } from "../objects/volume.ts";
 import type { ApplyContext } from "./context.ts";
-import { type EnsureResult, ensured } from "./ensure-result.ts";
+import { combineResults, type EnsureResult, ensured } from "./ensure-result.ts";
 import { removeObject } from "./remove-object.ts";
 
 export interface VolumesContext extends ApplyContext {
@@ -47,12 +47,11 @@ export async function expandVolumes({ claims, swarm, spec, writer, writes }: Vol
 export async function applyGatewayRetainPolicy(context: VolumesContext): Promise<EnsureResult> {
   const { claims, spec } = context;
   if (spec.storage.retainPolicy !== "Delete") return ensured;
-  for (const claim of claims) {
-    if (componentOf(claim) !== "gateway" || claim.metadata.deletionTimestamp !== undefined) continue;
-    const removed = await removeObject(context, persistentVolumeClaims, claim);
-    if (removed.kind !== "ensured") return removed;
-  }
-  return ensured;
+  const results: EnsureResult[] = [];
+  for (const claim of claims)
+    if (componentOf(claim) === "gateway" && claim.metadata.deletionTimestamp === undefined)
+      results.push(await removeObject(context, persistentVolumeClaims, claim));
+  return combineResults(results);
 }
 
 /** Size of a claim by the spec, and the annotations that the operator applies with it; undefined for others' claims. */

@@ -7,7 +7,7 @@ import { trustAnchorFile } from "../../client/trusted-chain.ts";
 import type { ValidatorSwarmStatus } from "../api/status.ts";
 import { contains, sameJson } from "../apply/compare.ts";
 import type { ApplyContext } from "../apply/context.ts";
-import { type EnsureResult, ensured } from "../apply/ensure-result.ts";
+import { combineResults, type EnsureResult, ensured } from "../apply/ensure-result.ts";
 import { trackWrite } from "../apply/pending-write-expectations.ts";
 import { removeObject } from "../apply/remove-object.ts";
 import { isSmaller, sizeOf } from "../apply/volume-lifecycle.ts";
@@ -97,9 +97,12 @@ export async function reconcileCheckpoints(context: CheckpointsContext): Promise
     // Actions wait until their statuses are written.
     if (result.kind !== "ensured") return result;
   }
+  // These do not depend on each other: a run starts only once no other is seen.
+  const results: EnsureResult[] = [];
   for (const action of planned.plan.actions) {
     const result = await act(action);
-    if (result.kind !== "ensured") return result;
+    results.push(result);
+    if (result.kind !== "ensured") continue;
     const about = "checkpoint" in action ? objectOf(action.checkpoint)?.object : undefined;
     events.report(about ?? swarm, {
       type: "Normal",
@@ -108,7 +111,7 @@ export async function reconcileCheckpoints(context: CheckpointsContext): Promise
       note: action.message,
     });
   }
-  return ensured;
+  return combineResults(results);
 
   async function act(action: CheckpointAction): Promise<EnsureResult> {
     switch (action.kind) {

@@ -159,7 +159,8 @@ export function readPod(object: StoredObject, outOfService: ReadonlySet<string>)
   const { metadata } = object;
   const node = textAt(object["spec"], "nodeName") || undefined;
   const deleting = metadata.deletionTimestamp !== undefined;
-  const ended = allTerminated(object, deleting) || isRejected(object) || (node !== undefined && outOfService.has(node));
+  const isConfirmed = allTerminated(object, deleting) || isRejected(object) || endedUninitialized(object);
+  const ended = isConfirmed || (node !== undefined && outOfService.has(node));
   return {
     ...identity,
     uid: metadata.uid,
@@ -224,6 +225,17 @@ const isRejected = ({ status }: StoredObject): boolean =>
   textAt(status, "phase") === "Failed" &&
   textAt(status, "reason") !== "" &&
   arrayAt(status, "containerStatuses").length === 0;
+
+/**
+ * Whether the kubelet ended the pod before its init containers had run. Its containers then stay waiting. The garbage
+ * collector of pods also fails a pod, without asking the node, but says so in a condition.
+ */
+function endedUninitialized({ status }: StoredObject): boolean {
+  const conditions = arrayAt(status, "conditions");
+  const initialized = conditions.find((each) => textAt(each, "type") === "Initialized");
+  const isCollected = conditions.some((each) => textAt(each, "reason") === "DeletionByPodGC");
+  return textAt(status, "phase") === "Failed" && textAt(initialized, "status") === "False" && !isCollected;
+}
 
 const isTerminated = (state: unknown) => isRecord(state) && isRecord(state["terminated"]);
 

@@ -88,11 +88,12 @@ export function observeSwarm(options: ObserveOptions): Observation {
   const parsed = deleting ? ignoreRuleViolations(checked) : checked;
   if (parsed.kind === "invalid") return parsed;
   const read = readStatus(written);
-  if (read.kind === "damaged") {
+  // No record is needed to delete a swarm, and one that is damaged must not keep its namespace for ever.
+  if (read.kind === "damaged" && !deleting) {
     const message = `${read.field} was not written by the operator. Restore the status, or remove all of it.`;
     return { kind: "damaged", message };
   }
-  const { status } = read;
+  const status = read.kind === "damaged" ? undefined : read.status;
   const { name, namespace, generation = 0, finalizers = [] } = object.metadata;
   const collision = !status?.chainId && !deleting ? findNameCollision(object, objects) : undefined;
   if (collision !== undefined) {
@@ -103,10 +104,10 @@ export function observeSwarm(options: ObserveOptions): Observation {
   const own = (kind: Kind) => objects.childrenOf(kind, keyOf(object));
   const named = (kind: Kind, wanted: string) => objects.get(kind, objectKey(namespace, wanted));
   const genesis = genesisOf(object, named(configMaps, genesisName(name)), status);
-  if (genesis.kind === "damaged") return genesis;
+  if (genesis.kind === "damaged" && !deleting) return genesis;
   const lockMap = named(configMaps, lockName(name));
   const lock = readLock(lockMap);
-  if (lock.kind === "damaged") return lock;
+  if (lock.kind === "damaged" && !deleting) return lock;
 
   const nodeObjects = seesNodes ? objects.list(nodes) : [];
   const outOfService = new Set(nodeObjects.filter(isOutOfService).map(({ metadata }) => metadata.name));

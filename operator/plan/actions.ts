@@ -1,8 +1,8 @@
 /**
- * Actions that the planner can return. The executor performs each idempotently and in order, and stops at the first
- * failure; the next plan starts from the resulting state. Every write has a precondition that the API server checks:
- * creations fail when the name exists, deletions carry the uid, and changes to the disruption lock and budgets carry
- * the resourceVersion.
+ * Actions that the planner can return. The executor performs each idempotently and in order, except those that depend
+ * on one that was not done (`dependence.ts`); the next plan starts from the resulting state. Every write has a
+ * precondition that the API server checks: creations fail when the name exists, deletions carry the uid, and changes to
+ * the disruption lock and budgets carry the resourceVersion.
  */
 
 import type { MemberChange, PublicKeys, Transaction } from "./governance-transaction-types.ts";
@@ -61,6 +61,8 @@ export type Action = ActionReason &
         readonly identity: string;
         readonly uid: string;
         readonly version: string | undefined;
+        /** For a restart under the disruption lock: the power that it takes. */
+        readonly power?: number;
       }
     /** Removes the operator's finalizer and the object of a pod that has ended, or whose identity no set names. */
     | { readonly kind: "release-pod"; readonly identity: string; readonly uid: string }

@@ -22,13 +22,13 @@ import { planCanary, type SamplingRequest, samplingRequestOf } from "./rollout/c
 import { planProtocol } from "./rollout/protocol-upgrade.ts";
 import { runningRevision } from "./rollout/release.ts";
 import { planRollout } from "./rollout/rolling-update.ts";
-import { planDeletion, planFinalizer, planHibernation } from "./shutdown.ts";
+import { planDeletion, planFinalizer, planHibernation, planReleases } from "./shutdown.ts";
 import { planProfile, planStanding, planUngranted } from "./site-profile.ts";
 import { computeStatus, type SwarmStatus } from "./status.ts";
 import { type Decision, wait } from "./sub-planner-decision-types.ts";
 
 export interface Plan {
-  /** Actions in order; the first that fails ends the round. */
+  /** Actions in order; one that fails holds up those that depend on it (`dependence.ts`). */
   readonly actions: readonly Action[];
   /** Status to write before the actions, when it differs from the present one. */
   readonly status: SwarmStatus;
@@ -75,10 +75,11 @@ const activePlanners: readonly SubPlanner[] = [
 
 export function plan(desired: Desired, snapshot: Snapshot, now: number): Plan {
   const facts = deriveFacts(desired, snapshot, now);
-  const decided = selectPlanners(facts)
+  const proposed = selectPlanners(facts)
     .flatMap((concern) => concern(facts))
     .map((decision) => holdUnapproved(facts, decision))
     .filter(({ kind }) => kind !== "claim" || facts.standing === "member");
+  const decided = [...proposed, ...planReleases(facts, proposed)];
   const inactive = desired.hibernate || snapshot.swarm.deleting || desired.paused || facts.standing === "expelled";
   const claims = decided.filter((each): each is Claim => each.kind === "claim");
   const lockPlan = inactive ? { actions: [], waits: [] } : planLock(facts, claims);

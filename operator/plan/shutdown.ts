@@ -5,12 +5,32 @@ import { servicesOf } from "./bootstrap.ts";
 import { isNodeReachable } from "./chain-state.ts";
 import type { Facts } from "./derived-facts.ts";
 import { hasEnded, howToConfirm } from "./membership/repair.ts";
+import type { Pod } from "./observed-state-types.ts";
 import { act, type Decision, wait } from "./sub-planner-decision-types.ts";
 
 export function planFinalizer({ snapshot }: Facts): readonly Decision[] {
   if (snapshot.swarm.finalizer) return [];
   const message = "Nothing else is deleted before the swarm's pods have ended.";
   return [act("Bootstrap", { kind: "add-finalizer", reason: "FirstReconcile", message })];
+}
+
+/** Whether the pod was deleted and has certainly ended. Releasing it is safe, whatever else is known of its swarm. */
+export const awaitsRelease = (pod: Pod | undefined): pod is Pod => pod?.deleting === true && hasEnded({ pod });
+
+/**
+ * Releases the deleted pods that no other decision does, for example in a paused swarm. A drain waits for them, and so
+ * does the deletion of a namespace, which deletes the swarm only afterwards.
+ */
+export function planReleases({ snapshot }: Facts, decisions: readonly Decision[]): readonly Decision[] {
+  const released = decisions.flatMap((each) =>
+    each.kind === "act" && each.action.kind === "release-pod" ? [each.action.identity] : [],
+  );
+  return snapshot.pods
+    .filter((pod) => awaitsRelease(pod) && !released.includes(pod.name))
+    .map(({ name, uid }) => {
+      const message = `The pod of ${name} was deleted, and has certainly ended.`;
+      return act("Deletion", { kind: "release-pod", identity: name, uid, reason: "PodEnded", message });
+    });
 }
 
 /** Ends all pods; volumes and seats stay. No budget applies, because the user has asked for everything to stop. */

@@ -15,11 +15,13 @@ import type { ObservedState } from "./observe-and-plan.ts";
 import { startingAnchor } from "./publish-anchor.ts";
 import type { RefusalCollector, StatusUpdate } from "./update-status.ts";
 
+/** `unrecorded`: the present revision, if its record could not be written. No gateway is made from it. */
 export async function ensureResources(
   context: ReconcileContext,
   observed: ObservedState,
   { status }: StatusUpdate,
   refused: RefusalCollector,
+  unrecorded: string | undefined,
 ): Promise<EnsureResult> {
   const { snapshot, genesis, claims, chainId, checkpoints } = observed;
   const { spec } = observed.swarm;
@@ -36,8 +38,9 @@ export async function ensureResources(
   const exposed = isCurrent ? await ensureSeatServices({ ...shared, seats: status.seats }) : ensured;
   refused.addResult(exposed, "ExposureRefused", "EnsureExposure");
   if (!genesis) return exposed;
+  const isRecorded = unrecorded === undefined || !Object.values(observed.planned.gateways).includes(unrecorded);
   const gateways =
-    isCurrent || spec.hibernate
+    (isCurrent && isRecorded) || spec.hibernate
       ? await ensureGateways({ ...shared, validators: reachable, revisions: observed.planned.gateways })
       : ensured;
   const running = await updateRunningPods({ ...shared, snapshot, genesis });

@@ -23,7 +23,9 @@ export interface Prerequisites {
   /** Missing prerequisites that do not stop a running swarm. */
   readonly missing: readonly Finding[];
   /** Whether the present revision is on record, so that its pods can be made. */
-  readonly recorded: Exclude<EnsureResult, { readonly kind: "failed" }>;
+  readonly recorded: EnsureResult;
+  /** Whether the certificates are up to date. */
+  readonly certified: EnsureResult;
 }
 
 export interface OperatorKeys {
@@ -66,9 +68,10 @@ export async function ensurePrerequisites(
   if (operatorKey.kind === "missing" && !deleting) missing.push({ reason: "KeyMissing", message: operatorKey.reason });
   // Certificates come before the pods and requests that use them. A paused swarm gets them too, because that disturbs
   // no pod.
-  const certified = deleting ? ensured : await options.certificates?.ensure(object, spec, writer);
-  if (certified?.kind === "failed") return retryAfter(certified);
-  if (certified?.kind === "refused") missing.push({ reason: "CertificateMissing", message: certified.message });
+  const certified =
+    deleting || !options.certificates ? ensured : await options.certificates.ensure(object, spec, writer);
+  if (certified.kind === "failed" && !observed.genesis) return retryAfter(certified);
+  if (certified.kind === "refused") missing.push({ reason: "CertificateMissing", message: certified.message });
   // A running swarm has certificates that serve until they expire, and its pods come back without a signature.
   if (missing[0] && !observed.genesis) return awaitSecret(context, missing[0]);
   // An operator that has just started has planned without its authority, which belongs on the card.
@@ -78,8 +81,7 @@ export async function ensurePrerequisites(
   const unreachable = deleting ? undefined : diagnoseUnreachable(context, observed);
   if (unreachable) missing.push(unreachable);
   const recorded = deleting ? ensured : await recordRevision(applyContextOf(context, spec));
-  if (recorded.kind === "failed") return retryAfter(recorded);
-  return { kind: "prepared", operatorKey, missing, recorded };
+  return { kind: "prepared", operatorKey, missing, recorded, certified };
 }
 
 /**

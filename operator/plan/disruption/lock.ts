@@ -63,7 +63,7 @@ function continueDisruption(facts: Facts, lock: DisruptionLock, claims: readonly
   // unused.
   const obstacle = granted && findObstacle(facts, granted.claim);
   const wanted = granted !== undefined && obstacle === undefined;
-  const open = wanted && !isSubmitted(lock) ? held(granted.message) : checkProgress(facts, lock);
+  const open = wanted && !isSubmitted(lock) ? checkUnused(facts, lock, granted, claims) : checkProgress(facts, lock);
   if (open.done) {
     const { id, version } = lock;
     return { actions: [{ kind: "release-lock", id, version, reason: "LockReleased", message: open.message }], waits };
@@ -107,6 +107,17 @@ interface Progress {
 }
 const done = (message: string): Progress => ({ done: true, message });
 const held = (message: string): Progress => ({ done: false, message });
+
+/**
+ * A lock that is still unused after so long is held for an action that is refused or held up. It makes way for a more
+ * urgent claim, which then stays ahead of it.
+ */
+function checkUnused(facts: Facts, lock: DisruptionLock, granted: Claim, claims: readonly Claim[]): Progress {
+  const isOverdue = facts.now - lock.acquiredAt >= recoveryTimeoutMs;
+  const ahead = isOverdue ? claims.slice(0, claims.indexOf(granted)) : [];
+  const urgent = ahead.find(({ claim }) => !findObstacle(facts, claim));
+  return urgent ? done(`"${lock.id}" has not begun, and makes way for "${urgent.claim.id}".`) : held(granted.message);
+}
 
 /** Whether the disruption has completed or failed, based only on observations. */
 function checkProgress(facts: Facts, lock: DisruptionLock): Progress {

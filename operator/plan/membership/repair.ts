@@ -18,7 +18,9 @@ import { ensureAdmitted, membershipClaim, waitForCatchUp, waitIfChainBusy } from
 
 /** Keeps one pod per identity; a new one is created only after the end of the old one was confirmed. */
 export function planPods(facts: Facts): readonly Decision[] {
-  return facts.identities.filter((identity) => isKept(facts, identity)).flatMap((identity) => planPod(facts, identity));
+  const kept = facts.identities.filter((identity) => isKept(facts, identity));
+  // Members come first, because a quota may not have room for all.
+  return kept.toSorted((a, b) => Number(b.inSet) - Number(a.inSet)).flatMap((identity) => planPod(facts, identity));
 }
 
 function planPod(facts: Facts, identity: Identity): readonly Decision[] {
@@ -77,7 +79,7 @@ const placeOf = ({ plan, member, id }: Seat): PodLocation => ({
  * Whether its processes have certainly ended, or never began and never will: a pod that is being deleted is bound to no
  * node.
  */
-export const hasEnded = ({ pod }: Identity) =>
+export const hasEnded = ({ pod }: Pick<Identity, "pod">) =>
   pod !== undefined && (pod.state === "ended" || (pod.state === "unscheduled" && pod.deleting));
 
 const waitForTermination = (pod: Pod, snapshot: Snapshot): Decision =>

@@ -1,11 +1,12 @@
 /**
  * Checks that the operator and time, without new faults, bring any world to what the spec asks, and then do nothing
- * more.
+ * more. A refusal lasts until the world is at rest, and must not have held up independent work by then.
  */
 
 import type { Plan } from "../plan.ts";
 import { healEvents, lostPower, progressEvents, timeEvents } from "./events.ts";
 import { performPrefix, sameMemory } from "./operator.ts";
+import { findHeldUpWork } from "./refusals.ts";
 import { votingPower } from "./voting.ts";
 import { nodeOf, quorumOf, type Scenario, type World } from "./world.ts";
 import type { WorldCache } from "./world-cache.ts";
@@ -35,9 +36,12 @@ export function converge(from: World, view: WorldCache, known: ReadonlySet<strin
     seen.add(name);
     worlds.push(world);
     const step = nextFaultFreeStep(world, view);
-    if (!step) return classifyFinalState(world, view, worlds, path);
-    path.push(step.label);
-    world = step.next;
+    if (!step && !world.refusal) return classifyFinalState(world, view, worlds, path);
+    const heldUp = step || world.gone ? undefined : findHeldUpWork(world, view.scenario, view.plan(world));
+    if (heldUp !== undefined) return { kind: "stuck", reason: `a refusal holds up other work: ${heldUp}`, path };
+    const { refusal: _, ...accepting } = world;
+    path.push(step?.label ?? "the refusal ends");
+    world = step?.next ?? accepting;
   }
   return { kind: "restless", reason: `not at rest after ${maxRounds} rounds`, path };
 }
@@ -68,12 +72,15 @@ function classifyFinalState(
   const stuck = (reason: string): Convergence => ({ kind: "stuck", reason, path });
   if (world.gone) {
     const left = world.regions.flatMap(({ pods, volumes }) => [...pods, ...volumes]);
+    // The namespace deletes what the operator has retained.
     const retained = scenario.specs[world.spec]?.retainPolicy === "Retain";
     const kept = world.regions.flatMap(({ pods }) => pods).length;
     return left.length === 0 || (retained && kept === 0)
       ? { kind: "converged", worlds }
       : stuck("objects outlive the swarm");
   }
+  // Nothing may keep a namespace but a pod whose node does not answer, which keeps any namespace.
+  if (world.terminating) return hasUnseenPod(world) ? { kind: "lost", worlds } : stuck("the namespace stays");
   if (plan.actions.length > 0)
     return stuck(`these actions change nothing: ${plan.actions.map(({ kind }) => kind).join(", ")}`);
   const mismatch = diffFromSpec(world, scenario) ?? findUnexplainedDrain(world, plan);
@@ -97,15 +104,19 @@ function classifyFinalState(
     return { kind: "lost", worlds };
   // For hibernation and deletion every pod's end must be confirmed; on a node that does not answer, a person has to do
   // that.
-  const unseen = world.regions.some((region) =>
-    region.pods.some(({ deleting, node }) => deleting && nodeOf(region, node)?.state !== "up"),
-  );
   const asleep = scenario.specs[world.spec]?.hibernate === true || world.deleting;
-  if (asleep && unseen && waits.includes("TerminationNotConfirmed")) return { kind: "lost", worlds };
+  if (asleep && hasUnseenPod(world) && waits.includes("TerminationNotConfirmed")) return { kind: "lost", worlds };
   return stuck(
     `${mismatch}; waits: ${plan.decisions.map((each) => ("message" in each ? each.message : each.kind)).join(" | ")}`,
   );
 }
+
+const hasUnseenPod = ({ regions }: World) =>
+  regions.some((region) =>
+    region.pods.some(
+      ({ state, deleting, node }) => state !== "ended" && deleting && nodeOf(region, node)?.state !== "up",
+    ),
+  );
 
 /** The fault when a drain waits for a pod that may not leave, and the status does not say why. */
 function findUnexplainedDrain({ regions }: World, { status }: Plan): string | undefined {

@@ -4,6 +4,7 @@ import type { CanaryTrial } from "../observed-state-types.ts";
 import { execute, isForbidden, keysAfter } from "./apply-actions-to-model.ts";
 import { mayEvict } from "./disruption-budgets.ts";
 import { externalVoters, isStarved, votingPower } from "./voting.ts";
+import { describeRefusal, namespaceDeletions, possibleRefusals, withNamespaceDeleted } from "./refusals.ts";
 import {
   copyWorld,
   editRegion,
@@ -41,6 +42,9 @@ export function possibleEvents(world: World, scenario: Scenario, bounds: Bounds)
     ...healEvents(world),
     ...timeEvents(world),
     ...(world.faults < bounds.faults ? faultEvents(world) : []),
+    ...(scenario.refuses ? refusalEvents(world, bounds) : []),
+    // Before Kubernetes 1.33 a namespace does not wait for its pods.
+    ...(hasPods(world) ? namespaceEvents(world) : []),
     ...(world.changes < bounds.changes ? specChangeEvents(world, scenario) : []),
   ];
 }
@@ -85,7 +89,21 @@ export function progressEvents(world: World, scenario: Scenario): readonly Event
       if (deleting && region.pods.every((pod) => pod.name !== name))
         add(`volume ${name} is gone`, (next) => dropVolume(editRegion(next, r), name));
   }
-  return [...found, ...chainProgress(world, scenario)];
+  return [...found, ...chainProgress(world, scenario), ...(hasPods(world) ? [] : namespaceEvents(world))];
+}
+
+const hasPods = ({ regions }: World) => regions.some(({ pods }) => pods.length > 0);
+
+const namespaceEvents = (world: World): readonly Event[] =>
+  namespaceDeletions(world).map(([label, change]) => event(world, "progress", label, change));
+
+/** A refusal begins or ends. It does not count as a fault, so that it meets each of those. */
+function refusalEvents(world: World, { faults }: Bounds): readonly Event[] {
+  if (world.refusal) return [event(world, "heal", "the refusal ends", (next) => delete next.refusal)];
+  if (faults === 0) return [];
+  return possibleRefusals(world).map((refusal) => {
+    return { label: describeRefusal(refusal), kind: "fault", next: { ...world, refusal }, breach: undefined };
+  });
 }
 
 /** Running pods whose release has a flaw, by region and position. */
@@ -359,7 +377,7 @@ export function faultEvents(world: World): readonly Event[] {
 }
 
 function specChangeEvents(world: World, scenario: Scenario): readonly Event[] {
-  if (world.deleting) return [];
+  if (world.deleting || world.terminating) return [];
   const found = scenario.specs.flatMap((_, spec) =>
     spec === world.spec
       ? []
@@ -372,7 +390,11 @@ function specChangeEvents(world: World, scenario: Scenario): readonly Event[] {
   const deleted = event(world, "change", "the swarm is deleted", (next) => {
     Object.assign(next, { deleting: true, changes: next.changes + 1 });
   });
-  return scenario.deletes ? [...found, deleted] : found;
+  if (!scenario.deletes) return found;
+  const terminated = event(withNamespaceDeleted(world), "change", "the namespace is deleted", (next) => {
+    next.changes += 1;
+  });
+  return [...found, deleted, terminated];
 }
 
 /** Power of members that cannot vote again while nodes stay as they are: volume gone, node down, or no node to start on. */

@@ -1,8 +1,10 @@
 /** The model's operator: observes, plans with the shipped planner, performs, and may stop after any action. */
 import type { Action } from "../actions.ts";
+import { findBlocker } from "../dependence.ts";
 import type { PlannerState } from "../observed-state-types.ts";
 import { type Plan, plan } from "../plan.ts";
 import { perform } from "./apply-actions-to-model.ts";
+import { isRefused } from "./refusals.ts";
 import { externalVoters, votingPower } from "./voting.ts";
 import { copyWorld, now, quorumOf, type Scenario, type World } from "./world.ts";
 import { observe } from "./world-to-snapshot.ts";
@@ -25,8 +27,8 @@ export const sameMemory = (a: PlannerState | undefined, b: PlannerState) => JSON
 
 /**
  * Writes the status and performs the first `count` actions of a plan, which may have been made for an earlier world. An
- * action that the API refuses ends the round. `lenient`: a fault happened after the plan was made, so that power taken
- * meanwhile is no breach.
+ * action that the API refuses holds up those that depend on it. `lenient`: a fault happened after the plan was made, so
+ * that power taken meanwhile is no breach.
  */
 export function performPrefix(
   world: World,
@@ -38,19 +40,23 @@ export function performPrefix(
   const next = copyWorld(world);
   next.memory = status.memory;
   let breach: string | undefined;
-  let performed = 0;
+  const performed: Action[] = [];
+  const undone: Action[] = [];
   const spec = scenario.specs[world.spec];
-  const isExcused = lenient || world.deleting || spec?.hibernate;
+  const isExcused = lenient || world.deleting || world.terminating || spec?.hibernate;
   // Counting power takes a sixth of a search, so it is skipped where no loss is a breach.
   const measure = () => (isExcused ? undefined : { power: votingPower(next, true), covered: coveredRegions(next) });
   let after: ReturnType<typeof measure>;
   for (const action of actions.slice(0, count)) {
     const before = after ?? measure();
     const again = next.lock?.submittedAt !== undefined;
-    const result = perform(next, action, spec);
-    breach ??= result.breach;
-    if (!result.changed) break;
-    performed += 1;
+    const result = findBlocker(action, undone) || isRefused(next, action) ? undefined : perform(next, action, spec);
+    breach ??= result?.breach;
+    if (!result?.changed) {
+      undone.push(action);
+      continue;
+    }
+    performed.push(action);
     after = measure();
     if (before && after) {
       const { power, covered } = after;
@@ -65,8 +71,8 @@ export function performPrefix(
     if (action.kind === "submit-governance" && !again)
       breach ??= checkNextQuorum(next, action.transaction.id, scenario, lenient);
   }
-  const label = `operator: ${["status", ...actions.slice(0, performed).map(({ kind, ...rest }) => `${kind} ${"identity" in rest ? rest.identity : ""}`.trim())].join(", ")}`;
-  return { label, next, breach, changed: performed > 0 || !sameMemory(world.memory, status.memory) };
+  const label = `operator: ${["status", ...performed.map(({ kind, ...rest }) => `${kind} ${"identity" in rest ? rest.identity : ""}`.trim())].join(", ")}`;
+  return { label, next, breach, changed: performed.length > 0 || !sameMemory(world.memory, status.memory) };
 }
 
 /**

@@ -117,10 +117,24 @@ export function scenariosOf(seats: number): readonly Scenario[] {
       specOf([2, 2, 2], Math.max(3, seats - 1), { faultModel: "Crash", podRevision: "b" }),
     ]),
     ...releaseScenarios(base),
+    ...refusalScenarios(base),
     createScenario("unequal", [
       specOf([3, 2, 2, 2, 2], Math.max(5, seats)),
       specOf([3, 2, 2, 2, 2], Math.max(5, seats), { podRevision: "b" }),
     ]),
+  ];
+}
+
+/** Lasting refusals and deleted namespaces, beside each kind of work. */
+function refusalScenarios(base: Desired): readonly Scenario[] {
+  const more = { refuses: true, deletes: true };
+  const revised = { ...base, podRevision: "b" };
+  const governed = { ...revised, parameters: { epochBlocks: 200 } };
+  const blueGreen = { ...base.rollout, strategy: "BlueGreen" } as const;
+  const fleets = [base, revised].map((spec) => ({ ...spec, rollout: blueGreen }));
+  return [
+    createScenario("refusals", [base, revised, governed, { ...revised, replicas: base.replicas + 1 }], more),
+    createScenario("refusals beside blue-green", fleets, { ...more, checkpoints: true }),
   ];
 }
 

@@ -3,6 +3,7 @@
  * faults, and independent of the planner's own reasoning. Its clock stands still; stored times are either recent or
  * old.
  */
+import type { Action } from "../actions.ts";
 import { type Desired, seatsOf } from "../desired-state.ts";
 import type { PublicKeys, Transaction } from "../governance-transaction-types.ts";
 import type {
@@ -104,6 +105,12 @@ export interface ModelBudget {
   readonly minAvailable: number;
 }
 
+/** Actions that the API server refuses until a person steps in: all of a kind, or those for one region's identities. */
+export interface Refusal {
+  readonly kind: Action["kind"];
+  readonly region?: string;
+}
+
 export interface World {
   spec: number;
   generation: number;
@@ -113,6 +120,9 @@ export interface World {
   deleting: boolean;
   /** Whether the swarm's object is deleted. */
   gone: boolean;
+  /** Whether its namespace is being deleted. */
+  terminating?: boolean;
+  refusal?: Refusal | undefined;
   memory: PlannerState | undefined;
   services: string[];
   budgets: readonly ModelBudget[];
@@ -157,8 +167,10 @@ export interface Scenario {
   readonly specs: readonly ModelSpec[];
   /** Nodes per region. */
   readonly nodes: number;
-  /** Whether the swarm may be deleted, which counts as a change of the spec. */
+  /** Whether the swarm or its namespace may be deleted, which counts as a change of the spec. */
   readonly deletes: boolean;
+  /** Whether lasting refusals are among the faults. */
+  readonly refuses?: boolean;
   /** Whether the operator serves one namespace, and so may not list nodes. */
   readonly namespaced: boolean;
   /** Flaws of releases, by revision. */

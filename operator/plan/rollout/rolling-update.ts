@@ -195,6 +195,7 @@ function claimRestart(facts: Facts, { seat, identity, pod, power, voting }: Outd
         identity: identity.name,
         uid: pod.uid,
         version: voting === "no" ? pod.version : undefined,
+        power: voting === "no" ? 0 : power,
         reason,
         message,
       },

@@ -3474,14 +3474,14 @@ spec:
                   default: {}
                   properties:
                     size:
-                      description: "Size of each validator's volume. It can grow, but not shrink. Default: what `capacity` needs, at least 20Gi."
+                      description: "Size of each validator's volume. Existing ones grow, but do not shrink. Default: what `capacity` needs, at least 20Gi."
                       type: string
                       maxLength: 15
                       x-kubernetes-validations:
                         - rule: self.matches('^([0-9]{1,15}|[0-9]{1,6}(\\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$') && quantity(self).compareTo(quantity('1Gi')) >= 0
                           message: Must be a quantity of at least 1Gi, such as 20Gi.
                     storageClassName:
-                      description: "StorageClass of the volumes. Default: the cluster's default class."
+                      description: "StorageClass of the volumes. After a change, seats on another class are replaced one at a time. Default: the cluster's default class."
                       type: string
                       maxLength: 253
                       x-kubernetes-validations:
@@ -4134,7 +4134,7 @@ spec:
                       default: {}
                       properties:
                         size:
-                          description: "Size of each gateway's volume. It can grow, but not shrink. A gateway uses about half of it at most, and no more than 1 GiB. Default: 2Gi."
+                          description: "Size of each gateway's volume. Existing ones grow, but do not shrink. A gateway uses about half of it at most, and no more than 1 GiB. Default: 2Gi."
                           type: string
                           maxLength: 15
                           x-kubernetes-validations:
@@ -5123,7 +5123,7 @@ spec:
                       type: boolean
                       default: true
                 paused:
-                  description: While true, the operator only reports and changes nothing.
+                  description: While true, the operator only reports, and releases deleted pods.
                   type: boolean
                   default: false
                 hibernate:
@@ -5350,22 +5350,10 @@ spec:
                   message: "This cannot be removed: validators keep their blocks until they are archived. Name another destination."
                   reason: FieldValueForbidden
                   fieldPath: .archive
-                - rule: has(self.storage.storageClassName) == has(oldSelf.storage.storageClassName) && (!has(self.storage.storageClassName) || self.storage.storageClassName == oldSelf.storage.storageClassName)
-                  message: "This cannot change: existing volumes keep their StorageClass. Set it back, or start a new swarm."
-                  reason: FieldValueForbidden
-                  fieldPath: .storage.storageClassName
                 - rule: self.exposure.port == oldSelf.exposure.port
                   message: "This cannot change: members connect to each other on this port, and could not while it changes. Set it back, or start a new swarm."
                   reason: FieldValueForbidden
                   fieldPath: .exposure.port
-                - rule: "!has(self.storage.size) || !has(oldSelf.storage.size) || !isQuantity(self.storage.size) || quantity(self.storage.size).compareTo(quantity(oldSelf.storage.size)) >= 0"
-                  message: A volume cannot shrink. Set it to the old size or a larger one.
-                  reason: FieldValueForbidden
-                  fieldPath: .storage.size
-                - rule: "!has(self.gateway.storage.size) || !has(oldSelf.gateway.storage.size) || !isQuantity(self.gateway.storage.size) || quantity(self.gateway.storage.size).compareTo(quantity(oldSelf.gateway.storage.size)) >= 0"
-                  message: A volume cannot shrink. Set it to the old size or a larger one.
-                  reason: FieldValueForbidden
-                  fieldPath: .gateway.storage.size
                 - rule: self.protocolVersion >= oldSelf.protocolVersion
                   message: The protocol version can only grow. Set it to the old value or a higher one.
                   reason: FieldValueForbidden
@@ -5813,6 +5801,30 @@ spec:
                       description: When the transaction was last sent to a validator.
                       type: string
                       format: date-time
+                storageMove:
+                  description: How far the seats have moved to `storage.storageClassName`. Unset when all have.
+                  type: object
+                  required:
+                    - storageClassName
+                    - moved
+                    - seats
+                  properties:
+                    storageClassName:
+                      description: StorageClass that the seats move to.
+                      type: string
+                      maxLength: 253
+                    moved:
+                      description: Seats that have a volume of this class.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    seats:
+                      description: All seats of this site.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
                 capacity:
                   description: What the declared capacity needs.
                   type: object

@@ -47,6 +47,8 @@ export interface EmbeddedClusterOptions extends Pick<KubeletOptions, "backoff" |
   readonly secured?: boolean;
   /** An API server with the CRDs, to use instead of the embedded one. No kubeconfig is written then. */
   readonly api?: ApiClient;
+  /** With `api`: the namespace whose pods are run, if not `default`. */
+  readonly namespace?: string;
 }
 
 export interface EmbeddedCluster {
@@ -72,8 +74,8 @@ export type OpenClusterResult =
   /** `reason` is an actionable message for the user. No process is left running. */
   | { readonly kind: "failed"; readonly reason: string };
 
-/** The only namespace. */
-const namespace = "default";
+/** The only namespace of the embedded API server. */
+const defaultNamespace = "default";
 /** Name of the API server's port, which follows the fixed ones in the range from `portBase` on. */
 const apiPortName = "api server";
 
@@ -95,7 +97,7 @@ async function lockDirectory(directory: string) {
 
 export async function openEmbeddedCluster(options: EmbeddedClusterOptions): Promise<OpenClusterResult> {
   const { direct = false, onProblem, onAction, auditorKey, operated = true, env = {}, secured = false } = options;
-  const { programs } = options;
+  const { programs, namespace = defaultNamespace } = options;
   const directory = resolve(options.directory);
   const lock = await lockDirectory(directory);
   if (typeof lock === "string") return failed(lock);
@@ -174,7 +176,7 @@ async function openApiServer(directory: string, { api }: EmbeddedClusterOptions,
     return createApiServer({
       directory: join(directory, "api"),
       clock: systemClock,
-      namespaces: [namespace],
+      namespaces: [defaultNamespace],
       onFailure,
     });
   const server = {
@@ -191,7 +193,7 @@ const failed = (reason: string): OpenClusterResult => ({ kind: "failed", reason 
 /** Kills orphans of an earlier start, then allocates ports. Returns an error message on failure. */
 async function openPorts(
   directory: string,
-  { portBase, fixedPorts = {}, onProblem }: EmbeddedClusterOptions,
+  { portBase, fixedPorts = {}, namespace = defaultNamespace, onProblem }: EmbeddedClusterOptions,
   api: ApiClient,
 ): Promise<PortAllocator | string> {
   try {

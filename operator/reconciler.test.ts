@@ -403,6 +403,29 @@ describe("a swarm that loses objects", () => {
     expect(gateways()).toEqual(beside.slice(0, 1));
   });
 
+  test.each([
+    ["is paused", { paused: true }, { paused: false }],
+    [
+      "has an invalid spec",
+      { exposure: { announce: [{ seat: "none", host: "a.example" }] } },
+      { exposure: { announce: [] } },
+    ],
+    ["may create no pod", {}, {}],
+  ])("lets all deleted pods go while it %s", async (_, spec, restored) => {
+    fixture.server.admission(({ resource }, body) =>
+      resource === "/v1/pods" && body["kind"] === "Pod" ? statusError(403, "Forbidden", "exceeded quota") : undefined,
+    );
+    change(spec);
+    await waitForSwarm(isObserved);
+    for (const name of list(pods).map(({ metadata }) => textAt(metadata, "name"))) {
+      fixture.server.objects.remove({ resource: "/v1/pods", namespace, name });
+      await waitForObjects(() => !uids().some((each) => each.startsWith(name)));
+    }
+    fixture.server.admission(() => undefined);
+    change(restored);
+    await waitForSwarm((each) => isTrue(each, "Ready") && isObserved(each) && list(pods).length === 4);
+  });
+
   test("is deleted pod by pod with its volumes retained, even if its spec is unsatisfiable", async () => {
     const [name, labels] = ["data-quickstart-gateway-1", swarmLabels("quickstart", "gateway")];
     const claim = { metadata: { name, namespace, labels }, spec: {} };

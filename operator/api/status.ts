@@ -480,6 +480,14 @@ export const status = z.strictObject({
     description: "The disruption lock, which the operator must hold to disrupt a validator. Unset while it is free.",
   }),
   membershipChange: membershipChange.optional().meta({ description: "The current change of the validator set." }),
+  storageMove: z
+    .strictObject({
+      storageClassName: anyText(253).meta({ description: "StorageClass that the seats move to." }),
+      moved: z.int().min(0).meta({ description: "Seats that have a volume of this class." }),
+      seats: z.int().min(0).meta({ description: "All seats of this site." }),
+    })
+    .optional()
+    .meta({ description: "How far the seats have moved to `storage.storageClassName`. Unset when all have." }),
   capacity: capacity.optional().meta({ description: "What the declared capacity needs." }),
   governance: governance.optional().meta({ description: "Who governs the chain. Unset until a quorum has proven it." }),
   turn: z

@@ -13,7 +13,7 @@ import type { ApplyContext } from "./context.ts";
 import { type EnsureResult, ensured } from "./ensure-result.ts";
 import { trackWrite } from "./pending-write-expectations.ts";
 import { removeObject } from "./remove-object.ts";
-import { isSmaller, sizeOf } from "./volume-lifecycle.ts";
+import { resizeStoreVolume } from "./volume-lifecycle.ts";
 
 type Chain = Omit<FollowerInput, "swarm" | "spec">;
 
@@ -54,8 +54,11 @@ async function ensureComponent(
   const results: EnsureResult[] = [];
   for (const { kind, object } of wanted) {
     const known = objects.get(kind, keyOf(object));
-    if (known && (kind === persistentVolumeClaims ? !isSmaller(known, sizeOf(object)) : contains(known, object)))
+    if (known && kind === persistentVolumeClaims) {
+      results.push(await resizeStoreVolume(context, known, object));
       continue;
+    }
+    if (known && contains(known, object)) continue;
     results.push(
       trackWrite(writes, keyOf(swarm), kind, await writer.apply(kind, object, { force: known !== undefined })),
     );

@@ -7,7 +7,7 @@ import { swarmLabels } from "../objects/names.ts";
 import { revisionOf } from "../plan/rollout/revision.ts";
 import { ensureGateways } from "./gateways.ts";
 import { createSwarmFixture } from "./testing/swarm-fixture.ts";
-import { applyGatewayRetainPolicy, expandVolumes } from "./volume-lifecycle.ts";
+import { applyGatewayRetainPolicy, resizeVolumes } from "./volume-lifecycle.ts";
 
 const [namespace, name] = ["bank", "production-gateway"];
 const labels = swarmLabels("production", "gateway");
@@ -55,17 +55,18 @@ test("each has a volume, which stays when its pod goes and when there are fewer 
 test("volumes are expanded in place, because claim templates are immutable; a new class is rejected with a message", async () => {
   const before = find(statefulSets);
   expect(await ensure({ size: "50Gi" })).toEqual({ kind: "ensured" });
-  expect(await ensure({ storageClassName: "other" })).toMatchObject({
-    kind: "refused",
-    message: expect.stringContaining("keep their StorageClass"),
-  });
+  expect(await ensure({ storageClassName: "other" })).toEqual({ kind: "ensured" });
   expect(Object(find(statefulSets)?.["spec"]).volumeClaimTemplates).toEqual(
     Object(before?.["spec"]).volumeClaimTemplates,
   );
 
   addVolume(0);
-  const spec = { ...given, gateway: { ...given.gateway, storage: { size: "50Gi" } } };
-  await expandVolumes({ ...context, spec, claims: objects.list(persistentVolumeClaims) });
+  const spec = { ...given, gateway: { ...given.gateway, storage: { size: "50Gi", storageClassName: "other" } } };
+  const claims = objects.list(persistentVolumeClaims).map((claim) => ({ ...claim, status: { phase: "Bound" } }));
+  expect(await resizeVolumes({ ...context, spec, claims })).toMatchObject({
+    kind: "refused",
+    message: expect.stringMatching(/keeps its StorageClass.*kubectl delete statefulset production-gateway/),
+  });
   expect(objects.list(persistentVolumeClaims)).toMatchObject([
     { spec: { resources: { requests: { storage: "50Gi" } } } },
   ]);

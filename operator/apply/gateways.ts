@@ -5,14 +5,12 @@
 
 import { configMaps, deployments, pods, services, statefulSets } from "../kube/kinds.ts";
 import {
-  arrayAt,
   isRecord,
   type Kind,
   type KubeObject,
   keyOf,
   objectKey,
   type StoredObject,
-  textAt,
 } from "../kube/object-types-and-accessors.ts";
 import type { WriteResult } from "../kube/writer.ts";
 import { type GatewayInput, gatewayObjects, gatewayPods, ungranted, unwantedServices } from "../objects/gateway.ts";
@@ -64,7 +62,7 @@ export async function ensureGateways(context: GatewayContext): Promise<EnsureRes
     if (written.kind === "unavailable") return { kind: "failed", retryAfterMs: written.retryAfterMs };
     if (written.kind === "applied") writes.expectWrite(key, pods, written.object);
   }
-  return refused.kind !== "ensured" ? refused : checkStorageClass(context, wanted);
+  return refused;
 }
 
 /**
@@ -98,25 +96,6 @@ function withClaimsOf(known: StoredObject, object: KubeObject): KubeObject {
   const spec = object["spec"];
   if (!isRecord(was) || !isRecord(spec) || was["volumeClaimTemplates"] === undefined) return object;
   return { ...object, spec: { ...spec, volumeClaimTemplates: was["volumeClaimTemplates"] } };
-}
-
-/** Refuses another StorageClass than the one that the gateways' volumes have. */
-function checkStorageClass({ objects }: GatewayContext, wanted: ReturnType<typeof gatewayObjects>): EnsureResult {
-  const differs = wanted.find(({ kind, object }) => {
-    const known = objects.get(kind, keyOf(object));
-    return known !== undefined && classOf(known) !== classOf(object);
-  });
-  if (!differs) return ensured;
-  const again = `kubectl delete statefulset ${differs.object.metadata.name} --cascade=orphan`;
-  return {
-    kind: "refused",
-    message: `The gateways' volumes keep their StorageClass. Set it back, or have the StatefulSet made again (${again}): gateways then get a volume of the new class once theirs is deleted.`,
-  };
-}
-
-function classOf({ spec }: KubeObject): string {
-  const [template] = arrayAt(spec, "volumeClaimTemplates");
-  return textAt(isRecord(template) ? template["spec"] : undefined, "storageClassName");
 }
 
 /** Whether an autoscaler or `kubectl scale` owns the replicas field. It keeps ownership until it releases the field. */

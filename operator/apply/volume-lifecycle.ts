@@ -1,17 +1,16 @@
 /**
- * Expands volumes to the sizes in the spec; they never shrink, and their StorageClass determines how they expand. Also
- * applies the retain policy to gateway volumes when the swarm is deleted.
+ * Fits volumes to the sizes in the spec (`plan/storage/resize.ts`), and applies the retain policy to gateway volumes
+ * when the swarm is deleted.
  */
 import { volumeSizes } from "../api/capacity.ts";
-import { compareQuantities } from "../api/rules/quantities.ts";
-import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { persistentVolumeClaims } from "../kube/kinds.ts";
-import { isRecord, type KubeObject, keyOf, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
-import { buildManifest } from "../kube/typed-manifest-builder.ts";
-import { componentOf } from "../objects/names.ts";
-import { keyRecord, readVolume } from "../objects/volume.ts";
+import { keyOf, type StoredObject } from "../kube/object-types-and-accessors.ts";
+import { checkpointVolume, componentOf, gatewayName, requestedSizeAnnotation } from "../objects/names.ts";
+import { readClaim, readVolume } from "../objects/volume.ts";
+import { formatSize, howToWithdraw, parseSize, planResize, type WantedClaims } from "../plan/storage/resize.ts";
 import type { ApplyContext } from "./context.ts";
 import { combineResults, type EnsureResult, ensured } from "./ensure-result.ts";
+import { trackWrite } from "./pending-write-expectations.ts";
 import { removeObject } from "./remove-object.ts";
 
 export interface VolumesContext extends ApplyContext {
@@ -19,25 +18,85 @@ export interface VolumesContext extends ApplyContext {
   readonly claims: readonly StoredObject[];
 }
 
-export async function expandVolumes({ claims, swarm, spec, writer, writes }: VolumesContext): Promise<EnsureResult> {
-  let refused: EnsureResult = ensured;
+type ClaimWriter = Pick<ApplyContext, "swarm" | "writer" | "writes">;
+
+const bytesOf = (size: string) => parseSize(size) ?? 0;
+
+/** Fits the volumes of seats, gateways and checkpoints. */
+export async function resizeVolumes(context: VolumesContext): Promise<EnsureResult> {
+  const { claims, swarm, spec } = context;
+  const { name } = swarm.metadata;
+  const { storage, gateway } = spec;
+  const sizes = volumeSizes(spec);
+  // The planner replaces the others.
+  const seats = claims.filter((claim) => {
+    const volume = readVolume(claim);
+    return volume?.keys && volume.storageClass === (storage.storageClassName ?? volume.storageClass);
+  });
+  const gateways = claims.filter((claim) => componentOf(claim) === "gateway");
+  const checkpoints = claims.filter(({ metadata }) => metadata.name === checkpointVolume(name));
+  const store = spec.checkpoints?.destination.pvc;
+  return combineResults([
+    await resizeClaims(context, seats, {
+      size: bytesOf(sizes.validator),
+      storageClass: undefined,
+      defaults: { size: storage.size === undefined },
+      howToReplace: "Run `kubectl swarm replace` for each seat.",
+    }),
+    await resizeClaims(context, gateways, {
+      size: bytesOf(sizes.gateway),
+      storageClass: gateway.storage.storageClassName ?? storage.storageClassName,
+      defaults: { size: !gateway.storage.size, storageClass: !gateway.storage.storageClassName },
+      howToReplace: `Run \`kubectl delete statefulset ${gatewayName(name)} --cascade=orphan\`, then delete the claim and the pod of one gateway after the other. Banks resend the files that had no outcome.`,
+    }),
+    store
+      ? await resizeClaims(context, checkpoints, {
+          size: bytesOf(store.size),
+          storageClass: store.storageClassName,
+          howToReplace:
+            "Delete the claim, its checkpoint pods and the SwarmCheckpoints on it: the next run makes a new one.",
+        })
+      : ensured,
+  ]);
+}
+
+/** Fits the volume of a Deployment, whose data nothing else has, to the claim that would be created now. */
+export function resizeStoreVolume(context: ClaimWriter, known: StoredObject, wanted: Parameters<typeof readClaim>[0]) {
+  const { requested, storageClass } = readClaim(wanted);
+  return resizeClaims(context, [known], {
+    size: requested,
+    storageClass: storageClass || undefined,
+    howToReplace:
+      "Hibernate the swarm, copy any data to a new claim of the same name and labels, and wake it. If you only delete the claim, an empty one is made.",
+  });
+}
+
+async function resizeClaims(
+  { swarm, writer, writes }: ClaimWriter,
+  all: readonly StoredObject[],
+  wanted: WantedClaims,
+): Promise<EnsureResult> {
+  const claims = all.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
+  const { requests, obstacles } = planResize(claims.map(readClaim), wanted);
+  const refusals: string[] = [];
   for (const claim of claims) {
-    const wanted = desiredClaim(claim, spec);
-    if (!wanted || claim.metadata.deletionTimestamp !== undefined || !isSmaller(claim, wanted.size)) continue;
-    const { size, annotations } = wanted;
-    const { name, namespace, uid } = claim.metadata;
-    const object = buildManifest("PersistentVolumeClaim", {
-      metadata: { name, ...(namespace === undefined ? {} : { namespace }), uid, annotations },
-      spec: { resources: { requests: { storage: size } } },
+    const { name, capacity = 0 } = readClaim(claim);
+    const request = requests.get(name);
+    if (request === undefined) continue;
+    const storage = formatSize(request);
+    const written = await writer.merge(persistentVolumeClaims, claim, {
+      metadata: { annotations: { [requestedSizeAnnotation]: storage } },
+      spec: { resources: { requests: { storage } } },
     });
-    // The field manager of the creation owns the original size, so the apply has to take it over.
-    const result = await writer.apply(persistentVolumeClaims, object, { force: true });
-    if (result.kind === "unavailable") return { kind: "failed", retryAfterMs: result.retryAfterMs };
-    if (result.kind === "applied" || result.kind === "unchanged")
-      writes.expectWrite(keyOf(swarm), persistentVolumeClaims, result.object);
-    else refused = { kind: "refused", message: `${keyOf(claim)} cannot grow to ${size}: ${result.message}` };
+    const result = trackWrite(writes, keyOf(swarm), persistentVolumeClaims, written);
+    if (result.kind === "failed") return result;
+    if (result.kind !== "refused") continue;
+    const advice = wanted.size > capacity ? ` ${howToWithdraw(capacity)}` : "";
+    refusals.push(`${name} cannot be resized to ${storage}: ${result.message}.${advice}`);
   }
-  return refused;
+  // The claims of one field are refused alike, and a status has no room for each.
+  const message = [...refusals.slice(0, 1), ...obstacles].join(" ");
+  return message === "" ? ensured : { kind: "refused", message };
 }
 
 /**
@@ -52,22 +111,4 @@ export async function applyGatewayRetainPolicy(context: VolumesContext): Promise
     if (componentOf(claim) === "gateway" && claim.metadata.deletionTimestamp === undefined)
       results.push(await removeObject(context, persistentVolumeClaims, claim));
   return combineResults(results);
-}
-
-/** Size of a claim by the spec, and the annotations that the operator applies with it; undefined for others' claims. */
-function desiredClaim(claim: StoredObject, spec: ValidatorSwarmSpec) {
-  if (componentOf(claim) === "gateway") return { size: volumeSizes(spec).gateway, annotations: {} };
-  const keys = readVolume(claim)?.keys;
-  // A claim without recorded keys is left alone, because this apply would have to include them.
-  return keys && { size: volumeSizes(spec).validator, annotations: keyRecord(keys) };
-}
-
-/** Whether the claim asks for less than `size`; false when one of them is not a quantity. */
-export const isSmaller = (claim: StoredObject, size: string): boolean =>
-  compareQuantities(sizeOf(claim) || size, size) < 0;
-
-/** Size that a claim asks for; "" when it names none. */
-export function sizeOf({ spec }: KubeObject): string {
-  const resources = isRecord(spec) ? spec["resources"] : undefined;
-  return textAt(isRecord(resources) ? resources["requests"] : undefined, "storage");
 }

@@ -10,17 +10,18 @@ import type { ApplyContext } from "../apply/context.ts";
 import { combineResults, type EnsureResult, ensured } from "../apply/ensure-result.ts";
 import { trackWrite } from "../apply/pending-write-expectations.ts";
 import { removeObject } from "../apply/remove-object.ts";
-import { isSmaller, sizeOf } from "../apply/volume-lifecycle.ts";
 import type { EventRecorder } from "../kube/event-recorder.ts";
 import { configMaps, persistentVolumeClaims, pods, swarmCheckpoints } from "../kube/kinds.ts";
 import { type Kind, type KubeObject, keyOf, objectKey, type StoredObject } from "../kube/object-types-and-accessors.ts";
 import type { WriteResult, Writer } from "../kube/writer.ts";
 import { isAbandoned, runName, runObjects } from "../objects/checkpoint-job-pod.ts";
-import { anchorName, checkpointLabel, checkpointVolume } from "../objects/names.ts";
+import { anchorName, checkpointLabel, checkpointVolume, requestedSizeAnnotation } from "../objects/names.ts";
 import { readAnchor } from "../objects/state-config-maps.ts";
 import { scheduledCheckpoint } from "../objects/swarm-checkpoint.ts";
+import { readClaim } from "../objects/volume.ts";
 import { type CheckpointAction, type CheckpointPlan, planCheckpoints } from "../plan/checkpoints/checkpoints.ts";
 import type { IdentityLabels } from "../plan/observed-state-types.ts";
+import { formatSize } from "../plan/storage/resize.ts";
 import { type ObservedCheckpoints, observeCheckpoints, policyOf } from "./observe.ts";
 
 interface CheckpointsInput extends Pick<ApplyContext, "swarm" | "spec" | "objects"> {
@@ -215,11 +216,15 @@ async function applyRunObject(
   known?: StoredObject,
 ): Promise<WriteResult> {
   if (!known || kind !== persistentVolumeClaims) return writer.apply(kind, object, { force: true });
-  const size = sizeOf(object);
-  if (!isSmaller(known, size)) return { kind: "unchanged", object: known };
-  const grown = await writer.merge(kind, known, { spec: { resources: { requests: { storage: size } } } });
-  // If the StorageClass does not allow expansion, the current volume is used until it is full.
-  return grown.kind === "forbidden" ? { kind: "unchanged", object: known } : grown;
+  const { requested } = readClaim(object);
+  if (readClaim(known).requested >= requested) return { kind: "unchanged", object: known };
+  const storage = formatSize(requested);
+  const grown = await writer.merge(kind, known, {
+    metadata: { annotations: { [requestedSizeAnnotation]: storage } },
+    spec: { resources: { requests: { storage } } },
+  });
+  // If the volume cannot grow, it is used until it is full.
+  return grown.kind === "forbidden" || grown.kind === "invalid" ? { kind: "unchanged", object: known } : grown;
 }
 
 /** Adds what the checkpoints contribute to the swarm's status. */

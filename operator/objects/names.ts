@@ -31,6 +31,10 @@ export const refusedResources = (resources: string) => `refused ${resources}`;
  * region.
  */
 export const regionAnnotation = qualified("region");
+/** On a claim: the size to which the operator has last changed its request. */
+export const requestedSizeAnnotation = qualified("requested-size");
+/** On an identity's claim: the StorageClass that was asked for. Admission may have put another in its spec. */
+export const storageClassAnnotation = qualified("storage-class");
 /** On a swarm: identities to replace, separated by commas. Names that no longer exist are ignored. */
 export const replaceAnnotation = qualified("replace");
 /**

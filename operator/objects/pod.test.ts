@@ -70,3 +70,18 @@ test("an operator that may not list nodes sees by the pod that its node is lost"
   const evicted = { type: "DisruptionTarget", status: "True", reason: "DeletionByTaintManager" };
   expect(isLost(...starting, evicted)).toBe(true);
 });
+
+test("a pod that its kubelet ended during its init containers has ended, although its containers still wait", () => {
+  const stateOf = (...more: readonly object[]) => {
+    const spec = { nodeName: "n", containers: [{ name: "validator" }] };
+    const containerStatuses = [{ name: "validator", state: { waiting: { reason: "PodInitializing" } } }];
+    const status = {
+      phase: "Failed",
+      conditions: [{ type: "Initialized", status: "False" }, ...more],
+      containerStatuses,
+    };
+    return readPod({ apiVersion: "v1", kind: "Pod", metadata, spec, status }, new Set())?.state;
+  };
+  expect(stateOf()).toBe("ended");
+  expect(stateOf({ type: "DisruptionTarget", status: "True", reason: "DeletionByPodGC" })).toBe("running");
+});

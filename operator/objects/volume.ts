@@ -4,12 +4,19 @@ import { memberSchema } from "../../protocol/ledger/genesis.ts";
 import { volumeSizes } from "../api/capacity.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import type { KubeObject, StoredObject } from "../kube/object-types-and-accessors.ts";
-import { textAt } from "../kube/object-types-and-accessors.ts";
+import { arrayAt, isRecord, textAt } from "../kube/object-types-and-accessors.ts";
 import { buildManifest } from "../kube/typed-manifest-builder.ts";
 import type { PublicKeys } from "../plan/governance-transaction-types.ts";
 import type { IdentityLabels, Volume } from "../plan/observed-state-types.ts";
-import { unownedMetadata } from "./metadata.ts";
-import { identityLabels, identityOf, keyAnnotations } from "./names.ts";
+import { type ObservedClaim, parseSize } from "../plan/storage/resize.ts";
+import { annotated, unownedMetadata } from "./metadata.ts";
+import {
+  identityLabels,
+  identityOf,
+  keyAnnotations,
+  requestedSizeAnnotation,
+  storageClassAnnotation,
+} from "./names.ts";
 
 /**
  * Builds the claim. It has no owner, so that deleting a swarm does not delete its volumes; the planner deletes them
@@ -18,8 +25,10 @@ import { identityLabels, identityOf, keyAnnotations } from "./names.ts";
 export function volumeObject(swarm: StoredObject, spec: ValidatorSwarmSpec, identity: IdentityLabels): KubeObject {
   const { name } = swarm.metadata;
   const { storage } = spec;
+  const metadata = unownedMetadata(swarm, identity.name, identityLabels(name, identity));
+  const asked = storage.storageClassName && { [storageClassAnnotation]: storage.storageClassName };
   return buildManifest("PersistentVolumeClaim", {
-    metadata: unownedMetadata(swarm, identity.name, identityLabels(name, identity)),
+    metadata: asked ? annotated(metadata, asked) : metadata,
     spec: {
       accessModes: ["ReadWriteOncePod"],
       resources: { requests: { storage: volumeSizes(spec).validator } },
@@ -41,12 +50,33 @@ export function readVolume(object: StoredObject): Volume | undefined {
   const identity = identityOf(object);
   if (!identity) return undefined;
   const { metadata } = object;
+  const { storageClass, requested, capacity } = readClaim(object);
   return {
     ...identity,
     uid: metadata.uid,
     keys: recordedKeys(metadata.annotations ?? {}),
     state: textAt(object["status"], "phase") === "Lost" ? "lost" : "present",
     deleting: metadata.deletionTimestamp !== undefined,
+    storageClass: metadata.annotations?.[storageClassAnnotation] ?? storageClass,
+    unboundSize: capacity === undefined ? requested : undefined,
+  };
+}
+
+/** Reads the class and the sizes of any claim. */
+export function readClaim({ metadata, spec, status }: KubeObject): ObservedClaim {
+  const at = (value: unknown, key: string) => (isRecord(value) ? value[key] : undefined);
+  const requested = parseSize(textAt(at(at(spec, "resources"), "requests"), "storage")) ?? 0;
+  const capacity = parseSize(textAt(at(status, "capacity"), "storage")) ?? requested;
+  const error = arrayAt(status, "conditions").find((each) => textAt(each, "type").endsWith("ResizeError"));
+  const state = textAt(at(status, "allocatedResourceStatuses"), "storage");
+  const resizeError = textAt(error, "message").slice(0, 512) || (state.endsWith("Infeasible") ? state : "");
+  return {
+    name: metadata.name,
+    storageClass: textAt(spec, "storageClassName"),
+    requested,
+    capacity: textAt(status, "phase") === "Bound" ? capacity : undefined,
+    isOwnRequest: parseSize(metadata.annotations?.[requestedSizeAnnotation] ?? "") === requested,
+    resizeError: resizeError && `${resizeError.replace(/\.$/, "")}.`,
   };
 }
 

@@ -35,6 +35,12 @@ test("a running chain whose genesis record is gone is not mistaken for a new one
   expect(seen(chainId, { deletionTimestamp: "2030-01-01T00:00:00Z" }).kind).toBe("ok");
 });
 
+test("a damaged status does not keep a swarm from being deleted", () => {
+  const deleting = { ...metadata, deletionTimestamp: "2030-01-01T00:00:00Z" };
+  const status = { operatorState: { seats: [], lost: [], epoch: "three" } };
+  expect(observeOnly({ apiVersion, kind, metadata: deleting, spec, status }).kind).toBe("ok");
+});
+
 test("a swarm of another format is refused before anything is planned", () => {
   const genesis = { apiVersion: "v1", kind: "ConfigMap", metadata: { ...metadata, name: "quickstart-genesis" } };
   expect(observeOnly({ apiVersion, kind, metadata, spec }, genesis)).toEqual({

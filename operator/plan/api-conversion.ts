@@ -1,6 +1,7 @@
 /** Translates between the API's types and the planner's: the spec, and the status in both directions. */
 import { defaultParameters, parameterTable } from "../../protocol/consensus/parameters.ts";
 import type { Finding } from "../analysis/promote-or-abort-verdict.ts";
+import { volumeSizes } from "../api/capacity.ts";
 import { seatPrefix } from "../api/rules/seat-name-format.ts";
 import type { ValidatorSwarmSpec } from "../api/spec/spec.ts";
 import type { ValidatorSwarmStatus } from "../api/status.ts";
@@ -12,6 +13,7 @@ import type { CanaryStatus } from "./rollout/canary.ts";
 import { canaryOf, placingsOf, resourcesOf, revisionOf } from "./rollout/revision.ts";
 import type { SwarmStatus } from "./status.ts";
 import { type ApiStatus, fromApi, toApi } from "./status-form.ts";
+import { parseSize } from "./storage/resize.ts";
 import { formatTime, parseTime } from "./time.ts";
 
 /** State outside the spec that the planner's input depends on. */
@@ -60,6 +62,7 @@ export function desiredOf(name: string, spec: ValidatorSwarmSpec, known: SpecCon
     canary: canaryOf(spec),
     allowSettlementPause: spec.disruption.allowSettlementPause,
     retainPolicy: spec.storage.retainPolicy,
+    storage: { size: parseSize(volumeSizes(spec).validator) ?? 0, storageClass: spec.storage.storageClassName },
     takesTurns: true,
     paused: spec.paused,
     hibernate: spec.hibernate,
@@ -135,6 +138,7 @@ export function toStatus(status: SwarmStatus, snapshot: Snapshot, selector: stri
     ...(snapshot.genesis ? { power: { total, available, fault, faultBudgetLeft: power.budgetLeft } } : {}),
     seats: toApi<ApiStatus["seats"]>(seats.map(({ seat, ...rest }) => ({ name: seat, ...rest }))),
     ...(snapshot.genesis && { sites: [...status.sites], requiredRegions: [...status.requiredRegions] }),
+    ...(status.storageMove && { storageMove: status.storageMove }),
     ...(status.keyApproval && { keyApproval: status.keyApproval }),
     ...(status.turn && { turn: { sites: [...status.turn.sites], nextAt: formatTime(status.turn.nextAt) } }),
     ...(lock ? { disruptionLock: serializeLock(lock) } : {}),

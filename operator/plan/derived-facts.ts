@@ -18,6 +18,7 @@ import type {
 } from "./observed-state-types.ts";
 import { type Layout, type SeatPlan, solveLayout } from "./placement.ts";
 import { grantedState, isGoverned, type Standing, standingOf } from "./sites.ts";
+import { needsOtherVolume } from "./storage/move.ts";
 
 export interface Identity {
   readonly name: string;
@@ -147,11 +148,12 @@ function collectIdentities(
       const inSet = keys !== undefined && chain?.named.has(keys.blsKey) === true;
       // Any other identity may wait for a node without limit: another one would wait as well.
       const isAwaited = inSet || isBlue(memory, { seat, generation });
+      const isMisplaced = volume !== undefined && needsOtherVolume(desired, memory, chain, volume);
       const reason =
         lossOf(volume, pod, report, snapshot, recorded) ??
         (isAwaited && pod?.state === "unscheduled" ? "unscheduled" : undefined) ??
         lastingLoss(name, report, inSet, memory) ??
-        (desired.replaced.includes(name) ? "replaced" : undefined);
+        (desired.replaced.includes(name) || isMisplaced ? "replaced" : undefined);
       const member = chain?.current.members.find(({ blsKey }) => blsKey === keys?.blsKey);
       const votes = member !== undefined && chain?.voting.get(member.id) === "yes";
       return {

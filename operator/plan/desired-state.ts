@@ -97,6 +97,8 @@ export interface Desired {
   readonly canary?: DesiredCanary | undefined;
   /** Whether a restart may leave a required region without a vote until the chain degrades it. */
   readonly allowSettlementPause: boolean;
+  /** The seats' volumes: their size in bytes, and their class unless any will do. */
+  readonly storage?: { readonly size: number; readonly storageClass: string | undefined };
   /** Whether volumes outlive the swarm (`Retain`) or are deleted with it (`Delete`). */
   readonly retainPolicy: "Retain" | "Delete";
   /** False only in models whose clock stands still. */

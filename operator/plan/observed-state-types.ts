@@ -72,6 +72,10 @@ export interface Volume extends IdentityLabels {
   readonly keys: PublicKeys | undefined;
   /** `lost`: the storage behind the object is gone. */
   readonly state: "present" | "lost";
+  /** StorageClass that it was made with. */
+  readonly storageClass?: string | undefined;
+  /** Bytes that it asks for, while it is bound to no volume. */
+  readonly unboundSize?: number | undefined;
   readonly deleting: boolean;
 }
 

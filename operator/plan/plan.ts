@@ -25,6 +25,7 @@ import { planRollout } from "./rollout/rolling-update.ts";
 import { planDeletion, planFinalizer, planHibernation, planReleases } from "./shutdown.ts";
 import { planProfile, planStanding, planUngranted } from "./site-profile.ts";
 import { computeStatus, type SwarmStatus } from "./status.ts";
+import { planStorageMove } from "./storage/move.ts";
 import { type Decision, wait } from "./sub-planner-decision-types.ts";
 
 export interface Plan {
@@ -70,6 +71,7 @@ const activePlanners: readonly SubPlanner[] = [
   planRollout,
   planCanary,
   planRetirement,
+  planStorageMove,
   planUngranted,
 ];
 

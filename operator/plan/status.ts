@@ -21,6 +21,7 @@ import { byZone, faultPower, powerOf, regionPowers } from "./placement.ts";
 import { type CanaryStatus, describeCanary, nextTrial, outcomeReason, trialOf } from "./rollout/canary.ts";
 import { describeSites, describeStanding, type SiteStatus } from "./sites.ts";
 import type { ApiStatus, Planned } from "./status-form.ts";
+import { describeStorageMove, type StorageMove } from "./storage/move.ts";
 import type { Decision, Topic } from "./sub-planner-decision-types.ts";
 import { formatTime } from "./time.ts";
 
@@ -45,6 +46,7 @@ export interface SwarmStatus {
   readonly seats: readonly SeatStatus[];
   readonly sites: readonly SiteStatus[];
   readonly keyApproval: ReturnType<typeof describeKeyApproval>;
+  readonly storageMove: StorageMove | undefined;
   readonly requiredRegions: readonly { readonly name: string; readonly power: number }[];
   /** What the disruption lock is held for; "" when it is free. */
   readonly disruption: string;
@@ -78,6 +80,7 @@ export function computeStatus(facts: Facts, decisions: readonly Decision[], now:
     seats: [...here.map((seat) => seatStatus(facts, seat)), ...(chain ? externalSeats(chain, here) : [])],
     sites: describeSites(facts.desired, chain),
     keyApproval: describeKeyApproval(facts),
+    storageMove: describeStorageMove(facts),
     requiredRegions: Object.entries(chain?.current.requiredRegions ?? {}).map(([name, power]) => ({ name, power })),
     disruption: snapshot.lock?.id ?? "",
     turn,

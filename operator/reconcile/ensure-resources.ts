@@ -6,7 +6,7 @@ import { ensureGateways } from "../apply/gateways.ts";
 import { updateRunningPods } from "../apply/in-place-pod-updates.ts";
 import { ensureSeatServices } from "../apply/networking.ts";
 import { pruneRevisions } from "../apply/revisions.ts";
-import { expandVolumes } from "../apply/volume-lifecycle.ts";
+import { resizeVolumes } from "../apply/volume-lifecycle.ts";
 import { reconcileCheckpoints } from "../checkpoints/reconcile.ts";
 import { reconcileRestore } from "../checkpoints/restore.ts";
 import { extensions } from "../objects/extensions.ts";
@@ -44,7 +44,7 @@ export async function ensureResources(
       ? await ensureGateways({ ...shared, validators: reachable, revisions: observed.planned.gateways })
       : ensured;
   const running = await updateRunningPods({ ...shared, snapshot, genesis });
-  const volumes = await expandVolumes({ ...shared, claims });
+  const volumes = await resizeVolumes({ ...shared, claims });
   const runs = { chainId, planned: checkpoints, validators: voting, events: context.run.events };
   const checkpointed = await reconcileCheckpoints({ ...shared, ...runs });
   const restored = await reconcileRestore({ ...shared, ...observed.restoreInput });
@@ -64,7 +64,7 @@ export async function ensureResources(
   refused.addResult(running, "PodsRefused", "UpdateRunningPods");
   refused.addResult(restored, "RestoreRefused", "ReconcileRestore");
   refused.addResult(checkpointed, "CheckpointsRefused", "ReconcileCheckpoints");
-  refused.addResult(volumes, "VolumesRefused", "ExpandVolumes");
+  refused.addResult(volumes, "VolumesRefused", "ResizeVolumes");
   const pruned = await pruneRevisions(shared, [observed.status, status]);
   return (
     [gateways, archivers, exporters, ...extended, exposed, running, checkpointed, restored, pruned].find(

@@ -61,7 +61,7 @@ export function startModelKubelet(api: ApiClient, signal: AbortSignal): { readon
     patch(pods, object, { status: { phase, podIP: "127.0.0.1", conditions, containerStatuses } }, "status");
   };
   const claim = (object: StoredObject) => {
-    if (textAt(object["status"], "phase") === "")
+    if (["", "Pending"].includes(textAt(object["status"], "phase")))
       patch(persistentVolumeClaims, object, { status: { phase: "Bound" } }, "status");
   };
   const replicated = (kind: Kind) => (object: StoredObject) => {

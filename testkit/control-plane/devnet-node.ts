@@ -16,11 +16,16 @@ export interface PlaneForDevnet extends ControlPlane {
 }
 
 /** Resolves when the CRDs are served. */
-export async function startRealControlPlane(kubernetes = packagedKubernetes): Promise<PlaneForDevnet> {
+export async function startRealControlPlane(
+  kubernetes = packagedKubernetes,
+  moreControllers: readonly string[] = [],
+): Promise<PlaneForDevnet> {
   const plane = await startControlPlane({
     kubernetes,
     // The devnet's kubelet does the work of the others.
-    controllerFlags: ["--controllers=disruption,garbagecollector,serviceaccount,root-ca-cert-publisher"],
+    controllerFlags: [
+      `--controllers=${["disruption,garbagecollector,serviceaccount,root-ca-cert-publisher", ...moreControllers]}`,
+    ],
   });
   async function kubectl(...args: readonly string[]): Promise<void> {
     const { code, stderr } = await plane.kubectl(args);

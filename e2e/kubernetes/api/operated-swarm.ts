@@ -23,9 +23,14 @@ import { account, accountNamespace } from "./operator-rbac.ts";
 type Defer = (cleanup: () => unknown) => void;
 export type OperatedSwarm = Awaited<ReturnType<typeof applyQuickstart>>;
 
-/** Resolves when the manifest is applied and the first operator has started. */
-export async function applyQuickstart(suite: Suite<PlaneForDevnet>, directory: string, defer: Defer) {
-  const node = await startNode(suite.plane, join(directory, "node"), defer);
+/** Starts the node, and installs all that an operator needs, but starts none. */
+export async function prepareOperators(
+  suite: Suite<PlaneForDevnet>,
+  directory: string,
+  defer: Defer,
+  namespace = "default",
+) {
+  const node = await startNode(suite.plane, join(directory, "node"), defer, namespace);
   await suite.kubectl(["apply", "-f", join(root, "manifests/operator/cluster.yaml")]);
   const kubeconfig = await writeAccountKubeconfig(suite, accountNamespace, account);
   const ports = await reservePorts();
@@ -53,6 +58,12 @@ export async function applyQuickstart(suite: Suite<PlaneForDevnet>, directory: s
     return stdout;
   }
 
+  return { ...node, operators, startOperator, cli };
+}
+
+/** Resolves when the manifest is applied and the first operator has started. */
+export async function applyQuickstart(suite: Suite<PlaneForDevnet>, directory: string, defer: Defer) {
+  const { operators, startOperator, cli, ...node } = await prepareOperators(suite, directory, defer);
   startOperator();
   // Without an archive, former validators need not wait for it.
   const manifest = deriveManifest("quickstart", {
@@ -75,12 +86,20 @@ export async function applyQuickstart(suite: Suite<PlaneForDevnet>, directory: s
 }
 
 /** `nextImage` has the same programs under another name. */
-async function startNode({ api }: PlaneForDevnet, directory: string, defer: Defer) {
+async function startNode({ api }: PlaneForDevnet, directory: string, defer: Defer, namespace: string) {
   const programs = await bundledPrograms();
   const { base: portBase, release } = await reservePorts();
   defer(release);
   const onProblem = console.log;
-  const opened = await openEmbeddedCluster({ directory, portBase, api, programs, operated: false, onProblem });
+  const opened = await openEmbeddedCluster({
+    directory,
+    portBase,
+    api,
+    namespace,
+    programs,
+    operated: false,
+    onProblem,
+  });
   if (opened.kind === "failed") throw new Error(opened.reason);
   defer(opened.cluster.close);
   const { bundles, volumeOf } = kubeletLayout(directory);

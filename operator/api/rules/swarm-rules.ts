@@ -6,7 +6,6 @@ import { accountKey } from "../spec/genesis.ts";
 import type { ValidatorSwarmSpec } from "../spec/spec.ts";
 import type { Problem } from "../validation-errors.ts";
 import { placementRules } from "./placement-rules.ts";
-import { compareQuantities } from "./quantities.ts";
 import type { ChangeRule, Rule } from "./rule.ts";
 import { isSeatName, seatPrefix } from "./seat-name-format.ts";
 import {
@@ -148,11 +147,6 @@ export const objectChangeRules: readonly ChangeRule<SwarmVersion>[] = [
   },
 ];
 
-/** A rule for an optional field that never changes once the swarm exists. Its parent must always be present. */
-function immutableOptional(field: string, why: string, of: (spec: Spec) => unknown): ChangeRule<Spec> {
-  return immutableRule(field, celSame(`self.${field}`, `oldSelf.${field}`), why, of);
-}
-
 /** A rule for a field that never changes once the swarm exists. */
 function immutableRule(field: string, cel: string, why: string, of: (spec: Spec) => unknown): ChangeRule<Spec> {
   return {
@@ -160,16 +154,6 @@ function immutableRule(field: string, cel: string, why: string, of: (spec: Spec)
     cel,
     sentence: `This cannot change: ${why}`,
     holds: (now, before) => isDeepStrictEqual(of(now), of(before)),
-  };
-}
-
-/** A rule for the size of volumes. */
-function noShrinkRule(field: string, of: (spec: Spec) => string | undefined): ChangeRule<Spec> {
-  return {
-    field,
-    cel: `!has(self.${field}) || !has(oldSelf.${field}) || !isQuantity(self.${field}) || quantity(self.${field}).compareTo(quantity(oldSelf.${field})) >= 0`,
-    sentence: "A volume cannot shrink. Set it to the old size or a larger one.",
-    holds: (now, before) => compareQuantities(of(now) ?? "", of(before) ?? "") >= 0,
   };
 }
 
@@ -181,19 +165,12 @@ export const changeRules: readonly ChangeRule<Spec>[] = [
     sentence: "This cannot be removed: validators keep their blocks until they are archived. Name another destination.",
     holds: (now, before) => now.archive !== undefined || before.archive === undefined,
   },
-  immutableOptional(
-    "storage.storageClassName",
-    "existing volumes keep their StorageClass. Set it back, or start a new swarm.",
-    ({ storage }) => storage.storageClassName,
-  ),
   immutableRule(
     "exposure.port",
     "self.exposure.port == oldSelf.exposure.port",
     "members connect to each other on this port, and could not while it changes. Set it back, or start a new swarm.",
     ({ exposure }) => exposure.port,
   ),
-  noShrinkRule("storage.size", ({ storage }) => storage.size),
-  noShrinkRule("gateway.storage.size", ({ gateway }) => gateway.storage.size),
   {
     field: "protocolVersion",
     cel: "self.protocolVersion >= oldSelf.protocolVersion",

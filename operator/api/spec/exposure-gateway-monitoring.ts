@@ -165,7 +165,7 @@ export const gateway = z
       .strictObject({
         size: volumeSize().optional().meta({
           description:
-            "Size of each gateway's volume. It can grow, but not shrink. A gateway uses about half of it at most, and no more than 1 GiB. Default: 2Gi.",
+            "Size of each gateway's volume. Existing ones grow, but do not shrink. A gateway uses about half of it at most, and no more than 1 GiB. Default: 2Gi.",
         }),
         storageClassName: objectName().optional().meta({
           description:

@@ -96,7 +96,7 @@ export const spec = z.strictObject({
   paused: z
     .boolean()
     .default(false)
-    .meta({ description: "While true, the operator only reports and changes nothing." }),
+    .meta({ description: "While true, the operator only reports, and releases deleted pods." }),
   hibernate: z.boolean().default(false).meta({ description: "While true, no pod runs; all volumes are kept." }),
 });
 

@@ -24,11 +24,12 @@ export const storage = z
   .strictObject({
     size: volumeSize().optional().meta({
       description:
-        "Size of each validator's volume. It can grow, but not shrink. Default: what `capacity` needs, at least 20Gi.",
+        "Size of each validator's volume. Existing ones grow, but do not shrink. Default: what `capacity` needs, at least 20Gi.",
     }),
-    storageClassName: objectName()
-      .optional()
-      .meta({ description: "StorageClass of the volumes. Default: the cluster's default class." }),
+    storageClassName: objectName().optional().meta({
+      description:
+        "StorageClass of the volumes. After a change, seats on another class are replaced one at a time. Default: the cluster's default class.",
+    }),
     retainPolicy: z
       .enum(["Retain", "Delete"])
       .default("Retain")

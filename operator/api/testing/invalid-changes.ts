@@ -35,40 +35,12 @@ export const invalidChanges: readonly InvalidSpec[] = [
     message: "This cannot be added or removed: the chain has started. Set it back, or start a new swarm with it.",
   },
   {
-    name: "another storage class",
-    before: { "spec.storage.storageClassName": "fast" },
-    set: { "spec.storage.storageClassName": "slow" },
-    field: "spec.storage.storageClassName",
-    message: "This cannot change: existing volumes keep their StorageClass. Set it back, or start a new swarm.",
-  },
-  {
-    name: "no storage class any more",
-    before: { "spec.storage.storageClassName": "fast" },
-    set: {},
-    field: "spec.storage.storageClassName",
-    message: "This cannot change: existing volumes keep their StorageClass. Set it back, or start a new swarm.",
-  },
-  {
     name: "another port between members",
     before: { "spec.exposure.port": 7_100 },
     set: { "spec.exposure.port": 7_200 },
     field: "spec.exposure.port",
     message:
       "This cannot change: members connect to each other on this port, and could not while it changes. Set it back, or start a new swarm.",
-  },
-  {
-    name: "a smaller volume",
-    before: { "spec.storage.size": "1Ti" },
-    set: { "spec.storage.size": "1000Gi" },
-    field: "spec.storage.size",
-    message: "A volume cannot shrink. Set it to the old size or a larger one.",
-  },
-  {
-    name: "a smaller volume of gateways",
-    before: { "spec.gateway.storage.size": "20Gi" },
-    set: { "spec.gateway.storage.size": "10Gi" },
-    field: "spec.gateway.storage.size",
-    message: "A volume cannot shrink. Set it to the old size or a larger one.",
   },
   {
     name: "rules taken back",

@@ -64,7 +64,7 @@ export function perform(world: World, action: Action, spec?: ModelSpec): Perform
       return applied;
     }
     default:
-      return performOnIdentity(world, action);
+      return performOnIdentity(world, action, spec?.storage?.storageClass);
   }
 }
 
@@ -115,7 +115,7 @@ function submit(world: World, action: Extract<Action, { kind: "submit-governance
 
 type OnIdentity = Extract<Action, { readonly identity: string }>;
 
-function performOnIdentity(world: World, action: OnIdentity): Performed {
+function performOnIdentity(world: World, action: OnIdentity, storageClass: string | undefined): Performed {
   const region = editRegionOf(world, action.identity);
   const pod = region.pods.find(({ name }) => name === action.identity);
   const volume = region.volumes.find(({ name }) => name === action.identity);
@@ -134,7 +134,7 @@ function performOnIdentity(world: World, action: OnIdentity): Performed {
         deleting: false,
         pods: 0,
       };
-      region.volumes.push({ name: identity, seat, generation, uid, ...fresh });
+      region.volumes.push({ name: identity, seat, generation, uid, ...fresh, ...(storageClass && { storageClass }) });
       region.volumes.sort((a, b) => (a.name < b.name ? -1 : 1));
       return applied;
     }

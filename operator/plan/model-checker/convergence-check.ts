@@ -160,6 +160,9 @@ export function diffFromSpec(world: World, scenario: Scenario): string | undefin
   if (untried !== undefined) return untried;
   if (pods.some(({ revision }) => revision !== revisionWanted(world, scenario))) return "a pod is outdated";
   const volumes = world.regions.flatMap((region) => region.volumes);
+  const wanted = spec.storage?.storageClass;
+  if (wanted !== undefined && volumes.some(({ storageClass }) => storageClass !== wanted))
+    return "a seat has not moved";
   return volumes.every(({ name }) => pods.some((pod) => pod.name === name)) ? undefined : "a volume is left over";
 }
 

@@ -3,14 +3,15 @@ import type { GreenRollout } from "../blue-green/rollout-state.ts";
 import type { CanaryTrial } from "../observed-state-types.ts";
 import { execute, isForbidden, keysAfter } from "./apply-actions-to-model.ts";
 import { mayEvict } from "./disruption-budgets.ts";
-import { externalVoters, isStarved, votingPower } from "./voting.ts";
 import { describeRefusal, namespaceDeletions, possibleRefusals, withNamespaceDeleted } from "./refusals.ts";
+import { externalVoters, isStarved, votingPower } from "./voting.ts";
 import {
   copyWorld,
   editRegion,
   keysFor,
   type ModelRegion,
   type ModelVolume,
+  missingClass,
   nodeOf,
   now,
   quorumOf,
@@ -69,7 +70,7 @@ export function progressEvents(world: World, scenario: Scenario): readonly Event
     });
   for (const [r, region] of world.regions.entries()) {
     for (const [i, pod] of region.pods.entries()) {
-      if (pod.state === "unscheduled" && !pod.deleting && freeNode(region)) {
+      if (pod.state === "unscheduled" && !pod.deleting && freeNode(region) && !isUnbound(region, pod.name)) {
         const next = copyWorld(world);
         const breach = startPod(next, editRegion(next, r), i, scenario);
         found.push({ label: `${pod.name} starts`, kind: "progress", next, breach });
@@ -148,6 +149,9 @@ function mayFollow({ chain }: World, region: ModelRegion, { name, genesis, synce
   const pod = region.pods.find(({ uid }) => uid === process?.podUid);
   return known && pod?.healthy === true && nodeOf(region, pod.node)?.state !== "cut";
 }
+
+const isUnbound = ({ volumes }: ModelRegion, identity: string) =>
+  volumes.some(({ name, storageClass }) => name === identity && storageClass === missingClass);
 
 const freeNode = (region: ModelRegion) =>
   region.nodes

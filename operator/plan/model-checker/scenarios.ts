@@ -2,7 +2,7 @@
 import type { Desired } from "../desired-state.ts";
 import { progressEvents } from "./events.ts";
 import { performPrefix, planFor, sameMemory } from "./operator.ts";
-import { emptyWorld, keysFor, type ModelSpec, type Scenario, tick, type World } from "./world.ts";
+import { emptyWorld, keysFor, type ModelSpec, missingClass, type Scenario, tick, type World } from "./world.ts";
 
 /** A spec with regions `r0`, `r1`, … of these weights. */
 export function specOf(weights: readonly number[], replicas: number, change: Partial<ModelSpec> = {}): ModelSpec {
@@ -118,9 +118,29 @@ export function scenariosOf(seats: number): readonly Scenario[] {
     ]),
     ...releaseScenarios(base),
     ...refusalScenarios(base),
+    ...storageScenarios(base),
     createScenario("unequal", [
       specOf([3, 2, 2, 2, 2], Math.max(5, seats)),
       specOf([3, 2, 2, 2, 2], Math.max(5, seats), { podRevision: "b" }),
+    ]),
+  ];
+}
+
+/** Seats move to another StorageClass, to one that gives no volumes, back again, and together with a new release. */
+function storageScenarios(base: Desired): readonly Scenario[] {
+  const on = (storageClass: string): Desired => ({ ...base, storage: { storageClass, size: 1 } });
+  const rollout = { ...base.rollout, strategy: "BlueGreen" } as const;
+  return [
+    createScenario("another StorageClass", [
+      on("slow"),
+      on("fast"),
+      on(missingClass),
+      { ...on("fast"), podRevision: "b" },
+    ]),
+    createScenario("another StorageClass beside blue-green", [
+      { ...on("slow"), rollout },
+      { ...on("slow"), rollout, podRevision: "b" },
+      { ...on("fast"), rollout, podRevision: "b" },
     ]),
   ];
 }

@@ -11,6 +11,7 @@ import {
   type ModelProcess,
   type ModelRegion,
   type ModelVolume,
+  missingClass,
   nodeOf,
   now,
   quorumOf,
@@ -85,6 +86,7 @@ function observeRegion(region: ModelRegion): Objects {
         ...volume,
         keys: recorded ? keysFor(key) : undefined,
         state: "present",
+        unboundSize: volume.storageClass === missingClass ? 1 : undefined,
       }),
     ),
     nodes: region.nodes.map(

@@ -19,6 +19,9 @@ export const now = 1_800_000_000_000;
 /** One step of time, longer than every timeout of the planner, ms. */
 export const tick = 900_000;
 
+/** A StorageClass whose claims are never bound. */
+export const missingClass = "missing";
+
 export interface ModelPod {
   name: string;
   seat: string;
@@ -44,6 +47,7 @@ export interface ModelVolume {
   seat: string;
   generation: number;
   uid: string;
+  storageClass?: string;
   /** Whether its keys are recorded on the object. */
   recorded: boolean;
   /** Key created on the volume; "" before a process has run on it. */

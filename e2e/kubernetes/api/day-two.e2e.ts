@@ -1,0 +1,223 @@
+/** Changes of a running swarm's volumes, and the deletion of its namespace, under the real admission and controllers. */
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { beforeAll, describe, expect } from "vitest";
+import { createRandom } from "../../../lib/random.ts";
+import { seed } from "../../../lib/testing/property-seed.ts";
+import type { ValidatorSwarmStatus } from "../../../operator/api/status.ts";
+import type { ApiClient } from "../../../operator/kube/api-client.ts";
+import { persistentVolumeClaims, pods, validatorSwarms } from "../../../operator/kube/kinds.ts";
+import { pathOf } from "../../../operator/kube/object-types-and-accessors.ts";
+import type { Component } from "../../../operator/objects/names.ts";
+import { readClaim } from "../../../operator/objects/volume.ts";
+import { formatSize } from "../../../operator/plan/storage/resize.ts";
+import { startRealControlPlane } from "../../../testkit/control-plane/devnet-node.ts";
+import { scenario, useCleanup, useLogDirectory } from "../../../testkit/scenario.ts";
+import { sized } from "../../../testkit/size.ts";
+import { deriveManifest } from "../../../testkit/swarm/manifests.ts";
+import { eventually } from "../../../testkit/wait.ts";
+import { isReconciled, watchSwarm } from "../swarm-watcher.ts";
+import { createSuite, kubernetesUnderTest } from "./api-clients-fixture.ts";
+import { prepareOperators } from "./operated-swarm.ts";
+import { listOperatorRequests } from "./operator-rbac.ts";
+
+const [namespace, name] = ["doomed", "quickstart"];
+const timeoutMs = 240_000;
+
+/** While true, the node's storage reports nothing about volumes, so none grows. */
+let isPoolFull = false;
+const withPool = (api: ApiClient): ApiClient => ({
+  ...api,
+  request({ body, ...request }) {
+    const isHeld = isPoolFull && /persistentvolumeclaims\/.+\/status$/.test(request.path);
+    return api.request(isHeld ? { ...request, method: "GET" } : { ...request, ...(body && { body }) });
+  },
+});
+
+const directory = useLogDirectory("kubernetes-day-two-");
+const defer = useCleanup();
+const plane = await startRealControlPlane(kubernetesUnderTest(), ["namespace"]);
+defer(plane.stop);
+const suite = createSuite({ ...plane, api: withPool(plane.api) });
+defer(suite.close);
+const watcher = watchSwarm(suite, namespace, name);
+defer(watcher.stop);
+let node: Awaited<ReturnType<typeof prepareOperators>>;
+let manifest: string;
+
+const kubectl = (...args: readonly string[]) => suite.kubectl(["-n", namespace, ...args]);
+const patchSpec = (spec: object) => node.objects.patch(validatorSwarms, name, { spec });
+const validatorPods = async () => (await node.objects.list(pods, "validator")).map(({ metadata }) => metadata.name);
+const claimsOf = async (component?: Component) =>
+  (await node.objects.list(persistentVolumeClaims, component)).map(readClaim);
+const hasNamespace = async () => (await suite.send("GET", `/api/v1/namespaces/${namespace}`)).kind === "ok";
+
+beforeAll(async () => {
+  node = await prepareOperators(suite, directory, defer, namespace);
+  node.startOperator();
+  for (const [storageClass, allowVolumeExpansion] of Object.entries({ fixed: false, expandable: true })) {
+    const object = { apiVersion: "storage.k8s.io/v1", kind: "StorageClass", metadata: { name: storageClass } };
+    const created = { ...object, provisioner: "example.org/devnet", allowVolumeExpansion };
+    await suite.kubectl(["create", "-f", "-"], JSON.stringify(created));
+  }
+  const swarm = deriveManifest("quickstart", {
+    archive: null,
+    storage: { size: "1Gi", storageClassName: "fixed" },
+    gateway: { storage: { size: "1Gi" } },
+    disruption: { allowSettlementPause: true },
+  });
+  writeFileSync(join(directory, "swarm.yaml"), JSON.stringify(swarm));
+  manifest = await node.cli("make-keys", "swarm.yaml");
+});
+
+/** Starts the swarm in a new namespace, unless it runs. */
+async function ensureSwarm(): Promise<void> {
+  if (await hasNamespace()) return;
+  await suite.kubectl(["create", "namespace", namespace]);
+  await suite.kubectl(["apply", "-n", namespace, "-f", "-"], manifest);
+  await watcher.waitFor("four seats vote", timeoutMs, isReconciled(4));
+}
+
+const messagesOf = ({ conditions }: ValidatorSwarmStatus) => conditions.map(({ message }) => message).join(" ");
+
+/** Changes the spec, and waits for a status of that generation. */
+async function change(spec: object, what: string, holds: (status: ValidatorSwarmStatus) => boolean): Promise<void> {
+  const { generation } = (await patchSpec(spec)).metadata;
+  await watcher.waitFor(what, timeoutMs, (status) => status.observedGeneration === generation && holds(status));
+}
+const changeAndRead = (spec: object, ...texts: readonly string[]) =>
+  change(spec, texts.join(", "), (status) => texts.every((text) => messagesOf(status).includes(text)));
+const changeAndRest = (spec: object) =>
+  change(spec, "nothing is refused", (status) => isReconciled(4)(status) && !/cannot|has not/.test(messagesOf(status)));
+
+describe("volumes", () => {
+  beforeAll(ensureSwarm);
+  const requests = async (component: Component) => [
+    ...new Set((await claimsOf(component)).map(({ requested }) => formatSize(requested))),
+  ];
+
+  scenario("a size that the class cannot give is quoted and withdrawn: seats, gateways, checkpoints", async () => {
+    const sizes = (size: string) => ({
+      storage: { size },
+      gateway: { storage: { size } },
+      checkpoints: { everyBlocks: 1_000_000, destination: { pvc: { size, storageClassName: "fixed" } } },
+    });
+    await patchSpec(sizes("1Gi"));
+    const checkpoint = { apiVersion: "validatorswarm.io/v1alpha1", kind: "SwarmCheckpoint", metadata: { name: "one" } };
+    await suite.kubectl(
+      ["-n", namespace, "create", "-f", "-"],
+      JSON.stringify({ ...checkpoint, spec: { swarm: name } }),
+    );
+    await eventually(async () => expect((await claimsOf()).filter(({ capacity }) => capacity)).toHaveLength(6));
+    await kubectl("delete", "swarmcheckpoint", "one");
+    const refused = ["-0-g1", "-gateway-0", "-checkpoints"].map((claim) => `${claim} cannot be resized to 2Gi`);
+    await changeAndRead(sizes("2Gi"), ...refused, "must support resize", "set it back to 1Gi");
+    const quoted = messagesOf(watcher.status()!);
+    await changeAndRest(sizes("1Gi"));
+    return quoted;
+  });
+
+  scenario("seats move to another class one at a time, and the status counts them", async () => {
+    const counts = new Set<number>();
+    let mostSuccessors = 0;
+    await change({ storage: { storageClassName: "expandable" } }, "all seats have moved", (status) => {
+      if (status.storageMove) counts.add(status.storageMove.moved);
+      const named = status.operatorState?.seats.filter(({ generation }) => generation === 2).length ?? 0;
+      const seated = status.seats.filter(({ generation }) => generation === 2).length;
+      mostSuccessors = Math.max(mostSuccessors, named - seated);
+      return isReconciled(4)(status) && seated === 4;
+    });
+    expect([...counts]).toEqual([0, 1, 2, 3]);
+    // The next seat is named once the chain has decided the last one's move, just before that takes effect.
+    expect(mostSuccessors).toBeLessThanOrEqual(2);
+    const classes = async (component: Component) => (await claimsOf(component)).map(({ storageClass }) => storageClass);
+    await eventually(async () => expect(await classes("validator")).toEqual(Array(4).fill("expandable")));
+    expect(await classes("gateway")).toEqual(["fixed"]);
+
+    const gatewaysOn = (storageClassName: string | null) => ({ gateway: { storage: { storageClassName } } });
+    await changeAndRead(gatewaysOn("expandable"), 'keeps its StorageClass "fixed"', "--cascade=orphan");
+    await changeAndRest(gatewaysOn(null));
+  });
+
+  scenario("an accepted request that the storage cannot meet is withdrawn, and a real shrink is answered", async () => {
+    await changeAndRest({ storage: { storageClassName: "expandable" } });
+    isPoolFull = true;
+    await patchSpec({ storage: { size: "900Gi" } });
+    await eventually(async () => expect(await requests("validator")).toEqual(["900Gi"]));
+    // This is what the CSI resizer writes.
+    const conditions = [{ type: "ControllerResizeError", status: "True", message: "the pool is full" }];
+    const status = { conditions, allocatedResourceStatuses: { storage: "ControllerResizeInfeasible" } };
+    const [first] = await claimsOf("validator");
+    await suite.send("PATCH", pathOf(persistentVolumeClaims, namespace, first!.name, "status"), { status });
+    await changeAndRead({}, "has not grown to 900Gi: the pool is full.");
+    await changeAndRest({ storage: { size: "1Gi" } });
+    await eventually(async () => expect(await requests("validator")).toEqual(["1025Mi"]));
+
+    await changeAndRead({ storage: { size: "512Mi" } }, "cannot shrink to 512Mi. Set the size back to 1Gi");
+    await changeAndRest({ storage: { size: "1Gi" } });
+    isPoolFull = false;
+  });
+});
+
+/** What the swarm is doing when its namespace is deleted. */
+const states: Readonly<Record<string, () => Promise<unknown>>> = {
+  running: async () => {},
+  paused: () => changeAndRead({ paused: true }, "spec.paused is true"),
+  "in a rollout": async () => {
+    await patchSpec({ rollout: { strategy: "BlueGreen" }, image: node.nextImage });
+    await eventually(async () => expect((await validatorPods()).length).toBeGreaterThan(4), timeoutMs);
+  },
+  "making a checkpoint": async () => {
+    await patchSpec({ checkpoints: { everyBlocks: 1_000_000, destination: { pvc: { size: "1Gi" } } } });
+    const checkpoint = {
+      apiVersion: "validatorswarm.io/v1alpha1",
+      kind: "SwarmCheckpoint",
+      metadata: { name: "last" },
+    };
+    await suite.kubectl(
+      ["-n", namespace, "create", "-f", "-"],
+      JSON.stringify({ ...checkpoint, spec: { swarm: name } }),
+    );
+    await kubectl("wait", "--for=create", "pod/checkpoint-last", "--timeout=115s");
+  },
+  hibernating: async () => {
+    await patchSpec({ hibernate: true });
+    await eventually(async () => expect(await validatorPods()).toEqual([]), timeoutMs);
+  },
+};
+
+/** Kinds that go before the pods, as they may before Kubernetes 1.33. Their number is coprime to that of the states. */
+const earlyKinds = ["", "configmaps,secrets", "persistentvolumeclaims,services", "validatorswarms"];
+
+describe("a namespace is deleted", () => {
+  const random = createRandom(seed);
+  const rounds = sized({ usual: 3, long: 20 });
+  for (let round = 0; round < rounds; round++) {
+    const [state, enter] = Object.entries(states)[round % Object.keys(states).length]!;
+    const early = earlyKinds[round % earlyKinds.length]!;
+    scenario(`${round + 1} of ${rounds}: its swarm is ${state}, and its ${early || "pods"} go first`, async () => {
+      await ensureSwarm();
+      await enter();
+      const order = (await validatorPods()).map((pod) => ({ pod, rank: random() })).sort((a, b) => a.rank - b.rank);
+      const before = listOperatorRequests(suite).length;
+      const began = performance.now();
+
+      await suite.kubectl(["delete", "namespace", namespace, "--wait=false"]);
+      if (early) await kubectl("delete", early, "--all", "--wait=false");
+      // The namespace controller begins after five seconds, and ends the remaining pods together.
+      const firstPods = order.slice(0, 1 + Math.floor(random() * 3)).map(({ pod }) => pod);
+      for (const pod of firstPods) await kubectl("delete", "pod", pod, "--ignore-not-found", "--timeout=115s");
+      await eventually(async () => expect(await hasNamespace()).toBe(false), timeoutMs);
+
+      const requests = listOperatorRequests(suite).slice(before);
+      const onPods = requests.filter(({ resource, verb }) => resource === "pods" && verb === "create");
+      if (state === "running" && !early) expect(onPods.map(({ code }) => code)).toContain(403);
+      // The spec retains the volumes, so only the namespace deletes their claims. A rollout may withdraw its greens.
+      const onClaims = requests.filter(
+        ({ resource, verb }) => resource === "persistentvolumeclaims" && verb === "delete",
+      );
+      if (state !== "in a rollout") expect(onClaims).toEqual([]);
+      return `gone after ${Math.round((performance.now() - began) / 1_000)} s; first ended ${firstPods.join(", ") || "none"}`;
+    });
+  }
+});

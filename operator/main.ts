@@ -8,6 +8,7 @@ import packageJson from "../package.json" with { type: "json" };
 import { createClusterKeys } from "./apply/read-key-secrets.ts";
 import { createCertificates } from "./certificates/swarm-certificates.ts";
 import { type OperatorSettings, parseOptions } from "./cluster/command-line-options.ts";
+import { waitForCurrentCrds, waitForOutdatedCrds } from "./cluster/crd-check.ts";
 import { createOperatorLog } from "./cluster/log.ts";
 import { clusterPlatform } from "./cluster/platform.ts";
 import { startOperator } from "./controller.ts";
@@ -25,15 +26,16 @@ const identityOf = ({ podName }: OperatorSettings) => `${podName}-${processId}`;
 const authoritySecret = `${operatorName}-authority`;
 
 /** Runs until a signal, and releases the lease. */
-async function run(settings: OperatorSettings, { log, signal }: Service): Promise<void> {
+async function run(settings: OperatorSettings, { log, signal, crash }: Service): Promise<void> {
   const { credentials: files } = settings;
   const onUnusable = (error: string) => log.warn({ error }, "certificate-unusable");
   const credentials = files && followTls(() => files, { onUnusable });
 
   const metrics = createMetrics();
   let operator: ReturnType<typeof startOperator> | undefined;
+  let waitingFor = "starting";
   // A follower is ready too, since it can take over at any time.
-  const ready = () => operator?.ready() ?? "starting";
+  const ready = () => operator?.ready() ?? waitingFor;
   const alive = () => operator?.alive() ?? "";
   // The ports come first, so that a process which cannot bind them never takes the lease.
   const servers = await Promise.all(
@@ -45,6 +47,21 @@ async function run(settings: OperatorSettings, { log, signal }: Service): Promis
   const userAgent = `validatorswarm-operator/${packageJson.version}`;
   const api = createApiClient({ config: settings.config, clock, userAgent });
   const { lease, scope } = settings;
+  const namespaces = scope.kind === "cluster" ? "all" : scope.namespaces.join(",");
+  const ports = servers.map(({ port }) => port).join(",");
+  log.info({ version: packageJson.version, namespaces, lease: `${lease.namespace}/${lease.name}`, ports }, "started");
+
+  // Meanwhile this process is not ready and takes no lease, so an upgrade stops and the old operator goes on leading.
+  await waitForCurrentCrds({ api, clock, signal }, ({ kind, message }) => {
+    waitingFor = message;
+    log.error({ problem: message }, `crds-${kind}`);
+  });
+  if (signal.aborted) return;
+  // The next start waits as above.
+  void waitForOutdatedCrds({ api, clock, signal }).then(
+    (problem) => problem && crash(new ExitError(exitCodes.crashed, problem.message)),
+  );
+
   const secret = { namespace: lease.namespace, name: authoritySecret };
   const certificates = createCertificates({ api, clock, signal, secret, files: credentials?.reload });
   const validators = createValidatorClients({
@@ -72,9 +89,6 @@ async function run(settings: OperatorSettings, { log, signal }: Service): Promis
     onProblem: events.problem,
     onObservation: events.observation,
   });
-  const namespaces = scope.kind === "cluster" ? "all" : scope.namespaces.join(",");
-  const ports = servers.map(({ port }) => port).join(",");
-  log.info({ version: packageJson.version, namespaces, lease: `${lease.namespace}/${lease.name}`, ports }, "started");
 
   const end = await operator.done;
   // Running work may still write while another operator holds the lease, so the process exits at once.

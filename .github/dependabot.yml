@@ -20,6 +20,10 @@ updates:
     directories: [/netting/prover, /testkit/verifier, /tools/audit]
     schedule:
       interval: weekly
+  - package-ecosystem: docker
+    directory: /
+    schedule:
+      interval: weekly
   - package-ecosystem: github-actions
     directory: /
     schedule:

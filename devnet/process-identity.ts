@@ -35,10 +35,13 @@ function startTicks(pid: number): string | undefined {
   }
 }
 
-function startDate(pid: number): string | undefined {
+/** For systems without /proc, such as macOS. The date's form must not depend on the caller's zone and language. */
+export function startDate(pid: number): string | undefined {
   try {
-    const line = execFileSync("ps", ["-o", "lstart=", "-p", String(pid)], { encoding: "utf8" }).trim();
-    return line === "" ? undefined : line;
+    const env = { PATH: process.env["PATH"], TZ: "UTC", LC_ALL: "C" };
+    const line = execFileSync("ps", ["-o", "stat=", "-o", "lstart=", "-p", String(pid)], { encoding: "utf8", env });
+    const [state = "", ...date] = line.trim().split(/\s+/);
+    return state === "" || state.startsWith("Z") ? undefined : date.join(" ");
   } catch {
     return undefined;
   }

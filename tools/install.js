@@ -1,17 +1,23 @@
 /**
- * Installs the packages of package-lock.json when they are missing or have changed. Runs before every npm script,
- * with the machine's own Node, version 18 or later: so it is not TypeScript and imports no package.
+ * Installs the packages of package-lock.json when they are missing or have changed. Runs before every npm script
+ * and `swarm`, with the machine's own Node, version 18 or later: so it is not TypeScript and imports no package.
  */
 import { spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
-import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { existsSync, linkSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { delimiter, dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 
 const root = join(dirname(fileURLToPath(import.meta.url)), "..");
 const modules = join(root, "node_modules");
+/** The Node that comes with the packages. */
+export const brought = join(modules, "node/bin/node");
 /** Exists until the last step of an installation has ended. */
 const halfway = join(modules, ".halfway");
+const pinned = JSON.parse(readFileSync(join(root, "tools/image/node.json"), "utf8"));
+const platform = `${process.platform}-${process.arch}`;
+/** Another package with Node, as `NAME@VERSION`, where npm has none of the pinned version for this platform. */
+const substitute = pinned.substitutes?.[platform];
 
 /** At the end of an installation npm writes a list of what it installed, in the format of the lock file. */
 function isInstalled() {
@@ -26,11 +32,13 @@ function isInstalled() {
   );
 }
 
-/** Uses the npm that runs this script, whatever its name is. */
+/** Runs npm on `node`: the npm that started this script, or else the PATH's. */
 function npm(node, ...args) {
   const { npm_execpath: cli } = process.env;
   const [program, ...first] = cli ? [node, cli] : ["npm"];
-  const options = { cwd: root, stdio: ["ignore", "ignore", "inherit"] };
+  // An npm from the PATH runs on the first Node there.
+  const env = { ...process.env, PATH: `${dirname(node)}${delimiter}${process.env.PATH}` };
+  const options = { cwd: root, env, stdio: ["ignore", "ignore", "inherit"] };
   return spawnSync(program, [...first, ...args, "--loglevel=error"], options).status === 0;
 }
 
@@ -39,9 +47,7 @@ function npm(node, ...args) {
  * cover. A program with another digest is removed before anything runs it.
  */
 function isKnown(program) {
-  const { sha256 } = JSON.parse(readFileSync(join(root, "tools/image/node.json"), "utf8"));
-  // The repository has digests for the platforms that images are built for.
-  const wanted = sha256[`${process.platform}-${process.arch}`];
+  const wanted = pinned.sha256[platform];
   const digest = createHash("sha256").update(readFileSync(program)).digest("hex");
   if (wanted === undefined || digest === wanted) return true;
   rmSync(program);
@@ -49,19 +55,34 @@ function isKnown(program) {
   return false;
 }
 
+/** Does what the script of the package `node` does, with another version. */
+function bringSubstitute() {
+  const folder = join(modules, "node");
+  if (!npm(process.execPath, "install", "--no-save", "--ignore-scripts", "--prefix", folder, substitute)) return false;
+  mkdirSync(dirname(brought), { recursive: true });
+  linkSync(join(folder, "node_modules", substitute.split("@")[0], "bin/node"), brought);
+  return true;
+}
+
+if (platform === "darwin-x64") {
+  console.error("@chainsafe/hashtree has no build for Intel Macs. On Apple silicon, use a Node for arm64.");
+  process.exit(1);
+}
 if (!isInstalled()) {
   const what = existsSync(modules) ? "package-lock.json has changed" : "the first time";
-  console.log(`Installing packages (${what}): about half a minute`);
+  // Standard output may be piped into kubectl.
+  console.error(`Installing packages (${what}): about half a minute`);
   // npm leaves out native parts that do not fit the Node it runs on, so a second installation with the new Node adds
   // them. That removes the files that the package `node` had downloaded by script, among them Node's licence.
-  const brought = join(modules, "node/bin/node");
-  const begun = npm(process.execPath, "ci");
+  const scripts = substitute ? ["--ignore-scripts"] : [];
+  const begun = npm(process.execPath, "ci", ...scripts);
   if (begun) writeFileSync(halfway, "");
   const done =
     begun &&
+    (!substitute || bringSubstitute()) &&
     isKnown(brought) &&
     npm(brought, "install", "--no-save", "--ignore-scripts") &&
-    npm(brought, "rebuild", "node") &&
+    npm(brought, "rebuild", "node", ...scripts) &&
     isKnown(brought);
   if (done) rmSync(halfway);
   if (!done || !isInstalled()) {

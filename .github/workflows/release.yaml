@@ -11,9 +11,12 @@ jobs:
   verify:
     uses: ./.github/workflows/suites.yaml
 
+  platforms:
+    uses: ./.github/workflows/platforms.yaml
+
   # Uses no cache, which other workflows could have written.
   release:
-    needs: verify
+    needs: [verify, platforms]
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     environment: release

@@ -98,6 +98,17 @@ test("untested blocks are few and each gives a reason", () => {
   ]);
 });
 
+test("the README leads from a clone to a payment on a cluster in at most six commands", () => {
+  const { blocks } = sections.find(({ link }) => link === "../README.md#run-it-on-kubernetes")!;
+  const script = blocks.map(({ commands }) => commands.replaceAll("\\\n", " ")).join("");
+  const commands = script.trim().split(/\n|\|+|&&|;|\$\(/);
+  expect(commands.length).toBeLessThanOrEqual(6);
+  expect([commands[0], commands.at(-1)]).toEqual([
+    expect.stringMatching(/^docker .*build/),
+    expect.stringContaining(" submit "),
+  ]);
+});
+
 test("on-call commands appear only in code blocks, since only those are run", () => {
   const loose = ["operations/on-call.md", "operations/runbooks.md"].flatMap(readSections).flatMap(({ link, text }) => {
     const prose = text.replace(/^```.*?^```$/gms, "");

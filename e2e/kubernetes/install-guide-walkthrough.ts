@@ -1,21 +1,47 @@
 /**
- * Follows docs/operations/install.md from its first line: from an empty cluster and a release's files to a settled payment, and
- * back.
+ * From an empty cluster to a settled payment, and back: from a clone as the README says, and from a release's files as
+ * the tutorial does.
  */
-import { writeFileSync } from "node:fs";
+import assert from "node:assert/strict";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { runProcess } from "../../lib/testing/run-process.ts";
 import { bodyOf } from "../../operator/contract/api-server-fixture.ts";
 import { configMaps, validatorSwarms } from "../../operator/kube/kinds.ts";
 import { isRecord, pathOf } from "../../operator/kube/object-types-and-accessors.ts";
 import packageJson from "../../package.json" with { type: "json" };
 import { runDocCommands, type Terminal } from "../../testkit/docs/command-runner.ts";
+import { install } from "../../testkit/programs.ts";
+import { root } from "../../tools/image/bundle.ts";
 import { archiveFolder } from "../../tools/release/folder-archive.ts";
 import { pollUntil, type Suite } from "./api/api-clients-fixture.ts";
 import { createArgoHealthCheck } from "./argo-cd-health-checks.ts";
+import { operatorNamespace } from "./install.ts";
 import { terminalOf } from "./on-call-shell-fixture.ts";
+import { repository } from "./production-manifest-fixture.ts";
 
 const namespace = "trial";
 const swarm = "trial";
+
+/**
+ * The README's first command is NOT run: the cluster has no registry, and its nodes already have the image of these
+ * sources from `npm run image`. install/dockerfile.e2e.ts runs the Dockerfile.
+ */
+export async function testReadmePath(suite: Suite): Promise<string> {
+  const { directory, env } = terminalOf(suite);
+  const substitutes = join(directory, "substitutes");
+  mkdirSync(substitutes, { recursive: true });
+  writeFileSync(join(substitutes, "docker"), '#!/bin/sh\necho "not run: docker $*"\n', { mode: 0o755 });
+  const clone = { directory: root, env: { ...env, PATH: `${substitutes}:${env["PATH"]}` } };
+  const output = await runDocCommands("../README.md#run-it-on-kubernetes", clone);
+  assert(output.includes(` -t ${repository}:${packageJson.version} `), "the README builds another image than it runs");
+  await suite.kubectl(["delete", "-n", "default", `vsw/${swarm}`, "--timeout=5m"]);
+  const uninstall = ["uninstall", "validator-swarm", "-n", operatorNamespace, "--wait"];
+  const { code, stderr } = await runProcess(install("helm"), uninstall, { env });
+  assert(code === 0, stderr);
+  await suite.kubectl(["delete", "namespace", operatorNamespace]);
+  return `${/^pacs\.002.*/m.exec(output)}; ${/^not run.*/m.exec(output)}`;
+}
 
 export async function testFirstPayment(suite: Suite): Promise<string> {
   const { directory, env } = terminalOf(suite);

@@ -16,7 +16,7 @@ import { testChaosExperiments } from "./chaos.ts";
 import { existingKubeconfig, useCluster } from "./cluster-fixture.ts";
 import { testDrain, testNodeLoss, testOperatorDeletion, testScale, testVolumeLoss } from "./disruptions.ts";
 import { applySwarm, gatewayAddresses, installChart } from "./install.ts";
-import { testFirstPayment } from "./install-guide-walkthrough.ts";
+import { testFirstPayment, testReadmePath } from "./install-guide-walkthrough.ts";
 import { openTerminal, terminalOf } from "./on-call-shell-fixture.ts";
 import { startPayments } from "./payment-load.ts";
 import { namespace, openBank, swarm } from "./production-manifest-fixture.ts";
@@ -45,6 +45,7 @@ beforeAll(async () => {
   openTerminal(opened.suite);
 });
 
+scenario("readme: from a clone to a settled payment", () => testReadmePath(opened.suite));
 scenario("first-payment: from an empty cluster to a settled payment, and back", () => testFirstPayment(opened.suite));
 
 /** Runs a scenario while a bank pays from outside, and checks that every payment settles once. */

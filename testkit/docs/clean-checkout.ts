@@ -5,16 +5,20 @@ import { join } from "node:path";
 
 const root = join(import.meta.dirname, "../..");
 
+/** Paths of the files that a clone would have if every change were committed. */
+export function listSources(): readonly string[] {
+  const files = execFileSync("git", ["ls-files", "-z", "--cached", "--others", "--exclude-standard"], { cwd: root });
+  const exists = (file: string) => file !== "" && lstatSync(join(root, file), { throwIfNoEntry: false }) !== undefined;
+  return files.toString().split("\0").filter(exists);
+}
+
 /** Includes uncommitted changes. Returns the copy's directory, which is on the same disk. */
 export function copySources(): string {
   const copy = join(root, ".cache/commands");
   rmSync(copy, { recursive: true, force: true });
   mkdirSync(copy, { recursive: true });
-  const files = execFileSync("git", ["ls-files", "-z", "--cached", "--others", "--exclude-standard"], { cwd: root });
-  for (const file of files.toString().split("\0")) {
-    if (file === "" || !lstatSync(join(root, file), { throwIfNoEntry: false })) continue;
+  for (const file of listSources())
     cpSync(join(root, file), join(copy, file), { recursive: true, verbatimSymlinks: true });
-  }
   // Hard links, because npm does not accept a link to the whole directory as an installation.
   execFileSync("cp", ["-al", join(root, "node_modules"), copy]);
   return copy;

@@ -39,17 +39,31 @@ function aptGet(...args: readonly string[]): void {
  * Unpacks a package, and those that it needs and the system lacks, without privileges and without starting its service.
  * The result is the root of their files.
  */
-export function debianUnpacked(name: string): Source {
+export const debianUnpacked = (name: string): Source =>
+  unpacked(name, [], ["install", "--download-only", "--no-install-recommends", "--yes", name]);
+
+/** Unpacks exactly these packages of an architecture, such as `arm64`. The result is the root of their files. */
+export function debianFiles(architecture: string, ...packages: readonly string[]): Source {
+  const settings = [
+    `APT::Architecture=${architecture}`,
+    `APT::Architectures=${architecture}`,
+    "Dir::State::status=/dev/null",
+  ];
+  return unpacked([architecture, packages], settings, ["download", ...packages]);
+}
+
+/** `download` is a command of apt-get. */
+function unpacked(inputs: unknown, settings: readonly string[], download: readonly string[]): Source {
   function unpack(folder: string): void {
     const work = join(folder, "apt");
     for (const part of ["lists", "archives"]) mkdirSync(join(work, part, "partial"), { recursive: true });
-    const own = [`Dir::State::Lists=${work}/lists`, `Dir::Cache=${work}`, "Debug::NoLocking=1"];
+    const own = [`Dir::State::Lists=${work}/lists`, `Dir::Cache=${work}`, "Debug::NoLocking=1", ...settings];
     const options = own.flatMap((option) => ["--option", option]);
     runTool("apt-get", [...options, "update"]);
-    runTool("apt-get", [...options, "install", "--download-only", "--no-install-recommends", "--yes", name]);
+    runTool("apt-get", [...options, ...download], { cwd: join(work, "archives") });
     for (const archive of globSync("archives/*.deb", { cwd: work }))
       runTool("dpkg-deb", ["--extract", join(work, archive), join(folder, "root")]);
     rmSync(work, { recursive: true });
   }
-  return { registry: "Debian", version, install: (program) => join(cached(program, name, unpack), "root") };
+  return { registry: "Debian", version, install: (program) => join(cached(program, inputs, unpack), "root") };
 }

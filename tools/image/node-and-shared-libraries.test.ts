@@ -4,6 +4,11 @@ import packageJson from "../../package.json" with { type: "json" };
 import known from "./node.json" with { type: "json" };
 import { verifyNodeBinary } from "./node-and-shared-libraries.ts";
 
+test("the Dockerfile has the same Node, pinned by one digest", () => {
+  const bases = readFileSync(new URL("../../Dockerfile", import.meta.url), "utf8").match(/ node:\S+/g);
+  expect([...new Set(bases)]).toEqual([expect.stringMatching(`^ node:${known.version}-.*@sha256:`)]);
+});
+
 test("an image has the Node that the repository names, to the byte", () => {
   expect(known.version).toBe(packageJson.dependencies.node);
   const program = readFileSync(process.execPath);

@@ -24,7 +24,7 @@ const platform = `${process.platform}-${process.arch}`;
 
 /** The npm package `node` installs another package with the binary for this machine. */
 export const packagedNode: ShippedNode = {
-  licence: `node_modules/node/node_modules/${platform === "darwin-arm64" ? "node-bin" : "node"}-${platform}/LICENSE`,
+  licence: `node_modules/node/node_modules/node-${platform}/LICENSE`,
   sha256: digests[platform],
 };
 

@@ -42,6 +42,7 @@ export function defineImageScenarios(): void {
     scenario(`${image.name}: its programs run from its files alone, read-only and unprivileged`, () =>
       testPrograms(image, unpacked.get(image)!),
     );
+    scenario(`${image.name}: its native modules load`, () => testNativeModules(unpacked.get(image)!));
   }
   scenario("a validator makes its keys in its volume and ends on SIGTERM", () =>
     testKeyGeneration(unpacked.get(mainImage)!, directory),
@@ -80,7 +81,7 @@ const knownOptions: Readonly<Record<string, string>> = {
   chaincode: "--genesis",
 };
 
-/** Starts the image's own programs and loads its native modules. It must not have the other image's programs. */
+/** Starts the image's own programs. It must not have the other image's programs. */
 export async function testPrograms(image: Image, unpacked: UnpackedImage): Promise<string> {
   const files = readdirSync(join(unpacked.root, "app"));
   for (const [program, option] of Object.entries(knownOptions)) {
@@ -88,10 +89,14 @@ export async function testPrograms(image: Image, unpacked: UnpackedImage): Promi
     expect(files.includes(`${program}.mjs`), program).toBe(isOwn);
     if (isOwn) expect((await runToCompletion(unpacked, [`/app/${program}.mjs`, "--help"])).text).toContain(option);
   }
-  const addons = files.filter((name) => name.endsWith(".node"));
+  return image.programs.join(", ");
+}
+
+export async function testNativeModules(unpacked: UnpackedImage): Promise<string> {
+  const addons = readdirSync(join(unpacked.root, "app")).filter((name) => name.endsWith(".node"));
   const script = addons.map((name) => `require("/app/${name}");`).join("");
   expect(await runToCompletion(unpacked, ["--eval", script])).toEqual({ code: 0, text: "" });
-  return [...image.programs, ...addons].join(", ");
+  return addons.join(", ");
 }
 
 /** Uses an unusual umask and directory, which must not change the result. */

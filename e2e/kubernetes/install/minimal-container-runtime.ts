@@ -54,10 +54,22 @@ export function runContainer(
   args: readonly string[],
   mounts: Readonly<Record<string, string>> = {},
 ): ChildProcess {
-  const [program = ""] = config.Entrypoint;
+  const [program = "", ...first] = config.Entrypoint;
   const path = config.Env.find((variable) => variable.startsWith("PATH="))?.slice("PATH=".length) ?? "";
   const mountArgs = Object.entries(mounts).flatMap(([inside, outside]) => [outside, inside]);
-  const command = ["sh", "-c", script, "sh", root, config.User, ...mountArgs, "--", join(path, program), ...args];
+  const command = [
+    "sh",
+    "-c",
+    script,
+    "sh",
+    root,
+    config.User,
+    ...mountArgs,
+    "--",
+    join(path, program),
+    ...first,
+    ...args,
+  ];
   return spawn("unshare", ["--mount", "--net", "--ipc", "--uts", ...command], {
     env: { ...Object.fromEntries(config.Env.map((each) => each.split("=", 2))), PATH: process.env["PATH"] },
     stdio: ["ignore", "pipe", "pipe"],

@@ -47,6 +47,7 @@ async function applyOlderCrds(): Promise<void> {
     const object = parse(readFileSync(join(root, "crds", file), "utf8"));
     const status = object.spec?.versions[0].schema.openAPIV3Schema.properties.status;
     delete status?.properties.conditions.items.properties.observedGeneration;
+    delete status?.default;
     writeFileSync(join(folder, file), JSON.stringify(object));
   }
   await kubectl(["apply", "--server-side", "--force-conflicts", "-f", folder]);

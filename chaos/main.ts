@@ -1,33 +1,21 @@
-/** `npm run chaos -- FILE…`: runs experiments on the devnet, or in a cluster that has Chaos Mesh. */
+/** `npm run chaos -- EXPERIMENT…`: runs experiments on the devnet. For a cluster it stands for `swarm chaos`. */
 import { Command, Option } from "commander";
+import { readExperiments } from "../cli/chaos/experiment-parser.ts";
+import { type ChaosOptions, withExperiments } from "../cli/chaos/options.ts";
+import { printProgress, runAll } from "../cli/chaos/run-all.ts";
 import { stopSignal } from "../cli/client/stop-signal.ts";
-import { openCluster } from "./runner/cluster/connect.ts";
-import { openDevnet } from "./runner/devnet/connect.ts";
-import { validateForDevnet } from "./runner/devnet/injector.ts";
-import { readExperiments } from "./runner/experiment-parser.ts";
-import { retargetSpec } from "./runner/pod-selector.ts";
-import { formatResultJson, formatResultLines } from "./runner/result.ts";
-import { runExperiment } from "./runner/run.ts";
-import type { TargetSwarm } from "./runner/target-swarm.ts";
+import { openAccess } from "../cli/cluster/select-api-server.ts";
+import { type ExitCode, exitCodes } from "../cli/output/exit-codes.ts";
+import type { OutputOptions } from "../cli/parsing/arguments.ts";
+import { createProgram, outputOf } from "../cli/program.ts";
+import { openDevnet } from "./devnet/connect.ts";
+import { validateForDevnet } from "./devnet/injector.ts";
 
-/** Exit codes, which `--help` explains. */
-const exit = { held: 0, failed: 1, usage: 2, unsteady: 3 } as const;
-
-interface ChaosOptions {
-  readonly kubeconfig?: string;
-  readonly context?: string;
-  readonly namespace?: string;
-  readonly swarm?: string;
-  readonly output: string;
-}
-
-const command = new Command("npm run chaos --")
-  .description("Runs experiments on a swarm under load, one after the other, and says whether their hypotheses held.")
-  .argument("<files...>", "experiments, such as chaos/region-partition.yaml")
-  .option("--kubeconfig <file>", "a cluster with Chaos Mesh; default: the devnet")
-  .option("--context <name>", "context of the kubeconfig")
-  .option("-n, --namespace <name>", "namespace of the swarm; default: the context's")
-  .option("--swarm <name>", "target swarm; overrides the name in the files' selectors")
+const command = withExperiments(new Command("npm run chaos --"))
+  .description(
+    "Runs experiments on the devnet under load, one after the other, and says whether their hypotheses held.",
+  )
+  .option("--swarm <name>", "name of the swarm, if the devnet has several")
   .addOption(
     new Option("--output <format>", "report format; json prints one document per line")
       .choices(["text", "json"])
@@ -36,68 +24,43 @@ const command = new Command("npm run chaos --")
   .addHelpText(
     "after",
     `
-Without --kubeconfig the swarm that npm start runs is experimented on; when none runs, the quickstart is started for the
-experiments alone. A cluster is never guessed. Payments of 0.01 EUR are made meanwhile, from the first institution.
+The swarm that npm start runs is experimented on; when none runs, the quickstart is started for the experiments alone.
+Ctrl-C removes the injected faults and exits. docs/operations/chaos.md explains the report and the exit codes.
 
-Ctrl-C removes the injected faults and exits.
+For a cluster use kubectl swarm chaos. With --kubeconfig or --context, this command stands for that one.`,
+  )
+  .exitOverride((error) => process.exit(error.exitCode === 0 ? exitCodes.ok : exitCodes.usage));
 
-Exit codes:
-  0  every hypothesis held
-  1  one did not, or something was not injected; the report says which and why
-  2  wrong arguments or files, or a fault that cannot be injected there: nothing was done
-  3  the swarm was not in its steady state: the remaining experiments were skipped`,
-  );
-command.exitOverride((error) => process.exit(error.exitCode === 0 ? exit.held : exit.usage));
-command.parse();
-process.exit(await main(command.args, command.opts<ChaosOptions>()));
+const args = process.argv.slice(2);
+const namesCluster = args.some((arg) => /^--(kubeconfig|context)(=|$)/.test(arg));
+if (namesCluster) process.exitCode = await createProgram().run(["chaos", ...args]);
+else process.exit(await runOnDevnet(command.parse().args, command.opts()));
 
-async function main(files: readonly string[], options: ChaosOptions): Promise<number> {
-  const json = options.output === "json";
-  const progress = (line: string) => console.error(`${new Date().toISOString().slice(11, 19)}  ${line}`);
-  const refuse = (reasons: readonly string[]) => {
-    for (const reason of reasons) console.error(reason);
-    return exit.usage;
-  };
-  const read = readExperiments(files);
-  if (read.kind === "invalid") return refuse(read.problems);
-  const { kubeconfig, swarm } = options;
-  const experiments =
-    swarm === undefined
-      ? read.experiments
-      : read.experiments.map((each) => ({ ...each, spec: retargetSpec(swarm, each.spec) }));
-  const unsupported = kubeconfig === undefined ? experiments.flatMap(validateForDevnet) : [];
-  if (unsupported.length > 0) return refuse(["Not supported on the devnet:", ...unsupported]);
+async function runOnDevnet(names: readonly string[], options: ChaosOptions & OutputOptions): Promise<ExitCode> {
+  const output = outputOf(options);
+  const refuse = (...lines: readonly string[]) => output.fail(exitCodes.usage, lines.join("\n"));
+  const read = readExperiments(names);
+  if (read.kind === "invalid") return refuse(...read.problems);
+  // Neither guess is harmless: one disturbs a cluster, and the other says that it held when it was never tried.
+  if (isClusterSelected())
+    return refuse(
+      "KUBECONFIG names a cluster, but this command experiments on this machine. Choose one:",
+      `  in the cluster:   kubectl swarm chaos ${names.join(" ")}`,
+      `  on this machine:  KUBECONFIG= npm run chaos -- ${names.join(" ")}`,
+    );
+  const unsupported = read.experiments.flatMap(validateForDevnet);
+  if (unsupported.length > 0) return refuse("Not supported on the devnet:", ...unsupported);
   const signal = stopSignal();
-  const opened =
-    kubeconfig === undefined
-      ? await openDevnet(swarm, progress, signal)
-      : await openCluster({ ...options, kubeconfig });
-  if (opened.kind === "failed") {
-    console.error(opened.reason);
-    return exit.failed;
-  }
-  const { subject } = opened;
-  let code: number = exit.failed;
-  try {
-    code = await runAll(subject);
-    return code;
-  } finally {
-    const kept = await subject.close(code === exit.failed || code === exit.unsteady);
-    if (kept !== "") console.error(kept);
-  }
+  const opened = await openDevnet(options.swarm, (line) => printProgress(output, line), signal);
+  if (opened.kind === "failed") return output.fail(opened.code, opened.reason);
+  const code = await runAll(read.experiments, opened.subject, options, output, signal);
+  const kept = await opened.subject.close(code === exitCodes.failed || code === exitCodes.refused);
+  if (kept !== "") output.error(kept);
+  return code;
+}
 
-  async function runAll(subject: TargetSwarm): Promise<number> {
-    const refusals = await Promise.all(experiments.map(subject.injector.validate));
-    if (refusals.flat().length > 0) return refuse([`Not injected in ${subject.injector.name}:`, ...refusals.flat()]);
-    let worst: number = exit.held;
-    for (const experiment of experiments) {
-      progress(`${experiment.name}: ${subject.swarm}, ${subject.injector.name}`);
-      const result = await runExperiment(experiment, subject, progress, signal);
-      for (const line of json ? [formatResultJson(result)] : formatResultLines(result)) console.log(line);
-      if (result.kind === "not-steady") return exit.unsteady;
-      if (result.kind !== "done" || !result.held) worst = exit.failed;
-      if (signal.aborted) return exit.failed;
-    }
-    return worst;
-  }
+function isClusterSelected(): boolean {
+  if (!process.env["KUBECONFIG"]) return false;
+  const found = openAccess({}, false);
+  return found.kind === "none" || !found.cluster.isDevnet;
 }

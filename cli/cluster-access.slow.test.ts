@@ -55,7 +55,7 @@ test("of several files in KUBECONFIG, the first that names a context, as for kub
   const text = readFileSync(others, "utf8");
   writeFileSync(others, text.replace(/"(name|cluster|user|current-context)":"/g, "$&other-"));
   expect(await listSwarms([], listed("missing", users, others))).toEqual(["theirs"]);
-  expect(await listSwarms(["--context", "other-loaded-context"], listed(users, others))).toEqual(["ours"]);
+  expect(await listSwarms(["--context", "other-test"], listed(users, others))).toEqual(["ours"]);
 });
 
 test.each<[string, (config: Config) => unknown]>([
@@ -133,14 +133,12 @@ test("none, or one that cannot be read", async () => {
   expect(await theirs.run(["status"])).toMatchObject(failure(2, / cannot be read: /));
 });
 
-test("a bearer token goes to its server", async () => {
+test("as with kubectl, no token is sent without TLS", async () => {
   const config = parse(readFileSync(users, "utf8")) as { users: { name: string }[] };
   writeFileSync(
     users,
     stringify({ ...config, users: [{ name: config.users[0]?.name, user: { token: "secret-token" } }] }),
   );
   expect(await listSwarms()).toEqual(["theirs"]);
-  expect(new Set(theirs.server.requests.map(({ authorization }) => authorization))).toEqual(
-    new Set(["Bearer secret-token"]),
-  );
+  expect(theirs.server.requests.filter(({ authorization }) => authorization)).toEqual([]);
 });

@@ -2,12 +2,19 @@
 
 import { Argument, Command, CommanderError } from "commander";
 import { addAuditCommands } from "./audit/commands.ts";
+import { addChaosCommand } from "./chaos/command.ts";
+import { addConsoleCommand } from "./console/command.ts";
 import { addGovernanceCommands } from "./governance/commands.ts";
 import { addNettingCommands } from "./netting/commands.ts";
 import { type ExitCode, exitCodes } from "./output/exit-codes.ts";
 import { type Output, sanitizeForTerminal } from "./output/output.ts";
 import type { OutputOptions } from "./parsing/arguments.ts";
-import { type CommandBuilder, createCommandBuilder, exitCodeHelp } from "./parsing/command-builder.ts";
+import {
+  type CommandBuilder,
+  createCommandBuilder,
+  exitCodeHelp,
+  finishClusterCommands,
+} from "./parsing/command-builder.ts";
 import {
   completeCommandLine,
   completeWord,
@@ -39,7 +46,7 @@ export interface Program {
 const write = (text: string): void => void process.stdout.write(text);
 const printError = (text: string): void => void process.stderr.write(`${sanitizeForTerminal(text)}\n`);
 
-const outputOf = ({ output }: OutputOptions): Output => ({
+export const outputOf = ({ output }: OutputOptions): Output => ({
   json: output === "json",
   line: (text) => write(`${sanitizeForTerminal(text)}\n`),
   redraw: (text) =>
@@ -71,6 +78,7 @@ export function createProgram({ name = "swarm" } = {}): Program {
     },
   });
   addCommands(program, builder);
+  finishClusterCommands(program);
 
   /**
    * Prints the candidates for the last word, one per line, with a tab before the description. Resolves with whether
@@ -124,6 +132,8 @@ function addCommands(program: Command, builder: CommandBuilder): void {
   program.commandsGroup("Operating a swarm:");
   addSwarmCommands(builder);
   addObjectCommands(builder);
+  addConsoleCommand(builder);
+  addChaosCommand(builder);
   program.commandsGroup("Sites and restores:");
   addSiteCommands(builder);
   program.commandsGroup("Rollouts:");

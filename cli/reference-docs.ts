@@ -16,17 +16,24 @@ function renderPage(program: Command): string {
 
 \`swarm\` manages swarms through the Kubernetes API, on this machine (\`npm start\`) and in a cluster. For Linux the plugin is [one file of a release](../operations/install.md#the-plugin). From the repository run \`npx swarm\`; \`npm link\` puts \`swarm\` into the PATH, together with \`kubectl-swarm\`, which makes it the plugin \`kubectl swarm\`, and \`kubectl_complete-swarm\`, which completes the plugin's arguments.
 
-**Which API server.** The first of these that exists: \`--kubeconfig FILE\`; \`KUBECONFIG\`; \`kubeconfig\` in \`SWARM_DIR\` (default \`.swarm\`), which the devnet writes there (used only if it leads to this machine and runs no program); \`~/.kube/config\`; the service account of the pod that \`swarm\` runs in. \`kubectl swarm\` skips the third: it uses kubectl's cluster. \`--context\` and \`--namespace\` work as in kubectl; the default namespace is the context's, or \`default\`.
+**Which API server.** The first of these that exists: \`--kubeconfig FILE\`; \`KUBECONFIG\`; \`kubeconfig\` in \`SWARM_DIR\` (default \`.swarm\`), which the devnet writes there (used only if it leads to this machine and runs no program); \`~/.kube/config\`; the service account of the pod that \`swarm\` runs in. \`kubectl swarm\` skips the third: it uses kubectl's cluster. So does \`swarm\` with \`--context\`, \`--cluster\` or \`--server\`.
+
+**Kubeconfigs** are read and merged by kubectl's rules, with token files, exec plugins, proxies and impersonation. For \`auth-provider: oidc\`, kubectl is run to renew the token. These flags of kubectl work too, after the command's name: \`--as\`, \`--as-group\`, \`--as-uid\`, \`--cluster\`, \`--user\`, \`--server\`, \`--token\`, \`--client-certificate\`, \`--client-key\`, \`--certificate-authority\`, \`--tls-server-name\`, \`--insecure-skip-tls-verify\` and \`--request-timeout\`. Where \`--as\` names a bank, as in \`submit\`, kubectl's is \`--as-user\`.
 
 **Live figures.** Heights in \`swarm status\` are what validators report about themselves at the moment. In a cluster they are requested through the API server (\`get\` on \`pods/proxy\`); without that permission, or without a response, they are unknown and everything else is shown.
 
-**Payments and proofs.** \`submit\`, \`check\`, \`balance\` and \`proof\` connect directly to the gateway and the validators of a swarm on this machine. In a cluster they reach the gateway through the API server, with the swarm's own certificate. Use \`--gateway\` for a gateway with certificates of your own (\`spec.gateway.tls\`), and \`--validator\` for a cluster's validators. \`verify-proof\` trusts the anchor of \`--anchor\` or \`--genesis\`, or else the one that the API server has, for 14 days. Fetch a proof within the duplicate window of its payment: validators find it only for so long. [Prove a payment](../integration/proofs.md) shows how to keep anchors and proofs current.
+**Payments and proofs.** Commands that ask a gateway, validators or archivers connect directly on this machine. In a cluster they forward a port through the API server, and present the swarm's own certificate, which may read everything and submit for every bank. With \`--cert\`, \`--key\` and \`--ca\` they present yours instead, and read no Secret; a gateway with \`spec.gateway.tls\` needs that. \`--gateway\` and \`--validator\` bypass the API server. \`verify-proof\` trusts the anchor of \`--anchor\` or \`--genesis\`, or else the one that the API server has, for 14 days. Fetch a proof within the duplicate window of its payment: validators find it only for so long. [Prove a payment](../integration/proofs.md) shows how to keep anchors and proofs current.
+
+**The console.** \`console\` serves the devnet's page on 127.0.0.1 until Ctrl-C. It has no route that changes anything, so held payments are left to \`holds\`. Other web sites cannot read it, but every user of your machine can, as with \`kubectl port-forward\`.
 
 **Has the chain forked?** \`verify-chain\` asks every validator of the swarm for its newest final block, and validators that are ahead for their blocks at the others' heights; in a fork it finds the first blocks that differ. It verifies each certificate against the validator set that handovers lead to, from the swarm's published anchor or from genesis; blocks without proof do not count. In a cluster it asks validators through the API server, like \`status\`. With \`--genesis\` and \`--checkpoint\`, and without a name, it works offline.
 
 **Rollouts.** \`promote\`, \`pause\`, \`resume\` and \`rollback\` write an order into the annotation \`validatorswarm.io/rollout\`: \`<word> <revision> <moment>\`. Only the last order counts, and only for the current rollout.
 
-**Permissions.** Each command needs these RBAC permissions in the namespace:
+**Colours** are used on a terminal unless \`NO_COLOR\` is set.
+
+## Permissions
+Each command needs these RBAC permissions in the namespace:
 
 | command | permissions |
 |---|---|
@@ -44,13 +51,12 @@ function renderPage(program: Command): string {
 | \`found\` | none for cards; for manifests those of \`card\` and \`join\`; \`--from\`: \`get\` on \`swarmcheckpoints\` |
 | \`proposals\` | \`get\` on \`validatorswarms\` |
 | \`propose\`, \`approve\`, \`approve-keys\`, \`relay\`, \`order\` | \`get\`, \`list\`, \`watch\`, \`patch\` on \`validatorswarms\` |
-| \`submit\`, \`check\`, \`balance\`, \`proof\` | \`get\` (without \`--swarm\`: \`list\`) on \`validatorswarms\`, \`list\` on \`pods\`; the first three in a cluster \`get\` on \`secrets\`, \`get\` and \`create\` on \`pods/portforward\`; none with \`--gateway\`, \`--validator\`, \`--offline\` |
-| \`holds\` | those of \`balance\`; none with \`--gateway\` |
+| \`submit\`, \`check\`, \`balance\`, \`payments\`, \`statement\`, \`holds\`, \`proof\` | \`get\` (without \`--swarm\`: \`list\`) on \`validatorswarms\`, \`list\` on \`pods\`, \`get\` and \`create\` on \`pods/portforward\`, \`get\` on the Secret \`NAME-tls\`; none with \`--gateway\`, \`--validator\`, \`--offline\` |
+| \`console\` | those of \`proof\`; \`list\`, \`watch\` on \`validatorswarms\`, \`pods\` and \`configmaps\` |
+| \`chaos\` | those of \`console\`; \`get\` on \`pods/log\` and on the Secret with the banks' keys; \`create\`, \`list\`, \`watch\`, \`delete\` on the experiments' kinds in \`chaos-mesh.org\`; for \`nodeSelectors\`, \`list\` on \`nodes\`. If it may also list and execute in Chaos Mesh's daemons, it checks their kernels first |
 | \`verify-proof\` | \`get\` on \`configmaps\`, without \`--swarm\` \`list\` on \`validatorswarms\`; none with \`--anchor\` or \`--genesis\`, which work offline |
-| \`refresh-proof\`, \`anchor\` | those of \`proof\` and \`verify-proof\` |
+| \`refresh-proof\`, \`anchor\`, \`sql\`, and others with \`--validator\` | those of \`proof\` and \`verify-proof\` |
 | \`verify-chain\` | \`get\` on \`configmaps\` and \`pods/proxy\`, \`list\` on \`pods\`, \`get\` (without a name: \`list\`) on \`validatorswarms\` |
-
-**Colours** are used on a terminal unless \`NO_COLOR\` is set.
 
 ## Options of all commands
 | | |
@@ -65,7 +71,7 @@ ${exitMeanings.map(([code, meaning]) => `| ${code} | ${meaning} |`).join("\n")}
 If a command does several things, the first failure decides.
 
 ## Output for programs
-\`--output json\` writes one JSON document to standard output; \`logs\`, \`audit show\`, \`audit residency\` and \`status --watch\` write one per line (NDJSON). Human-readable messages go to standard error. Later versions may add fields; they never rename or remove one, or change its meaning.
+\`--output json\` writes one JSON document to standard output; \`logs\`, \`chaos\`, \`audit show\`, \`audit residency\` and \`status --watch\` write one per line (NDJSON). Human-readable messages go to standard error. Later versions may add fields; they never rename or remove one, or change its meaning.
 
 ${commandsOf(program).map(renderSection).join("\n")}`;
 }
@@ -108,7 +114,7 @@ function sharedOptions(program: Command): readonly string[] {
 function renderInputs({ registeredArguments, options }: Command): string {
   const rows = [
     ...registeredArguments.map(argumentRow),
-    ...options.filter((option) => !shared.has(option.attributeName())).map(optionRow),
+    ...options.filter((option) => !option.hidden && !shared.has(option.attributeName())).map(optionRow),
   ];
   return rows.length === 0 ? "" : `\n| | |\n|---|---|\n${rows.join("\n")}\n`;
 }

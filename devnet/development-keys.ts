@@ -96,24 +96,3 @@ function decodeSecretData(data: unknown): Readonly<Record<string, string>> {
     entries.map(([key, value]) => [key, Buffer.from(String(value), "base64").toString("utf8")]),
   );
 }
-
-/** Returns the ed25519 seeds, hexadecimal, of institutions whose gateway runs here, by BIC; "" is the operator's. */
-export async function readSeeds(
-  api: ApiClient,
-  namespace: string,
-  swarm: string,
-): Promise<ReadonlyMap<string, string>> {
-  const [institutions, own] = await Promise.all(
-    [institutionKeys(swarm), operatorKeySecret(swarm)].map((secret) => readSecret(api, namespace, secret)),
-  );
-  const bics = Object.entries(institutions ?? {}).map(([file, seed]) => [file.replace(/\.hex$/, ""), seed] as const);
-  return new Map([...bics, ["", own?.["key"] ?? ""]]);
-}
-
-async function readSecret(api: ApiClient, namespace: string, name: string): Promise<Readonly<Record<string, string>>> {
-  const { signal } = new AbortController();
-  const answer = await api.request({ method: "GET", path: pathOf(secrets, namespace, name), signal, deadlineMs });
-  if (answer.kind === "failed") return {};
-  const files = Object.entries(decodeSecretData(answer.body["data"]));
-  return Object.fromEntries(files.map(([file, text]) => [file, text.trim()]));
-}

@@ -1,272 +1,32 @@
-/**
- * A live view of a swarm on this machine: its seats from the API, and the current reports of its validators. Seats may
- * change at any time.
- */
+/** A live view of a swarm on this machine, together with its folder. */
 import { readFileSync, writeFileSync } from "node:fs";
 import { createLayout, type SwarmLayout, swarmLayout } from "../cli/client/devnet-directory-layout.ts";
-import { createEmitter } from "../lib/emitter.ts";
-import { readStatus, type ValidatorSwarmStatus } from "../operator/api/status.ts";
-import { checkValidatorSwarm, type ValidatorSwarm } from "../operator/api/validator-swarm.ts";
-import type { ApiClient } from "../operator/kube/api-client.ts";
-import { systemClock } from "../operator/kube/clock.ts";
-import { startInformers } from "../operator/kube/informers.ts";
-import { configMaps, pods, validatorSwarms } from "../operator/kube/kinds.ts";
-import { arrayAt, isRecord, numberAt, type StoredObject, textAt } from "../operator/kube/object-types-and-accessors.ts";
-import { anchorName, genesisName, swarmOf } from "../operator/objects/names.ts";
-import { portAddress } from "../operator/objects/pod.ts";
-import { isReady } from "./kubelet/pod/status.ts";
-import { createSeatTracker, type SeatTracker } from "./seat-tracker.ts";
-import type { Seat } from "./seat-type.ts";
-import { linkValidator, type RpcEndpoint, type ValidatorLink } from "./validator-status-stream.ts";
+import { type LiveObserver, type LiveSwarm, type ObserverOptions, observeSwarm } from "../cli/live/observer.ts";
 
-/** Current data of a swarm for the web page, the terminal and the samples. */
-export interface SwarmView {
-  readonly swarm: ValidatorSwarm;
+export interface SwarmView extends LiveSwarm {
   readonly layout: SwarmLayout;
-  readonly endpoints: Endpoints;
-  /** Seats by region, then by number. */
-  readonly seats: readonly Seat[];
-  /** Links to the validators that hold a seat, in the order of `seats`. */
-  readonly links: readonly ValidatorLink[];
-  readonly state: SeatTracker;
 }
 
-/** Addresses of the swarm's services, once their pods have one. */
-export interface Endpoints {
-  /** Chain id, hexadecimal; empty before genesis. */
-  readonly chainId: string;
-  /** Host and port of the gateway's gRPC service; undefined until it has a pod. */
-  readonly grpc?: string | undefined;
-  /** URLs. */
-  readonly gateway: string;
-  readonly console: string;
-  readonly seats: readonly {
-    readonly seat: string;
-    readonly identity: string;
-    readonly region: string;
-    readonly rpc: string;
-    readonly metrics: string;
-  }[];
-}
-
-/** An unexpected process exit. */
-export interface Crash {
-  readonly pod: string;
-  /** `signal 9`, or `exit code 1`. */
-  readonly cause: string;
-}
-
-export interface SwarmObserver {
+export interface SwarmObserver extends LiveObserver {
   readonly view: SwarmView;
-  readonly status: () => ValidatorSwarmStatus | undefined;
-  /** Returns the RPC URL of an identity's validator; undefined while its pod has no address. */
-  readonly rpcOf: (identity: string) => string | undefined;
-  /** Returns the names of the existing pods. */
-  readonly pods: () => readonly string[];
-  readonly pod: (name: string) => StoredObject | undefined;
-  /** True when every gateway accepts files, or the swarm has none. */
-  readonly gatewayReady: () => boolean;
-  /** Calls the listener after every change in the API. */
-  readonly watch: (listener: () => void) => () => void;
-  readonly onCrash: (listener: (crash: Crash) => void) => () => void;
-  readonly close: () => Promise<void>;
 }
 
-export interface ViewOptions {
-  readonly api: ApiClient;
-  readonly namespace: string;
-  readonly swarm: ValidatorSwarm;
-  /** Path of `.swarm`. */
-  readonly directory: string;
-  /** URL of the console page. */
-  readonly console: string;
-  /** Gateways and validators serve TLS, with certificates for `localhost`. */
-  readonly secured?: boolean;
-  /** Returns how to reach a validator on another machine; absent: at its pod's address. */
-  readonly dial?: (pod: StoredObject) => RpcEndpoint;
-}
-
-interface Linked {
-  readonly link: ValidatorLink;
-  readonly seat: string;
-}
-
-export function openSwarmView(options: ViewOptions): SwarmObserver {
-  const { api, namespace, directory } = options;
-  const { name } = options.swarm.metadata;
-  const key = `${namespace}/${name}`;
-  const layout = swarmLayout(name, directory);
+/** `directory` is the path of `.swarm`. */
+export function openSwarmView(options: ObserverOptions & { readonly directory: string }): SwarmObserver {
+  const layout = swarmLayout(options.swarm.metadata.name, options.directory);
   createLayout(layout);
-  const closeController = new AbortController();
-  const changes = createEmitter();
-  const crashes = createEmitter<[Crash]>();
-  const restarts = new Map<string, number>();
-  const links = new Map<string, Linked>();
-  const closings = new Set<Promise<void>>();
-  const state = createSeatTracker([]);
-  let { swarm } = options;
-  let status: ValidatorSwarmStatus | undefined;
-  let seats: readonly Seat[] = [];
-  let lastRead: StoredObject | undefined;
-  let dirty = false;
-
-  const watched = startInformers({
-    api,
-    clock: systemClock,
-    random: Math.random,
-    scope: { kind: "namespaces", namespaces: [namespace] },
-    kinds: [validatorSwarms, pods, configMaps].map((kind) => ({ kind, keys: () => [kind.plural] })),
-    signal: closeController.signal,
-    onObservation: () => {},
-    onKey() {
-      // All changes of one turn of the event loop are handled together.
-      if (dirty) return;
-      dirty = true;
-      queueMicrotask(() => {
-        dirty = false;
-        if (!closeController.signal.aborted) refresh();
-      });
-    },
+  const observer = observeSwarm(options);
+  // Proofs are verified from these files when nothing runs any more.
+  observer.watch(() => {
+    const { genesis, anchor } = observer.view.trust();
+    save(layout.genesis, genesis);
+    save(layout.anchor, anchor);
   });
-  const { objects } = watched;
-  const ownPods = () =>
-    objects.list(pods).filter((pod) => swarmOf(pod) === name && pod.metadata.deletionTimestamp === undefined);
-  const podNamed = (pod: string) => objects.get(pods, `${namespace}/${pod}`);
-  const gateways = () => selectGateways(ownPods());
-  const urlOf = (address: string) =>
-    options.secured ? `https://localhost:${address.split(":")[1]}` : `http://${address}`;
-
-  function rpcOf(identity: string): string | undefined {
-    const pod = podNamed(identity);
-    const address = pod && portAddress(pod, "rpc");
-    return address && urlOf(address);
-  }
-
-  function refresh(): void {
-    const object = objects.get(validatorSwarms, key);
-    // Most changes are those of pods, and checking the spec takes longer than all the rest.
-    if (object && object !== lastRead) {
-      lastRead = object;
-      const { status: rawStatus, ...document } = object;
-      const checked = checkValidatorSwarm(document);
-      if (checked.kind === "ok") ({ swarm } = checked);
-      const read = readStatus(rawStatus);
-      if (read.kind !== "damaged") ({ status } = read);
-    }
-    seats = seatsOf(swarm, status);
-    const tracked = state.seats().map(({ seat }) => seat);
-    if (!sameSeats(seats, tracked)) state.setSeats(seats);
-    for (const pod of ownPods()) trackRestarts(pod);
-    syncLinks();
-    saveTrustFiles((map) => objects.get(configMaps, `${namespace}/${map}`)?.["data"], name, layout);
-    changes.emit();
-  }
-
-  function trackRestarts(pod: StoredObject): void {
-    const [container] = arrayAt(pod["status"], "containerStatuses");
-    const count = numberAt(container, "restartCount") ?? 0;
-    const before = restarts.get(pod.metadata.uid);
-    restarts.set(pod.metadata.uid, count);
-    const running = isRecord(container) && isRecord(container["state"]) && isRecord(container["state"]["running"]);
-    if (before !== count)
-      state.recordProcessState(pod.metadata.name, { kind: running ? "running" : "backing-off", restarts: count });
-    // Restarts that are there at first sight happened under an earlier operator.
-    if (before === undefined || count <= before) return;
-    crashes.emit({ pod: pod.metadata.name, cause: describeExit(container) });
-  }
-
-  /** Keeps one link to each validator that holds a seat, as long as its pod stays the same. */
-  function syncLinks(): void {
-    const wanted = new Map<string, { readonly seat: string; readonly endpoint: RpcEndpoint }>();
-    for (const seat of seats) {
-      const pod = podNamed(seat.identity);
-      const url = rpcOf(seat.identity);
-      if (pod && url !== undefined)
-        wanted.set(pod.metadata.uid, { seat: seat.name, endpoint: options.dial?.(pod) ?? { url } });
-    }
-    for (const [uid, { link }] of [...links]) {
-      if (wanted.has(uid)) continue;
-      links.delete(uid);
-      const closing = link.close().finally(() => closings.delete(closing));
-      closings.add(closing);
-    }
-    for (const [uid, { seat, endpoint }] of wanted) {
-      if (links.has(uid)) continue;
-      const link = linkValidator(seat, endpoint, {
-        status: (reported) => links.has(uid) && state.recordStatus(seat, reported),
-        down: (reason) => links.has(uid) && state.markUnreachable(seat, reason),
-      });
-      links.set(uid, { link, seat });
-    }
-  }
-
-  function endpoints(): Endpoints {
-    const [found] = gateways();
-    const address = found && portAddress(found, "clients");
-    return {
-      chainId: status?.chainId ?? "",
-      gateway: urlOf(address ?? "127.0.0.1:0"),
-      grpc: found && portAddress(found, "grpc"),
-      console: options.console,
-      seats: seats.flatMap(({ name: seat, identity, region }) => {
-        const pod = podNamed(identity);
-        const [rpc, metrics] = pod ? [portAddress(pod, "rpc"), portAddress(pod, "metrics")] : [];
-        if (rpc === undefined || metrics === undefined) return [];
-        return [{ seat, identity, region, rpc: urlOf(rpc), metrics: `http://${metrics}` }];
-      }),
-    };
-  }
-
-  return {
-    view: {
-      layout,
-      state,
-      get swarm() {
-        return swarm;
-      },
-      get endpoints() {
-        return endpoints();
-      },
-      get seats() {
-        return seats;
-      },
-      get links() {
-        return seats.flatMap(({ name: seat }) => [...links.values()].find((each) => each.seat === seat)?.link ?? []);
-      },
-    },
-    status: () => status,
-    rpcOf,
-    pod: podNamed,
-    pods: () => ownPods().map(({ metadata }) => metadata.name),
-    gatewayReady: () => swarm.spec.gateway.replicas === 0 || (gateways().length > 0 && gateways().every(isPodReady)),
-    watch: changes.subscribe,
-    onCrash: crashes.subscribe,
-    async close() {
-      closeController.abort();
-      await Promise.all([...[...links.values()].map(({ link }) => link.close()), ...closings, watched.done]);
-    },
-  };
+  return { ...observer, view: Object.assign(observer.view, { layout }) };
 }
 
-/** Returns the chain's seats, or the wanted ones before genesis, by region in the order of the spec. */
-function seatsOf(swarm: ValidatorSwarm, status: ValidatorSwarmStatus | undefined): readonly Seat[] {
-  const zones = new Map(swarm.spec.regions.map((region) => [region.name, region.zones]));
-  const order = [...zones.keys()];
-  return (status?.seats ?? [])
-    .filter(({ identity, role }) => identity !== "" && (role !== "none" || status?.chainId === ""))
-    .map(({ name, identity, region, power }) => ({ name, identity, region, power, zones: zones.get(region) ?? [] }))
-    .toSorted((a, b) => order.indexOf(a.region) - order.indexOf(b.region) || (a.name < b.name ? -1 : 1));
-}
-
-const sameSeats = (a: readonly Seat[], b: readonly Seat[]) => JSON.stringify(a) === JSON.stringify(b);
-
-const isPodReady = (pod: StoredObject) => isReady(pod["status"]);
-
-function describeExit(container: unknown): string {
-  const last =
-    isRecord(container) && isRecord(container["lastState"]) ? container["lastState"]["terminated"] : undefined;
-  const signal = numberAt(last, "signal");
-  return signal === undefined || signal === 0 ? `exit code ${numberAt(last, "exitCode") ?? "?"}` : `signal ${signal}`;
+function save(file: string, text: string): void {
+  if (text !== "" && readOrEmpty(file) !== text) writeFileSync(file, text, { mode: 0o600 });
 }
 
 function readOrEmpty(file: string): string {
@@ -275,20 +35,4 @@ function readOrEmpty(file: string): string {
   } catch {
     return "";
   }
-}
-
-/** Returns the gateways' pods by name. The first one has the swarm's well-known port. */
-function selectGateways(all: readonly StoredObject[]): readonly StoredObject[] {
-  return all
-    .filter(({ metadata }) => metadata.labels?.["app.kubernetes.io/component"] === "gateway")
-    .sort((a, b) => a.metadata.name.localeCompare(b.metadata.name));
-}
-
-/** Stores the genesis document and the trust anchor, from which proofs are verified when nothing runs any more. */
-function saveTrustFiles(dataOf: (configMap: string) => unknown, swarm: string, layout: SwarmLayout): void {
-  for (const [file, text] of [
-    [layout.genesis, textAt(dataOf(genesisName(swarm)), "genesis.json")],
-    [layout.anchor, textAt(dataOf(anchorName(swarm)), "anchor.json")],
-  ] as const)
-    if (text !== "" && readOrEmpty(file) !== text) writeFileSync(file, text, { mode: 0o600 });
 }

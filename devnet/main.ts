@@ -7,18 +7,19 @@ import { applyManifest } from "../cli/client/apply-manifest.ts";
 import { makeAuditorKeys } from "../cli/client/auditor-key-folder.ts";
 import { developmentAuditorDirectory, swarmDirectory } from "../cli/client/devnet-directory-layout.ts";
 import { bold, cyan, dim, green, paymentTable, red, table, yellow } from "../cli/client/terminal-formatting.ts";
+import { startConsole } from "../cli/console/server.ts";
+import { createConsoleSource } from "../cli/console/source/console-source.ts";
+import { type LiveStats, startLiveStats } from "../cli/live/live-stats.ts";
 import { parseValidatorSwarm, type ValidatorSwarm } from "../operator/api/validator-swarm.ts";
 import { waitForAbort } from "../operator/kube/clock.ts";
 import { gatewayName } from "../operator/objects/names.ts";
 import type { Programs } from "./bundled-programs.ts";
-import { startConsole } from "./console/server.ts";
 import { claimClusterDirectory, type EmbeddedCluster, openEmbeddedCluster } from "./embedded-cluster.ts";
-import { type LiveStats, startLiveStats } from "./live-stats.ts";
 import { openSwarmView, type SwarmObserver, type SwarmView } from "./live-swarm-state.ts";
 import { type DemoPlan, planDemo, runDemo } from "./region-outage-demo.ts";
 import { exit, progress, reportFailure, usageError } from "./start-output.ts";
 import { awaitDeliveries, expectedDeliveries } from "./view/await-creditor-deliveries.ts";
-import { createConsoleSource } from "./view/console-source.ts";
+import { createDeskView } from "./view/desk-view.ts";
 import { awaitAgreement, type SampleResult, sendSamples } from "./view/send-sample-payments.ts";
 import { showDashboard } from "./view/terminal-dashboard.ts";
 import { waitUntilAwake, waitUntilReady } from "./wait-for-swarm-ready.ts";
@@ -146,7 +147,7 @@ async function runSwarm(
     }
     const live = startLiveStats(view);
     const source = createConsoleSource(opened, live);
-    const page = await startConsole(source, port).catch((error: NodeJS.ErrnoException) => error);
+    const page = await startConsole(source, port, createDeskView(view)).catch((error: NodeJS.ErrnoException) => error);
     if (page instanceof Error) {
       source.close();
       await live.close();

@@ -2,13 +2,13 @@
 import { randomInt, randomUUID } from "node:crypto";
 import { awaitSettlement, submitFile } from "../cli/client/gateway-client.ts";
 import { green, red, yellow } from "../cli/client/terminal-formatting.ts";
+import type { LiveStats } from "../cli/live/live-stats.ts";
 import { sleep } from "../lib/async/sleep.ts";
 import type { ValidatorSwarm } from "../operator/api/validator-swarm.ts";
 import { computeThresholds } from "../protocol/consensus/voting-power.ts";
 import type { EmbeddedCluster } from "./embedded-cluster.ts";
 import { killAndHold } from "./kill-and-hold.ts";
 import { kubeletLayout } from "./kubelet/directory-layout.ts";
-import type { LiveStats } from "./live-stats.ts";
 import type { SwarmView } from "./live-swarm-state.ts";
 import { pidFilePath } from "./pid-files.ts";
 

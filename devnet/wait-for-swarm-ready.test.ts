@@ -1,5 +1,6 @@
 import { expect, onTestFinished, test, vi } from "vitest";
-import type { Crash, SwarmObserver } from "./live-swarm-state.ts";
+import type { Crash } from "../cli/live/observer.ts";
+import type { SwarmObserver } from "./live-swarm-state.ts";
 import { waitUntilAwake, waitUntilReady } from "./wait-for-swarm-ready.ts";
 
 test("startup waits for a hibernating swarm to be woken, and prints how to wake it", async () => {

@@ -8,7 +8,7 @@ import { createFixture } from "./kube/testing/fixture.ts";
 test("an unhandled rejection does not terminate the operator", async () => {
   await using fixture = await createFixture();
   const kubeconfig = join(temporaryFolder(), "kubeconfig");
-  writeFileSync(kubeconfig, fixture.server.config.exportConfig());
+  writeFileSync(kubeconfig, fixture.server.kubeconfig());
   const fault = 'setInterval(() => Promise.reject(new Error("stray rejection")), 50).unref()';
   const options = ["--kubeconfig", kubeconfig, "--lease-namespace", "test", "--image", "test"];
   const preload = ["--import", `data:text/javascript,${encodeURIComponent(fault)}`];

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { startLoad } from "../devnet/load/load-generator.ts";
-import { assertAllSettled } from "../devnet/load/settlement-check.ts";
+import { startLoad } from "../cli/live/load/load-generator.ts";
+import { assertAllSettled } from "../cli/live/load/settlement-check.ts";
 import { NoResponse } from "./bank/connection.ts";
 import { useSwarm } from "./scenario.ts";
 import { frankfurt, newYork, singapore, stockholm } from "./swarm/manifests.ts";

@@ -2,11 +2,11 @@
 import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
+import type { LoadTarget } from "../cli/live/load/payment-series.ts";
+import { readSeeds } from "../cli/live/load/read-seeds.ts";
 import { bundledPrograms } from "../devnet/bundled-programs.ts";
-import { readSeeds } from "../devnet/development-keys.ts";
 import type { PodOverrides } from "../devnet/kubelet/pod/reconciler-dependencies.ts";
 import type { SwarmObserver } from "../devnet/live-swarm-state.ts";
-import type { LoadTarget } from "../devnet/load/payment-series.ts";
 import { defaultBackoff } from "../devnet/restart-backoff.ts";
 import { type DevnetSite, type SiteOptions, saveCredentials, startSite } from "../devnet/sites/site.ts";
 import { waitUntilReady } from "../devnet/wait-for-swarm-ready.ts";
@@ -75,6 +75,7 @@ export interface Swarm
     Pick<DevnetSite, "name" | "namespace" | "directory" | "api" | "cluster" | "issue"> {
   readonly site: DevnetSite;
   readonly observer: SwarmObserver;
+  readonly view: SwarmObserver["view"];
   readonly objects: Objects;
   /** The swarm's own client certificate as PEM, and as paths. */
   readonly tls: TlsPems;

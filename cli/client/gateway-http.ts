@@ -1,27 +1,25 @@
 /** Sends one request to a gateway, with a client certificate if the gateway requires one. */
 import { request as httpRequest, type IncomingHttpHeaders, type IncomingMessage } from "node:http";
 import { Agent, request as httpsRequest } from "node:https";
+import type { ConnectionOptions, TLSSocket } from "node:tls";
 import { deadline } from "../../lib/async/timeout-after-io.ts";
 import { tryParseJson } from "../../lib/json.ts";
 import { readBounded } from "../../operator/kube/response-reader.ts";
 
-/** A gateway's URL, with an agent if certificates are needed. */
-export type GatewayAddress = string | { readonly url: string; readonly agent: Agent };
+/** A gateway's URL, with an agent if certificates are needed, and a Host header if it is not the URL's. */
+export type GatewayAddress = string | { readonly url: string; readonly agent: Agent; readonly host?: string };
 
-/** Certificate, key and authorities in PEM. */
-export interface ClientTls {
-  readonly cert?: Buffer;
-  readonly key?: Buffer;
-  /** Authorities that the gateway's certificate is verified against; absent: those of this machine. */
-  readonly ca?: Buffer;
-  /** Expected name in the gateway's certificate; absent: the URL's host. */
-  readonly servername?: string;
-}
-
-/** Throws when certificate or key are invalid or do not belong together. */
-export function gatewayWithTls(url: string, tls: ClientTls): GatewayAddress {
-  const agent = new Agent({ keepAlive: true, ...tls });
-  return { url, agent };
+/** `pems` without `ca` trusts this machine's authorities. `connect` replaces the connection to the URL's host. */
+export function gatewayWithTls(
+  url: string,
+  pems: Pick<ConnectionOptions, "cert" | "key" | "ca">,
+  connect?: (options: ConnectionOptions) => TLSSocket,
+): GatewayAddress {
+  const agent = new Agent({ keepAlive: true, ...pems });
+  if (!connect) return { url, agent };
+  agent.createConnection = (options) => connect(options as ConnectionOptions);
+  // Such a connection arrives on the pod's loopback address, where a name would look like DNS rebinding.
+  return { url, agent, host: "localhost" };
 }
 
 export interface GatewayRequest {
@@ -52,13 +50,18 @@ export async function openGatewayResponse(
   gatewayRequest: GatewayRequest,
 ): Promise<IncomingMessage> {
   const { method, path, headers, body, timeoutMs } = gatewayRequest;
-  const base = typeof address === "string" ? address : address.url;
+  const { url: base, host } = typeof address === "string" ? { url: address, host: undefined } : address;
   const url = new URL(base.replace(/\/$/, "") + path);
   const secure = url.protocol === "https:";
   const { promise, resolve, reject } = Promise.withResolvers<IncomingMessage>();
   const call = (secure ? httpsRequest : httpRequest)(url, {
     method,
-    headers: { accept: "application/json", ...headers, ...(body ? { "content-length": body.length } : {}) },
+    headers: {
+      accept: "application/json",
+      ...(host && { host }),
+      ...headers,
+      ...(body ? { "content-length": body.length } : {}),
+    },
     signal: deadline(timeoutMs),
     ...(secure && typeof address !== "string" ? { agent: address.agent } : {}),
   });

@@ -1,5 +1,5 @@
 /** Maps API server errors and timeouts to messages and exit codes. */
-import type { ApiFailure } from "../../operator/kube/api-client.ts";
+import { type ApiFailure, noCredentials } from "../../operator/kube/api-client.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import type { ApiAccess } from "./select-api-server.ts";
 
@@ -15,6 +15,8 @@ export const failed = (code: ExitCode, reason: string): Failed => ({ kind: "fail
 /** `what` names the object, e.g. `swarm quickstart`, in the not-found message. */
 export function failureOf({ name, namespace, isDevnet }: ApiAccess, failure: ApiFailure, what: string): Failed {
   const { kind, status, message, causes } = failure;
+  if (failure.reason === noCredentials)
+    return failed(exitCodes.refused, `For the API server at ${name} there are ${withFullStop(message)}`);
   switch (kind) {
     case "unreachable":
     case "lost":

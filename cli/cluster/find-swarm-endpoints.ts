@@ -1,41 +1,28 @@
-/**
- * Finds a swarm's gateway, validators and genesis document, from the command line or the API server. On a devnet,
- * gateways and validators are called directly. In a cluster the gateway is reached through the API server, and the
- * command line gives the validators' URLs.
- */
-import { readFileSync } from "node:fs";
-import { configMaps, pods, secrets, validatorSwarms } from "../../operator/kube/kinds.ts";
-import { arrayAt, isRecord, type StoredObject, textAt } from "../../operator/kube/object-types-and-accessors.ts";
-import { anchorName, gatewayName, genesisName, tlsSecret } from "../../operator/objects/names.ts";
-import { portAddress } from "../../operator/objects/pod.ts";
+/** Finds a swarm's gateway, validators and genesis document, from the command line or the API server. */
+import { configMaps, pods, validatorSwarms } from "../../operator/kube/kinds.ts";
+import { isRecord, type StoredObject, textAt } from "../../operator/kube/object-types-and-accessors.ts";
+import { anchorName, genesisName } from "../../operator/objects/names.ts";
 import { type GatewayAddress, gatewayWithTls } from "../client/gateway-http.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import type { Output } from "../output/output.ts";
 import { type Failed, failed } from "./api-error-messages.ts";
 import { getObject, listObjects } from "./api-reads.ts";
+import { type ClientPems, openPodDialer, type PodEndpoint, portOf, readPemFiles } from "./pod-dialer.ts";
 import { instanceLabel, isReady, podsOf } from "./pods.ts";
 import type { ClusterAccess, FoundAccess } from "./select-api-server.ts";
 
 /** Connects to the API server; called only if the command line is insufficient. */
 export type OpenAccess = () => FoundAccess;
 
-export interface GatewayOptions {
+/** The certificates are files. */
+export interface GatewayOptions extends ClientPems {
   readonly swarm?: string;
   readonly gateway?: string;
-  /** PEM files. */
-  readonly cert?: string;
-  readonly key?: string;
-  readonly ca?: string;
 }
 
-type FoundGateway = {
-  readonly kind: "found";
-  readonly gateway: GatewayAddress;
-  /** Call this after the last request, if present. */
-  readonly close?: () => void;
-};
+type FoundGateway = { readonly kind: "found"; readonly gateway: GatewayAddress };
 
-/** Finds the gateway for `use`, and closes it afterwards. */
+/** Finds the gateway for `use`, or prints why there is none. */
 export async function withGateway(
   open: OpenAccess,
   options: GatewayOptions,
@@ -43,133 +30,81 @@ export async function withGateway(
   use: (gateway: GatewayAddress) => Promise<ExitCode>,
 ): Promise<ExitCode> {
   const found = await findGateway(open, options);
-  if (found.kind === "failed") return output.fail(found.code, found.reason);
-  try {
-    return await use(found.gateway);
-  } finally {
-    found.close?.();
-  }
+  return found.kind === "failed" ? output.fail(found.code, found.reason) : use(found.gateway);
 }
 
-/** The caller has to call `close` of the result. */
 export async function findGateway(open: OpenAccess, options: GatewayOptions): Promise<FoundGateway | Failed> {
-  const { gateway: url, swarm, cert, key, ca } = options;
+  const { gateway: url } = options;
   if (url === undefined)
-    return inCluster(open, "You can name a gateway with --gateway URL.", (cluster) => discoverGateway(cluster, swarm));
-  if (cert === undefined && key === undefined && ca === undefined) return { kind: "found", gateway: url };
-  try {
-    const read = (file: string | undefined) => (file === undefined ? undefined : readFileSync(file));
-    const files = Object.entries({ cert: read(cert), key: read(key), ca: read(ca) });
-    const given = Object.fromEntries(files.flatMap(([name, bytes]) => (bytes ? [[name, bytes]] : [])));
-    return { kind: "found", gateway: gatewayWithTls(url, given) };
-  } catch (error) {
+    return inCluster(open, "You can name a gateway with --gateway URL.", (cluster) =>
+      discoverGateway(cluster, options),
+    );
+  const given = readPemFiles(options);
+  return given.kind === "failed" ? given : { kind: "found", gateway: gatewayWithTls(url, given.pems) };
+}
+
+async function discoverGateway(cluster: ClusterAccess, options: GatewayOptions): Promise<FoundGateway | Failed> {
+  const found = await findPods(cluster, options.swarm);
+  if (found.kind === "failed") return found;
+  const { name, spec, owned } = found;
+  const none = failed(
+    exitCodes.notFound,
+    `No gateway of swarm ${name} is running. Does its spec ask for one (spec.gateway.replicas)?`,
+  );
+  // Ready gateways come first. If none is ready, the chosen one answers with the reason.
+  const [pod] = podsOf(name, owned, "gateway")
+    .filter((each) => portOf(cluster, each, "clients") !== undefined)
+    .toSorted((a, b) => Number(isReady(b)) - Number(isReady(a)));
+  if (!pod) return none;
+  const hasForeignCertificate = isRecord(spec) && isRecord(spec["gateway"]) && isRecord(spec["gateway"]["tls"]);
+  if (hasForeignCertificate && !cluster.isDevnet && options.ca === undefined)
     return failed(
       exitCodes.usage,
-      `The certificate cannot be used: ${error instanceof Error ? error.message : error}.`,
+      `The gateways of swarm ${name} use certificates of your own authority. Add --ca, and --cert and --key if they ask for one.`,
     );
-  }
+  const wanted = { swarm: name, pods: [pod], port: "clients", files: options, hasForeignCertificate } as const;
+  const dialer = await openPodDialer(cluster, wanted);
+  if (dialer.kind === "failed") return dialer;
+  const { url, tls } = dialer.dial(pod, "clients") ?? {};
+  if (url === undefined) return none;
+  return { kind: "found", gateway: tls ? gatewayWithTls(url, tls.pems, tls.connect) : url };
 }
 
-async function discoverGateway(cluster: ClusterAccess, named: string | undefined): Promise<FoundGateway | Failed> {
-  const swarm = await findSwarm(cluster, named);
-  if (swarm.kind === "failed") return swarm;
-  const { name } = swarm.object.metadata;
-  const owned = await listObjects(cluster, pods, `${instanceLabel}=${name}`);
-  if (owned.kind === "failed") return owned;
-  // Ready gateways come first. If none is ready, the chosen one answers with the reason.
-  const gateways = podsOf(name, owned.objects, "gateway").toSorted((a, b) => Number(isReady(b)) - Number(isReady(a)));
-  if (!cluster.isDevnet || gateways.some(usesTls)) return forwardGateway(cluster, swarm.object, gateways);
-  const [gateway] = gateways.flatMap((pod) => localAddressOf(cluster, pod, "clients") ?? []);
-  return gateway === undefined
-    ? failed(
-        exitCodes.notFound,
-        `No gateway of swarm ${name} is running. Does its spec ask for one (spec.gateway.replicas)?`,
-      )
-    : { kind: "found", gateway };
-}
-
-/** On a devnet, only the pods of a consortium do. */
-const usesTls = ({ spec }: StoredObject) => arrayAt(spec, "volumes").some((each) => textAt(each, "name") === "tls");
-
-/** Forwards a cluster's gateway to this machine, and uses the swarm's own certificate. */
-async function forwardGateway(
-  cluster: ClusterAccess,
-  swarm: StoredObject,
-  [pod]: readonly StoredObject[],
-): Promise<FoundGateway | Failed> {
-  const { name } = swarm.metadata;
-  const service = gatewayName(name);
-  const spec = swarm["spec"];
-  if (isRecord(spec) && isRecord(spec["gateway"]) && spec["gateway"]["tls"])
-    return failed(
-      exitCodes.notFound,
-      `The gateways of swarm ${name} accept only certificates of your own authority. Name the address of Service ${service} with --gateway, and add --cert, --key and --ca.`,
-    );
-  const port = Number(/\d+$/.exec((pod && portAddress(pod, "clients")) ?? "")?.[0]);
-  if (!pod || !port) return failed(exitCodes.notFound, `No gateway of swarm ${name} is running.`);
-  const secret = await getObject(cluster, secrets, tlsSecret(name), `Secret ${tlsSecret(name)}`);
-  if (secret.kind === "failed") return secret;
-  const file = (key: string) => Buffer.from(textAt(secret.object["data"], key), "base64");
-  const tls = { ca: file("ca.crt"), cert: file("tls.crt"), key: file("tls.key") };
-  const servername = `${service}.${cluster.namespace}.svc`;
-  if (cluster.isDevnet)
-    return { kind: "found", gateway: gatewayWithTls(`https://127.0.0.1:${port}`, { ...tls, servername }) };
-  try {
-    const { forwardPort } = await import("./port-forward.ts");
-    const { port: here, close } = await forwardPort(cluster, pod.metadata.name, port);
-    return { kind: "found", gateway: gatewayWithTls(`https://127.0.0.1:${here}`, { ...tls, servername }), close };
-  } catch (error) {
-    const { message } = error as Error;
-    return failed(exitCodes.refused, `The API server does not forward the port of ${pod.metadata.name}: ${message}.`);
-  }
-}
-
-export interface ValidatorOptions extends Pick<GatewayOptions, "cert" | "key" | "ca"> {
+/** The certificates are files. */
+export interface ValidatorOptions extends ClientPems {
   readonly swarm?: string;
   readonly validator?: readonly string[];
 }
 
 type FoundValidators = {
   readonly kind: "found";
-  readonly urls: readonly string[];
-  readonly archives?: readonly string[];
+  readonly validators: readonly PodEndpoint[];
+  readonly archives: readonly PodEndpoint[];
 };
 
-/** The validators to ask. */
-export async function findValidators(
-  open: OpenAccess,
-  { swarm, validator }: ValidatorOptions,
-): Promise<FoundValidators | Failed> {
-  if (validator !== undefined) return { kind: "found", urls: validator };
-  return inCluster(open, "You can name validators with --validator URL.", (cluster) =>
-    discoverValidators(cluster, swarm),
-  );
+/** The swarm's validators and archivers that are running. */
+export function findValidators(open: OpenAccess, options: ValidatorOptions): Promise<FoundValidators | Failed> {
+  return inCluster<FoundValidators>(open, "You can name validators with --validator URL.", async (cluster) => {
+    const found = await findPods(cluster, options.swarm);
+    if (found.kind === "failed") return found;
+    const { name, owned } = found;
+    const running = podsOf(name, owned, "validator").filter((pod) => portOf(cluster, pod, "rpc") !== undefined);
+    if (running.length === 0) return failed(exitCodes.notFound, `No validator of swarm ${name} is running.`);
+    const dialer = await openPodDialer(cluster, { swarm: name, pods: running, port: "rpc", files: options });
+    if (dialer.kind === "failed") return dialer;
+    const reach = (all: readonly StoredObject[]) => all.flatMap((pod) => dialer.dial(pod, "rpc") ?? []);
+    return { kind: "found", validators: reach(running), archives: reach(podsOf(name, owned, "archiver")) };
+  });
 }
 
-async function discoverValidators(
-  cluster: ClusterAccess,
-  named: string | undefined,
-): Promise<FoundValidators | Failed> {
+async function findPods(cluster: ClusterAccess, named: string | undefined) {
   const swarm = await findSwarm(cluster, named);
   if (swarm.kind === "failed") return swarm;
-  const { name } = swarm.object.metadata;
-  if (!cluster.isDevnet)
-    return failed(
-      exitCodes.notFound,
-      `The validators of swarm ${name} run in a cluster. Run this command where they can be reached, with --validator URL.`,
-    );
-  const owned = await listObjects(cluster, pods, `${instanceLabel}=${name}`);
-  if (owned.kind === "failed") return owned;
-  const urls = podsOf(name, owned.objects, "validator").flatMap((pod) => localAddressOf(cluster, pod, "rpc") ?? []);
-  if (urls[0] && owned.objects.some(usesTls))
-    return failed(
-      exitCodes.notFound,
-      `The validators of swarm ${name}, such as https://localhost:${new URL(urls[0]).port}, need --cert, --key and --ca.`,
-    );
-  const archives = podsOf(name, owned.objects, "archiver").flatMap((pod) => localAddressOf(cluster, pod, "rpc") ?? []);
-  return urls.length === 0
-    ? failed(exitCodes.notFound, `No validator of swarm ${name} is running.`)
-    : { kind: "found", urls, archives };
+  const { metadata, spec } = swarm.object;
+  const owned = await listObjects(cluster, pods, `${instanceLabel}=${metadata.name}`);
+  return owned.kind === "failed"
+    ? owned
+    : ({ kind: "found", name: metadata.name, spec, owned: owned.objects } as const);
 }
 
 /** The genesis document that the operator stored, with its name for messages, and the published anchor or "". */
@@ -211,19 +146,6 @@ export async function findSwarm(
   return failed(exitCodes.notFound, `There are several swarms in ${where}: ${names}. Choose one with --swarm NAME.`);
 }
 
-/**
- * URL of a pod's port on this machine; undefined in a cluster, and while the pod has no address. An address on another
- * machine is refused, whatever the object says.
- */
-export function localAddressOf(
-  cluster: ClusterAccess,
-  pod: StoredObject,
-  port: Parameters<typeof portAddress>[1],
-): string | undefined {
-  const address = pod.metadata.deletionTimestamp === undefined ? portAddress(pod, port) : undefined;
-  return cluster.isDevnet && address?.startsWith("127.0.0.1:") ? `http://${address}` : undefined;
-}
-
 /** `hint` suggests options, and is appended to every failure. */
 export async function inCluster<T extends { readonly kind: string }>(
   open: OpenAccess,
@@ -232,12 +154,8 @@ export async function inCluster<T extends { readonly kind: string }>(
 ): Promise<T | Failed> {
   const found = open();
   if (found.kind === "none") return failed(found.code, `${found.reason} ${hint}`);
-  try {
-    const result = await use(found.cluster);
-    return isFailed(result) ? failed(result.code, `${result.reason} ${hint}`) : result;
-  } finally {
-    found.cluster.api.close();
-  }
+  const result = await use(found.cluster);
+  return isFailed(result) ? failed(result.code, `${result.reason} ${hint}`) : result;
 }
 
 const isFailed = (result: { readonly kind: string }): result is Failed => result.kind === "failed";

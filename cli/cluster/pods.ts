@@ -3,7 +3,7 @@ import { arrayAt, type StoredObject, textAt } from "../../operator/kube/object-t
 
 /** Label of every object of a swarm, with the swarm's name. */
 export const instanceLabel = "app.kubernetes.io/instance";
-const componentLabel = "app.kubernetes.io/component";
+export const componentLabel = "app.kubernetes.io/component";
 export const seatLabel = "validatorswarm.io/seat";
 
 /** The pods of the swarm, of one component or of all. */

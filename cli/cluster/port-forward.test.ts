@@ -1,62 +1,70 @@
-/** Forwards a port through an API server that only opens channels, and reads the first byte of each frame. */
-import { createHash } from "node:crypto";
+import { randomBytes } from "node:crypto";
 import { once } from "node:events";
-import { createServer, type Server } from "node:http";
-import { connect, type Socket } from "node:net";
-import type { Duplex } from "node:stream";
-import { afterEach, beforeEach, expect, test } from "vitest";
-import { listenLocally } from "../../lib/testing/free-port.ts";
-import { KubeConfig } from "../../operator/kube/kube-config.ts";
-import { forwardPort } from "./port-forward.ts";
+import { createServer as createHttpServer } from "node:http";
+import { createServer, type Server, type Socket } from "node:net";
+import { buffer } from "node:stream/consumers";
+import { expect, onTestFinished, test } from "vitest";
+import { findFreePort, listenLocally } from "../../lib/testing/free-port.ts";
+import { plainConfig } from "../../operator/kube/kube-config.ts";
+import { servePortForwarding } from "../../testkit/control-plane/port-forward-server.ts";
+import { portOf } from "./pod-dialer.ts";
+import { forwardPort, probeForward } from "./port-forward.ts";
 
-/** First byte of a frame with data, and of one that closes the channel (RFC 6455). */
-const frames = { data: 0x82, close: 0x88 };
-
-let server: Server;
-let channels: Duplex[];
-let forwarded: Awaited<ReturnType<typeof forwardPort>>;
-
-beforeEach(async () => {
-  channels = [];
-  server = createServer();
-  server.on("upgrade", ({ headers }, channel: Duplex) => {
-    channels.push(channel);
-    channel.on("error", () => {});
-    const key = `${headers["sec-websocket-key"]}258EAFA5-E914-47DA-95CA-C5AB0DC85B11`;
-    const accept = createHash("sha1").update(key).digest("base64");
-    channel.write("HTTP/1.1 101 Switching Protocols\r\nupgrade: websocket\r\nconnection: upgrade\r\n");
-    channel.write(`sec-websocket-accept: ${accept}\r\nsec-websocket-protocol: v4.channel.k8s.io\r\n\r\n`);
-  });
-  const port = await listenLocally(server);
-  const config = new KubeConfig();
-  const cluster = { name: "test", server: `http://127.0.0.1:${port}`, skipTLSVerify: true };
-  config.loadFromClusterAndUser(cluster, { name: "tester" });
-  forwarded = await forwardPort({ config, namespace: "default" }, "gateway-0", 8443);
-});
-afterEach(() => {
-  for (const channel of channels) channel.destroy();
-  server.close();
-});
-
-/** Connects to the forwarded port; resolves with the channel that was opened for it. */
-async function join(): Promise<{ readonly near: Socket; readonly channel: Duplex }> {
-  const opened = once(server, "upgrade");
-  const near = connect(forwarded.port, "127.0.0.1").on("error", () => {});
-  const [, channel] = await opened;
-  return { near, channel };
+function listen(server: Server): Promise<number> {
+  onTestFinished(() => void server.close());
+  return listenLocally(server);
 }
 
-async function nextFrame(channel: Duplex): Promise<number> {
-  const [frame] = await once(channel, "data");
-  return frame[0];
+const clusterAt = (port: number) => ({ config: plainConfig(`http://127.0.0.1:${port}`), namespace: "default" });
+
+async function forwardTo(port: number): Promise<Socket> {
+  const api = createHttpServer();
+  servePortForwarding(api);
+  return forwardPort(clusterAt(await listen(api)), { pod: "gateway-0", port });
 }
 
-test("closing leaves no channel open, which would keep the command from exiting", async () => {
-  const used = await join();
-  used.near.write("GET");
-  expect(await nextFrame(used.channel)).toBe(frames.data);
-  const fresh = await join();
-  const last = [used, fresh].map(({ channel }) => nextFrame(channel));
-  forwarded.close();
-  expect(await Promise.all(last)).toEqual([frames.close, frames.close]);
+test("bytes written at once arrive, and so does all of an answer that comes with the end", async () => {
+  const sent = randomBytes(1 << 20);
+  const echo = createServer((socket) =>
+    socket.on("data", (bytes) => (socket.bytesRead < sent.length ? socket.write(bytes) : socket.end(bytes))),
+  );
+  const near = await forwardTo(await listen(echo));
+  near.write(sent);
+  expect((await buffer(near)).equals(sent)).toBe(true);
+});
+
+test("closing the socket closes the connection to the pod", async () => {
+  const pod = createServer();
+  const accepted = once(pod, "connection");
+  const near = await forwardTo(await listen(pod));
+  const [far] = await accepted;
+  near.destroy();
+  await once(far.resume(), "close");
+});
+
+test("the socket fails with the kubelet's reason", async () => {
+  const [error] = await once(await forwardTo(await findFreePort()), "error");
+  expect(error.message).toMatch(/^gateway-0: error forwarding port \d+: connect ECONNREFUSED/);
+});
+
+test("the socket and the probe fail with the API server's reason", async () => {
+  const message = 'User "ann" cannot create resource "pods/portforward"';
+  const api = createHttpServer((_, response) => response.writeHead(403).end(JSON.stringify({ message })));
+  const cluster = clusterAt(await listen(api));
+  const to = { pod: "gateway-0", port: 8443 };
+  expect(await probeForward(cluster, to)).toMatchObject({ kind: "refused", status: 403, message });
+  const [error] = await once(forwardPort(cluster, to), "error");
+  expect(error.message).toBe(`gateway-0: ${message}`);
+});
+
+test("the port is that of the validator's container, also behind an injected proxy", () => {
+  const container = (name: string, containerPort: number) => ({ name, ports: [{ name: "rpc", containerPort }] });
+  const pod = {
+    apiVersion: "v1",
+    kind: "Pod",
+    metadata: { name: "a", uid: "a", resourceVersion: "1", labels: { "app.kubernetes.io/component": "validator" } },
+    spec: { containers: [container("proxy", 15_001), container("validator", 7_101)] },
+    status: { podIP: "fd00::7" },
+  };
+  expect(portOf({ isDevnet: false }, pod, "rpc")).toBe(7_101);
 });

@@ -1,58 +1,102 @@
-/** Forwards a pod's port to this machine through the API server, like `kubectl port-forward`. */
-import { once } from "node:events";
-import { type AddressInfo, createServer, type Socket } from "node:net";
-import { WebSocketHandler } from "@kubernetes/client-node/dist/web-socket-handler.js";
+/** Connects to a pod's port through the API server, like `kubectl port-forward`, but opens no port on this machine. */
+import { randomUUID } from "node:crypto";
+import { mkdtempSync, rmSync } from "node:fs";
+import { connect, createServer, type Socket } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { pipeline } from "node:stream/promises";
+import type { ApiFailure } from "../../operator/kube/api-client.ts";
+import { pods } from "../../operator/kube/kinds.ts";
+import { pathOf } from "../../operator/kube/object-types-and-accessors.ts";
+import { openChannel } from "./pod-channel.ts";
 import type { ClusterAccess } from "./select-api-server.ts";
 
-export interface ForwardedPort {
-  /** Port on this machine's loopback address. */
+type Cluster = Pick<ClusterAccess, "config" | "namespace">;
+
+export interface PodPort {
+  readonly pod: string;
   readonly port: number;
-  /** Closes every connection. */
-  readonly close: () => void;
 }
 
-/** Number of the stream with the pod's data; the next stream has the kubelet's reason when a connection fails. */
+/** Number of the stream with the pod's data. The next one has the kubelet's reason when the connection fails. */
 const dataStream = 0;
+/** The kubelet begins each stream with the port's number. */
+const portBytes = 2;
 
-/** Opens a separate channel for each connection. Throws the API server's reason when it refuses one. */
-export async function forwardPort(
-  { config, namespace }: Pick<ClusterAccess, "config" | "namespace">,
-  pod: string,
-  port: number,
-): Promise<ForwardedPort> {
-  const path = `/api/v1/namespaces/${namespace}/pods/${pod}/portforward?ports=${port}`;
-  const handler = new WebSocketHandler(config);
-  const sockets = new Set<Socket>();
-  const server = createServer((socket) => {
-    sockets.add(socket);
-    socket.on("error", () => {});
-    socket.on("close", () => sockets.delete(socket));
-    pipeToChannel(socket).catch(() => socket.destroy());
+const openForward = ({ config, namespace }: Cluster, { pod, port }: PodPort) =>
+  openChannel(config, `${pathOf(pods, namespace, pod, "portforward")}?ports=${port}`);
+
+/** Returns why the API server does not forward the port; undefined if it does. */
+export async function probeForward(cluster: Cluster, to: PodPort): Promise<ApiFailure | undefined> {
+  const opened = await openForward(cluster, to);
+  if (opened.kind === "failed") return opened.failure;
+  opened.channel.destroy();
+  return undefined;
+}
+
+/**
+ * Returns a socket that accepts data at once. It fails with the API server's or the kubelet's reason. Only this socket
+ * keeps the process alive.
+ */
+export function forwardPort(cluster: Cluster, to: PodPort): Socket {
+  const near = openSocketPair((far) => {
+    void carry(cluster, to, far, (reason) => near.destroy(new Error(`${to.pod}: ${reason}`)));
   });
+  return near;
+}
 
-  async function pipeToChannel(socket: Socket): Promise<void> {
-    const begun = new Set<number>();
-    const channel = await handler.connect(path, null, (stream, bytes) => {
-      // The first two bytes of a stream are the port's number.
-      const payload = begun.has(stream) ? bytes : bytes.subarray(2);
-      begun.add(stream);
-      if (payload.length > 0 && stream === dataStream) socket.write(payload);
-      return payload.length === 0 || stream === dataStream;
-    });
-    channel.onclose = () => socket.end();
-    // An open channel keeps the command from ending.
-    if (socket.destroyed) return channel.close();
-    socket.once("close", () => channel.close());
-    WebSocketHandler.handleStandardInput(channel, socket, dataStream);
+async function carry(cluster: Cluster, to: PodPort, far: Socket, fail: (reason: string) => void): Promise<void> {
+  const opened = await openForward(cluster, to);
+  if (opened.kind === "failed") {
+    fail(opened.failure.message);
+    return void far.destroy();
   }
+  const { channel, unref } = opened;
+  unref();
+  // The protocol cannot close one direction alone.
+  const end = () => channel.destroy();
+  pipeline(far, toMessages, channel, { end: false }).then(end, end);
+  const fromPod = (messages: AsyncIterable<Buffer>) => fromMessages(messages, fail);
+  await pipeline(channel, fromPod, far).catch(() => far.destroy());
+}
 
-  (await handler.connect(path, null, () => true)).close();
-  await once(server.listen(0, "127.0.0.1"), "listening");
-  return {
-    port: (server.address() as AddressInfo).port,
-    close() {
-      server.close();
-      for (const socket of sockets) socket.destroy();
-    },
-  };
+async function* toMessages(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+  for await (const chunk of chunks) yield Buffer.concat([Buffer.of(dataStream), chunk]);
+}
+
+async function* fromMessages(messages: AsyncIterable<Buffer>, fail: (reason: string) => void): AsyncGenerator<Buffer> {
+  const begun = new Set<number | undefined>();
+  let hasData = false;
+  for await (const message of messages) {
+    // An empty message only keeps the connection alive.
+    if (message.length <= 1) continue;
+    const [stream] = message;
+    const payload = message.subarray(begun.has(stream) ? 1 : 1 + portBytes);
+    begun.add(stream);
+    if (payload.length === 0) continue;
+    // After data, failing would discard what has not been read yet.
+    if (stream !== dataStream) return hasData ? undefined : fail(payload.toString());
+    hasData = true;
+    yield payload;
+  }
+}
+
+/**
+ * Returns one end of a connection that only this user can open, and calls `onFar` with the other. A JavaScript stream
+ * would not do: over one, HTTP/2 loses answers that arrive together with their end.
+ */
+function openSocketPair(onFar: (far: Socket) => void): Socket {
+  const folder = mkdtempSync(join(tmpdir(), "swarm-"));
+  const path = process.platform === "win32" ? `\\\\.\\pipe\\${randomUUID()}` : join(folder, "pair");
+  const server = createServer((far) => {
+    server.close();
+    onFar(far.on("error", () => {}).unref());
+  });
+  // The connecting side gets the same error.
+  server.on("error", () => {});
+  server.listen(path).unref();
+  const near = connect(path).once("close", () => server.close());
+  // Both calls reach the system at once, so nothing is left behind however the process ends.
+  rmSync(folder, { recursive: true });
+  return near;
 }

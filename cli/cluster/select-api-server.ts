@@ -7,14 +7,23 @@ import { homedir } from "node:os";
 import { delimiter, join, resolve } from "node:path";
 import { type ApiClient, createApiClient } from "../../operator/kube/api-client.ts";
 import { systemClock } from "../../operator/kube/clock.ts";
-import { KubeConfig } from "../../operator/kube/kube-config.ts";
+import {
+  type ApiServerConfig,
+  configOf,
+  selectFromFiles,
+  selectServiceAccount,
+} from "../../operator/kube/kube-config.ts";
+import { KubeconfigError } from "../../operator/kube/kubeconfig/files.ts";
+import type { Overrides, Selection } from "../../operator/kube/kubeconfig/selection.ts";
+import { textAt } from "../../operator/kube/object-types-and-accessors.ts";
 import { swarmDirectory } from "../client/devnet-directory-layout.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 
 /** The API server that the command line names. */
-export interface AccessOptions {
+export interface AccessOptions extends Overrides {
   readonly kubeconfig?: string;
-  readonly context?: string;
+  /** Time limit of each request, ms; 0 for the default. */
+  readonly requestTimeout?: number;
   readonly namespace?: string;
 }
 
@@ -22,7 +31,9 @@ export interface AccessOptions {
 export interface ClusterAccess {
   readonly api: ApiClient;
   /** Address and credentials. */
-  readonly config: KubeConfig;
+  readonly config: ApiServerConfig;
+  /** Name of the kubeconfig's context; "" without one. */
+  readonly context: string;
   readonly namespace: string;
   /** Address and file, for messages. */
   readonly name: string;
@@ -31,109 +42,96 @@ export interface ClusterAccess {
 }
 
 /** What plain requests need. */
-export type ApiAccess = Omit<ClusterAccess, "config">;
+export type ApiAccess = Omit<ClusterAccess, "config" | "context">;
 
 export type FoundAccess =
   | { readonly kind: "found"; readonly cluster: ClusterAccess }
   | { readonly kind: "none"; readonly code: ExitCode; readonly reason: string };
 
+/** For messages that say where a command acts. */
+export const describePlace = ({ namespace, context, config }: ClusterAccess): string =>
+  `namespace ${namespace} of ${context === "" ? config.server : `context ${context} (${config.server})`}`;
+
 /** `plugin` means that kubectl runs the program: a devnet is then used only if it is named. */
 export function openAccess(options: AccessOptions, plugin: boolean): FoundAccess {
-  const none = (reason: string): FoundAccess => ({ kind: "none", code: exitCodes.usage, reason });
-  const found = locateKubeconfig(options.kubeconfig, plugin);
-  if (found === undefined)
-    return {
-      kind: "none",
-      code: exitCodes.unreachable,
-      reason: `There is no swarm on this machine and no kubeconfig. Start one with npm start, or name a cluster with --kubeconfig FILE.`,
-    };
-  const config = new KubeConfig();
-  let devnets: readonly object[];
   try {
-    devnets = found.load(config);
+    return findAccess(options, plugin);
   } catch (error) {
-    return none(`${found.from} cannot be read: ${error instanceof Error ? error.message.split("\n")[0] : error}`);
+    if (!(error instanceof KubeconfigError)) throw error;
+    return { kind: "none", code: exitCodes.usage, reason: error.message };
   }
-  if (options.context !== undefined) {
-    if (!config.getContextObject(options.context)) {
-      const names = config.getContexts().map(({ name }) => name);
-      return none(`${found.from} has no context ${options.context}. It has: ${names.join(", ") || "none"}.`);
-    }
-    config.setCurrentContext(options.context);
-  }
-  const cluster = config.getCurrentCluster();
-  if (!cluster) return none(`${found.from} names no current cluster. Choose one with --context NAME.`);
-  if (found.autoDiscovered && !isLocalOnly(config))
-    return none(
-      `${found.from} was not written by a swarm on this machine: it runs a program or names another server. To use it anyway, name it with --kubeconfig.`,
+}
+
+function findAccess(options: AccessOptions, plugin: boolean): FoundAccess {
+  const { files, from, autoDiscovered } = locateKubeconfig(options, plugin);
+  const named = selectFromFiles(files, options);
+  const account = selectServiceAccount(process.env, options);
+  const selection = named ?? account;
+  if (!selection && files.length === 0)
+    return { kind: "none", code: exitCodes.unreachable, reason: describeAbsence(from, plugin) };
+  if (!selection) throw new KubeconfigError(`${from} names no current cluster. Choose one with --context NAME.`);
+  if (autoDiscovered && !isLocalOnly(selection))
+    throw new KubeconfigError(
+      `${from} was not written by a swarm on this machine: it runs a program or names another server. To use it anyway, name it with --kubeconfig.`,
     );
-  const namespace =
-    options.namespace ?? (config.getContextObject(config.getCurrentContext())?.namespace || undefined) ?? "default";
+  const config = configOf(selection);
+  const api = createApiClient({ config, clock: systemClock, userAgent: "swarm", waitsForLogin: true });
+  const source = named ? (named.clusterFile === "" ? "--server" : from) : "the pod's service account";
   return {
     kind: "found",
     cluster: {
-      api: createApiClient({ config, clock: systemClock, userAgent: "swarm" }),
+      api: options.requestTimeout ? withDeadline(api, options.requestTimeout) : api,
       config,
-      namespace,
-      name: `${cluster.server} (${found.from})`,
-      isDevnet: devnets.includes(cluster),
+      context: selection.names.context,
+      namespace: options.namespace || selection.namespace || account?.namespace || "default",
+      name: `${config.server} (${source})`,
+      isDevnet: named !== undefined && isDevnetKubeconfig(named.clusterFile),
     },
   };
 }
 
-/** An untrusted folder may contain such a file, so it must neither run a program nor name a remote host. */
-function isLocalOnly(config: KubeConfig): boolean {
-  const user = config.getCurrentUser();
-  const cluster = config.getCurrentCluster();
-  const host = URL.parse(cluster?.server ?? "")?.hostname ?? "";
-  const runs = user?.exec !== undefined || user?.authProvider !== undefined;
-  return ["127.0.0.1", "[::1]", "localhost"].includes(host) && !runs && cluster?.proxyUrl === undefined;
+const withDeadline = (api: ApiClient, deadlineMs: number): ApiClient => ({
+  request: (request) => api.request({ ...request, deadlineMs }),
+  stream: (request) => api.stream({ ...request, deadlineMs }),
+  close: api.close,
+});
+
+function describeAbsence(from: string, plugin: boolean): string {
+  if (from !== "") return `${from} names no file that exists.`;
+  return plugin
+    ? "kubectl has no kubeconfig. Name one with --kubeconfig FILE."
+    : "There is no swarm on this machine and no kubeconfig. Start one with npm start, or name a cluster with --kubeconfig FILE.";
+}
+
+/** An untrusted folder may contain such a file, so it must not run a program, send a file or name a remote host. */
+function isLocalOnly({ cluster, user }: Selection): boolean {
+  const host = URL.parse(textAt(cluster, "server"))?.hostname ?? "";
+  const reachesOut = [user["exec"], user["auth-provider"], user["tokenFile"], cluster["proxy-url"]].some(Boolean);
+  return ["127.0.0.1", "[::1]", "localhost"].includes(host) && !reachesOut;
 }
 
 interface Location {
+  readonly files: readonly string[];
+  /** For messages; "" if nothing names a file. */
   readonly from: string;
   /** The file was found in its default place, and not named by the user. */
   readonly autoDiscovered?: boolean;
-  /** Returns the clusters that are devnets. Throws if the configuration cannot be read. */
-  readonly load: (config: KubeConfig) => readonly object[];
 }
 
-function locateKubeconfig(explicitPath: string | undefined, plugin: boolean): Location | undefined {
-  const file = (path: string): Location => ({ from: path, load: (config) => loadFiles(config, [path]) });
-  if (explicitPath !== undefined) return file(explicitPath);
+function locateKubeconfig({ kubeconfig, context, cluster, server }: AccessOptions, plugin: boolean): Location {
+  const file = (path: string): Location => ({ files: [path], from: path });
+  if (kubeconfig) return file(kubeconfig);
   const listed = process.env["KUBECONFIG"] ?? "";
-  if (listed !== "")
-    return { from: `KUBECONFIG ${listed}`, load: (config) => loadFiles(config, listed.split(delimiter)) };
-  if (!plugin && existsSync(devnetKubeconfigPath())) return { ...file(devnetKubeconfigPath()), autoDiscovered: true };
+  if (listed !== "") return { files: listed.split(delimiter).filter(existsSync), from: `KUBECONFIG ${listed}` };
+  // Whoever names a context, a cluster or a server does not mean the devnet.
+  const mayBeDevnet = !plugin && !context && !cluster && !server;
+  if (mayBeDevnet && existsSync(devnetKubeconfigPath()))
+    return { ...file(devnetKubeconfigPath()), autoDiscovered: true };
   const users = join(homedir(), ".kube", "config");
-  if (existsSync(users)) return file(users);
-  // Inside a pod.
-  if ((process.env["KUBERNETES_SERVICE_HOST"] ?? "") !== "")
-    return {
-      from: "the pod's service account",
-      load(config) {
-        config.loadFromCluster();
-        return [];
-      },
-    };
-  return undefined;
+  return existsSync(users) ? file(users) : { files: [], from: "" };
 }
 
 const devnetKubeconfigPath = () => resolve(swarmDirectory(), "kubeconfig");
 /** A devnet stores its ports next to the kubeconfig, wherever it was started. */
 const isDevnetKubeconfig = (path: string) =>
-  resolve(path) === devnetKubeconfigPath() || existsSync(resolve(path, "../ports.json"));
-
-/** Merges files as kubectl does: the first that names something counts, and missing ones are skipped. */
-function loadFiles(config: KubeConfig, files: readonly string[]): readonly object[] {
-  const existing = files.filter((file) => existsSync(file));
-  return (existing.length > 0 ? existing : files).flatMap((file) => {
-    const next = new KubeConfig();
-    next.loadFromFile(file);
-    config.currentContext ||= next.currentContext;
-    config.contexts.push(...next.contexts);
-    config.clusters.push(...next.clusters);
-    config.users.push(...next.users);
-    return isDevnetKubeconfig(file) ? next.clusters : [];
-  });
-}
+  path !== "" && (resolve(path) === devnetKubeconfigPath() || existsSync(resolve(path, "../ports.json")));

@@ -1,9 +1,32 @@
-import { type Connection, connectValidator } from "../../client/connect.ts";
+import type { ConnectionOptions } from "node:tls";
+import { type ClientTls, type Connection, connectValidator } from "../../client/connect.ts";
 import { equalTrust, type Trust } from "../../client/trust.ts";
-import { tryReadFile } from "../client/read-file.ts";
-import { exitCodes } from "../output/exit-codes.ts";
-import { type Failed, failed } from "./api-error-messages.ts";
+import type { Failed } from "./api-error-messages.ts";
 import { findValidators, type OpenAccess, type ValidatorOptions } from "./find-swarm-endpoints.ts";
+import { type PodEndpoint, readPemFiles } from "./pod-dialer.ts";
+
+/** Address of a validator's services. */
+export interface RpcEndpoint {
+  readonly url: string;
+  /** Options for connections that need more than plain HTTP/2 to that address. */
+  readonly nodeOptions?: ClientTls;
+  /** Each connection is a request to an API server, so it takes longer and should be opened less often. */
+  readonly isForwarded?: boolean;
+}
+
+export function rpcEndpointOf({ url, tls }: PodEndpoint): RpcEndpoint {
+  if (!tls) return { url };
+  const createConnection = (_: URL, options: object) =>
+    tls.connect({ ...(options as ConnectionOptions), ALPNProtocols: ["h2"] });
+  return { url, nodeOptions: { ...tls.pems, createConnection }, isForwarded: true };
+}
+
+/** The handshake must end within two of these intervals, and through an API server it includes a login. */
+const forwardedPingMs = 10_000;
+
+/** Connects with the first call. */
+export const connectEndpoint = ({ url, nodeOptions = {}, isForwarded }: RpcEndpoint, maxBytes?: number): Connection =>
+  connectValidator(url, { tls: () => nodeOptions, maxBytes, ...(isForwarded && { pingEveryMs: forwardedPingMs }) });
 
 /** Finds the validators to ask. Connections open with the first call. */
 export async function connectValidators(
@@ -18,19 +41,20 @@ export async function connectValidators(
     }
   | Failed
 > {
+  const given = readPemFiles(options);
+  if (given.kind === "failed") return given;
+  const named = (url: string) => connectEndpoint({ url, nodeOptions: given.pems }, maxBytes);
+  const archives = options.archive === undefined ? undefined : [named(options.archive)];
+  if (options.validator !== undefined)
+    return { kind: "found", validators: [...new Set(options.validator)].map(named), archives: archives ?? [] };
   const found = await findValidators(open, options);
   if (found.kind === "failed") return found;
-  const nodeOptions: { cert?: string; key?: string; ca?: string } = {};
-  for (const name of ["cert", "key", "ca"] as const) {
-    const file = options[name];
-    if (file === undefined) continue;
-    const pem = tryReadFile(file);
-    if (!pem) return failed(exitCodes.usage, `${file} cannot be read.`);
-    nodeOptions[name] = pem.toString();
-  }
-  const connect = (url: string) => connectValidator(url, { tls: () => nodeOptions, maxBytes });
-  const archives = options.archive === undefined ? (found.archives ?? []) : [options.archive];
-  return { kind: "found", validators: [...new Set(found.urls)].map(connect), archives: archives.map(connect) };
+  const connect = (endpoint: PodEndpoint) => connectEndpoint(rpcEndpointOf(endpoint), maxBytes);
+  return {
+    kind: "found",
+    validators: found.validators.map(connect),
+    archives: archives ?? found.archives.map(connect),
+  };
 }
 
 /** A command knows validators by address, and assumes that at most a third of those that it was given lie. */

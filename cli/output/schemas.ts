@@ -469,6 +469,7 @@ export const outputSchemas = {
   "public-key": publicKeyResultSchema,
   explain: explainResultSchema,
   logs: logLine,
+  console: z.object({ url: z.string().meta({ description: "Address of the page." }) }),
   delete: deleteResultSchema,
   status: z.object({
     swarms: z.array(swarm).readonly().meta({ description: "Swarms by name; with NAME, only that one." }),

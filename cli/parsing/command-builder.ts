@@ -1,10 +1,11 @@
 /** Declares commands: their shared options, and the API server that they run against. */
 import { type Command, Option } from "commander";
 import type { OpenAccess } from "../cluster/find-swarm-endpoints.ts";
-import type { AccessOptions, ClusterAccess } from "../cluster/select-api-server.ts";
+import type { AccessOptions, ClusterAccess, FoundAccess } from "../cluster/select-api-server.ts";
 import { type ExitCode, exitMeanings } from "../output/exit-codes.ts";
 import type { Output } from "../output/output.ts";
 import { type OutputOptions, parseName, parseUrl } from "./arguments.ts";
+import { addKubectlFlags } from "./kubectl-flags.ts";
 
 /** Options of a command on a cluster, together with its own. */
 export type ClusterCommandOptions<Own = object> = Own & OutputOptions & AccessOptions;
@@ -43,7 +44,10 @@ export function createCommandBuilder(program: Command, { plugin, outputOf, end }
     use: (open: OpenAccess, output: Output) => Promise<ExitCode>,
   ): Promise<void> {
     const { openAccess } = await import("../cluster/select-api-server.ts");
-    end(await use(() => openAccess(options, plugin), outputOf(options)));
+    // One access for the whole command, so that a person logs in once.
+    let found: FoundAccess | undefined;
+    end(await use(() => (found ??= openAccess(options, plugin)), outputOf(options)));
+    if (found?.kind === "found") found.cluster.api.close();
   }
 
   /** Runs commands that need no API server. */
@@ -75,6 +79,12 @@ export function createCommandBuilder(program: Command, { plugin, outputOf, end }
       .option("--key <file>", "private key of the client certificate, PEM")
       .option("--ca <file>", "certificate authority of the gateway, PEM");
   return { command, onCluster, onSwarm, onGateway, inCluster, withLazyCluster, run, plugin };
+}
+
+/** Completes the commands that use an API server, once all are declared. */
+export function finishClusterCommands(command: Command): void {
+  if (command.options.some(({ long }) => long === "--kubeconfig")) addKubectlFlags(command);
+  for (const each of command.commands) finishClusterCommands(each);
 }
 
 const describeDefaultKubeconfig = (plugin: boolean) =>

@@ -13,7 +13,7 @@ export async function listCompletionNames(
   options: Readonly<Record<string, string>>,
   plugin: boolean,
 ): Promise<readonly string[]> {
-  const found = openAccess(options, plugin);
+  const found = openAccess({ ...options, ...(options["asGroup"] && { asGroup: [options["asGroup"]] }) }, plugin);
   if (found.kind === "none") return [];
   const { cluster } = found;
   const { promise: late, resolve } = Promise.withResolvers<undefined>();

@@ -129,7 +129,7 @@ export function addHoldCommands(program: Command, { command, onGateway, withLazy
 export const onValidators = (target: Command) =>
   target
     .addOption(
-      new Option("--validator <urls...>", "RPC addresses of a cluster's validators")
+      new Option("--validator <urls...>", "RPC addresses of validators; default: the swarm's")
         .argParser(collectUrls)
         .conflicts("swarm"),
     )

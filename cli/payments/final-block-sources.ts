@@ -16,7 +16,8 @@ import { openDestination } from "../../validator/checkpoint/object-store-factory
 import { openManifest, readChunk } from "../../validator/checkpoint/verify.ts";
 import type { Failed } from "../cluster/api-error-messages.ts";
 import { listObjects, noSignal } from "../cluster/api-reads.ts";
-import { findSwarm, localAddressOf } from "../cluster/find-swarm-endpoints.ts";
+import { findSwarm } from "../cluster/find-swarm-endpoints.ts";
+import { localAddressOf } from "../cluster/pod-dialer.ts";
 import { instanceLabel, podsOf } from "../cluster/pods.ts";
 import type { ClusterAccess } from "../cluster/select-api-server.ts";
 import { metricsPort } from "../swarms/live-metrics.ts";

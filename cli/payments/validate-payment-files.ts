@@ -35,18 +35,14 @@ export async function checkFiles(
   const gateway = found?.kind === "found" ? found.gateway : undefined;
   const results: FileCheckResult[] = [];
   let code: ExitCode = exitCodes.ok;
-  try {
-    for (const file of files) {
-      const result = await checkFile(gateway, file, options, output);
-      if (typeof result === "number") code ||= result;
-      else {
-        results.push(result);
-        if (result.faults.length > 0) code ||= exitCodes.failed;
-        if (!output.json) for (const line of formatCheckResult(result)) output.line(line);
-      }
+  for (const file of files) {
+    const result = await checkFile(gateway, file, options, output);
+    if (typeof result === "number") code ||= result;
+    else {
+      results.push(result);
+      if (result.faults.length > 0) code ||= exitCodes.failed;
+      if (!output.json) for (const line of formatCheckResult(result)) output.line(line);
     }
-  } finally {
-    if (found?.kind === "found") found.close?.();
   }
   if (results.some(({ by }) => by === "offline")) output.error("Participants, limits and balances were not checked.");
   if (output.json) writeJson(output, { files: results } satisfies CheckResult);

@@ -56,12 +56,7 @@ async function startBanks(additions: object = {}) {
     spec.exposure.announce = cardInputOf(text).members.map(({ id }) => ({ seat: id, host: `${id}.example` }));
     write(`${bank}.yaml`, JSON.stringify({ ...rest, spec: { ...spec, ...additions } }));
     write(`${bank}.hex`, hash("sha256", bank));
-    const config = JSON.parse(servers.get(bank)!.config.exportConfig());
-    config.clusters[0].name = config.users[0].name = bank;
-    write(
-      `${bank}.kube`,
-      JSON.stringify({ ...config, contexts: [{ name: bank, context: { cluster: bank, user: bank } }] }),
-    );
+    write(`${bank}.kube`, servers.get(bank)!.kubeconfig(bank));
   }
   write("terms.yaml", sample.terms);
   vi.stubEnv("KUBECONFIG", banks.map((bank) => join(folder, `${bank}.kube`)).join(":"));

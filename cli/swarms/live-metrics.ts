@@ -5,7 +5,7 @@ import { pods } from "../../operator/kube/kinds.ts";
 import { pathOf, type StoredObject } from "../../operator/kube/object-types-and-accessors.ts";
 import { readBoundedLines } from "../../operator/kube/response-reader.ts";
 import { noSignal } from "../cluster/api-reads.ts";
-import { localAddressOf } from "../cluster/find-swarm-endpoints.ts";
+import { localAddressOf } from "../cluster/pod-dialer.ts";
 import { podsOf } from "../cluster/pods.ts";
 import type { ClusterAccess } from "../cluster/select-api-server.ts";
 

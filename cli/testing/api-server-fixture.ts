@@ -25,7 +25,7 @@ export async function createCluster(): Promise<Cluster> {
   const server = await FaultyServer.start();
   const home = createHome();
   mkdirSync(join(home.path, ".kube"));
-  writeFileSync(join(home.path, ".kube", "config"), server.config.exportConfig());
+  writeFileSync(join(home.path, ".kube", "config"), server.kubeconfig());
   const at = (resource: string, name: string, namespace = "default"): ObjectPath => ({ resource, namespace, name });
   return {
     server,

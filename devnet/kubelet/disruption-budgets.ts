@@ -1,4 +1,6 @@
 /** PodDisruptionBudgets: how many selected pods may be evicted, and whether a given one may. Pure. */
+
+import { matchesSelector } from "../../cli/cluster/label-selector.ts";
 import {
   isRecord,
   type JsonRecord,
@@ -6,7 +8,6 @@ import {
   type StoredObject,
   textAt,
 } from "../../operator/kube/object-types-and-accessors.ts";
-import { matchesSelector } from "./labels.ts";
 import { isReady, isTerminal } from "./pod/status.ts";
 
 /** Returns the `status` of a budget, given all pods of its namespace. */

@@ -222,7 +222,7 @@ describe("a kubelet that starts again", () => {
 
 describe("a kubelet that is killed", () => {
   test("leaves no process running, and the next one restarts all pods", async () => {
-    const server = env.fixture.server.config.getCurrentCluster()?.server ?? "";
+    const { server } = env.fixture.server.config;
     const first = spawn(process.execPath, [kubeletProcess, env.directory, server, String(env.ports.base)], {
       stdio: ["ignore", "inherit", "inherit"],
     });

@@ -1,5 +1,5 @@
-/** Label selectors, and the labels that the kubelet reads. */
-import { arrayAt, isRecord, type StoredObject, textAt } from "../../operator/kube/object-types-and-accessors.ts";
+/** The labels that the kubelet reads. */
+import type { StoredObject } from "../../operator/kube/object-types-and-accessors.ts";
 
 export const label = {
   instance: "app.kubernetes.io/instance",
@@ -27,28 +27,4 @@ export function swarmOf({ metadata }: StoredObject): string {
 /** True when the labels include all wanted ones. */
 export function hasLabels(labels: Labels, wanted: Labels): boolean {
   return Object.entries(wanted).every(([key, value]) => labels[key] === value);
-}
-
-/** Evaluates `matchLabels` and `matchExpressions`. An empty selector matches everything, a missing one nothing. */
-export function matchesSelector(selector: unknown, labels: Labels): boolean {
-  if (!isRecord(selector)) return false;
-  const { matchLabels } = selector;
-  if (isRecord(matchLabels) && !Object.entries(matchLabels).every(([key, value]) => labels[key] === value))
-    return false;
-  return arrayAt(selector, "matchExpressions").every((rule) => {
-    const value = labels[textAt(rule, "key")];
-    const values = arrayAt(rule, "values");
-    switch (textAt(rule, "operator")) {
-      case "In":
-        return value !== undefined && values.includes(value);
-      case "NotIn":
-        return value === undefined || !values.includes(value);
-      case "Exists":
-        return value !== undefined;
-      case "DoesNotExist":
-        return value === undefined;
-      default:
-        return false;
-    }
-  });
 }

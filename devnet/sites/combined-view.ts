@@ -1,6 +1,7 @@
 /** Shows the seats of several sites as one swarm, for the console and the terminal. */
+
+import { createSeatTracker, type SeatView } from "../../cli/live/seat-tracker.ts";
 import type { SwarmObserver } from "../live-swarm-state.ts";
-import { createSeatTracker, type SeatView } from "../seat-tracker.ts";
 
 /** The status, the gateway and the trust anchor are the first site's. */
 export function combineObservers(chainName: string, all: readonly SwarmObserver[]): SwarmObserver {
@@ -24,6 +25,7 @@ export function combineObservers(chainName: string, all: readonly SwarmObserver[
     ...first,
     view: {
       layout: first.view.layout,
+      trust: first.view.trust,
       state,
       get swarm() {
         const { swarm } = first.view;

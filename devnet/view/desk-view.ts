@@ -1,9 +1,9 @@
 /** Acts for the banks' compliance desks at the devnet's gateway, which asks for no certificate. */
 import { describeParticipants, readDesk, requestDecision } from "../../cli/client/desk-client.ts";
-import type { ConsoleDesk, ConsoleSource } from "../console/data-source.ts";
+import type { ConsoleDesk, ConsoleDesks } from "../../cli/console/data-source.ts";
 import type { SwarmView } from "../live-swarm-state.ts";
 
-export function createDeskView(view: SwarmView): Pick<ConsoleSource, "desks" | "decide"> {
+export function createDeskView(view: SwarmView): ConsoleDesks {
   const deskOf = (bic: string) => ({ gateway: view.endpoints.gateway, bic });
   async function describe(bic: string): Promise<ConsoleDesk> {
     const { holds, participants } = await readDesk(deskOf(bic), 1);
@@ -14,7 +14,7 @@ export function createDeskView(view: SwarmView): Pick<ConsoleSource, "desks" | "
     return { bic, note: describeParticipants(participants), holds: rows };
   }
   return {
-    desks: () =>
+    list: () =>
       Promise.all(
         view.swarm.spec.gateway.institutions
           .filter(({ screening }) => screening)

@@ -10,7 +10,7 @@ import {
   submitFile,
   withTodaysDate,
 } from "../../cli/client/gateway-client.ts";
-import type { LiveStats } from "../live-stats.ts";
+import type { LiveStats } from "../../cli/live/live-stats.ts";
 import type { SwarmView } from "../live-swarm-state.ts";
 
 /** Outcome of one file. */

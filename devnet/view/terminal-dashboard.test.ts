@@ -1,12 +1,12 @@
 import { create } from "@bufbuild/protobuf";
 import { expect, test, vi } from "vitest";
+import type { LiveStats, SwarmStats } from "../../cli/live/live-stats.ts";
+import { type SeatStatus, toSeatStatus } from "../../cli/live/seat-status.ts";
+import { createSeatTracker } from "../../cli/live/seat-tracker.ts";
+import type { Seat } from "../../cli/live/seat-type.ts";
 import { status as statusSchema } from "../../operator/api/status.ts";
 import { GetStatusResponseSchema } from "../../protocol/proto/validator/v1/validator_pb.js";
-import type { LiveStats, SwarmStats } from "../live-stats.ts";
 import type { SwarmObserver } from "../live-swarm-state.ts";
-import { type SeatStatus, toSeatStatus } from "../seat-status.ts";
-import { createSeatTracker } from "../seat-tracker.ts";
-import type { Seat } from "../seat-type.ts";
 import { formatSummaryLine, printLine, renderDashboard, rolloutLine, showDashboard } from "./terminal-dashboard.ts";
 
 const seat = (region: string): Seat => ({

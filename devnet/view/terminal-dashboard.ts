@@ -11,8 +11,8 @@ import {
   useColour,
   yellow,
 } from "../../cli/client/terminal-formatting.ts";
+import type { LiveStats, SwarmStats } from "../../cli/live/live-stats.ts";
 import type { ValidatorSwarmStatus } from "../../operator/api/status.ts";
-import type { LiveStats, SwarmStats } from "../live-stats.ts";
 import type { SwarmObserver, SwarmView } from "../live-swarm-state.ts";
 
 const redrawMs = 500;

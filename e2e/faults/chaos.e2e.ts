@@ -23,7 +23,7 @@ beforeEach(({ task }) => {
     cwd: root,
     stdio: ["ignore", "pipe", "inherit"],
     // Nothing runs in this directory, so the runner starts a swarm of its own.
-    env: { ...process.env, SWARM_DIR: join(root, ".cache/e2e-chaos") },
+    env: { ...process.env, KUBECONFIG: "", SWARM_DIR: join(root, ".cache/e2e-chaos") },
   });
   const exited = once(runner, "exit");
   defer(() => exited);

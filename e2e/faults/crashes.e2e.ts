@@ -1,7 +1,7 @@
 /** Validators are killed with SIGKILL under load: one, two of four, all four. Seats are added and removed. */
 import { expect, onTestFinished } from "vitest";
-import { watchGaps } from "../../devnet/load/commit-gaps.ts";
-import { findUnsettled } from "../../devnet/load/load-generator.ts";
+import { watchGaps } from "../../cli/live/load/commit-gaps.ts";
+import { findUnsettled } from "../../cli/live/load/load-generator.ts";
 import { scaledNow } from "../../lib/testing/cpu-speed-clock.ts";
 import { underLoad, waitForBlocks } from "../../testkit/faults/load.ts";
 import { scenario, useSwarm } from "../../testkit/scenario.ts";

@@ -2,7 +2,7 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { expect, onTestFinished } from "vitest";
-import { findDoubleVotes } from "../../chaos/runner/vote-log.ts";
+import { findDoubleVotes } from "../../cli/chaos/double-votes.ts";
 import { createRandom } from "../../lib/random.ts";
 import { scaleInterval, withScaledTimeout } from "../../lib/testing/cpu-speed-clock.ts";
 import type { ValidatorSwarmStatus } from "../../operator/api/status.ts";

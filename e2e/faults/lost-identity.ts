@@ -1,6 +1,5 @@
 /** Follows an identity that is about to be lost, by the votes that the others log. The swarm needs `logVotes`. */
 import { expect } from "vitest";
-import { lastVotes } from "../../chaos/runner/vote-log.ts";
 import { startStopwatch } from "../../lib/testing/cpu-speed-clock.ts";
 import { persistentVolumeClaims } from "../../operator/kube/kinds.ts";
 import { waitForBlocks } from "../../testkit/faults/load.ts";
@@ -9,6 +8,7 @@ import type { Validator } from "../../testkit/swarm/pods.ts";
 import type { Swarm } from "../../testkit/swarm.ts";
 import { eventually } from "../../testkit/wait.ts";
 import { maxRecoveryMs } from "./bounds.ts";
+import { lastVotes } from "./last-votes.ts";
 
 export async function followIdentity(swarm: Swarm, validator: Validator) {
   const identity = validator.name;

@@ -1,7 +1,7 @@
 /** Checks on real validator processes which path consensus messages take, from the ValidatorSwarm to the metric. */
 
 import { expect, test } from "vitest";
-import { findUnsettled, startLoad } from "../../devnet/load/load-generator.ts";
+import { findUnsettled, startLoad } from "../../cli/live/load/load-generator.ts";
 import { sumOf } from "../../testkit/scrape-validator-metrics.ts";
 import type { Validator } from "../../testkit/swarm/pods.ts";
 import { type Swarm, startSwarm } from "../../testkit/swarm.ts";

@@ -1,31 +1,24 @@
 /** Runs experiments of `chaos/` in a cluster with Chaos Mesh, as docs/operations/chaos.md says. */
 import assert from "node:assert/strict";
-import { join } from "node:path";
 import { startStopwatch } from "../../lib/testing/cpu-speed-clock.ts";
 import { runProcess } from "../../lib/testing/run-process.ts";
 import { assertSymptoms, copyExperiments, findExceededBounds } from "../../testkit/faults/chaos-experiments.ts";
 import { sized } from "../../testkit/size.ts";
 import { installChaosMeshChart, installCompiledChaosMesh } from "./cluster/chaos-mesh.ts";
-import { namespace, swarm } from "./production-manifest-fixture.ts";
+import { terminalOf } from "./on-call-shell-fixture.ts";
+import { namespace } from "./production-manifest-fixture.ts";
 import type { ScenarioContext } from "./scenario-context.ts";
 
-const root = join(import.meta.dirname, "../..");
 const experiments = sized({
   usual: ["container-kill", "region-partition"],
   long: ["pod-kill", "container-kill", "pod-failure", "region-partition"],
 });
 
 export async function testChaosExperiments({ suite, cluster, isLocal }: ScenarioContext): Promise<string> {
-  const run = (...files: readonly string[]) =>
-    runProcess(
-      process.execPath,
-      [
-        ...["chaos/main.ts", "--kubeconfig", cluster.plane.kubeconfig, "-n", namespace, "--swarm", swarm],
-        ...["--output", "json", ...files],
-      ],
-      { cwd: root },
-    );
-  const early = await run("chaos/pod-kill.yaml");
+  const { directory, env } = terminalOf(suite);
+  const run = (...names: readonly string[]) =>
+    runProcess("kubectl", ["swarm", "chaos", "-n", namespace, "--output", "json", ...names], { cwd: directory, env });
+  const early = await run("pod-kill");
   const why = "PodChaos pod-kill: the cluster has no PodChaos: is Chaos Mesh installed?";
   assert(early.code === 2 && early.stderr.includes(why), `without Chaos Mesh: ${early.code} ${early.stderr}`);
 

@@ -18,6 +18,7 @@ import { pollUntil, type Suite } from "./api/api-clients-fixture.ts";
 import { createArgoHealthCheck } from "./argo-cd-health-checks.ts";
 import { operatorNamespace } from "./install.ts";
 import { terminalOf } from "./on-call-shell-fixture.ts";
+import { testFirstProof } from "./plugin/first-proof.ts";
 import { repository } from "./production-manifest-fixture.ts";
 
 const namespace = "trial";
@@ -50,9 +51,10 @@ export async function testFirstPayment(suite: Suite): Promise<string> {
   const started = performance.now();
   const output = await runDocCommands("tutorial/first-cluster.md#a-first-payment", { directory, env });
   const seconds = ((performance.now() - started) / 1_000).toFixed(0);
+  const proof = await testFirstProof({ directory, env }, namespace);
   const healthStatuses = await testArgoHealth(suite, { directory, env });
   await runDocCommands("tutorial/first-cluster.md#clean-up", { directory, env });
-  return [`${/^pacs\.002.*/m.exec(output)} after ${seconds} s`, ...healthStatuses].join("\n        ");
+  return [`${/^pacs\.002.*/m.exec(output)} after ${seconds} s`, proof, ...healthStatuses].join("\n        ");
 }
 
 /** Argo CD's health status for the swarm while it is healthy, without a quorum, and hibernating. */

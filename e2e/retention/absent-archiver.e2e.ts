@@ -2,7 +2,7 @@
 import { readdirSync } from "node:fs";
 import { expect, onTestFinished } from "vitest";
 import { findTrailFolders } from "../../cli/audit/trail-folders.ts";
-import { startLoad } from "../../devnet/load/load-generator.ts";
+import { startLoad } from "../../cli/live/load/load-generator.ts";
 import { scenario } from "../../testkit/scenario.ts";
 import { commandLine } from "../../testkit/swarm/command-line.ts";
 import { frankfurt, stockholm } from "../../testkit/swarm/manifests.ts";

@@ -1,5 +1,4 @@
 /** The operator's command line; every option can also be an environment variable. */
-import { readFileSync } from "node:fs";
 import { hostname } from "node:os";
 import { Command, InvalidArgumentError, Option } from "commander";
 import type { Address } from "../../lib/net/listen-host.ts";
@@ -7,7 +6,8 @@ import { parseFlags } from "../../lib/service/arguments.ts";
 import { UsageError } from "../../lib/service/exit.ts";
 import { logLevels } from "../../lib/service/log.ts";
 import type { TlsFiles } from "../../lib/service/tls-files.ts";
-import { KubeConfig } from "../kube/kube-config.ts";
+import { type ApiServerConfig, configOf, selectFromFiles, selectServiceAccount } from "../kube/kube-config.ts";
+import { KubeconfigError } from "../kube/kubeconfig/files.ts";
 import { parseScope, type Scope } from "../kube/namespace-scope.ts";
 import { operatorName } from "../objects/names.ts";
 
@@ -20,14 +20,11 @@ export interface OperatorSettings {
   /** Addresses that serve probes and metrics; equal ones are listed once. */
   readonly addresses: readonly Address[];
   readonly logLevel: string;
-  readonly config: KubeConfig;
+  readonly config: ApiServerConfig;
   readonly credentials: TlsFiles | undefined;
   /** Name of this pod, shown in the Lease. */
   readonly podName: string;
 }
-
-/** File in which a pod finds its own namespace. */
-const ownNamespaceFile = "/var/run/secrets/kubernetes.io/serviceaccount/namespace";
 
 interface Flags {
   readonly namespace: readonly string[];
@@ -97,10 +94,9 @@ export function parseOptions(args: readonly string[], env: NodeJS.ProcessEnv): O
   const flags = parseFlags<Flags>(operatorCommand(), args);
   const scope = parseScope(flags.namespace.join(","));
   if (scope.kind === "invalid") throw new UsageError(`--namespace: ${scope.message}`);
-  const config = configOf(flags.kubeconfig, env);
+  const { config, namespace } = findApiServer(flags.kubeconfig, env);
   const { healthAddress, metricsAddress = healthAddress } = flags;
   const same = healthAddress.host === metricsAddress.host && healthAddress.port === metricsAddress.port;
-  const namespace = env["POD_NAMESPACE"] || ownNamespace(config);
   return {
     scope,
     namespace,
@@ -114,33 +110,21 @@ export function parseOptions(args: readonly string[], env: NodeJS.ProcessEnv): O
   };
 }
 
-function configOf(file: string | undefined, env: NodeJS.ProcessEnv): KubeConfig {
-  const config = new KubeConfig();
-  if (file !== undefined && file !== "") {
-    try {
-      config.loadFromFile(file);
-    } catch (error) {
-      // The parser's message quotes the file, which holds credentials.
-      const { code = "it is no valid kubeconfig" } = error as NodeJS.ErrnoException;
-      throw new UsageError(`--kubeconfig ${file} cannot be read: ${code}.`);
-    }
-    if (!config.getCurrentCluster()) throw new UsageError(`--kubeconfig ${file} names no current cluster.`);
-    return config;
-  }
-  // A person's own kubeconfig is never used implicitly by a program that changes clusters.
-  if ((env["KUBERNETES_SERVICE_HOST"] ?? "") === "")
-    throw new UsageError("This is no pod of a cluster: name the cluster with --kubeconfig FILE.");
-  config.loadFromCluster();
-  return config;
-}
-
-function ownNamespace(config: KubeConfig): string {
-  const named = config.getContextObject(config.getCurrentContext())?.namespace;
-  if (named !== undefined && named !== "") return named;
+/** A person's own kubeconfig is never used implicitly by a program that changes clusters. */
+function findApiServer(file: string | undefined, env: NodeJS.ProcessEnv) {
   try {
-    return readFileSync(ownNamespaceFile, "utf8").trim() || "default";
-  } catch {
-    return "default";
+    const account = selectServiceAccount(env);
+    const selection = file ? selectFromFiles([file]) : account;
+    if (!selection)
+      throw new UsageError(
+        file
+          ? `--kubeconfig ${file} names no current cluster.`
+          : "This is no pod with a service account's token: name the cluster with --kubeconfig FILE.",
+      );
+    const namespace = env["POD_NAMESPACE"] || selection.namespace || account?.namespace || "default";
+    return { config: configOf(selection, env), namespace };
+  } catch (error) {
+    throw error instanceof KubeconfigError ? new UsageError(error.message) : error;
   }
 }
 

@@ -1,11 +1,11 @@
 /** Runs the contract over the embedded API server. The kubernetes suite runs it over a real one. */
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createApiServer } from "../../devnet/api-server/api-server.ts";
 import { createApiClient } from "../kube/api-client.ts";
 import { systemClock } from "../kube/clock.ts";
-import { KubeConfig } from "../kube/kube-config.ts";
+import { configOfFile } from "../kube/kube-config.ts";
 import { describeContract } from "./api-server-contract-suite.ts";
 import type { ContractServer } from "./api-server-fixture.ts";
 
@@ -32,8 +32,9 @@ async function embedded(overHttps: boolean): Promise<ContractServer> {
   async function overSockets() {
     const listening = await server.listen({ port: 0 });
     if (listening.kind === "failed") throw new Error(listening.message);
-    const config = new KubeConfig();
-    config.loadFromString(listening.kubeconfig);
+    const file = join(directory, "kubeconfig");
+    writeFileSync(file, listening.kubeconfig);
+    const config = configOfFile(file);
     return createApiClient({ config, clock: systemClock, userAgent: "contract" });
   }
 }

@@ -3,7 +3,7 @@ import { findFreePort } from "../../lib/testing/free-port.ts";
 import { startWorkerServer } from "../../lib/testing/worker-server.ts";
 import { type ApiRequest, createApiClient, encodeBody } from "./api-client.ts";
 import { sleep, systemClock } from "./clock.ts";
-import { KubeConfig } from "./kube-config.ts";
+import { plainConfig } from "./kube-config.ts";
 import { listPages } from "./list-pages.ts";
 import { configMaps, createFixture, type Fixture, putConfigMap } from "./testing/fixture.ts";
 import { createManualTime } from "./testing/manual-clock.ts";
@@ -22,17 +22,15 @@ const get = (signal: AbortSignal): ApiRequest => ({
 });
 
 /** Creates a client of the given address, whose time passes only when the test advances it. */
-function clientOf(server: string, config = new KubeConfig()) {
-  config.loadFromClusterAndUser({ name: "test", server, skipTLSVerify: true }, { name: "tester" });
+function clientOf(server: string, config = plainConfig(server), waitsForLogin = false) {
   const time = createManualTime();
   const clock = time.clock();
-  return { time, clock, api: createApiClient({ config, clock, userAgent: "test" }) };
+  return { time, clock, api: createApiClient({ config, clock, userAgent: "test", waitsForLogin }) };
 }
 
 test("a response that arrived while the event loop was stalled is not a timeout", async () => {
   const server = await startWorkerServer("http", "application/json", "{}");
-  const config = new KubeConfig();
-  config.loadFromClusterAndUser({ name: "test", server: server.url, skipTLSVerify: true }, { name: "tester" });
+  const config = plainConfig(server.url);
   const api = createApiClient({ config, clock: systemClock, userAgent: "test" });
   server.blockAtRequest(600);
   expect(await api.request({ ...get(fixture.stop.signal), deadlineMs: 300 })).toMatchObject({ kind: "ok" });
@@ -47,13 +45,31 @@ test("reports a host that refuses connections on every address", async () => {
   expect(answer.kind === "failed" && answer.failure.message).toContain("ECONNREFUSED");
 });
 
+/** A client whose credentials arrive when `login` resolves. */
+function clientAfter(login: Promise<object>, waitsForLogin: boolean) {
+  const { config } = fixture.server;
+  return clientOf("", { ...config, credentials: { ...config.credentials, get: () => login } }, waitsForLogin);
+}
+
+test("a person's login may take longer than the deadline", async () => {
+  const login = Promise.withResolvers<object>();
+  const { api, time } = clientAfter(login.promise, true);
+  const answer = api.request(get(fixture.stop.signal));
+  time.advance(60_000);
+  login.resolve({});
+  expect(await answer).toMatchObject({ kind: "ok" });
+  api.close();
+});
+
+test("credentials that no request can carry are a failure, which does not quote them", async () => {
+  const { api } = clientAfter(Promise.resolve({ authorization: "Bearer top\nsecret" }), false);
+  const answer = await api.request(get(fixture.stop.signal));
+  expect(answer).toMatchObject({ kind: "failed", failure: { kind: "unreachable", reason: "NoCredentials" } });
+  expect(JSON.stringify(answer)).not.toContain("secret");
+});
+
 test("loading credentials is bounded by the deadline", async () => {
-  class Hanging extends KubeConfig {
-    override applyToHTTPSOptions(): Promise<void> {
-      return new Promise(() => {});
-    }
-  }
-  const { api, time } = clientOf("http://127.0.0.1:1", new Hanging());
+  const { api, time } = clientAfter(new Promise(() => {}), false);
   const answer = api.request(get(fixture.stop.signal));
   time.advance(5_000);
   expect(await answer).toMatchObject({ kind: "failed", failure: { kind: "timeout" } });

@@ -1,14 +1,13 @@
 /**
- * HTTP/1.1 client for a Kubernetes API server. Addresses, certificates, tokens, exec plugins and the in-cluster account
- * come from the client library's `KubeConfig`; nothing else of that library is used. Every failure is returned as a
- * value. The client never retries, and follows no redirect, because a redirect would carry the credentials to another
- * host.
+ * HTTP/1.1 client for a Kubernetes API server. Every failure is returned as a value. The client never retries, and
+ * follows no redirect, because a redirect would carry the credentials to another host.
  */
-import { Agent as HttpAgent, request as httpRequest, type IncomingMessage } from "node:http";
-import { Agent as HttpsAgent, request as httpsRequest, type RequestOptions } from "node:https";
-import type { KubeConfig } from "@kubernetes/client-node";
+import { type ClientRequest, request as httpRequest, type IncomingMessage } from "node:http";
+import { request as httpsRequest } from "node:https";
 import { tryParseJson } from "../../lib/json.ts";
 import { type Clock, waitForAbort } from "./clock.ts";
+import { createHttpTransport } from "./http-transport.ts";
+import type { ApiServerConfig } from "./kube-config.ts";
 import { arrayAt, isRecord, type JsonRecord, numberAt, textAt } from "./object-types-and-accessors.ts";
 import { readBounded, readBoundedLines } from "./response-reader.ts";
 
@@ -78,7 +77,9 @@ export interface ApiClient {
 }
 
 export interface ApiClientOptions {
-  readonly config: Pick<KubeConfig, "getCurrentCluster" | "applyToHTTPSOptions">;
+  readonly config: ApiServerConfig;
+  /** Starts each deadline only when the credentials are there, because a person may have to log in first. */
+  readonly waitsForLogin?: boolean;
   readonly clock: Clock;
   readonly userAgent: string;
   /** Size limit of an answer in bytes, 64 MiB by default. */
@@ -95,46 +96,44 @@ const keepAliveMs = 15_000;
 /** Upper bound of the wait that a server can ask for. */
 const maxRetryAfterMs = 300_000;
 
-/** Creates the client. Throws when the configuration has no current cluster, which is a mistake at start-up. */
 export function createApiClient(options: ApiClientOptions): ApiClient {
   const { config, clock, userAgent, maxAnswerBytes = 64 << 20, maxLineBytes = 8 << 20 } = options;
-  const cluster = config.getCurrentCluster();
-  if (!cluster) throw new Error("the kubeconfig has no current cluster");
-  const { server, proxyUrl } = cluster;
-  // Replaces the library's agents, which lack keep-alive and never reload the client certificate.
-  const http = new HttpAgent({ keepAlive: true });
-  const https = new HttpsAgent({ keepAlive: true });
+  const transport = createHttpTransport(config, userAgent);
 
   /** Sends the request and returns the response as soon as its headers have arrived. */
-  async function open(request: ApiRequest, stop: AbortSignal): Promise<IncomingMessage | ApiFailure> {
-    const url = new URL(server.replace(/\/$/, "") + request.path);
+  async function open(request: ApiRequest, limits: RequestDeadline): Promise<IncomingMessage | ApiFailure> {
+    const stop = limits.stop.signal;
+    const url = new URL(config.server + request.path);
     for (const [name, value] of Object.entries(request.query ?? {}))
       if (value !== undefined) url.searchParams.set(name, String(value));
-    const auth: RequestOptions = {};
-    try {
-      // A hanging exec plugin must not block the caller: the leader election has a deadline.
-      await Promise.race([config.applyToHTTPSOptions(auth), waitForAbort(stop)]);
-    } catch (error) {
-      return createFailure("unreachable", `no credentials: ${messageOf(error)}`);
-    }
-    if (stop.aborted) return createFailure("aborted", "stopped");
+    if (!options.waitsForLogin) limits.start();
+    // A hanging exec plugin must not block the caller: the leader election has a deadline.
+    const prepared = await Promise.race([transport.prepare().catch(messageOf), waitForAbort(stop)]);
+    if (typeof prepared === "string") return createCredentialsFailure(prepared);
+    if (!prepared || stop.aborted) return createFailure("aborted", "stopped");
+    if (options.waitsForLogin) limits.start();
 
-    const body = request.body === undefined ? undefined : encodeBody(request.body.value);
-    const secure = url.protocol === "https:";
-    const own = secure ? https : http;
+    // With a text as the body, Node would encode the headers as UTF-8 too.
+    const body = request.body && Buffer.from(encodeBody(request.body.value));
+    const headers = {
+      ...prepared.options.headers,
+      accept: "application/json",
+      ...(request.body && { "content-type": request.body.type, "content-length": body?.length }),
+    };
+    const send = url.protocol === "https:" ? httpsRequest : httpRequest;
+    let call: ClientRequest;
+    try {
+      call = send(url, { ...prepared.options, method: request.method, headers });
+    } catch (error) {
+      // A token with a line break, or a key that does not fit its certificate.
+      return createCredentialsFailure(messageOf(error));
+    }
     const { promise, resolve } = Promise.withResolvers<IncomingMessage | ApiFailure>();
-    const call = (secure ? httpsRequest : httpRequest)(url, {
-      ...auth,
-      agent: proxyUrl === undefined ? own : (auth.agent ?? own),
-      method: request.method,
-      headers: {
-        ...auth.headers,
-        accept: "application/json",
-        "user-agent": userAgent,
-        ...(request.body && { "content-type": request.body.type, "content-length": Buffer.byteLength(body ?? "") }),
-      },
-    });
-    const abort = () => void call.destroy(new Error("stopped"));
+    const abort = () => {
+      call.destroy(new Error("stopped"));
+      // A request that still waits for its proxy reports no error.
+      resolve(createFailure("aborted", "stopped"));
+    };
     stop.addEventListener("abort", abort, { once: true });
     call.once("close", () => stop.removeEventListener("abort", abort));
     let sent = false;
@@ -143,6 +142,7 @@ export function createApiClient(options: ApiClientOptions): ApiClient {
     });
     call.on("error", (error) => resolve(createFailure(sent ? "lost" : "unreachable", messageOf(error))));
     call.on("socket", (socket) => void socket.setKeepAlive(true, keepAliveMs));
+    call.on("response", ({ statusCode }) => prepared.onStatus(statusCode));
     call.on("response", resolve);
     call.end(body);
     return promise;
@@ -152,7 +152,7 @@ export function createApiClient(options: ApiClientOptions): ApiClient {
     async request(request) {
       const limits = createRequestDeadline(clock, request);
       try {
-        const response = await open(request, limits.stop.signal);
+        const response = await open(request, limits);
         if ("kind" in response) return { kind: "failed", failure: limits.why(response) };
         const answer = await readResponse(response, maxAnswerBytes);
         return answer.kind === "ok" ? answer : { kind: "failed", failure: limits.why(answer.failure) };
@@ -163,7 +163,7 @@ export function createApiClient(options: ApiClientOptions): ApiClient {
 
     async stream(request) {
       const limits = createRequestDeadline(clock, request);
-      const response = await open(request, limits.stop.signal);
+      const response = await open(request, limits);
       const refuse = (found: ApiFailure): StreamResponse => {
         const reason = limits.why(found);
         limits.release();
@@ -181,15 +181,15 @@ export function createApiClient(options: ApiClientOptions): ApiClient {
     },
 
     close() {
-      http.destroy();
-      https.destroy();
+      transport.close();
+      config.credentials.close();
     },
   };
 
   async function* streamItems(
     response: IncomingMessage,
     request: { readonly idleMs: number },
-    limits: ReturnType<typeof createRequestDeadline>,
+    limits: RequestDeadline,
   ): AsyncGenerator<StreamItem, void, void> {
     let idle = false;
     const watchdog = () =>
@@ -224,20 +224,25 @@ export function createApiClient(options: ApiClientOptions): ApiClient {
   }
 }
 
+type RequestDeadline = ReturnType<typeof createRequestDeadline>;
+
 /** Combines the caller's signal and the deadline into one signal for the socket; `why` reports which of them fired. */
 function createRequestDeadline(clock: Clock, request: ApiRequest) {
   const stop = new AbortController();
   let timedOut = false;
   const onAbort = () => stop.abort();
-  const cancel = clock.after(request.deadlineMs, () => {
-    timedOut = true;
-    stop.abort();
-  });
+  let cancel = () => {};
   request.signal.addEventListener("abort", onAbort);
   if (request.signal.aborted) stop.abort();
   return {
     stop,
-    cancelDeadline: cancel,
+    start() {
+      cancel = clock.after(request.deadlineMs, () => {
+        timedOut = true;
+        stop.abort();
+      });
+    },
+    cancelDeadline: () => cancel(),
     release() {
       cancel();
       request.signal.removeEventListener("abort", onAbort);
@@ -255,6 +260,14 @@ function createRequestDeadline(clock: Clock, request: ApiRequest) {
 export function createFailure(kind: Exclude<ApiFailure["kind"], "refused">, message: string): ApiFailure {
   return { kind, status: 0, reason: "", message, causes: [], retryAfterMs: 0 };
 }
+
+/** `reason` of a request that was not sent, because the user's credentials could not be had. */
+export const noCredentials = "NoCredentials";
+
+export const createCredentialsFailure = (why: string): ApiFailure => ({
+  ...createFailure("unreachable", `no credentials: ${why}`),
+  reason: noCredentials,
+});
 
 /**
  * Builds the failure that a `Status` object describes, from an answer or from a watch's ERROR event. `httpStatus`
@@ -279,7 +292,8 @@ export function failureFromStatus(status: unknown, httpStatus: number, retryAfte
   };
 }
 
-async function readResponse(response: IncomingMessage, maxBytes: number): Promise<ApiResponse> {
+/** Reads a whole response, which must be a JSON object. */
+export async function readResponse(response: IncomingMessage, maxBytes: number): Promise<ApiResponse> {
   const status = response.statusCode ?? 0;
   const body = await readBounded(response, maxBytes);
   const failed = (found: ApiFailure): ApiResponse => ({ kind: "failed", failure: found });
@@ -301,7 +315,7 @@ function retryAfterOf(response: IncomingMessage): number {
 }
 
 /** Returns an error's message, or its code: a connection refused on every address of a host name has no message. */
-function messageOf(error: unknown): string {
+export function messageOf(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   return error.message || ("code" in error ? String(error.code) : error.name);
 }

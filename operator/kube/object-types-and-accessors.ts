@@ -74,7 +74,7 @@ export function apiVersionOf({ group, version }: Kind): string {
 }
 
 /** Subresource in the URL path below an object. */
-export type Subresource = "status" | "scale" | "log" | "resize";
+export type Subresource = "status" | "scale" | "log" | "resize" | "portforward" | "exec";
 
 /** Returns the URL path of a collection, of an object when `name` is given, or of its subresource. */
 export function pathOf(kind: Kind, namespace?: string, name?: string, subresource?: Subresource): string {

@@ -4,7 +4,7 @@ import { isObject, type JsonObject, objectAt, parseJson, stringAt } from "../../
 import type { ServerRequest } from "../../devnet/api-server/request-types.ts";
 import type { Reply } from "../../devnet/api-server/responses.ts";
 import { listenLocally } from "../../lib/testing/free-port.ts";
-import { KubeConfig } from "../../operator/kube/kube-config.ts";
+import { type ApiServerConfig, plainConfig } from "../../operator/kube/kube-config.ts";
 import { readBounded } from "../../operator/kube/response-reader.ts";
 import { type Backend, type ObjectPath, openBackend } from "./backend.ts";
 import { type Fault, refuse, sendLines, sendReply, type Verb } from "./faults.ts";
@@ -30,8 +30,6 @@ type SubresourceHandler = (
 ) => ((response: ServerResponse) => void) | undefined;
 
 export class FaultyServer {
-  /** Client configuration whose only cluster is this server. */
-  readonly config = new KubeConfig();
   readonly requests: LoggedRequest[] = [];
   readonly #http = createServer((request, response) => this.#intercept(request, response));
   readonly #partitioned = new Set<string>();
@@ -39,6 +37,7 @@ export class FaultyServer {
   readonly #held = new Set<{ readonly agent: string; readonly resume: () => void }>();
   readonly #faults = new Set<{ readonly verb: Verb; readonly fault: Fault; readonly agent: string | undefined }>();
   #backend: Backend;
+  #url = "";
   #admit: Admission = () => undefined;
   #serveBelow: SubresourceHandler = () => undefined;
 
@@ -48,10 +47,24 @@ export class FaultyServer {
 
   static async start(): Promise<FaultyServer> {
     const server = new FaultyServer(await openBackend());
-    const port = await listenLocally(server.#http);
-    const cluster = { name: "test", server: `http://127.0.0.1:${port}`, skipTLSVerify: true };
-    server.config.loadFromClusterAndUser(cluster, { name: "tester" });
+    server.#url = `http://127.0.0.1:${await listenLocally(server.#http)}`;
     return server;
+  }
+
+  get config(): ApiServerConfig {
+    return plainConfig(this.#url);
+  }
+
+  /** A kubeconfig, in JSON, whose only cluster is this server. Cluster, user and context have this name. */
+  kubeconfig(name = "test"): string {
+    return JSON.stringify({
+      apiVersion: "v1",
+      kind: "Config",
+      "current-context": name,
+      clusters: [{ name, cluster: { server: this.#url } }],
+      users: [{ name, user: {} }],
+      contexts: [{ name, context: { cluster: name, user: name } }],
+    });
   }
 
   get objects(): Backend["objects"] {

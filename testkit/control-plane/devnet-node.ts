@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { type ApiClient, createApiClient } from "../../operator/kube/api-client.ts";
 import { systemClock } from "../../operator/kube/clock.ts";
-import { KubeConfig } from "../../operator/kube/kube-config.ts";
+import { configOfFile } from "../../operator/kube/kube-config.ts";
 import { isRecord, textAt } from "../../operator/kube/object-types-and-accessors.ts";
 import { root } from "../../tools/image/bundle.ts";
 import { eventually } from "../wait.ts";
@@ -34,8 +34,7 @@ export async function startRealControlPlane(
   await kubectl("apply", "--server-side", "-f", join(root, "crds"));
   // This fails at once for a definition that has no conditions yet.
   await eventually(() => kubectl("wait", "--for=condition=Established", "crd", "--all"));
-  const config = new KubeConfig();
-  config.loadFromFile(plane.kubeconfig);
+  const config = configOfFile(plane.kubeconfig);
   return { ...plane, api: adaptForKubelet(createApiClient({ config, clock: systemClock, userAgent: "site" })) };
 }
 

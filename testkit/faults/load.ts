@@ -1,8 +1,8 @@
 /** A load on the validators while a fault happens. It needs no gateway, so it leaves the cores to the validators. */
 import assert from "node:assert/strict";
-import { watchGaps } from "../../devnet/load/commit-gaps.ts";
-import { type Load, startLoad } from "../../devnet/load/load-generator.ts";
-import { assertAllSettled } from "../../devnet/load/settlement-check.ts";
+import { watchGaps } from "../../cli/live/load/commit-gaps.ts";
+import { type Load, startLoad } from "../../cli/live/load/load-generator.ts";
+import { assertAllSettled } from "../../cli/live/load/settlement-check.ts";
 import { scaledNow } from "../../lib/testing/cpu-speed-clock.ts";
 import type { Swarm } from "../swarm.ts";
 import { eventually } from "../wait.ts";

@@ -2,13 +2,13 @@
 import assert from "node:assert/strict";
 import { cpSync, existsSync, readdirSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
+import type { ValidatorLink } from "../../cli/live/validator-status-stream.ts";
 import { kubeletLayout } from "../../devnet/kubelet/directory-layout.ts";
 import { referencesOf } from "../../devnet/kubelet/pod/spec.ts";
 import { markerFile } from "../../devnet/kubelet/volume-claims.ts";
 import type { SwarmObserver } from "../../devnet/live-swarm-state.ts";
 import { pidFilePath, readLivePid } from "../../devnet/pid-files.ts";
 import type { DevnetSite } from "../../devnet/sites/site.ts";
-import type { ValidatorLink } from "../../devnet/validator-status-stream.ts";
 import { gatewayName } from "../../operator/objects/names.ts";
 import { portAddress } from "../../operator/objects/pod.ts";
 import { eventually } from "../wait.ts";

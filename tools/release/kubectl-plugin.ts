@@ -11,6 +11,8 @@ import { gzipSync } from "node:zlib";
 import { build, type Plugin } from "esbuild";
 import { inject } from "postject";
 import { stringify } from "yaml";
+import { readShippedExperiments } from "../../cli/chaos/shipped-experiments.ts";
+import { type Asset, buildAssets, pagePackages } from "../../cli/console/assets.ts";
 import { readCommit } from "../../cli/version.ts";
 import { deviceSubcommand } from "../../lib/keys/device-process-client.ts";
 import packageJson from "../../package.json" with { type: "json" };
@@ -52,20 +54,18 @@ const nativeModulesPlugin = (assets: Map<string, string>): Plugin => ({
   },
 });
 
-/** Does at build time what operator/kube/kube-config.ts does when it is loaded. */
-const kubeConfig: Plugin = {
-  name: "KubeConfig",
-  setup({ onLoad, onResolve }) {
-    const config = "@kubernetes/client-node/dist/config.js";
-    onLoad({ filter: /\/operator\/kube\/kube-config\.ts$/ }, () => ({
-      contents: `export { KubeConfig } from "${config}";`,
-      resolveDir: root,
+/** Replaces the modules that read files of the repository by what they return. */
+const repositoryFiles = (pageFiles: readonly (readonly [string, Asset])[]): Plugin => ({
+  name: "repository files",
+  setup({ onLoad }) {
+    onLoad({ filter: /\/cli\/chaos\/shipped-experiments\.ts$/ }, () => ({
+      contents: `export const readShippedExperiments = () => new Map(${JSON.stringify([...readShippedExperiments()])});`,
     }));
-    onResolve({ filter: /^\.\/gen\/index\.js$/ }, ({ importer }) =>
-      importer.endsWith(config) ? { path: join(root, "operator/kube/client-node-reexports.ts") } : undefined,
-    );
+    onLoad({ filter: /\/cli\/console\/assets\.ts$/ }, () => ({
+      contents: `export const buildAssets = () => new Map(${JSON.stringify(pageFiles)});`,
+    }));
   },
-};
+});
 
 /** The program starts itself again to use keys in devices. */
 const start = `if (process.argv[2] === "${deviceSubcommand}") import("./lib/keys/main.ts"); else import("./cli/main.ts");`;
@@ -79,6 +79,7 @@ export interface PluginFiles {
 
 export async function buildKubectlPlugin(): Promise<PluginFiles> {
   const assets = new Map<string, string>();
+  const pageFiles = [...buildAssets()];
   const { outputFiles, metafile } = await build({
     absWorkingDir: root,
     stdin: { contents: start, resolveDir: root },
@@ -92,9 +93,9 @@ export async function buildKubectlPlugin(): Promise<PluginFiles> {
     define: { RELEASE_COMMIT: JSON.stringify(readCommit()) },
     // `swarm sql` is for checkouts: its database would add 16 MB.
     external: ["@electric-sql/pglite"],
-    plugins: [nativeModulesPlugin(assets), koffi, kubeConfig],
+    plugins: [nativeModulesPlugin(assets), koffi, repositoryFiles(pageFiles)],
   });
-  const shipped = { node: packagedNode, packages: packagesOf(metafile) };
+  const shipped = { node: packagedNode, packages: [...packagesOf(metafile), ...pagePackages] };
   const bill = Buffer.from(buildSbom({ type: "application", name: pluginName }, shipped));
   const contents = await buildExecutable(outputFiles[0]?.contents ?? new Uint8Array(), assets);
   const archive = buildTar([

@@ -2,15 +2,14 @@
 import { join } from "node:path";
 import { createApiClient } from "../../../operator/kube/api-client.ts";
 import { systemClock } from "../../../operator/kube/clock.ts";
-import { KubeConfig } from "../../../operator/kube/kube-config.ts";
+import { plainConfig } from "../../../operator/kube/kube-config.ts";
 import { createAddresses } from "../../addresses.ts";
 import { createLinks } from "../../links/links.ts";
 import { openPortAllocator } from "../../port-allocator.ts";
 import { startKubelet } from "../kubelet.ts";
 
 const [directory = "", server = "", base = ""] = process.argv.slice(2);
-const config = new KubeConfig();
-config.loadFromClusterAndUser({ name: "test", server, skipTLSVerify: true }, { name: "kubelet" });
+const config = plainConfig(server);
 const program = join(import.meta.dirname, "fake-validator.ts");
 await startKubelet({
   api: createApiClient({ config, clock: systemClock, userAgent: "kubelet" }),

@@ -60,7 +60,6 @@ export const coveredElsewhere: Readonly<Record<string, string>> = {
   "kubectl apply --server-side": "e2e/kubernetes/api/swarm-lifecycle-scenarios.ts",
   "npm run bench --peer": "a comparison benchmark that needs Go; run manually",
   "npm run chaos": "e2e/faults/chaos.e2e.ts",
-  "npm run chaos --kubeconfig -n --swarm": "e2e/kubernetes/chaos.ts",
   "npm run verify": "it runs this suite",
   "npm run verify --gate": ".ci/run",
   "npm run verify --long": "tools/verify/main.slow.test.ts",
@@ -106,6 +105,8 @@ export const coveredElsewhere: Readonly<Record<string, string>> = {
   "swarm propose --account": "e2e/sites/sites.e2e.ts",
   "swarm restart": "cli/swarms/lifecycle.slow.test.ts",
   "swarm resume": "cli/swarms/rollout.slow.test.ts",
+  "swarm chaos": "e2e/kubernetes/chaos.ts",
+  "swarm console": "e2e/kubernetes/plugin/commands.ts",
   "swarm confirm-date": "e2e/retention/age/long-gap.e2e.ts",
   "swarm wake": "e2e/faults/identities.e2e.ts",
 };

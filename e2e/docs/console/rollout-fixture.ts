@@ -1,14 +1,9 @@
 /** Serves the console with a prepared rollout status on top of a real swarm's snapshot. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import type {
-  ConsoleEvent,
-  ConsoleRollout,
-  ConsoleShadow,
-  ConsoleSnapshot,
-} from "../../../devnet/console/data-source.ts";
-import { startConsole } from "../../../devnet/console/server.ts";
-import { describeRollout } from "../../../devnet/view/rollout-view.ts";
+import type { ConsoleEvent, ConsoleRollout, ConsoleShadow, ConsoleSnapshot } from "../../../cli/console/data-source.ts";
+import { startConsole } from "../../../cli/console/server.ts";
+import { describeRollout } from "../../../cli/console/source/rollout-view.ts";
 import { readStatus, type ValidatorSwarmStatus } from "../../../operator/api/status.ts";
 import { parseValidatorSwarm } from "../../../operator/api/validator-swarm.ts";
 
@@ -55,8 +50,6 @@ export async function startRolloutPage(
     },
     proof: async () => ({ kind: "none", reason: "It is not asked for." }) as const,
     proofBytes: async () => undefined,
-    desks: async () => [],
-    decide: async () => "",
   };
   const server = await startConsole(source, 0);
   return {

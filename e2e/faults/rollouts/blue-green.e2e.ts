@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { expect } from "vitest";
-import { findDoubleVotes } from "../../../chaos/runner/vote-log.ts";
+import { findDoubleVotes } from "../../../cli/chaos/double-votes.ts";
 import { trustGenesis } from "../../../client/trusted-chain.ts";
 import { verifySeals } from "../../../protocol/seals/seal.ts";
 import { decodeSealedRoot } from "../../../protocol/seals/sealed-proof.ts";

@@ -7,7 +7,7 @@ import {
   createApiClient,
 } from "../../../operator/kube/api-client.ts";
 import { systemClock } from "../../../operator/kube/clock.ts";
-import { KubeConfig } from "../../../operator/kube/kube-config.ts";
+import { configOfFile } from "../../../operator/kube/kube-config.ts";
 import type { Kind, KubeObject } from "../../../operator/kube/object-types-and-accessors.ts";
 import { pathOf } from "../../../operator/kube/object-types-and-accessors.ts";
 import type { ApiServerAccess } from "../../../testkit/control-plane/control-plane.ts";
@@ -38,8 +38,7 @@ export interface Suite<P extends ApiServerAccess = ApiServerAccess> {
 }
 
 export function createSuite<P extends ApiServerAccess>(plane: P): Suite<P> {
-  const config = new KubeConfig();
-  config.loadFromFile(plane.kubeconfig);
+  const config = configOfFile(plane.kubeconfig);
   const clients: ApiClient[] = [];
   const client = (userAgent: string) => {
     const created = createApiClient({ config, clock: systemClock, userAgent });

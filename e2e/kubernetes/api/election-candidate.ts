@@ -8,14 +8,13 @@ import { createApiClient } from "../../../operator/kube/api-client.ts";
 import { systemClock } from "../../../operator/kube/clock.ts";
 import { runController } from "../../../operator/kube/controller-runtime.ts";
 import { configMaps } from "../../../operator/kube/kinds.ts";
-import { KubeConfig } from "../../../operator/kube/kube-config.ts";
+import { configOfFile } from "../../../operator/kube/kube-config.ts";
 import { createMetrics } from "../../../operator/kube/metrics.ts";
 import { keyOf } from "../../../operator/kube/object-types-and-accessors.ts";
 import { electionConfig } from "./election-config.ts";
 
 const name = process.argv[2] ?? "";
-const config = new KubeConfig();
-config.loadFromDefault();
+const config = configOfFile(process.env["KUBECONFIG"] ?? "");
 const stop = new AbortController();
 process.once("SIGTERM", () => stop.abort());
 let shouldSuspend = false;

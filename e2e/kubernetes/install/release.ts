@@ -93,6 +93,9 @@ export function defineReleaseScenarios({ plane }: Suite): void {
     const key = `pkcs11:token=a;object=b?module-path=${module}&pin-source=file:${pin}`;
     const device = await run("swarm", "public-key", key);
     assert(device.text.includes(`${module} is no PKCS #11 module`), device.text);
+    // It contains the experiments, whose files are not on this machine.
+    const chaos = await run("swarm", "chaos", "none", "--server", "https://127.0.0.1:1");
+    assert(chaos.text.includes("one of these experiments: bandwidth, "), chaos.text);
     return help.text.split("\n")[0] ?? "";
   });
 }

@@ -8,7 +8,7 @@ import { randomUUID } from "node:crypto";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { beforeAll, describe } from "vitest";
-import { startLoad } from "../../../devnet/load/load-generator.ts";
+import { startLoad } from "../../../cli/live/load/load-generator.ts";
 import { writeFile } from "../../../gateway/testing/pacs008-fixtures.ts";
 import { serveProbes } from "../../../lib/service/probes.ts";
 import { findFreePort } from "../../../lib/testing/free-port.ts";

@@ -2,14 +2,14 @@
  * The devnet's operator, connected over HTTP. It kills itself after some writes on which the next plan depends, and
  * prints the last. Arguments: the swarm's name, the kubeconfig, the first port for pods, and the number of writes.
  */
-import { readFileSync, writeSync } from "node:fs";
-import { parse } from "yaml";
+import { writeSync } from "node:fs";
 import { createAddresses } from "../../../devnet/addresses.ts";
 import { startDevnetOperator } from "../../../devnet/operator.ts";
 import { openPortAllocator } from "../../../devnet/port-allocator.ts";
-import { type ApiClient, type ApiClientOptions, createApiClient } from "../../../operator/kube/api-client.ts";
+import { type ApiClient, createApiClient } from "../../../operator/kube/api-client.ts";
 import { systemClock } from "../../../operator/kube/clock.ts";
 import { validatorSwarms } from "../../../operator/kube/kinds.ts";
+import { configOfFile } from "../../../operator/kube/kube-config.ts";
 import { createMetrics } from "../../../operator/kube/metrics.ts";
 import { isRecord, pathOf, textAt } from "../../../operator/kube/object-types-and-accessors.ts";
 import { operatorName } from "../../../operator/objects/names.ts";
@@ -21,15 +21,7 @@ const namespace = "default";
 const [swarm = "", kubeconfig = "", base, writes] = process.argv.slice(2);
 let writesLeft = Number(writes);
 // The client library's own parser loads 17 MB of models, which would take half of the time of each of a hundred starts.
-const { clusters, users } = parse(readFileSync(kubeconfig, "utf8"));
-const [{ cluster }] = clusters;
-const ca = Buffer.from(cluster["certificate-authority-data"], "base64");
-const config: ApiClientOptions["config"] = {
-  getCurrentCluster: () => ({ name: "", skipTLSVerify: false, server: cluster.server }),
-  applyToHTTPSOptions: async (options) =>
-    void Object.assign(options, { ca, headers: { authorization: `Bearer ${users[0].user.token}` } }),
-};
-const api = createApiClient({ config, clock: systemClock, userAgent: operatorName });
+const api = createApiClient({ config: configOfFile(kubeconfig), clock: systemClock, userAgent: operatorName });
 const path = pathOf(validatorSwarms, namespace, swarm);
 const memoryOf = (object: unknown) => {
   const status = isRecord(object) ? object["status"] : undefined;

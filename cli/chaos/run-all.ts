@@ -1,0 +1,62 @@
+/** Runs experiments one after the other, after checking all of them, and reports each. */
+import { messageOf } from "../../operator/kube/api-client.ts";
+import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
+import type { Output } from "../output/output.ts";
+import { type Experiment, readExperiments } from "./experiment-parser.ts";
+import type { ChaosOptions } from "./options.ts";
+import { formatResultJson, formatResultLines } from "./result.ts";
+import { describeMismatch, regionsOf, retarget } from "./retarget.ts";
+import { runExperiment } from "./run.ts";
+import { readShippedExperiments } from "./shipped-experiments.ts";
+import type { TargetSwarm } from "./target-swarm.ts";
+
+export const printProgress = (output: Output, line: string): void =>
+  output.error(`${new Date().toISOString().slice(11, 19)}  ${line}`);
+
+export async function runAll(
+  written: readonly Experiment[],
+  subject: TargetSwarm,
+  options: ChaosOptions,
+  output: Output,
+  signal: AbortSignal,
+): Promise<ExitCode> {
+  const { swarm, injector } = subject;
+  const target = { swarm, isNamed: options.swarm !== undefined, regions: options.region ?? new Map() };
+  const experiments = written.map((each) => retarget(each, target));
+  const progress = (line: string) => printProgress(output, line);
+  try {
+    const refusals = await findRefusals(experiments, subject);
+    if (refusals.length > 0)
+      return output.fail(exitCodes.usage, [`Nothing was injected in ${injector.name}:`, ...refusals].join("\n  "));
+    let worst: ExitCode = exitCodes.ok;
+    for (const experiment of experiments) {
+      progress(
+        `${experiment.name} ${options.dryRun ? "would disturb" : "disturbs"} swarm ${swarm} in ${injector.name}`,
+      );
+      if (options.dryRun) continue;
+      const result = await runExperiment(experiment, subject, progress, signal);
+      for (const line of output.json ? [formatResultJson(result)] : formatResultLines(result)) output.line(line);
+      if (result.kind === "not-steady") return exitCodes.refused;
+      if (result.kind !== "done" || !result.held) worst = exitCodes.failed;
+      if (signal.aborted) return exitCodes.failed;
+    }
+    return worst;
+  } catch (error) {
+    return output.fail(exitCodes.failed, `The experiment has no result: ${messageOf(error)}`);
+  }
+}
+
+async function findRefusals(experiments: readonly Experiment[], subject: TargetSwarm): Promise<readonly string[]> {
+  const regions = subject.view.swarm.spec.regions.map(({ name }) => name);
+  const found = experiments.map((experiment) => {
+    const mismatch = describeMismatch(experiment, subject.swarm, regions, listWithoutRegions);
+    return mismatch === "" ? subject.injector.validate(experiment) : [mismatch];
+  });
+  return (await Promise.all(found)).flat();
+}
+
+function listWithoutRegions(): readonly string[] {
+  const read = readExperiments([...readShippedExperiments().keys()]);
+  const shipped = read.kind === "read" ? read.experiments : [];
+  return shipped.filter((each) => regionsOf(each).length === 0).map(({ name }) => name);
+}

@@ -7,9 +7,9 @@ import { checkMessage, entryLength, type PaymentRecord, readRecord } from "../..
 import { currencyByNumber } from "../../../protocol/ledger/accounts/currencies.ts";
 import { isPending, receiptCode, receiptOf } from "../../../protocol/ledger/payments/receipt-codes.ts";
 import type { GetDirectoryResponse, SettledBlock } from "../../../protocol/proto/validator/v1/validator_pb.js";
-import type { ConsolePayment, ConsoleStep } from "../data-source.ts";
 import { hex } from "../../live/seat-status.ts";
 import type { ValidatorLink } from "../../live/validator-status-stream.ts";
+import type { ConsolePayment, ConsoleStep } from "../data-source.ts";
 
 /** Messages shown per block, and payments per message or among its resolutions; longer lists are unreadable. */
 const limits = { messages: 4, payments: 12 };

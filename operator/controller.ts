@@ -6,19 +6,7 @@
 import { closeTurn } from "./apply/close-turn.ts";
 import { type Controller, type ControllerOptions, runController } from "./kube/controller-runtime.ts";
 import type { WatchedKind } from "./kube/informers.ts";
-import {
-  configMaps,
-  deployments,
-  networkPolicies,
-  nodes,
-  persistentVolumeClaims,
-  podDisruptionBudgets,
-  pods,
-  services,
-  statefulSets,
-  swarmCheckpoints,
-  validatorSwarms,
-} from "./kube/kinds.ts";
+import { childKinds, nodes, swarmCheckpoints, validatorSwarms } from "./kube/kinds.ts";
 import { keyOf, type ObjectKey, objectKey, type StoredObject, textAt } from "./kube/object-types-and-accessors.ts";
 import { collidingNames, managedSelector, operatorName, swarmOf } from "./objects/names.ts";
 import type { ReconcileOptions } from "./reconcile/context.ts";
@@ -39,16 +27,6 @@ export function startOperator(options: OperatorOptions): Controller {
   };
   const swarmKeysOf = (object: StoredObject) => [swarmKeyOf(object) ?? []].flat();
   const swarmOfCheckpoint = ({ metadata, spec }: StoredObject) => objectKey(metadata.namespace, textAt(spec, "swarm"));
-  const childKinds = [
-    pods,
-    persistentVolumeClaims,
-    services,
-    configMaps,
-    podDisruptionBudgets,
-    deployments,
-    statefulSets,
-    networkPolicies,
-  ];
   const managed = childKinds.map(
     (kind): WatchedKind => ({ kind, labelSelector: managedSelector, keys: swarmKeysOf, part: swarmKeyOf }),
   );

@@ -13,6 +13,7 @@ import { persistentVolumeClaims, pods, services, validatorSwarms } from "./kube/
 import { createMetrics } from "./kube/metrics.ts";
 import { arrayAt, isRecord, type JsonRecord, numberAt, pathOf, textAt } from "./kube/object-types-and-accessors.ts";
 import { createFixture, type Fixture } from "./kube/testing/fixture.ts";
+import { mainContainer } from "./objects/containers.ts";
 import { configAnnotation, seatLabel, swarmLabels } from "./objects/names.ts";
 import { startModelKubelet } from "./testing/model-kubelet.ts";
 import { createModelValidators, type ModelValidators, modelKey } from "./testing/model-validators.ts";
@@ -364,7 +365,7 @@ describe("a swarm that loses objects", () => {
     const maps = { resource: "/v1/configmaps", namespace };
     const imageOf = (seat: string) =>
       list(pods).flatMap(({ metadata, spec }) =>
-        textAt(metadata, "name") === seat ? [textAt(arrayAt(spec, "containers")[0], "image")] : [],
+        textAt(metadata, "name") === seat ? [textAt(mainContainer({ metadata, spec }), "image")] : [],
       );
     const lose = async (pod: string) => {
       const { metadata } = read({ resource: "/v1/pods", namespace, name: pod });

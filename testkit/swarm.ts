@@ -1,4 +1,5 @@
 /** A swarm for tests and benchmarks: a manifest, run by the real operator, with mutual TLS, on free ports. */
+
 import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
@@ -14,7 +15,8 @@ import type { TlsPems } from "../lib/service/tls-files.ts";
 import { type ProcessResult, runProcess } from "../lib/testing/run-process.ts";
 import type { ValidatorSwarmStatus } from "../operator/api/status.ts";
 import { validatorSwarms } from "../operator/kube/kinds.ts";
-import { arrayAt, type JsonRecord, type StoredObject, textAt } from "../operator/kube/object-types-and-accessors.ts";
+import { type JsonRecord, textAt } from "../operator/kube/object-types-and-accessors.ts";
+import { mainContainerName } from "../operator/objects/containers.ts";
 import { type Component, swarmSubject } from "../operator/objects/names.ts";
 import { type Bank, openBank } from "./bank.ts";
 import { afterCurrentTest, createSwarmDirectory } from "./swarm/directory.ts";
@@ -215,14 +217,13 @@ async function openSwarm(
 }
 
 function overridePods(held: ReadonlySet<string>, { configure, nodeOptions }: SwarmOptions): PodOverrides {
-  const programOf = (pod: StoredObject) => textAt(arrayAt(pod["spec"], "containers")[0], "name");
   return {
     isHeld: (pod) => held.has(pod),
-    nodeOptions: (pod) => nodeOptions?.[programOf(pod)] ?? [],
+    nodeOptions: (pod) => nodeOptions?.[mainContainerName(pod)] ?? [],
     configMap(pod, map) {
       const text = textAt(map["data"], "config.json");
       if (!configure || text === "") return map;
-      const config = configure({ name: pod.metadata.name, program: programOf(pod) }, JSON.parse(text));
+      const config = configure({ name: pod.metadata.name, program: mainContainerName(pod) }, JSON.parse(text));
       return { ...map, data: { ...(map["data"] as JsonRecord), "config.json": JSON.stringify(config) } };
     },
   };

@@ -238,10 +238,17 @@ describe("one owner for each capability", () => {
       pattern: /"\/healthz":(?! describe)|=== "\/healthz"|^ *limitProbeConnections\(/m,
     },
     { owner: "lib/service/log.ts", does: "sets up a log", pattern: /^import (?!type)[^;]* from "pino"/m },
+    { owner: "operator/objects/workload.ts", does: "builds pods", pattern: /^ +containers: \[(?!\{ name)/m },
     { owner: "lib/service/run.ts", does: "handles stop signals", pattern: /"SIGTERM"/ },
   ])("in the servers only $owner $does", ({ owner, pattern }) => {
     const found = selectSources(servers).filter(({ text }) => pattern.test(text));
     expect(found.map(({ path }) => path)).toEqual([owner]);
+  });
+
+  test("nothing takes a pod's first container for its own", () => {
+    const first = /\[\w+\] = arrayAt\(.*"container(s|Statuses)"\)|"container(s|Statuses)"\)\[0\]/;
+    const files = selectSources(["operator", "cli", "devnet"], ["operator/contract"]);
+    expect(files.filter(({ text }) => first.test(text)).map(({ path }) => path)).toEqual([]);
   });
 
   const validatorExcept = (...parts: string[]) =>

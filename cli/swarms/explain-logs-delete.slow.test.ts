@@ -101,7 +101,7 @@ describe("logs", () => {
     serveLogs();
     expect(await cluster.run(["logs", "quickstart-eu-west-0", "--tail", "5"])).toEqual({
       code: 0,
-      out: '{"msg":"quickstart-eu-west-0-g1"}\ntailLines=5\n',
+      out: '{"msg":"quickstart-eu-west-0-g1"}\ncontainer=validator&tailLines=5\n',
       err: expect.stringContaining("another pod of the seat, name it: quickstart-eu-west-0-g2."),
     });
   });
@@ -116,12 +116,15 @@ describe("logs", () => {
     cluster.server.objects.remove({ resource: podResource, namespace: "default", name: "quickstart-eu-west-0-g3" });
     serveLogs();
     const seat = await cluster.run(["logs", "quickstart-eu-west-0", "--tail", "5", "--follow"]);
-    expect(seat).toMatchObject({ code: 0, out: '{"msg":"quickstart-eu-west-0-g2"}\nfollow=true&tailLines=5\n' });
+    expect(seat).toMatchObject({
+      code: 0,
+      out: '{"msg":"quickstart-eu-west-0-g2"}\ncontainer=validator&follow=true&tailLines=5\n',
+    });
     const gateway = await cluster.run(["logs", "quickstart-gateway-7f9c-x2x", "--previous", "--output", "json"]);
     const lines = parseDocumentedLines(outputSchemas.logs, gateway.out);
     expect(lines).toEqual([
       { pod: "quickstart-gateway-7f9c-x2x", line: '{"msg":"quickstart-gateway-7f9c-x2x"}' },
-      { pod: "quickstart-gateway-7f9c-x2x", line: "previous=true" },
+      { pod: "quickstart-gateway-7f9c-x2x", line: "container=gateway&previous=true" },
     ]);
   });
 

@@ -1,6 +1,8 @@
 /** `swarm logs SEAT|POD` */
+
 import { pods, validatorSwarms } from "../../operator/kube/kinds.ts";
 import { pathOf, type StoredObject } from "../../operator/kube/object-types-and-accessors.ts";
+import { mainContainerName } from "../../operator/objects/containers.ts";
 import { type Failed, failed, failureOf } from "../cluster/api-error-messages.ts";
 import { getObject, listObjects, noSignal, requestTimeoutMs } from "../cluster/api-reads.ts";
 import { seatLabel } from "../cluster/pods.ts";
@@ -33,7 +35,12 @@ export async function showLogs(
   const answer = await cluster.api.stream({
     method: "GET",
     path: pathOf(pods, cluster.namespace, pod, "log"),
-    query: { follow: options.follow || undefined, previous: options.previous || undefined, tailLines: options.tail },
+    query: {
+      container: mainContainerName(found.object) || undefined,
+      follow: options.follow || undefined,
+      previous: options.previous || undefined,
+      tailLines: options.tail,
+    },
     signal: noSignal,
     deadlineMs: requestTimeoutMs,
     idleMs: options.follow ? followIdleMs : requestTimeoutMs,

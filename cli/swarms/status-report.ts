@@ -4,13 +4,8 @@
 
 import { z } from "zod";
 import { exportStatuses, unreachablePeers } from "../../operator/api/status.ts";
-import {
-  arrayAt,
-  isRecord,
-  numberAt,
-  type StoredObject,
-  textAt,
-} from "../../operator/kube/object-types-and-accessors.ts";
+import { isRecord, numberAt, type StoredObject, textAt } from "../../operator/kube/object-types-and-accessors.ts";
+import { mainContainerStatus } from "../../operator/objects/containers.ts";
 import { isReady, podsOf, readinessOf } from "../cluster/pods.ts";
 import { type RegionReport, type SeatReport, type SwarmReport, statusParts } from "../output/schemas.ts";
 import { archiveStateSchema } from "../payments/json-output-schemas.ts";
@@ -178,7 +173,7 @@ function describeProblem(
 function podReport(pod: StoredObject): SwarmReport["gateways"][number] {
   const status = isRecord(pod["status"]) ? pod["status"] : {};
   const spec = isRecord(pod["spec"]) ? pod["spec"] : {};
-  const [container] = arrayAt(status, "containerStatuses");
+  const container = mainContainerStatus(pod);
   const state = isRecord(container) && isRecord(container["state"]) ? container["state"] : {};
   const stopped = [state["waiting"], state["terminated"]];
   const reason = stopped.map((each) => textAt(each, "reason")).find((text) => text !== "");

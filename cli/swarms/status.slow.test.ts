@@ -76,7 +76,11 @@ test("a swarm as a tree by region", async () => {
     status: {
       phase: "Pending",
       containerStatuses: [
-        { restartCount: 3, state: { waiting: { reason: "CrashLoopBackOff", message: "back-off 10s" } } },
+        {
+          name: "validator",
+          restartCount: 3,
+          state: { waiting: { reason: "CrashLoopBackOff", message: "back-off 10s" } },
+        },
       ],
     },
   });

@@ -61,7 +61,10 @@ export function pod(seatName: string, generation: number, fields: JsonObject = {
     status: {
       phase: "Running",
       conditions: [{ type: "Ready", status: "True" }],
-      containerStatuses: [{ restartCount: 0, state: { running: {} } }],
+      containerStatuses: [
+        { name: "a-proxy", restartCount: 9, state: { running: {} } },
+        { name: seatName === "" ? "gateway" : "validator", restartCount: 0, state: { running: {} } },
+      ],
     },
     ...fields,
   };

@@ -3,6 +3,7 @@
  * each held by one pod at a time, because replicas share an IP address and their ports depend on the ordinal. Pods of a
  * StatefulSet also have their own volumes, which outlive the pod.
  */
+
 import { createHash } from "node:crypto";
 import { z } from "zod";
 import {
@@ -11,6 +12,7 @@ import {
   type StoredObject,
   textAt,
 } from "../../operator/kube/object-types-and-accessors.ts";
+import { mainContainer, mainContainerName } from "../../operator/objects/containers.ts";
 import { isReady, isTerminal } from "./pod/status.ts";
 
 const hashLabel = "pod-template-hash";
@@ -90,8 +92,7 @@ export function planDeployment(
   const allReady = current.every((pod) => isReady(pod["status"]) && !isTerminating(pod));
   // A cluster starts the new pod first, so a missing image ends no pod. Here both would need the same ports, so the
   // image is checked first.
-  const [{ name: container = "", image = "" } = {}] = template.spec.containers;
-  const noImage = imageError(image, container);
+  const noImage = imageError(textAt(mainContainer(template), "image"), mainContainerName(template));
   const next = allReady && missing.length === 0 && noImage === undefined ? outdated[0] : undefined;
   const replaced = broken ?? next;
 

@@ -43,6 +43,7 @@ rules:
       - list
       - watch
       - create
+      - patch
       - delete
   - apiGroups:
       - validatorswarm.io

@@ -37,6 +37,7 @@ rules:
       - list
       - watch
       - create
+      - patch
       - delete
   - apiGroups:
       - validatorswarm.io

@@ -4,7 +4,7 @@ import { statusError } from "../../devnet/api-server/responses.ts";
 import { issueCertificate, makeAuthority } from "../../lib/testing/certificates.ts";
 import { readQuickstart, storedSwarm } from "../api/testing/quickstart.ts";
 import { systemClock } from "../kube/clock.ts";
-import { keyOf, textAt } from "../kube/object-types-and-accessors.ts";
+import { keyOf, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
 import { createFixture, type Fixture } from "../kube/testing/fixture.ts";
 import { createWriter } from "../kube/writer.ts";
 import { createCertificates } from "./swarm-certificates.ts";
@@ -21,12 +21,12 @@ beforeEach(async () => {
 });
 afterEach(() => fixture[Symbol.asyncDispose]());
 
-function ensure() {
+function ensure(of: StoredObject = swarm) {
   const { api, stop } = fixture;
   const secret = { namespace, name: "authority" };
   const certificates = createCertificates({ api, clock: systemClock, signal: stop.signal, secret });
   const writer = createWriter({ api, fieldManager: "operator", signal: stop.signal });
-  return { certificates, result: certificates.ensure(swarm, spec, writer) };
+  return { certificates, result: certificates.ensure(of, spec, writer) };
 }
 
 function createOperatorSecret(ca: string, cert: string, key: string): void {
@@ -55,6 +55,18 @@ function removeCertManager() {
       : undefined,
   );
 }
+
+test("Certificates and their Secrets get the inherited labels, and lose them again", async () => {
+  const teams = () =>
+    fixture.server.objects
+      .list(resource, namespace)
+      .flatMap(({ metadata, spec }) => [metadata, Object(spec).secretTemplate])
+      .map((each) => Object(each).labels?.team);
+  await ensure({ ...swarm, spec: { inheritedMetadata: { labels: { team: "payments" } } } }).result;
+  expect(new Set(teams())).toEqual(new Set(["payments"]));
+  await ensure().result;
+  expect(new Set(teams())).toEqual(new Set([undefined]));
+});
 
 test("requests all certificates, including the operator's, from the spec's issuer", async () => {
   const own = "quickstart-operator-tls";

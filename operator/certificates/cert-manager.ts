@@ -10,8 +10,8 @@ import { type EnsureResult, ensured } from "../apply/ensure-result.ts";
 import type { ApiClient } from "../kube/api-client.ts";
 import { certificates, secrets } from "../kube/kinds.ts";
 import { type KubeObject, pathOf, readObject, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
-import { controllerReference } from "../kube/owner-reference.ts";
 import type { Writer } from "../kube/writer.ts";
+import { ownedMetadata, userMetadata, userMetadataPatch } from "../objects/metadata.ts";
 import { operatorSubject, operatorTlsSecret, swarmLabels, swarmOf } from "../objects/names.ts";
 
 /** A Secret with a certificate, and the certificate's subject and names. */
@@ -47,7 +47,7 @@ export async function ensureCertificates(
     const object = certificateObject(swarm, issuer, each);
     const found = await get(pathOf(certificates, namespace, each.secret));
     const known = found.kind === "ok" ? readObject(certificates, found.body) : undefined;
-    if (known && contains(known, object)) continue;
+    if (known && contains(known, object) && !userMetadataPatch(swarm, known)) continue;
     // Force the apply to revert external edits to the operator's own Certificate.
     const result = await writer.apply(certificates, object, { force: known !== undefined && swarmOf(known) === name });
     if (result.kind === "unavailable") return withoutCredentials({ kind: "failed", retryAfterMs: result.retryAfterMs });
@@ -83,19 +83,14 @@ function certificateObject(
   issuerRef: IssuerRef,
   { secret, subject, names }: DesiredCertificate,
 ): KubeObject {
-  const { name, namespace } = swarm.metadata;
   const [, commonName = "", unit, organization] = /^CN=([^,]+)(?:,OU=([^,]+))?(?:,O=(.+))?$/.exec(subject) ?? [];
   return {
     apiVersion: "cert-manager.io/v1",
     kind: "Certificate",
-    metadata: {
-      name: secret,
-      ...(namespace === undefined ? {} : { namespace }),
-      labels: swarmLabels(name, "validator"),
-      ownerReferences: [controllerReference(swarm)],
-    },
+    metadata: ownedMetadata(swarm, secret, swarmLabels(swarm.metadata.name, "validator")),
     spec: {
       secretName: secret,
+      secretTemplate: userMetadata(swarm),
       issuerRef: { ...issuerRef },
       commonName,
       ...(organization === undefined

@@ -20,11 +20,11 @@ import {
   type StoredObject,
   textAt,
 } from "../kube/object-types-and-accessors.ts";
-import { controllerReference } from "../kube/owner-reference.ts";
 import { buildManifest } from "../kube/typed-manifest-builder.ts";
-import type { Writer } from "../kube/writer.ts";
+import type { WriteResult, Writer } from "../kube/writer.ts";
 import { archiverCertificates } from "../objects/archiver.ts";
 import { usesExtensions } from "../objects/extensions.ts";
+import { ownedMetadata, userMetadataPatch } from "../objects/metadata.ts";
 import {
   checkpointSubject,
   checkpointTlsSecret,
@@ -104,7 +104,7 @@ export function createCertificates(options: CertificateOptions): Certificates {
       const validMs = (spec.tls.selfManaged?.validityDays ?? defaultValidityDays) * dayMs;
       const wanted = desiredCertificates(name, namespace, spec).map((each) => withExtraNames(each, options));
       const { issuerRef } = spec.tls;
-      const request = JSON.stringify([wanted, validMs, issuerRef]);
+      const request = JSON.stringify([wanted, validMs, issuerRef, spec.inheritedMetadata]);
       const before = lastChecks.get(key);
       const now = clock.wall();
       const isOwnGood = issuerRef !== undefined || files !== undefined || (own && !needsRenewal(own.cert, now));
@@ -176,12 +176,18 @@ async function ensureSecret(
   if (secretFound) {
     const certificate = Buffer.from(textAt(secretFound["data"], "tls.crt"), "base64").toString("utf8");
     // A Secret that a person or another controller created is theirs to renew.
-    if (swarmOf(secretFound) !== name || isUpToDate(certificate, request)) return ensured;
+    if (swarmOf(secretFound) !== name) return ensured;
+    const metadata = userMetadataPatch(swarm, secretFound);
+    const patched = metadata ? resultOf(await writer.merge(secrets, secretFound, { metadata })) : ensured;
+    if (isUpToDate(certificate, request)) return patched;
   }
   // RFC 4514 writes the most specific part first, certificates store it last.
   const issued = await issuer.issue({ subject: subject.split(",").reverse().join(","), names, validMs });
   // After a restore the backup tool owns the Secret's fields, which would block every renewal.
-  const result = await writer.apply(secrets, secretObject(request, issued), { force: secretFound !== undefined });
+  return resultOf(await writer.apply(secrets, secretObject(request, issued), { force: secretFound !== undefined }));
+}
+
+function resultOf(result: WriteResult): EnsureResult {
   if (result.kind === "unavailable") return { kind: "failed", retryAfterMs: result.retryAfterMs };
   if (result.kind !== "applied" && result.kind !== "unchanged") return { kind: "refused", message: result.message };
   return ensured;
@@ -220,14 +226,8 @@ interface SecretRequest extends DesiredCertificate {
 }
 
 function secretObject({ swarm, secret, issuer }: SecretRequest, issued: IssuedCertificate): KubeObject {
-  const { name, namespace = "default" } = swarm.metadata;
   return buildManifest("Secret", {
-    metadata: {
-      name: secret,
-      namespace,
-      labels: swarmLabels(name, "validator"),
-      ownerReferences: [controllerReference(swarm)],
-    },
+    metadata: ownedMetadata(swarm, secret, swarmLabels(swarm.metadata.name, "validator")),
     type: "kubernetes.io/tls",
     data: {
       "ca.crt": base64(issuer.certificate),

@@ -1,4 +1,5 @@
 /** The configuration that a cluster's pods get is valid for the programs in them. */
+
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { parseAllDocuments } from "yaml";
@@ -8,6 +9,7 @@ import { validatorProgram } from "../../validator/config.ts";
 import { readQuickstart, storedSwarm } from "../api/testing/quickstart.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { arrayAt, type KubeObject, textAt } from "../kube/object-types-and-accessors.ts";
+import { mainContainer } from "../objects/containers.ts";
 import { type GatewayInput, gatewayObjects } from "../objects/gateway.ts";
 import { readNode } from "../objects/node.ts";
 import { podObject } from "../objects/pod.ts";
@@ -54,7 +56,7 @@ test("a validator accepts its configuration: TLS for callers, and peers dialled 
 
 test("its pod has that port and mounts the swarm's certificate, the headless service names it", () => {
   const pod = podObject({ swarm, spec, identity, revision: "r", place }, platform);
-  const [container] = arrayAt(pod["spec"], "containers");
+  const container = mainContainer(pod);
   expect(arrayAt(container, "ports")).toContainEqual({ name: "p2p", containerPort: p2p });
   expect(arrayAt(container, "volumeMounts").map((each) => textAt(each, "name"))).toContain("tls");
   const items = ["ca.crt", "tls.crt", "tls.key"].map((key) => ({ key, path: key }));
@@ -83,7 +85,7 @@ test("its pod traces where the spec says, and nowhere without an endpoint", () =
   const variables = (tracing: ValidatorSwarmSpec["monitoring"]["tracing"]) => {
     const traced = { ...spec, monitoring: { ...spec.monitoring, tracing } };
     const pod = podObject({ swarm, spec: traced, identity, revision: "r", place }, platform);
-    const [container] = arrayAt(pod["spec"], "containers");
+    const container = mainContainer(pod);
     return arrayAt(container, "env").filter((each) => textAt(each, "name").startsWith("OTEL_"));
   };
   expect(variables({ samplePercent: 100 })).toEqual([]);
@@ -97,7 +99,7 @@ test("a variable in the spec overrides the operator's instead of duplicating it"
   const own = { name: "MALLOC_ARENA_MAX", value: "4" };
   const changed = { ...spec, podTemplate: { ...spec.podTemplate, env: [own] } };
   const pod = podObject({ swarm, spec: changed, identity, revision: "r", place }, platform);
-  const [container] = arrayAt(pod["spec"], "containers");
+  const container = mainContainer(pod);
   expect(arrayAt(container, "env").filter((each) => textAt(each, "name") === own.name)).toEqual([own]);
 });
 
@@ -136,7 +138,7 @@ test("the policies for a closed namespace open every port of a gateway", () => {
   const text = readFileSync(new URL("../../manifests/network-policies.yaml", import.meta.url), "utf8");
   const policy = parseAllDocuments(text).find((one) => one.getIn(["metadata", "name"]) === "swarm-gateway-clients");
   const opened = arrayAt(policy?.toJS().spec.ingress[0], "ports").map((each) => textAt(each, "port"));
-  const served = arrayAt(gatewaysOf(spec).template.spec.containers[0], "ports").map((each) => textAt(each, "name"));
+  const served = arrayAt(mainContainer(gatewaysOf(spec).template), "ports").map((each) => textAt(each, "name"));
   expect(opened.sort()).toEqual(served.sort());
 });
 

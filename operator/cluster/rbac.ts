@@ -52,8 +52,8 @@ export const swarmPermissions: readonly Permission[] = [
   { kind: validatorSwarms, subresource: "status", verbs: ["patch"], why: "To report the state of swarms." },
   {
     kind: swarmCheckpoints,
-    verbs: [...watched, "create", "delete"],
-    why: "To make the checkpoints that people and `spec.checkpoints` ask for, and delete those beyond its retention.",
+    verbs: [...watched, "create", "patch", "delete"],
+    why: "To make the checkpoints that people and `spec.checkpoints` ask for, label its own, and delete those beyond its retention.",
   },
   { kind: swarmCheckpoints, subresource: "status", verbs: ["patch"], why: "To report the state of checkpoints." },
   { kind: pods, verbs: applied, why: "To run validators, one pod for each identity." },

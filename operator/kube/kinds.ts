@@ -26,3 +26,15 @@ const customResource = (plural: string, kind: string): Kind => ({
 });
 export const validatorSwarms: Kind = customResource("validatorswarms", "ValidatorSwarm");
 export const swarmCheckpoints: Kind = customResource("swarmcheckpoints", "SwarmCheckpoint");
+
+/** The kinds of a swarm's objects that the operator watches. */
+export const childKinds: readonly Kind[] = [
+  pods,
+  persistentVolumeClaims,
+  services,
+  configMaps,
+  podDisruptionBudgets,
+  deployments,
+  statefulSets,
+  networkPolicies,
+];

@@ -46,6 +46,13 @@ describe("apply", () => {
     expect(dataOf("a")).toEqual({ x: "ours" });
   });
 
+  test("changes what the same writer has patched", async () => {
+    const labelled = (team: string) => ({ name: "a", namespace: "swarm", labels: { team } });
+    await writer.merge(configMaps, await applied("a", {}), { metadata: labelled("patched") });
+    const result = await writer.apply(configMaps, { ...configMap("a"), metadata: labelled("applied") });
+    expect(result).toMatchObject({ kind: "applied", object: { metadata: labelled("applied") } });
+  });
+
   test("with a uid neither creates nor touches another object of the same name", async () => {
     const { metadata } = await applied("a", {});
     fixture.server.objects.remove(pathOfMap("a"));

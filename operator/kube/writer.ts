@@ -151,7 +151,13 @@ export function createWriter(options: WriterOptions): Writer {
   }
 
   return {
-    apply: (kind, object, how = {}) => applyTo(kind, object, how),
+    async apply(kind, object, how = {}) {
+      const result = await applyTo(kind, object, how);
+      // To the server, a manager's creations and patches are those of another manager than its applies.
+      const fields = result.kind === "conflict" && result.conflict.kind === "fields" ? result.conflict.fields : [];
+      const isOwn = fields.length > 0 && fields.every(({ manager }) => manager === fieldManager);
+      return isOwn ? applyTo(kind, object, { ...how, force: true }) : result;
+    },
     applyStatus: (kind, { apiVersion, kind: type, metadata, ...rest }, how = {}) =>
       applyTo(kind, { apiVersion, kind: type, metadata, status: rest["status"] }, how, "status"),
     create(kind, object) {

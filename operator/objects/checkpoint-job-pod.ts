@@ -189,13 +189,15 @@ function runPod(input: RunInput, platform: Platform): KubeObject {
   });
 }
 
-/** End of the pod: its time in ms since the Unix epoch, and its last message; undefined while the pod runs. */
+/**
+ * End of the run: its time in ms since the Unix epoch, and its last message; undefined while it runs. A container that
+ * a service mesh has added can keep the pod running for ever.
+ */
 export function readTermination(object: StoredObject): { readonly at: number; readonly message: string } | undefined {
   const phase = textAt(object["status"], "phase");
-  if (phase !== "Succeeded" && phase !== "Failed") return undefined;
-  const status = mainContainerStatus(object);
-  const state = isRecord(status) ? status["state"] : undefined;
+  const state = mainContainerStatus(object)?.["state"];
   const terminated = isRecord(state) ? state["terminated"] : undefined;
+  if (!isRecord(terminated) && phase !== "Succeeded" && phase !== "Failed") return undefined;
   const at = Date.parse(textAt(terminated, "finishedAt"));
   return {
     at: Number.isNaN(at) ? 0 : at,

@@ -38,7 +38,8 @@ export function combinePlacements(placements: readonly Placement[]) {
 function combine(first: JsonRecord, second: JsonRecord): JsonRecord {
   const shared = Object.keys(first).filter((field) => field in second);
   const combined = shared.map((field) => {
-    const [a, b] = [first[field], second[field]];
+    const a = first[field];
+    const b = second[field];
     if (field === "nodeSelectorTerms") return [field, everyPair(arrayAt(first, field), arrayAt(second, field))];
     if (Array.isArray(a) && Array.isArray(b)) return [field, [...a, ...b]];
     return [field, isRecord(a) && isRecord(b) ? combine(a, b) : b];

@@ -4,6 +4,7 @@ import { type EnsureResult, ensured } from "../apply/ensure-result.ts";
 import { ensureArchivers, ensureExporters, ensureExtension } from "../apply/followers.ts";
 import { ensureGateways } from "../apply/gateways.ts";
 import { updateRunningPods } from "../apply/in-place-pod-updates.ts";
+import { ensureInheritedMetadata } from "../apply/inherited-metadata.ts";
 import { ensureSeatServices } from "../apply/networking.ts";
 import { pruneRevisions } from "../apply/revisions.ts";
 import { resizeVolumes } from "../apply/volume-lifecycle.ts";
@@ -31,6 +32,8 @@ export async function ensureResources(
     image: observed.image ?? spec.image ?? context.options.platform.image,
   };
   const shared = { ...applyContextOf(context, spec), platform };
+  const inherited = await ensureInheritedMetadata(shared);
+  refused.addResult(inherited, "MetadataRefused", "EnsureInheritedMetadata");
   const { voting, reachable } = identitiesOf(status);
   // Until reports have shown the newest epoch, seats seem to have their former holders.
   const isCurrent = status.epoch >= (status.operatorState?.epoch ?? 0);
@@ -67,7 +70,7 @@ export async function ensureResources(
   refused.addResult(volumes, "VolumesRefused", "ResizeVolumes");
   const pruned = await pruneRevisions(shared, [observed.status, status]);
   return (
-    [gateways, archivers, exporters, ...extended, exposed, running, checkpointed, restored, pruned].find(
+    [gateways, archivers, exporters, ...extended, exposed, running, checkpointed, restored, pruned, inherited].find(
       ({ kind }) => kind === "failed",
     ) ?? volumes
   );

@@ -23,6 +23,7 @@
     - list
     - watch
     - create
+    - patch
     - delete
 - apiGroups:
     - validatorswarm.io

@@ -1,6 +1,6 @@
 /** The kubelet's state of one pod, from first sight to deletion. */
+
 import {
-  arrayAt,
   isRecord,
   type JsonRecord,
   keyOf,
@@ -8,6 +8,7 @@ import {
   type ObjectKey,
   type StoredObject,
 } from "../../../operator/kube/object-types-and-accessors.ts";
+import { mainContainerStatus } from "../../../operator/objects/containers.ts";
 import type { Probe } from "../http-probe.ts";
 import { readTerminated, type Terminated, unknownTerminatedState } from "../terminated-state.ts";
 import { type ContainerState, isTerminal } from "./status.ts";
@@ -50,7 +51,7 @@ export interface Termination {
 /** Starts tracking a pod. A process of an earlier kubelet ended with that kubelet, so the next start is a restart. */
 export function adoptPod(pod: StoredObject, log: string): PodState {
   const { uid, namespace, name } = pod.metadata;
-  const [container] = arrayAt(pod["status"], "containerStatuses");
+  const container = mainContainerStatus(pod);
   const state = isRecord(container) ? container["state"] : undefined;
   const lastState = isRecord(container) ? container["lastState"] : undefined;
   const ran = isRecord(state) && isRecord(state["running"]);

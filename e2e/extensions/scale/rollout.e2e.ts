@@ -2,6 +2,7 @@
  * The operator takes a large swarm through a blue-green rollout. The reconciler, the ledger
  * and the devnet's API server, which enforces the CRD, are real. Pods and consensus are simulated.
  */
+
 import { randomBytes, randomUUID } from "node:crypto";
 import { beforeAll, expect } from "vitest";
 import { createApiServer } from "../../../devnet/api-server/api-server.ts";
@@ -13,7 +14,8 @@ import { systemClock as clock } from "../../../operator/kube/clock.ts";
 import { configMaps, pods, validatorSwarms } from "../../../operator/kube/kinds.ts";
 import { startListWatch } from "../../../operator/kube/list-watch.ts";
 import { createMetrics } from "../../../operator/kube/metrics.ts";
-import { arrayAt, type StoredObject, textAt } from "../../../operator/kube/object-types-and-accessors.ts";
+import { type StoredObject, textAt } from "../../../operator/kube/object-types-and-accessors.ts";
+import { mainContainer } from "../../../operator/objects/containers.ts";
 import { identityOf, swarmLabels } from "../../../operator/objects/names.ts";
 import { startModelKubelet } from "../../../operator/testing/model-kubelet.ts";
 import { modelKey } from "../../../operator/testing/model-validators.ts";
@@ -53,8 +55,7 @@ function record(object: StoredObject, isDeleted: boolean): void {
   const { kind, metadata } = object;
   largest.set(kind, Math.max(largest.get(kind) ?? 0, JSON.stringify(object).length));
   if (kind === "Pod" && isDeleted) images.delete(metadata.name);
-  else if (kind === "Pod" && identityOf(object))
-    images.set(metadata.name, textAt(arrayAt(object["spec"], "containers")[0], "image"));
+  else if (kind === "Pod" && identityOf(object)) images.set(metadata.name, textAt(mainContainer(object), "image"));
   else if (kind === "ValidatorSwarm") status = object["status"] as typeof status;
   stages.add(status?.rollout?.stage);
   changed();

@@ -1,7 +1,9 @@
 /** A swarm's life on a real API server. Each scenario but the last leaves four seats and one operator. */
+
 import { renameSync } from "node:fs";
 import { beforeAll, expect, test } from "vitest";
 import {
+  childKinds,
   configMaps,
   deployments,
   persistentVolumeClaims,
@@ -12,11 +14,14 @@ import {
   swarmCheckpoints,
 } from "../../../operator/kube/kinds.ts";
 import { arrayAt, type Kind, numberAt, textAt } from "../../../operator/kube/object-types-and-accessors.ts";
+import { mainContainer, mainContainerStatus } from "../../../operator/objects/containers.ts";
 import {
+  componentOf,
   gatewayName,
   generationLabel,
   genesisName,
   greenGatewayName,
+  managedSelector,
   operatorKeySecret,
   seatLabel,
 } from "../../../operator/objects/names.ts";
@@ -53,7 +58,7 @@ async function expectSeats(seats: number): Promise<void> {
 /** The validators' process ids, which change at every restart. */
 async function processes(): Promise<readonly string[]> {
   const found = await swarm.objects.list(pods, "validator");
-  const ids = found.map(({ status }) => textAt(arrayAt(status, "containerStatuses")[0], "containerID"));
+  const ids = found.map((pod) => textAt(mainContainerStatus(pod), "containerID"));
   expect(ids).not.toContain("");
   return ids;
 }
@@ -81,6 +86,8 @@ export function defineLifecycleScenarios(suite: Suite<PlaneForDevnet>, directory
   scenario("gateways move to another port, and have volumes of their own", () => testGateways(defer));
   scenario("an idle operator writes only its lease, even with a non-canonical spec", () => testIdleOperator(suite));
   scenario("scheduled checkpoints: read over mutual TLS, restored, the oldest deleted", testCheckpoints);
+  scenario("inherited labels reach every object and go again, and no validator restarts", testInheritedMetadata);
+  scenario("a restricted namespace with a quota on requests admits every pod", () => testQuota(suite));
   scenario("a new release gets a green gateway, which is removed when the spec is reverted", testGreenGateway);
   scenario("an operator upgrade restarts no validator", testOperatorUpgrade);
 
@@ -150,7 +157,7 @@ async function testResize(): Promise<void> {
   await patchSpec({ podTemplate: { resources: { requests: { memory: "96Mi" } } } });
   await eventually(async () => {
     for (const pod of await swarm.objects.list(pods, "validator"))
-      expect(pod).toHaveProperty("spec.containers.0.resources.requests.memory", "96Mi");
+      expect(mainContainer(pod)).toHaveProperty("resources.requests.memory", "96Mi");
   });
   expect(await processes()).toEqual(before);
 }
@@ -161,7 +168,7 @@ async function testGateways(defer: (cleanup: () => unknown) => void): Promise<vo
   await patchSpec({ gateway: { port, replicas: 2 } });
   await eventually(async () => {
     const set = await swarm.objects.get(statefulSets, gatewayName(name));
-    expect(set).toHaveProperty("spec.template.spec.containers.0.ports.0.containerPort", port);
+    expect(mainContainer(Object(set["spec"]).template)).toHaveProperty("ports.0.containerPort", port);
     const observedGeneration = set.metadata.generation;
     expect(set["status"]).toMatchObject({ observedGeneration, updatedReplicas: 2, availableReplicas: 2 });
   }, 115_000);
@@ -192,6 +199,45 @@ async function testIdleOperator(suite: Suite<PlaneForDevnet>): Promise<void> {
     expect(performance.now() - last.at, `ms since it wrote ${writes.at(-1)?.resource}`).toBeGreaterThan(idleMs);
   }, 110_000);
   await patchSpec({ exposure: { type: "ClusterIP" } });
+}
+
+async function testInheritedMetadata(): Promise<void> {
+  const before = await processes();
+  for (const team of ["payments", "treasury", null]) {
+    await patchSpec({ inheritedMetadata: { labels: { team } } });
+    const kinds = [...childKinds, secrets, swarmCheckpoints].map(({ plural }) => plural).join();
+    const others = `${managedSelector},${team === null ? "team" : `team!=${team}`}`;
+    await eventually(
+      async () => expect(await swarm.kubectl("get", kinds, "-l", others, "-o", "name")).toBe(""),
+      115_000,
+    );
+  }
+  await expectSeats(4);
+  expect(await processes()).toEqual(before);
+}
+
+async function testQuota({ plane, kubectl }: Suite<PlaneForDevnet>): Promise<void> {
+  const inQuota = (...args: readonly string[]) => kubectl(["-n", "quota", ...args]);
+  await kubectl(["create", "namespace", "quota"]);
+  await kubectl(["label", "namespace", "quota", "pod-security.kubernetes.io/enforce=restricted"]);
+  await inQuota("wait", "--for=create", "serviceaccount/default", "--timeout=60s");
+  await inQuota("create", "quota", "ample", "--hard=requests.cpu=100,requests.memory=100Gi");
+  // The controller that counts usage does not run here.
+  const hard = { "requests.cpu": "100", "requests.memory": "100Gi" };
+  const status = { hard, used: { "requests.cpu": "0", "requests.memory": "0" } };
+  await inQuota("patch", "quota/ample", "--subresource=status", "--type=merge", "-p", JSON.stringify({ status }));
+  async function refusalOf(spec: unknown): Promise<string> {
+    const pod = JSON.stringify({ apiVersion: "v1", kind: "Pod", metadata: { name: "tried" }, spec });
+    return (await plane.kubectl(["-n", "quota", "create", "--dry-run=server", "-f", "-"], pod)).stderr;
+  }
+  const found = await swarm.objects.list(pods);
+  expect(found.map(componentOf)).toEqual(expect.arrayContaining(["validator", "gateway"]));
+  const withoutRequests = {
+    ...Object(found[0]?.["spec"]),
+    containers: [{ ...mainContainer(found[0]!), resources: {} }],
+  };
+  await eventually(async () => expect(await refusalOf(withoutRequests)).toContain("failed quota: ample"));
+  for (const { metadata, spec } of found) expect(await refusalOf(spec), metadata.name).toBe("");
 }
 
 async function testCheckpoints(): Promise<void> {

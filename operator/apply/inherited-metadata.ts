@@ -1,0 +1,44 @@
+/**
+ * Brings a change of `spec.inheritedMetadata` to the objects that exist. Many are written only once, such as volumes
+ * and the genesis, and a StatefulSet's templates of claims cannot change.
+ */
+import { childKinds, pods, swarmCheckpoints, validatorSwarms } from "../kube/kinds.ts";
+import { keyOf, type StoredObject } from "../kube/object-types-and-accessors.ts";
+import { userMetadataPatch } from "../objects/metadata.ts";
+import { swarmOf } from "../objects/names.ts";
+import type { ApplyContext } from "./context.ts";
+import { type EnsureResult, ensured } from "./ensure-result.ts";
+import { trackWrite } from "./pending-write-expectations.ts";
+
+/**
+ * Call it before the objects are applied: an apply replaces the list of inherited names, but does not remove what a
+ * patch has added. A refusal for one object does not stop the rest.
+ */
+export async function ensureInheritedMetadata({ swarm, objects, writer, writes }: ApplyContext): Promise<EnsureResult> {
+  const key = keyOf(swarm);
+  let refused: EnsureResult = ensured;
+  for (const kind of [...childKinds, swarmCheckpoints])
+    for (const object of objects.childrenOf(kind, key)) {
+      // People create checkpoints too.
+      if (swarmOf(object) === undefined || object.metadata.deletionTimestamp !== undefined) continue;
+      const metadata = userMetadataPatch(swarm, object);
+      if (!metadata) continue;
+      // Their controllers replace such pods, and add to other objects without patches.
+      if (hasOtherController(object) && (kind === pods || !removesAny(metadata))) continue;
+      const written = await writer.merge(kind, object, { metadata });
+      if (written.kind === "gone" || written.kind === "conflict") continue;
+      const result = trackWrite(writes, key, kind, written);
+      if (result.kind === "failed") return result;
+      if (result.kind === "refused")
+        refused = { kind: "refused", message: `${kind.kind} ${object.metadata.name}: ${result.message}` };
+    }
+  return refused;
+}
+
+const reconciledHere = [validatorSwarms.kind, swarmCheckpoints.kind];
+
+const hasOtherController = ({ metadata }: StoredObject): boolean =>
+  metadata.ownerReferences?.some(({ controller, kind }) => controller && !reconciledHere.includes(kind)) ?? false;
+
+const removesAny = (patch: Readonly<Record<string, object>>): boolean =>
+  Object.values(patch).some((values) => Object.values(values).includes(null));

@@ -558,7 +558,7 @@ spec:
                       minimum: 10
                       maximum: 60000
                     maxTimeout:
-                      description: Longest timeout of a view, which doubles while no block becomes final, ms.
+                      description: Longest timeout of a view, which doubles while no block becomes final and grows beyond this only under overload, ms.
                       type: integer
                       default: 10000
                       format: int32

@@ -16,8 +16,8 @@ const vouchMs = 2_000;
 export const maxUnseenViews = livenessWindowViews - 2;
 
 /** Returns whether the member's unverified votes count as signs of life. `now`: monotonic ms. */
-export function isVouchedFor({ config, self, verifiedAt }: State, seat: SeatIndex, now: number): boolean {
-  const validMs = vouchMs + (usesAggregators(config) ? tickMs(config.parameters) : 0);
+export function isVouchedFor({ config, self, verifiedAt, pacemaker }: State, seat: SeatIndex, now: number): boolean {
+  const validMs = vouchMs * pacemaker.slowdown + (usesAggregators(config) ? tickMs(config.parameters) : 0);
   return seat === self || now - (verifiedAt.get(seat) ?? Number.NEGATIVE_INFINITY) < validMs;
 }
 

@@ -3,8 +3,9 @@
  * finalization (internals/consensus.md, Pacemaker). All durations are milliseconds.
  */
 
+import { slowdownAt } from "../../lib/async/slowdown.ts";
 import type { EpochConfig, SeatIndex, TimeoutPolicy } from "./types.ts";
-import { computeThresholds } from "./voting-power.ts";
+import { computeThresholds, highestCorroborated, powerOf } from "./voting-power.ts";
 
 /**
  * Smoothed value and mean deviation (RFC 6298 §2 with α = 1/8, β = 1/4). The deviation is taken from slower samples
@@ -23,6 +24,8 @@ interface RoundTrip extends Smoothed {
 
 export interface Pacemaker {
   readonly roundTrips: ReadonlyMap<SeatIndex, RoundTrip>;
+  /** Factor by which waits are stretched, because members with more than F power answer late; usually 1. */
+  readonly slowdown: number;
   /** How long this member's votes wait for its disk; 0 while that is negligible. */
   readonly writeDelay: number;
   /** Time from entering a view with something to propose to its notarization. */
@@ -33,6 +36,7 @@ export interface Pacemaker {
 
 export const initialPacemaker: Pacemaker = {
   roundTrips: new Map(),
+  slowdown: 1,
   writeDelay: 0,
   viewDuration: undefined,
   weights: [50, 2, 2, 0],
@@ -46,12 +50,31 @@ export function smooth(previous: Smoothed | undefined, sample: number): Smoothed
   };
 }
 
-export function observeRoundTrip(pacemaker: Pacemaker, seat: SeatIndex, milliseconds: number): Pacemaker {
+export function observeRoundTrip(
+  pacemaker: Pacemaker,
+  config: EpochConfig,
+  seat: SeatIndex,
+  milliseconds: number,
+): Pacemaker {
   const roundTrips = new Map(pacemaker.roundTrips);
   const known = roundTrips.get(seat);
   const sustained = Math.min(known?.last ?? 0, milliseconds);
   roundTrips.set(seat, { ...smooth(known, milliseconds), last: milliseconds, sustained });
-  return { ...pacemaker, roundTrips };
+  return { ...pacemaker, roundTrips, slowdown: slowdownOf(roundTrips, config) ?? pacemaker.slowdown };
+}
+
+/**
+ * Returns the slowdown that members with more than F power show, so that faulty ones cannot feign it. Undefined while
+ * too few have answered in this epoch.
+ */
+function slowdownOf(roundTrips: Pacemaker["roundTrips"], config: EpochConfig): number | undefined {
+  const { fault } = computeThresholds(config.members, config.faultModel);
+  const delays = [...roundTrips].map(([seat, { sustained, last }]) => ({
+    value: sustained || last,
+    power: powerOf(config, [seat]),
+  }));
+  const delay = highestCorroborated(delays, fault);
+  return delay === undefined ? undefined : slowdownAt(delay);
 }
 
 export function observeView(

@@ -257,7 +257,7 @@ function recordMeasurement(draft: Draft, input: Measurement): void {
       return;
     case "round-trip":
       if (!state.config.members[input.seat]) return ignoreInput(draft, "not-a-member");
-      state.pacemaker = observeRoundTrip(state.pacemaker, input.seat, input.milliseconds);
+      state.pacemaker = observeRoundTrip(state.pacemaker, state.config, input.seat, input.milliseconds);
       return;
     case "presence": {
       const gone = new Set(state.gone);

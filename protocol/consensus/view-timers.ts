@@ -32,8 +32,14 @@ export function currentTimeout(state: State): number {
   const timeout = viewTimeout(pacemaker, config, self, isLost ? 0 : view - Math.max(finalized.view, pacedFrom));
   // A distant leader hears of the view later, and its block comes later. It could feign that, so this has a limit.
   const distance = pacemaker.roundTrips.get(roundOf(state, view).leader)?.mean ?? 0;
-  return Math.min(maxTimeout, capTimeout(state, timeout) + Math.min(distance, 2 * minTimeout));
+  return Math.min(maxTimeout, capTimeout(state, timeout) + Math.min(distance, 2 * minTimeout)) + allowanceMs(state);
 }
+
+/**
+ * Returns the time that a view gets beyond all caps while members answer late, ms: eight times the part of a round trip
+ * that no distance explains. Giving up on a slow view would only add votes to the queues that made it slow.
+ */
+const allowanceMs = ({ pacemaker }: State): number => 2_000 * Math.max(0, pacemaker.slowdown - 2);
 
 /**
  * Returns whether views have passed since the parent became final. Members then do not idle, so that it soon shows

@@ -11,6 +11,8 @@ export interface CoreLoop {
   readonly state: State;
   readonly hasStarted: boolean;
   readonly timers: Pick<Timers, "set" | "clear">;
+  /** Returns the factor by which waits for peers are stretched now, at least 1. */
+  readonly slowdown: () => number;
   /**
    * Processes the input now, or after the current one. Inputs before `start` and after `stop` are dropped. `onAccepted`
    * is called before the effects are performed, unless the core ignored the input.
@@ -29,7 +31,8 @@ export interface CoreLoop {
 const isIgnored = (effect: Effect) => effect.kind === "observe" && effect.event.kind === "ignored";
 
 export function createCoreLoop({ clock, observe }: { readonly clock: Clock; readonly observe: Observer }): CoreLoop {
-  const timers = createTimers(clock, (timer, view) => feed({ kind: "timer", timer, view }));
+  const slowdown = () => state?.pacemaker.slowdown ?? 1;
+  const timers = createTimers(clock, slowdown, (timer, view) => feed({ kind: "timer", timer, view }));
   let state: State | undefined;
   let started: Parameters<CoreLoop["start"]> | undefined;
   let stopped = false;
@@ -77,6 +80,7 @@ export function createCoreLoop({ clock, observe }: { readonly clock: Clock; read
       return started !== undefined;
     },
     timers,
+    slowdown,
     feed,
     replace(next) {
       timers.clearAll();

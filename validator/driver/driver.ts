@@ -24,6 +24,7 @@ import { defaultLimits } from "./limits.ts";
 import { withHeldBatches } from "./mempool/batches/store.ts";
 import { createMempool, type Mempool } from "./mempool/mempool.ts";
 import type { DriverContext, DriverOptions } from "./options.ts";
+import { withPatience } from "./patience.ts";
 import { publishedAddresses } from "./peers/addresses.ts";
 import { createPeers, type Peers } from "./peers/connections.ts";
 import { createQueryLayer, type QueryLayer } from "./queries/query-layer.ts";
@@ -88,7 +89,7 @@ export async function startDriver({ clock, ...rest }: DriverOptions): Promise<Dr
   const { proofs, status } = answers;
   const { ordered } = mempool;
   const commits = createCommits({ store, observe, state, shadow, ordered, executor, checkpoints, proofs, status });
-  const catchUp: CatchUp = createCatchUp(context, {
+  const catchUp: CatchUp = createCatchUp(withPatience(context), {
     signing,
     mempool,
     execution,
@@ -185,6 +186,7 @@ function createDriverContext(options: DriverOptions, core: CoreLoop, hasStopped:
     needsCheckpoint,
     // Retired keys could make the core finalize anything.
     feed: needsCheckpoint ? () => {} : core.feed,
+    slowdown: core.slowdown,
     replaceCore: core.replace,
     penalizePeer,
     penalize(seat, reason) {

@@ -65,6 +65,7 @@ export interface DriverContext extends Omit<DriverOptions, "signers" | "createSi
   /** Returns the core's state. Throws before the core runs. */
   readonly state: () => State;
   readonly feed: CoreLoop["feed"];
+  readonly slowdown: CoreLoop["slowdown"];
   readonly replaceCore: (state: State) => void;
   /**
    * Penalizes a member for a protocol violation. After awaiting a reply, use `penalizePeer`: the epoch may have ended

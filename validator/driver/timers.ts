@@ -1,4 +1,5 @@
 /** The core's timers on the clock port. Setting a timer again replaces it. */
+import { stretchTimers } from "../../lib/async/slowdown.ts";
 import type { Timer, View } from "../../protocol/consensus/types.ts";
 import type { Clock } from "./io-interfaces.ts";
 
@@ -8,7 +9,11 @@ export interface Timers {
   clearAll(): void;
 }
 
-export function createTimers(clock: Clock, onFire: (timer: Timer, view: View) => void): Timers {
+/** These only send again what peers may have missed, so they wait while peers are merely slow. */
+const repeating: readonly Timer[] = ["resend", "share"];
+
+export function createTimers(clock: Clock, slowdown: () => number, onFire: (timer: Timer, view: View) => void): Timers {
+  const stretched = stretchTimers(clock.after, slowdown);
   const running = new Map<Timer, () => void>();
   const clear = (timer: Timer) => {
     running.get(timer)?.();
@@ -18,7 +23,8 @@ export function createTimers(clock: Clock, onFire: (timer: Timer, view: View) =>
     clear,
     set(timer, view, milliseconds) {
       clear(timer);
-      const cancel = clock.after(milliseconds, () => {
+      const after = repeating.includes(timer) ? stretched : clock.after;
+      const cancel = after(milliseconds, () => {
         running.delete(timer);
         onFire(timer, view);
       });

@@ -3,16 +3,16 @@
 import { privateKeyFromRaw } from "@libp2p/crypto/keys";
 import { peerIdFromPrivateKey } from "@libp2p/peer-id";
 import { multiaddr } from "@multiformats/multiaddr";
-import { deadline } from "../../lib/async/timeout-after-io.ts";
 import { ed25519Signer } from "../../lib/keys/ed25519.ts";
 import { hasIpv6 } from "../../lib/net/listen-host.ts";
 import type { Network, PeerName } from "../driver/io-interfaces.ts";
 import { createBroadcast } from "./broadcast.ts";
-import { createAdmission } from "./connection-gater.ts";
+import { type Admission, createAdmission } from "./connection-gater.ts";
 import { createGossipCipher } from "./gossip/encryption.ts";
 import { createGossip, type Gossip, type GossipCounters } from "./gossip/gossip.ts";
 import { createGossipRateLimiter } from "./gossip/rate-limit.ts";
-import { createPeerHost } from "./libp2p-node.ts";
+import { createLateness, type Lateness, withStretchedDeadline } from "./lateness.ts";
+import { createPeerHost, type PeerHost } from "./libp2p-node.ts";
 import { defaultNetworkLimits, type NetworkLimits } from "./limits.ts";
 import { createOneShotRequester } from "./one-shot-request.ts";
 import { createConnectivity } from "./peers/connectivity-graph.ts";
@@ -75,10 +75,13 @@ export async function createNetwork({ gossipOnly = false, ...options }: NetworkO
     peer() {},
     roundTrip() {},
   };
-  const admission = createAdmission(self, limits, (name) => links.all.get(name)?.connection !== undefined);
+  const isConnected = (name: PeerName): boolean => links.all.get(name)?.connection !== undefined;
+  const admission = createAdmission(self, limits, isConnected);
   const { penalties } = admission;
+  const lateness = createLateness();
   const links = createLinks({
     limits,
+    lateness,
     admission,
     sealing,
     reach,
@@ -87,19 +90,6 @@ export async function createNetwork({ gossipOnly = false, ...options }: NetworkO
     handlers,
     onLost: (name) => dialer.lost(name),
   });
-  let dialsFailed = 0;
-  const diagnose = createDiagnosis(limits.dialTimeoutMs);
-  async function dial(peer: PeerName, address: string): Promise<DialResult> {
-    try {
-      await host.dial(multiaddr(`${address}/p2p/${peer}`), { signal: deadline(limits.dialTimeoutMs) });
-      return { answered: admission.dialled(peer) };
-    } catch (error) {
-      dialsFailed += 1;
-      const answered = admission.dialled(peer);
-      return { answered, failure: links.all.get(peer)?.connection ? undefined : diagnose(address, error, answered) };
-    }
-  }
-
   const rateLimiter = createGossipRateLimiter(sealing, admission);
   const host = await createPeerHost({
     privateKey,
@@ -109,7 +99,9 @@ export async function createNetwork({ gossipOnly = false, ...options }: NetworkO
     gate: admission.gate,
     score: (name) => -penalties.of(name),
     rateLimiter,
+    slowdown: lateness.own,
   });
+  const dials = createDials({ host, limits, admission, lateness, isConnected });
   host.addEventListener("connection:open", ({ detail }) => links.opened(detail));
   host.addEventListener("connection:close", ({ detail }) => links.closed(detail));
   for (const protocol of [urgentProtocol, bulkProtocol])
@@ -138,7 +130,8 @@ export async function createNetwork({ gossipOnly = false, ...options }: NetworkO
       return link?.ready ? "ready" : link?.connection ? "connecting" : "none";
     },
     banned: (name) => penalties.banned(name),
-    dial,
+    slowdown: lateness.own,
+    dial: dials.dial,
   });
   try {
     await host.start();
@@ -147,8 +140,7 @@ export async function createNetwork({ gossipOnly = false, ...options }: NetworkO
     throw error;
   }
   gossip.join();
-  // The check runs after pending reads, so that no peer counts as silent while its frames wait in the socket.
-  const ticker = setInterval(() => setImmediate(links.tick), limits.pingIntervalMs);
+  const ticker = startTicker(limits.pingIntervalMs, lateness, links.tick);
 
   return {
     self,
@@ -199,11 +191,64 @@ export async function createNetwork({ gossipOnly = false, ...options }: NetworkO
         gossip: { ...counters },
         connections: host.getConnections().length,
         refusedConnections: admission.refused,
-        dialsFailed,
+        dialsFailed: dials.failed(),
         penalties: penalties.total,
       };
     },
   };
+}
+
+/** Ticks after pending reads, so that no peer counts as silent while its frames wait in the socket. */
+function startTicker(intervalMs: number, lateness: Lateness, tick: () => void): NodeJS.Timeout {
+  let firedAt = performance.now();
+  return setInterval(() => {
+    const dueAt = firedAt + intervalMs;
+    firedAt = performance.now();
+    setImmediate(() => {
+      lateness.recordTick(performance.now() - dueAt);
+      tick();
+    });
+  }, intervalMs);
+}
+
+interface DialsOptions {
+  readonly host: PeerHost;
+  readonly limits: NetworkLimits;
+  readonly admission: Admission;
+  readonly lateness: Lateness;
+  readonly isConnected: (peer: PeerName) => boolean;
+}
+
+/** A handshake takes about as long as this many round trips. */
+const roundTripsPerHandshake = 8;
+
+/** Makes single attempts to connect, and counts the failed ones. */
+function createDials({ host, limits, admission, lateness, isConnected }: DialsOptions) {
+  const diagnose = createDiagnosis(limits.dialTimeoutMs, lateness.own);
+  let failed = 0;
+
+  /** Returns whether the peer answered. If it did so slowly, its session or the next attempt gets more time. */
+  function finish(peer: PeerName, began: number): boolean {
+    const answered = admission.dialled(peer);
+    if (answered) lateness.recordRoundTrip(peer, (performance.now() - began) / roundTripsPerHandshake);
+    else lateness.forget(peer);
+    return answered;
+  }
+
+  async function dial(peer: PeerName, address: string): Promise<DialResult> {
+    const began = performance.now();
+    const connect = async (signal: AbortSignal) => host.dial(multiaddr(`${address}/p2p/${peer}`), { signal });
+    try {
+      await withStretchedDeadline(limits.dialTimeoutMs, () => lateness.of(peer), connect);
+      return { answered: finish(peer, began) };
+    } catch (error) {
+      failed += 1;
+      const answered = finish(peer, began);
+      return { answered, failure: isConnected(peer) ? undefined : diagnose(address, error, answered) };
+    }
+  }
+
+  return { dial, failed: () => failed };
 }
 
 /** Lets one configuration name the wildcards of both IP families, also where the kernel has no IPv6. */

@@ -192,9 +192,10 @@ export function makeDiskFlaky(world: HostileWorld): void {
   world.log(`disk of ${node} fails now and then`);
 }
 
-/** Ends all faults of this file, and corrects the clocks. */
+/** Ends all faults of this file and an overload, and corrects the clocks. */
 export async function healAll(world: HostileWorld): Promise<void> {
   world.swarm.network.heal();
+  world.swarm.host.limit(undefined);
   world.cancelPendingCrashes();
   for (const node of world.swarm.nodes) {
     node.disk.failing = undefined;

@@ -120,6 +120,8 @@ export type Fact = { readonly at: number } & (
   | { readonly kind: "time-passed"; readonly milliseconds: number }
   /** One clock or all jumped ahead by so much, or back. */
   | { readonly kind: "clock-step"; readonly milliseconds: number }
+  /** All nodes lack CPU time for so long. */
+  | { readonly kind: "overload"; readonly milliseconds: number }
   /** Links, clocks and disks work from now on. The message was submitted afterwards. */
   | { readonly kind: "healed"; readonly message: string }
   /** Nothing more is submitted, and a payment is scheduled for this block time. */

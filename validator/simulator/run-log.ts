@@ -88,6 +88,8 @@ function describeFact(fact: Fact): string {
       return `${fact.node} enters epoch ${fact.epoch}, powers ${fact.powers.join(" ")}`;
     case "quarantined":
       return `${fact.node} quarantined itself at ${fact.height}`;
+    case "overload":
+      return `an overload of ${fact.milliseconds} ms begins`;
     case "clock-step":
       return `clocks step by ${fact.milliseconds} ms`;
     case "healed":
@@ -107,7 +109,9 @@ function describeFact(fact: Fact): string {
   }
 }
 
-function describePartyFact(fact: Exclude<Fact, { node: number } | FactOf<"clock-step" | "healed">>): string {
+function describePartyFact(
+  fact: Exclude<Fact, { node: number } | FactOf<"clock-step" | "overload" | "healed">>,
+): string {
   switch (fact.kind) {
     case "governed":
       return `block ${fact.height} has ${fact.action.kind} (${fact.authority}): ${fact.refusal || "granted"}`;

@@ -34,7 +34,7 @@ export function castRegionBallots(draft: Draft): void {
   for (const ballot of dueBallots(state, current)) {
     const key = regionKey(ballot);
     const sentAt = state.coverage.cast.get(key);
-    if (sentAt !== undefined && time.monotonic - sentAt < regionVoteResendMs) continue;
+    if (sentAt !== undefined && time.monotonic - sentAt < regionVoteResendMs * state.pacemaker.slowdown) continue;
     state.coverage = { ...state.coverage, cast: new Map(state.coverage.cast).set(key, time.monotonic) };
     const vote = state.self === undefined ? undefined : state.coverage.slots.get(key)?.get(state.self);
     if (vote) effects.push({ kind: "broadcast", message: { kind: "region-vote", vote } });

@@ -13,6 +13,7 @@ import type { Digest } from "../../../protocol/consensus/types.ts";
 import type { MessageOutcome } from "../../../protocol/ledger/types.ts";
 import { findUnorderedBatches } from "../catch-up/crash-recovery.ts";
 import type { DriverContext } from "../options.ts";
+import { withPatience } from "../patience.ts";
 import type { Queries } from "../queries/payment-queries.ts";
 import type { Status } from "../queries/validator-status.ts";
 import type { Signing } from "../signing/consensus-messaging.ts";
@@ -42,14 +43,18 @@ export type Mempool = ReturnType<typeof createMempool>;
 export function createMempool(context: DriverContext, { guard, catchUp, answers }: MempoolOptions) {
   const { clock, store, limits, observe, membership, feed, view } = context;
   const index = createMessageIndex();
-  const submissions = createSubmissionQueue(limits, clock, (payments, bytes) =>
-    observe({ kind: "queue", payments, bytes }),
+  const submissions = createSubmissionQueue(
+    limits,
+    clock,
+    (payments, bytes) => observe({ kind: "queue", payments, bytes }),
+    () => membership().seats.length,
   );
   const batches = createIndexedBatchStore(context, guard, index);
   const quotas = createQuotas({ clock, membership, limits, isFull: () => context.state().reserveOnly });
+  const patient = withPatience(context);
   const storage = { guard, batches, index, quotas };
-  const { batchReceiver, batchFetcher } = createPeerIntake(context, storage, catchUp);
-  const { dissemination, zoneCertifier, zoneOutage } = createDistribution(context, storage, batchFetcher);
+  const { batchReceiver, batchFetcher } = createPeerIntake(patient, storage, catchUp);
+  const { dissemination, zoneCertifier, zoneOutage } = createDistribution(patient, storage, batchFetcher);
   const payload = createClientIntake(context, { batches, index, submissions, dissemination, zoneOutage }, answers);
 
   return {

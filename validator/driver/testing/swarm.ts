@@ -28,6 +28,14 @@ import {
   simEpochMs,
 } from "../../simulator/ports/sim-clock.ts";
 import { createSimDisk, type SimDisk } from "../../simulator/ports/sim-disk.ts";
+import {
+  clockOf,
+  costOf,
+  createSimHost,
+  portOf,
+  type SimHost,
+  type SimProcess,
+} from "../../simulator/ports/sim-host.ts";
 import { createSimNetwork, type SimNetwork, type SimNetworkPort } from "../../simulator/ports/sim-network.ts";
 import { openStore } from "../../storage/store.ts";
 import type { Store } from "../../storage/types.ts";
@@ -139,6 +147,8 @@ interface Node {
 export interface Swarm {
   readonly world: SimWorld;
   readonly network: SimNetwork;
+  /** The machine that all nodes run on. */
+  readonly host: SimHost;
   readonly nodes: readonly Node[];
   start(index: number): Promise<void>;
   startAll(): Promise<void>;
@@ -202,6 +212,7 @@ export function watchProcess({ nodes }: Swarm, index: number): () => boolean {
 export function createSwarm(options: SwarmOptions): Swarm {
   const { world = createSimWorld(options.seed), signerNamed: named = signerNamed } = options;
   const network = createSimNetwork(world);
+  const host = createSimHost(world);
   const count = options.members ?? 4;
   const keys = Array.from({ length: count + (options.learners ?? 0) }, (_, i) => seededSigners(i, options));
   const institutions = Array.from({ length: options.institutions ?? 4 }, (_, i) => named(`institution ${i}`));
@@ -266,10 +277,10 @@ export function createSwarm(options: SwarmOptions): Swarm {
     nodeAt(index).disk.crash(world.random);
   }
 
-  async function openVolume(index: number, alive: () => boolean): Promise<Store> {
+  async function openVolume(index: number, process: SimProcess, alive: () => boolean): Promise<Store> {
     const node = nodeAt(index);
     const random = (bytes: number) => Uint8Array.from({ length: bytes }, () => Math.floor(world.random() * 256));
-    const disk = processDisk(node.disk, world, () => node.syncDelay, alive);
+    const disk = processDisk(node.disk, world, process, () => node.syncDelay, alive);
     const opening = await openStore(disk, "/volume", {
       random,
       ...sizesOf(options),
@@ -286,11 +297,12 @@ export function createSwarm(options: SwarmOptions): Swarm {
   async function startNode(index: number): Promise<void> {
     const node = nodeAt(index);
     const signers = signersOf(index);
-    node.clock = createSimClock(world, options.clock?.(index));
-    node.port = network.join(node.name, addressOf(index));
+    const process = host.spawn(node.name);
+    node.clock = clockOf(process, createSimClock(world, options.clock?.(index)));
+    node.port = portOf(process, network.join(node.name, addressOf(index)));
     const life = ++node.life;
     const alive = () => node.life === life;
-    const volume = await openVolume(index, alive);
+    const volume = await openVolume(index, process, alive);
     const { clock } = node;
     node.store = volume;
     const store = options.store?.(index, volume) ?? volume;
@@ -311,6 +323,7 @@ export function createSwarm(options: SwarmOptions): Swarm {
       ...(options.limits ? { limits: options.limits } : {}),
       observe: (event) => {
         if (!alive()) return;
+        process.charge(costOf(event));
         node.events.push(event);
         options.observe?.(index, event);
       },
@@ -342,13 +355,16 @@ export function createSwarm(options: SwarmOptions): Swarm {
     genesisConfig: ledgerFromGenesis(chain, createMemoryKeys()).epochConfig,
     world,
     network,
+    host,
     nodes,
     driver,
     start: (index) => runUntilDone(world, startNode(index)),
     prepareVolume: (index, work) =>
       runUntilDone(
         world,
-        openVolume(index, () => true).then((store) => work(store).finally(() => store.close())),
+        openVolume(index, host.spawn(nodeAt(index).name), () => true).then((store) =>
+          work(store).finally(() => store.close()),
+        ),
       ),
     async startAll() {
       for (const i of nodes.keys()) await swarm.start(i);

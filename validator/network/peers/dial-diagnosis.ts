@@ -86,15 +86,15 @@ async function probe(address: string, timeoutMs: number): Promise<DialFailure> {
 }
 
 /** Returns a function that says why a dial failed. `answered`: a libp2p host began the handshake. */
-export function createDiagnosis(timeoutMs: number) {
+export function createDiagnosis(timeoutMs: number, slowdown: () => number) {
   const probes = createCache<string, { readonly at: number; readonly result: Promise<DialFailure> }>(4_096);
   return async (address: string, error: unknown, answered: boolean): Promise<DialFailure> => {
     const known = classify(error) ?? (answered ? "Rejected" : undefined);
     if (known) return known;
     const last = probes.get(address);
     const at = performance.now();
-    if (last && at < last.at + probeIntervalMs) return last.result;
-    const result = probe(address, timeoutMs).catch(() => "InvalidAddress" as const);
+    if (last && at < last.at + probeIntervalMs * slowdown()) return last.result;
+    const result = probe(address, timeoutMs * slowdown()).catch(() => "InvalidAddress" as const);
     probes.set(address, { at, result });
     return result;
   };

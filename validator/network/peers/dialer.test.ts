@@ -26,7 +26,7 @@ test.each([
   const connected = new Set<string>();
   let concurrent = 0;
   const dialer = createDialer({
-    ...{ self: "a", limits, banned: () => false },
+    ...{ self: "a", limits, banned: () => false, slowdown: () => 1 },
     state: (peer) => (connected.has(peer) ? "ready" : "none"),
     async dial(peer) {
       let workMs = cpuMs;
@@ -44,4 +44,23 @@ test.each([
   await vi.advanceTimersByTimeAsync(withinMs);
   dialer.stop();
   expect(connected.size).toBe(peers);
+});
+
+test("a late process dials one peer at a time, first those that leave it to it, and hurries once it is punctual", async () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const dialled: string[] = [];
+  let slowdown = 12;
+  const dialer = createDialer({
+    ...{ self: "m", limits, banned: () => false, slowdown: () => slowdown },
+    state: (peer) => (dialled.includes(peer) ? "ready" : "none"),
+    dial: async (peer) => ({ answered: dialled.push(peer) > 0 }),
+  });
+  onTestFinished(dialer.stop);
+  dialer.setPeers([..."abcwxyz"].map((peer) => ({ peer, addresses: ["address"] })));
+  await vi.advanceTimersByTimeAsync(29_000);
+  expect(dialled.join("")).toMatch(/^[w-z]{3}$/);
+  slowdown = 1;
+  await vi.advanceTimersByTimeAsync(3_000);
+  expect(dialled).toHaveLength(7);
 });

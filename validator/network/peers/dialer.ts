@@ -26,6 +26,8 @@ export interface DialerOptions {
   readonly state: (peer: PeerName) => "none" | "connecting" | "ready";
   /** Returns whether the peer is banned from being dialled now. */
   readonly banned: (peer: PeerName) => boolean;
+  /** Returns the factor by which this process is late. */
+  readonly slowdown: () => number;
   /** Makes one attempt at an address. Resolves when it is over, however it ended. */
   readonly dial: (peer: PeerName, address: string) => Promise<DialResult>;
 }
@@ -35,6 +37,8 @@ interface Target {
   delay: number;
   timer: NodeJS.Timeout | undefined;
   dialling: boolean;
+  /** Monotonic time of the last dial, or from which one is due, ms. */
+  triedAt: number;
   /** By address, since the last connection or change of addresses. */
   failures: Map<string, DialFailure>;
 }
@@ -50,9 +54,25 @@ export function nextDelay(
 
 /**
  * Returns the time over which the first dials of so many new peers are spread, ms. Handshakes that begin together share
- * the CPU, and in a large swarm would all miss their deadline.
+ * the CPU, and in a large swarm would all miss their deadline. No vote waits for a learner.
  */
-const firstDialSpreadMs = (peers: number): number => Math.min(10_000, 1_000 * Math.max(0, peers - 8));
+const firstDialSpreadMs = (peers: number, { learner }: PeerAddress): number =>
+  Math.min(10_000, 1_000 * Math.max(0, peers - (learner ? 1 : 8)));
+
+/** Gaps for which a late process waits for its last handshake to end. */
+const handshakeGaps = 4;
+/** Gaps for which it leaves a dial to the peer with the smaller id, which may have others to make first. */
+const graceGaps = 8;
+
+/** Returns whether a late process still waits after its `last` dial, so that it keeps most of its time for voting. */
+function isTooEarly({ self, state, slowdown }: DialerOptions, target: Target, last: Target | undefined): boolean {
+  const gapMs = 1_000 * Math.max(0, slowdown() - 2);
+  const hasWaited = ({ triedAt }: Target, gaps: number) => performance.now() - triedAt >= gaps * gapMs;
+  if (self > target.peer.peer && !hasWaited(target, graceGaps)) return true;
+  if (!last) return false;
+  const isUnderWay = last.dialling || state(last.peer.peer) === "connecting";
+  return !hasWaited(last, isUnderWay ? handshakeGaps : 1);
+}
 
 /** Returns a wait with jitter, ms. A slow handshake suggests overload, which prompt retries would sustain. */
 const redialWaitMs = (delay: number, handshakeMs: number): number =>
@@ -81,6 +101,7 @@ async function dialEach(
 export function createDialer(options: DialerOptions): Dialer {
   const { self, limits } = options;
   const targets = new Map<PeerName, Target>();
+  let lastDialled: Target | undefined;
 
   function schedule(target: Target, delay: number): void {
     clearTimeout(target.timer);
@@ -99,6 +120,10 @@ export function createDialer(options: DialerOptions): Dialer {
     const began = performance.now();
     let answered = false;
     if (state === "none" && !options.banned(target.peer.peer)) {
+      // The jitter gives each peer the same chance, also beside peers that are down.
+      if (isTooEarly(options, target, lastDialled)) return schedule(target, limits.redialMaxMs * (0.5 + Math.random()));
+      lastDialled = target;
+      target.triedAt = began;
       target.dialling = true;
       answered = await dialEach(options, target);
       target.dialling = false;
@@ -112,6 +137,7 @@ export function createDialer(options: DialerOptions): Dialer {
   function startDialling(target: Target, spreadMs = 0): void {
     target.delay = limits.redialMs;
     target.failures = new Map();
+    target.triedAt = performance.now();
     schedule(target, grace(target) + Math.random() * spreadMs);
   }
 
@@ -123,13 +149,13 @@ export function createDialer(options: DialerOptions): Dialer {
         clearTimeout(target.timer);
         targets.delete(name);
       }
-      const spreadMs = firstDialSpreadMs(wanted.size - targets.size);
+      const added = wanted.size - targets.size;
       for (const peer of wanted.values()) {
         const known = targets.get(peer.peer);
-        const isSame = known?.peer.addresses.join() === peer.addresses.join();
-        const target = known ?? { peer, delay: 0, timer: undefined, dialling: false, failures: new Map() };
+        const isSame = known?.peer.addresses.join() === peer.addresses.join() && known.peer.learner === peer.learner;
+        const target = known ?? { peer, delay: 0, timer: undefined, dialling: false, triedAt: 0, failures: new Map() };
         targets.set(peer.peer, Object.assign(target, { peer }));
-        if (!isSame) startDialling(target, spreadMs);
+        if (!isSame) startDialling(target, firstDialSpreadMs(added, peer));
       }
     },
     lost(peer) {

@@ -9,6 +9,7 @@ import type { Network, PeerName } from "../../driver/io-interfaces.ts";
 import type { Admission } from "../connection-gater.ts";
 import type { GossipCipher } from "../gossip/encryption.ts";
 import type { Gossip, GossipCounters } from "../gossip/gossip.ts";
+import type { Lateness } from "../lateness.ts";
 import type { NetworkLimits } from "../limits.ts";
 import { skipUnobservedEvents } from "../muxer.ts";
 import type { PeerStats } from "../stats.ts";
@@ -43,6 +44,7 @@ export interface Handlers {
 
 export interface LinksOptions {
   readonly limits: NetworkLimits;
+  readonly lateness: Lateness;
   readonly admission: Admission;
   readonly sealing: GossipCipher;
   readonly reach: Connectivity;
@@ -53,8 +55,11 @@ export interface LinksOptions {
   readonly onLost: (peer: PeerName) => void;
 }
 
-/** Interval at which a new connection is checked until gossip works both ways. The library has no event for it. */
-const readyPollMs = 5;
+/**
+ * Returns the wait before a connection of this age is checked again until gossip works both ways, ms. The library has no
+ * event for it.
+ */
+const readyPollMs = (ageMs: number): number => Math.min(1_000, 5 + ageMs / 8);
 
 const disconnectedState = {
   connection: undefined,
@@ -68,7 +73,7 @@ const disconnectedState = {
 };
 
 export function createLinks(options: LinksOptions) {
-  const { limits, admission, sealing, reach, gossip, counters, handlers } = options;
+  const { limits, lateness, admission, sealing, reach, gossip, counters, handlers } = options;
   const { penalties } = admission;
   const links = new Map<PeerName, Link>();
 
@@ -118,7 +123,10 @@ export function createLinks(options: LinksOptions) {
         reportReachability();
         return understood;
       },
-      roundTrip: (milliseconds) => handlers.roundTrip(link.name, milliseconds),
+      roundTrip(milliseconds) {
+        lateness.recordRoundTrip(link.name, milliseconds);
+        handlers.roundTrip(link.name, milliseconds);
+      },
       onViolation: (reason) => penalize(link.name, reason),
       closed: () => disconnect(link.name, "the streams ended"),
     });
@@ -139,7 +147,7 @@ export function createLinks(options: LinksOptions) {
     clearTimeout(link.readyTimer);
     if (link.ready || !link.session || !link.connection) return;
     if (!link.keyed || !isGossipReady(link.name, link.connection)) {
-      link.readyTimer = setTimeout(() => checkReady(link), readyPollMs);
+      link.readyTimer = setTimeout(() => checkReady(link), readyPollMs(performance.now() - link.connectedAt));
       return;
     }
     link.ready = true;
@@ -204,8 +212,10 @@ export function createLinks(options: LinksOptions) {
   /** Returns why a link has to end now; undefined if it does not. */
   function faultOf(link: Link, connection: Connection, now: number): string | undefined {
     const { session, ready, connectedAt } = link;
-    if (!session || !ready) return now - connectedAt > limits.dialTimeoutMs ? "no session" : undefined;
-    if (unansweredPings(link) >= 2 && now - session.lastReceivedAt > limits.unreachableAfterMs) return "silent";
+    const slowdown = lateness.of(link.name);
+    if (!session || !ready) return now - connectedAt > limits.dialTimeoutMs * slowdown ? "no session" : undefined;
+    if (unansweredPings(link) >= 2 && now - session.lastReceivedAt > limits.unreachableAfterMs * slowdown)
+      return "silent";
     // A gossip stream that was reset is opened again only on a new connection.
     return isGossipReady(link.name, connection) ? undefined : "no gossip stream";
   }
@@ -221,6 +231,7 @@ export function createLinks(options: LinksOptions) {
       disconnect(name, "not a member");
       links.delete(name);
       sealing.forget(name);
+      lateness.forget(name);
     },
     requestKey(name: PeerName): void {
       const link = links.get(name);
@@ -237,7 +248,7 @@ export function createLinks(options: LinksOptions) {
         const fault = link.connection && faultOf(link, link.connection, now);
         if (fault !== undefined) disconnect(link.name, fault);
       }
-      pingInTurns(links.values(), admission, now);
+      pingInTurns(links.values(), options, now);
     },
     stats(name: PeerName): PeerStats {
       const { ready, session } = linkTo(name);
@@ -250,10 +261,17 @@ const unansweredPings = ({ session, pingedAt, unanswered }: Link): number =>
   session && session.lastReceivedAt < pingedAt ? unanswered : 0;
 
 /** Learners take their own turns, so that a rollout does not slow down the detection of failed members. */
-function pingInTurns(links: Iterable<Link>, { allowed }: Admission, now: number): void {
+function pingInTurns(
+  links: Iterable<Link>,
+  { admission: { allowed }, lateness, limits }: LinksOptions,
+  now: number,
+): void {
+  // Consensus learns of a slowdown from members' answers, so their pings thin out only once these are late.
+  const slowdownOf = (name: PeerName) => (allowed.get(name)?.learner ? lateness.of(name) : lateness.seenIn(name) / 2);
+  const isDue = ({ name, pingedAt }: Link) => now - pingedAt >= (slowdownOf(name) - 1) * limits.pingIntervalMs;
   const ready = [...links].filter((link) => link.ready);
   for (const link of ready) link.unanswered = unansweredPings(link);
-  const groups = Map.groupBy(ready, ({ name }) => allowed.get(name)?.learner);
+  const groups = Map.groupBy(ready.filter(isDue), ({ name }) => allowed.get(name)?.learner);
   for (const link of groups.values().flatMap(selectPings)) {
     link.pingedAt = now;
     link.unanswered += 1;

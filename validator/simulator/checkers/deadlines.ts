@@ -10,7 +10,8 @@ const maxBehindMs = 2_500;
 /**
  * No final block is dated ahead, none with payments is backdated, and no payment settles whose deadline had passed
  * when its block was first seen. The bounds grow by the worst clock's error, and by each step for the rest of the run:
- * a wrong clock and a faulty member together can exceed F power.
+ * a wrong clock and a faulty member together can exceed F power. An overload may delay correct blocks for as long
+ * as it lasts, and members then tolerate twice that.
  */
 export function checkDeadlines({ facts, submitted, blocks, clocks }: History): readonly Violation[] {
   const made = new Map<Digest, number>();
@@ -26,6 +27,7 @@ export function checkDeadlines({ facts, submitted, blocks, clocks }: History): r
         violations.push({ rule, detail: `${what} by ${ms.toFixed(0)} ms`, at: fact.at });
     };
     if (fact.kind === "clock-step") steps += Math.abs(fact.milliseconds);
+    else if (fact.kind === "overload") steps += 2 * fact.milliseconds;
     else if (fact.kind === "time-passed") slept += fact.milliseconds;
     else if (fact.kind === "made-block" || fact.kind === "saw-block")
       made.set(fact.block, made.get(fact.block) ?? fact.at + slept);

@@ -8,6 +8,7 @@ import { followUps } from "./follow-ups.ts";
 import { funding } from "./funding.ts";
 import { limits } from "./limits.ts";
 import { netting } from "./netting.ts";
+import { overload } from "./overload.ts";
 import { owners } from "./owners.ts";
 import { pending } from "./pending.ts";
 import { proposals } from "./proposals.ts";
@@ -41,6 +42,7 @@ export const features: readonly Feature[] = [
   volumes,
   upgrade,
   days,
+  overload,
   restore,
 ];
 

@@ -101,7 +101,7 @@ async function restoreFrom(lost: HostileWorld, { height, stateRoot, parts }: Bac
 function survivingFacts({ recorder: { facts } }: HostileWorld, height: number): readonly Fact[] {
   const revocations = facts.flatMap((fact) => (fact.kind === "revocation" ? [fact.nonce] : []));
   return facts.flatMap((fact): Fact[] => {
-    if (["revocation", "time-passed", "clock-step"].includes(fact.kind)) return [fact];
+    if (["revocation", "time-passed", "clock-step", "overload"].includes(fact.kind)) return [fact];
     if (fact.kind !== "settled" && fact.kind !== "governed") return [];
     if (fact.height <= height) return [fact];
     return fact.kind === "governed" && revocations.includes(fact.nonce ?? -1) ? [{ ...fact, height }] : [];

@@ -10,6 +10,7 @@ import { keyMutants } from "./catalog/key.ts";
 import { leaderMutants } from "./catalog/leader.ts";
 import { ledgerMutants } from "./catalog/ledger.ts";
 import { nettingMutants } from "./catalog/netting.ts";
+import { overloadMutants } from "./catalog/overload.ts";
 import { pacingMutants } from "./catalog/pacing.ts";
 import { peerMutants } from "./catalog/peer.ts";
 import { pendingMutants } from "./catalog/pending.ts";
@@ -242,6 +243,7 @@ export const mutants: readonly Mutant[] = [
   ...singleMemberMutants,
   ...reputationMutants,
   ...pacingMutants,
+  ...overloadMutants,
   ...keyMutants,
   ...zoneMutants,
   ...worldMutants,

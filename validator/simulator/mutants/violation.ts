@@ -11,6 +11,7 @@ export type Property =
   | "only a certificate causes quarantine"
   | "finality without execution"
   | "back-pressure"
+  | "overload only slows"
   | "revocation"
   | "a rejection is final"
   | "no starvation"

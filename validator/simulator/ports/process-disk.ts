@@ -1,13 +1,23 @@
 /** A process's view of its disk. Syncs take virtual time, and calls after the process died have no effect. */
 import { type Disk, DiskError, type DiskFile } from "../../storage/disk-interface.ts";
 import type { SimWorld } from "./sim-clock.ts";
+import { costs, type SimProcess } from "./sim-host.ts";
 
 /** `delay`: returns the milliseconds before each sync. */
-export function processDisk(disk: Disk, world: SimWorld, delay: () => number, alive: () => boolean): Disk {
-  const wait = () => {
-    const milliseconds = delay();
-    return milliseconds > 0 ? new Promise<void>((resolve) => world.schedule(milliseconds, resolve)) : Promise.resolve();
-  };
+export function processDisk(
+  disk: Disk,
+  world: SimWorld,
+  process: SimProcess,
+  delay: () => number,
+  alive: () => boolean,
+): Disk {
+  const wait = () =>
+    new Promise<void>((resolve) => {
+      const milliseconds = delay();
+      const finish = () => process.run(costs.sync, resolve);
+      if (milliseconds > 0) world.schedule(milliseconds, finish);
+      else finish();
+    });
   const ifAlive = <T>(path: string, call: () => T): T => {
     if (!alive()) throw new DiskError("other", path, "the process is dead");
     return call();

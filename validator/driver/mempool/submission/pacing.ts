@@ -5,8 +5,13 @@
 
 /** Time from arrival to execution above which a sender is paced, ms. */
 const targetMs = 1_500;
-/** Payments that a sender may always have queued, so that slow blocks do not hold back ordinary traffic. */
-const minWindow = 4_000;
+/**
+ * Payments that a sender may always have queued at all members together, so that slow blocks do not hold back ordinary
+ * traffic. Every member executes them all, so each grants only its share.
+ */
+const minSwarmWindow = 16_000;
+/** A smaller set executes no faster. */
+const minShares = 4;
 
 export interface Pacer {
   /** Returns whether the sender must wait until more of its payments are executed. */
@@ -16,7 +21,8 @@ export interface Pacer {
 }
 
 /** Only an executed message changes a window, so the whole queue stays available while no block is made. */
-export function createPacer(): Pacer {
+export function createPacer(members: () => number): Pacer {
+  const minWindow = () => minSwarmWindow / Math.max(minShares, members());
   const senders = new Map<string, { queued: number; window: number | undefined }>();
   return {
     isHeldBack(sender) {
@@ -33,7 +39,7 @@ export function createPacer(): Pacer {
         // A paced sender waits about as long as the target, so it is released only well below that.
         const isPaced = waitedMs > (own.window === undefined ? targetMs : targetMs / 4);
         // The window is what executes within the target, at the rate that this message met.
-        own.window = isPaced ? Math.max(minWindow, (ahead * targetMs) / waitedMs) : undefined;
+        own.window = isPaced ? Math.max(minWindow(), (ahead * targetMs) / waitedMs) : undefined;
         if (own.queued === 0 && waitedMs <= targetMs) senders.delete(sender);
       };
     },

@@ -4,9 +4,14 @@ import { defaultLimits } from "../../limits.ts";
 import { createSubmissionQueue } from "./queue.ts";
 import type { Submission } from "./validation.ts";
 
-function start() {
+function start(members = 4) {
   const time = { monotonic: 0, wall: 0 };
-  const queue = createSubmissionQueue(defaultLimits, { now: () => time }, () => {});
+  const queue = createSubmissionQueue(
+    defaultLimits,
+    { now: () => time },
+    () => {},
+    () => members,
+  );
   let serial = 0;
   function add(sender: string) {
     const header = { ...samplePayments.header, count: 1_000, messageKey: Buffer.from(String(serial++)) };
@@ -17,10 +22,10 @@ function start() {
     while (add("flooder"));
     return queue.payments;
   }
-  /** Executes one message in each interval, for a minute. Returns how long the last one waited, ms. */
-  function flood(intervalMs: number): number {
+  /** Executes one message in each interval, by default for a minute. Returns how long the last one waited, ms. */
+  function flood(intervalMs: number, durationMs = 60_000): number {
     let waitedMs = 0;
-    for (let left = 60_000; left > 0; left -= intervalMs) {
+    for (let left = durationMs; left > 0; left -= intervalMs) {
       fill();
       time.monotonic += intervalMs;
       ({ waitedMs } = queue);
@@ -37,6 +42,12 @@ test.each([50, 100, 300])("a flood keeps one to two seconds of work queued, at %
   expect(flood(intervalMs)).toSatisfy((ms: number) => ms > 1_000 && ms < 2_000);
   fill();
   expect(add("another")).toBeDefined();
+});
+
+test.each([4, 8, 16])("under slow blocks a sender keeps as much at %i members together", (members) => {
+  const { fill, flood } = start(members);
+  flood(2_000, 300_000);
+  expect(members * fill()).toBe(16_000);
 });
 
 test("a sender has its whole quota once execution is fast again, and while no block is made", () => {

@@ -95,8 +95,9 @@ export function createSubmissionQueue(
   bounds: Bounds,
   clock: Pick<Clock, "now">,
   changed: (payments: number, bytes: number) => void,
+  members: () => number,
 ): SubmissionQueue {
-  const pacer = createPacer();
+  const pacer = createPacer(members);
   const pending = new Map<string, PendingSubmission & { readonly leave: (waitedMs: number) => void }>();
   const byZone = new Map<string, Set<PendingSubmission>>();
   const { payments, bytes, acquire, release, withhold } = createCapacity(bounds, clock, changed);

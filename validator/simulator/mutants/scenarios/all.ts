@@ -28,6 +28,7 @@ import { slowLinks } from "./slow-links.ts";
 import { splitEquivocation } from "./split-equivocation.ts";
 import { staleVolume } from "./stale-volume.ts";
 import { stalledExecution } from "./stalled-execution.ts";
+import { starvedHost } from "./starved-host.ts";
 import { epochEndingOwner, operatorAmongOwners, stolenBankKey, stolenOperatorKey } from "./stolen-keys.ts";
 import { wrongRoot } from "./wrong-root.ts";
 
@@ -62,6 +63,7 @@ export const scenarios: readonly Scenario[] = [
   slowLinks,
   highLatency,
   stalledExecution,
+  starvedHost,
   splitEquivocation,
   divergentReceipts,
   wrongRoot,

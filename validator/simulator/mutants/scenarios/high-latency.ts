@@ -8,7 +8,8 @@ import type { Scenario } from "../violation.ts";
 export const highLatency: Scenario = {
   name: "high-latency",
   async run(seed) {
-    const harness = createHarness({ seed });
+    // Round trips would lengthen the timeouts too, but do not show every cause of slow views.
+    const harness = createHarness({ seed, port: (_, port) => ({ ...port, onRoundTrip() {} }) });
     const { swarm } = harness;
     for (const a of swarm.nodes)
       for (const b of swarm.nodes) if (a !== b) swarm.network.link(a.name, b.name, { delay: [2_500, 3_000] });

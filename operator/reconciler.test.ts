@@ -264,6 +264,21 @@ describe("a running swarm", () => {
   });
 });
 
+test("a webhook for volumes that is down is quoted, and a lost pod comes back meanwhile", async () => {
+  const failure = 'Internal error occurred: failed calling webhook "volumes.example.org"';
+  fixture.server.admission(({ resource }) =>
+    resource === "/v1/persistentvolumeclaims" ? statusError(500, "InternalError", failure) : undefined,
+  );
+  change({ replicas: 5 });
+  await waitForSwarm((each) => JSON.stringify(each["status"]).includes("failed calling webhook"));
+  const before = uids();
+  fixture.server.objects.remove({ resource: "/v1/pods", namespace, name: "quickstart-us-east-0-g1" });
+  await waitForObjects(() => uids().some((each) => !before.includes(each)));
+  change({ replicas: 4 });
+  fixture.server.admission(() => undefined);
+  await waitForSwarm((each) => isTrue(each, "Ready") && isObserved(each) && list(pods).length === 4);
+});
+
 describe("a swarm that is reached from outside", () => {
   test("exposes its seats as long as the spec asks for it", async () => {
     const exposed = () => list(services).filter(({ metadata }) => JSON.stringify(metadata).includes(seatLabel));

@@ -31,7 +31,8 @@ export async function resizeVolumes(context: VolumesContext): Promise<EnsureResu
   // The planner replaces the others.
   const seats = claims.filter((claim) => {
     const volume = readVolume(claim);
-    return volume?.keys && volume.storageClass === (storage.storageClassName ?? volume.storageClass);
+    if (!volume || volume.unboundSize !== undefined) return false;
+    return volume.storageClass === (storage.storageClassName ?? volume.storageClass);
   });
   const gateways = claims.filter((claim) => componentOf(claim) === "gateway");
   const checkpoints = claims.filter(({ metadata }) => metadata.name === checkpointVolume(name));
@@ -67,7 +68,7 @@ export function resizeStoreVolume(context: ClaimWriter, known: StoredObject, wan
     size: requested,
     storageClass: storageClass || undefined,
     howToReplace:
-      "Hibernate the swarm, copy any data to a new claim of the same name and labels, and wake it. If you only delete the claim, an empty one is made.",
+      "Hibernate the swarm, pause it, and copy any data to a new claim of the same name and labels. If you only delete the claim, an empty one is made.",
   });
 }
 

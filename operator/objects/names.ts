@@ -31,7 +31,7 @@ export const refusedResources = (resources: string) => `refused ${resources}`;
  * region.
  */
 export const regionAnnotation = qualified("region");
-/** On a claim: the size to which the operator has last changed its request. */
+/** On a claim: the size that the operator has last asked for. */
 export const requestedSizeAnnotation = qualified("requested-size");
 /** On an identity's claim: the StorageClass that was asked for. Admission may have put another in its spec. */
 export const storageClassAnnotation = qualified("storage-class");

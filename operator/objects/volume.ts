@@ -26,12 +26,16 @@ export function volumeObject(swarm: StoredObject, spec: ValidatorSwarmSpec, iden
   const { name } = swarm.metadata;
   const { storage } = spec;
   const metadata = unownedMetadata(swarm, identity.name, identityLabels(name, identity));
-  const asked = storage.storageClassName && { [storageClassAnnotation]: storage.storageClassName };
+  const size = volumeSizes(spec).validator;
+  const asked = {
+    [requestedSizeAnnotation]: size,
+    ...(storage.storageClassName && { [storageClassAnnotation]: storage.storageClassName }),
+  };
   return buildManifest("PersistentVolumeClaim", {
-    metadata: asked ? annotated(metadata, asked) : metadata,
+    metadata: annotated(metadata, asked),
     spec: {
       accessModes: ["ReadWriteOncePod"],
-      resources: { requests: { storage: volumeSizes(spec).validator } },
+      resources: { requests: { storage: size } },
       ...(storage.storageClassName === undefined ? {} : { storageClassName: storage.storageClassName }),
     },
   });
@@ -51,6 +55,8 @@ export function readVolume(object: StoredObject): Volume | undefined {
   if (!identity) return undefined;
   const { metadata } = object;
   const { storageClass, requested, capacity } = readClaim(object);
+  // Admission may have changed size and class, and would do so again for every successor.
+  const askedSize = parseSize(metadata.annotations?.[requestedSizeAnnotation] ?? "") ?? requested;
   return {
     ...identity,
     uid: metadata.uid,
@@ -58,7 +64,7 @@ export function readVolume(object: StoredObject): Volume | undefined {
     state: textAt(object["status"], "phase") === "Lost" ? "lost" : "present",
     deleting: metadata.deletionTimestamp !== undefined,
     storageClass: metadata.annotations?.[storageClassAnnotation] ?? storageClass,
-    unboundSize: capacity === undefined ? requested : undefined,
+    unboundSize: capacity === undefined ? askedSize : undefined,
   };
 }
 

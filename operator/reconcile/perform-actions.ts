@@ -53,7 +53,7 @@ export async function performActions(context: ReconcileContext, input: RoundInpu
     unanswered.push(action.kind);
   }
   for (const [action, result] of failures) {
-    if (result.kind !== "refused") continue;
+    if (!isRefusal(result)) continue;
     recordActionEvent(context, "Warning", action, `${action.message} Refused: ${result.message}`);
     const later = planned.actions.slice(planned.actions.indexOf(action) + 1);
     const heldUp = later.filter((each) => findBlocker(each, undone) === action).map(describeAction);
@@ -62,3 +62,7 @@ export async function performActions(context: ReconcileContext, input: RoundInpu
   }
   return { kind: "ended", failures: [...failures.values()] };
 }
+
+/** An admission webhook that is down refuses as lastingly as a policy, but the server calls that an internal error. */
+const isRefusal = (result: ActionResult): result is Extract<ActionResult, { kind: "refused" | "failed" }> =>
+  result.kind === "refused" || (result.kind === "failed" && result.message.includes("failed calling webhook"));

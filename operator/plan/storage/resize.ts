@@ -10,7 +10,7 @@ export interface ObservedClaim {
   readonly requested: number;
   /** Size of its volume; undefined until it is bound to one. */
   readonly capacity: number | undefined;
-  /** Whether the operator has raised the request to its present value. A person's request is never lowered. */
+  /** Whether the operator has made the present request. A person's request is never lowered. */
   readonly isOwnRequest: boolean;
   /** The storage driver's message on why the volume does not grow; "" without one. */
   readonly resizeError: string;

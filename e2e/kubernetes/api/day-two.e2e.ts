@@ -1,7 +1,7 @@
 /** Changes of a running swarm's volumes, and the deletion of its namespace, under the real admission and controllers. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { beforeAll, describe, expect } from "vitest";
+import { afterAll, beforeAll, describe, expect } from "vitest";
 import { createRandom } from "../../../lib/random.ts";
 import { seed } from "../../../lib/testing/property-seed.ts";
 import type { ValidatorSwarmStatus } from "../../../operator/api/status.ts";
@@ -92,6 +92,9 @@ const changeAndRest = (spec: object) =>
 
 describe("volumes", () => {
   beforeAll(ensureSwarm);
+  afterAll(() => {
+    isPoolFull = false;
+  });
   const requests = async (component: Component) => [
     ...new Set((await claimsOf(component)).map(({ requested }) => formatSize(requested))),
   ];
@@ -153,9 +156,12 @@ describe("volumes", () => {
     await changeAndRest({ storage: { size: "1Gi" } });
     await eventually(async () => expect(await requests("validator")).toEqual(["1025Mi"]));
 
-    await changeAndRead({ storage: { size: "512Mi" } }, "cannot shrink to 512Mi. Set the size back to 1Gi");
-    await changeAndRest({ storage: { size: "1Gi" } });
     isPoolFull = false;
+    await patchSpec({ storage: { size: "2Gi" } });
+    const capacities = async () => (await claimsOf("validator")).map(({ capacity = 0 }) => formatSize(capacity));
+    await eventually(async () => expect(await capacities()).toEqual(Array(4).fill("2Gi")));
+    await changeAndRead({ storage: { size: "1Gi" } }, "cannot shrink to 1Gi. Set the size back to 2Gi");
+    await changeAndRest({ storage: { size: "2Gi" } });
   });
 });
 

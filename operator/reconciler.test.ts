@@ -375,6 +375,29 @@ describe("a changed swarm", () => {
   });
 });
 
+test.each([
+  ["is paused", { paused: true }, { paused: false }],
+  [
+    "has an invalid spec",
+    { exposure: { announce: [{ seat: "none", host: "a.example" }] } },
+    { exposure: { announce: [] } },
+  ],
+  ["may create no pod", {}, {}],
+])("deleted pods all go while their swarm %s", async (_, spec, restored) => {
+  fixture.server.admission(({ resource }, body) =>
+    resource === "/v1/pods" && body["kind"] === "Pod" ? statusError(403, "Forbidden", "exceeded quota") : undefined,
+  );
+  change(spec);
+  await waitForSwarm(isObserved);
+  for (const name of list(pods).map(({ metadata }) => textAt(metadata, "name"))) {
+    fixture.server.objects.remove({ resource: "/v1/pods", namespace, name });
+    await waitForObjects(() => !uids().some((each) => each.startsWith(name)));
+  }
+  fixture.server.admission(() => undefined);
+  change(restored);
+  await waitForSwarm((each) => isTrue(each, "Ready") && isObserved(each) && list(pods).length === 4);
+});
+
 describe("a swarm that loses objects", () => {
   test("recreates a lost pod of the previous revision only from its revision record", async () => {
     const maps = { resource: "/v1/configmaps", namespace };
@@ -417,29 +440,6 @@ describe("a swarm that loses objects", () => {
     await waitForObjects(() => [pods, persistentVolumeClaims].every((kind) => list(kind).length === 4));
     await waitForObjects(() => gateways().length === 1);
     expect(gateways()).toEqual(beside.slice(0, 1));
-  });
-
-  test.each([
-    ["is paused", { paused: true }, { paused: false }],
-    [
-      "has an invalid spec",
-      { exposure: { announce: [{ seat: "none", host: "a.example" }] } },
-      { exposure: { announce: [] } },
-    ],
-    ["may create no pod", {}, {}],
-  ])("lets all deleted pods go while it %s", async (_, spec, restored) => {
-    fixture.server.admission(({ resource }, body) =>
-      resource === "/v1/pods" && body["kind"] === "Pod" ? statusError(403, "Forbidden", "exceeded quota") : undefined,
-    );
-    change(spec);
-    await waitForSwarm(isObserved);
-    for (const name of list(pods).map(({ metadata }) => textAt(metadata, "name"))) {
-      fixture.server.objects.remove({ resource: "/v1/pods", namespace, name });
-      await waitForObjects(() => !uids().some((each) => each.startsWith(name)));
-    }
-    fixture.server.admission(() => undefined);
-    change(restored);
-    await waitForSwarm((each) => isTrue(each, "Ready") && isObserved(each) && list(pods).length === 4);
   });
 
   test("is deleted pod by pod with its volumes retained, even if its spec is unsatisfiable", async () => {

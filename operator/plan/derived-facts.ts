@@ -18,7 +18,7 @@ import type {
 } from "./observed-state-types.ts";
 import { type Layout, type SeatPlan, solveLayout } from "./placement.ts";
 import { grantedState, isGoverned, type Standing, standingOf } from "./sites.ts";
-import { needsOtherVolume } from "./storage/move.ts";
+import { needsOtherVolume } from "./storage/misplaced-volumes.ts";
 
 export interface Identity {
   readonly name: string;

@@ -101,7 +101,7 @@ describe("metrics of swarms", () => {
       'operator_swarm_power{swarm="bank/one",state="available"} 36',
       'operator_seat_power{swarm="bank/one",seat="ann",region="eu",voting="yes"} 12',
       'operator_seat_power{swarm="bank/one",seat="bob",region="eu",voting="unknown"} 12',
-      'operator_swarm_condition{swarm="bank/one",condition="Ready",status="False"} 1',
+      'operator_swarm_condition{swarm="bank/one",condition="Ready",status="False",reason="Because"} 1',
       'operator_rollout_stage{swarm="bank/one",stage="Restarting"} 1',
       'operator_rollout_updated_power{swarm="bank/one"} 12',
       'operator_canary_stage{swarm="bank/one",stage="Watching"} 1',
@@ -159,4 +159,42 @@ describe("metrics of swarms", () => {
   test("are exported only by the leader", async () => {
     expect(await scrapeMetrics(undefined)).toEqual([]);
   });
+});
+
+test("metrics report what a blue-green rollout waits for, its fleets, and the progress of its slowest green", async () => {
+  const seats = [
+    { seat: "ann", blue: "ann-g1", green: "ann-g2", holder: "green" },
+    { seat: "bob", blue: "bob-g1", green: "bob-g2", holder: "blue" },
+  ];
+  const rollout = { ...status.rollout, stage: "Shadowing", waitingReason: "Shadowing", startedSeats: 2, seats };
+  const shadowing = (identity: string, blocks: number, payments: number) =>
+    ({ identity, sets: {}, shadow: { kind: "verified", value: { blocks, payments } } }) as unknown as Report;
+  const scrape = async (reports: readonly Report[], more = {}) => {
+    const spec = { rollout: { shadow: { minBlocks: 50 } } };
+    const objects = objectsWith(spec, [], status.seats, { rollout: { ...rollout, ...more } });
+    const lines = await scrapeMetrics(objects, {}, reports);
+    return lines
+      .filter((line) => line.startsWith("operator_rollout"))
+      .map((line) => line.replace('swarm="bank/one",', ""));
+  };
+  const reports = [shadowing("ann-g2", 30, 200), shadowing("bob-g2", 20, 300), shadowing("ann-g1", 1, 1)];
+  expect(await scrape(reports)).toEqual(
+    expect.arrayContaining([
+      'operator_rollout_waiting{reason="Shadowing"} 1',
+      'operator_rollout_seats{state="total"} 2',
+      'operator_rollout_seats{state="started"} 2',
+      'operator_rollout_seats{state="updated"} 1',
+      'operator_rollout_shadow_blocks{state="matched"} 20',
+      'operator_rollout_shadow_blocks{state="required"} 50',
+      'operator_rollout_shadow_payments{state="matched"} 200',
+      'operator_rollout_shadow_payments{state="required"} 10000',
+      'operator_rollout_identity_power{identity="ann-g1",fleet="blue"} 0',
+      'operator_rollout_identity_power{identity="ann-g2",fleet="green"} 12',
+      'operator_rollout_identity_power{identity="bob-g1",fleet="blue"} 12',
+    ]),
+  );
+  expect((await scrape(reports.slice(0, 1))).join()).not.toContain("matched");
+  expect(await scrape([], { shadowedBlocks: 55, shadowedPayments: 10_100 })).toContain(
+    'operator_rollout_shadow_blocks{state="matched"} 55',
+  );
 });

@@ -9,6 +9,7 @@ import { extensions } from "./objects/extensions.ts";
 import type { Validators } from "./observe/validator-client-interface.ts";
 import type { Report } from "./plan/observed-state-types.ts";
 import { byZone, powerOf } from "./plan/placement.ts";
+import { rolloutMetricNames, updateRolloutMetrics } from "./rollout-metrics.ts";
 
 const swarmMetricNames = [
   "operator_swarm_power",
@@ -23,8 +24,7 @@ const swarmMetricNames = [
   "operator_swarm_condition",
   "operator_swarm_forked_height",
   "operator_fork_check_compared",
-  "operator_rollout_stage",
-  "operator_rollout_updated_power",
+  ...rolloutMetricNames,
   "operator_canary_stage",
   "operator_disruption_started_timestamp_seconds",
   "operator_checkpoint_timestamp_seconds",
@@ -50,6 +50,7 @@ export function updateSwarmMetrics(
       const inactive =
         isInactive(object) || read.status.conditions.some(({ reason }) => reason === "AwaitingAdmission");
       updateStatusMetrics(metrics, swarm, read.status, inactive);
+      updateRolloutMetrics(metrics, object, read.status, reports(swarm));
       if (!inactive && compared !== undefined) metrics.set("operator_fork_check_compared", { swarm }, compared);
       if (!inactive) updateSiteMetrics(metrics, swarm, read.status);
       if (!inactive) for (const extension of extensions) extension.setMetrics(metrics, object);
@@ -71,7 +72,7 @@ function updateStatusMetrics(
   status: ValidatorSwarmStatus,
   inactive: boolean,
 ): void {
-  const { power, seats, conditions, rollout, canary, disruptionLock: lock } = status;
+  const { power, seats, conditions, canary, disruptionLock: lock } = status;
   if (power && !inactive) {
     const { total, available, fault } = power;
     metrics.set("operator_swarm_power", { swarm, state: "total" }, total);
@@ -81,12 +82,8 @@ function updateStatusMetrics(
       if (role === "validator") metrics.set("operator_seat_power", { swarm, seat, region, voting }, held);
   }
   if (!inactive)
-    for (const { type: condition, status: value } of conditions)
-      metrics.set("operator_swarm_condition", { swarm, condition, status: value }, 1);
-  if (rollout) {
-    metrics.set("operator_rollout_stage", { swarm, stage: rollout.stage }, 1);
-    metrics.set("operator_rollout_updated_power", { swarm }, rollout.updatedPower);
-  }
+    for (const { type: condition, status: value, reason } of conditions)
+      metrics.set("operator_swarm_condition", { swarm, condition, status: value, reason }, 1);
   for (const { name, state } of status.exports ?? [])
     metrics.set("operator_export_state", { swarm, export: name, state }, 1);
   if (canary) metrics.set("operator_canary_stage", { swarm, stage: canary.stage }, 1);

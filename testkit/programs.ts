@@ -7,7 +7,7 @@ import { condaForge } from "./programs/conda-forge.ts";
 import { debian, debianFiles, debianUnpacked } from "./programs/debian.ts";
 import { generatedCrds, goBuild, goInstall, quickBuild, versionStamps } from "./programs/go.ts";
 import { maven } from "./programs/maven.ts";
-import { npmUnpacked } from "./programs/npm.ts";
+import { npmLockFile, npmUnpacked } from "./programs/npm.ts";
 import { pip, pipRequirements, wheel } from "./programs/pypi.ts";
 import type { Source } from "./programs/source.ts";
 
@@ -106,6 +106,7 @@ export const programs = {
 
   // Clients, and second implementations to compare with
   chromium: { origin: "chromium.org", source: debian("/usr/bin/chromium", "chromium") },
+  "grafana-panels": { origin: "grafana.com", source: npmLockFile("e2e/kubernetes/monitoring/grafana", "@grafana/ui") },
   grpcurl: { origin: "github.com/fullstorydev/grpcurl", source: condaForge("grpcurl", "1.9.3", "bin/grpcurl") },
   xmllint: { origin: "gitlab.gnome.org/GNOME/libxml2", source: debian("/usr/bin/xmllint", "libxml2-utils") },
   aqbanking: { origin: "aquamaniac.de", source: debian("/usr/bin/aqbanking-cli", "aqbanking-tools") },

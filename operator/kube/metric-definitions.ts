@@ -152,9 +152,9 @@ export const metricTable = {
   },
   operator_swarm_condition: {
     type: "gauge",
-    labels: { swarm: "open", condition: "open", status: ["True", "False", "Unknown"] },
+    labels: { swarm: "open", condition: "open", status: ["True", "False", "Unknown"], reason: "open" },
     unit: "",
-    help: "1 for the current status of each condition. No series while the swarm hibernates.",
+    help: "1 for the current status and reason of each condition. No series while the swarm hibernates.",
   },
   operator_swarm_forked_height: {
     type: "gauge",
@@ -173,6 +173,36 @@ export const metricTable = {
     labels: { swarm: "open", stage: "open" },
     unit: "",
     help: "1 for the current stage of the rollout; Idle if there is none.",
+  },
+  operator_rollout_waiting: {
+    type: "gauge",
+    labels: { swarm: "open", reason: "open" },
+    unit: "",
+    help: "1 for what the rollout waits for. No series if it waits for nothing.",
+  },
+  operator_rollout_seats: {
+    type: "gauge",
+    labels: { swarm: "open", state: ["total", "started", "updated"] },
+    unit: "",
+    help: "Seats of a blue-green rollout, those whose green has been started, and those that a green holds.",
+  },
+  operator_rollout_shadow_blocks: {
+    type: "gauge",
+    labels: { swarm: "open", state: ["matched", "required"] },
+    unit: "",
+    help: "Blocks that every green has executed with the certified state roots, and `minBlocks`. `matched` has no series while a green has proven nothing.",
+  },
+  operator_rollout_shadow_payments: {
+    type: "gauge",
+    labels: { swarm: "open", state: ["matched", "required"] },
+    unit: "",
+    help: "Payments in these blocks, and `minPayments`.",
+  },
+  operator_rollout_identity_power: {
+    type: "gauge",
+    labels: { swarm: "open", identity: "open", fleet: ["blue", "green"] },
+    unit: "power",
+    help: "Voting power of both identities of each seat in a blue-green rollout; 0 for the one that does not hold it.",
   },
   operator_rollout_updated_power: {
     type: "gauge",
@@ -209,6 +239,8 @@ const openLabels: Readonly<Record<string, string>> = {
   zone: "a residency zone",
   condition: "a condition of a ValidatorSwarm",
   stage: "a stage of `status`",
+  reason: "a reason of `status`",
+  identity: "a validator's pod",
 };
 
 /** Returns the text of `docs/reference/operator-metrics.md`. */

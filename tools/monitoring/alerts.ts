@@ -6,6 +6,7 @@
 
 import {
   missingSeats,
+  mostSubmissionsRefused,
   seatsToSpare,
   secondsUntilBacklogFull,
   secondsUntilTrailFull,
@@ -44,7 +45,6 @@ export const recordingRules: readonly RecordingRule[] = [
 ];
 
 const swarm = "{{ $labels.swarm }}";
-const rejectedSubmissions = of("gateway_submissions_total", { outcome: ["busy", "unavailable"] });
 const condition = (name: string) =>
   `max by (swarm) (${of("operator_swarm_condition", { condition: name, status: "False" })})`;
 const webhookLag = `max by (swarm, bic) (${of("gateway_webhook_lag_blocks")})`;
@@ -117,7 +117,7 @@ max by (swarm, seat) (${of("signing_record_outdated")}) > 0`,
   {
     alert: "GatewayRejectingPayments",
     severity: "critical",
-    expr: `sum by (swarm) (rate(${rejectedSubmissions}[5m])) > 0.5 * sum by (swarm) (rate(${of("gateway_submissions_total")}[5m])) and on (swarm) swarm:settled_height:changes2m > 0`,
+    expr: `${mostSubmissionsRefused(series, "5m")} and on (swarm) swarm:settled_height:changes2m > 0`,
     forMinutes: 5,
     summary: `Gateways of ${swarm} refuse most payments`,
     description: "Clients have to retry later, because queues are full or no validator answers the gateway.",

@@ -1,13 +1,27 @@
 /** Converts the panels to Grafana dashboards, in the format of files and ConfigMaps since version 10. */
 
+import { PanelBuilder as BarGauge } from "@grafana/grafana-foundation-sdk/bargauge";
 import {
+  BarGaugeDisplayMode,
+  BarGaugeNamePlacement,
+  BarGaugeValueMode,
   BigValueColorMode,
   BigValueGraphMode,
   BigValueTextMode,
   GraphThresholdsStyleConfigBuilder,
   GraphThresholdsStyleMode,
+  LegendDisplayMode,
+  LegendPlacement,
+  LineInterpolation,
   ReduceDataOptionsBuilder,
+  SortOrder,
+  StackingConfigBuilder,
+  StackingMode,
+  TooltipDisplayMode,
   VisibilityMode,
+  VizLegendOptionsBuilder,
+  VizOrientation,
+  VizTooltipOptionsBuilder,
 } from "@grafana/grafana-foundation-sdk/common";
 import {
   DashboardBuilder,
@@ -18,8 +32,9 @@ import {
   FieldColorBuilder,
   FieldColorModeId,
   type Dashboard as GrafanaDashboard,
-  type Panel as GrafanaPanel,
+  MappingType,
   QueryVariableBuilder,
+  SpecialValueMatch,
   type Threshold,
   ThresholdsConfigBuilder,
   ThresholdsMode,
@@ -28,19 +43,23 @@ import {
 } from "@grafana/grafana-foundation-sdk/dashboard";
 import { DataqueryBuilder } from "@grafana/grafana-foundation-sdk/prometheus";
 import { PanelBuilder as Stat } from "@grafana/grafana-foundation-sdk/stat";
-import { PanelBuilder as StateTimeline } from "@grafana/grafana-foundation-sdk/statetimeline";
 import { PanelBuilder as TimeSeries } from "@grafana/grafana-foundation-sdk/timeseries";
-import type { Dashboard, Panel } from "./panel.ts";
+import { type Dashboard, none, type Panel } from "./panel.ts";
+import { panelId } from "./panel-id.ts";
 import { runbookOf } from "./runbooks-dashboard.ts";
+import { noData, toneColors } from "./verdict.ts";
 
-/** Panel sizes: `span` in 24ths of the width, `height` in rows. */
-const small = { span: 6, height: 5 };
-const large = { span: 12, height: 8 };
+const columns = 24;
+/** Heights in Grafana's grid units. */
+const rowHeights = { numbers: 4, graphs: 7 };
 const source = { type: "prometheus", uid: "$datasource" };
 const tag = "validator-swarm";
-const newest = new ReduceDataOptionsBuilder().calcs(["lastNotNull"]);
+const newest = new ReduceDataOptionsBuilder().calcs(["last"]);
 
-export function buildGrafanaDashboard({ name, title, description, panels }: Dashboard): GrafanaDashboard {
+const isGraph = ({ view }: Panel) => view === "lines" || view === "bands";
+
+export function buildGrafanaDashboard({ name, title, description, rows }: Dashboard): GrafanaDashboard {
+  const panels = rows.flat();
   const uses = (variable: string) => panels.some(({ queries }) => queries.some(({ expr }) => expr.includes(variable)));
   const dashboard = new DashboardBuilder(`Validator Swarm / ${title}`)
     .uid(`swarm-${name}`)
@@ -64,7 +83,8 @@ export function buildGrafanaDashboard({ name, title, description, panels }: Dash
       new QueryVariableBuilder("swarm")
         .label("Swarm")
         .datasource(source)
-        .query("label_values(validator_info, swarm)")
+        // A swarm whose validators do not start is known only to the operator.
+        .query('label_values({__name__=~"validator_info|operator_swarm_condition"}, swarm)')
         .refresh(VariableRefresh.OnTimeRangeChanged)
         .sort(VariableSort.AlphabeticalAsc),
     );
@@ -81,29 +101,41 @@ export function buildGrafanaDashboard({ name, title, description, panels }: Dash
         .refresh(VariableRefresh.OnTimeRangeChanged)
         .sort(VariableSort.AlphabeticalAsc),
     );
-  for (const panel of panels) dashboard.withPanel(buildGrafanaPanel(panel));
+  let y = 0;
+  for (const row of rows) {
+    const h = row.some(isGraph) ? rowHeights.graphs : rowHeights.numbers;
+    const edge = (index: number) => Math.round((columns * index) / row.length);
+    for (const [index, panel] of row.entries())
+      dashboard.withPanel(buildGrafanaPanel(panel).gridPos({ x: edge(index), y, w: edge(index + 1) - edge(index), h }));
+    y += h;
+  }
   return dashboard.build();
 }
 
-function buildGrafanaPanel(panel: Panel): { readonly build: () => GrafanaPanel } {
-  const { title, description, unit, view, queries, only, runbook } = panel;
-  const { span, height } = view === "number" || view === "names" ? small : large;
+function buildGrafanaPanel(panel: Panel): Stat | BarGauge | TimeSeries {
+  const { title, description, unit, queries, only, runbook } = panel;
   const builder = viewOf(panel)
+    .id(panelId(title))
     .title(title)
     .description(description)
     .datasource(source)
-    .span(span)
-    .height(height)
-    .unit(unit)
+    .unit(unit === "count" ? "none" : unit)
+    .noValue(only?.empty ?? noData)
     .thresholds(new ThresholdsConfigBuilder().mode(ThresholdsMode.Absolute).steps(thresholdSteps(panel)));
+  if (unit === "count") builder.decimals(0);
   for (const [index, { expr, legend }] of queries.entries()) {
     const query = new DataqueryBuilder()
       .refId(String.fromCharCode(65 + index))
       .expr(expr)
       .legendFormat(legend);
-    builder.withTarget(view === "names" ? query.instant() : query.range());
+    // Of a range, Grafana would show the last value of a series that has ended.
+    builder.withTarget(isGraph(panel) ? query.range() : query.instant());
   }
-  if (only) builder.noValue(only.empty);
+  if (!isGraph(panel)) {
+    // Without this, a missing value has the colour of the lowest threshold.
+    const result = { text: only?.empty ?? noData, color: toneColors.unknown };
+    builder.mappings([{ type: MappingType.SpecialValue, options: { match: SpecialValueMatch.NullAndNan, result } }]);
+  }
   if (runbook)
     builder.links([
       new DashboardLinkBuilder("Runbook").type(DashboardLinkType.Link).url(runbookOf(runbook)).targetBlank(true),
@@ -111,31 +143,71 @@ function buildGrafanaPanel(panel: Panel): { readonly build: () => GrafanaPanel }
   return builder;
 }
 
-function viewOf({ view, bad }: Panel): Stat | TimeSeries | StateTimeline {
-  switch (view) {
+function viewOf(panel: Panel): Stat | BarGauge | TimeSeries {
+  const stat = () => new Stat().graphMode(BigValueGraphMode.None).reduceOptions(newest);
+  switch (panel.view) {
+    case "verdict":
+      return stat()
+        .colorMode(BigValueColorMode.BackgroundSolid)
+        .textMode(BigValueTextMode.Name)
+        .orientation(VizOrientation.Horizontal);
     case "number":
-      return new Stat().colorMode(BigValueColorMode.Value).graphMode(BigValueGraphMode.None).reduceOptions(newest);
-    case "names":
-      return new Stat().colorMode(BigValueColorMode.Background).textMode(BigValueTextMode.Name).reduceOptions(newest);
-    case "states":
-      return new StateTimeline()
-        .showValue(VisibilityMode.Never)
-        .colorScheme(new FieldColorBuilder().mode(FieldColorModeId.Thresholds));
-    case "lines": {
-      const lines = new TimeSeries().lineWidth(2).showPoints(VisibilityMode.Never).min(0);
-      const limit = new GraphThresholdsStyleConfigBuilder().mode(GraphThresholdsStyleMode.Dashed);
-      return bad ? lines.thresholdsStyle(limit) : lines;
+      return stat().colorMode(BigValueColorMode.Value);
+    case "bars": {
+      const bars = new BarGauge()
+        .displayMode(BarGaugeDisplayMode.Basic)
+        .orientation(VizOrientation.Horizontal)
+        .namePlacement(BarGaugeNamePlacement.Auto)
+        .valueMode(BarGaugeValueMode.Text)
+        .reduceOptions(newest)
+        .min(0);
+      return panel.unit === "percentunit" ? bars.max(1) : bars;
     }
+    case "lines": {
+      const lines = graph(panel).lineWidth(2);
+      const dashed = new GraphThresholdsStyleConfigBuilder().mode(GraphThresholdsStyleMode.Dashed);
+      return panel.limit ? lines.thresholdsStyle(dashed) : lines;
+    }
+    case "bands":
+      return graph(panel)
+        .lineWidth(1)
+        .fillOpacity(60)
+        .lineInterpolation(LineInterpolation.StepAfter)
+        .stacking(new StackingConfigBuilder().mode(StackingMode.Normal).group("A"));
   }
 }
 
-/** Red marks only bad values; every series in a `names` panel is missing or broken. */
-function thresholdSteps({ view, bad }: Panel): Threshold[] {
-  const from = (base: string, value: number, color: string) => [
+function graph({ unit, colors = {} }: Panel): TimeSeries {
+  const builder = new TimeSeries()
+    .showPoints(VisibilityMode.Never)
+    .axisSoftMin(0)
+    .legend(
+      new VizLegendOptionsBuilder()
+        .showLegend(true)
+        .displayMode(LegendDisplayMode.List)
+        .placement(LegendPlacement.Bottom),
+    )
+    .tooltip(new VizTooltipOptionsBuilder().mode(TooltipDisplayMode.Multi).sort(SortOrder.Descending));
+  // Grafana gives a graph of zeros an axis up to 100.
+  builder.axisSoftMax({ count: 1, short: 1, ops: 1, bytes: 1_024, s: 0.01, percentunit: 0.01 }[unit]);
+  const scheme = new FieldColorBuilder();
+  if (colors === "faults") builder.colorScheme(scheme.mode(FieldColorModeId.Shades).fixedColor(toneColors.bad));
+  else builder.colorScheme(scheme.mode(FieldColorModeId.PaletteClassic));
+  const fixed = { [none]: toneColors.unknown, ...(colors === "faults" ? {} : colors) };
+  for (const [name, fixedColor] of Object.entries(fixed))
+    builder.overrideByName(name, [{ id: "color", value: { mode: FieldColorModeId.Fixed, fixedColor } }]);
+  return builder;
+}
+
+function thresholdSteps(panel: Panel): Threshold[] {
+  const { view, limit } = panel;
+  const steps = (base: string, value: number, color: string) => [
     { value: null, color: base },
     { value, color },
   ];
-  if (view === "names") return [{ value: null, color: "red" }];
-  if (bad) return "from" in bad ? from("green", bad.from, "red") : from("red", bad.below, "green");
-  return view === "states" ? from("transparent", 1, "blue") : [{ value: null, color: "text" }];
+  if (view === "verdict") return Object.values(toneColors).map((color, value) => ({ value: value || null, color }));
+  if (!limit) return [{ value: null, color: view === "bars" ? toneColors.changing : "text" }];
+  // A graph shows its limit also while all is well, so the line is never red.
+  const beyond = toneColors[isGraph(panel) ? "warning" : limit.tone];
+  return "from" in limit ? steps(toneColors.good, limit.from, beyond) : steps(beyond, limit.below, toneColors.good);
 }

@@ -6,18 +6,20 @@ export interface Panel {
   /** Says which question the panel answers, and how to read it. */
   readonly description: string;
   /**
-   * `number`: the newest value, large. `names`: the series that exist. `lines`: values over time. `states`: 0 or 1 over
-   * time.
+   * The present: `verdict` (words on a colour, see verdict.ts), `number` or `bars`. Over time: `lines`, or stacked
+   * `bands` for states and their shares.
    */
-  readonly view: "number" | "names" | "lines" | "states";
-  /** Unit as Grafana names it. */
-  readonly unit: "short" | "s" | "bytes" | "percentunit" | "ops" | "none";
+  readonly view: "verdict" | "number" | "bars" | "lines" | "bands";
+  /** Unit as Grafana names it; `count` is a whole number. */
+  readonly unit: "count" | "short" | "s" | "bytes" | "percentunit" | "ops";
   readonly queries: readonly Query[];
-  /** Threshold of bad values; `below` when low values are bad. */
-  readonly bad?: { readonly from: number } | { readonly below: number };
-  /** Set for panels that are otherwise empty, with the text shown then. */
+  /** Where values stop being good; `below` when low values are bad. A graph draws it as a dashed line. */
+  readonly limit?: ({ readonly from: number } | { readonly below: number }) & { readonly tone: "warning" | "bad" };
+  /** Grafana's colours by the names of series. `faults`: every series is one, and red. */
+  readonly colors?: Readonly<Record<string, string>> | "faults";
+  /** Set for panels that are otherwise empty, with the text shown then. It must also be true if nobody reports. */
   readonly only?: {
-    readonly during: "a fault" | "a change" | "an audit" | "an export" | "netting" | "screening";
+    readonly during: "a change" | "a rollout" | "an audit" | "an export" | "netting" | "screening";
     readonly empty: string;
   };
   /** Name of the alert whose runbook applies. */
@@ -35,8 +37,8 @@ export interface Dashboard {
   readonly name: string;
   readonly title: string;
   readonly description: string;
-  /** Panels in the order in which people need them. */
-  readonly panels: readonly Panel[];
+  /** The first row answers the dashboard's question. A row's panels share its width. */
+  readonly rows: readonly (readonly Panel[])[];
 }
 
 /** Selectors for the chosen swarm. */
@@ -47,7 +49,7 @@ export const seatSelectors: Selectors = createSelectors('swarm="$swarm",seat=~"$
 export const globalSelectors: Selectors = createSelectors("");
 
 /** Window of rates; Grafana fits it to the scrape interval and the panel's width. */
-const window = "$__rate_interval";
+export const window = "$__rate_interval";
 
 /** Rate per second, summed over all labels except those in `by`. */
 export const rate = (series: string, ...by: readonly string[]) =>
@@ -56,3 +58,23 @@ export const rate = (series: string, ...by: readonly string[]) =>
 /** Quantile of a histogram, over all labels except those in `by`. */
 export const quantile = (q: number, buckets: string, ...by: readonly string[]) =>
   `histogram_quantile(${q}, ${rate(buckets, "le", ...by)})`;
+
+/** Name of the series that `orNone` adds. */
+export const none = "none";
+
+/**
+ * The series above 0, named by `label`, so that the legend lists only what has happened. While there is no such series
+ * and `reported` has one, a series `none` is 0: an empty graph then always means that nobody reports.
+ */
+export const orNone = (expr: string, label: string, reported = expr): Query => ({
+  expr: `(${expr}) > 0 or on () label_replace(0 * group(${reported}), "${label}", "${none}", "", "")`,
+  legend: `{{${label}}}`,
+});
+
+/** Gives each series a label `name` with the values of `labels`, separated by spaces. */
+export const named = (expr: string, ...labels: readonly string[]) =>
+  `label_join(${expr}, "name", " ", ${labels.map((label) => `"${label}"`).join(", ")})`;
+
+/** Rates per second by these labels, of what has happened. */
+export const ratesOrNone = (series: string, ...by: readonly string[]): Query =>
+  orNone(named(rate(series, ...by), ...by), "name", series);

@@ -3,13 +3,23 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { DashboardBuilder, type Dashboard as GrafanaDashboard } from "@grafana/grafana-foundation-sdk/dashboard";
 import { PanelBuilder as Text, TextMode } from "@grafana/grafana-foundation-sdk/text";
+import { panelId } from "./panel-id.ts";
 
 const name = "swarm-runbooks";
 /** Address within Grafana; the Helm chart can replace it. */
 const page = `/d/${name}`;
 
-/** Address of an alert's section. */
-export const runbookOf = (alert: string) => `${page}#${alert.toLowerCase()}`;
+/** Address of an alert's panel. Grafana ignores `section`, from which the chart makes an anchor for other pages. */
+export const runbookOf = (alert: string) => `${page}?viewPanel=${panelId(alert)}&section=${alert.toLowerCase()}`;
+
+/** Height in Grafana's grid units at which a text needs no scrolling on a laptop. */
+function heightOf(markdown: string): number {
+  const charactersPerLine = 170;
+  const lines = markdown
+    .split("\n")
+    .reduce((sum, line) => sum + (Math.ceil(line.length / charactersPerLine) || 0.7), 0);
+  return Math.ceil(lines * 0.6) + 2;
+}
 
 /** Builds a panel for each section, titled with its alert. */
 export function buildRunbooksDashboard(): GrafanaDashboard {
@@ -23,8 +33,8 @@ export function buildRunbooksDashboard(): GrafanaDashboard {
   for (const section of sections) {
     const title = section.slice(0, section.indexOf("\n"));
     const content = withoutLinks(section.slice(title.length)).trim();
-    const height = Math.ceil(content.split("\n").length * 0.9) + 4;
-    dashboard.withPanel(new Text().title(title).mode(TextMode.Markdown).content(content).span(24).height(height));
+    const panel = new Text().id(panelId(title)).title(title).mode(TextMode.Markdown).content(content);
+    dashboard.withPanel(panel.span(24).height(heightOf(content)));
   }
   return dashboard.build();
 }

@@ -107,19 +107,21 @@ export function defineChartScenarios(suite: Suite): void {
     const rendered = await render(release, "monitoring.yaml", "--values", all);
     const here = (file: string) =>
       readFileSync(join(root, "tools/monitoring", file), "utf8").replaceAll(
-        "/d/swarm-runbooks",
-        allValues.monitoring.runbooks,
+        /\/d\/swarm-runbooks\?viewPanel=\d+&section=/g,
+        `${allValues.monitoring.runbooks}#`,
       );
     const objects = parseAllDocuments(rendered).map((document) => document.toJS());
     const specs = parseAllDocuments(here("prometheus-operator.yaml")).map((document) => document.toJS().spec);
-    const dashboards = readdirSync(join(root, "tools/monitoring/dashboards")).map((file) => [
-      file,
-      here(`dashboards/${file}`),
-    ]);
+    const dashboards = readdirSync(join(root, "tools/monitoring/dashboards")).map((file) => ({
+      [file]: here(`dashboards/${file}`),
+    }));
     // Helm sorts objects by kind.
-    const wanted = [Object.fromEntries(dashboards), ...specs];
+    const wanted = [...dashboards, ...specs];
     const found = objects.map(({ spec, data }) => spec ?? data);
     expect(found).toEqual(wanted);
+    const grafana = "https://grafana.bank.example/d/swarm-runbooks";
+    const values = `monitoring.enabled=true,monitoring.runbooks=${grafana}`;
+    expect(await render(release, "monitoring.yaml", "--set", values)).toContain(`runbook_url: ${grafana}?viewPanel=`);
     return `${objects.length} objects`;
   });
 

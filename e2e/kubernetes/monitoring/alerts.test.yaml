@@ -21,7 +21,7 @@ tests:
       - { alertname: SwarmNotSettling, eval_time: 10m30s }
       - alertname: SwarmNotSettling
         eval_time: 11m30s
-        exp_alerts: [&notSettling { exp_labels: { swarm: b/q, severity: critical }, exp_annotations: { summary: b/q settles no payments, description: "No accepted payment is lost: payments settle once a quorum of validators votes again.", runbook_url: /d/swarm-runbooks#swarmnotsettling } }]
+        exp_alerts: [&notSettling { exp_labels: { swarm: b/q, severity: critical }, exp_annotations: { summary: b/q settles no payments, description: "No accepted payment is lost: payments settle once a quorum of validators votes again.", runbook_url: "/d/swarm-runbooks?viewPanel=795256&section=swarmnotsettling" } }]
       # An alert on the swarm suppresses those on its seats.
       - { alertname: SwarmOneFailureFromStopping, eval_time: 29m }
 
@@ -37,7 +37,7 @@ tests:
       - { alertname: SwarmOneFailureFromStopping, eval_time: 14m30s }
       - alertname: SwarmOneFailureFromStopping
         eval_time: 15m
-        exp_alerts: [&oneFailure { exp_labels: { swarm: b/q, seat: ann, region: eu, severity: critical }, exp_annotations: { summary: b/q stops settling with the next failure, description: "ann in eu does not vote, and the operator has not replaced it.", runbook_url: /d/swarm-runbooks#swarmonefailurefromstopping } }]
+        exp_alerts: [&oneFailure { exp_labels: { swarm: b/q, seat: ann, region: eu, severity: critical }, exp_annotations: { summary: b/q stops settling with the next failure, description: "ann in eu does not vote, and the operator has not replaced it.", runbook_url: "/d/swarm-runbooks?viewPanel=242236&section=swarmonefailurefromstopping" } }]
       - { alertname: SwarmSeatMissing, eval_time: 20m }
       - { alertname: SwarmNotSettling, eval_time: 20m }
 
@@ -51,7 +51,7 @@ tests:
       - { alertname: SwarmSeatMissing, eval_time: 14m30s }
       - alertname: SwarmSeatMissing
         eval_time: 15m
-        exp_alerts: [{ exp_labels: { swarm: b/q, seat: ann, region: eu, severity: warning }, exp_annotations: { summary: ann of b/q does not vote, description: The operator has not replaced it yet. Until then the swarm can lose 6 less voting power than planned., runbook_url: /d/swarm-runbooks#swarmseatmissing } }]
+        exp_alerts: [{ exp_labels: { swarm: b/q, seat: ann, region: eu, severity: warning }, exp_annotations: { summary: ann of b/q does not vote, description: The operator has not replaced it yet. Until then the swarm can lose 6 less voting power than planned., runbook_url: "/d/swarm-runbooks?viewPanel=470245&section=swarmseatmissing" } }]
       - { alertname: SwarmOneFailureFromStopping, eval_time: 20m }
 
   - name: one of eight seats is gone, and its residency zone cannot spare another
@@ -77,7 +77,7 @@ tests:
       - { alertname: ResidencyZoneUnavailable, eval_time: 7m30s }
       - alertname: ResidencyZoneUnavailable
         eval_time: 8m
-        exp_alerts: [{ exp_labels: { swarm: b/q, zone: EU, severity: critical }, exp_annotations: { summary: Residency zone EU of b/q cannot sign, description: Its banks cannot send payments. All other payments settle., runbook_url: /d/swarm-runbooks#residencyzoneunavailable } }]
+        exp_alerts: [{ exp_labels: { swarm: b/q, zone: EU, severity: critical }, exp_annotations: { summary: Residency zone EU of b/q cannot sign, description: Its banks cannot send payments. All other payments settle., runbook_url: "/d/swarm-runbooks?viewPanel=470170&section=residencyzoneunavailable" } }]
 
   - name: a rolling restart takes one seat after the other, for an hour
     interval: 30s
@@ -125,7 +125,7 @@ tests:
       - { alertname: SwarmForked, eval_time: 4m }
       - alertname: SwarmForked
         eval_time: 5m
-        exp_alerts: [{ exp_labels: { swarm: b/q, severity: critical }, exp_annotations: { summary: The chain of b/q has forked, description: "Two different blocks are final at height 812. Stop accepting payments; `swarm verify-chain` shows both blocks.", runbook_url: /d/swarm-runbooks#swarmforked } }]
+        exp_alerts: [{ exp_labels: { swarm: b/q, severity: critical }, exp_annotations: { summary: The chain of b/q has forked, description: "Two different blocks are final at height 812. Stop accepting payments; `swarm verify-chain` shows both blocks.", runbook_url: "/d/swarm-runbooks?viewPanel=967840&section=swarmforked" } }]
 
   - name: one chain waits before a gap, and another is ahead of its clocks
     interval: 1m
@@ -137,11 +137,11 @@ tests:
       - { alertname: DateUnconfirmed, eval_time: 1m }
       - alertname: DateUnconfirmed
         eval_time: 3m
-        exp_alerts: [{ exp_labels: { swarm: b/q, severity: critical }, exp_annotations: { summary: Validators of b/q wait for a confirmation of the date, description: "By their clocks the newest block is older than maxTimeGap. Check the clocks before you confirm.", runbook_url: /d/swarm-runbooks#dateunconfirmed } }]
+        exp_alerts: [{ exp_labels: { swarm: b/q, severity: critical }, exp_annotations: { summary: Validators of b/q wait for a confirmation of the date, description: "By their clocks the newest block is older than maxTimeGap. Check the clocks before you confirm.", runbook_url: "/d/swarm-runbooks?viewPanel=190396&section=dateunconfirmed" } }]
       - { alertname: ChainAheadOfClocks, eval_time: 1m }
       - alertname: ChainAheadOfClocks
         eval_time: 3m
-        exp_alerts: [{ exp_labels: { swarm: b/r, severity: critical }, exp_annotations: { summary: Block time of b/r is ahead of validators' clocks, description: "Their clocks are slow, or the chain has taken a wrong date and payments expire early.", runbook_url: /d/swarm-runbooks#chainaheadofclocks } }]
+        exp_alerts: [{ exp_labels: { swarm: b/r, severity: critical }, exp_annotations: { summary: Block time of b/r is ahead of validators' clocks, description: "Their clocks are slow, or the chain has taken a wrong date and payments expire early.", runbook_url: "/d/swarm-runbooks?viewPanel=326399&section=chainaheadofclocks" } }]
 
   - name: the fork check has nothing to compare
     interval: 30s
@@ -152,7 +152,7 @@ tests:
       - { alertname: ForkCheckBlind, eval_time: 14m }
       - alertname: ForkCheckBlind
         eval_time: 16m
-        exp_alerts: [{ exp_labels: { swarm: b/q, severity: warning }, exp_annotations: { summary: A fork of b/q would go unnoticed, description: The operator can compare the blocks of fewer than two sites or validators., runbook_url: /d/swarm-runbooks#forkcheckblind } }]
+        exp_alerts: [{ exp_labels: { swarm: b/q, severity: warning }, exp_annotations: { summary: A fork of b/q would go unnoticed, description: The operator can compare the blocks of fewer than two sites or validators., runbook_url: "/d/swarm-runbooks?viewPanel=515913&section=forkcheckblind" } }]
 
   - name: one clock is slow, one is fast, and one validator is merely far away
     interval: 1m
@@ -165,8 +165,8 @@ tests:
       - alertname: ValidatorClockSkewed
         eval_time: 11m
         exp_alerts:
-          - { exp_labels: { swarm: b/q, seat: ann, severity: warning }, exp_annotations: { summary: The clock of ann of b/q disagrees with the times of blocks, description: "Its clock is wrong, or blocks reach it late. Deadlines may be off by more than a second.", runbook_url: /d/swarm-runbooks#validatorclockskewed } }
-          - { exp_labels: { swarm: b/q, seat: bob, severity: warning }, exp_annotations: { summary: The clock of bob of b/q disagrees with the times of blocks, description: "Its clock is wrong, or blocks reach it late. Deadlines may be off by more than a second.", runbook_url: /d/swarm-runbooks#validatorclockskewed } }
+          - { exp_labels: { swarm: b/q, seat: ann, severity: warning }, exp_annotations: { summary: The clock of ann of b/q disagrees with the times of blocks, description: "Its clock is wrong, or blocks reach it late. Deadlines may be off by more than a second.", runbook_url: "/d/swarm-runbooks?viewPanel=928628&section=validatorclockskewed" } }
+          - { exp_labels: { swarm: b/q, seat: bob, severity: warning }, exp_annotations: { summary: The clock of bob of b/q disagrees with the times of blocks, description: "Its clock is wrong, or blocks reach it late. Deadlines may be off by more than a second.", runbook_url: "/d/swarm-runbooks?viewPanel=928628&section=validatorclockskewed" } }
 
   - name: a key signs two blocks in one view, and a validator has another state
     interval: 30s
@@ -178,8 +178,8 @@ tests:
       - alertname: ValidatorMisbehaves
         eval_time: 5m30s
         exp_alerts:
-          - { exp_labels: { swarm: b/q, severity: critical }, exp_annotations: { summary: "A validator of b/q signed contradictory messages, or computed a wrong state", description: &misbehaves Settled payments are safe as long as validators with at most F power do this. A key may have been stolen., runbook_url: /d/swarm-runbooks#validatormisbehaves } }
-          - { exp_labels: { swarm: b/r, severity: critical }, exp_annotations: { summary: "A validator of b/r signed contradictory messages, or computed a wrong state", description: *misbehaves, runbook_url: /d/swarm-runbooks#validatormisbehaves } }
+          - { exp_labels: { swarm: b/q, severity: critical }, exp_annotations: { summary: "A validator of b/q signed contradictory messages, or computed a wrong state", description: &misbehaves Settled payments are safe as long as validators with at most F power do this. A key may have been stolen., runbook_url: "/d/swarm-runbooks?viewPanel=755131&section=validatormisbehaves" } }
+          - { exp_labels: { swarm: b/r, severity: critical }, exp_annotations: { summary: "A validator of b/r signed contradictory messages, or computed a wrong state", description: *misbehaves, runbook_url: "/d/swarm-runbooks?viewPanel=755131&section=validatormisbehaves" } }
 
   - name: a release that is being proven has another state, beside the validator that votes
     interval: 30s
@@ -200,8 +200,8 @@ tests:
       - alertname: SignatureRefused
         eval_time: 5m30s
         exp_alerts:
-          - { exp_labels: { swarm: b/q, seat: ann, severity: critical }, exp_annotations: { summary: "ann of b/q tried to contradict its own signatures, and was stopped", description: &refused "No wrong signature left the validator. Its release has a bug, or its volume was restored from an old copy.", runbook_url: /d/swarm-runbooks#signaturerefused } }
-          - { exp_labels: { swarm: b/q, seat: bob, severity: critical }, exp_annotations: { summary: "bob of b/q tried to contradict its own signatures, and was stopped", description: *refused, runbook_url: /d/swarm-runbooks#signaturerefused } }
+          - { exp_labels: { swarm: b/q, seat: ann, severity: critical }, exp_annotations: { summary: "ann of b/q tried to contradict its own signatures, and was stopped", description: &refused "No wrong signature left the validator. Its release has a bug, or its volume was restored from an old copy.", runbook_url: "/d/swarm-runbooks?viewPanel=464529&section=signaturerefused" } }
+          - { exp_labels: { swarm: b/q, seat: bob, severity: critical }, exp_annotations: { summary: "bob of b/q tried to contradict its own signatures, and was stopped", description: *refused, runbook_url: "/d/swarm-runbooks?viewPanel=464529&section=signaturerefused" } }
 
   - name: the operator reaches no validator, and payments settle
     interval: 30s
@@ -224,7 +224,7 @@ tests:
       - { alertname: GatewayRejectingPayments, eval_time: 10m }
       - alertname: GatewayRejectingPayments
         eval_time: 15m
-        exp_alerts: [{ exp_labels: { swarm: b/q, severity: critical }, exp_annotations: { summary: Gateways of b/q refuse most payments, description: "Clients have to retry later, because queues are full or no validator answers the gateway.", runbook_url: /d/swarm-runbooks#gatewayrejectingpayments } }]
+        exp_alerts: [{ exp_labels: { swarm: b/q, severity: critical }, exp_annotations: { summary: Gateways of b/q refuse most payments, description: "Clients have to retry later, because queues are full or no validator answers the gateway.", runbook_url: "/d/swarm-runbooks?viewPanel=438167&section=gatewayrejectingpayments" } }]
 
   - name: no gateway is ready; another swarm has no quorum, and its gateways know it
     interval: 30s
@@ -237,7 +237,7 @@ tests:
       - { alertname: GatewaysUnavailable, eval_time: 1m30s }
       - alertname: GatewaysUnavailable
         eval_time: 2m
-        exp_alerts: [&noGateway { exp_labels: { swarm: b/q, severity: critical }, exp_annotations: { summary: No gateway of b/q takes payments, description: "Accepted payments still settle, but banks cannot send new ones.", runbook_url: /d/swarm-runbooks#gatewaysunavailable } }]
+        exp_alerts: [&noGateway { exp_labels: { swarm: b/q, severity: critical }, exp_annotations: { summary: No gateway of b/q takes payments, description: "Accepted payments still settle, but banks cannot send new ones.", runbook_url: "/d/swarm-runbooks?viewPanel=624672&section=gatewaysunavailable" } }]
 
   - name: a wrong certificate keeps the gateways and the operator from the validators, and blocks settle
     interval: 30s
@@ -259,7 +259,7 @@ tests:
       - { alertname: InstitutionKeyUnusable, eval_time: 1m30s }
       - alertname: InstitutionKeyUnusable
         eval_time: 2m
-        exp_alerts: [&keyUnusable { exp_labels: { swarm: b/q, bic: QSWADEFFXXX, severity: critical }, exp_annotations: { summary: QSWADEFFXXX cannot send payments through b/q, description: A gateway cannot use the device with this bank's key. Other banks can still send payments., runbook_url: /d/swarm-runbooks#institutionkeyunusable } }]
+        exp_alerts: [&keyUnusable { exp_labels: { swarm: b/q, bic: QSWADEFFXXX, severity: critical }, exp_annotations: { summary: QSWADEFFXXX cannot send payments through b/q, description: A gateway cannot use the device with this bank's key. Other banks can still send payments., runbook_url: "/d/swarm-runbooks?viewPanel=319424&section=institutionkeyunusable" } }]
       - { alertname: InstitutionKeyUnusable, eval_time: 5m, exp_alerts: [*keyUnusable] }
 
   - name: one of two gateways has an old certificate, and the revocation lists of another swarm are current
@@ -272,7 +272,7 @@ tests:
       - { alertname: GatewayCertificateOverdue, eval_time: 25m }
       - alertname: GatewayCertificateOverdue
         eval_time: 26m
-        exp_alerts: [{ exp_labels: { swarm: b/q, severity: critical }, exp_annotations: { summary: Payments will soon fail at the gateways of b/q, description: "Their certificate, for clients or for validators, or a revocation list is about to expire.", runbook_url: /d/swarm-runbooks#gatewaycertificateoverdue } }]
+        exp_alerts: [{ exp_labels: { swarm: b/q, severity: critical }, exp_annotations: { summary: Payments will soon fail at the gateways of b/q, description: "Their certificate, for clients or for validators, or a revocation list is about to expire.", runbook_url: "/d/swarm-runbooks?viewPanel=120802&section=gatewaycertificateoverdue" } }]
 
   - name: a volume fills up, because its log cannot drop blocks that do not settle
     interval: 30s
@@ -285,7 +285,7 @@ tests:
       - { alertname: VolumeFillingUp, eval_time: 12m30s }
       - alertname: VolumeFillingUp
         eval_time: 13m
-        exp_alerts: [{ exp_labels: { swarm: b/q, seat: ann, severity: critical }, exp_annotations: { summary: The volume of ann of b/q fills up, description: "It has room for 400B more, and then stops voting. The other volumes hold the same blocks.", runbook_url: /d/swarm-runbooks#volumefillingup } }]
+        exp_alerts: [{ exp_labels: { swarm: b/q, seat: ann, severity: critical }, exp_annotations: { summary: The volume of ann of b/q fills up, description: "It has room for 400B more, and then stops voting. The other volumes hold the same blocks.", runbook_url: "/d/swarm-runbooks?viewPanel=194716&section=volumefillingup" } }]
 
   - name: a gateway's volume fills up
     interval: 30s
@@ -296,7 +296,7 @@ tests:
       - { alertname: GatewayVolumeFillingUp, eval_time: 9m30s }
       - alertname: GatewayVolumeFillingUp
         eval_time: 10m
-        exp_alerts: [{ exp_labels: { swarm: b/q, pod: q-gateway-0, severity: critical }, exp_annotations: { summary: The volume of q-gateway-0 of b/q fills up, description: "5% of its capacity is free. A gateway with a full volume takes no payments.", runbook_url: /d/swarm-runbooks#gatewayvolumefillingup } }]
+        exp_alerts: [{ exp_labels: { swarm: b/q, pod: q-gateway-0, severity: critical }, exp_annotations: { summary: The volume of q-gateway-0 of b/q fills up, description: "5% of its capacity is free. A gateway with a full volume takes no payments.", runbook_url: "/d/swarm-runbooks?viewPanel=340270&section=gatewayvolumefillingup" } }]
 
   - name: screening fails, finds a participant, and a hold grows old
     interval: 30s
@@ -309,19 +309,19 @@ tests:
       - { alertname: ScreeningUnavailable, eval_time: 9m }
       - alertname: ScreeningUnavailable
         eval_time: 45m
-        exp_alerts: [{ exp_labels: { swarm: b/q, bic: B, severity: critical }, exp_annotations: { summary: The screening service of B at b/q gives no verdicts, description: "Its payments are refused or held.", runbook_url: /d/swarm-runbooks#screeningunavailable } }]
+        exp_alerts: [{ exp_labels: { swarm: b/q, bic: B, severity: critical }, exp_annotations: { summary: The screening service of B at b/q gives no verdicts, description: "Its payments are refused or held.", runbook_url: "/d/swarm-runbooks?viewPanel=425826&section=screeningunavailable" } }]
       - { alertname: HeldPaymentExpiring, eval_time: 20m }
       - alertname: HeldPaymentExpiring
         eval_time: 45m
-        exp_alerts: [{ exp_labels: { swarm: b/q, bic: B, severity: warning }, exp_annotations: { summary: A payment that waits for the desk of B at b/q expires within three days, description: "Without a decision it is rejected.", runbook_url: /d/swarm-runbooks#heldpaymentexpiring } }]
+        exp_alerts: [{ exp_labels: { swarm: b/q, bic: B, severity: warning }, exp_annotations: { summary: A payment that waits for the desk of B at b/q expires within three days, description: "Without a decision it is rejected.", runbook_url: "/d/swarm-runbooks?viewPanel=473280&section=heldpaymentexpiring" } }]
       - { alertname: ParticipantScreeningHit, eval_time: 20m }
       - alertname: ParticipantScreeningHit
         eval_time: 45m
-        exp_alerts: [{ exp_labels: { swarm: b/q, bic: B, severity: critical }, exp_annotations: { summary: The screening service of B at b/q does not clear a participant, description: "Nothing is suspended automatically.", runbook_url: /d/swarm-runbooks#participantscreeninghit } }]
+        exp_alerts: [{ exp_labels: { swarm: b/q, bic: B, severity: critical }, exp_annotations: { summary: The screening service of B at b/q does not clear a participant, description: "Nothing is suspended automatically.", runbook_url: "/d/swarm-runbooks?viewPanel=408536&section=participantscreeninghit" } }]
       - { alertname: ParticipantScreeningOverdue, eval_time: 20m }
       - alertname: ParticipantScreeningOverdue
         eval_time: 45m
-        exp_alerts: [{ exp_labels: { swarm: b/q, bic: B, severity: warning }, exp_annotations: { summary: The service of B at b/q has not screened the participants, description: "No run has succeeded for six hours, or since the gateways started.", runbook_url: /d/swarm-runbooks#participantscreeningoverdue } }]
+        exp_alerts: [{ exp_labels: { swarm: b/q, bic: B, severity: warning }, exp_annotations: { summary: The service of B at b/q has not screened the participants, description: "No run has succeeded for six hours, or since the gateways started.", runbook_url: "/d/swarm-runbooks?viewPanel=804789&section=participantscreeningoverdue" } }]
 
   - name: a netting writer is not ready, waits, and fills its store
     interval: 30s
@@ -333,15 +333,15 @@ tests:
       - { alertname: NettingWriterNotReady, eval_time: 6m }
       - alertname: NettingWriterNotReady
         eval_time: 11m
-        exp_alerts: [{ exp_labels: { swarm: b/q, bic: B, severity: critical }, exp_annotations: { summary: The netting writer of B at b/q is not ready, description: "The bank's netted and ordinary pacs.008 get 503.", runbook_url: /d/swarm-runbooks#nettingwriternotready } }]
+        exp_alerts: [{ exp_labels: { swarm: b/q, bic: B, severity: critical }, exp_annotations: { summary: The netting writer of B at b/q is not ready, description: "The bank's netted and ordinary pacs.008 get 503.", runbook_url: "/d/swarm-runbooks?viewPanel=200380&section=nettingwriternotready" } }]
       - { alertname: NettedPaymentsWaiting, eval_time: 6m }
       - alertname: NettedPaymentsWaiting
         eval_time: 11m
-        exp_alerts: [{ exp_labels: { swarm: b/q, bic: B, group: g, awaited: cycle, severity: warning }, exp_annotations: { summary: Netted payments of B at b/q wait for a cycle, description: "The agent of g does not settle or serve them.", runbook_url: /d/swarm-runbooks#nettedpaymentswaiting } }]
+        exp_alerts: [{ exp_labels: { swarm: b/q, bic: B, group: g, awaited: cycle, severity: warning }, exp_annotations: { summary: Netted payments of B at b/q wait for a cycle, description: "The agent of g does not settle or serve them.", runbook_url: "/d/swarm-runbooks?viewPanel=166697&section=nettedpaymentswaiting" } }]
       - { alertname: NettingStoreFillingUp, eval_time: 6m }
       - alertname: NettingStoreFillingUp
         eval_time: 11m
-        exp_alerts: [{ exp_labels: { swarm: b/q, bic: B, severity: warning }, exp_annotations: { summary: The netting store of B at b/q fills up, description: "Above 60 %, the writer takes no netted payments.", runbook_url: /d/swarm-runbooks#nettingstorefillingup } }]
+        exp_alerts: [{ exp_labels: { swarm: b/q, bic: B, severity: warning }, exp_annotations: { summary: The netting store of B at b/q fills up, description: "Above 60 %, the writer takes no netted payments.", runbook_url: "/d/swarm-runbooks?viewPanel=389207&section=nettingstorefillingup" } }]
 
   - name: a gateway cannot record files, and webhooks stall
     interval: 30s
@@ -354,15 +354,15 @@ tests:
       - { alertname: GatewayStoreUnwritable, eval_time: 6m }
       - alertname: GatewayStoreUnwritable
         eval_time: 8m
-        exp_alerts: [{ exp_labels: { swarm: b/q, pod: q-gateway-0, severity: critical }, exp_annotations: { summary: q-gateway-0 of b/q cannot record files, description: "It answers new files with 503. Its volume is full or failing.", runbook_url: /d/swarm-runbooks#gatewaystoreunwritable } }]
+        exp_alerts: [{ exp_labels: { swarm: b/q, pod: q-gateway-0, severity: critical }, exp_annotations: { summary: q-gateway-0 of b/q cannot record files, description: "It answers new files with 503. Its volume is full or failing.", runbook_url: "/d/swarm-runbooks?viewPanel=690375&section=gatewaystoreunwritable" } }]
       - { alertname: WebhookStalled, eval_time: 14m }
       - alertname: WebhookStalled
         eval_time: 16m
-        exp_alerts: [{ exp_labels: { swarm: b/q, bic: QSWADEFFXXX, severity: warning }, exp_annotations: { summary: The webhook of QSWADEFFXXX at b/q is behind, description: "The bank learns of settled payments late, unless it reads its feeds.", runbook_url: /d/swarm-runbooks#webhookstalled } }]
+        exp_alerts: [{ exp_labels: { swarm: b/q, bic: QSWADEFFXXX, severity: warning }, exp_annotations: { summary: The webhook of QSWADEFFXXX at b/q is behind, description: "The bank learns of settled payments late, unless it reads its feeds.", runbook_url: "/d/swarm-runbooks?viewPanel=816517&section=webhookstalled" } }]
       - { alertname: WebhookSenderMissing, eval_time: 9m }
       - alertname: WebhookSenderMissing
         eval_time: 11m
-        exp_alerts: [{ exp_labels: { swarm: b/q, severity: warning }, exp_annotations: { summary: No gateway of b/q sends webhooks, description: "The gateways cannot use their Lease.", runbook_url: /d/swarm-runbooks#webhooksendermissing } }]
+        exp_alerts: [{ exp_labels: { swarm: b/q, severity: warning }, exp_annotations: { summary: No gateway of b/q sends webhooks, description: "The gateways cannot use their Lease.", runbook_url: "/d/swarm-runbooks?viewPanel=749442&section=webhooksendermissing" } }]
 
   - name: a calendar that ends, and payloads that stay missing
     interval: 1m
@@ -374,11 +374,11 @@ tests:
       - { alertname: CalendarEnding, eval_time: 59m }
       - alertname: CalendarEnding
         eval_time: 61m
-        exp_alerts: [{ exp_labels: { swarm: b/q, currency: EUR, severity: warning }, exp_annotations: { summary: The EUR calendar of b/q ends within 30 days, description: "After that, every day is a business day and closes at midnight UTC.", runbook_url: /d/swarm-runbooks#calendarending } }]
+        exp_alerts: [{ exp_labels: { swarm: b/q, currency: EUR, severity: warning }, exp_annotations: { summary: The EUR calendar of b/q ends within 30 days, description: "After that, every day is a business day and closes at midnight UTC.", runbook_url: "/d/swarm-runbooks?viewPanel=535188&section=calendarending" } }]
       - { alertname: PendingPayloadsMissing, eval_time: 29m }
       - alertname: PendingPayloadsMissing
         eval_time: 31m
-        exp_alerts: [{ exp_labels: { swarm: b/q, seat: ann, severity: warning }, exp_annotations: { summary: ann of b/q lacks payloads of pending payments, description: "It may be unable to deliver these payments when they settle.", runbook_url: /d/swarm-runbooks#pendingpayloadsmissing } }]
+        exp_alerts: [{ exp_labels: { swarm: b/q, seat: ann, severity: warning }, exp_annotations: { summary: ann of b/q lacks payloads of pending payments, description: "It may be unable to deliver these payments when they settle.", runbook_url: "/d/swarm-runbooks?viewPanel=921154&section=pendingpayloadsmissing" } }]
 
   - name: one bank stops deciding instant payments, and another misses a few
     interval: 30s
@@ -390,7 +390,7 @@ tests:
       - { alertname: InstantPaymentsTimingOut, eval_time: 9m }
       - alertname: InstantPaymentsTimingOut
         eval_time: 12m
-        exp_alerts: [{ exp_labels: { swarm: b/q, bic: QSWADEFFXXX, severity: critical }, exp_annotations: { summary: Instant payments to QSWADEFFXXX at b/q time out, description: "More than 5 % get no decision by their deadline, and are rejected with AB05.", runbook_url: /d/swarm-runbooks#instantpaymentstimingout } }]
+        exp_alerts: [{ exp_labels: { swarm: b/q, bic: QSWADEFFXXX, severity: critical }, exp_annotations: { summary: Instant payments to QSWADEFFXXX at b/q time out, description: "More than 5 % get no decision by their deadline, and are rejected with AB05.", runbook_url: "/d/swarm-runbooks?viewPanel=465732&section=instantpaymentstimingout" } }]
 
   - name: a bank nears its share, and a volume its reserve
     interval: 1m
@@ -402,11 +402,11 @@ tests:
       - { alertname: BankNearShare, eval_time: 4m }
       - alertname: BankNearShare
         eval_time: 7m
-        exp_alerts: [{ exp_labels: { swarm: b/q, bic: QSWADEFFXXX, resource: keys, severity: warning }, exp_annotations: { summary: QSWADEFFXXX nears its share of keys at b/q, description: "It uses 85%. At its share, it is told to send its messages again later.", runbook_url: /d/swarm-runbooks#banknearshare } }]
+        exp_alerts: [{ exp_labels: { swarm: b/q, bic: QSWADEFFXXX, resource: keys, severity: warning }, exp_annotations: { summary: QSWADEFFXXX nears its share of keys at b/q, description: "It uses 85%. At its share, it is told to send its messages again later.", runbook_url: "/d/swarm-runbooks?viewPanel=660207&section=banknearshare" } }]
       - { alertname: VolumeFillingUp, eval_time: 9m }
       - alertname: VolumeFillingUp
         eval_time: 11m
-        exp_alerts: [{ exp_labels: { swarm: b/q, seat: ann, severity: critical }, exp_annotations: { summary: The volume of ann of b/q fills up, description: "It has room for 1kiB more, and then stops voting. The other volumes hold the same blocks.", runbook_url: /d/swarm-runbooks#volumefillingup } }]
+        exp_alerts: [{ exp_labels: { swarm: b/q, seat: ann, severity: critical }, exp_annotations: { summary: The volume of ann of b/q fills up, description: "It has room for 1kiB more, and then stops voting. The other volumes hold the same blocks.", runbook_url: "/d/swarm-runbooks?viewPanel=194716&section=volumefillingup" } }]
 
   - name: payments or keys near the declared capacity, and a spec that is too small for it
     interval: 1m
@@ -421,12 +421,12 @@ tests:
       - alertname: SwarmNearCapacity
         eval_time: 55m
         exp_alerts:
-          - { exp_labels: { swarm: b/q, severity: warning }, exp_annotations: { summary: The load of b/q nears its declared capacity, description: "It uses 90%. Beyond it, all validators need more memory and space.", runbook_url: /d/swarm-runbooks#swarmnearcapacity } }
-          - { exp_labels: { swarm: b/r, severity: warning }, exp_annotations: { summary: The load of b/r nears its declared capacity, description: "It uses 85%. Beyond it, all validators need more memory and space.", runbook_url: /d/swarm-runbooks#swarmnearcapacity } }
+          - { exp_labels: { swarm: b/q, severity: warning }, exp_annotations: { summary: The load of b/q nears its declared capacity, description: "It uses 90%. Beyond it, all validators need more memory and space.", runbook_url: "/d/swarm-runbooks?viewPanel=309022&section=swarmnearcapacity" } }
+          - { exp_labels: { swarm: b/r, severity: warning }, exp_annotations: { summary: The load of b/r nears its declared capacity, description: "It uses 85%. Beyond it, all validators need more memory and space.", runbook_url: "/d/swarm-runbooks?viewPanel=309022&section=swarmnearcapacity" } }
       - { alertname: SwarmUndersized, eval_time: 29m }
       - alertname: SwarmUndersized
         eval_time: 30m
-        exp_alerts: [{ exp_labels: { swarm: b/q, severity: warning }, exp_annotations: { summary: The spec of b/q cannot carry its declared capacity, description: The condition CapacitySufficient names the fields that are too small., runbook_url: /d/swarm-runbooks#swarmundersized } }]
+        exp_alerts: [{ exp_labels: { swarm: b/q, severity: warning }, exp_annotations: { summary: The spec of b/q cannot carry its declared capacity, description: The condition CapacitySufficient names the fields that are too small., runbook_url: "/d/swarm-runbooks?viewPanel=139751&section=swarmundersized" } }]
 
   - name: one payment in fifty takes ten seconds
     interval: 30s
@@ -438,7 +438,7 @@ tests:
       - { alertname: SettlementSlow, eval_time: 10m }
       - alertname: SettlementSlow
         eval_time: 12m
-        exp_alerts: [{ exp_labels: { swarm: b/q, severity: warning }, exp_annotations: { summary: Payments of b/q settle slowly, description: One payment in a hundred takes 7.5s or longer from acceptance to settlement., runbook_url: /d/swarm-runbooks#settlementslow } }]
+        exp_alerts: [{ exp_labels: { swarm: b/q, severity: warning }, exp_annotations: { summary: Payments of b/q settle slowly, description: One payment in a hundred takes 7.5s or longer from acceptance to settlement., runbook_url: "/d/swarm-runbooks?viewPanel=861714&section=settlementslow" } }]
 
   - name: a canary was aborted, and there is no checkpoint
     interval: 1m
@@ -450,11 +450,11 @@ tests:
       - { alertname: SwarmRolloutHalted, eval_time: 14m }
       - alertname: SwarmRolloutHalted
         eval_time: 15m
-        exp_alerts: [{ exp_labels: { swarm: b/q, severity: warning }, exp_annotations: { summary: The rollout of b/q has stopped or was rolled back, description: "All seats still vote. `swarm explain` says why the rollout does not continue.", runbook_url: /d/swarm-runbooks#swarmrollouthalted } }]
+        exp_alerts: [{ exp_labels: { swarm: b/q, severity: warning }, exp_annotations: { summary: The rollout of b/q has stopped or was rolled back, description: "All seats still vote. `swarm explain` says why the rollout does not continue.", runbook_url: "/d/swarm-runbooks?viewPanel=582502&section=swarmrollouthalted" } }]
       - { alertname: SwarmCheckpointStale, eval_time: 59m }
       - alertname: SwarmCheckpointStale
         eval_time: 60m
-        exp_alerts: [{ exp_labels: { swarm: b/q, severity: warning }, exp_annotations: { summary: "b/q has no recent verified checkpoint, or its newest run left work undone", description: "The condition CheckpointFresh says why. What the store lacks would be lost with all volumes.", runbook_url: /d/swarm-runbooks#swarmcheckpointstale } }]
+        exp_alerts: [{ exp_labels: { swarm: b/q, severity: warning }, exp_annotations: { summary: "b/q has no recent verified checkpoint, or its newest run left work undone", description: "The condition CheckpointFresh says why. What the store lacks would be lost with all volumes.", runbook_url: "/d/swarm-runbooks?viewPanel=810794&section=swarmcheckpointstale" } }]
 
   - name: the archive is away, and takes half of the trail's room
     interval: 30s
@@ -470,7 +470,7 @@ tests:
       - { alertname: AuditTrailNotArchived, eval_time: 14m }
       - alertname: AuditTrailNotArchived
         eval_time: 20m
-        exp_alerts: [{ exp_labels: { swarm: b/q, seat: ann, severity: warning }, exp_annotations: { summary: The audit trail of ann of b/q is not archived, description: "In 3m 20s its oldest records will be deleted, although no other copy of them exists.", runbook_url: /d/swarm-runbooks#audittrailnotarchived } }]
+        exp_alerts: [{ exp_labels: { swarm: b/q, seat: ann, severity: warning }, exp_annotations: { summary: The audit trail of ann of b/q is not archived, description: "In 3m 20s its oldest records will be deleted, although no other copy of them exists.", runbook_url: "/d/swarm-runbooks?viewPanel=909103&section=audittrailnotarchived" } }]
 
   - name: days are no longer signed
     interval: 4m
@@ -484,7 +484,7 @@ tests:
       - { alertname: AuditDayUnsigned, eval_time: 48h10m }
       - alertname: AuditDayUnsigned
         eval_time: 48h20m
-        exp_alerts: [{ exp_labels: { swarm: b/q, severity: warning }, exp_annotations: { summary: "No auditor has signed a day's totals of b/q", description: "The oldest unsigned day began 2d 0h 19m 0s ago.", runbook_url: /d/swarm-runbooks#auditdayunsigned } }]
+        exp_alerts: [{ exp_labels: { swarm: b/q, severity: warning }, exp_annotations: { summary: "No auditor has signed a day's totals of b/q", description: "The oldest unsigned day began 2d 0h 19m 0s ago.", runbook_url: "/d/swarm-runbooks?viewPanel=184834&section=auditdayunsigned" } }]
 
   - name: the operator leads, ends, and another takes over after a while
     interval: 30s
@@ -498,7 +498,7 @@ tests:
       - { alertname: OperatorNotReconciling, eval_time: 9m30s }
       - alertname: OperatorNotReconciling
         eval_time: 10m
-        exp_alerts: [{ exp_labels: { lease: s/one, severity: warning }, exp_annotations: { summary: "No operator repairs, scales or updates swarms", description: "Payments still settle. Until an operator runs again, failed seats are not replaced, and alerts about missing seats do not work.", runbook_url: /d/swarm-runbooks#operatornotreconciling } }]
+        exp_alerts: [{ exp_labels: { lease: s/one, severity: warning }, exp_annotations: { summary: "No operator repairs, scales or updates swarms", description: "Payments still settle. Until an operator runs again, failed seats are not replaced, and alerts about missing seats do not work.", runbook_url: "/d/swarm-runbooks?viewPanel=739435&section=operatornotreconciling" } }]
       - { alertname: OperatorNotReconciling, eval_time: 17m }
 
   - name: no operator is there at all
@@ -509,7 +509,7 @@ tests:
       - { alertname: OperatorNotReconciling, eval_time: 4m }
       - alertname: OperatorNotReconciling
         eval_time: 5m
-        exp_alerts: [{ exp_labels: { severity: warning }, exp_annotations: { summary: "No operator repairs, scales or updates swarms", description: "Payments still settle. Until an operator runs again, failed seats are not replaced, and alerts about missing seats do not work.", runbook_url: /d/swarm-runbooks#operatornotreconciling } }]
+        exp_alerts: [{ exp_labels: { severity: warning }, exp_annotations: { summary: "No operator repairs, scales or updates swarms", description: "Payments still settle. Until an operator runs again, failed seats are not replaced, and alerts about missing seats do not work.", runbook_url: "/d/swarm-runbooks?viewPanel=739435&section=operatornotreconciling" } }]
 
   - name: the operator of one namespace is gone, and that of another leads
     interval: 30s
@@ -522,7 +522,7 @@ tests:
       - { alertname: OperatorNotReconciling, eval_time: 4m30s }
       - alertname: OperatorNotReconciling
         eval_time: 5m
-        exp_alerts: [{ exp_labels: { swarm: b/q, severity: warning }, exp_annotations: { summary: "No operator repairs, scales or updates swarms", description: "Payments still settle. Until an operator runs again, failed seats are not replaced, and alerts about missing seats do not work.", runbook_url: /d/swarm-runbooks#operatornotreconciling } }]
+        exp_alerts: [{ exp_labels: { swarm: b/q, severity: warning }, exp_annotations: { summary: "No operator repairs, scales or updates swarms", description: "Payments still settle. Until an operator runs again, failed seats are not replaced, and alerts about missing seats do not work.", runbook_url: "/d/swarm-runbooks?viewPanel=739435&section=operatornotreconciling" } }]
 
   - name: a site is absent, another is joining, and a proposal is left open
     interval: 1m
@@ -535,11 +535,11 @@ tests:
       - { alertname: SiteAbsent, eval_time: 29m }
       - alertname: SiteAbsent
         eval_time: 31m
-        exp_alerts: [{ exp_labels: { swarm: b/q, site: oslo, severity: warning }, exp_annotations: { summary: "Site oslo is absent, as seen from b/q", description: "Maintenance at other sites may wait until it votes again, or is expelled.", runbook_url: /d/swarm-runbooks#siteabsent } }]
+        exp_alerts: [{ exp_labels: { swarm: b/q, site: oslo, severity: warning }, exp_annotations: { summary: "Site oslo is absent, as seen from b/q", description: "Maintenance at other sites may wait until it votes again, or is expelled.", runbook_url: "/d/swarm-runbooks?viewPanel=474684&section=siteabsent" } }]
       - { alertname: ProposalExpiring, eval_time: 24m }
       - alertname: ProposalExpiring
         eval_time: 27m
-        exp_alerts: [{ exp_labels: { swarm: b/q, severity: warning }, exp_annotations: { summary: A proposal on the chain of b/q expires within a day, description: "It lacks approvals. `swarm proposals` shows it.", runbook_url: /d/swarm-runbooks#proposalexpiring } }]
+        exp_alerts: [{ exp_labels: { swarm: b/q, severity: warning }, exp_annotations: { summary: A proposal on the chain of b/q expires within a day, description: "It lacks approvals. `swarm proposals` shows it.", runbook_url: "/d/swarm-runbooks?viewPanel=626801&section=proposalexpiring" } }]
 
   - name: an export stops and then loses its pod, beside one that is current
     interval: 1m
@@ -551,7 +551,7 @@ tests:
       - { alertname: ExportNotCurrent, eval_time: 9m }
       - alertname: ExportNotCurrent
         eval_time: 11m
-        exp_alerts: [{ exp_labels: { swarm: b/q, export: books, severity: warning }, exp_annotations: { summary: "Export books of b/q is stopped, behind or does not answer", description: "Its sink may lack recent bookings. The swarm's status.exports says why.", runbook_url: /d/swarm-runbooks#exportnotcurrent } }]
+        exp_alerts: [{ exp_labels: { swarm: b/q, export: books, severity: warning }, exp_annotations: { summary: "Export books of b/q is stopped, behind or does not answer", description: "Its sink may lack recent bookings. The swarm's status.exports says why.", runbook_url: "/d/swarm-runbooks?viewPanel=197380&section=exportnotcurrent" } }]
 
   - name: one archive keeps lacking details, and another gets them late
     interval: 1m
@@ -562,7 +562,7 @@ tests:
       - { alertname: ArchivePayloadsMissing, eval_time: 14m }
       - alertname: ArchivePayloadsMissing
         eval_time: 16m
-        exp_alerts: [{ exp_labels: { swarm: b/q, severity: warning }, exp_annotations: { summary: The archive of b/q lacks the details of 3 payments, description: "No validator has supplied them. The archiver keeps asking, but their holders will prune them.", runbook_url: /d/swarm-runbooks#archivepayloadsmissing } }]
+        exp_alerts: [{ exp_labels: { swarm: b/q, severity: warning }, exp_annotations: { summary: The archive of b/q lacks the details of 3 payments, description: "No validator has supplied them. The archiver keeps asking, but their holders will prune them.", runbook_url: "/d/swarm-runbooks?viewPanel=134079&section=archivepayloadsmissing" } }]
 
   - name: one netting member is left out again and again, and another once
     interval: 1m
@@ -573,7 +573,7 @@ tests:
       - { alertname: NettingMemberLeftOut, eval_time: 14m }
       - alertname: NettingMemberLeftOut
         eval_time: 16m
-        exp_alerts: [{ exp_labels: { swarm: b/q, group: cards, bic: A, severity: warning }, exp_annotations: { summary: Netting group cards of b/q settles without A, description: "The bank does not sign cycles, or makes them fail. Its netted payments wait.", runbook_url: /d/swarm-runbooks#nettingmemberleftout } }]
+        exp_alerts: [{ exp_labels: { swarm: b/q, group: cards, bic: A, severity: warning }, exp_annotations: { summary: Netting group cards of b/q settles without A, description: "The bank does not sign cycles, or makes them fail. Its netted payments wait.", runbook_url: "/d/swarm-runbooks?viewPanel=193663&section=nettingmemberleftout" } }]
 
   - name: one netting agent has no pod, and another waits for a silent member on a filling volume
     interval: 1m
@@ -588,11 +588,11 @@ tests:
       - { alertname: NettingAgentDown, eval_time: 4m }
       - alertname: NettingAgentDown
         eval_time: 6m
-        exp_alerts: [{ exp_labels: { swarm: b/q, group: retail, severity: critical }, exp_annotations: { summary: The agent of netting group retail of b/q is down or cannot follow its group, description: No netted payment settles. Other payments and prefunding are safe., runbook_url: /d/swarm-runbooks#nettingagentdown } }]
+        exp_alerts: [{ exp_labels: { swarm: b/q, group: retail, severity: critical }, exp_annotations: { summary: The agent of netting group retail of b/q is down or cannot follow its group, description: No netted payment settles. Other payments and prefunding are safe., runbook_url: "/d/swarm-runbooks?viewPanel=261399&section=nettingagentdown" } }]
       - { alertname: NettingCycleOverdue, eval_time: 9m }
       - alertname: NettingCycleOverdue
         eval_time: 12m
-        exp_alerts: [{ exp_labels: { swarm: b/q, group: cards, severity: critical }, exp_annotations: { summary: Accepted payments of netting group cards of b/q do not settle, description: "A member does not sign, or the prover fails or is too slow.", runbook_url: /d/swarm-runbooks#nettingcycleoverdue } }]
+        exp_alerts: [{ exp_labels: { swarm: b/q, group: cards, severity: critical }, exp_annotations: { summary: Accepted payments of netting group cards of b/q do not settle, description: "A member does not sign, or the prover fails or is too slow.", runbook_url: "/d/swarm-runbooks?viewPanel=27508&section=nettingcycleoverdue" } }]
       - alertname: NettingAgentAtRisk
         eval_time: 16m
-        exp_alerts: [{ exp_labels: { swarm: b/q, group: cards, severity: warning }, exp_annotations: { summary: Netting group cards of b/q may soon stop settling, description: "A member is silent, or the agent lacks its proving key or disk space.", runbook_url: /d/swarm-runbooks#nettingagentatrisk } }]
+        exp_alerts: [{ exp_labels: { swarm: b/q, group: cards, severity: warning }, exp_annotations: { summary: Netting group cards of b/q may soon stop settling, description: "A member is silent, or the agent lacks its proving key or disk space.", runbook_url: "/d/swarm-runbooks?viewPanel=891311&section=nettingagentatrisk" } }]

@@ -1,15 +1,41 @@
 /** Runs every query of every dashboard as Grafana does. */
+import assert from "node:assert/strict";
 import { setTimeout as delay } from "node:timers/promises";
 import { scaledNow } from "../../../lib/testing/cpu-speed-clock.ts";
 import { dashboards } from "../../../tools/monitoring/generated-files.ts";
 import type { Panel } from "../../../tools/monitoring/panel.ts";
-import type { Prometheus } from "./prometheus.ts";
+import { noData } from "../../../tools/monitoring/verdict.ts";
+import type { Prometheus, Series } from "./prometheus.ts";
 
 const timeoutMs = 60_000;
 const scrapeIntervalMs = 1_000;
 /** Replaces the variables as Grafana does. */
-const interpolateVariables = (expr: string) =>
+export const interpolateVariables = (expr: string) =>
   expr.replaceAll("$swarm", "default/quickstart").replaceAll("$seat", ".*").replaceAll("$__rate_interval", "10s");
+
+/** Names a series as Grafana does. Throws if it lacks a label that the legend uses. */
+export const formatLegend = (legend: string, labels: Series["labels"]) =>
+  legend.replaceAll(/{{(\w+)}}/g, (_, label: string) => {
+    assert(labels[label], `${JSON.stringify(labels)} has no ${label} for the legend ${legend}`);
+    return labels[label];
+  });
+
+/** Returns the first time at which the expression is seen to have a series, ms since the Unix epoch. */
+export async function waitForSeries(prometheus: Prometheus, expr: string, ms: number): Promise<number> {
+  for (const until = scaledNow() + ms; ; await delay(scrapeIntervalMs)) {
+    const now = Date.now();
+    const found = await prometheus.queryRange(expr, { from: now, to: now, stepMs: scrapeIntervalMs });
+    if (found.length > 0) return now;
+    assert(scaledNow() < until, `no series: ${expr}. ${await prometheus.scrapeErrors()}`);
+  }
+}
+
+/** The same for a verdict whose words match the regular expression. */
+export function waitForVerdict(prometheus: Prometheus, { queries }: Panel, words: string): Promise<number> {
+  const matching = `label_replace(${interpolateVariables(queries[0]!.expr)}, "matches", "yes", "text", "${words}")`;
+  const expr = `${matching} and on (matches) label_replace(vector(1), "matches", "yes", "", "")`;
+  return waitForSeries(prometheus, expr, 3 * timeoutMs);
+}
 
 /**
  * Waits until each panel with this `during` has had data; undefined selects the panels that always have some. Audits are
@@ -19,22 +45,19 @@ export async function waitForPanelData(
   prometheus: Prometheus,
   during: NonNullable<Panel["only"]>["during"] | undefined,
 ): Promise<string> {
-  const wanted = dashboards.flatMap(({ title, panels }) =>
-    panels
+  const wanted = dashboards.flatMap(({ title, rows }) =>
+    rows
+      .flat()
       .filter(({ only }) => only?.during === during)
       .flatMap((panel) => panel.queries.map((query) => ({ ...query, name: `${title} / ${panel.title}` }))),
   );
   let missing = wanted;
   for (const until = scaledNow() + timeoutMs; missing.length > 0; await delay(scrapeIntervalMs)) {
     const answers = await Promise.all(missing.map(({ expr }) => prometheus.query(interpolateVariables(expr))));
-    for (const [index, series] of answers.entries()) {
-      const { name, legend } = missing[index]!;
-      const unnamed = [...legend.matchAll(/{{(\w+)}}/g)].find(([, label = ""]) =>
-        series.some(({ labels }) => labels[label] === undefined),
-      );
-      if (unnamed) throw new Error(`${name}: a series has no ${unnamed[1]}, which its legend uses`);
-    }
-    missing = missing.filter((_, index) => answers[index]!.every(({ value }) => Number.isNaN(value)));
+    for (const [index, series] of answers.entries())
+      for (const { labels } of series) formatLegend(missing[index]!.legend, labels);
+    const isEmpty = ({ labels, value }: Series) => Number.isNaN(value) || labels["text"] === noData;
+    missing = missing.filter((_, index) => answers[index]!.every(isEmpty));
     if (missing.length > 0 && scaledNow() > until)
       throw new Error(
         `no data: ${missing.map(({ name, expr }) => `${name}: ${interpolateVariables(expr)}`).join("; ")}. ${await prometheus.scrapeErrors()}`,

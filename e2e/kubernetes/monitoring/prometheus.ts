@@ -15,9 +15,22 @@ export interface Series {
   readonly value: number;
 }
 
+/** In ms; the ends since the Unix epoch. */
+export interface TimeRange {
+  readonly from: number;
+  readonly to: number;
+  readonly stepMs: number;
+}
+
+export interface History {
+  readonly labels: Series["labels"];
+  readonly samples: readonly { readonly at: number; readonly value: number }[];
+}
+
 export interface Prometheus {
   /** Runs an instant query. Throws Prometheus' error message. */
   readonly query: (expr: string) => Promise<readonly Series[]>;
+  readonly queryRange: (expr: string, range: TimeRange) => Promise<readonly History[]>;
   /** Names of the targets whose last scrape failed, with the reasons. */
   readonly scrapeErrors: () => Promise<readonly string[]>;
   readonly close: () => Promise<void>;
@@ -33,11 +46,10 @@ export interface PrometheusOptions {
   readonly rules: object;
 }
 
-const vectorSchema = z.object({
-  data: z.object({
-    result: z.array(z.object({ metric: z.record(z.string(), z.string()), value: z.tuple([z.number(), z.string()]) })),
-  }),
-});
+const metric = z.record(z.string(), z.string());
+const sample = z.tuple([z.number(), z.string()]);
+const vectorSchema = z.object({ data: z.object({ result: z.array(z.object({ metric, value: sample })) }) });
+const matrixSchema = z.object({ data: z.object({ result: z.array(z.object({ metric, values: z.array(sample) })) }) });
 const targetsSchema = z.object({
   data: z.object({
     activeTargets: z.array(z.object({ scrapeUrl: z.string(), health: z.string(), lastError: z.string() })),
@@ -72,6 +84,14 @@ export async function startPrometheus(options: PrometheusOptions): Promise<Prome
     async query(expr) {
       const { data } = vectorSchema.parse(await callApi("query", new URLSearchParams({ query: expr })));
       return data.result.map(({ metric, value: [, text] }) => ({ labels: metric, value: Number(text) }));
+    },
+    async queryRange(query, { from, to, stepMs }) {
+      const range = { start: `${from / 1_000}`, end: `${to / 1_000}`, step: `${stepMs}ms` };
+      const { data } = matrixSchema.parse(await callApi("query_range", new URLSearchParams({ query, ...range })));
+      return data.result.map(({ metric, values }) => ({
+        labels: metric,
+        samples: values.map(([seconds, text]) => ({ at: Math.round(seconds * 1_000), value: Number(text) })),
+      }));
     },
     async scrapeErrors() {
       const { data } = targetsSchema.parse(await callApi("targets?state=active"));

@@ -222,7 +222,9 @@ export const shadowOf = (report: Identity["report"]): Shadow | undefined =>
   report?.shadow?.kind === "verified" ? report.shadow.value : undefined;
 
 /** The fewest blocks and payments that any green has proven; undefined while one has proven nothing. */
-export function minShadowEvidence(greens: readonly (Identity | undefined)[]): ShadowEvidence | undefined {
+export function minShadowEvidence(
+  greens: readonly (Pick<Identity, "report"> | undefined)[],
+): ShadowEvidence | undefined {
   const shadows = greens.map((green) => shadowOf(green?.report));
   if (shadows.length === 0 || shadows.includes(undefined)) return undefined;
   const minOf = (of: (shadow: Shadow) => number) => Math.min(...shadows.map((each) => (each ? of(each) : 0)));

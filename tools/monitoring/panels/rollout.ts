@@ -1,83 +1,232 @@
 /** Dashboard for people who change a swarm: the progress, and whether the changed seats do as well as the others. */
-import { type Dashboard, quantile, rate, swarmSelectors } from "../panel.ts";
+import { type Dashboard, type Panel, quantile, rate, swarmSelectors } from "../panel.ts";
+import { blocksBehind, eventLoopDelay } from "../shared-queries.ts";
+import { toneColors, verdict } from "../verdict.ts";
+import { latency, payments, settlement } from "./shared.ts";
 
 const { of, buckets } = swarmSelectors;
+const stages = of("operator_rollout_stage");
+const halted = of("operator_swarm_condition", { condition: "RolloutHealthy", status: "False" });
+const seats = (state: "total" | "started" | "updated") => `max(${of("operator_rollout_seats", { state })})`;
+
+/** The share that is done of `whole`, which becomes a label for the legend. */
+const progress = (done: string, whole: string) =>
+  `clamp_max(${done} / (${whole} > 0) or 1 + (${whole} == 0), 1) * on () group_right () count_values("whole", ${whole})`;
+const shadowProgress = (name: "operator_rollout_shadow_blocks" | "operator_rollout_shadow_payments") =>
+  progress(`max(${of(name, { state: "matched" })})`, `max(${of(name, { state: "required" })})`);
+const isShadowComplete = `${shadowProgress("operator_rollout_shadow_blocks")} == 1 and on () ${shadowProgress("operator_rollout_shadow_payments")} == 1`;
+const shadowing = of("operator_rollout_waiting", { reason: "Shadowing" });
+
+/** 1 for each pod of a blue-green rollout, with the label `fleet`. A pod has the name of its identity. */
+const fleets = `group by (pod, fleet) (label_replace(${of("operator_rollout_identity_power")}, "pod", "$1", "identity", "(.*)"))`;
+const byFleet = {
+  colors: { blue: "blue", green: "green" },
+  only: { during: "a rollout", empty: "No fleets reported" },
+} as const;
+
+/** A graph of each fleet's worst validator; `byPod` has one series for each pod. */
+const worstOfFleet = (byPod: string): Pick<Panel, "view" | "queries" | "colors" | "only"> => ({
+  view: "lines",
+  queries: [{ expr: `max by (fleet) ((${byPod}) * on (pod) group_left (fleet) ${fleets})`, legend: "{{fleet}}" }],
+  ...byFleet,
+});
 
 export const rollout: Dashboard = {
   name: "rollout",
   title: "Rollout",
   description: "How far a change has come, and whether the changed seats do as well as the others.",
-  panels: [
-    {
-      title: "Stage",
-      description: "Stage of the rollout. `swarm explain` says what it waits for.",
-      view: "states",
-      unit: "none",
-      queries: [{ expr: `max by (stage) (${of("operator_rollout_stage")})`, legend: "{{stage}}" }],
-      runbook: "SwarmRolloutHalted",
-    },
-    {
-      title: "Power that runs the new revision",
-      description: "Share of the voting power that runs the new revision; without a rollout, the current one.",
-      view: "lines",
-      unit: "percentunit",
-      queries: [
-        {
-          expr: `max(${of("operator_rollout_updated_power")}) / max(${of("operator_swarm_power", { state: "total" })})`,
-          legend: "updated",
+  rows: [
+    [
+      {
+        title: "Stage",
+        description: "Idle: no rollout is under way. In red: why it was halted or rolled back.",
+        ...verdict(
+          {
+            when: of("operator_rollout_stage", { stage: ["RollingBack", "Recovering"] }),
+            text: "{{stage}}",
+            tone: "bad",
+          },
+          { when: halted, text: "{{reason}}", tone: "bad" },
+          { when: of("operator_rollout_stage", { stage: ["Idle", "Promoted"] }), text: "{{stage}}", tone: "good" },
+          { when: stages, text: "{{stage}}", tone: "changing" },
+        ),
+        runbook: "SwarmRolloutHalted",
+      },
+      {
+        title: "Waits for",
+        description:
+          "Why the rollout does not go on yet; `swarm status` says it in a sentence. In orange: it waits for a person, or for the swarm to recover.",
+        ...verdict(
+          {
+            when: of("operator_rollout_waiting", {
+              reason: ["SettlementSuffers", "AwaitingPromotion", "Paused", "CheckpointFailed", "StepTooSmall"],
+            }),
+            text: "{{reason}}",
+            tone: "warning",
+          },
+          { when: `${shadowing} and on () ${isShadowComplete}`, text: "The green gateway", tone: "changing" },
+          { when: shadowing, text: "The shadow", tone: "changing" },
+          { when: of("operator_rollout_waiting"), text: "{{reason}}", tone: "changing" },
+          { when: stages, text: "Nothing", tone: "good" },
+        ),
+      },
+      {
+        title: "Shadow",
+        description:
+          "What every green has executed with the certified state roots, of `minBlocks` and `minPayments`. Promotion needs both.",
+        view: "bars",
+        unit: "percentunit",
+        queries: [
+          { expr: shadowProgress("operator_rollout_shadow_blocks"), legend: "of {{whole}} blocks" },
+          { expr: shadowProgress("operator_rollout_shadow_payments"), legend: "of {{whole}} payments" },
+        ],
+        only: { during: "a rollout", empty: "None reported" },
+      },
+      {
+        title: "Seats",
+        description: "Seats whose green has been started, and seats that a green holds.",
+        view: "bars",
+        unit: "percentunit",
+        queries: [
+          { expr: progress(seats("started"), seats("total")), legend: "of {{whole}} greens started" },
+          { expr: progress(seats("updated"), seats("total")), legend: "of {{whole}} seats moved" },
+        ],
+        only: { during: "a rollout", empty: "None reported" },
+      },
+      settlement,
+    ],
+    [
+      {
+        title: "Stages",
+        description: "When the rollout was in which stage.",
+        view: "bands",
+        unit: "count",
+        queries: [{ expr: `max by (stage) (${stages})`, legend: "{{stage}}" }],
+        colors: {
+          Idle: toneColors.unknown,
+          Restarting: "purple",
+          Starting: "yellow",
+          Shadowing: "purple",
+          AwaitingPromotion: "orange",
+          Promoting: "blue",
+          Promoted: "green",
+          RollingBack: "red",
+          Recovering: "dark-red",
         },
-      ],
-    },
-    {
-      title: "Current disruption",
-      description:
-        "How long the disruption lock has been held, and for what. The operator releases it when the seat votes again.",
-      view: "lines",
-      unit: "s",
-      queries: [
-        {
-          expr: `time() - max by (purpose) (${of("operator_disruption_started_timestamp_seconds")})`,
-          legend: "{{purpose}}",
-        },
-      ],
-      only: { during: "a change", empty: "none" },
-    },
-    {
-      title: "Canary",
-      description: "Stage of the trial that the spec asks for.",
-      view: "states",
-      unit: "none",
-      queries: [{ expr: `max by (stage) (${of("operator_canary_stage")})`, legend: "{{stage}}" }],
-      only: { during: "a change", empty: "none" },
-      runbook: "SwarmRolloutHalted",
-    },
-    {
-      title: "Versions",
-      description: "Validators by the version that they report.",
-      view: "lines",
-      unit: "none",
-      queries: [{ expr: `count by (version) (${of("validator_info")})`, legend: "{{version}}" }],
-    },
-    {
-      title: "Views without a member's vote",
-      description: "Share of views in which other members did not receive the member's vote for a block in time.",
-      view: "lines",
-      unit: "percentunit",
-      queries: [
-        {
-          // The series of views without a vote does not exist before the first one, so the share is computed from views
-          // with a vote.
-          expr: `1 - ${rate(of("consensus_member_views_total", { outcome: "voted" }), "peer")} / ${rate(of("consensus_member_views_total"), "peer")}`,
-          legend: "{{peer}}",
-        },
-      ],
-    },
-    {
-      title: "From proposal to finality",
-      description: "99th percentile, by seat.",
-      view: "lines",
-      unit: "s",
-      queries: [{ expr: quantile(0.99, buckets("finality_latency_seconds"), "seat"), legend: "{{seat}}" }],
-    },
+      },
+      {
+        title: "Blue against green: voting power",
+        description: "Power of the seats that each fleet holds.",
+        view: "bands",
+        unit: "count",
+        queries: [
+          {
+            expr: `sum by (fleet) (max by (fleet, identity) (${of("operator_rollout_identity_power")}))`,
+            legend: "{{fleet}}",
+          },
+        ],
+        ...byFleet,
+      },
+      payments,
+    ],
+    [
+      {
+        title: "Blue against green: blocks behind",
+        description: "Final blocks that each fleet's slowest validator has not executed yet.",
+        unit: "count",
+        ...worstOfFleet(
+          blocksBehind(swarmSelectors, `max by (pod) (${of("consensus_height", { state: "executed" })})`),
+        ),
+      },
+      {
+        title: "Blue against green: event loop delay",
+        description: "99th percentile of each fleet's busiest validator. Above 0.1 s votes come late.",
+        unit: "s",
+        ...worstOfFleet(`max by (pod) (${eventLoopDelay(swarmSelectors)})`),
+        limit: { from: 0.1, tone: "warning" },
+      },
+      latency,
+    ],
+    [
+      {
+        title: "Blue against green: cores",
+        description: "Of each fleet's busiest validator. One that holds no seat does less work.",
+        unit: "short",
+        ...worstOfFleet(rate(of("process_cpu_seconds_total"), "pod")),
+      },
+      {
+        title: "Blue against green: memory",
+        description: "Resident memory of each fleet's largest validator.",
+        unit: "bytes",
+        ...worstOfFleet(`max by (pod) (${of("process_resident_memory_bytes")})`),
+      },
+      {
+        title: "From proposal to finality",
+        description: "99th percentile, by seat.",
+        view: "lines",
+        unit: "s",
+        queries: [{ expr: quantile(0.99, buckets("finality_latency_seconds"), "seat"), legend: "{{seat}}" }],
+      },
+    ],
+    [
+      {
+        title: "Power that runs the new revision",
+        description: "Share of the voting power that runs the new revision; without a rollout, the current one.",
+        view: "lines",
+        unit: "percentunit",
+        queries: [
+          {
+            expr: `max(${of("operator_rollout_updated_power")}) / max(${of("operator_swarm_power", { state: "total" })})`,
+            legend: "updated",
+          },
+        ],
+      },
+      {
+        title: "Versions",
+        description: "Validators by the version that they report.",
+        view: "bands",
+        unit: "count",
+        queries: [{ expr: `count by (version) (${of("validator_info")})`, legend: "{{version}}" }],
+      },
+      {
+        title: "Views without a member's vote",
+        description: "Share of views in which other members did not receive the member's vote for a block in time.",
+        view: "lines",
+        unit: "percentunit",
+        queries: [
+          {
+            // The series of views without a vote does not exist before the first one, so the share is computed from views
+            // with a vote.
+            expr: `1 - ${rate(of("consensus_member_views_total", { outcome: "voted" }), "peer")} / ${rate(of("consensus_member_views_total"), "peer")}`,
+            legend: "{{peer}}",
+          },
+        ],
+      },
+    ],
+    [
+      {
+        title: "Current disruption",
+        description:
+          "How long the disruption lock has been held, and for what. The operator releases it when the seat votes again.",
+        view: "lines",
+        unit: "s",
+        queries: [
+          {
+            expr: `time() - max by (purpose) (${of("operator_disruption_started_timestamp_seconds")})`,
+            legend: "{{purpose}}",
+          },
+        ],
+        only: { during: "a change", empty: "No disruption reported" },
+      },
+      {
+        title: "Canary",
+        description: "Stage of the trial that the spec asks for.",
+        view: "bands",
+        unit: "count",
+        queries: [{ expr: `max by (stage) (${of("operator_canary_stage")})`, legend: "{{stage}}" }],
+        only: { during: "a change", empty: "No canary reported" },
+        runbook: "SwarmRolloutHalted",
+      },
+    ],
   ],
 };

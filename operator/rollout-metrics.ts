@@ -1,0 +1,69 @@
+/** Metrics of a swarm's rollout: its stage, what it waits for, and how far each fleet has come. */
+import { rollout as rolloutSchema } from "./api/spec/rollout.ts";
+import type { ValidatorSwarmStatus } from "./api/status.ts";
+import type { Metrics } from "./kube/metrics.ts";
+import { isRecord, keyOf, type StoredObject } from "./kube/object-types-and-accessors.ts";
+import { minShadowEvidence } from "./plan/blue-green/green-health.ts";
+import type { Report } from "./plan/observed-state-types.ts";
+
+export const rolloutMetricNames = [
+  "operator_rollout_stage",
+  "operator_rollout_waiting",
+  "operator_rollout_updated_power",
+  "operator_rollout_seats",
+  "operator_rollout_identity_power",
+  "operator_rollout_shadow_blocks",
+  "operator_rollout_shadow_payments",
+] as const;
+
+type Rollout = NonNullable<ValidatorSwarmStatus["rollout"]>;
+
+export function updateRolloutMetrics(
+  metrics: Metrics,
+  object: StoredObject,
+  { rollout, seats }: ValidatorSwarmStatus,
+  reports: readonly Report[],
+): void {
+  if (!rollout) return;
+  const swarm = keyOf(object);
+  metrics.set("operator_rollout_stage", { swarm, stage: rollout.stage }, 1);
+  metrics.set("operator_rollout_updated_power", { swarm }, rollout.updatedPower);
+  const reason = rollout.paused ? "Paused" : rollout.waitingReason;
+  if (reason) metrics.set("operator_rollout_waiting", { swarm, reason }, 1);
+  // A recovery in place names one identity as both.
+  const pairs = rollout.seats.filter(({ blue, green }) => blue !== green);
+  if (pairs.length === 0) return;
+  metrics.set("operator_rollout_seats", { swarm, state: "total" }, pairs.length);
+  metrics.set("operator_rollout_seats", { swarm, state: "updated" }, rollout.updatedSeats);
+  if (rollout.startedSeats !== undefined)
+    metrics.set("operator_rollout_seats", { swarm, state: "started" }, rollout.startedSeats);
+  for (const pair of pairs) {
+    const power = seats.find(({ name }) => name === pair.seat)?.power ?? 0;
+    for (const fleet of ["blue", "green"] as const) {
+      const held = pair.holder === fleet ? power : 0;
+      metrics.set("operator_rollout_identity_power", { swarm, identity: pair[fleet], fleet }, held);
+    }
+  }
+  const shadows = { matched: matchedShadow(rollout, reports), required: requiredShadow(object) };
+  for (const [state, shadow] of Object.entries(shadows)) {
+    if (!shadow) continue;
+    metrics.set("operator_rollout_shadow_blocks", { swarm, state }, shadow.blocks);
+    metrics.set("operator_rollout_shadow_payments", { swarm, state }, shadow.payments);
+  }
+}
+
+/** The status has the evidence only once it is complete, or it would change with every block. */
+function matchedShadow(
+  { shadowedBlocks: blocks, shadowedPayments: payments, seats }: Rollout,
+  reports: readonly Report[],
+) {
+  if (blocks !== undefined && payments !== undefined) return { blocks, payments };
+  return minShadowEvidence(seats.map(({ green }) => ({ report: reports.find(({ identity }) => identity === green) })));
+}
+
+/** Undefined if the spec is invalid. */
+function requiredShadow({ spec }: StoredObject) {
+  const rollout = isRecord(spec) && isRecord(spec["rollout"]) ? spec["rollout"] : {};
+  const { data } = rolloutSchema.safeParse({ shadow: rollout["shadow"] });
+  return data && { blocks: data.shadow.minBlocks, payments: data.shadow.minPayments };
+}

@@ -29,6 +29,10 @@ spec:
           type: string
           jsonPath: .spec.swarm
           description: Swarm whose checkpoint this is.
+        - name: Status
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Reconciling")].reason
+          description: What the operator is doing.
         - name: Height
           type: integer
           jsonPath: .status.height
@@ -51,8 +55,8 @@ spec:
           description: When the object was created.
         - name: Message
           type: string
-          jsonPath: .status.conditions[?(@.type=="Complete")].message
-          description: Why the checkpoint is complete or not.
+          jsonPath: .status.conditions[?(@.type=="Reconciling")].message
+          description: The status in a sentence.
           priority: 1
       schema:
         openAPIV3Schema:
@@ -94,7 +98,7 @@ spec:
                       type: object
                       properties:
                         size:
-                          description: Size of the volume.
+                          description: "Size of the volume. Default: `50Gi`."
                           type: string
                           default: 50Gi
                           maxLength: 15
@@ -153,7 +157,7 @@ spec:
                             - days
                           properties:
                             mode:
-                              description: Object Lock mode.
+                              description: "Object Lock mode. Default: `Compliance`."
                               type: string
                               enum:
                                 - Governance
@@ -166,11 +170,11 @@ spec:
                               minimum: 1
                               maximum: 36500
                 verifyByRestore:
-                  description: "Whether the checkpoint is verified: restored into a scratch validator that replays blocks up to a later certified state root."
+                  description: "Whether the checkpoint is verified: restored into a scratch validator that replays blocks up to a later certified state root. Default: `true`."
                   type: boolean
                   default: true
                 deletionPolicy:
-                  description: What happens to the written checkpoint when this object is deleted. Object Lock takes precedence.
+                  description: "What happens to the written checkpoint when this object is deleted. Object Lock takes precedence. Default: `Retain`."
                   type: string
                   enum:
                     - Retain
@@ -200,17 +204,17 @@ spec:
               type: object
               properties:
                 observedGeneration:
-                  description: Generation of the spec that this status describes.
+                  description: "Generation of the spec that this status describes. Default: `0`."
                   type: integer
                   default: 0
                   format: int64
                   minimum: 0
                   maximum: 9007199254740991
                 conditions:
-                  description: "Complete: The manifest and all chunks are written, and were read back. Verified: A scratch validator was restored from the checkpoint and reached a later certified state root. TrailsStored: The missing parts of the validators' audit trails were uploaded to the store."
+                  description: "Reconciling: What the spec asks for does not run yet, and the operator works on it. Stalled: What the spec asks for cannot run until a person acts. Absent otherwise. Complete: The manifest and all chunks are written, and were read back. Verified: A scratch validator was restored from the checkpoint and reached a later certified state root. TrailsStored: The missing parts of the validators' audit trails were uploaded to the store."
                   type: array
                   default: []
-                  maxItems: 3
+                  maxItems: 5
                   items:
                     type: object
                     required:
@@ -225,6 +229,8 @@ spec:
                         description: Name of the condition.
                         type: string
                         enum:
+                          - Reconciling
+                          - Stalled
                           - Complete
                           - Verified
                           - TrailsStored
@@ -280,7 +286,7 @@ spec:
                   type: string
                   maxLength: 64
                 attempts:
-                  description: Attempts to write or verify the checkpoint so far.
+                  description: "Attempts to write or verify the checkpoint so far. Default: `0`."
                   type: integer
                   default: 0
                   format: int64
@@ -336,4 +342,13 @@ spec:
                       description: Certified state root that it reached there, hexadecimal.
                       type: string
                       maxLength: 64
+              default:
+                observedGeneration: 0
+                conditions:
+                  - type: Reconciling
+                    status: "True"
+                    reason: AwaitingOperator
+                    message: No operator has seen this object yet.
+                    observedGeneration: 0
+                    lastTransitionTime: "1970-01-01T00:00:00Z"
           description: A checkpoint of a swarm kept outside its validators' volumes.

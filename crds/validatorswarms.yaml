@@ -37,6 +37,14 @@ spec:
           type: string
           jsonPath: .status.conditions[?(@.type=="Reconciling")].reason
           description: What the operator is doing.
+        - name: Release
+          type: string
+          jsonPath: .status.release
+          description: Tag of the image that the seats run.
+        - name: Rollout
+          type: string
+          jsonPath: .status.rollout.stage
+          description: Stage of the rollout.
         - name: Seats
           type: integer
           jsonPath: .status.replicas
@@ -45,26 +53,29 @@ spec:
           type: integer
           jsonPath: .spec.replicas
           description: Seats that the spec asks for.
-        - name: Power
-          type: integer
-          jsonPath: .status.power.available
-          description: Voting power that is seen voting.
-        - name: Total
-          type: integer
-          jsonPath: .status.power.total
-          description: Total voting power.
         - name: May-Fail
           type: integer
           jsonPath: .status.power.faultBudgetLeft
           description: Voting power that may still fail without stopping the swarm.
-        - name: Epoch
-          type: integer
-          jsonPath: .status.epoch
-          description: Current epoch.
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
           description: When the object was created.
+        - name: Power
+          type: integer
+          jsonPath: .status.power.available
+          description: Voting power that is seen voting.
+          priority: 1
+        - name: Total
+          type: integer
+          jsonPath: .status.power.total
+          description: Total voting power.
+          priority: 1
+        - name: Epoch
+          type: integer
+          jsonPath: .status.epoch
+          description: Current epoch.
+          priority: 1
         - name: Quorum
           type: string
           jsonPath: .status.conditions[?(@.type=="QuorumAvailable")].status
@@ -82,8 +93,8 @@ spec:
           priority: 1
         - name: Message
           type: string
-          jsonPath: .status.conditions[?(@.type=="Ready")].message
-          description: Why the swarm is ready or not.
+          jsonPath: .status.conditions[?(@.type=="Reconciling")].message
+          description: The status in a sentence.
           priority: 1
       schema:
         openAPIV3Schema:
@@ -113,14 +124,14 @@ spec:
                     - rule: self.matches('^[a-zA-Z0-9][a-zA-Z0-9._:/-]*(@sha256:[0-9a-f]{64})?$')
                       message: Must be an image reference such as registry.example.org/validator@sha256:… with a digest of 64 hexadecimal digits.
                 protocolVersion:
-                  description: Version of the rules by which payments are executed. The chain starts with it; later, governance can only raise it, at a chosen height.
+                  description: "Version of the rules by which payments are executed. The chain starts with it; later, governance can only raise it, at a chosen height. Default: `1`."
                   type: integer
                   default: 1
                   format: int32
                   minimum: 1
                   maximum: 1000
                 faultModel:
-                  description: "How members may fail. Byzantine: in any way, even by sending false data; F = ⌊(W−1)/3⌋ of the total power W. Crash: only by stopping; F = ⌊(W−1)/2⌋."
+                  description: "How members may fail. Byzantine: in any way, even by sending false data; F = ⌊(W−1)/3⌋ of the total power W. Crash: only by stopping; F = ⌊(W−1)/2⌋. Default: `Byzantine`."
                   type: string
                   enum:
                     - Byzantine
@@ -150,7 +161,7 @@ spec:
                           - rule: self.matches('^[a-z]([a-z0-9-]{0,38}[a-z0-9])?$')
                             message: Must be lower-case letters, digits and dashes, start with a letter, and be at most 40 characters.
                       weight:
-                        description: "Voting power of the region. Its seats share this power, so scaling does not change it. Default: 1."
+                        description: "Voting power of the region. Its seats share this power, so scaling does not change it. Default: `1`."
                         type: integer
                         format: int32
                         minimum: 1
@@ -195,7 +206,7 @@ spec:
                                 - rule: self.matches('^([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?\\/)?[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$')
                                   message: Must be the key of a label, such as topology.kubernetes.io/zone.
                             operator:
-                              description: "How `value` is compared. Default: Equal."
+                              description: "How `value` is compared. Default: `Equal`."
                               type: string
                               enum:
                                 - Exists
@@ -230,11 +241,11 @@ spec:
                   default: {}
                   properties:
                     surviveRegionLoss:
-                      description: Refuse a layout in which the loss of any one region could stop the swarm.
+                      description: "Refuse a layout in which the loss of any one region could stop the swarm. Default: `false`."
                       type: boolean
                       default: false
                     topologyKey:
-                      description: Node label by which the seats of a region are spread.
+                      description: "Node label by which the seats of a region are spread. Default: `topology.kubernetes.io/zone`."
                       type: string
                       default: topology.kubernetes.io/zone
                       maxLength: 317
@@ -354,20 +365,20 @@ spec:
                               - rule: self.matches('^[A-Z]{2}[0-9]{2}[A-Z0-9]{1,30}$')
                                 message: Must be an IBAN without spaces.
                           confirmInstant:
-                            description: "Hold instant customer transfers to this account until its institution accepts or rejects them. Default: false."
+                            description: "Hold instant customer transfers to this account until its institution accepts or rejects them. Default: `false`."
                             type: boolean
                           queue:
-                            description: "Let payments from this account wait for funds until the business day closes. Instant payments never wait. Default: false."
+                            description: "Let payments from this account wait for funds until the business day closes. Instant payments never wait. Default: `false`."
                             type: boolean
                           balance:
-                            description: "Opening balance, in the currency's major unit. Default: 0."
+                            description: "Opening balance, in the currency's major unit. Default: `0`."
                             type: string
                             maxLength: 19
                             x-kubernetes-validations:
                               - rule: self.matches('^[0-9]{1,15}(\\.[0-9]{1,3})?$')
                                 message: Must be a quoted amount in the currency's major unit, such as "25000000.00".
                           debitCap:
-                            description: "How far the balance may go below zero, in the currency's major unit. Default: 0."
+                            description: "How far the balance may go below zero, in the currency's major unit. Default: `0`."
                             type: string
                             maxLength: 19
                             x-kubernetes-validations:
@@ -450,7 +461,7 @@ spec:
                           x-kubernetes-list-map-keys:
                             - currency
                         decides:
-                          description: Let the delegate also sign decisions that accept, reject or cancel pending payments.
+                          description: "Let the delegate also sign decisions that accept, reject or cancel pending payments. Default: `false`."
                           type: boolean
                           default: false
                     governance:
@@ -459,7 +470,7 @@ spec:
                       default: {}
                       properties:
                         threshold:
-                          description: Number of signatures that a governance transaction needs.
+                          description: "Number of signatures that a governance transaction needs. Default: `1`."
                           type: integer
                           default: 1
                           format: int32
@@ -491,14 +502,14 @@ spec:
                             - rule: self.matches('^[0-9a-f]{64}$')
                               message: Must be an ed25519 public key, 64 lower-case hexadecimal digits.
                     expiryWindowSeconds:
-                      description: Longest validity of a payment message, seconds of block time.
+                      description: "Longest validity of a payment message, seconds of block time. Default: `86400`."
                       type: integer
                       default: 86400
                       format: int32
                       minimum: 60
                       maximum: 604800
                     duplicateWindowDays:
-                      description: Days for which a settled payment's UETR and second reference make a duplicate. Older settlement dates are refused. Governance can change it later. A payment's keys take up to 84 bytes of each validator's volume and 5 bytes of its memory for this long.
+                      description: "Days for which a settled payment's UETR and second reference make a duplicate. Older settlement dates are refused. Governance can change it later. A payment's keys take up to 84 bytes of each validator's volume and 5 bytes of its memory for this long. Default: `5`."
                       type: integer
                       default: 5
                       format: int32
@@ -507,7 +518,6 @@ spec:
                 authority:
                   description: The operator's key on chain.
                   type: object
-                  default: {}
                   properties:
                     keySecretName:
                       description: "Secret whose `key` is the ed25519 seed with which the operator signs transactions. This key governs validators, never money. Default: `<swarm>-governance`."
@@ -543,164 +553,144 @@ spec:
                   default: {}
                   properties:
                     timeoutPolicy:
-                      description: How a view's timeout adapts to measured round trips and view durations.
+                      description: "How a view's timeout adapts to measured round trips and view durations. Default: `jacobson`."
                       type: string
                       enum:
                         - ema
                         - jacobson
                         - learned
-                      default: jacobson
                     minTimeout:
-                      description: Shortest timeout of a view, ms.
+                      description: "Shortest timeout of a view, ms. Default: `150`."
                       type: integer
                       default: 150
                       format: int32
                       minimum: 10
                       maximum: 60000
                     maxTimeout:
-                      description: Longest timeout of a view, which doubles while no block becomes final and grows beyond this only under overload, ms.
+                      description: "Longest timeout of a view, which doubles while no block becomes final and grows beyond this only under overload, ms. Default: `10000`."
                       type: integer
                       default: 10000
                       format: int32
                       minimum: 100
                       maximum: 600000
                     hintTimeout:
-                      description: How long a leader waits for F + 1 power to report a batch of up to 64 KiB before it proposes the batch anyway; members that lack it then fetch it, ms.
+                      description: "How long a leader waits for F + 1 power to report a batch of up to 64 KiB before it proposes the batch anyway; members that lack it then fetch it, ms. Default: `50`."
                       type: integer
-                      default: 50
                       format: int32
                       minimum: 1
                       maximum: 10000
                     silentViews:
-                      description: Members skip a leader at once if it has signed nothing for one timeout, and for more than this many views or in its own last turn.
+                      description: "Members skip a leader at once if it has signed nothing for one timeout, and for more than this many views or in its own last turn. Default: `3`."
                       type: integer
-                      default: 3
                       format: int32
                       minimum: 1
                       maximum: 1000
                     idleInterval:
-                      description: How long an idle leader waits before it proposes an empty block, ms.
+                      description: "How long an idle leader waits before it proposes an empty block, ms. Default: `10000`."
                       type: integer
-                      default: 10000
                       format: int32
                       minimum: 50
                       maximum: 60000
                     tickInterval:
-                      description: How long an idle leader waits while something counts on blocks, such as a deadline, a rollout or a missing member, ms.
+                      description: "How long an idle leader waits while something counts on blocks, such as a deadline, a rollout or a missing member, ms. Default: `1000`."
                       type: integer
-                      default: 1000
                       format: int32
                       minimum: 50
                       maximum: 60000
                     settleInterval:
-                      description: How long an idle leader waits while a final block is not settled yet, ms.
+                      description: "How long an idle leader waits while a final block is not settled yet, ms. Default: `200`."
                       type: integer
-                      default: 200
                       format: int32
                       minimum: 10
                       maximum: 60000
                     maxPace:
-                      description: Longest time for which a leader gathers payments under a steady, light load. With 0, blocks are not paced, ms. On a running chain, values outside 0 to 500 need the governance keys.
+                      description: "Longest time for which a leader gathers payments under a steady, light load. With 0, blocks are not paced, ms. On a running chain, values outside 0 to 500 need the governance keys. Default: `400`."
                       type: integer
-                      default: 400
                       format: int32
                       minimum: 0
                       maximum: 2000
                     maxClockDrift:
-                      description: How far a block's time may be ahead of a validator's clock or, if it carries payments, behind. Keep clocks within half of it, ms. On a running chain, values outside 500 to 1000 need the governance keys.
+                      description: "How far a block's time may be ahead of a validator's clock or, if it carries payments, behind. Keep clocks within half of it, ms. On a running chain, values outside 500 to 1000 need the governance keys. Default: `500`."
                       type: integer
-                      default: 500
                       format: int32
                       minimum: 100
                       maximum: 60000
                     maxTimeGap:
-                      description: Days without a block after which the chain goes on only if the operators of a quorum confirm the date. On a running chain, values outside 1 to 30 need the governance keys.
+                      description: "Days without a block after which the chain goes on only if the operators of a quorum confirm the date. On a running chain, values outside 1 to 30 need the governance keys. Default: `30`."
                       type: integer
-                      default: 30
                       format: int32
                       minimum: 1
                       maximum: 3650
                     maxBlockBatches:
-                      description: Maximum number of batches in one block. On a running chain, values outside 16 to 320 need the governance keys.
+                      description: "Maximum number of batches in one block. On a running chain, values outside 16 to 320 need the governance keys. Default: `256`."
                       type: integer
-                      default: 256
                       format: int32
                       minimum: 1
                       maximum: 320
                     maxExecutionLag:
-                      description: Maximum number of blocks by which the state root in a block may lag behind. Beyond it, blocks carry no payments. On a running chain, values outside 16 to 1000 need the governance keys.
+                      description: "Maximum number of blocks by which the state root in a block may lag behind. Beyond it, blocks carry no payments. On a running chain, values outside 16 to 1000 need the governance keys. Default: `64`."
                       type: integer
-                      default: 64
                       format: int32
                       minimum: 1
                       maximum: 10000
                     aggregators:
-                      description: Number of members that collect each view's votes in a swarm of more than 16. With 0, every vote goes to every member. On a running chain, values outside 2 to 8 need the governance keys.
+                      description: "Number of members that collect each view's votes in a swarm of more than 16. With 0, every vote goes to every member. On a running chain, values outside 2 to 8 need the governance keys. Default: `4`."
                       type: integer
-                      default: 4
                       format: int32
                       minimum: 0
                       maximum: 8
                     suspectBlocks:
-                      description: A region is suspected to be down when it is missing from this many finalizations, over at least `suspectAfter`, since one had every region. On a running chain, values outside 4 to 16 need the governance keys.
+                      description: "A region is suspected to be down when it is missing from this many finalizations, over at least `suspectAfter`, since one had every region. On a running chain, values outside 4 to 16 need the governance keys. Default: `4`."
                       type: integer
-                      default: 4
                       format: int32
                       minimum: 1
                       maximum: 10000
                     suspectAfter:
-                      description: Shortest time without a region's signature after which it is suspected, ms. On a running chain, values outside 500 to 5000 need the governance keys.
+                      description: "Shortest time without a region's signature after which it is suspected, ms. On a running chain, values outside 500 to 5000 need the governance keys. Default: `1000`."
                       type: integer
-                      default: 1000
                       format: int32
                       minimum: 0
                       maximum: 3600000
                     reputationMargin:
-                      description: With 0, leader reputation is off. Otherwise a leader loses points when its view exceeds the usual duration by half, and by more than this, ms. On a running chain, values outside 0 to 1000 need the governance keys.
+                      description: "With 0, leader reputation is off. Otherwise a leader loses points when its view exceeds the usual duration by half, and by more than this, ms. On a running chain, values outside 0 to 1000 need the governance keys. Default: `100`."
                       type: integer
-                      default: 100
                       format: int32
                       minimum: 0
                       maximum: 60000
                     epochBlocks:
-                      description: Maximum number of blocks in one epoch. On a running chain, values outside 1000 to 1000000 need the governance keys.
+                      description: "Maximum number of blocks in one epoch. On a running chain, values outside 1000 to 1000000 need the governance keys. Default: `100000`."
                       type: integer
-                      default: 100000
                       format: int32
                       minimum: 2
                       maximum: 100000000
                     checkpointInterval:
-                      description: Blocks between checkpoints. On a running chain, values outside 100 to 100000 need the governance keys.
+                      description: "Blocks between checkpoints. On a running chain, values outside 100 to 100000 need the governance keys. Default: `1000`."
                       type: integer
                       default: 1000
                       format: int32
                       minimum: 2
                       maximum: 1000000
                     revealInterval:
-                      description: In every view divisible by this number, the leader's block contributes to the random beacon that draws leaders. On a running chain, values outside 4 to 256 need the governance keys.
+                      description: "In every view divisible by this number, the leader's block contributes to the random beacon that draws leaders. On a running chain, values outside 4 to 256 need the governance keys. Default: `32`."
                       type: integer
-                      default: 32
                       format: int32
                       minimum: 1
                       maximum: 10000
                     minReveals:
-                      description: Minimum number of contributions for a new beacon. With fewer, the next beacon is a hash of the previous one. On a running chain, values outside 2 to 64 need the governance keys.
+                      description: "Minimum number of contributions for a new beacon. With fewer, the next beacon is a hash of the previous one. On a running chain, values outside 2 to 64 need the governance keys. Default: `4`."
                       type: integer
-                      default: 4
                       format: int32
                       minimum: 1
                       maximum: 10000
                     gossip:
-                      description: Consensus messages that are published on gossipsub. With `proposals`, votes, certificates and retransmissions use direct streams, which takes less CPU time.
+                      description: "Consensus messages that are published on gossipsub. With `proposals`, votes, certificates and retransmissions use direct streams, which takes less CPU time. Default: `proposals`."
                       type: string
                       enum:
                         - proposals
                         - all
-                      default: proposals
                     coverage:
                       description: Signatures that settlement waits for in addition to a quorum.
                       type: object
-                      default: {}
                       properties:
                         requiredRegions:
                           description: "Minimum voting power that must sign from each region before a block is settled. Default: 1 from every region."
@@ -714,43 +704,36 @@ spec:
                 rollout:
                   description: How a new image or configuration reaches the seats.
                   type: object
-                  default: {}
                   properties:
                     strategy:
-                      description: Rolling restarts one pod after the other on its own volume. BlueGreen starts new identities beside the old ones, and moves the seats to them on chain once their state roots have matched for long enough.
+                      description: "Rolling restarts one pod after the other on its own volume. BlueGreen starts new identities beside the old ones, and moves the seats to them on chain once their state roots have matched for long enough. Default: `Rolling`."
                       type: string
                       enum:
                         - BlueGreen
                         - Rolling
-                      default: Rolling
                     shadow:
                       description: What the green fleet must prove before it is promoted.
                       type: object
-                      default: {}
                       properties:
                         minBlocks:
-                          description: Final blocks that the green fleet must execute with matching state roots before it is promoted.
+                          description: "Final blocks that the green fleet must execute with matching state roots before it is promoted. Default: `1000`."
                           type: integer
-                          default: 1000
                           format: int32
                           minimum: 1
                           maximum: 100000000
                         minPayments:
-                          description: Payments that those blocks must contain. Promotion needs both.
+                          description: "Payments that those blocks must contain. Promotion needs both. Default: `10000`."
                           type: integer
-                          default: 10000
                           format: int32
                           minimum: 0
                           maximum: 1000000000
                     promotion:
                       description: How seats move to the green fleet.
                       type: object
-                      default: {}
                       properties:
                         auto:
-                          description: Promote the green fleet automatically. If false, promotion waits for `swarm promote`.
+                          description: "Promote the green fleet automatically. If false, promotion waits for `swarm promote`. Default: `true`."
                           type: boolean
-                          default: true
                         stepPower:
                           description: "Maximum voting power that moves to the green fleet in one step, at most F. Default: F."
                           type: integer
@@ -760,7 +743,6 @@ spec:
                         analysis:
                           description: Metrics that are checked after every step. If one fails, the rollout is rolled back.
                           type: array
-                          default: []
                           maxItems: 5
                           items:
                             type: object
@@ -777,13 +759,13 @@ spec:
                                   - ExecutionLag
                                   - Rejections
                               maxIncreasePercent:
-                                description: "How much worse than the others the changed seats may be, percent, with 95 % confidence. A proportion may always be one percentage point higher, and a lag one block. Default: 10."
+                                description: "How much worse than the others the changed seats may be, percent, with 95 % confidence. A proportion may always be one percentage point higher, and a lag one block. Default: `10`."
                                 type: integer
                                 format: int32
                                 minimum: 0
                                 maximum: 1000
                               minSamples:
-                                description: "Minimum number of views for a comparison. With fewer the result is inconclusive, never a success. Default: 300."
+                                description: "Minimum number of views for a comparison. With fewer the result is inconclusive, never a success. Default: `300`."
                                 type: integer
                                 format: int32
                                 minimum: 30
@@ -792,16 +774,14 @@ spec:
                           x-kubernetes-list-map-keys:
                             - metric
                     rollbackWindowSeconds:
-                      description: "How long the blue fleet keeps running after promotion, so that going back is quick, seconds. 0: it is removed at once."
+                      description: "How long the blue fleet keeps running after promotion, so that going back is quick, seconds. 0: it is removed at once. Default: `86400`."
                       type: integer
-                      default: 86400
                       format: int32
                       minimum: 0
                       maximum: 2592000
                     deadlineSeconds:
-                      description: How long a green fleet may take to be ready for promotion, seconds. After that it is removed.
+                      description: "How long a green fleet may take to be ready for promotion, seconds. After that it is removed. Default: `21600`."
                       type: integer
-                      default: 21600
                       format: int32
                       minimum: 60
                       maximum: 2592000
@@ -820,7 +800,6 @@ spec:
                     overrides:
                       description: Settings that differ on these seats.
                       type: object
-                      default: {}
                       properties:
                         image:
                           description: Image override for these seats.
@@ -843,7 +822,7 @@ spec:
                           minimum: 10
                           maximum: 60000
                         logLevel:
-                          description: Lowest level that these seats log during the trial.
+                          description: "Lowest level that these seats log during the trial. Default: `debug`."
                           type: string
                           enum:
                             - trace
@@ -851,34 +830,21 @@ spec:
                             - info
                             - warn
                             - error
-                          default: debug
                         tracingPercent:
-                          description: Share of payments that these seats trace during the trial, percent.
+                          description: "Share of payments that these seats trace during the trial, percent. Default: `100`."
                           type: integer
-                          default: 100
                           format: int32
                           minimum: 0
                           maximum: 100
                     durationSeconds:
-                      description: How long the trial runs before the verdict, seconds.
+                      description: "How long the trial runs before the verdict, seconds. Default: `3600`."
                       type: integer
-                      default: 3600
                       format: int32
                       minimum: 60
                       maximum: 2592000
                     analysis:
-                      description: Metrics that decide the trial. An inconclusive trial is aborted.
+                      description: 'Metrics that decide the trial. An inconclusive trial is aborted. Default: `[{"metric":"FinalityLatency","maxIncreasePercent":10,"minSamples":300},{"metric":"ViewTimeouts","maxIncreasePercent":10,"minSamples":300},{"metric":"MissedVotes","maxIncreasePercent":10,"minSamples":300}]`.'
                       type: array
-                      default:
-                        - metric: FinalityLatency
-                          maxIncreasePercent: 10
-                          minSamples: 300
-                        - metric: ViewTimeouts
-                          maxIncreasePercent: 10
-                          minSamples: 300
-                        - metric: MissedVotes
-                          maxIncreasePercent: 10
-                          minSamples: 300
                       minItems: 1
                       maxItems: 5
                       items:
@@ -896,13 +862,13 @@ spec:
                               - ExecutionLag
                               - Rejections
                           maxIncreasePercent:
-                            description: "How much worse than the others the changed seats may be, percent, with 95 % confidence. A proportion may always be one percentage point higher, and a lag one block. Default: 10."
+                            description: "How much worse than the others the changed seats may be, percent, with 95 % confidence. A proportion may always be one percentage point higher, and a lag one block. Default: `10`."
                             type: integer
                             format: int32
                             minimum: 0
                             maximum: 1000
                           minSamples:
-                            description: "Minimum number of views for a comparison. With fewer the result is inconclusive, never a success. Default: 300."
+                            description: "Minimum number of views for a comparison. With fewer the result is inconclusive, never a success. Default: `300`."
                             type: integer
                             format: int32
                             minimum: 30
@@ -913,7 +879,6 @@ spec:
                     description:
                       description: Human-readable purpose of the trial.
                       type: string
-                      default: ""
                       maxLength: 280
                 checkpoints:
                   description: "Checkpoints kept outside the validators' volumes. Default: none."
@@ -943,7 +908,7 @@ spec:
                           type: object
                           properties:
                             size:
-                              description: Size of the volume.
+                              description: "Size of the volume. Default: `50Gi`."
                               type: string
                               default: 50Gi
                               maxLength: 15
@@ -974,7 +939,6 @@ spec:
                             prefix:
                               description: Prefix of every object's key.
                               type: string
-                              default: ""
                               maxLength: 512
                             endpoint:
                               description: "URL of a store other than AWS that is compatible with S3. Default: the AWS endpoint of `region`."
@@ -1002,12 +966,11 @@ spec:
                                 - days
                               properties:
                                 mode:
-                                  description: Object Lock mode.
+                                  description: "Object Lock mode. Default: `Compliance`."
                                   type: string
                                   enum:
                                     - Governance
                                     - Compliance
-                                  default: Compliance
                                 days:
                                   description: How long a written object is protected from deletion, days.
                                   type: integer
@@ -1015,23 +978,20 @@ spec:
                                   minimum: 1
                                   maximum: 36500
                     retention:
-                      description: How many checkpoints made by `schedule` or `everyBlocks` are kept. Older ones are deleted.
+                      description: "How many checkpoints made by `schedule` or `everyBlocks` are kept. Older ones are deleted. Default: `14`."
                       type: integer
-                      default: 14
                       format: int32
                       minimum: 1
                       maximum: 10000
                     maxAgeSeconds:
-                      description: Maximum age of the newest verified checkpoint, seconds. Beyond it the condition CheckpointFresh is False.
+                      description: "Maximum age of the newest verified checkpoint, seconds. Beyond it the condition CheckpointFresh is False. Default: `90000`."
                       type: integer
-                      default: 90000
                       format: int32
                       minimum: 300
                       maximum: 31536000
                     verifyByRestore:
-                      description: "Whether each checkpoint is verified: restored into a scratch validator that replays blocks up to a later certified state root."
+                      description: "Whether each checkpoint is verified: restored into a scratch validator that replays blocks up to a later certified state root. Default: `true`."
                       type: boolean
-                      default: true
                     podTemplate:
                       description: Pods that write, verify and restore checkpoints. Without `resources` they get those of validators. Without `checkpoints` they get the validators' template, except for its sidecars.
                       type: object
@@ -1040,7 +1000,6 @@ spec:
                         labels:
                           description: Labels of the pods, which override those of `inheritedMetadata`.
                           type: object
-                          default: {}
                           maxProperties: 32
                           additionalProperties:
                             type: string
@@ -1051,7 +1010,6 @@ spec:
                         annotations:
                           description: Annotations of the pods, of those that the installation allows.
                           type: object
-                          default: {}
                           maxProperties: 32
                           additionalProperties:
                             type: string
@@ -1059,12 +1017,10 @@ spec:
                         resources:
                           description: "Requests and limits of the pods' own container. Default: requests as in docs/operations/sizing.md."
                           type: object
-                          default: {}
                           properties:
                             requests:
                               description: Resources that the scheduler reserves.
                               type: object
-                              default: {}
                               properties:
                                 cpu:
                                   description: CPU cores, such as 500m or 2.
@@ -1087,7 +1043,6 @@ spec:
                             limits:
                               description: "Resources that the container may not exceed. Default: no limit."
                               type: object
-                              default: {}
                               properties:
                                 cpu:
                                   description: CPU cores, such as 500m or 2.
@@ -1110,7 +1065,6 @@ spec:
                         nodeSelector:
                           description: Labels of the nodes on which the pods may run.
                           type: object
-                          default: {}
                           maxProperties: 16
                           additionalProperties:
                             type: string
@@ -1138,7 +1092,7 @@ spec:
                                   - rule: self.matches('^([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?\\/)?[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$')
                                     message: Must be the key of a label, such as topology.kubernetes.io/zone.
                               operator:
-                                description: "How `value` is compared. Default: Equal."
+                                description: "How `value` is compared. Default: `Equal`."
                                 type: string
                                 enum:
                                   - Exists
@@ -1181,13 +1135,13 @@ spec:
                                   - rule: self.matches('^([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?\\/)?[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$')
                                     message: Must be the key of a label, such as topology.kubernetes.io/zone.
                               maxSkew:
-                                description: "By how many pods one value of the label may exceed another. Default: 1."
+                                description: "By how many pods one value of the label may exceed another. Default: `1`."
                                 type: integer
                                 format: int32
                                 minimum: 1
                                 maximum: 100
                               whenUnsatisfiable:
-                                description: "What happens to a pod that would exceed `maxSkew`. Default: ScheduleAnyway."
+                                description: "What happens to a pod that would exceed `maxSkew`. Default: `ScheduleAnyway`."
                                 type: string
                                 enum:
                                   - ScheduleAnyway
@@ -1220,13 +1174,12 @@ spec:
                           minimum: 5
                           maximum: 600
                         imagePullPolicy:
-                          description: When images are pulled.
+                          description: "When images are pulled. Default: `IfNotPresent`."
                           type: string
                           enum:
                             - IfNotPresent
                             - Always
                             - Never
-                          default: IfNotPresent
                         volumes:
                           description: "Volumes for `sidecars`. Default: none."
                           type: array
@@ -1436,7 +1389,7 @@ spec:
                                         - rule: self.matches('^\\/[^:]*$')
                                           message: Must be an absolute path.
                                     readOnly:
-                                      description: "Whether the container can only read the volume. Default: false."
+                                      description: "Whether the container can only read the volume. Default: `false`."
                                       type: boolean
                                 x-kubernetes-list-type: map
                                 x-kubernetes-list-map-keys:
@@ -1459,7 +1412,7 @@ spec:
                           type: object
                           properties:
                             size:
-                              description: Size of the volume.
+                              description: "Size of the volume. Default: `50Gi`."
                               type: string
                               default: 50Gi
                               maxLength: 15
@@ -1490,7 +1443,6 @@ spec:
                             prefix:
                               description: Prefix of every object's key.
                               type: string
-                              default: ""
                               maxLength: 512
                             endpoint:
                               description: "URL of a store other than AWS that is compatible with S3. Default: the AWS endpoint of `region`."
@@ -1518,12 +1470,11 @@ spec:
                                 - days
                               properties:
                                 mode:
-                                  description: Object Lock mode.
+                                  description: "Object Lock mode. Default: `Compliance`."
                                   type: string
                                   enum:
                                     - Governance
                                     - Compliance
-                                  default: Compliance
                                 days:
                                   description: How long a written object is protected from deletion, days.
                                   type: integer
@@ -1547,7 +1498,6 @@ spec:
                         prefix:
                           description: Prefix of every object's key.
                           type: string
-                          default: ""
                           maxLength: 512
                         endpoint:
                           description: "URL of a store other than AWS that is compatible with S3. Default: the AWS endpoint of `region`."
@@ -1592,7 +1542,6 @@ spec:
                             prefix:
                               description: Prefix of every object's key.
                               type: string
-                              default: ""
                               maxLength: 512
                             endpoint:
                               description: "URL of a store other than AWS that is compatible with S3. Default: the AWS endpoint of `region`."
@@ -1620,12 +1569,11 @@ spec:
                                 - days
                               properties:
                                 mode:
-                                  description: Object Lock mode.
+                                  description: "Object Lock mode. Default: `Compliance`."
                                   type: string
                                   enum:
                                     - Governance
                                     - Compliance
-                                  default: Compliance
                                 days:
                                   description: How long a written object is protected from deletion, days.
                                   type: integer
@@ -1649,7 +1597,6 @@ spec:
                             prefix:
                               description: Prefix of every object's key.
                               type: string
-                              default: ""
                               maxLength: 512
                             endpoint:
                               description: "URL of a store other than AWS that is compatible with S3. Default: the AWS endpoint of `region`."
@@ -1697,7 +1644,7 @@ spec:
                                 type: object
                                 properties:
                                   size:
-                                    description: "Size of the volume. Default: 50Gi."
+                                    description: "Size of the volume. Default: `50Gi`."
                                     type: string
                                     maxLength: 15
                                     x-kubernetes-validations:
@@ -1753,7 +1700,7 @@ spec:
                                       - days
                                     properties:
                                       mode:
-                                        description: "Object Lock mode. Default: Compliance."
+                                        description: "Object Lock mode. Default: `Compliance`."
                                         type: string
                                         enum:
                                           - Governance
@@ -1850,7 +1797,7 @@ spec:
                                       - days
                                     properties:
                                       mode:
-                                        description: "Object Lock mode. Default: Compliance."
+                                        description: "Object Lock mode. Default: `Compliance`."
                                         type: string
                                         enum:
                                           - Governance
@@ -1901,16 +1848,14 @@ spec:
                       x-kubernetes-list-map-keys:
                         - name
                     intervalSeconds:
-                      description: Time between two writes of new blocks, seconds.
+                      description: "Time between two writes of new blocks, seconds. Default: `60`."
                       type: integer
-                      default: 60
                       format: int32
                       minimum: 1
                       maximum: 300
                     retentionDays:
-                      description: How long blocks are kept, and with them status and proof of their payments, days.
+                      description: "How long blocks are kept, and with them status and proof of their payments, days. Default: `3653`."
                       type: integer
-                      default: 3653
                       format: int32
                       minimum: 1
                       maximum: 36500
@@ -1923,19 +1868,16 @@ spec:
                     personalData:
                       description: Retention and erasure of private payloads.
                       type: object
-                      default: {}
                       properties:
                         retentionDays:
-                          description: How long names, accounts and remittance information are kept, days; at most as long as blocks. Lowering it erases for good.
+                          description: "How long names, accounts and remittance information are kept, days; at most as long as blocks. Lowering it erases for good. Default: `1827`."
                           type: integer
-                          default: 1827
                           format: int32
                           minimum: 1
                           maximum: 36500
                         erasures:
                           description: Personal data to erase once its day has ended. An erasure cannot be undone; its entry may then be removed.
                           type: array
-                          default: []
                           maxItems: 1000
                           items:
                             type: object
@@ -1969,7 +1911,6 @@ spec:
                         labels:
                           description: Labels of the pods, which override those of `inheritedMetadata`.
                           type: object
-                          default: {}
                           maxProperties: 32
                           additionalProperties:
                             type: string
@@ -1980,7 +1921,6 @@ spec:
                         annotations:
                           description: Annotations of the pods, of those that the installation allows.
                           type: object
-                          default: {}
                           maxProperties: 32
                           additionalProperties:
                             type: string
@@ -1988,12 +1928,10 @@ spec:
                         resources:
                           description: "Requests and limits of the pods' own container. Default: requests as in docs/operations/sizing.md."
                           type: object
-                          default: {}
                           properties:
                             requests:
                               description: Resources that the scheduler reserves.
                               type: object
-                              default: {}
                               properties:
                                 cpu:
                                   description: CPU cores, such as 500m or 2.
@@ -2016,7 +1954,6 @@ spec:
                             limits:
                               description: "Resources that the container may not exceed. Default: no limit."
                               type: object
-                              default: {}
                               properties:
                                 cpu:
                                   description: CPU cores, such as 500m or 2.
@@ -2039,7 +1976,6 @@ spec:
                         nodeSelector:
                           description: Labels of the nodes on which the pods may run.
                           type: object
-                          default: {}
                           maxProperties: 16
                           additionalProperties:
                             type: string
@@ -2067,7 +2003,7 @@ spec:
                                   - rule: self.matches('^([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?\\/)?[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$')
                                     message: Must be the key of a label, such as topology.kubernetes.io/zone.
                               operator:
-                                description: "How `value` is compared. Default: Equal."
+                                description: "How `value` is compared. Default: `Equal`."
                                 type: string
                                 enum:
                                   - Exists
@@ -2110,13 +2046,13 @@ spec:
                                   - rule: self.matches('^([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?\\/)?[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$')
                                     message: Must be the key of a label, such as topology.kubernetes.io/zone.
                               maxSkew:
-                                description: "By how many pods one value of the label may exceed another. Default: 1."
+                                description: "By how many pods one value of the label may exceed another. Default: `1`."
                                 type: integer
                                 format: int32
                                 minimum: 1
                                 maximum: 100
                               whenUnsatisfiable:
-                                description: "What happens to a pod that would exceed `maxSkew`. Default: ScheduleAnyway."
+                                description: "What happens to a pod that would exceed `maxSkew`. Default: `ScheduleAnyway`."
                                 type: string
                                 enum:
                                   - ScheduleAnyway
@@ -2149,13 +2085,12 @@ spec:
                           minimum: 5
                           maximum: 600
                         imagePullPolicy:
-                          description: When images are pulled.
+                          description: "When images are pulled. Default: `IfNotPresent`."
                           type: string
                           enum:
                             - IfNotPresent
                             - Always
                             - Never
-                          default: IfNotPresent
                         volumes:
                           description: "Volumes for `sidecars`. Default: none."
                           type: array
@@ -2365,7 +2300,7 @@ spec:
                                         - rule: self.matches('^\\/[^:]*$')
                                           message: Must be an absolute path.
                                     readOnly:
-                                      description: "Whether the container can only read the volume. Default: false."
+                                      description: "Whether the container can only read the volume. Default: `false`."
                                       type: boolean
                                 x-kubernetes-list-type: map
                                 x-kubernetes-list-map-keys:
@@ -2395,14 +2330,14 @@ spec:
                         type: object
                         properties:
                           schema:
-                            description: "Schema for the tables and views. It is created if it does not exist. Default: swarm."
+                            description: "Schema for the tables and views. It is created if it does not exist. Default: `swarm`."
                             type: string
                             maxLength: 63
                             x-kubernetes-validations:
                               - rule: self.matches('^[a-z_][a-z0-9_]*$')
                                 message: Must be lower-case letters, digits and underscores.
                           tls:
-                            description: "Whether to use TLS, with a verified certificate and host name. Default: true."
+                            description: "Whether to use TLS, with a verified certificate and host name. Default: `true`."
                             type: boolean
                       kafka:
                         description: Writes to a Kafka topic.
@@ -2438,7 +2373,7 @@ spec:
                               - SCRAM-SHA-256
                               - SCRAM-SHA-512
                           tls:
-                            description: "Whether to use TLS, with a verified certificate and host name. Default: true."
+                            description: "Whether to use TLS, with a verified certificate and host name. Default: `true`."
                             type: boolean
                       fabric:
                         description: Submits block ranges to chaincode on a Hyperledger Fabric channel.
@@ -2463,7 +2398,7 @@ spec:
                               - rule: self.matches('^[a-z][a-z0-9.-]*$')
                                 message: Must be the name of a channel.
                           chaincode:
-                            description: "Name under which the channel's members approved the chaincode. Default: validator-swarm."
+                            description: "Name under which the channel's members approved the chaincode. Default: `validator-swarm`."
                             type: string
                             maxLength: 128
                             x-kubernetes-validations:
@@ -2484,7 +2419,7 @@ spec:
                               - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
                                 message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
                           tls:
-                            description: "Whether to use TLS, with a verified certificate and host name. Default: true."
+                            description: "Whether to use TLS, with a verified certificate and host name. Default: `true`."
                             type: boolean
                       credentialsSecret:
                         description: "Secret with the sink's credentials. PostgreSQL: `uri`. Kafka with SASL: `username` and `password`. Fabric: `identity.crt` and `identity.key`. Mutual TLS: `tls.crt` and `tls.key`. Secrets of CloudNativePG and Strimzi fit."
@@ -2608,7 +2543,7 @@ spec:
                                     - rule: self.matches('^([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?\\/)?[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$')
                                       message: Must be the key of a label, such as topology.kubernetes.io/zone.
                                 operator:
-                                  description: "How `value` is compared. Default: Equal."
+                                  description: "How `value` is compared. Default: `Equal`."
                                   type: string
                                   enum:
                                     - Exists
@@ -2651,13 +2586,13 @@ spec:
                                     - rule: self.matches('^([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?\\/)?[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$')
                                       message: Must be the key of a label, such as topology.kubernetes.io/zone.
                                 maxSkew:
-                                  description: "By how many pods one value of the label may exceed another. Default: 1."
+                                  description: "By how many pods one value of the label may exceed another. Default: `1`."
                                   type: integer
                                   format: int32
                                   minimum: 1
                                   maximum: 100
                                 whenUnsatisfiable:
-                                  description: "What happens to a pod that would exceed `maxSkew`. Default: ScheduleAnyway."
+                                  description: "What happens to a pod that would exceed `maxSkew`. Default: `ScheduleAnyway`."
                                   type: string
                                   enum:
                                     - ScheduleAnyway
@@ -2690,7 +2625,7 @@ spec:
                             minimum: 5
                             maximum: 600
                           imagePullPolicy:
-                            description: "When images are pulled. Default: IfNotPresent."
+                            description: "When images are pulled. Default: `IfNotPresent`."
                             type: string
                             enum:
                               - IfNotPresent
@@ -2905,7 +2840,7 @@ spec:
                                           - rule: self.matches('^\\/[^:]*$')
                                             message: Must be an absolute path.
                                       readOnly:
-                                        description: "Whether the container can only read the volume. Default: false."
+                                        description: "Whether the container can only read the volume. Default: `false`."
                                         type: boolean
                                   x-kubernetes-list-type: map
                                   x-kubernetes-list-map-keys:
@@ -2919,7 +2854,6 @@ spec:
                 nettingAgents:
                   description: Agents of netting groups that run here (docs/operations/netting.md). Removing an entry leaves its volume.
                   type: array
-                  default: []
                   maxItems: 8
                   items:
                     type: object
@@ -2943,31 +2877,31 @@ spec:
                         pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
                         maxLength: 253
                       cycleSeconds:
-                        description: "Time from one cycle's settlement to the next cut-off, seconds. Default: 10."
+                        description: "Time from one cycle's settlement to the next cut-off, seconds. Default: `10`."
                         type: integer
                         format: int32
                         minimum: 1
                         maximum: 86400
                       coSignSeconds:
-                        description: "Wait for a member's signature before the agent proves the cycle instead, seconds. Default: 10."
+                        description: "Wait for a member's signature before the agent proves the cycle instead, seconds. Default: `10`."
                         type: integer
                         format: int32
                         minimum: 1
                         maximum: 3600
                       retentionDays:
-                        description: "How long settled cycles are kept for the auditor and for writers that lost their volume. It should exceed the duplicate window. Default: 35."
+                        description: "How long settled cycles are kept for the auditor and for writers that lost their volume. It should exceed the duplicate window. Default: `35`."
                         type: integer
                         format: int32
                         minimum: 1
                         maximum: 3660
                       port:
-                        description: "Port of the agent and its Service. Metrics use 7102. Default: 7103."
+                        description: "Port of the agent and its Service. Metrics use 7102. Default: `7103`."
                         type: integer
                         format: int32
                         minimum: 1024
                         maximum: 65535
                       serviceType:
-                        description: "Type of the Service. A proxy must pass TLS through. Default: ClusterIP."
+                        description: "Type of the Service. A proxy must pass TLS through. Default: `ClusterIP`."
                         type: string
                         enum:
                           - ClusterIP
@@ -2981,7 +2915,7 @@ spec:
                           type: string
                           maxLength: 16384
                       size:
-                        description: "Size of the agent's volume. It can only grow. Default: 50Gi."
+                        description: "Size of the agent's volume. It can only grow. Default: `50Gi`."
                         type: string
                         pattern: ^[1-9][0-9]*[GT]i$
                         maxLength: 8
@@ -3088,7 +3022,7 @@ spec:
                                     - rule: self.matches('^([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?\\/)?[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$')
                                       message: Must be the key of a label, such as topology.kubernetes.io/zone.
                                 operator:
-                                  description: "How `value` is compared. Default: Equal."
+                                  description: "How `value` is compared. Default: `Equal`."
                                   type: string
                                   enum:
                                     - Exists
@@ -3131,13 +3065,13 @@ spec:
                                     - rule: self.matches('^([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?\\/)?[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$')
                                       message: Must be the key of a label, such as topology.kubernetes.io/zone.
                                 maxSkew:
-                                  description: "By how many pods one value of the label may exceed another. Default: 1."
+                                  description: "By how many pods one value of the label may exceed another. Default: `1`."
                                   type: integer
                                   format: int32
                                   minimum: 1
                                   maximum: 100
                                 whenUnsatisfiable:
-                                  description: "What happens to a pod that would exceed `maxSkew`. Default: ScheduleAnyway."
+                                  description: "What happens to a pod that would exceed `maxSkew`. Default: `ScheduleAnyway`."
                                   type: string
                                   enum:
                                     - ScheduleAnyway
@@ -3170,7 +3104,7 @@ spec:
                             minimum: 5
                             maximum: 600
                           imagePullPolicy:
-                            description: "When images are pulled. Default: IfNotPresent."
+                            description: "When images are pulled. Default: `IfNotPresent`."
                             type: string
                             enum:
                               - IfNotPresent
@@ -3385,7 +3319,7 @@ spec:
                                           - rule: self.matches('^\\/[^:]*$')
                                             message: Must be an absolute path.
                                       readOnly:
-                                        description: "Whether the container can only read the volume. Default: false."
+                                        description: "Whether the container can only read the volume. Default: `false`."
                                         type: boolean
                                   x-kubernetes-list-type: map
                                   x-kubernetes-list-map-keys:
@@ -3425,7 +3359,6 @@ spec:
                         prefix:
                           description: Prefix of every object's key.
                           type: string
-                          default: ""
                           maxLength: 512
                         endpoint:
                           description: "URL of a store other than AWS that is compatible with S3. Default: the AWS endpoint of `region`."
@@ -3453,12 +3386,10 @@ spec:
                 capacity:
                   description: Load from which default memory requests and volumes are computed (docs/operations/sizing.md).
                   type: object
-                  default: {}
                   properties:
                     paymentsPerDay:
-                      description: Payments of a busy day, rejected ones included. A new chain divides it into the banks' shares. Later, raise it here before governance does with `set-capacity`.
+                      description: "Payments of a busy day, rejected ones included. A new chain divides it into the banks' shares. Later, raise it here before governance does with `set-capacity`. Default: `100000`."
                       type: integer
-                      default: 100000
                       format: int32
                       minimum: 1
                       maximum: 2000000000
@@ -3471,7 +3402,6 @@ spec:
                 storage:
                   description: Volumes of the validators.
                   type: object
-                  default: {}
                   properties:
                     size:
                       description: "Size of each validator's volume. Existing ones grow, but do not shrink. Default: what `capacity` needs, at least 20Gi."
@@ -3488,12 +3418,11 @@ spec:
                         - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
                           message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
                     retainPolicy:
-                      description: What happens to the volumes of validators and gateways when the swarm is deleted.
+                      description: "What happens to the volumes of validators and gateways when the swarm is deleted. Default: `Retain`."
                       type: string
                       enum:
                         - Retain
                         - Delete
-                      default: Retain
                 podTemplate:
                   description: Pods of the validators. Their placement adds to that of `regions` and `placement`.
                   type: object
@@ -3502,7 +3431,6 @@ spec:
                     labels:
                       description: Labels of the pods, which override those of `inheritedMetadata`.
                       type: object
-                      default: {}
                       maxProperties: 32
                       additionalProperties:
                         type: string
@@ -3513,7 +3441,6 @@ spec:
                     annotations:
                       description: Annotations of the pods, of those that the installation allows.
                       type: object
-                      default: {}
                       maxProperties: 32
                       additionalProperties:
                         type: string
@@ -3521,12 +3448,10 @@ spec:
                     resources:
                       description: "Requests and limits of the pods' own container. Default: requests as in docs/operations/sizing.md."
                       type: object
-                      default: {}
                       properties:
                         requests:
                           description: Resources that the scheduler reserves.
                           type: object
-                          default: {}
                           properties:
                             cpu:
                               description: CPU cores, such as 500m or 2.
@@ -3549,7 +3474,6 @@ spec:
                         limits:
                           description: "Resources that the container may not exceed. Default: no limit."
                           type: object
-                          default: {}
                           properties:
                             cpu:
                               description: CPU cores, such as 500m or 2.
@@ -3572,7 +3496,6 @@ spec:
                     nodeSelector:
                       description: Labels of the nodes on which the pods may run.
                       type: object
-                      default: {}
                       maxProperties: 16
                       additionalProperties:
                         type: string
@@ -3600,7 +3523,7 @@ spec:
                               - rule: self.matches('^([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?\\/)?[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$')
                                 message: Must be the key of a label, such as topology.kubernetes.io/zone.
                           operator:
-                            description: "How `value` is compared. Default: Equal."
+                            description: "How `value` is compared. Default: `Equal`."
                             type: string
                             enum:
                               - Exists
@@ -3643,13 +3566,13 @@ spec:
                               - rule: self.matches('^([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?\\/)?[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$')
                                 message: Must be the key of a label, such as topology.kubernetes.io/zone.
                           maxSkew:
-                            description: "By how many pods one value of the label may exceed another. Default: 1."
+                            description: "By how many pods one value of the label may exceed another. Default: `1`."
                             type: integer
                             format: int32
                             minimum: 1
                             maximum: 100
                           whenUnsatisfiable:
-                            description: "What happens to a pod that would exceed `maxSkew`. Default: ScheduleAnyway."
+                            description: "What happens to a pod that would exceed `maxSkew`. Default: `ScheduleAnyway`."
                             type: string
                             enum:
                               - ScheduleAnyway
@@ -3682,13 +3605,12 @@ spec:
                       minimum: 5
                       maximum: 600
                     imagePullPolicy:
-                      description: When images are pulled.
+                      description: "When images are pulled. Default: `IfNotPresent`."
                       type: string
                       enum:
                         - IfNotPresent
                         - Always
                         - Never
-                      default: IfNotPresent
                     volumes:
                       description: "Volumes for `sidecars`. Default: none."
                       type: array
@@ -3898,7 +3820,7 @@ spec:
                                     - rule: self.matches('^\\/[^:]*$')
                                       message: Must be an absolute path.
                                 readOnly:
-                                  description: "Whether the container can only read the volume. Default: false."
+                                  description: "Whether the container can only read the volume. Default: `false`."
                                   type: boolean
                             x-kubernetes-list-type: map
                             x-kubernetes-list-map-keys:
@@ -3965,12 +3887,10 @@ spec:
                 inheritedMetadata:
                   description: Labels and annotations of all objects that the operator makes for the swarm, pods included.
                   type: object
-                  default: {}
                   properties:
                     labels:
                       description: Labels of every object. The operator's own cannot be overridden.
                       type: object
-                      default: {}
                       maxProperties: 32
                       additionalProperties:
                         type: string
@@ -3981,7 +3901,6 @@ spec:
                     annotations:
                       description: Annotations of every object, of those that the installation allows.
                       type: object
-                      default: {}
                       maxProperties: 32
                       additionalProperties:
                         type: string
@@ -3989,7 +3908,6 @@ spec:
                 imagePullSecrets:
                   description: Secrets with which the image is pulled.
                   type: array
-                  default: []
                   maxItems: 16
                   items:
                     type: object
@@ -4012,7 +3930,7 @@ spec:
                   default: {}
                   properties:
                     type:
-                      description: "Type of the Service that each seat gets for other sites. ClusterIP: only seats in `announce` get one, for a TCPRoute."
+                      description: "Type of the Service that each seat gets for other sites. ClusterIP: only seats in `announce` get one, for a TCPRoute. Default: `ClusterIP`."
                       type: string
                       enum:
                         - ClusterIP
@@ -4020,7 +3938,7 @@ spec:
                         - LoadBalancer
                       default: ClusterIP
                     port:
-                      description: Port on which members connect to each other.
+                      description: "Port on which members connect to each other. Default: `7100`."
                       type: integer
                       default: 7100
                       format: int32
@@ -4029,7 +3947,6 @@ spec:
                     annotations:
                       description: Annotations of the Service.
                       type: object
-                      default: {}
                       maxProperties: 32
                       additionalProperties:
                         type: string
@@ -4080,9 +3997,8 @@ spec:
                   default: {}
                   properties:
                     replicas:
-                      description: Number of gateways. With a single one banks cannot submit while it is upgraded or moved.
+                      description: "Number of gateways. With a single one banks cannot submit while it is upgraded or moved. Default: `2`."
                       type: integer
-                      default: 2
                       format: int32
                       minimum: 0
                       maximum: 50
@@ -4110,20 +4026,17 @@ spec:
                     service:
                       description: How clients reach the gateways.
                       type: object
-                      default: {}
                       properties:
                         type:
-                          description: Type of the gateways' Service.
+                          description: "Type of the gateways' Service. Default: `ClusterIP`."
                           type: string
                           enum:
                             - ClusterIP
                             - NodePort
                             - LoadBalancer
-                          default: ClusterIP
                         annotations:
                           description: Annotations of the Service.
                           type: object
-                          default: {}
                           maxProperties: 32
                           additionalProperties:
                             type: string
@@ -4131,7 +4044,6 @@ spec:
                     storage:
                       description: "Volumes of the gateways: one for each, with its open and recent files. `storage.retainPolicy` applies to them too."
                       type: object
-                      default: {}
                       properties:
                         size:
                           description: "Size of each gateway's volume. Existing ones grow, but do not shrink. A gateway uses about half of it at most, and no more than 1 GiB. Default: 2Gi."
@@ -4478,7 +4390,6 @@ spec:
                         labels:
                           description: Labels of the pods, which override those of `inheritedMetadata`.
                           type: object
-                          default: {}
                           maxProperties: 32
                           additionalProperties:
                             type: string
@@ -4489,7 +4400,6 @@ spec:
                         annotations:
                           description: Annotations of the pods, of those that the installation allows.
                           type: object
-                          default: {}
                           maxProperties: 32
                           additionalProperties:
                             type: string
@@ -4497,12 +4407,10 @@ spec:
                         resources:
                           description: "Requests and limits of the pods' own container. Default: requests as in docs/operations/sizing.md."
                           type: object
-                          default: {}
                           properties:
                             requests:
                               description: Resources that the scheduler reserves.
                               type: object
-                              default: {}
                               properties:
                                 cpu:
                                   description: CPU cores, such as 500m or 2.
@@ -4525,7 +4433,6 @@ spec:
                             limits:
                               description: "Resources that the container may not exceed. Default: no limit."
                               type: object
-                              default: {}
                               properties:
                                 cpu:
                                   description: CPU cores, such as 500m or 2.
@@ -4548,7 +4455,6 @@ spec:
                         nodeSelector:
                           description: Labels of the nodes on which the pods may run.
                           type: object
-                          default: {}
                           maxProperties: 16
                           additionalProperties:
                             type: string
@@ -4576,7 +4482,7 @@ spec:
                                   - rule: self.matches('^([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?\\/)?[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$')
                                     message: Must be the key of a label, such as topology.kubernetes.io/zone.
                               operator:
-                                description: "How `value` is compared. Default: Equal."
+                                description: "How `value` is compared. Default: `Equal`."
                                 type: string
                                 enum:
                                   - Exists
@@ -4619,13 +4525,13 @@ spec:
                                   - rule: self.matches('^([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?\\/)?[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$')
                                     message: Must be the key of a label, such as topology.kubernetes.io/zone.
                               maxSkew:
-                                description: "By how many pods one value of the label may exceed another. Default: 1."
+                                description: "By how many pods one value of the label may exceed another. Default: `1`."
                                 type: integer
                                 format: int32
                                 minimum: 1
                                 maximum: 100
                               whenUnsatisfiable:
-                                description: "What happens to a pod that would exceed `maxSkew`. Default: ScheduleAnyway."
+                                description: "What happens to a pod that would exceed `maxSkew`. Default: `ScheduleAnyway`."
                                 type: string
                                 enum:
                                   - ScheduleAnyway
@@ -4658,13 +4564,12 @@ spec:
                           minimum: 5
                           maximum: 600
                         imagePullPolicy:
-                          description: When images are pulled.
+                          description: "When images are pulled. Default: `IfNotPresent`."
                           type: string
                           enum:
                             - IfNotPresent
                             - Always
                             - Never
-                          default: IfNotPresent
                         volumes:
                           description: "Volumes for `sidecars`. Default: none."
                           type: array
@@ -4874,7 +4779,7 @@ spec:
                                         - rule: self.matches('^\\/[^:]*$')
                                           message: Must be an absolute path.
                                     readOnly:
-                                      description: "Whether the container can only read the volume. Default: false."
+                                      description: "Whether the container can only read the volume. Default: `false`."
                                       type: boolean
                                 x-kubernetes-list-type: map
                                 x-kubernetes-list-map-keys:
@@ -4924,23 +4829,19 @@ spec:
                 disruption:
                   description: How far the operator may disrupt the validators, and when it replaces a lost identity.
                   type: object
-                  default: {}
                   properties:
                     allowSettlementPause:
-                      description: Whether the operator may leave a required region without a vote for a time. Settlement then waits until the region is back, or degraded on chain.
+                      description: "Whether the operator may leave a required region without a vote for a time. Settlement then waits until the region is back, or degraded on chain. Default: `false`."
                       type: boolean
-                      default: false
                     identityTimeoutSeconds:
-                      description: How long an identity may be unreachable before the operator replaces it permanently, seconds.
+                      description: "How long an identity may be unreachable before the operator replaces it permanently, seconds. Default: `300`."
                       type: integer
-                      default: 300
                       format: int32
                       minimum: 30
                       maximum: 86400
                     maintenanceWindows:
                       description: When the operator may restart voting validators for a new revision, and move seats to a green fleet. Repairs, drains, scaling and commands issued with `swarm` do not wait for a window. If empty, at any time.
                       type: array
-                      default: []
                       maxItems: 7
                       items:
                         type: object
@@ -4967,10 +4868,9 @@ spec:
                 monitoring:
                   description: Logs, metrics and traces.
                   type: object
-                  default: {}
                   properties:
                     logLevel:
-                      description: Lowest level that is written to standard output.
+                      description: "Lowest level that is written to standard output. Default: `info`."
                       type: string
                       enum:
                         - trace
@@ -4978,7 +4878,6 @@ spec:
                         - info
                         - warn
                         - error
-                      default: info
                     prometheus:
                       description: Prometheus server that scrapes the validators (tools/monitoring/prometheus-operator.yaml). The operator evaluates canaries and promotions on its samples. If unset, the operator scrapes the validators directly.
                       type: object
@@ -4993,16 +4892,14 @@ spec:
                             - rule: self.matches('^https?:\\/\\/[^\\s?#@]+$')
                               message: Must be an http or https URL without credentials or query.
                         scrapeIntervalSeconds:
-                          description: How often Prometheus scrapes the validators, seconds.
+                          description: "How often Prometheus scrapes the validators, seconds. Default: `30`."
                           type: integer
-                          default: 30
                           format: int32
                           minimum: 5
                           maximum: 600
                     tracing:
                       description: Traces of payments.
                       type: object
-                      default: {}
                       properties:
                         endpoint:
                           description: "URL to which traces are sent (OTLP over HTTP). Default: no traces."
@@ -5019,9 +4916,8 @@ spec:
                             - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
                               message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
                         samplePercent:
-                          description: Share of payments that are traced, percent.
+                          description: "Share of payments that are traced, percent. Default: `1`."
                           type: integer
-                          default: 1
                           format: int32
                           minimum: 0
                           maximum: 100
@@ -5037,16 +4933,14 @@ spec:
                         - rule: self.matches('^[A-Za-z0-9+/]{811}[A-Za-z0-9+/]{811}==\\n?$')
                           message: "Must be a public HPKE key in base64: swarm audit keys makes one, trail.pub."
                     gigabytes:
-                      description: "Maximum size of the audit trail on each volume, GB. The oldest records are deleted first. 0: no trail is kept."
+                      description: "Maximum size of the audit trail on each volume, GB. The oldest records are deleted first. 0: no trail is kept. Default: `2`."
                       type: integer
-                      default: 2
                       format: int32
                       minimum: 0
                       maximum: 100000
                 tls:
                   description: Certificates between operator, gateways and validators.
                   type: object
-                  default: {}
                   properties:
                     keyExchange:
                       description: "Whether banks, webhooks, screening services, sinks and object stores must use a post-quantum hybrid key exchange. Default: PreferHybrid. Validators always require one of each other."
@@ -5068,32 +4962,28 @@ spec:
                             - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
                               message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
                         kind:
-                          description: Kind of the issuer.
+                          description: "Kind of the issuer. Default: `Issuer`."
                           type: string
                           enum:
                             - Issuer
                             - ClusterIssuer
-                          default: Issuer
                         group:
-                          description: API group of the issuer.
+                          description: "API group of the issuer. Default: `cert-manager.io`."
                           type: string
-                          default: cert-manager.io
                           maxLength: 253
                     selfManaged:
                       description: The operator issues the certificates from its own CA. This is the default if neither is set.
                       type: object
                       properties:
                         validityDays:
-                          description: How long a certificate is valid, days. It is renewed after two thirds.
+                          description: "How long a certificate is valid, days. It is renewed after two thirds. Default: `90`."
                           type: integer
-                          default: 90
                           format: int32
                           minimum: 1
                           maximum: 825
                 security:
                   description: Users, groups and network policy of the pods.
                   type: object
-                  default: {}
                   properties:
                     runAsUser:
                       description: "User ID of the pods, never root. Default: the cluster's choice, otherwise the image's (65532)."
@@ -5102,32 +4992,29 @@ spec:
                       minimum: 1
                       maximum: 2147483647
                     fsGroup:
-                      description: "Group ID that owns the volumes. null: the cluster chooses it, as OpenShift requires."
+                      description: "Group ID that owns the volumes. null: the cluster chooses it, as OpenShift requires. Default: `65532`."
                       type: integer
                       nullable: true
-                      default: 65532
                       format: int32
                       minimum: 1
                       maximum: 2147483647
                     readers:
                       description: "Subjects of client certificates (RFC 4514) that may read block ranges from validators and archivers: all amounts, but no personal data."
                       type: array
-                      default: []
                       maxItems: 16
                       items:
                         type: string
                         maxLength: 256
                       x-kubernetes-list-type: set
                     networkPolicy:
-                      description: Whether only members, gateways and the operator can connect to validators.
+                      description: "Whether only members, gateways and the operator can connect to validators. Default: `true`."
                       type: boolean
-                      default: true
                 paused:
-                  description: While true, the operator only reports, and releases deleted pods.
+                  description: "While true, the operator only reports, and releases deleted pods. Default: `false`."
                   type: boolean
                   default: false
                 hibernate:
-                  description: While true, no pod runs; all volumes are kept.
+                  description: "While true, no pod runs; all volumes are kept. Default: `false`."
                   type: boolean
                   default: false
               x-kubernetes-validations:
@@ -5143,18 +5030,18 @@ spec:
                   message: A region holds more power than may fail. Use more regions of equal weight, or set surviveRegionLoss to false.
                   messageExpression: "self.regions.map(r, r.name).filter(n, self.regions.filter(r, r.name == n).map(r, has(r.weight) ? r.weight : 1).sum() > (self.regions.map(r, has(r.weight) ? r.weight : 1).sum() - 1) / (self.faultModel == 'Byzantine' ? 3 : 2)).map(n, '%s holds %d power, more than F = %d: losing it would stop the swarm. Use at least %d regions of equal weight, lower its weight, or set surviveRegionLoss to false.'.format([n, self.regions.filter(r, r.name == n).map(r, has(r.weight) ? r.weight : 1).sum(), (self.regions.map(r, has(r.weight) ? r.weight : 1).sum() - 1) / (self.faultModel == 'Byzantine' ? 3 : 2), self.faultModel == 'Byzantine' ? 4 : 3]))[0]"
                   fieldPath: .placement.surviveRegionLoss
-                - rule: has(self.site) || !has(self.consensus.coverage.requiredRegions) || size(self.consensus.coverage.requiredRegions.filter(n, !(n in self.regions.map(r, r.name)))) == 0
+                - rule: has(self.site) || !(has(self.consensus.coverage) && has(self.consensus.coverage.requiredRegions)) || size(self.consensus.coverage.requiredRegions.filter(n, !(n in self.regions.map(r, r.name)))) == 0
                   message: A required region does not exist. Name regions of spec.regions.
                   messageExpression: "'No region is named %s. Use one of %s.'.format([self.consensus.coverage.requiredRegions.filter(n, !(n in self.regions.map(r, r.name)))[0], self.regions.map(r, r.name)])"
                   fieldPath: .consensus.coverage.requiredRegions
-                - rule: "has(self.site) || !has(self.consensus.coverage.requiredRegions) || size(self.consensus.coverage.requiredRegions.filter(n, n in self.regions.map(r, r.name) && self.consensus.coverage.requiredRegions[n] > self.regions.filter(r, r.name == n).map(r, has(r.weight) ? r.weight : 1).sum())) == 0"
+                - rule: "has(self.site) || !(has(self.consensus.coverage) && has(self.consensus.coverage.requiredRegions)) || size(self.consensus.coverage.requiredRegions.filter(n, n in self.regions.map(r, r.name) && self.consensus.coverage.requiredRegions[n] > self.regions.filter(r, r.name == n).map(r, has(r.weight) ? r.weight : 1).sum())) == 0"
                   message: A region is required to sign with more power than it holds. Lower the requirement.
                   messageExpression: "self.consensus.coverage.requiredRegions.filter(n, n in self.regions.map(r, r.name) && self.consensus.coverage.requiredRegions[n] > self.regions.filter(r, r.name == n).map(r, has(r.weight) ? r.weight : 1).sum()).map(n, '%s holds %d power, less than the %d that are required. Lower the requirement.'.format([n, self.regions.filter(r, r.name == n).map(r, has(r.weight) ? r.weight : 1).sum(), self.consensus.coverage.requiredRegions[n]]))[0]"
                   fieldPath: .consensus.coverage.requiredRegions
                 - rule: "!has(self.site) || self.exposure.type == 'LoadBalancer' || size(self.exposure.announce) >= self.replicas"
                   message: Other sites need an address for every seat. Set it to LoadBalancer, or list every seat in exposure.announce.
                   fieldPath: .exposure.type
-                - rule: "has(self.site) || !has(self.rollout.promotion.stepPower) || self.rollout.promotion.stepPower <= (self.regions.map(r, has(r.weight) ? r.weight : 1).sum() - 1) / (self.faultModel == 'Byzantine' ? 3 : 2)"
+                - rule: "has(self.site) || !(has(self.rollout) && has(self.rollout.promotion) && has(self.rollout.promotion.stepPower)) || self.rollout.promotion.stepPower <= (self.regions.map(r, has(r.weight) ? r.weight : 1).sum() - 1) / (self.faultModel == 'Byzantine' ? 3 : 2)"
                   message: A step may move at most F power. Lower it, or remove it to use F.
                   messageExpression: "'A step of %d power is more than F = %d. Lower it, or remove it to use F.'.format([self.rollout.promotion.stepPower, (self.regions.map(r, has(r.weight) ? r.weight : 1).sum() - 1) / (self.faultModel == 'Byzantine' ? 3 : 2)])"
                   fieldPath: .rollout.promotion.stepPower
@@ -5198,7 +5085,7 @@ spec:
                   message: maxTimeout is below minTimeout. Raise it.
                   messageExpression: "'%d ms is below minTimeout = %d ms. Raise it.'.format([self.consensus.maxTimeout, self.consensus.minTimeout])"
                   fieldPath: .consensus.maxTimeout
-                - rule: "!has(self.canary) || !has(self.canary.overrides.minTimeout) || self.canary.overrides.minTimeout <= self.consensus.maxTimeout"
+                - rule: "!has(self.canary) || !(has(self.canary.overrides) && has(self.canary.overrides.minTimeout)) || self.canary.overrides.minTimeout <= self.consensus.maxTimeout"
                   message: It is above consensus.maxTimeout. Lower it.
                   messageExpression: "'%d ms is above consensus.maxTimeout = %d ms. Lower it.'.format([self.canary.overrides.minTimeout, self.consensus.maxTimeout])"
                   fieldPath: .canary.overrides.minTimeout
@@ -5242,11 +5129,11 @@ spec:
                 - rule: self.regions.all(r, !has(r.tolerations) || r.tolerations.all(t, !has(t.tolerationSeconds) || (has(t.effect) && t.effect == 'NoExecute')))
                   message: tolerationSeconds needs the effect NoExecute. Set this effect, or remove tolerationSeconds.
                   fieldPath: .regions
-                - rule: "!has(self.podTemplate.resources.requests.cpu) || !has(self.podTemplate.resources.limits.cpu) || !isQuantity(string(self.podTemplate.resources.requests.cpu)) || !isQuantity(string(self.podTemplate.resources.limits.cpu)) || quantity(string(self.podTemplate.resources.requests.cpu)).compareTo(quantity(string(self.podTemplate.resources.limits.cpu))) <= 0"
+                - rule: "!(has(self.podTemplate.resources) && has(self.podTemplate.resources.requests) && has(self.podTemplate.resources.requests.cpu)) || !(has(self.podTemplate.resources) && has(self.podTemplate.resources.limits) && has(self.podTemplate.resources.limits.cpu)) || !isQuantity(string(self.podTemplate.resources.requests.cpu)) || !isQuantity(string(self.podTemplate.resources.limits.cpu)) || quantity(string(self.podTemplate.resources.requests.cpu)).compareTo(quantity(string(self.podTemplate.resources.limits.cpu))) <= 0"
                   message: The request is above the limit. Lower it, or raise podTemplate.resources.limits.cpu.
                   messageExpression: "'A request of %s is above the limit of %s. Lower it, or raise podTemplate.resources.limits.cpu.'.format([string(self.podTemplate.resources.requests.cpu), string(self.podTemplate.resources.limits.cpu)])"
                   fieldPath: .podTemplate.resources.requests.cpu
-                - rule: "!has(self.podTemplate.resources.requests.memory) || !has(self.podTemplate.resources.limits.memory) || !isQuantity(string(self.podTemplate.resources.requests.memory)) || !isQuantity(string(self.podTemplate.resources.limits.memory)) || quantity(string(self.podTemplate.resources.requests.memory)).compareTo(quantity(string(self.podTemplate.resources.limits.memory))) <= 0"
+                - rule: "!(has(self.podTemplate.resources) && has(self.podTemplate.resources.requests) && has(self.podTemplate.resources.requests.memory)) || !(has(self.podTemplate.resources) && has(self.podTemplate.resources.limits) && has(self.podTemplate.resources.limits.memory)) || !isQuantity(string(self.podTemplate.resources.requests.memory)) || !isQuantity(string(self.podTemplate.resources.limits.memory)) || quantity(string(self.podTemplate.resources.requests.memory)).compareTo(quantity(string(self.podTemplate.resources.limits.memory))) <= 0"
                   message: The request is above the limit. Lower it, or raise podTemplate.resources.limits.memory.
                   messageExpression: "'A request of %s is above the limit of %s. Lower it, or raise podTemplate.resources.limits.memory.'.format([string(self.podTemplate.resources.requests.memory), string(self.podTemplate.resources.limits.memory)])"
                   fieldPath: .podTemplate.resources.requests.memory
@@ -5265,11 +5152,11 @@ spec:
                 - rule: "!has(self.podTemplate.serviceAccountName) || !has(self.podTemplate.sidecars) || size(self.podTemplate.sidecars) == 0"
                   message: Sidecars would get the cloud permissions of this account. Remove the account or the sidecars.
                   fieldPath: .podTemplate.serviceAccountName
-                - rule: "!has(self.gateway.podTemplate.resources.requests.cpu) || !has(self.gateway.podTemplate.resources.limits.cpu) || !isQuantity(string(self.gateway.podTemplate.resources.requests.cpu)) || !isQuantity(string(self.gateway.podTemplate.resources.limits.cpu)) || quantity(string(self.gateway.podTemplate.resources.requests.cpu)).compareTo(quantity(string(self.gateway.podTemplate.resources.limits.cpu))) <= 0"
+                - rule: "!(has(self.gateway.podTemplate.resources) && has(self.gateway.podTemplate.resources.requests) && has(self.gateway.podTemplate.resources.requests.cpu)) || !(has(self.gateway.podTemplate.resources) && has(self.gateway.podTemplate.resources.limits) && has(self.gateway.podTemplate.resources.limits.cpu)) || !isQuantity(string(self.gateway.podTemplate.resources.requests.cpu)) || !isQuantity(string(self.gateway.podTemplate.resources.limits.cpu)) || quantity(string(self.gateway.podTemplate.resources.requests.cpu)).compareTo(quantity(string(self.gateway.podTemplate.resources.limits.cpu))) <= 0"
                   message: The request is above the limit. Lower it, or raise gateway.podTemplate.resources.limits.cpu.
                   messageExpression: "'A request of %s is above the limit of %s. Lower it, or raise gateway.podTemplate.resources.limits.cpu.'.format([string(self.gateway.podTemplate.resources.requests.cpu), string(self.gateway.podTemplate.resources.limits.cpu)])"
                   fieldPath: .gateway.podTemplate.resources.requests.cpu
-                - rule: "!has(self.gateway.podTemplate.resources.requests.memory) || !has(self.gateway.podTemplate.resources.limits.memory) || !isQuantity(string(self.gateway.podTemplate.resources.requests.memory)) || !isQuantity(string(self.gateway.podTemplate.resources.limits.memory)) || quantity(string(self.gateway.podTemplate.resources.requests.memory)).compareTo(quantity(string(self.gateway.podTemplate.resources.limits.memory))) <= 0"
+                - rule: "!(has(self.gateway.podTemplate.resources) && has(self.gateway.podTemplate.resources.requests) && has(self.gateway.podTemplate.resources.requests.memory)) || !(has(self.gateway.podTemplate.resources) && has(self.gateway.podTemplate.resources.limits) && has(self.gateway.podTemplate.resources.limits.memory)) || !isQuantity(string(self.gateway.podTemplate.resources.requests.memory)) || !isQuantity(string(self.gateway.podTemplate.resources.limits.memory)) || quantity(string(self.gateway.podTemplate.resources.requests.memory)).compareTo(quantity(string(self.gateway.podTemplate.resources.limits.memory))) <= 0"
                   message: The request is above the limit. Lower it, or raise gateway.podTemplate.resources.limits.memory.
                   messageExpression: "'A request of %s is above the limit of %s. Lower it, or raise gateway.podTemplate.resources.limits.memory.'.format([string(self.gateway.podTemplate.resources.requests.memory), string(self.gateway.podTemplate.resources.limits.memory)])"
                   fieldPath: .gateway.podTemplate.resources.requests.memory
@@ -5288,11 +5175,11 @@ spec:
                 - rule: "!has(self.gateway.podTemplate.serviceAccountName) || !has(self.gateway.podTemplate.sidecars) || size(self.gateway.podTemplate.sidecars) == 0"
                   message: Sidecars would get the cloud permissions of this account. Remove the account or the sidecars.
                   fieldPath: .gateway.podTemplate.serviceAccountName
-                - rule: "!has(self.archive) || !has(self.archive.podTemplate.resources.requests.cpu) || !has(self.archive.podTemplate.resources.limits.cpu) || !isQuantity(string(self.archive.podTemplate.resources.requests.cpu)) || !isQuantity(string(self.archive.podTemplate.resources.limits.cpu)) || quantity(string(self.archive.podTemplate.resources.requests.cpu)).compareTo(quantity(string(self.archive.podTemplate.resources.limits.cpu))) <= 0"
+                - rule: "!has(self.archive) || !(has(self.archive.podTemplate.resources) && has(self.archive.podTemplate.resources.requests) && has(self.archive.podTemplate.resources.requests.cpu)) || !(has(self.archive.podTemplate.resources) && has(self.archive.podTemplate.resources.limits) && has(self.archive.podTemplate.resources.limits.cpu)) || !isQuantity(string(self.archive.podTemplate.resources.requests.cpu)) || !isQuantity(string(self.archive.podTemplate.resources.limits.cpu)) || quantity(string(self.archive.podTemplate.resources.requests.cpu)).compareTo(quantity(string(self.archive.podTemplate.resources.limits.cpu))) <= 0"
                   message: The request is above the limit. Lower it, or raise archive.podTemplate.resources.limits.cpu.
                   messageExpression: "'A request of %s is above the limit of %s. Lower it, or raise archive.podTemplate.resources.limits.cpu.'.format([string(self.archive.podTemplate.resources.requests.cpu), string(self.archive.podTemplate.resources.limits.cpu)])"
                   fieldPath: .archive.podTemplate.resources.requests.cpu
-                - rule: "!has(self.archive) || !has(self.archive.podTemplate.resources.requests.memory) || !has(self.archive.podTemplate.resources.limits.memory) || !isQuantity(string(self.archive.podTemplate.resources.requests.memory)) || !isQuantity(string(self.archive.podTemplate.resources.limits.memory)) || quantity(string(self.archive.podTemplate.resources.requests.memory)).compareTo(quantity(string(self.archive.podTemplate.resources.limits.memory))) <= 0"
+                - rule: "!has(self.archive) || !(has(self.archive.podTemplate.resources) && has(self.archive.podTemplate.resources.requests) && has(self.archive.podTemplate.resources.requests.memory)) || !(has(self.archive.podTemplate.resources) && has(self.archive.podTemplate.resources.limits) && has(self.archive.podTemplate.resources.limits.memory)) || !isQuantity(string(self.archive.podTemplate.resources.requests.memory)) || !isQuantity(string(self.archive.podTemplate.resources.limits.memory)) || quantity(string(self.archive.podTemplate.resources.requests.memory)).compareTo(quantity(string(self.archive.podTemplate.resources.limits.memory))) <= 0"
                   message: The request is above the limit. Lower it, or raise archive.podTemplate.resources.limits.memory.
                   messageExpression: "'A request of %s is above the limit of %s. Lower it, or raise archive.podTemplate.resources.limits.memory.'.format([string(self.archive.podTemplate.resources.requests.memory), string(self.archive.podTemplate.resources.limits.memory)])"
                   fieldPath: .archive.podTemplate.resources.requests.memory
@@ -5311,11 +5198,11 @@ spec:
                 - rule: "!has(self.archive) || !has(self.archive.podTemplate.serviceAccountName) || !has(self.archive.podTemplate.sidecars) || size(self.archive.podTemplate.sidecars) == 0"
                   message: Sidecars would get the cloud permissions of this account. Remove the account or the sidecars.
                   fieldPath: .archive.podTemplate.serviceAccountName
-                - rule: "!has(self.checkpoints) || !has(self.checkpoints.podTemplate.resources.requests.cpu) || !has(self.checkpoints.podTemplate.resources.limits.cpu) || !isQuantity(string(self.checkpoints.podTemplate.resources.requests.cpu)) || !isQuantity(string(self.checkpoints.podTemplate.resources.limits.cpu)) || quantity(string(self.checkpoints.podTemplate.resources.requests.cpu)).compareTo(quantity(string(self.checkpoints.podTemplate.resources.limits.cpu))) <= 0"
+                - rule: "!has(self.checkpoints) || !(has(self.checkpoints.podTemplate.resources) && has(self.checkpoints.podTemplate.resources.requests) && has(self.checkpoints.podTemplate.resources.requests.cpu)) || !(has(self.checkpoints.podTemplate.resources) && has(self.checkpoints.podTemplate.resources.limits) && has(self.checkpoints.podTemplate.resources.limits.cpu)) || !isQuantity(string(self.checkpoints.podTemplate.resources.requests.cpu)) || !isQuantity(string(self.checkpoints.podTemplate.resources.limits.cpu)) || quantity(string(self.checkpoints.podTemplate.resources.requests.cpu)).compareTo(quantity(string(self.checkpoints.podTemplate.resources.limits.cpu))) <= 0"
                   message: The request is above the limit. Lower it, or raise checkpoints.podTemplate.resources.limits.cpu.
                   messageExpression: "'A request of %s is above the limit of %s. Lower it, or raise checkpoints.podTemplate.resources.limits.cpu.'.format([string(self.checkpoints.podTemplate.resources.requests.cpu), string(self.checkpoints.podTemplate.resources.limits.cpu)])"
                   fieldPath: .checkpoints.podTemplate.resources.requests.cpu
-                - rule: "!has(self.checkpoints) || !has(self.checkpoints.podTemplate.resources.requests.memory) || !has(self.checkpoints.podTemplate.resources.limits.memory) || !isQuantity(string(self.checkpoints.podTemplate.resources.requests.memory)) || !isQuantity(string(self.checkpoints.podTemplate.resources.limits.memory)) || quantity(string(self.checkpoints.podTemplate.resources.requests.memory)).compareTo(quantity(string(self.checkpoints.podTemplate.resources.limits.memory))) <= 0"
+                - rule: "!has(self.checkpoints) || !(has(self.checkpoints.podTemplate.resources) && has(self.checkpoints.podTemplate.resources.requests) && has(self.checkpoints.podTemplate.resources.requests.memory)) || !(has(self.checkpoints.podTemplate.resources) && has(self.checkpoints.podTemplate.resources.limits) && has(self.checkpoints.podTemplate.resources.limits.memory)) || !isQuantity(string(self.checkpoints.podTemplate.resources.requests.memory)) || !isQuantity(string(self.checkpoints.podTemplate.resources.limits.memory)) || quantity(string(self.checkpoints.podTemplate.resources.requests.memory)).compareTo(quantity(string(self.checkpoints.podTemplate.resources.limits.memory))) <= 0"
                   message: The request is above the limit. Lower it, or raise checkpoints.podTemplate.resources.limits.memory.
                   messageExpression: "'A request of %s is above the limit of %s. Lower it, or raise checkpoints.podTemplate.resources.limits.memory.'.format([string(self.checkpoints.podTemplate.resources.requests.memory), string(self.checkpoints.podTemplate.resources.limits.memory)])"
                   fieldPath: .checkpoints.podTemplate.resources.requests.memory
@@ -5343,7 +5230,7 @@ spec:
                 - rule: self.podTemplate.env.all(e, has(e.value) != has(e.valueFrom) && (!has(e.valueFrom) || has(e.valueFrom.fieldRef) != has(e.valueFrom.configMapKeyRef)))
                   message: Each variable needs exactly one of value, valueFrom.fieldRef and valueFrom.configMapKeyRef. Remove or add one.
                   fieldPath: .podTemplate.env
-                - rule: "!(has(self.tls.issuerRef) && has(self.tls.selfManaged))"
+                - rule: "!((has(self.tls) && has(self.tls.issuerRef)) && (has(self.tls) && has(self.tls.selfManaged)))"
                   message: issuerRef and selfManaged exclude each other. Remove one of them.
                   fieldPath: .tls
                 - rule: has(self.archive) || !has(oldSelf.archive)
@@ -5363,17 +5250,17 @@ spec:
               type: object
               properties:
                 observedGeneration:
-                  description: Generation of the spec that this status describes.
+                  description: "Generation of the spec that this status describes. Default: `0`."
                   type: integer
                   default: 0
                   format: int64
                   minimum: 0
                   maximum: 9007199254740991
                 conditions:
-                  description: "Ready: Every desired seat is voting, and a gateway accepts payments. Reconciling: What the spec asks for does not run yet, and the operator works on it. Stalled: What the spec asks for cannot run until a person acts. Absent otherwise. GenesisMatches: The chain started from the spec's `genesis`. Degraded: A seat that should vote does not. PlacementSatisfied: The current validator set satisfies `placement`. QuorumAvailable: Enough voting power is seen voting to form a quorum. RolloutHealthy: No rollout is halted or rolled back. EvictionAllowed: A seat's pod may be evicted now, for example by `kubectl drain`. ZonesAvailable: More than two thirds of each residency zone's power votes, so its payments can settle. GatewaysAvailable: A gateway accepts payments, or the spec requests none. CheckpointFresh: The newest verified checkpoint is younger than `checkpoints.maxAgeSeconds`, and the newest run verified its checkpoint, stored the audit trails and removed old ones. CapacitySufficient: The memory and volumes of the spec carry `capacity.paymentsPerDay`. If not, the swarm still runs."
+                  description: "Ready: Every desired seat is voting, and a gateway accepts payments. Reconciling: What the spec asks for does not run yet, and the operator works on it. Stalled: What the spec asks for cannot run until a person acts. Absent otherwise. GenesisMatches: Present, and false, when the chain did not start from the spec's `genesis`. ValidatorsRunning: Every seat votes, and every validator's pod is ready, those of greens and canaries too. PlacementSatisfied: The current validator set satisfies `placement`. QuorumAvailable: Enough voting power is seen voting to form a quorum. RolloutHealthy: No rollout is halted or rolled back. EvictionAllowed: A seat's pod may be evicted now, for example by `kubectl drain`. ZonesAvailable: More than two thirds of each residency zone's power votes, so its payments can settle. GatewaysAvailable: A gateway accepts payments. The message says why others do not. ArchiversRunning: Every archiver's pod is ready. CheckpointFresh: The newest verified checkpoint is younger than `checkpoints.maxAgeSeconds`, and the newest run verified its checkpoint, stored the audit trails and removed old ones. CapacitySufficient: The memory and volumes of the spec carry `capacity.paymentsPerDay`. If not, the swarm still runs."
                   type: array
                   default: []
-                  maxItems: 13
+                  maxItems: 14
                   items:
                     type: object
                     required:
@@ -5392,13 +5279,14 @@ spec:
                           - Reconciling
                           - Stalled
                           - GenesisMatches
-                          - Degraded
+                          - ValidatorsRunning
                           - PlacementSatisfied
                           - QuorumAvailable
                           - RolloutHealthy
                           - EvictionAllowed
                           - ZonesAvailable
                           - GatewaysAvailable
+                          - ArchiversRunning
                           - CheckpointFresh
                           - CapacitySufficient
                       status:
@@ -5432,7 +5320,7 @@ spec:
                   x-kubernetes-list-map-keys:
                     - type
                 replicas:
-                  description: Number of the operator's seats in the current validator set.
+                  description: "Number of the operator's seats in the current validator set. Default: `0`."
                   type: integer
                   default: 0
                   format: int64
@@ -5452,12 +5340,16 @@ spec:
                   description: Image that all seats last ran, apart from canaries. The swarm keeps it while the spec names none.
                   type: string
                   maxLength: 512
+                release:
+                  description: Tag of `image`, or else the beginning of its digest.
+                  type: string
+                  maxLength: 128
                 wokenAt:
                   description: When the swarm last woke from hibernation, which confirms that date.
                   type: string
                   format: date-time
                 epoch:
-                  description: Epoch of the current validator set.
+                  description: "Epoch of the current validator set. Default: `0`."
                   type: integer
                   default: 0
                   format: int64
@@ -5896,86 +5788,6 @@ spec:
                       enum:
                         - Byzantine
                         - Crash
-                    holders:
-                      description: Holders of voting power, with their keys.
-                      type: array
-                      maxItems: 257
-                      items:
-                        type: object
-                        required:
-                          - name
-                          - power
-                          - weight
-                          - zones
-                        properties:
-                          name:
-                            description: Name of the site; empty for all seats without one.
-                            type: string
-                            maxLength: 63
-                          owner:
-                            description: Public key of its owner.
-                            type: string
-                            maxLength: 64
-                          operator:
-                            description: Public key of its operator.
-                            type: string
-                            maxLength: 64
-                          power:
-                            description: Voting power that it holds.
-                            type: integer
-                            format: int64
-                            minimum: 0
-                            maximum: 9007199254740991
-                          weight:
-                            description: Voting power that it is granted.
-                            type: integer
-                            format: int64
-                            minimum: 0
-                            maximum: 9007199254740991
-                          zones:
-                            description: Residency zones whose private data it may hold.
-                            type: array
-                            maxItems: 32
-                            items:
-                              type: string
-                              maxLength: 64
-                            x-kubernetes-list-type: atomic
-                      x-kubernetes-list-type: atomic
-                    seats:
-                      description: The seats to which proposed changes apply.
-                      type: array
-                      maxItems: 256
-                      items:
-                        type: object
-                        required:
-                          - id
-                          - site
-                          - power
-                          - zones
-                        properties:
-                          id:
-                            description: Name of the seat.
-                            type: string
-                            maxLength: 63
-                          site:
-                            description: Name of its holder.
-                            type: string
-                            maxLength: 63
-                          power:
-                            description: Voting power.
-                            type: integer
-                            format: int64
-                            minimum: 0
-                            maximum: 9007199254740991
-                          zones:
-                            description: Residency zones whose private data it may hold.
-                            type: array
-                            maxItems: 32
-                            items:
-                              type: string
-                              maxLength: 64
-                            x-kubernetes-list-type: atomic
-                      x-kubernetes-list-type: atomic
                     proposals:
                       description: Open proposals.
                       type: array
@@ -6042,6 +5854,10 @@ spec:
                             type: string
                             maxLength: 1024
                       x-kubernetes-list-type: atomic
+                    members:
+                      description: Holders of voting power and their seats as JSON, for `swarm propose`.
+                      type: string
+                      maxLength: 1048576
                 turn:
                   description: The turns in which sites begin drains, restarts and scaling. Unset with a single site.
                   type: object
@@ -6163,7 +5979,7 @@ spec:
                       minimum: 0
                       maximum: 9007199254740991
                     paused:
-                      description: Whether a user has paused the rollout.
+                      description: "Whether a user has paused the rollout. Default: `false`."
                       type: boolean
                       default: false
                     waitingFor:
@@ -6523,632 +6339,9 @@ spec:
                       description: Whether the checkpoint was restored and replayed.
                       type: boolean
                 operatorState:
-                  description: Internal state that the operator persists between reconciles. Do not edit.
-                  type: object
-                  required:
-                    - epoch
-                  properties:
-                    seats:
-                      description: Newest identity of every seat.
-                      type: array
-                      default: []
-                      maxItems: 768
-                      items:
-                        type: object
-                        required:
-                          - seat
-                          - generation
-                          - volumeSeen
-                        properties:
-                          seat:
-                            description: Seat.
-                            type: string
-                            maxLength: 63
-                          generation:
-                            description: Highest generation that the seat has had.
-                            type: integer
-                            format: int64
-                            minimum: 0
-                            maximum: 9007199254740991
-                          volumeSeen:
-                            description: Whether the identity's volume was seen. If so, no volume of this name is created again.
-                            type: boolean
-                          seatedGeneration:
-                            description: Highest generation that was in the validator set. A removed seat returns with a higher one.
-                            type: integer
-                            format: int64
-                            minimum: 0
-                            maximum: 9007199254740991
-                      x-kubernetes-list-type: map
-                      x-kubernetes-list-map-keys:
-                        - seat
-                    lost:
-                      description: Identities that are missing.
-                      type: array
-                      default: []
-                      maxItems: 768
-                      items:
-                        type: object
-                        required:
-                          - identity
-                          - since
-                          - reason
-                        properties:
-                          identity:
-                            description: Name of the identity.
-                            type: string
-                            maxLength: 80
-                          since:
-                            description: When the identity went missing.
-                            type: string
-                            format: date-time
-                          reason:
-                            description: What is wrong with the identity.
-                            type: string
-                            enum:
-                              - volume-gone
-                              - node-unreachable
-                              - unscheduled
-                              - keys-differ
-                              - retired
-                              - quarantined
-                              - replaced
-                              - rolled-back
-                      x-kubernetes-list-type: map
-                      x-kubernetes-list-map-keys:
-                        - identity
-                    epoch:
-                      description: Newest epoch that was proven by a certificate.
-                      type: integer
-                      format: int64
-                      minimum: 0
-                      maximum: 9007199254740991
-                    refused:
-                      description: Last transaction that the chain refused.
-                      type: object
-                      required:
-                        - id
-                        - epoch
-                        - identities
-                        - reason
-                        - at
-                        - generation
-                      properties:
-                        id:
-                          description: Identifies the transaction.
-                          type: string
-                          maxLength: 253
-                        epoch:
-                          description: Epoch in which the transaction was valid.
-                          type: integer
-                          format: int64
-                          minimum: 0
-                          maximum: 9007199254740991
-                        identities:
-                          description: Identities that the transaction named.
-                          type: array
-                          maxItems: 768
-                          items:
-                            type: string
-                            maxLength: 80
-                          x-kubernetes-list-type: atomic
-                        reason:
-                          description: Reason that the chain gave.
-                          type: string
-                          maxLength: 1024
-                        at:
-                          description: When the chain refused the transaction.
-                          type: string
-                          format: date-time
-                        generation:
-                          description: Generation of the spec at that time.
-                          type: integer
-                          format: int64
-                          minimum: 0
-                          maximum: 9007199254740991
-                    canary:
-                      description: The current or last canary.
-                      type: object
-                      required:
-                        - trial
-                        - terms
-                        - seats
-                        - chosenAt
-                        - countedUntil
-                      properties:
-                        trial:
-                          description: Identifies the trial.
-                          type: string
-                          maxLength: 64
-                        terms:
-                          description: Identifies the criteria by which the trial is evaluated.
-                          type: string
-                          maxLength: 64
-                        seats:
-                          description: Seats that were chosen.
-                          type: array
-                          maxItems: 85
-                          items:
-                            type: string
-                            maxLength: 63
-                          x-kubernetes-list-type: atomic
-                        chosenAt:
-                          description: When the seats were chosen, or could start again.
-                          type: string
-                          format: date-time
-                        since:
-                          description: When all of these seats voted with the overrides.
-                          type: string
-                          format: date-time
-                        idleSince:
-                          description: When the trial was interrupted.
-                          type: string
-                          format: date-time
-                        countedUntil:
-                          description: End of the newest window that is counted, ms since the Unix epoch.
-                          type: integer
-                          format: int64
-                          minimum: 0
-                          maximum: 9007199254740991
-                        tallies:
-                          description: Measurements so far, by metric.
-                          type: array
-                          default: []
-                          maxItems: 5
-                          items:
-                            type: object
-                            required:
-                              - metric
-                              - moments
-                              - changed
-                              - others
-                            properties:
-                              metric:
-                                description: Metric that is compared.
-                                type: string
-                                enum:
-                                  - FinalityLatency
-                                  - ViewTimeouts
-                                  - MissedVotes
-                                  - ExecutionLag
-                                  - Rejections
-                              moments:
-                                description: Distribution of the windows' excesses.
-                                type: object
-                                required:
-                                  - count
-                                  - mean
-                                  - squares
-                                properties:
-                                  count:
-                                    description: Number of windows.
-                                    type: integer
-                                    format: int64
-                                    minimum: 0
-                                    maximum: 9007199254740991
-                                  mean:
-                                    description: Mean excess.
-                                    type: number
-                                  squares:
-                                    description: Sum of squared deviations.
-                                    type: number
-                              changed:
-                                description: The changed seats.
-                                type: object
-                                required:
-                                  - samples
-                                  - value
-                                properties:
-                                  samples:
-                                    description: Samples.
-                                    type: integer
-                                    format: int64
-                                    minimum: 0
-                                    maximum: 9007199254740991
-                                  value:
-                                    description: Sum of the events, or of the per-window values.
-                                    type: number
-                              others:
-                                description: The other seats.
-                                type: object
-                                required:
-                                  - samples
-                                  - value
-                                properties:
-                                  samples:
-                                    description: Samples.
-                                    type: integer
-                                    format: int64
-                                    minimum: 0
-                                    maximum: 9007199254740991
-                                  value:
-                                    description: Sum of the events, or of the per-window values.
-                                    type: number
-                          x-kubernetes-list-type: map
-                          x-kubernetes-list-map-keys:
-                            - metric
-                        outcome:
-                          description: How the trial ended.
-                          type: object
-                          required:
-                            - kind
-                            - message
-                            - at
-                          properties:
-                            kind:
-                              description: The verdict.
-                              type: string
-                              enum:
-                                - Promote
-                                - Abort
-                                - Inconclusive
-                            message:
-                              description: Reason for the verdict.
-                              type: string
-                              maxLength: 1024
-                            at:
-                              description: When the trial ended.
-                              type: string
-                              format: date-time
-                    revision:
-                      description: Current revision.
-                      type: string
-                      maxLength: 80
-                    rollout:
-                      description: The current blue-green rollout.
-                      type: object
-                      required:
-                        - from
-                        - to
-                        - stage
-                        - since
-                        - startedAt
-                        - caughtUp
-                        - approved
-                        - before
-                      properties:
-                        from:
-                          description: Revision of the blue fleet.
-                          type: string
-                          maxLength: 80
-                        to:
-                          description: Revision of the green fleet.
-                          type: string
-                          maxLength: 80
-                        stage:
-                          description: Stage of the rollout.
-                          type: string
-                          enum:
-                            - Starting
-                            - Shadowing
-                            - AwaitingPromotion
-                            - Promoting
-                            - Promoted
-                            - RollingBack
-                            - Recovering
-                        since:
-                          description: When the stage began.
-                          type: string
-                          format: date-time
-                        startedAt:
-                          description: When the rollout began.
-                          type: string
-                          format: date-time
-                        idleSince:
-                          description: When the swarm was hibernated or paused.
-                          type: string
-                          format: date-time
-                        heldSince:
-                          description: When a user paused the rollout.
-                          type: string
-                          format: date-time
-                        gatewaysSince:
-                          description: When the promotion started waiting for gateways.
-                          type: string
-                          format: date-time
-                        stalledSince:
-                          description: Since when settlement stalls beside the greens.
-                          type: string
-                          format: date-time
-                        withdrawn:
-                          description: Set once the greens were stopped, because settlement stalled.
-                          type: object
-                          required:
-                            - at
-                            - times
-                          properties:
-                            at:
-                              description: When that last happened.
-                              type: string
-                              format: date-time
-                            times:
-                              description: How often it has happened.
-                              type: integer
-                              format: int64
-                              minimum: 0
-                              maximum: 9007199254740991
-                        seats:
-                          description: Both identities of every seat.
-                          type: array
-                          default: []
-                          maxItems: 768
-                          items:
-                            type: object
-                            required:
-                              - seat
-                              - blue
-                              - green
-                            properties:
-                              seat:
-                                description: Seat.
-                                type: string
-                                maxLength: 63
-                              blue:
-                                description: Generation of the blue identity, to which the seat can return.
-                                type: integer
-                                format: int64
-                                minimum: 0
-                                maximum: 9007199254740991
-                              green:
-                                description: Generation of the green identity.
-                                type: integer
-                                format: int64
-                                minimum: 0
-                                maximum: 9007199254740991
-                              deferred:
-                                description: Whether the green identity waits for its step.
-                                type: boolean
-                              blueIneligible:
-                                description: Whether the seat cannot return to its blue identity, because its green was replaced since.
-                                type: boolean
-                          x-kubernetes-list-type: map
-                          x-kubernetes-list-map-keys:
-                            - seat
-                        caughtUp:
-                          description: Green identities that have caught up with the chain once.
-                          type: array
-                          maxItems: 768
-                          items:
-                            type: string
-                            maxLength: 80
-                          x-kubernetes-list-type: atomic
-                        unhealthy:
-                          description: Green identities that are not healthy.
-                          type: array
-                          default: []
-                          maxItems: 768
-                          items:
-                            type: object
-                            required:
-                              - identity
-                              - reason
-                              - since
-                            properties:
-                              identity:
-                                description: The green identity.
-                                type: string
-                                maxLength: 80
-                              reason:
-                                description: What is wrong with the identity.
-                                type: string
-                                enum:
-                                  - behind
-                                  - silent
-                                  - unreported
-                              since:
-                                description: When the identity became unhealthy.
-                                type: string
-                                format: date-time
-                              height:
-                                description: Height at which the identity has stood since then, blocks.
-                                type: integer
-                                format: int64
-                                minimum: 0
-                                maximum: 9007199254740991
-                          x-kubernetes-list-type: map
-                          x-kubernetes-list-map-keys:
-                            - identity
-                        approved:
-                          description: Whether the promotion may begin.
-                          type: boolean
-                        before:
-                          description: Last rollout command issued with `swarm` before the rollout began.
-                          type: string
-                          maxLength: 80
-                        evidence:
-                          description: What every green identity had proven before promotion.
-                          type: object
-                          required:
-                            - blocks
-                            - payments
-                          properties:
-                            blocks:
-                              description: Blocks.
-                              type: integer
-                              format: int64
-                              minimum: 0
-                              maximum: 9007199254740991
-                            payments:
-                              description: Payments in them.
-                              type: integer
-                              format: int64
-                              minimum: 0
-                              maximum: 9007199254740991
-                        step:
-                          description: Measurements since the last step.
-                          type: object
-                          required:
-                            - moved
-                            - since
-                            - countedUntil
-                          properties:
-                            moved:
-                              description: Seats that green identities hold.
-                              type: array
-                              maxItems: 768
-                              items:
-                                type: string
-                                maxLength: 63
-                              x-kubernetes-list-type: atomic
-                            since:
-                              description: When all of these seats voted.
-                              type: string
-                              format: date-time
-                            countedUntil:
-                              description: End of the newest window that is counted, ms since the Unix epoch.
-                              type: integer
-                              format: int64
-                              minimum: 0
-                              maximum: 9007199254740991
-                            tallies:
-                              description: Measurements so far, by metric.
-                              type: array
-                              default: []
-                              maxItems: 5
-                              items:
-                                type: object
-                                required:
-                                  - metric
-                                  - moments
-                                  - changed
-                                  - others
-                                properties:
-                                  metric:
-                                    description: Metric that is compared.
-                                    type: string
-                                    enum:
-                                      - FinalityLatency
-                                      - ViewTimeouts
-                                      - MissedVotes
-                                      - ExecutionLag
-                                      - Rejections
-                                  moments:
-                                    description: Distribution of the windows' excesses.
-                                    type: object
-                                    required:
-                                      - count
-                                      - mean
-                                      - squares
-                                    properties:
-                                      count:
-                                        description: Number of windows.
-                                        type: integer
-                                        format: int64
-                                        minimum: 0
-                                        maximum: 9007199254740991
-                                      mean:
-                                        description: Mean excess.
-                                        type: number
-                                      squares:
-                                        description: Sum of squared deviations.
-                                        type: number
-                                  changed:
-                                    description: The changed seats.
-                                    type: object
-                                    required:
-                                      - samples
-                                      - value
-                                    properties:
-                                      samples:
-                                        description: Samples.
-                                        type: integer
-                                        format: int64
-                                        minimum: 0
-                                        maximum: 9007199254740991
-                                      value:
-                                        description: Sum of the events, or of the per-window values.
-                                        type: number
-                                  others:
-                                    description: The other seats.
-                                    type: object
-                                    required:
-                                      - samples
-                                      - value
-                                    properties:
-                                      samples:
-                                        description: Samples.
-                                        type: integer
-                                        format: int64
-                                        minimum: 0
-                                        maximum: 9007199254740991
-                                      value:
-                                        description: Sum of the events, or of the per-window values.
-                                        type: number
-                              x-kubernetes-list-type: map
-                              x-kubernetes-list-map-keys:
-                                - metric
-                        failure:
-                          description: Reason for the rollback.
-                          type: object
-                          required:
-                            - reason
-                            - message
-                            - retryable
-                            - at
-                            - moved
-                          properties:
-                            reason:
-                              description: Reason, one word.
-                              type: string
-                              maxLength: 80
-                            message:
-                              description: Human-readable reason.
-                              type: string
-                              maxLength: 1024
-                            retryable:
-                              description: Whether the same release may be tried again, because it is not at fault.
-                              type: boolean
-                            at:
-                              description: When the rollout failed.
-                              type: string
-                              format: date-time
-                            moved:
-                              description: Seats that green identities held at that time.
-                              type: integer
-                              format: int64
-                              minimum: 0
-                              maximum: 9007199254740991
-                    failedRollout:
-                      description: The last rollout that was rolled back.
-                      type: object
-                      required:
-                        - revision
-                        - endedAt
-                        - reason
-                        - message
-                        - retryable
-                        - at
-                        - moved
-                      properties:
-                        revision:
-                          description: Revision that is not tried again.
-                          type: string
-                          maxLength: 80
-                        endedAt:
-                          description: When blue identities held every seat again.
-                          type: string
-                          format: date-time
-                        reason:
-                          description: Reason, one word.
-                          type: string
-                          maxLength: 80
-                        message:
-                          description: Human-readable reason.
-                          type: string
-                          maxLength: 1024
-                        retryable:
-                          description: Whether the same release may be tried again, because it is not at fault.
-                          type: boolean
-                        at:
-                          description: When the rollout failed.
-                          type: string
-                          format: date-time
-                        moved:
-                          description: Seats that green identities held at that time.
-                          type: integer
-                          format: int64
-                          minimum: 0
-                          maximum: 9007199254740991
+                  description: Internal state that the operator persists between reconciles, as JSON. Do not edit.
+                  type: string
+                  maxLength: 1048576
               default:
                 observedGeneration: 0
                 conditions:

@@ -8,11 +8,6 @@ spec:
   replicas: 4
   regions:
     - { name: here, weight: 4, nodeSelector: { kubernetes.io/os: linux } }
-  storage:
-    size: 1Gi
-  gateway:
-    storage:
-      size: 1Gi
   genesis:
     institutions:
       - { bic: QSWADEFFXXX, name: Trial Bank Frankfurt }

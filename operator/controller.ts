@@ -9,6 +9,7 @@ import type { WatchedKind } from "./kube/informers.ts";
 import { childKinds, nodes, swarmCheckpoints, validatorSwarms } from "./kube/kinds.ts";
 import { keyOf, type ObjectKey, objectKey, type StoredObject, textAt } from "./kube/object-types-and-accessors.ts";
 import { collidingNames, managedSelector, operatorName, swarmOf } from "./objects/names.ts";
+import { createWarningLookup } from "./observe/warning-events.ts";
 import type { ReconcileOptions } from "./reconcile/context.ts";
 import { createReconciler } from "./reconciler.ts";
 import { updateSwarmMetrics } from "./swarm-metrics.ts";
@@ -20,6 +21,7 @@ export interface OperatorOptions
 /** Starts at once. Only an operator of the whole cluster watches nodes, because no namespace holds them. */
 export function startOperator(options: OperatorOptions): Controller {
   const seesNodes = options.scope.kind === "cluster";
+  const warningOf = createWarningLookup(options.api, () => options.clock.wall());
   const swarms = new Set<string>();
   const swarmKeyOf = (object: StoredObject): ObjectKey | undefined => {
     const swarm = swarmOf(object);
@@ -50,7 +52,7 @@ export function startOperator(options: OperatorOptions): Controller {
     ...options,
     name: operatorName,
     kinds,
-    reconcile: createReconciler({ ...options, seesNodes }),
+    reconcile: createReconciler({ ...options, seesNodes, warningOf }),
     onShutdown: (tools) => Promise.all(tools.objects.list(validatorSwarms).map((swarm) => closeTurn(tools, swarm))),
     onScrape: (objects, leads) => updateSwarmMetrics(options.metrics, leads ? objects : undefined, options.validators),
   });

@@ -3,7 +3,6 @@ import { randomBytes, randomUUID } from "node:crypto";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { JsonObject } from "../devnet/api-server/json.ts";
 import { statusError } from "../devnet/api-server/responses.ts";
-import { swarmConditions } from "./api/conditions.ts";
 import { readQuickstart } from "./api/testing/quickstart.ts";
 import type { ValidatorSwarm } from "./api/validator-swarm.ts";
 import { clusterPlatform } from "./cluster/platform.ts";
@@ -145,12 +144,13 @@ describe("a new swarm", () => {
     await waitForSwarm((each) => textAt(each["status"], "chainId") !== "");
   });
 
-  test("is brought up: one pod and one volume for each seat, one genesis, every condition", async () => {
+  test("is brought up: one pod and one volume for each seat, one genesis, and no false failure", async () => {
     const swarm = await waitForSwarm((each) => isTrue(each, "Ready"));
     expect(list(pods)).toHaveLength(4);
     expect(list(persistentVolumeClaims)).toHaveLength(4);
     expect(validators.set(`${namespace}/quickstart`)?.members).toHaveLength(4);
-    expect(arrayAt(swarm["status"], "conditions")).toHaveLength(Object.keys(swarmConditions).length);
+    expect(conditionOf(swarm, "Stalled")).toBeUndefined();
+    await waitForSwarm((each) => textAt(conditionOf(each, "Reconciling"), "reason") === "Reconciled");
     expect(textAt(swarm["status"], "chainId")).toMatch(/^[0-9a-f]{64}$/);
     // The NetworkPolicy comes before the first pod, because the namespace may deny traffic by default.
     const made = fixture.server.objects.history().map(({ entry }) => entry.resource.id);
@@ -254,7 +254,8 @@ describe("a running swarm", () => {
       resource === "/v1/pods" ? statusError(403, "Forbidden", rejection) : undefined,
     );
     change({ replicas: 5 });
-    expect(progressing(await waitForSwarm(isReported))).toMatchObject({ status: "False", reason: "Refused" });
+    expect(progressing(await waitForSwarm(isReported))).toMatchObject({ status: "True", reason: "Refused" });
+    await waitForSwarm((each) => textAt(conditionOf(each, "ValidatorsRunning"), "message").includes(rejection));
     await waitForObjects(isExplained);
     fixture.server.admission(() => undefined);
     await waitForSwarm((each) => isTrue(each, "Ready") && list(pods).length === 5 && !isReported(each));
@@ -336,6 +337,19 @@ describe("a changed swarm", () => {
     expect(JSON.stringify(read(gateways))).toContain("validator-swarm:next");
     change({ image: "validator-swarm:next" });
     await waitForSwarm((each) => isTrue(each, "Ready") && isObserved(each) && list(pods).every(isNext));
+  });
+
+  test("is not current for a new spec before its objects are written", async () => {
+    const reasonOf = (swarm: JsonRecord) => textAt(conditionOf(swarm, "Reconciling"), "reason");
+    await waitForSwarm((each) => reasonOf(each) === "Reconciled");
+    const reasons: string[] = [];
+    const unsubscribe = fixture.server.objects.onEntry(
+      () => isObserved(read(path)) && reasons.push(reasonOf(read(path))),
+    );
+    change({ gateway: { service: { annotations: { changed: "yes" } } } });
+    await waitForSwarm((each) => isObserved(each) && reasonOf(each) === "Reconciled");
+    unsubscribe();
+    expect(reasons[0]).toBe("Applying");
   });
 
   test("has its gateways read a changed configuration at once", async () => {

@@ -2,6 +2,9 @@
  * Reconciles one swarm: observe, plan, update the status, perform the actions. The operator is level-triggered: every
  * reconcile starts from the current state.
  */
+
+import { progressIn } from "./api/progress.ts";
+import type { ValidatorSwarmStatus } from "./api/status.ts";
 import { closeTurn, createTurnWatchdog } from "./apply/close-turn.ts";
 import { createExpectations } from "./apply/pending-write-expectations.ts";
 import { createRefusals } from "./apply/rejected-request-tracker.ts";
@@ -11,6 +14,7 @@ import type { Run } from "./kube/controller-runtime.ts";
 import { validatorSwarms } from "./kube/kinds.ts";
 import type { ObjectKey } from "./kube/object-types-and-accessors.ts";
 import type { RunResult } from "./kube/work-queue.ts";
+import { recheckMs } from "./objects/workload-progress.ts";
 import { createExportMonitor } from "./observe/export-status.ts";
 import { type ReconcileOptions, reportBlocked } from "./reconcile/context.ts";
 import { executePlan } from "./reconcile/execute.ts";
@@ -30,7 +34,8 @@ export function createReconciler(options: ReconcileOptions): (run: Run) => Promi
   let writes = createExpectations();
   /** Writer of the current leadership term. */
   let writer: Run["writer"] | undefined;
-  const refusals = createRefusals();
+  const refusals = createRefusals(() => clock.wall());
+  const appliedGenerations = new Map<ObjectKey, number | undefined>();
   const monitorExports = createExportMonitor();
   const keys = createOperatorKeys(options.keys);
   const watchTurn = createTurnWatchdog(clock);
@@ -45,7 +50,8 @@ export function createReconciler(options: ReconcileOptions): (run: Run) => Promi
     if (!writes.areSatisfied(key, objects)) return { kind: "again", afterMs: staleCacheRequeueMs };
     const now = clock.wall();
     const statusWriter = createStatusWriter({ run, object, writes, now, onProblem });
-    const context = { options, run, object, now, writes, refusals, monitorExports, statusWriter, onProblem };
+    const remembered = { writes, refusals, monitorExports, appliedGeneration: appliedGenerations.get(key) };
+    const context = { options, run, object, now, statusWriter, onProblem, ...remembered };
 
     const giveUp = (result: RunResult) => closeTurn(run, object).then(() => endWithoutActions(run, result));
     const observed = observeAndPlan(context);
@@ -57,9 +63,8 @@ export function createReconciler(options: ReconcileOptions): (run: Run) => Promi
     const { turn } = observed.planned.status;
     void watchTurn(run, turn);
     const result = await executePlan(context, observed, prepared, updated);
-    if (!turn || result.kind !== "retry") return result;
-    // A backoff must not skip the site's turns, or an action that keeps failing would block its drains.
-    return { ...result, atMostMs: Math.min(turn.recheckMs, result.atMostMs ?? turn.recheckMs) };
+    if (result.kind === "again") appliedGenerations.set(key, object.metadata.generation);
+    return limitDelay(result, updated.status, turn?.recheckMs);
   }
 
   function forget(key: ObjectKey): RunResult {
@@ -68,6 +73,7 @@ export function createReconciler(options: ReconcileOptions): (run: Run) => Promi
     keys.forget(key);
     certificates?.forget(key);
     refusals.record(key, []);
+    appliedGenerations.delete(key);
     return { kind: "done" };
   }
 
@@ -94,4 +100,15 @@ export function createReconciler(options: ReconcileOptions): (run: Run) => Promi
 async function endWithoutActions(run: Run, result: RunResult): Promise<RunResult> {
   const isReleased = await releaseEndedPods(run);
   return isReleased || result.kind !== "done" ? result : { kind: "retry" };
+}
+
+/** Brings the next reconcile forward where time alone changes something. */
+function limitDelay(result: RunResult, { conditions }: ValidatorSwarmStatus, turnMs = Infinity): RunResult {
+  // No event says that an obstacle has lasted long enough to be a failure.
+  const progressMs = progressIn(conditions)?.state === "InProgress" ? recheckMs : Infinity;
+  if (result.kind === "again") return { ...result, afterMs: Math.min(result.afterMs, progressMs) };
+  if (result.kind !== "retry") return result;
+  // A backoff must not skip the site's turns, or an action that keeps failing would block its drains.
+  const atMostMs = Math.min(turnMs, progressMs, result.atMostMs ?? Infinity);
+  return Number.isFinite(atMostMs) ? { ...result, atMostMs } : result;
 }

@@ -86,6 +86,16 @@ export const programs = {
   "controller-gen": { origin: "kubebuilder.io", source: controllerGen },
   prometheus: { origin: "prometheus.io", source: fromSharedModule(prometheus, `${prometheus}/cmd/prometheus`) },
   promtool: { origin: "prometheus.io", source: fromSharedModule(prometheus, `${prometheus}/cmd/promtool`) },
+  kstatus: {
+    origin: "kubernetes.io",
+    // The versions of the shared module, whose compiled packages it reuses.
+    source: goBuild({
+      modfile: "testkit/programs/kstatus/go.mod",
+      module: "sigs.k8s.io/cli-utils",
+      main: ".",
+      flags: () => quickBuild(),
+    }),
+  },
   lua: { origin: "lua.org", source: debian("/usr/bin/lua5.1", "lua5.1") },
 
   // Servers

@@ -200,6 +200,7 @@ describe("pure cores", () => {
       (name) => `protocol/ledger/${name}.ts`,
     );
     const own = [
+      "lib/json.ts",
       "operator/api",
       "protocol/consensus",
       "protocol/ledger/membership/seat-limits.ts",

@@ -1,12 +1,12 @@
 /** `swarm replace`, `restart`, `hibernate`, `wake`, `confirm-date`: one merge patch on a swarm each. */
 
 import { parseIsoTime } from "../../lib/iso-time.ts";
+import { readStatus } from "../../operator/api/status.ts";
 import { validatorSwarms } from "../../operator/kube/kinds.ts";
 import {
   arrayAt,
   isRecord,
   type JsonRecord,
-  numberAt,
   pathOf,
   type StoredObject,
   textAt,
@@ -113,11 +113,10 @@ const seatsOf = ({ status }: StoredObject & { readonly status?: unknown }) => ar
 
 /** Each seat's newest identity, where it does not hold the seat yet. */
 function successorsIn(swarm: StoredObject): readonly string[] {
-  const { status } = swarm;
-  return arrayAt(isRecord(status) ? status["operatorState"] : undefined, "seats").flatMap((each) => {
-    const seat = textAt(each, "seat");
-    const newest = `${seat}-g${numberAt(each, "generation")}`;
-    const volumeSeen = isRecord(each) && each["volumeSeen"] === true;
+  const read = readStatus(swarm["status"]);
+  const seats = read.kind === "ok" ? read.status?.operatorState?.seats : undefined;
+  return (seats ?? []).flatMap(({ seat, generation, volumeSeen }) => {
+    const newest = `${seat}-g${generation}`;
     return volumeSeen && ![undefined, newest].includes(identityOf(swarm, seat)) ? [newest] : [];
   });
 }

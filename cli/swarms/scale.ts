@@ -128,7 +128,7 @@ function progressOf({ epoch, replicas, power, conditions }: SwarmReport): string
     const found = conditions.find((each) => each.type === type && each.status !== unless);
     return found ? `; ${found.message.replace(/[.]$/, "")}` : "";
   };
-  return `epoch ${epoch}: ${replicas.inForce} of ${replicas.wanted} seats${votes}${sentence("PlacementSatisfied", "True")}${sentence("Reconciling", "False")}`;
+  return `epoch ${epoch}: ${replicas.inForce} of ${replicas.wanted} seats${votes}${sentence("PlacementSatisfied", "True")}${sentence("Stalled", "False")}${sentence("Reconciling", "False")}`;
 }
 
 function printResult(

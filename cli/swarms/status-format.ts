@@ -215,7 +215,7 @@ function healthText({ health, replacedAt }: SeatReport): string {
 /** All conditions with their sentences; the colour marks the bad ones. */
 function conditionLines(conditions: SwarmReport["conditions"]): readonly string[] {
   const isHealthy = ({ type, status }: SwarmReport["conditions"][number]) =>
-    type === "Degraded" || type === "Reconciling" ? status === "False" : status === "True";
+    type === "Stalled" || type === "Reconciling" ? status === "False" : status === "True";
   return table(
     [{ title: "condition" }, { title: "" }, { title: "" }],
     conditions.map((each) => [

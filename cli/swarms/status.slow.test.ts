@@ -46,7 +46,12 @@ test("a swarm as a tree by region", async () => {
       conditions: [
         condition("Ready", "False", "SeatsMissing", "Not voting yet: quickstart-ap-south-0."),
         condition("Reconciling", "True", "IdentityLost", "Its volume is gone."),
-        condition("Degraded", "True", "SeatsDown", "quickstart-us-east-0 with 1 power, of F = 1 that may fail."),
+        condition(
+          "ValidatorsRunning",
+          "False",
+          "SeatsDown",
+          "quickstart-us-east-0 with 1 power, of F = 1 that may fail.",
+        ),
       ],
       power: { total: 4, available: 3, fault: 1, faultBudgetLeft: 0 },
       disruptionLock: {
@@ -107,9 +112,9 @@ lock    rotate quickstart-us-east-0, membership of quickstart-us-east-0, 0 power
    └─ quickstart-eu-north-0  g1  power 1  validator  height 97   lag 23  unseen   Running  node-1                       pod not ready: containers with unready status
 gateway quickstart-gateway-7f9c-x2x  Running
 condition
-Ready        False  SeatsMissing: Not voting yet: quickstart-ap-south-0.
-Reconciling  True   IdentityLost: Its volume is gone.
-Degraded     True   SeatsDown: quickstart-us-east-0 with 1 power, of F = 1 that may fail.
+Ready              False  SeatsMissing: Not voting yet: quickstart-ap-south-0.
+Reconciling        True   IdentityLost: Its volume is gone.
+ValidatorsRunning  False  SeatsDown: quickstart-us-east-0 with 1 power, of F = 1 that may fail.
 `);
 });
 

@@ -131,7 +131,12 @@ export const servedKinds: readonly ServedKind[] = [
   defineBuiltInKind(statefulSets, { shortNames: ["sts"], categories: ["all"], generation: true, scale: true }),
   defineBuiltInKind(networkPolicies, { shortNames: ["netpol"], status: false, generation: true }),
   defineBuiltInKind(leases, { status: false }),
-  defineBuiltInKind(events, { shortNames: ["ev"], status: false, lifetimeMs: hourMs }),
+  defineBuiltInKind(events, {
+    shortNames: ["ev"],
+    status: false,
+    lifetimeMs: hourMs,
+    selectable: ["regarding.uid", "type"],
+  }),
   defineBuiltInKind(coreEvents, {
     shortNames: ["ev"],
     status: false,

@@ -46,7 +46,9 @@ scenario("a seat whose key equivocated is reported until an administrator replac
   await swarm.waitForStatus(
     "the status requests manual intervention",
     (status) =>
-      ["Ready", "Degraded", "Reconciling"].every((type) => findCondition(status, type)?.reason === "SeatConvicted"),
+      ["Ready", "ValidatorsRunning", "Reconciling"].every(
+        (type) => findCondition(status, type)?.reason === "SeatConvicted",
+      ),
     maxRecoveryMs,
   );
   // Three seats would tolerate no failure, so it keeps its power.

@@ -1,6 +1,7 @@
 /** Watches the swarm's status, and measures commit gaps. */
 
 import { connectValidator } from "../../client/connect.ts";
+import { readStatus } from "../../operator/api/status.ts";
 import type { ValidatorSwarmStatus } from "../../operator/api/validator-swarm.ts";
 import { bodyOf } from "../../operator/contract/api-server-fixture.ts";
 import { systemClock } from "../../operator/kube/clock.ts";
@@ -41,7 +42,10 @@ export function watchSwarm({ client }: Suite, namespace: string, swarm: string):
       for (const check of waiting) check();
     },
   });
-  const status = () => watch.store.get(`${namespace}/${swarm}`)?.["status"] as ValidatorSwarmStatus | undefined;
+  function status(): ValidatorSwarmStatus | undefined {
+    const read = readStatus(watch.store.get(`${namespace}/${swarm}`)?.["status"]);
+    return read.kind === "ok" ? read.status : undefined;
+  }
   return {
     status,
     async waitFor(what, ms, holds) {

@@ -160,6 +160,7 @@ rules:
     resources:
       - events
     verbs:
+      - list
       - create
       - patch
   - apiGroups:

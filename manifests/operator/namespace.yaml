@@ -154,6 +154,7 @@ rules:
     resources:
       - events
     verbs:
+      - list
       - create
       - patch
 ---

@@ -3,18 +3,19 @@ import { z } from "zod";
 import { progressConditions } from "./progress.ts";
 import { anyText, listMap } from "./spec/schema-field-builders.ts";
 
-/** Conditions of a ValidatorSwarm. The operator sets all of them in its first reconcile. */
+/** Conditions of a ValidatorSwarm. Those about parts that the swarm does not have are absent. */
 export const swarmConditions = {
   Ready: "Every desired seat is voting, and a gateway accepts payments.",
   ...progressConditions,
-  GenesisMatches: "The chain started from the spec's `genesis`.",
-  Degraded: "A seat that should vote does not.",
+  GenesisMatches: "Present, and false, when the chain did not start from the spec's `genesis`.",
+  ValidatorsRunning: "Every seat votes, and every validator's pod is ready, those of greens and canaries too.",
   PlacementSatisfied: "The current validator set satisfies `placement`.",
   QuorumAvailable: "Enough voting power is seen voting to form a quorum.",
   RolloutHealthy: "No rollout is halted or rolled back.",
   EvictionAllowed: "A seat's pod may be evicted now, for example by `kubectl drain`.",
   ZonesAvailable: "More than two thirds of each residency zone's power votes, so its payments can settle.",
-  GatewaysAvailable: "A gateway accepts payments, or the spec requests none.",
+  GatewaysAvailable: "A gateway accepts payments. The message says why others do not.",
+  ArchiversRunning: "Every archiver's pod is ready.",
   CheckpointFresh:
     "The newest verified checkpoint is younger than `checkpoints.maxAgeSeconds`, and the newest run verified its checkpoint, stored the audit trails and removed old ones.",
   CapacitySufficient:
@@ -23,6 +24,7 @@ export const swarmConditions = {
 
 /** Conditions of a SwarmCheckpoint. */
 export const checkpointConditions = {
+  ...progressConditions,
   Complete: "The manifest and all chunks are written, and were read back.",
   Verified: "A scratch validator was restored from the checkpoint and reached a later certified state root.",
   TrailsStored: "The missing parts of the validators' audit trails were uploaded to the store.",

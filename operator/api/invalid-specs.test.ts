@@ -57,11 +57,10 @@ describe("the CRD's CEL rules give the same message", () => {
     expect(admitted(quickstart, quickstart)).toEqual([]);
   });
 
-  test("the CRD has the same defaults as the types, except in lists", () => {
-    const outside = (value: unknown) =>
-      JSON.stringify(value, (_, each: unknown) => (Array.isArray(each) ? each.length : each));
-    const { spec } = withDefaults(schema, quickstart) as { readonly spec: object };
-    expect(JSON.parse(outside(spec))).toEqual(JSON.parse(outside(runningOf(quickstart).spec)));
+  test("the defaults that the CRD stores are those of the types", () => {
+    const stored = withDefaults(schema, quickstart);
+    expect(stored).not.toEqual(quickstart);
+    expect(runningOf(stored).spec).toEqual(runningOf(quickstart).spec);
   });
 
   test("fields that differ from the chain's genesis can be reverted", () => {

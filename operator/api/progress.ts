@@ -20,6 +20,18 @@ export const failed = (reason: string, message: string): Progress => ({ state: "
 export const worstOf = (parts: readonly (Progress | undefined)[]): Progress | undefined =>
   parts.find((part) => part?.state === "Failed") ?? parts.find((part) => part?.state === "InProgress");
 
+/** For a failure that the operator is about to mend. */
+export const notFailed = (progress: Progress): Progress =>
+  progress.state === "Failed" ? { ...progress, state: "InProgress" } : progress;
+
+/** How long an obstacle may last before it counts as a failure, ms. Many go away by themselves. */
+export const patienceMs = {
+  /** A registry that fails once, a Secret that is being issued, a quota that has not counted a deleted pod yet. */
+  refusal: 30_000,
+  /** An autoscaler adds a node, or a volume is provisioned or detached from another node. */
+  infrastructure: 300_000,
+} as const;
+
 /** Descriptions of the two conditions, for the table of every kind. */
 export const progressConditions = {
   Reconciling: "What the spec asks for does not run yet, and the operator works on it.",
@@ -44,6 +56,15 @@ export function progressAsConditions({ state, reason, message }: Progress) {
   ];
   if (state === "Failed") conditions.push({ type: "Stalled", status: "True", reason, message });
   return conditions;
+}
+
+/** The inverse of `progressAsConditions`; undefined without `Reconciling`. */
+export function progressIn(conditions: readonly ConditionValue[]): Progress | undefined {
+  const reconciling = conditions.find(({ type }) => type === "Reconciling");
+  if (!reconciling) return undefined;
+  const isStalled = conditions.some(({ type, status }) => type === "Stalled" && status === "True");
+  const make = isStalled ? failed : reconciling.status === "False" ? current : inProgress;
+  return make(reconciling.reason, reconciling.message);
 }
 
 /** What the API server shows until an operator writes a status. kstatus takes an object without one for current. */

@@ -2,8 +2,9 @@
  * `status` of a ValidatorSwarm. Nothing in it changes every second; tools ask the validators themselves for heights.
  */
 import { z } from "zod";
+import { tryParseJson } from "../../lib/json.ts";
 import { maxIdentities, maxMembers } from "../../protocol/ledger/membership/seat-limits.ts";
-import { parseStored } from "./common.ts";
+import { isObject, parseStored } from "./common.ts";
 import { conditionsSchema, swarmConditions, withoutUnknownConditions } from "./conditions.ts";
 import { governance } from "./governance-status.ts";
 import { maxExports } from "./spec/exports.ts";
@@ -444,7 +445,7 @@ const capacity = z.strictObject({
   }),
 });
 
-/** Schema of the status, which is absent until the first reconcile. */
+/** Schema of the status as the operator and its tools use it. The API has `storedStatus`. */
 export const status = z.strictObject({
   observedGeneration: count().default(0).meta({ description: "Generation of the spec that this status describes." }),
   conditions: conditionsSchema(swarmConditions),
@@ -454,6 +455,7 @@ export const status = z.strictObject({
   image: anyText(512).optional().meta({
     description: "Image that all seats last ran, apart from canaries. The swarm keeps it while the spec names none.",
   }),
+  release: anyText(128).optional().meta({ description: "Tag of `image`, or else the beginning of its digest." }),
   wokenAt: time()
     .optional()
     .meta({ description: "When the swarm last woke from hibernation, which confirms that date." }),
@@ -518,6 +520,43 @@ export const status = z.strictObject({
   }),
 });
 
+const packed = (description: string) => anyText(1_048_576).optional().meta({ description });
+
+/** What only programs read is one line of JSON, so that `kubectl describe` shows what people look for. */
+export const storedStatus = status.extend({
+  governance: governance
+    .omit({ holders: true, seats: true })
+    .extend({ members: packed("Holders of voting power and their seats as JSON, for `swarm propose`.") })
+    .optional()
+    .meta(status.shape.governance.meta() ?? {}),
+  operatorState: packed("Internal state that the operator persists between reconciles, as JSON. Do not edit."),
+});
+
+/** The inverse of `readStatus`. */
+export function toStoredStatus({
+  governance,
+  operatorState,
+  ...rest
+}: ValidatorSwarmStatus): z.infer<typeof storedStatus> {
+  const state = operatorState && { operatorState: JSON.stringify(operatorState) };
+  if (!governance) return { ...rest, ...state };
+  const { holders, seats, ...shown } = governance;
+  return { ...rest, ...state, governance: { ...shown, members: JSON.stringify({ holders, seats }) } };
+}
+
+/** Text that is no JSON stays as it is, for the schema to refuse. */
+function unpack(stored: unknown): unknown {
+  if (!isObject(stored)) return stored;
+  const parse = (text: unknown) => (typeof text === "string" ? (tryParseJson(text) ?? text) : text);
+  const { governance, operatorState } = stored;
+  const { members, ...shown } = isObject(governance) ? governance : {};
+  return {
+    ...stored,
+    ...(operatorState !== undefined && { operatorState: parse(operatorState) }),
+    ...(members !== undefined && { governance: { ...Object(parse(members)), ...shown } }),
+  };
+}
+
 /** The state of a swarm as the operator last saw it. */
 export type ValidatorSwarmStatus = z.infer<typeof status>;
 /** Governance of a chain, and the outcome of the last user-submitted transaction. */
@@ -533,7 +572,7 @@ export type ReadStatus =
 /** Reads an object's status; undefined before the first reconcile. */
 export function readStatus(written: unknown): ReadStatus {
   if (written === undefined) return { kind: "ok", status: undefined };
-  const parsed = parseStored(status, withoutUnknownConditions(written, swarmConditions));
+  const parsed = parseStored(status, withoutUnknownConditions(unpack(written), swarmConditions));
   if (parsed.success) return { kind: "ok", status: parsed.data };
   return { kind: "damaged", field: ["status", ...(parsed.error.issues[0]?.path ?? [])].map(String).join(".") };
 }

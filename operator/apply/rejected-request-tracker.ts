@@ -3,14 +3,17 @@
  * unauthorized key). The status and explanation quote them until a reconcile has none.
  */
 import type { Explanation } from "../api/plan-explanation-config-map.ts";
-import type { ValidatorSwarmStatus } from "../api/status.ts";
+import { failed, inProgress, type Progress, patienceMs, progressIn, worstOf } from "../api/progress.ts";
+import type { Condition, ValidatorSwarmStatus } from "../api/status.ts";
 import type { ObjectKey } from "../kube/object-types-and-accessors.ts";
-import { formatTime } from "../plan/time.ts";
+import { replaceProgress } from "./replace-progress.ts";
 import type { Finding } from "./status-writer.ts";
 
 export interface Refusals {
   /** Refusals in this swarm's last reconcile. */
   readonly of: (swarm: ObjectKey) => readonly Finding[];
+  /** How long this swarm's reconciles have had refusals without a break, ms. */
+  readonly ageOf: (swarm: ObjectKey) => number;
   /**
    * Stores the refusals of the current reconcile. True when they differ from the previous ones and must be reported.
    */
@@ -21,11 +24,15 @@ export interface Refusals {
 const fingerprint = (refused: readonly Finding[]) =>
   refused.map(({ message }) => message.replaceAll(/\d+/g, "")).join();
 
-export function createRefusals(): Refusals {
+export function createRefusals(now: () => number): Refusals {
+  const since = new Map<ObjectKey, number>();
   const last = new Map<ObjectKey, readonly Finding[]>();
   return {
     of: (swarm) => last.get(swarm) ?? [],
+    ageOf: (swarm) => now() - (since.get(swarm) ?? now()),
     record(swarm, refused) {
+      if (refused.length === 0) since.delete(swarm);
+      else if (!since.has(swarm)) since.set(swarm, now());
       if (fingerprint(refused) === fingerprint(last.get(swarm) ?? [])) return false;
       if (refused.length === 0) last.delete(swarm);
       else last.set(swarm, refused);
@@ -34,29 +41,38 @@ export function createRefusals(): Refusals {
   };
 }
 
-/**
- * Adds refusals to the conditions: `Reconciling` is false while there are any, and an unmet `Ready` quotes them too.
- */
+/** Quotes all refusals; undefined without any. A new namespace refuses pods for a moment, and that is no failure. */
+export function refusalProgress(refused: readonly Finding[], ageMs: number): Progress | undefined {
+  const [first] = refused;
+  return first && (ageMs >= patienceMs.refusal ? failed : inProgress)(first.reason, quoteAll(refused));
+}
+
+/** The condition of the component that each kind of refusal is about. */
+const conditionOfRefusal: Readonly<Record<string, Condition["type"]>> = {
+  Refused: "ValidatorsRunning",
+  PodsRefused: "ValidatorsRunning",
+  GatewaysRefused: "GatewaysAvailable",
+  ArchiveRefused: "ArchiversRunning",
+};
+
+/** Adds refusals to `Reconciling` and `Stalled`, and to `Ready` and their component's condition where it is unmet. */
 export function statusWithRefusals(
   status: ValidatorSwarmStatus,
-  refused: readonly Finding[],
+  { refused, ageMs }: { readonly refused: readonly Finding[]; readonly ageMs: number },
   before: ValidatorSwarmStatus | undefined,
   now: number,
 ): ValidatorSwarmStatus {
-  const [first] = refused;
-  if (!first) return status;
-  const messages = refused.map(({ message }) => message).join(" ");
-  const message = truncateMessage(messages);
-  const old = before?.conditions.find(({ type }) => type === "Reconciling");
-  const lastTransitionTime = old?.status === "False" ? old.lastTransitionTime : formatTime(now);
+  const refusal = refusalProgress(refused, ageMs);
+  if (!refusal) return status;
   const conditions = status.conditions.map((each) => {
-    if (each.type === "Reconciling")
-      return { ...each, status: "False" as const, reason: first.reason, message, lastTransitionTime };
-    const isOpen = each.type === "Ready" && each.status === "False";
-    return isOpen ? { ...each, message: truncateMessage(`${each.message} ${messages}`) } : each;
+    const own = refused.filter(({ reason }) => each.type === "Ready" || each.type === conditionOfRefusal[reason]);
+    return each.status === "False" && own.length > 0 ? { ...each, message: quoteAll([each, ...own]) } : each;
   });
-  return { ...status, conditions };
+  const progress = worstOf([refusal, progressIn(conditions)]) ?? refusal;
+  return replaceProgress({ ...status, conditions }, progress, before, now);
 }
+
+const quoteAll = (findings: readonly Finding[]) => truncateMessage(findings.map(({ message }) => message).join(" "));
 
 export const explanationWithRefusals = (explanation: Explanation, refused: readonly Finding[]): Explanation => ({
   ...explanation,

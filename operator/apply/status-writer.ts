@@ -1,12 +1,14 @@
 /** Writes the status of the swarm being reconciled. */
-import { swarmConditions } from "../api/conditions.ts";
-import { type Condition, readStatus, type ValidatorSwarmStatus } from "../api/status.ts";
+import { type ConditionValue, failed, inProgress } from "../api/progress.ts";
+import { type Condition, readStatus, toStoredStatus, type ValidatorSwarmStatus } from "../api/status.ts";
 import type { Run } from "../kube/controller-runtime.ts";
 import { validatorSwarms } from "../kube/kinds.ts";
 import type { ObjectKey, StoredObject } from "../kube/object-types-and-accessors.ts";
-import { formatTime } from "../plan/time.ts";
+import { conditionOf } from "../plan/checkpoints/status.ts";
+import { parseTime } from "../plan/time.ts";
 import { sameJson } from "./compare.ts";
 import type { Expectations } from "./pending-write-expectations.ts";
+import { replaceProgress } from "./replace-progress.ts";
 
 /** Why a reconcile ended without a plan or before its actions: a CamelCase reason and a message. */
 export interface Finding {
@@ -22,8 +24,11 @@ export type StatusWrite =
 export interface StatusWriter {
   /** Writes the whole status if it differs, before anything is done that depends on it. */
   write(next: ValidatorSwarmStatus, before: ValidatorSwarmStatus | undefined): Promise<StatusWrite>;
-  /** Reports in the condition `Ready` why the swarm cannot be worked on; the rest of the status stays. */
-  report(finding: Finding): Promise<StatusWrite>;
+  /**
+   * Reports in `Ready` why the swarm cannot be worked on, and in `Stalled` once that has lasted for `patienceMs`. The
+   * rest of the status stays.
+   */
+  report(finding: Finding, patienceMs?: number): Promise<StatusWrite>;
 }
 
 export interface StatusWriterOptions {
@@ -43,7 +48,7 @@ export function createStatusWriter({ run, object, writes, now, onProblem }: Stat
     const { apiVersion, kind, metadata } = object;
     const { name, namespace, uid, resourceVersion } = metadata;
     const target = { name, ...(namespace === undefined ? {} : { namespace }), uid, resourceVersion };
-    const update = { apiVersion, kind, metadata: target, status: next };
+    const update = { apiVersion, kind, metadata: target, status: toStoredStatus(next) };
     const result = await writer.applyStatus(validatorSwarms, update, { force: true });
     if (result.kind === "applied" || result.kind === "unchanged") {
       writes.expectWrite(key, validatorSwarms, result.object);
@@ -53,37 +58,33 @@ export function createStatusWriter({ run, object, writes, now, onProblem }: Stat
     return { kind: "failed", retryAfterMs: result.kind === "unavailable" ? result.retryAfterMs : 0 };
   }
 
-  async function report(finding: Finding): Promise<StatusWrite> {
+  async function report(finding: Finding, patienceMs = 0): Promise<StatusWrite> {
     const read = readStatus(object["status"]);
     if (read.kind === "damaged") {
       events.report(object, { type: "Warning", action: "Observe", reason: finding.reason, note: finding.message });
       return { kind: "failed", retryAfterMs: 30_000 };
     }
     const before = read.status;
-    const old = before?.conditions.find(({ type }) => type === "Ready");
-    const ready: Condition = {
-      type: "Ready",
-      status: "False",
-      ...finding,
-      observedGeneration: object.metadata.generation ?? 0,
-      lastTransitionTime: old?.status === "False" ? old.lastTransitionTime : formatTime(now),
-    };
-    const others = before?.conditions ?? unknownConditions(ready);
-    const conditions = [...others.filter(({ type }) => type !== "Ready"), ready];
+    const { generation = 0 } = object.metadata;
+    const known = before?.conditions ?? [];
+    const stamp = (value: ConditionValue): Condition => conditionOf(known, value, generation, now);
+    const ready = stamp({ type: "Ready", status: "False", ...finding });
+    const others = known.filter(({ type }) => type !== "Ready");
+    const unseen = others.some(({ type }) => type === quorumNotObserved.type) ? [] : [stamp(quorumNotObserved)];
     const empty = { replicas: 0, selector: "", chainId: "", epoch: 0, seats: [] };
-    return write({ ...empty, ...before, observedGeneration: ready.observedGeneration, conditions }, before);
+    const next = { ...empty, ...before, observedGeneration: generation, conditions: [ready, ...others, ...unseen] };
+    const hasLasted = now - parseTime(ready.lastTransitionTime) >= patienceMs;
+    const progress = (hasLasted ? failed : inProgress)(finding.reason, finding.message);
+    return write(replaceProgress(next, progress, before, now), before);
   }
 
   return { write, report };
 }
 
-/** In the first reconcile the other conditions are Unknown and refer to `Ready`. */
-const unknownConditions = (ready: Condition): readonly Condition[] =>
-  conditionTypes.map((type) => ({
-    ...ready,
-    type,
-    status: "Unknown",
-    reason: "NotObserved",
-    message: "The condition Ready says why this is unknown.",
-  }));
-const conditionTypes = Object.keys(swarmConditions) as readonly (keyof typeof swarmConditions)[];
+/** Alerts read this condition, also for a swarm that was never planned. */
+const quorumNotObserved: ConditionValue = {
+  type: "QuorumAvailable",
+  status: "Unknown",
+  reason: "NotObserved",
+  message: "The condition Ready says why this is unknown.",
+};

@@ -1,12 +1,14 @@
 /** Collects a swarm's checkpoints and their runs from the API, without evaluating them. */
+
 import { decodeOutcome } from "../../protocol/checkpoint/pod-termination-message.ts";
 import { checkSwarmCheckpoint, readCheckpointStatus, type SwarmCheckpoint } from "../api/swarm-checkpoint.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import type { ObjectCache } from "../kube/informers.ts";
-import { pods, swarmCheckpoints } from "../kube/kinds.ts";
+import { persistentVolumeClaims, pods, swarmCheckpoints } from "../kube/kinds.ts";
 import { keyOf, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
 import { type Destination, isAbandoned, readTermination } from "../objects/checkpoint-job-pod.ts";
 import { checkpointLabel, scheduledLabel } from "../objects/names.ts";
+import { podProgress, type Surroundings } from "../objects/workload-progress.ts";
 import type { CheckpointPolicy, ObservedCheckpoint, ObservedRun, RunResult } from "../plan/checkpoints/input.ts";
 
 /** A valid SwarmCheckpoint. */
@@ -29,13 +31,15 @@ export function observeCheckpoints(
   swarm: StoredObject,
   spec: ValidatorSwarmSpec,
   objects: ObjectCache,
+  { now, warningOf }: Pick<Surroundings, "now" | "warningOf">,
 ): ObservedCheckpoints {
   const key = keyOf(swarm);
   const checkpoints = objects
     .childrenOf(swarmCheckpoints, key)
     .flatMap((object) => parseCheckpoint(object, spec) ?? []);
   const names = new Map(checkpoints.map(({ object }) => [object.metadata.uid, object.metadata.name]));
-  const runs = objects.childrenOf(pods, key).flatMap((pod) => readRun(pod, names) ?? []);
+  const around = { claims: objects.childrenOf(persistentVolumeClaims, key), now, warningOf };
+  const runs = objects.childrenOf(pods, key).flatMap((pod) => readRun(pod, names, around) ?? []);
   return { checkpoints, runs };
 }
 
@@ -54,6 +58,7 @@ function parseCheckpoint(object: StoredObject, swarm: ValidatorSwarmSpec): ReadC
     scheduled: labels?.[scheduledLabel] === "true",
     deleting: metadata.deletionTimestamp !== undefined,
     verify: spec.verifyByRestore,
+    height: spec.height,
     hasDestination: destination !== undefined,
     // A checkpoint with a damaged status starts over.
     status: readCheckpointStatus(object["status"]),
@@ -61,11 +66,16 @@ function parseCheckpoint(object: StoredObject, swarm: ValidatorSwarmSpec): ReadC
   return { object, spec, destination, seen };
 }
 
-function readRun(pod: StoredObject, names: ReadonlyMap<string, string>): ObservedRun | undefined {
+function readRun(
+  pod: StoredObject,
+  names: ReadonlyMap<string, string>,
+  around: Omit<Surroundings, "pods">,
+): ObservedRun | undefined {
   const of = pod.metadata.labels?.[checkpointLabel];
   if (of === undefined) return undefined;
   const { name, uid, creationTimestamp, deletionTimestamp } = pod.metadata;
   const end = readTermination(pod);
+  const started = textAt(pod["status"], "phase") === "Running";
   const result = end && parseRunResult(end.message);
   return {
     checkpoint: names.get(of) ?? "",
@@ -73,7 +83,8 @@ function readRun(pod: StoredObject, names: ReadonlyMap<string, string>): Observe
     podUid: uid,
     deleting: deletionTimestamp !== undefined,
     abandoned: isAbandoned(pod),
-    started: textAt(pod["status"], "phase") === "Running",
+    started,
+    obstacle: started || end ? undefined : podProgress(pod, around),
     createdAt: parseTimeMs(creationTimestamp),
     end: end && result && { at: end.at, result },
   };

@@ -4,6 +4,7 @@
  */
 
 import { trustAnchorFile } from "../../client/trusted-chain.ts";
+import type { Progress } from "../api/progress.ts";
 import type { ValidatorSwarmStatus } from "../api/status.ts";
 import { contains, sameJson } from "../apply/compare.ts";
 import type { ApplyContext } from "../apply/context.ts";
@@ -19,6 +20,7 @@ import { anchorName, checkpointLabel, checkpointVolume, requestedSizeAnnotation 
 import { readAnchor } from "../objects/state-config-maps.ts";
 import { scheduledCheckpoint } from "../objects/swarm-checkpoint.ts";
 import { readClaim } from "../objects/volume.ts";
+import type { Surroundings } from "../objects/workload-progress.ts";
 import { type CheckpointAction, type CheckpointPlan, planCheckpoints } from "../plan/checkpoints/checkpoints.ts";
 import type { IdentityLabels } from "../plan/observed-state-types.ts";
 import { formatSize } from "../plan/storage/resize.ts";
@@ -31,6 +33,9 @@ interface CheckpointsInput extends Pick<ApplyContext, "swarm" | "spec" | "object
   readonly height: number;
   /** Why no run may start now; "" when one may. */
   readonly held: string;
+  /** The API server's refusal of a run's objects. */
+  readonly refusal?: Progress | undefined;
+  readonly warningOf?: Surroundings["warningOf"];
   /** The swarm's status before this reconcile. */
   readonly before: ValidatorSwarmStatus | undefined;
 }
@@ -43,8 +48,8 @@ export interface PlannedCheckpoints {
 }
 
 export function planSwarmCheckpoints(input: CheckpointsInput, now: number): PlannedCheckpoints {
-  const { swarm, spec, objects, chainId, height, held, before } = input;
-  const observed = observeCheckpoints(swarm, spec, objects);
+  const { swarm, spec, objects, chainId, height, held, before, refusal, warningOf } = input;
+  const observed = observeCheckpoints(swarm, spec, objects, { now, warningOf });
   const { name, generation = 0, creationTimestamp = "" } = swarm.metadata;
   const plan = planCheckpoints(
     {
@@ -54,6 +59,8 @@ export function planSwarmCheckpoints(input: CheckpointsInput, now: number): Plan
       chainId,
       height,
       held,
+      refusal,
+      checkpointInterval: spec.consensus.checkpointInterval,
       policy: policyOf(spec),
       checkpoints: observed.checkpoints.map(({ seen }) => seen),
       runs: observed.runs,
@@ -233,9 +240,8 @@ export function withCheckpoints(
   { plan: { fresh }, last }: Pick<PlannedCheckpoints, "plan" | "last">,
   notRestored: { readonly reason: string; readonly message: string } | undefined,
 ): ValidatorSwarmStatus {
-  const conditions = status.conditions.map((each) => {
-    if (each.type === "Ready" && each.status === "False" && notRestored) return { ...each, ...notRestored };
-    return each.type === fresh.type ? fresh : each;
-  });
-  return { ...status, conditions, ...(last && { lastCheckpoint: last }) };
+  const others = status.conditions.map((each) =>
+    each.type === "Ready" && each.status === "False" && notRestored ? { ...each, ...notRestored } : each,
+  );
+  return { ...status, conditions: fresh ? [...others, fresh] : others, ...(last && { lastCheckpoint: last }) };
 }

@@ -93,8 +93,8 @@ export const swarmPermissions: readonly Permission[] = [
   },
   {
     kind: events,
-    verbs: ["create", "patch"],
-    why: "To report what the operator does; repeated events are counted as a series.",
+    verbs: ["list", "create", "patch"],
+    why: "To report what the operator does, and to quote why a pod is not created or its volumes are not mounted.",
   },
 ];
 

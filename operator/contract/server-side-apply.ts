@@ -162,15 +162,14 @@ function testLists(session: () => Session): void {
     const { apply, uniqueName, create, remove } = session();
     const name = uniqueName("vsw");
     await create(validatorSwarms, name, swarm);
-    const missed = { identity: "quickstart-0-g1", since: "2026-01-01T00:00:00Z", reason: "node-unreachable" };
-    const seat = { seat: "quickstart-0", generation: 1, volumeSeen: true };
-    const lost = async (entries: readonly object[]) => {
-      const status = { operatorState: { epoch: 0, seats: [seat], lost: entries } };
+    const seat = { name: "s", region: "r", power: 1, role: "none", voting: "no", identity: "", generation: 0 };
+    const seats = async (entries: readonly object[]) => {
+      const status = { epoch: 1, seats: entries };
       const body = bodyOf(await apply(validatorSwarms, name, { status }, { subresource: "status" }));
-      return recordAt(recordAt(body, "status"), "operatorState")["lost"];
+      return recordAt(body, "status")["seats"];
     };
-    expect(await lost([missed])).toEqual([missed]);
-    expect(await lost([])).toEqual([]);
+    expect(await seats([seat])).toEqual([seat]);
+    expect(await seats([])).toEqual([]);
     bodyOf(await remove(validatorSwarms, name));
   });
 }
@@ -186,6 +185,12 @@ const condition = (type: string, status: string) => ({
   lastTransitionTime: "2026-01-01T00:00:00Z",
 });
 
+/** Leaves out the condition of the default status, which no manager owns. */
+const typesOf = (object: unknown) =>
+  arrayAt(recordAt(object, "status"), "conditions")
+    .map((each) => textAt(each, "type"))
+    .filter((type) => type !== "Reconciling");
+
 /** The conditions of a status. */
 function testConditions(session: () => Session): void {
   test("keyed entries follow the order of the latest apply", async () => {
@@ -195,13 +200,13 @@ function testConditions(session: () => Session): void {
     const applied = async (types: readonly string[], manager = "first") => {
       const status = { conditions: types.map((type) => condition(type, "True")) };
       const body = bodyOf(await apply(validatorSwarms, name, { status }, { manager, subresource: "status" }));
-      return arrayAt(recordAt(body, "status"), "conditions").map((each) => textAt(each, "type"));
+      return typesOf(body);
     };
     await applied(["Ready", "RolloutHealthy"]);
-    const all = ["Ready", "QuorumAvailable", "Degraded", "RolloutHealthy"];
+    const all = ["Ready", "QuorumAvailable", "ValidatorsRunning", "RolloutHealthy"];
     expect(await applied(all)).toEqual(all);
     const shared = ["RolloutHealthy", "QuorumAvailable"];
-    expect(await applied(shared, "second")).toEqual(["Ready", "Degraded", ...shared]);
+    expect(await applied(shared, "second")).toEqual(["Ready", "ValidatorsRunning", ...shared]);
     expect(await applied(all.toReversed())).toEqual(all.toReversed());
     bodyOf(await remove(validatorSwarms, name));
   });
@@ -210,14 +215,12 @@ function testConditions(session: () => Session): void {
     const { apply, uniqueName, create, get, remove } = session();
     const name = uniqueName("vsw");
     const made = await create(validatorSwarms, name, { ...swarm, status: { replicas: 99 } });
-    expect(made["status"]).toBeUndefined();
+    expect(made).not.toMatchObject({ status: { replicas: 99 } });
     const report = (conditions: readonly object[], manager: string) =>
       apply(validatorSwarms, name, { status: { conditions } }, { manager, subresource: "status" });
     bodyOf(await report([condition("Ready", "False")], "first"));
-    const both = bodyOf(await report([condition("Degraded", "True")], "second"));
-    const types = (object: unknown) =>
-      arrayAt(recordAt(object, "status"), "conditions").map((each) => textAt(each, "type"));
-    expect(types(both).sort()).toEqual(["Degraded", "Ready"]);
+    const both = bodyOf(await report([condition("ValidatorsRunning", "True")], "second"));
+    expect(typesOf(both).sort()).toEqual(["Ready", "ValidatorsRunning"]);
     const refused = failureOf(await report([condition("Ready", "True")], "second"));
     expect(refused.causes.map(({ field }) => field)).toEqual(['.status.conditions[type="Ready"].status']);
     expect(refused.causes[0]?.message).toContain('"first" with subresource "status"');
@@ -226,7 +229,7 @@ function testConditions(session: () => Session): void {
     bodyOf(await apply(validatorSwarms, name, ignored, { manager: "first", subresource: "status" }));
     const stored = await get(validatorSwarms, name);
     expect(recordAt(stored, "spec")["paused"]).toBe(false);
-    expect(types(stored)).toEqual(["Degraded"]);
+    expect(typesOf(stored)).toEqual(["ValidatorsRunning"]);
     bodyOf(await remove(validatorSwarms, name));
   });
 }

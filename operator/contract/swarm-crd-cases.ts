@@ -18,7 +18,7 @@ export function testSwarms(session: () => Session): void {
     const { metadata: _, ...rest } = quickstart;
     const made = bodyOf(await apply(validatorSwarms, name, rest));
     expect(recordAt(made, "spec")).toMatchObject({ faultModel: "Byzantine", protocolVersion: 1, paused: false });
-    expect(recordAt(made, "spec", "storage")).not.toEqual({});
+    expect(recordAt(made, "spec", "exposure")).not.toEqual({});
     const again = bodyOf(await apply(validatorSwarms, name, rest));
     expect(versionOf(again)).toBe(versionOf(made));
     bodyOf(await remove(validatorSwarms, name));
@@ -28,7 +28,7 @@ export function testSwarms(session: () => Session): void {
     const { send } = session();
     const body = withEdits(quickstart, { "spec.security.fsGroup": null });
     const made = bodyOf(await send("POST", validatorSwarms, undefined, { body, query: strictDryRun }));
-    expect(recordAt(made, "spec", "security")).toEqual({ fsGroup: null, networkPolicy: true, readers: [] });
+    expect(recordAt(made, "spec", "security")).toEqual({ fsGroup: null });
   });
 
   test("a checkpoint's swarm is immutable", async () => {

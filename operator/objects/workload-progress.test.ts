@@ -1,6 +1,7 @@
 import { describe, expect, test } from "vitest";
+import { patienceMs } from "../api/progress.ts";
 import type { StoredObject } from "../kube/object-types-and-accessors.ts";
-import { patienceMs, podProgress, type Surroundings, workloadProgress } from "./workload-progress.ts";
+import { podProgress, type Surroundings, workloadProgress } from "./workload-progress.ts";
 
 const start = "2027-01-01T00:00:00Z";
 const after = (ms: number) => Date.parse(start) + ms;
@@ -69,6 +70,11 @@ describe("a pod", () => {
     }
   });
 
+  test("a crash after a long run is no loop, however many came before", () => {
+    const terminated = { exitCode: 1, startedAt: "2026-12-01T00:00:00Z", finishedAt: start };
+    expect(at(0, withContainer({ state: { terminated }, restartCount: 9 })).state).toBe("InProgress");
+  });
+
   test("a slow one never fails, whatever happened to it before", () => {
     const lastState = { terminated: { exitCode: 1 } };
     const slow = withContainer({ state: { running: { startedAt: start } }, lastState, restartCount: 9 });
@@ -92,11 +98,17 @@ describe("a workload", () => {
   });
 
   test("fails with a new pod that cannot run, although the former one serves", () => {
-    const pods = [ready, waiting("ErrImagePull", "not found")];
+    const pods = [waiting("ErrImagePull", "not found"), ready];
     expect(of("Deployment", { ...all, replicas: 2 }, { pods })).toMatchObject({
       state: "Failed",
       reason: "ErrImagePull",
     });
+  });
+
+  test("does not fail with a pod that a corrected template replaces", () => {
+    const corrected = { ...pod({}), metadata: { ...ready.metadata, creationTimestamp: "2027-01-01T00:00:10Z" } };
+    const pods = [waiting("ErrImagePull", "not found"), corrected];
+    expect(of("Deployment", { replicas: 2, updatedReplicas: 1 }, { pods }).state).toBe("InProgress");
   });
 
   test("quotes the refusal of its pods", () => {

@@ -1,5 +1,5 @@
 /** Says whether pods run, are starting or cannot run, in the words of the kubelet, the scheduler or the API server. */
-import { current, failed, inProgress, type Progress, worstOf } from "../api/progress.ts";
+import { current, failed, inProgress, notFailed, type Progress, patienceMs, worstOf } from "../api/progress.ts";
 import { arrayAt, isRecord, numberAt, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
 import { isOnLostNode, isReady } from "./pod.ts";
 
@@ -21,20 +21,14 @@ export interface Surroundings {
   readonly warningOf?: ((object: StoredObject) => Warning | undefined) | undefined;
 }
 
-export const recheckMs = 5_000;
-
-/** How long an obstacle may last before it counts as a failure, ms. Many go away by themselves. */
-export const patienceMs = {
-  /** A registry that fails once, a Secret that is being issued, a quota that has not counted a deleted pod yet. */
-  refusal: 30_000,
-  /** An autoscaler adds a node, or a volume is provisioned or detached from another node. */
-  infrastructure: 300_000,
-} as const;
+export const recheckMs = 10_000;
 
 /** A program may end once or twice while what it needs is starting. */
 const crashLoopRestarts = 3;
 /** A container that has run for this long after a restart has left its crash loop, ms. */
 const recoveredMs = 30_000;
+/** A crash after a longer run is an accident, ms. */
+const maxLoopRunMs = 300_000;
 const maxMessageLength = 1_000;
 
 /** Progress of a Deployment or StatefulSet: current when all its pods are ready and of its template. */
@@ -48,7 +42,15 @@ export function workloadProgress(workload: StoredObject, around: Surroundings): 
   const count = (field: string) => numberAt(status, field) ?? 0;
   // An evicted pod stays beside its successor.
   const pods = around.pods.filter((pod) => isSelected(workload, pod) && !hasEnded(pod));
-  const ofPods = worstOf(pods.map((pod) => podProgress(pod, around)));
+  // The failure of a pod of a former template is what the change may mend. Those of the present one are the newest.
+  const former = pods.toSorted(newestFirst).slice(count("updatedReplicas"));
+  const isUpdating = count("updatedReplicas") < count("replicas");
+  const ofPods = worstOf(
+    pods.map((pod) => {
+      const progress = podProgress(pod, around);
+      return isUpdating && former.includes(pod) ? notFailed(progress) : progress;
+    }),
+  );
   const obstacle = worstOf([controllerObstacle(workload, around.now), ofPods]);
   if (obstacle) return obstacle;
   if (count("replicas") < wanted) {
@@ -57,7 +59,7 @@ export function workloadProgress(workload: StoredObject, around: Surroundings): 
     if (!warning) return inProgress("PodsMissing", `${missing}.`);
     return quote(missing, warning, around.now - warning.since >= patienceMs.refusal);
   }
-  if (count("updatedReplicas") < count("replicas"))
+  if (isUpdating)
     return inProgress("Updating", `${title} has updated ${count("updatedReplicas")} of ${count("replicas")} pods.`);
   const ready = `${title} has ${count("availableReplicas")} of ${wanted} pods ready.`;
   return count("availableReplicas") < wanted ? inProgress("PodNotReady", ready) : current("Running", ready);
@@ -131,12 +133,15 @@ function containerObstacle(pod: StoredObject, container: unknown, now: number): 
     const subject = `${title}, image ${textAt(container, "image")}`;
     return quote(subject, wordsOf(waiting), age >= patienceMs.refusal);
   }
+  if (reason !== "CrashLoopBackOff" && textAt(waiting, "message") !== "") return quote(title, wordsOf(waiting), false);
   // A crash loop goes through all three states, and must look the same in each.
   const end = stateOf(container, "state", "terminated") ?? stateOf(container, "lastState", "terminated");
   const running = stateOf(container, "state", "running");
   if (!end || (running && ageOf(running, "startedAt", now) >= recoveredMs)) return undefined;
   const message = `${textAt(end, "reason")}, exit code ${numberAt(end, "exitCode")}. ${textAt(end, "message")}`;
-  const isLoop = (numberAt(container, "restartCount") ?? 0) >= crashLoopRestarts;
+  // The kubelet counts restarts over the pod's whole life.
+  const ranMs = ageOf(end, "startedAt", now) - ageOf(end, "finishedAt", now);
+  const isLoop = (numberAt(container, "restartCount") ?? 0) >= crashLoopRestarts && ranMs < maxLoopRunMs;
   return quote(`${title} ended`, { reason: isLoop ? "CrashLoopBackOff" : "ContainerEnded", message }, isLoop);
 }
 
@@ -164,6 +169,9 @@ const conditionOf = ({ status }: StoredObject, type: string, holds: "True" | "Fa
 
 /** ms since the time in a field; 0 if there is none, so that an unknown age fails nothing. */
 const ageOf = (source: unknown, field: string, now: number) => now - Date.parse(textAt(source, field)) || 0;
+
+const newestFirst = (a: StoredObject, b: StoredObject) =>
+  textAt(b.metadata, "creationTimestamp").localeCompare(textAt(a.metadata, "creationTimestamp"));
 
 const hasEnded = ({ status }: StoredObject) => ["Failed", "Succeeded"].includes(textAt(status, "phase"));
 

@@ -19,7 +19,7 @@ function observeOnly(object: StoredObject, configMap?: StoredObject, pods: reado
     hasReached: () => true,
   };
   const samples = { windows: [], problem: "" };
-  return observeSwarm({ object, objects, seesNodes: false, reports: [], samples, defaultImage: "validator:1" });
+  return observeSwarm({ object, objects, seesNodes: false, now: 0, reports: [], samples, defaultImage: "validator:1" });
 }
 const seen = (chainId: string, deletion: { readonly deletionTimestamp?: string } = {}) =>
   observeOnly({ apiVersion, kind, metadata: { ...metadata, ...deletion }, spec, status: { chainId } });

@@ -1,5 +1,6 @@
 /** Builds the snapshot of one swarm from its cached objects and its validators' reports, without evaluating them. */
 
+import { current, inProgress, type Progress, worstOf } from "../api/progress.ts";
 import { readStatus, type ValidatorSwarmStatus } from "../api/status.ts";
 import type { Problem } from "../api/validation-errors.ts";
 import { checkValidatorSwarm, type ParseResult, type ValidatorSwarm } from "../api/validator-swarm.ts";
@@ -35,6 +36,7 @@ import { isOutOfService, readNode } from "../objects/node.ts";
 import { portAddress, readPod } from "../objects/pod.ts";
 import { readGenesis, readLock, readRevision, swarmFormat } from "../objects/state-config-maps.ts";
 import { readVolume } from "../objects/volume.ts";
+import { podProgress, type Surroundings, workloadProgress } from "../objects/workload-progress.ts";
 import { desiredOf, memoryOf } from "../plan/api-conversion.ts";
 import type { Desired } from "../plan/desired-state.ts";
 import type { Pod, Report, Samples, Snapshot } from "../plan/observed-state-types.ts";
@@ -69,7 +71,7 @@ export type Observation =
   /** A record of the operator cannot be read, and a person has to repair it before anything else is done. */
   | { readonly kind: "damaged"; readonly message: string };
 
-export interface ObserveOptions {
+export interface ObserveOptions extends Pick<Surroundings, "now" | "warningOf"> {
   readonly object: StoredObject;
   readonly objects: ObjectCache;
   /** Whether nodes may be listed; false for an operator of some namespaces. */
@@ -113,8 +115,9 @@ export function observeSwarm(options: ObserveOptions): Observation {
   const outOfService = new Set(nodeObjects.filter(isOutOfService).map(({ metadata }) => metadata.name));
   const podObjects = own(pods);
   const claims = own(persistentVolumeClaims);
+  const around = { pods: podObjects, claims, now: options.now, warningOf: options.warningOf };
   const revisions = own(configMaps).flatMap((each) => readRevision(each) ?? []);
-  const validatorPods = podObjects.flatMap((each) => readPod(each, outOfService) ?? []);
+  const validatorPods = podObjects.flatMap((each) => readValidatorPod(each, outOfService, around) ?? []);
   const images = imagesOfRevisions(revisions);
   const swarm = withImage(parsed.swarm, status?.image ?? startedImage(validatorPods, images) ?? defaultImage);
   const names = revisionAliases(swarm.spec, revisions);
@@ -145,7 +148,8 @@ export function observeSwarm(options: ObserveOptions): Observation {
     lockVersion: lockMap?.metadata.resourceVersion ?? "",
     reports,
     analysis: samples,
-    gateways: readGateways(name, swarm.spec, [...own(statefulSets), ...own(deployments)], podObjects),
+    gateways: readGateways(name, swarm.spec, [...own(statefulSets), ...own(deployments)], around),
+    archivers: swarm.spec.archive && archiversProgress(own(deployments), around),
   };
   const targets = podObjects.flatMap((pod) => targetOf(object, pod) ?? []);
   const found = { claims, swarm, desired, snapshot, status, directory, targets, images };
@@ -162,6 +166,21 @@ const withImage = (swarm: ValidatorSwarm, image: string): ValidatorSwarm => ({
 function startedImage(pods: readonly Pod[], images: Observed["images"]): string | undefined {
   const [oldest] = pods.filter(({ started }) => started).toSorted((a, b) => a.generation - b.generation);
   return oldest && images.get(oldest.revision);
+}
+
+function readValidatorPod(
+  object: StoredObject,
+  outOfService: ReadonlySet<string>,
+  around: Surroundings,
+): Pod | undefined {
+  const pod = readPod(object, outOfService);
+  return pod && { ...pod, progress: podProgress(object, around) };
+}
+
+function archiversProgress(workloads: readonly StoredObject[], around: Surroundings): Progress {
+  const archivers = workloads.filter((each) => componentOf(each) === "archiver");
+  if (archivers.length === 0) return inProgress("Starting", "Archivers start after the chain.");
+  return worstOf(archivers.map((each) => workloadProgress(each, around))) ?? current("Running", "Every archiver runs.");
 }
 
 function targetOf({ metadata: swarm }: StoredObject, pod: StoredObject): ValidatorTarget | undefined {

@@ -6,9 +6,9 @@ import { tryParseJson } from "../../lib/json.ts";
 import type { ValidatorSwarmStatus } from "../api/status.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import type { StoredObject } from "../kube/object-types-and-accessors.ts";
-import { whyNotReady } from "../objects/gateway-status.ts";
 import { exportLabel } from "../objects/names.ts";
 import { portAddress } from "../objects/pod.ts";
+import { podProgress } from "../objects/workload-progress.ts";
 import { fetchText } from "./samples/metrics-source-interface.ts";
 
 type ExportStatus = NonNullable<ValidatorSwarmStatus["exports"]>[number];
@@ -59,8 +59,8 @@ export function createExportMonitor(): ExportMonitor {
   function summaryOf(pod: StoredObject | undefined): Summary {
     if (!pod) return unknown("The exporter has no pod.");
     const address = portAddress(pod, "metrics");
-    const waiting = whyNotReady([pod]);
-    if (address === undefined || waiting) return unknown(waiting || "The exporter has not started yet.");
+    const { reason, message } = podProgress(pod, { claims: [], now: 0 });
+    if (address === undefined || !["Running", "PodNotReady", "PodStarting"].includes(reason)) return unknown(message);
     // Rejects only if the entry is evicted meanwhile.
     answers.fetch(pod.metadata.uid, { context: address }).catch(() => {});
     return answers.peek(pod.metadata.uid) ?? unknown("The exporter has not answered yet.");

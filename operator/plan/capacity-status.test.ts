@@ -27,7 +27,8 @@ const conditionOf = (...given: Parameters<typeof statusOf>) => statusOf(...given
 test("the samples carry their rates, and the defaults carry any", () => {
   expect(production.capacity.paymentsPerDay).toBe(1_000 * 86_400);
   const largest = { ...quickstart, capacity: { paymentsPerDay: 2e9, duplicateWindowDays: 30 } };
-  for (const spec of [quickstart, production, declared, largest]) expect(conditionOf(spec)?.status).toBe("True");
+  for (const spec of [sample("trial"), quickstart, production, declared, largest])
+    expect(conditionOf(spec)?.status).toBe("True");
   expect(podResources(declared).validator.requests.memory).toBe("3840Mi");
   expect([volumeSizes(quickstart).validator, volumeSizes(declared).validator]).toEqual(["20Gi", "251Gi"]);
 });

@@ -8,6 +8,7 @@ import type { DialFailure } from "../../lib/net/dial-failures.ts";
 import type { DateProblem, FaultModel } from "../../protocol/consensus/types.ts";
 import type { Site, SiteProfile } from "../../protocol/ledger/sites/site.ts";
 import type { Window } from "../analysis/measurement-window-types.ts";
+import type { Progress } from "../api/progress.ts";
 import type { PublicKeys, Transaction } from "./governance-transaction-types.ts";
 import type { ApiStatus, OperatorState, Planned } from "./status-form.ts";
 
@@ -54,6 +55,8 @@ export interface Pod extends IdentityLabels {
   readonly nodeLost: boolean;
   /** Whether its deletion was requested. The operator's finalizer keeps the object until the planner releases it. */
   readonly deleting: boolean;
+  /** Whether it runs, in the cluster's words. Only the status reads it, so models leave it out. */
+  readonly progress?: Progress;
   /** Number of restarts of its container. */
   readonly restarts: number;
   /** The last end of its container; absent when it has never ended. */
@@ -378,6 +381,8 @@ export interface Snapshot {
   readonly checkpoints?: readonly CheckpointSummary[] | undefined;
   /** Absent when the spec asks for no gateways. */
   readonly gateways?: Gateways;
+  /** Absent when the spec has no archive. */
+  readonly archivers?: Progress | undefined;
 }
 
 /** State of the gateways, read from their objects. */
@@ -396,7 +401,9 @@ export interface Gateways {
   readonly stopped?: boolean;
   /** Whether some are not ready, and the nodes of all these do not answer. */
   readonly nodeLost?: boolean;
-  /** The kubelet's message on why a gateway is not ready; "" when unknown. */
+  /** Undefined before their StatefulSet exists. */
+  readonly progress?: Progress | undefined;
+  /** The cluster's words on why a gateway is not ready; "" when all are. */
   readonly message: string;
   /** A gateway of a release that is being proven; it takes no payments. */
   readonly green?: GreenGateway | undefined;
@@ -405,7 +412,8 @@ export interface Gateways {
 export interface GreenGateway {
   readonly revision: string;
   readonly ready: boolean;
-  /** The kubelet's message on why it is not ready; "" when unknown. */
+  readonly progress?: Progress;
+  /** The cluster's words on why it is not ready; "" when it is. */
   readonly message: string;
   /** The last end of its container; absent when it has never ended. */
   readonly lastEnd?: ContainerEnd | undefined;

@@ -34,20 +34,16 @@ describe("bootstrap", () => {
     ).toContainEqual(["s-r0-0", 1, false]);
   });
 
-  test("every condition is set in the first reconcile, with a message", () => {
+  test("every condition that applies is set in the first reconcile, with a message", () => {
     const { conditions } = planFor(emptyWorld(base), base).status;
     expect(conditions.map(({ type }) => type)).toEqual([
-      "Ready",
       "Reconciling",
-      "GenesisMatches",
-      "Degraded",
+      "Ready",
+      "ValidatorsRunning",
       "PlacementSatisfied",
       "QuorumAvailable",
       "RolloutHealthy",
       "EvictionAllowed",
-      "ZonesAvailable",
-      "GatewaysAvailable",
-      "CheckpointFresh",
     ]);
     for (const { message, reason, lastTransitionTime } of conditions) {
       expect(message).toMatch(/^[A-Z0-9].*\.$/);

@@ -3,26 +3,30 @@
  */
 
 import { coversResidency } from "../../protocol/consensus/voting-power.ts";
+import { progressAsConditions, worstOf } from "../api/progress.ts";
 import { describeRollbackWindow } from "./blue-green/plan.ts";
 import { isRollingBack } from "./blue-green/rollout-state.ts";
 import { greenGenerations, nextRollout, type RolloutState } from "./blue-green/stages.ts";
 import { describeRollout, type RolloutStatus } from "./blue-green/status.ts";
 import { type Chain, provesKey } from "./chain-state.ts";
 import { conditionOf } from "./checkpoints/status.ts";
-import { type Facts, isConvicted, type Seat, unknownZones } from "./derived-facts.ts";
+import { gatewaysObstacle, validatorsObstacle } from "./component-progress.ts";
+import { type Facts, isConvicted, isKept, type Seat, unknownZones } from "./derived-facts.ts";
 import { evictionsOf } from "./disruption/budgets.ts";
 import { refusalOf } from "./disruption/lock.ts";
 import { type Turn, turnOf } from "./disruption/turns.ts";
+import { adviceWithoutQuorum, isBeyondRepair } from "./lost-quorum.ts";
 import { describeConviction, seatConvicted } from "./membership/equivocator-key-replacement.ts";
 import { describeKeyApproval } from "./membership/key-approval.ts";
 import { waitForOtherSites } from "./membership/repair.ts";
-import type { Condition, ConditionType, PlannerState, SeatMemory } from "./observed-state-types.ts";
+import type { Condition, PlannerState, SeatMemory } from "./observed-state-types.ts";
 import { byZone, faultPower, powerOf, regionPowers } from "./placement.ts";
 import { type CanaryStatus, describeCanary, nextTrial, outcomeReason, trialOf } from "./rollout/canary.ts";
 import { describeSites, describeStanding, type SiteStatus } from "./sites.ts";
 import type { ApiStatus, Planned } from "./status-form.ts";
 import { describeStorageMove, type StorageMove } from "./storage/move.ts";
 import type { Decision, Topic } from "./sub-planner-decision-types.ts";
+import { beforeQuorum, type Findings, swarmProgress } from "./swarm-progress.ts";
 import { formatTime } from "./time.ts";
 
 /** `identity` holds the seat, or is to take it. */
@@ -180,21 +184,21 @@ function computeConditions(
   now: number,
 ): readonly Condition[] {
   const { snapshot } = facts;
-  const findings: Readonly<Record<Exclude<ConditionType, "CapacitySufficient" | "Stalled">, ConditionValue>> = {
+  const findings: Findings = {
     Ready: readyCondition(facts, decisions),
-    Reconciling: reconcilingCondition(facts, decisions, rollouts),
     GenesisMatches: genesisCondition(facts),
-    Degraded: degradedCondition(facts),
+    ValidatorsRunning: validatorsCondition(facts),
     PlacementSatisfied: placementCondition(facts),
     QuorumAvailable: quorumCondition(facts),
     RolloutHealthy: rolloutCondition(facts, decisions, rollouts),
     EvictionAllowed: evictionCondition(facts),
     ZonesAvailable: zonesCondition(facts),
     GatewaysAvailable: gatewaysCondition(facts),
-    CheckpointFresh: unknown("NotScheduled", "The spec asks for no checkpoints outside the validators' volumes."),
+    ArchiversRunning: archiversCondition(facts),
   };
-  return Object.entries(findings).map(([type, finding]) =>
-    conditionOf(snapshot.conditions, { type, ...finding }, snapshot.swarm.generation, now),
+  const others = Object.entries(findings).flatMap(([type, finding]) => (finding ? [{ type, ...finding }] : []));
+  return [...progressAsConditions(swarmProgress(facts, decisions, rollouts, findings)), ...others].map((each) =>
+    conditionOf(snapshot.conditions, each, snapshot.swarm.generation, now),
   );
 }
 
@@ -215,49 +219,13 @@ function readyCondition(facts: Facts, decisions: readonly Decision[]): Condition
   const open = seats.filter(({ id, plan, member }) => plan && (!member || chain.voting.get(id) !== "yes"));
   if (open.length > 0) return no("SeatsMissing", `Not voting yet: ${open.map(({ id }) => id).join(", ")}.`);
   const served = gatewaysCondition(facts);
-  if (served.status !== "True") return served;
+  if (served?.status === "False") return served;
   return yes("AllSeatsVoting", `${chain.available} of ${chain.total} power votes in epoch ${chain.epoch}.`);
 }
 
-function reconcilingCondition(facts: Facts, decisions: readonly Decision[], { rollout }: RolloutState): ConditionValue {
-  const { desired, snapshot } = facts;
-  if (desired.paused && !snapshot.swarm.deleting)
-    return no("Paused", "The operator changes nothing, because spec.paused is true.");
-  // A site's budget opens and closes with every turn, also at rest.
-  const isRoutine = (topic: Topic) => topic === "Eviction" && facts.memory.turnAt !== undefined;
-  const busy = decisions.find(({ kind, topic }) => kind !== "wait" && !isRoutine(topic));
-  if (busy?.kind === "act") return yes(busy.action.reason, busy.action.message);
-  if (busy?.kind === "claim") {
-    // The disruption lock refuses a claim with its message, followed by the obstacle.
-    const refusal = decisions.find((each) => each.kind === "wait" && each.message.startsWith(busy.message));
-    return yes(busy.reason, refusal?.kind === "wait" ? refusal.message : busy.message);
-  }
-  const waiting = firstWait(
-    decisions,
-    "DisruptionLock",
-    "Membership",
-    "Repair",
-    "Rollout",
-    "BlueGreen",
-    "Canary",
-    "Bootstrap",
-    "Deletion",
-  );
-  if (waiting) return yes(waiting.reason, waiting.message);
-  // A stage is recorded before anything is decided for it. `kubectl wait` must not take that moment for the end.
-  if (rollout && rollout.stage !== facts.memory.rollout?.stage)
-    return yes("RolloutAdvancing", `The rollout enters the stage ${rollout.stage}.`);
-  const open = [readyCondition(facts, decisions), placementCondition(facts), genesisCondition(facts)].find(
-    ({ status }) => status === "False",
-  );
-  return open ? no(open.reason, open.message) : no("Reconciled", "The swarm matches the spec.");
-}
-
-function genesisCondition({ snapshot, desired }: Facts): ConditionValue {
-  if (!snapshot.genesis) return unknown("NoChain", "The chain has not started.");
-  const { differs = [] } = snapshot.genesis;
-  if (desired.site) return yes("Joined", `The site has the genesis of chain ${snapshot.genesis.chainName}.`);
-  if (differs.length === 0) return yes("AsSpecified", "The chain started from spec.genesis.");
+function genesisCondition({ snapshot, desired }: Facts): ConditionValue | undefined {
+  const { differs = [] } = snapshot.genesis ?? {};
+  if (desired.site || differs.length === 0) return undefined;
   const more = differs.length > 5 ? ` and ${differs.length - 5} more` : "";
   return no(
     "GenesisMismatch",
@@ -274,20 +242,34 @@ function convictionCondition({ seats }: Facts): ConditionValue | undefined {
   return yes(seatConvicted, seat.orphaned ? replaced : describeConviction(seat));
 }
 
-function degradedCondition(facts: Facts): ConditionValue {
+function validatorsCondition(facts: Facts): ConditionValue {
   const { chain, seats, desired } = facts;
-  if (!chain || desired.hibernate) return no("NotRunning", "No seat is expected to vote.");
+  if (desired.hibernate) return hibernating;
+  const obstacle = validatorsObstacle(facts);
   const down = seats.filter(
     ({ member, holder }) =>
-      member && (chain.voting.get(member.id) === "no" || (holder?.loss && holder.loss.reason !== "replaced")),
+      member && (chain?.voting.get(member.id) === "no" || (holder?.loss && holder.loss.reason !== "replaced")),
   );
-  if (down.length === 0)
-    return convictionCondition(facts) ?? no("AllSeatsHealthy", "Every seat votes, or is about to.");
-  const power = down.reduce((sum, { member }) => sum + (member?.power ?? 0), 0);
-  return yes(
-    "SeatsDown",
-    `${down.map(({ id }) => id).join(", ")} with ${power} power are down; at most F = ${chain.fault} may fail. See status.seats.`,
-  );
+  if (chain && down.length > 0) {
+    const power = down.reduce((sum, { member }) => sum + (member?.power ?? 0), 0);
+    const message = `${down.map(({ id }) => id).join(", ")} with ${power} power are down; at most F = ${chain.fault} may fail.`;
+    return no("SeatsDown", `${message} ${obstacle?.message ?? "See status.seats."}`);
+  }
+  const convicted = convictionCondition(facts);
+  if (convicted) return { ...convicted, status: "False" };
+  if (obstacle) return no(obstacle.reason, obstacle.message);
+  const podless = facts.identities.find((identity) => !identity.pod && isKept(facts, identity));
+  if (podless) return no("PodMissing", `${podless.name} has no pod.`);
+  if (!chain) return no("Starting", "The chain has not started.");
+  return chain.trusted
+    ? yes("Running", "Every validator runs, and no seat is down.")
+    : unknown("TooFewReports", "Too few validators report whether the seats vote.");
+}
+
+function archiversCondition({ snapshot: { archivers }, desired }: Facts): ConditionValue | undefined {
+  if (!archivers) return undefined;
+  if (desired.hibernate) return hibernating;
+  return (archivers.state === "Current" ? yes : no)(archivers.reason, archivers.message);
 }
 
 function placementCondition(facts: Facts): ConditionValue {
@@ -350,7 +332,8 @@ function dateCondition(
   );
 }
 
-function quorumCondition({ chain, desired, snapshot, standing }: Facts): ConditionValue {
+function quorumCondition(facts: Facts): ConditionValue {
+  const { chain, desired, snapshot, standing } = facts;
   if (desired.hibernate) return hibernating;
   if (!chain) return no("NoChain", "The chain has not started.");
   const outside = describeStanding(standing, desired, snapshot);
@@ -364,22 +347,24 @@ function quorumCondition({ chain, desired, snapshot, standing }: Facts): Conditi
     return unknown("ValidatorsStarting", `${starting} validators are still starting.`);
   const cutOff = waitForOtherSites(chain, snapshot);
   if (cutOff?.kind === "wait") return unknown(cutOff.reason, cutOff.message);
-  if (!chain.trusted)
-    return unknown(
-      "TooFewReports",
-      `Fresh reports cover ${chain.reporting} of the ${chain.quorum} power that a quorum needs. Look at the pods that do not answer or are not ready; if more than F = ${chain.fault} is lost for good, start a new swarm with spec.restoreFrom.`,
-    );
-  return no(
-    "QuorumLost",
-    `${quorumNumbers(chain)} Bring seats back; if more than F = ${chain.fault} is lost for good, start a new swarm with spec.restoreFrom.`,
-  );
+  const seen = chain.trusted
+    ? no("QuorumLost", quorumNumbers(chain))
+    : unknown(
+        "TooFewReports",
+        `Fresh reports cover ${chain.reporting} of the ${chain.quorum} power that a quorum needs.`,
+      );
+  // A chain that has had no quorum since it started or woke has lost none.
+  const before = snapshot.conditions.find(({ type }) => type === "QuorumAvailable");
+  if (beforeQuorum.includes(before?.reason ?? "") && !isBeyondRepair(facts, chain))
+    return { ...seen, reason: "ValidatorsStarting" };
+  return { ...seen, message: `${seen.message} ${adviceWithoutQuorum(facts, chain)}` };
 }
 
 /** Whether each residency zone can certify its payments. Seats of other institutions count too. */
-function zonesCondition({ chain, desired }: Facts): ConditionValue {
-  if (!chain || desired.hibernate) return unknown("NotRunning", "No seat is expected to vote.");
-  const zones = [...byZone(chain.current.members)];
-  if (zones.length === 0) return yes("NoZones", "No seat is in a residency zone.");
+function zonesCondition({ chain, desired }: Facts): ConditionValue | undefined {
+  const zones = [...byZone(chain?.current.members ?? [])];
+  if (!chain || zones.length === 0) return undefined;
+  if (desired.hibernate) return unknown("NotRunning", "No seat is expected to vote.");
   const haltedWithout = (isMissing: (voting: SeatStatus["voting"] | undefined) => boolean) =>
     zones.flatMap(([zone, inside]) => {
       const missing = inside.filter(({ id }) => isMissing(chain.voting.get(id)));
@@ -413,9 +398,13 @@ function evictionCondition(facts: Facts): ConditionValue {
 }
 
 /** Whether gateways take payments: banks have no other way in. */
-function gatewaysCondition({ snapshot, desired }: Facts): ConditionValue {
+function gatewaysCondition(facts: Facts): ConditionValue | undefined {
+  const { snapshot, desired } = facts;
   const { wanted = 0, ready = 0, message = "", unservedZones = [] } = snapshot.gateways ?? {};
-  if (wanted === 0) return yes("NoGatewaysRequested", "The spec asks for no gateway.");
+  if (wanted === 0) return undefined;
+  const obstacle = gatewaysObstacle(facts);
+  if (ready > 0 && obstacle)
+    return yes(obstacle.reason, `${ready} of ${wanted} gateways take payments. ${obstacle.message}`);
   // Not a fault: those banks may run gateways of their own.
   if (ready > 0 && unservedZones.length > 0)
     return yes(
@@ -445,6 +434,8 @@ function rolloutCondition(facts: Facts, decisions: readonly Decision[], next: Ro
       `${failedRollout.message} Every seat runs the former revision. It is not tried again until the spec changes.`,
     );
   if (green?.stage === "Promoted") return yes(green.stage, describeRollbackWindow(facts, green));
+  const obstacle = green && worstOf([validatorsObstacle(facts), gatewaysObstacle(facts)]);
+  if (obstacle?.state === "Failed") return no(obstacle.reason, obstacle.message);
   if (green) return yes(green.stage, firstWait(decisions, "BlueGreen")?.message ?? "The green fleet is being started.");
   const outcome = trialOf(facts)?.outcome;
   if (outcome && outcome.kind !== "Promote")

@@ -14,6 +14,7 @@ import type { RunResult } from "../kube/work-queue.ts";
 import type { Platform } from "../objects/platform-interface.ts";
 import type { ExportMonitor } from "../observe/export-status.ts";
 import type { Validators } from "../observe/validator-client-interface.ts";
+import type { WarningLookup } from "../observe/warning-events.ts";
 import type { Action } from "../plan/actions.ts";
 
 export interface ReconcileOptions {
@@ -24,6 +25,7 @@ export interface ReconcileOptions {
   readonly keys: Keys;
   /** Present on platforms with certificates that the operator issues. */
   readonly certificates?: Certificates | undefined;
+  readonly warningOf?: WarningLookup;
   /** Receives every action with its result, for the log. */
   readonly onAction?: (swarm: ObjectKey, action: Action, result: ActionResult) => void;
   /** Receives the reason why a reconcile ended without a plan or before its actions. */
@@ -38,6 +40,8 @@ export interface ReconcileContext {
   readonly now: number;
   readonly writes: Expectations;
   readonly refusals: Refusals;
+  /** Generation of the spec whose objects this process has last applied; undefined before it has. */
+  readonly appliedGeneration: number | undefined;
   readonly monitorExports: ExportMonitor;
   readonly statusWriter: StatusWriter;
   readonly onProblem: (swarm: ObjectKey, problem: Finding) => void;
@@ -57,8 +61,9 @@ export const retryAfter = (result: ActionResult | StatusWrite): RunResult =>
 export async function reportBlocked(
   { run, statusWriter, onProblem }: ReconcileContext,
   finding: Finding,
+  patienceMs = 0,
 ): Promise<RunResult> {
   onProblem(run.key, finding);
-  const result = await statusWriter.report(finding);
+  const result = await statusWriter.report(finding, patienceMs);
   return result.kind === "done" ? { kind: "done" } : retryAfter(result);
 }

@@ -1,5 +1,7 @@
 /** Observes and plans; nothing is written yet. */
+
 import type { Problem } from "../api/validation-errors.ts";
+import { refusalProgress } from "../apply/rejected-request-tracker.ts";
 import type { Finding } from "../apply/status-writer.ts";
 import { type PlannedCheckpoints, planSwarmCheckpoints } from "../checkpoints/reconcile.ts";
 import { type RestoreInput, restoreTargets } from "../checkpoints/restore.ts";
@@ -27,10 +29,11 @@ export function observeAndPlan(
 ): ObservedState | { readonly kind: "unclear"; readonly finding: Finding } {
   const { options, run, object, now } = context;
   const { objects, key } = run;
-  const { validators, seesNodes } = options;
+  const { validators, seesNodes, warningOf } = options;
   const reports = validators.reports(key);
   const samples = validators.samples(key);
-  const observed = observeSwarm({ object, objects, seesNodes, reports, samples, defaultImage: options.platform.image });
+  const defaultImage = options.platform.image;
+  const observed = observeSwarm({ object, objects, seesNodes, reports, samples, defaultImage, now, warningOf });
   if (observed.kind === "invalid") return { kind: "unclear", finding: invalidSpecFinding(observed.problems) };
   if (observed.kind === "damaged")
     return { kind: "unclear", finding: { reason: "RecordsCorrupted", message: observed.message } };
@@ -39,7 +42,12 @@ export function observeAndPlan(
   const chainId = observed.directory ? before?.chainId || observed.directory.chainId : "";
   const height = Math.max(0, ...reports.flatMap(({ height }) => (height.kind === "verified" ? [height.value] : [])));
   const held = whyHeld(desired, observed.snapshot, genesis !== undefined);
-  const checkpoints = planSwarmCheckpoints({ swarm: object, spec, objects, chainId, height, held, before }, now);
+  const refused = context.refusals.of(key).find(({ reason }) => reason === "CheckpointsRefused");
+  const refusal = refused && refusalProgress([refused], context.refusals.ageOf(key));
+  const checkpoints = planSwarmCheckpoints(
+    { swarm: object, spec, objects, chainId, height, held, before, refusal, warningOf },
+    now,
+  );
   const snapshot = {
     ...observed.snapshot,
     checkpoints: spec.checkpoints && checkpoints.plan.standing,

@@ -1,4 +1,5 @@
 /** Prerequisites of a reconcile's writes: the operator's key, certificates and the revision record. */
+import { patienceMs } from "../api/progress.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { sameJson } from "../apply/compare.ts";
 import { type EnsureResult, ensured } from "../apply/ensure-result.ts";
@@ -100,7 +101,7 @@ function diagnoseUnreachable({ options, run }: ReconcileContext, { snapshot }: O
 }
 
 async function awaitSecret(context: ReconcileContext, finding: Finding): Promise<RunResult> {
-  const reported = await reportBlocked(context, finding);
+  const reported = await reportBlocked(context, finding, patienceMs.refusal);
   return reported.kind === "done" ? { kind: "again", afterMs: keyMissingMs } : reported;
 }
 

@@ -1,15 +1,18 @@
 /** Publishes the result of a reconcile: the status, the explanation, and Events. */
 
+import { inProgress, progressIn } from "../api/progress.ts";
 import type { GovernanceStatus, ValidatorSwarmStatus } from "../api/status.ts";
 import { contains } from "../apply/compare.ts";
 import type { EnsureResult } from "../apply/ensure-result.ts";
 import { explanationWithRefusals, statusWithRefusals } from "../apply/rejected-request-tracker.ts";
+import { replaceProgress } from "../apply/replace-progress.ts";
 import { createStatusWriter, type Finding } from "../apply/status-writer.ts";
 import { withCheckpoints } from "../checkpoints/reconcile.ts";
 import { restoreFinding } from "../checkpoints/restore.ts";
 import { configMaps, pods } from "../kube/kinds.ts";
 import { keyOf, type StoredObject } from "../kube/object-types-and-accessors.ts";
 import type { RunResult } from "../kube/work-queue.ts";
+import { releaseOf } from "../objects/image-release.ts";
 import { swarmLabels } from "../objects/names.ts";
 import { explanationObject } from "../objects/state-config-maps.ts";
 import type { Action } from "../plan/actions.ts";
@@ -46,7 +49,7 @@ export async function updateStatus(
     ...toStatus(planned.status, snapshot, selectorOf(object.metadata.name)),
     ...trackWaking(before, observed.desired.hibernate, now),
     chainId: observed.chainId,
-    ...(observed.image !== undefined && { image: observed.image }),
+    ...(observed.image !== undefined && { image: observed.image, release: releaseOf(observed.image) }),
   };
   const last = before?.governance;
   const governance = deleting ? last : await reconcileGovernance(object, last, options.validators);
@@ -54,12 +57,16 @@ export async function updateStatus(
   const sized = withCapacity(next, { spec: observed.swarm.spec, reports: snapshot.reports, before, now });
   const archive = observed.swarm.spec.archive && { archive: summarizeArchive(snapshot.reports) };
   const exports = context.monitorExports(observed.swarm.spec, run.objects.childrenOf(pods, run.key));
-  const unrefused = withCheckpoints(
+  const whole = withCheckpoints(
     { ...sized, ...archive, ...(exports.length > 0 && { exports }), ...summarizeDialErrors(snapshot.reports) },
     observed.checkpoints,
     restoreFinding(observed.restoreInput),
   );
-  const status = { ...statusWithRefusals(unrefused, lastRefused, before, now), ...(governance ? { governance } : {}) };
+  const unrefused = untilApplied(context, whole, before);
+  // The change may be what ends the refusals.
+  const isNewSpec = whole.observedGeneration !== before?.observedGeneration;
+  const refused = { refused: lastRefused, ageMs: isNewSpec ? 0 : refusals.ageOf(run.key) };
+  const status = { ...statusWithRefusals(unrefused, refused, before, now), ...(governance ? { governance } : {}) };
   const written = await statusWriter.write(status, before);
   if (written.kind === "failed") return retryAfter(written);
   recordGovernanceEvent(context, last, governance);
@@ -67,6 +74,26 @@ export async function updateStatus(
   if (!deleting) await publishAnchor(context, observed.swarm.spec.site !== undefined);
   if (!deleting) await publishDirectory(context, observed);
   return { kind: "updated", object: written.object, status, unrefused };
+}
+
+const applying = inProgress("Applying", "The operator applies the changed spec.");
+const isApplying = (status: ValidatorSwarmStatus | undefined) =>
+  progressIn(status?.conditions ?? [])?.reason === applying.reason;
+
+/**
+ * The status is written before the objects of a changed spec are. Until then it describes the former ones, and whoever
+ * waits for the change must take neither their health nor their failure for its result.
+ */
+function untilApplied(
+  { appliedGeneration, refusals, run, now }: ReconcileContext,
+  status: ValidatorSwarmStatus,
+  before: ValidatorSwarmStatus | undefined,
+): ValidatorSwarmStatus {
+  const generation = status.observedGeneration;
+  const isNew = generation !== before?.observedGeneration;
+  const isRetried = isApplying(before) && appliedGeneration !== generation && refusals.of(run.key).length === 0;
+  const isSettled = progressIn(status.conditions)?.state !== "InProgress";
+  return (isNew || isRetried) && isSettled ? replaceProgress(status, applying, before, now) : status;
 }
 
 /** Writes the explanation. It is only informational, so a failed write is left to the next reconcile. */
@@ -131,7 +158,8 @@ export function createRefusalCollector(
     },
     async flush() {
       if (!refusals.record(run.key, refused)) return;
-      const { conditions } = statusWithRefusals(updated.unrefused, refused, observed.status, now);
+      const ageMs = refusals.ageOf(run.key);
+      const { conditions } = statusWithRefusals(updated.unrefused, { refused, ageMs }, observed.status, now);
       const latest = createStatusWriter({ run, object: updated.object, writes, now, onProblem });
       await latest.write({ ...updated.status, conditions }, updated.status);
       await writeExplanation(context, observed, refused);

@@ -140,6 +140,7 @@
   resources:
     - events
   verbs:
+    - list
     - create
     - patch
 {{- end }}

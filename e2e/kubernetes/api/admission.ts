@@ -61,7 +61,7 @@ async function testIdempotentApply(suite: Suite): Promise<string> {
   assert(changed.length === 0, changed.join("; "));
   const { metadata, spec } = bodyOf(await suite.send("GET", pathOf(validatorSwarms, namespace, "quickstart")));
   assert(generationOf({ metadata }) === 1, `generation ${generationOf({ metadata })}`);
-  assert(isRecord(spec) && isRecord(spec["storage"]), "the server filled in no defaults");
+  assert(isRecord(spec) && spec["faultModel"] === "Byzantine", "the server filled in no defaults");
   await suite.kubectl(["delete", "-n", namespace, ...all]);
   return `${again.length} objects of ${files.join(", ")}`;
 }
@@ -85,7 +85,7 @@ async function testKubectlIntegration(suite: Suite): Promise<string> {
   assert(textAt(scale["status"], "selector") === "app.kubernetes.io/instance=quickstart", JSON.stringify(scale));
 
   const columns = (await suite.kubectl(["get", "-n", namespace, "vsw"])).split("\n")[0]?.trim().split(/\s+/) ?? [];
-  const wanted = ["NAME", "READY", "STATUS", "SEATS", "DESIRED", "POWER", "TOTAL", "MAY-FAIL", "EPOCH", "AGE"];
+  const wanted = ["NAME", "READY", "STATUS", "RELEASE", "ROLLOUT", "SEATS", "DESIRED", "MAY-FAIL", "AGE"];
   assert(JSON.stringify(columns) === JSON.stringify(wanted), `columns ${columns.join(" ")}`);
   assert(/quickstart/.test(await suite.kubectl(["get", "-n", namespace, "swarms"])), "not in its category");
 

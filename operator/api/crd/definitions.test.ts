@@ -48,3 +48,11 @@ describe.each(kinds.map((kind) => [kind.kind, kind] as const))("%s", (_, kind) =
     expect(Buffer.byteLength(JSON.stringify(buildCrd(kind)))).toBeLessThan(256 * 1024);
   });
 });
+
+test("a default is in its field's description, and is stored only if a rule reads it", () => {
+  const fields = new Map(nodes(kinds[0]!.schema, ""));
+  const strategy = fields.get(".spec.rollout.strategy");
+  expect(strategy?.description).toMatch(/ Default: `Rolling`\.$/);
+  expect(strategy).not.toHaveProperty("default");
+  expect(fields.get(".spec.exposure.port")).toHaveProperty("default");
+});

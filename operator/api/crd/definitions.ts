@@ -8,8 +8,9 @@ import { checkpointChangeRules, checkpointRules } from "../rules/checkpoint-rule
 import type { ChangeRule, Rule } from "../rules/rule.ts";
 import { changeRules, objectChangeRules, objectRules, specRules } from "../rules/swarm-rules.ts";
 import { spec } from "../spec/spec.ts";
-import { status } from "../status.ts";
+import { storedStatus } from "../status.ts";
 import { checkpointSpec, checkpointStatus } from "../swarm-checkpoint.ts";
+import { withStoredDefaults } from "./stored-defaults.ts";
 import { type StructuralSchema, toStructuralSchema, type Validation } from "./structural-schema.ts";
 
 interface Column {
@@ -51,30 +52,32 @@ const swarm: Kind = {
   plural: "validatorswarms",
   shortName: "vsw",
   description: "A swarm of validators that settles payments with Byzantine-fault-tolerant finality.",
-  schema: {
+  schema: withStoredDefaults({
     type: "object",
     required: ["spec"],
     properties: {
       spec: withRules(toStructuralSchema(spec), specRules, changeRules),
-      status: statusSchema(status, "State of the swarm, as the operator last saw it."),
+      status: statusSchema(storedStatus, "State of the swarm, as the operator last saw it."),
     },
     "x-kubernetes-validations": [...objectRules.map(toValidation), ...objectChangeRules.map(toChangeValidation)],
-  },
+  }),
   columns: [
     column("Ready", "string", condition("Ready", "status"), "Whether the swarm is ready."),
     column("Status", "string", condition("Reconciling", "reason"), "What the operator is doing."),
+    column("Release", "string", ".status.release", "Tag of the image that the seats run."),
+    column("Rollout", "string", ".status.rollout.stage", "Stage of the rollout."),
     column("Seats", "integer", ".status.replicas", "Seats in the current validator set."),
     column("Desired", "integer", ".spec.replicas", "Seats that the spec asks for."),
-    column("Power", "integer", ".status.power.available", "Voting power that is seen voting."),
-    column("Total", "integer", ".status.power.total", "Total voting power."),
     column(
       "May-Fail",
       "integer",
       ".status.power.faultBudgetLeft",
       "Voting power that may still fail without stopping the swarm.",
     ),
-    column("Epoch", "integer", ".status.epoch", "Current epoch."),
     age,
+    wide(column("Power", "integer", ".status.power.available", "Voting power that is seen voting.")),
+    wide(column("Total", "integer", ".status.power.total", "Total voting power.")),
+    wide(column("Epoch", "integer", ".status.epoch", "Current epoch.")),
     wide(
       column(
         "Quorum",
@@ -99,7 +102,7 @@ const swarm: Kind = {
         "When the newest checkpoint outside the volumes was written.",
       ),
     ),
-    wide(column("Message", "string", condition("Ready", "message"), "Why the swarm is ready or not.")),
+    wide(column("Message", "string", condition("Reconciling", "message"), "The status in a sentence.")),
   ],
   subresources: {
     status: {},
@@ -121,17 +124,18 @@ const checkpoint: Kind = {
     required: ["spec"],
     properties: {
       spec: withRules(toStructuralSchema(checkpointSpec), checkpointRules, checkpointChangeRules),
-      status: withDescription(toStructuralSchema(checkpointStatus), "Progress and result of the checkpoint."),
+      status: statusSchema(checkpointStatus, "Progress and result of the checkpoint."),
     },
   },
   columns: [
     column("Swarm", "string", ".spec.swarm", "Swarm whose checkpoint this is."),
+    column("Status", "string", condition("Reconciling", "reason"), "What the operator is doing."),
     column("Height", "integer", ".status.height", "Height of the checkpoint, blocks."),
     column("Complete", "string", condition("Complete", "status"), "Whether the checkpoint is written."),
     column("Verified", "string", condition("Verified", "status"), "Whether the checkpoint was restored successfully."),
     column("Bytes", "integer", ".status.bytes", "Size of the checkpoint, bytes."),
     age,
-    wide(column("Message", "string", condition("Complete", "message"), "Why the checkpoint is complete or not.")),
+    wide(column("Message", "string", condition("Reconciling", "message"), "The status in a sentence.")),
   ],
   subresources: { status: {} },
 };

@@ -1,6 +1,6 @@
 /** Generates the reference pages: every field of a kind with its type, default, bounds and meaning. */
 import { classOf } from "../spec-change-effects.ts";
-import type { StructuralSchema, Validation } from "./structural-schema.ts";
+import { type StructuralSchema, splitDescription, type Validation } from "./structural-schema.ts";
 
 interface Field {
   readonly path: string;
@@ -25,14 +25,9 @@ function nestedFields(schema: StructuralSchema, path: string): readonly Field[] 
 
 /** A table row: name, type, default, meaning. */
 function renderRow({ path, schema, required }: Field, changes: boolean): string {
-  const cells = [`\`${path}\``, typeOf(schema), renderDefault(schema, required), schema.description ?? ""];
+  const { meaning, value } = splitDescription(schema.description);
+  const cells = [`\`${path}\``, typeOf(schema), required ? "required" : value, meaning];
   return `| ${[...cells, ...(changes ? [classOf(path)] : [])].map((cell) => cell.replaceAll("|", "\\|")).join(" | ")} |`;
-}
-
-function renderDefault(schema: StructuralSchema, required: boolean): string {
-  if (required) return "required";
-  if (schema.default === undefined) return "";
-  return schema.type === "object" ? "" : `\`${JSON.stringify(schema.default)}\``;
 }
 
 function typeOf(schema: StructuralSchema): string {

@@ -64,8 +64,7 @@ export function toStructuralSchema(schema: z.ZodType): StructuralSchema {
 function convertNode(node: JsonSchema, inList = false): StructuralSchema {
   const { description } = node;
   const validations = node["x-kubernetes-validations"];
-  const absent = inList ? describeDefault(node.default) : "";
-  const head = { ...(description === undefined ? {} : { description: description + absent }) };
+  const head = { ...(description === undefined ? {} : { description: description + describeDefault(node.default) }) };
   if (node["x-kubernetes-preserve-unknown-fields"])
     return { ...head, type: "object", "x-kubernetes-preserve-unknown-fields": true };
   if (node["x-kubernetes-int-or-string"])
@@ -97,11 +96,17 @@ function convertNode(node: JsonSchema, inList = false): StructuralSchema {
   return all;
 }
 
-/** Describes a default for people; "" when the default is empty. */
-const describeDefault = (value: unknown) =>
-  ["number", "boolean"].includes(typeof value) || (typeof value === "string" && value !== "")
-    ? ` Default: ${value}.`
-    : "";
+/** Describes a default, because `kubectl explain` shows only descriptions; "" for an object or an empty default. */
+function describeDefault(value: unknown): string {
+  const text = typeof value === "string" ? value : JSON.stringify(value);
+  return value === undefined || isObject(value) || text === "" || text === "[]" ? "" : ` Default: \`${text}\`.`;
+}
+
+/** Splits a description into the meaning and the default that it names, if that is a value. */
+export function splitDescription(description = ""): { readonly meaning: string; readonly value: string } {
+  const [, meaning = description, value = ""] = /^(.*) Default: (`[^`]+`)\.$/s.exec(description) ?? [];
+  return { meaning, value };
+}
 
 const integerFormat = (maximum: number | undefined) =>
   maximum !== undefined && maximum <= 2_147_483_647 ? "int32" : "int64";

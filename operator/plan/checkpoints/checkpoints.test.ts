@@ -1,5 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
+import { failed, progressConditions, progressIn } from "../../api/progress.ts";
 import { checkpoints as checkpointsSpec } from "../../api/spec/storage.ts";
 import { type CheckpointAction, planCheckpoints } from "./checkpoints.ts";
 import type { CheckpointSnapshot, ObservedCheckpoint, ObservedRun, RunResult } from "./input.ts";
@@ -73,7 +74,7 @@ function play(start: CheckpointSnapshot, results: readonly RunResult[], steps = 
       ...each,
       status: planned.statuses.get(each.name) ?? each.status,
     }));
-    snapshot = { ...snapshot, checkpoints, conditions: [planned.fresh] };
+    snapshot = { ...snapshot, checkpoints, conditions: planned.fresh ? [planned.fresh] : [] };
     for (const action of planned.actions) {
       log.push(action.kind === "start" ? `${action.command} ${action.checkpoint}` : describeAction(action));
       snapshot = applyAction(snapshot, action, now);
@@ -116,7 +117,8 @@ function applyAction(snapshot: CheckpointSnapshot, action: CheckpointAction, now
 const conditionsOf = (snapshot: CheckpointSnapshot, name: string) =>
   snapshot.checkpoints
     .find((each) => each.name === name)
-    ?.status?.conditions.map(({ type, status, reason }) => `${type}=${status} ${reason}`);
+    ?.status?.conditions.filter(({ type }) => !(type in progressConditions))
+    .map(({ type, status, reason }) => `${type}=${status} ${reason}`);
 
 describe("on demand", () => {
   test("a manual checkpoint is written and verified, and its pod is deleted", () => {
@@ -193,7 +195,7 @@ test("audit trails that the store did not get, and old checkpoints that stay, ar
   const failure = { reason: "TrailRefused", message: "demo-eu-0-g1 now gives another file" };
   const trails = (result: RunResult) => {
     const { snapshot, plan } = play(requested, [{ ...good, ...result }], 3);
-    return [conditionsOf(snapshot, "mine")?.[2], plan.fresh.status, plan.fresh.reason];
+    return [conditionsOf(snapshot, "mine")?.[2], plan.fresh?.status, plan.fresh?.reason];
   };
   expect(trails({ failure })).toEqual(["TrailsStored=False TrailRefused", "False", "TrailRefused"]);
   expect(trails({ archived: { trails: 4, files: 0, bytes: 0 } })).toEqual([
@@ -288,7 +290,7 @@ describe("retention and freshness", () => {
     const start = { ...base, height: 350, policy: { ...policy, everyBlocks: 100 }, checkpoints };
     const planned = planCheckpoints(start, noon);
     expect(planned.actions).toMatchObject([{ kind: "create", name: "demo-h300" }]);
-    expect([planned.last, planned.fresh.reason]).toEqual([undefined, "NoCheckpointYet"]);
+    expect([planned.last, planned.fresh?.reason]).toEqual([undefined, "NoCheckpointYet"]);
     // The name is taken by the other chain's.
     expect(planCheckpoints({ ...start, height: 850 }, noon).actions).toEqual([]);
   });
@@ -314,7 +316,7 @@ describe("retention and freshness", () => {
   test("fresh by the newest verified one, not by one that is only written", () => {
     const freshAt = (now: number, ...checkpoints: readonly ObservedCheckpoint[]) =>
       planCheckpoints({ ...base, checkpoints }, now).fresh;
-    expect([noon, noon + 10 * minute].map((now) => freshAt(now).status)).toEqual(["Unknown", "False"]);
+    expect([noon, noon + 10 * minute].map((now) => freshAt(now)?.status)).toEqual(["Unknown", "False"]);
     expect(freshAt(noon, complete("a", 8, noon, true))).toMatchObject({ status: "True" });
     expect(
       freshAt(noon + 11 * minute, complete("a", 8, noon, true), complete("b", 16, noon + 10 * minute, false)),
@@ -327,6 +329,38 @@ describe("retention and freshness", () => {
       status: "False",
       reason: "RootMismatch",
     });
-    expect(planCheckpoints({ ...base, policy: undefined }, noon).fresh).toMatchObject({ status: "Unknown" });
+    expect(planCheckpoints({ ...base, policy: undefined }, noon).fresh).toBeUndefined();
+  });
+});
+
+describe("the progress of a checkpoint", () => {
+  const progressOf = (change: Partial<CheckpointSnapshot>) =>
+    progressIn(planCheckpoints({ ...requested, ...change }, noon).statuses.get("mine")?.conditions ?? []);
+  const noImage = failed("ImagePullBackOff", "No such image.");
+
+  test("names what it waits for", () => {
+    const waiting = { runs: [run("mine", noon)], checkpointInterval: 1_000 };
+    expect(progressOf(waiting)?.message).toContain("due by height 1000");
+    expect(progressOf({ ...waiting, height: 1_000 })?.message).not.toContain("1000");
+    expect(progressOf({ held: "the swarm is paused" })?.message).toContain("the swarm is paused");
+  });
+
+  test("is current only once it is verified, and has failed only when it is not tried again", () => {
+    const after = (result: RunResult) => progressOf({ runs: [run("mine", noon, result)] })?.state;
+    const refused = (reason: string) => ({ written: written(16), failure: { reason, message: "No." } });
+    expect([good, refused("StoreFailed"), refused("Corrupted")].map(after)).toEqual([
+      "Current",
+      "InProgress",
+      "Failed",
+    ]);
+  });
+
+  test("quotes why its run cannot start, and so does the swarm", () => {
+    const runs = [{ ...run("mine", noon), started: false, obstacle: noImage }];
+    for (const change of [{ runs }, { refusal: noImage }]) {
+      expect(progressOf(change)).toEqual(noImage);
+      const { fresh } = planCheckpoints({ ...requested, ...change }, noon);
+      expect(fresh).toMatchObject({ status: "False", message: noImage.message });
+    }
   });
 });

@@ -2,12 +2,13 @@
  * Plans the checkpoints kept outside the volumes: which are created, retried, abandoned or deleted. The plan is pure
  * like that of the seats, and separate from it: checkpoints take no power, so they need no disruption lock.
  */
+import { current, failed, inProgress, type Progress, patienceMs, worstOf } from "../../api/progress.ts";
 import type { SwarmCheckpointStatus } from "../../api/swarm-checkpoint.ts";
 import { parseCron } from "../disruption/maintenance-windows.ts";
 import type { CheckpointSummary, Condition } from "../observed-state-types.ts";
 import { formatTime } from "../time.ts";
 import type { CheckpointPolicy, CheckpointSnapshot, ObservedCheckpoint, ObservedRun, RunResult } from "./input.ts";
-import { conditionOf, maxAttempts, notPruned, statusAfter } from "./status.ts";
+import { conditionOf, describeRun, maxAttempts, notPruned, statusAfter, withProgress } from "./status.ts";
 
 export type CheckpointAction =
   | { readonly kind: "create"; readonly name: string; readonly verify: boolean; readonly message: string }
@@ -30,8 +31,8 @@ export interface CheckpointPlan {
   readonly last:
     | { readonly name: string; readonly status: SwarmCheckpointStatus; readonly verified: boolean }
     | undefined;
-  /** Condition `CheckpointFresh` of the swarm. */
-  readonly fresh: Condition;
+  /** Condition `CheckpointFresh` of the swarm; undefined when its spec asks for no checkpoints. */
+  readonly fresh: Condition | undefined;
   /** ms until the next plan; undefined when no timer is needed. */
   readonly requeueAfterMs: number | undefined;
 }
@@ -57,7 +58,8 @@ export function planCheckpoints(snapshot: CheckpointSnapshot, now: number): Chec
   const statuses = new Map<string, SwarmCheckpointStatus>();
   const after = checkpoints.map((checkpoint): ObservedCheckpoint => {
     const run = runs.find((each) => each.checkpoint === checkpoint.name && !each.deleting);
-    const status = statusAfter(snapshot, checkpoint, run, now);
+    const reported = { ...checkpoint, status: statusAfter(snapshot, checkpoint, run, now) };
+    const status = withProgress(reported.status, progressOf(snapshot, reported, run), checkpoint.status, now);
     if (JSON.stringify(status) !== JSON.stringify(checkpoint.status)) statuses.set(checkpoint.name, status);
     return { ...checkpoint, status };
   });
@@ -124,12 +126,32 @@ function commandFor({ deleting, hasDestination, verify, status }: ObservedCheckp
   return "verify";
 }
 
+/** Current once the checkpoint is saved; failed once it is given up, or its run cannot start. */
+function progressOf(
+  snapshot: CheckpointSnapshot,
+  checkpoint: ObservedCheckpoint,
+  run: ObservedRun | undefined,
+): Progress {
+  const conditions = checkpoint.status?.conditions ?? [];
+  const unmet = conditions.find(({ status }) => status === "False");
+  const goal = conditions.find(({ type }) => type === (checkpoint.verify ? "Verified" : "Complete"));
+  if (goal?.status === "True") return unmet ? failed(unmet.reason, unmet.message) : current(goal.reason, goal.message);
+  if (run && !run.end) return run.obstacle ?? inProgress("Running", describeRun(snapshot, checkpoint, run));
+  if (!commandFor(checkpoint))
+    return failed(unmet?.reason ?? "RunFailed", unmet?.message ?? `${maxAttempts} runs gave no result.`);
+  if (snapshot.held !== "") return inProgress("Pending", `No run begins, because ${snapshot.held}.`);
+  if (snapshot.refusal) return snapshot.refusal;
+  if (unmet) return inProgress("Retrying", `It is tried again. ${unmet.message}`);
+  const other = snapshot.runs.find((each) => each !== run);
+  return inProgress("Pending", other ? `It waits for the run in the pod ${other.pod}.` : "A run is about to begin.");
+}
+
 /** The checkpoint's state as a rollout that waits for it sees it. */
 function summarizeCheckpoint(checkpoint: ObservedCheckpoint): CheckpointSummary {
   const { name, verify, status } = checkpoint;
   const saved = isTrue(status, verify ? "Verified" : "Complete");
   const state = saved ? "saved" : commandFor(checkpoint) ? "pending" : "failed";
-  const open = status?.conditions.find((each) => each.status !== "True");
+  const open = status?.conditions.find((each) => each.type === "Reconciling");
   return { name, state, message: saved ? "" : (open?.message ?? "No run has begun.") };
 }
 
@@ -231,22 +253,24 @@ function planRetention(
 }
 
 function freshnessCondition(
-  { policy, createdAt, generation, conditions }: CheckpointSnapshot,
+  { policy, createdAt, generation, conditions, runs, refusal }: CheckpointSnapshot,
   complete: readonly ObservedCheckpoint[],
   now: number,
-): Condition {
+): Condition | undefined {
   const set = (status: Condition["status"], reason: string, message: string) =>
     conditionOf(conditions, { type: "CheckpointFresh", status, reason, message }, generation, now);
-  if (!policy) return set("Unknown", "NotScheduled", "spec.checkpoints asks for none outside the validators' volumes.");
+  if (!policy) return undefined;
+  const obstacle = worstOf([refusal, ...runs.map((run) => run.obstacle)]);
+  if (obstacle?.state === "Failed") return set("False", obstacle.reason, obstacle.message);
   const counting = policy.verify ? complete.filter(({ status }) => isTrue(status, "Verified")) : complete;
   const newest = counting.at(-1);
   const at = Date.parse(newest?.status?.completedAt ?? "");
   const seconds = Math.round(policy.maxAge / 1_000);
   if (!newest || Number.isNaN(at)) {
-    const failed = complete
+    const unverified = complete
       .at(-1)
       ?.status?.conditions.find(({ type, status }) => type === "Verified" && status === "False");
-    if (failed) return set("False", failed.reason, failed.message);
+    if (unverified) return set("False", unverified.reason, unverified.message);
     // The first one of a new swarm may take as long as each later one.
     const status = now - createdAt > policy.maxAge ? "False" : "Unknown";
     return set(status, "NoCheckpointYet", `There is no ${policy.verify ? "verified" : "complete"} checkpoint yet.`);
@@ -259,7 +283,8 @@ function freshnessCondition(
     );
   const reported = complete.at(-1)?.status?.conditions ?? [];
   const problem = reported.find(
-    ({ type, status, reason }) => (type !== "Complete" && status === "False") || reason === notPruned,
+    ({ type, status, reason }) =>
+      (["Verified", "TrailsStored"].includes(type) && status === "False") || reason === notPruned,
   );
   if (problem) return set("False", problem.reason, problem.message);
   return set("True", "Fresh", `${newest.name} is of height ${newest.status?.height} and younger than ${seconds} s.`);
@@ -272,6 +297,7 @@ function nextRequeueMs(
 ): number | undefined {
   const { policy, runs } = snapshot;
   const waits = runs.map((run) => (run.end ? run.end.at + retryMs : run.createdAt + timeoutMsOf(run)) - now);
+  if (runs.some(({ obstacle }) => obstacle?.state === "InProgress")) waits.push(patienceMs.refusal);
   if (policy?.everyBlocks !== undefined) waits.push(heightPollMs);
   const next = policy?.schedule === undefined ? undefined : parseCron(policy.schedule).nextRun(new Date(now));
   if (next) waits.push(next.getTime() - now);

@@ -1,6 +1,7 @@
 /** The observed state from which checkpoints are planned. */
 
 import type { RunOutcome } from "../../../protocol/checkpoint/pod-termination-message.ts";
+import type { Progress } from "../../api/progress.ts";
 import type { SwarmCheckpointStatus } from "../../api/swarm-checkpoint.ts";
 import type { Condition } from "../observed-state-types.ts";
 
@@ -28,6 +29,8 @@ export interface ObservedCheckpoint {
   readonly scheduled: boolean;
   readonly deleting: boolean;
   readonly verify: boolean;
+  /** Height that it asks for; undefined for the newest. */
+  readonly height?: number | undefined;
   /** Whether a destination is known. */
   readonly hasDestination: boolean;
   readonly status: SwarmCheckpointStatus | undefined;
@@ -46,6 +49,8 @@ export interface ObservedRun {
   readonly abandoned: boolean;
   /** Whether its program has begun. */
   readonly started: boolean;
+  /** Why its program has not begun, in the cluster's words. */
+  readonly obstacle?: Progress | undefined;
   /** ms since the Unix epoch. */
   readonly createdAt: number;
   readonly end: { readonly at: number; readonly result: RunResult } | undefined;
@@ -62,6 +67,10 @@ export interface CheckpointSnapshot {
   readonly height: number;
   /** Why no run may start now; "" when one may. */
   readonly held: string;
+  /** The API server's refusal of a run's objects. */
+  readonly refusal?: Progress | undefined;
+  /** Blocks between two of the validators' own checkpoints, which a run copies. */
+  readonly checkpointInterval?: number;
   readonly policy: CheckpointPolicy | undefined;
   readonly checkpoints: readonly ObservedCheckpoint[];
   readonly runs: readonly ObservedRun[];

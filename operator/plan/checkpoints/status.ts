@@ -1,4 +1,5 @@
 /** The status of a SwarmCheckpoint: what its runs reported, as conditions. */
+import { type Progress, progressAsConditions, progressConditions } from "../../api/progress.ts";
 import type { SwarmCheckpointStatus } from "../../api/swarm-checkpoint.ts";
 import type { Condition } from "../observed-state-types.ts";
 import { formatTime } from "../time.ts";
@@ -7,9 +8,9 @@ import type { CheckpointSnapshot, ObservedCheckpoint, ObservedRun, RunResult } f
 /** Runs for one checkpoint before it is given up. */
 export const maxAttempts = 5;
 
-/** The checkpoint's status after what its run reported. A verdict, once there, stays. */
+/** The checkpoint's status after what its run reported. A verdict, once there, stays. `withProgress` completes it. */
 export function statusAfter(
-  { chainId }: CheckpointSnapshot,
+  snapshot: CheckpointSnapshot,
   checkpoint: ObservedCheckpoint,
   run: ObservedRun | undefined,
   now: number,
@@ -26,7 +27,9 @@ export function statusAfter(
     observedGeneration: generation,
     conditions: [
       ...findings,
-      ...before.conditions.filter(({ type }) => findings.every((finding) => finding.type !== type)),
+      ...before.conditions.filter(
+        ({ type }) => !(type in progressConditions) && findings.every((finding) => finding.type !== type),
+      ),
     ].map((finding) => conditionOf(status.conditions, finding, generation, now)),
   });
   const known = (type: "Complete" | "Verified", fallback: Finding): Finding =>
@@ -47,10 +50,10 @@ export function statusAfter(
   // A run may already be over when it is first seen.
   const counted = isRunCounted(before, run)
     ? before
-    : { ...before, chainId, attempts: before.attempts + 1, startedAt: formatTime(run.createdAt) };
+    : { ...before, chainId: snapshot.chainId, attempts: before.attempts + 1, startedAt: formatTime(run.createdAt) };
   if (!run.end) {
     if (complete.status === "True") return set(counted, complete, verified);
-    const message = `Run ${counted.attempts} of ${maxAttempts} is under way in the pod ${run.pod}.`;
+    const message = describeRun(snapshot, { ...checkpoint, status: counted }, run);
     return set(counted, { type: "Complete", status: "Unknown", reason: "Running", message }, verified);
   }
   const { written, verification, failure } = run.end.result;
@@ -70,6 +73,38 @@ export function statusAfter(
   } else if (verify && done.status === "True" && failure && verified.status !== "True")
     proven = falseCondition("Verified", failure.reason, failure.message);
   return set(status, done, proven, ...trailsStored(run.end.result, verify));
+}
+
+/** Says what a run does, or what it is known to wait for. */
+export function describeRun(
+  { height, checkpointInterval = 0 }: CheckpointSnapshot,
+  checkpoint: ObservedCheckpoint,
+  { pod, obstacle }: ObservedRun,
+): string {
+  const { attempts, manifest } = checkpoint.status ?? {};
+  const run = `Run ${attempts} of ${maxAttempts}`;
+  if (obstacle) return `${run} has not begun. ${obstacle.message}`;
+  if (manifest !== undefined) return `${run} restores the checkpoint in the pod ${pod}.`;
+  const underWay = `${run} is under way in the pod ${pod}.`;
+  if (checkpoint.height !== undefined && height < checkpoint.height)
+    return `${underWay} It waits for the chain to reach height ${checkpoint.height}.`;
+  // Validators also save one earlier, so this is the latest.
+  return height < checkpointInterval
+    ? `${underWay} It copies a checkpoint of the validators, and may have to wait for their first: that is due by height ${checkpointInterval} (consensus.checkpointInterval), which the chain has not reached.`
+    : underWay;
+}
+
+/** Adds `Reconciling` and `Stalled`. `before`: the status in the API. */
+export function withProgress(
+  status: SwarmCheckpointStatus,
+  progress: Progress,
+  before: SwarmCheckpointStatus | undefined,
+  now: number,
+): SwarmCheckpointStatus {
+  const added = progressAsConditions(progress).map((each) =>
+    conditionOf(before?.conditions ?? [], each, status.observedGeneration, now),
+  );
+  return { ...status, conditions: [...status.conditions, ...added] };
 }
 
 /** Reason of a complete checkpoint whose run could not remove old ones. */

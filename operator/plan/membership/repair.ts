@@ -8,6 +8,7 @@ import { describeLoss } from "../bootstrap.ts";
 import type { Chain } from "../chain-state.ts";
 import { isNodeReachable } from "../chain-state.ts";
 import { type Facts, type Identity, isConvicted, isKept, type Seat } from "../derived-facts.ts";
+import { adviceWithoutQuorum } from "../lost-quorum.ts";
 import type { Pod, Snapshot } from "../observed-state-types.ts";
 import { powerOf } from "../placement.ts";
 import { waitForSeal } from "../seals.ts";
@@ -125,7 +126,7 @@ export function planReplacements(facts: Facts): readonly Decision[] {
       return seat.candidate ? planReplacement(facts, chain, seat, seat.candidate) : [];
     }),
     ...(orphans.length > 0 && chain.available < chain.quorum
-      ? [waitForOtherSites(chain, facts.snapshot) ?? reportQuorumLost(chain)]
+      ? [waitForOtherSites(chain, facts.snapshot) ?? reportQuorumLost(facts, chain)]
       : []),
   ];
 }
@@ -140,11 +141,11 @@ export function waitForOtherSites({ current, quorum, trusted }: Chain, { remote 
   );
 }
 
-function reportQuorumLost(chain: Chain): Decision {
+function reportQuorumLost(facts: Facts, chain: Chain): Decision {
   return wait(
     "Repair",
     "QuorumLost",
-    `${chain.available} of the ${chain.quorum} power that a quorum needs vote, so no seat can be replaced on chain. Bring back seats that are only unreachable; if more than F = ${chain.fault} is lost for good, start a new swarm with spec.restoreFrom.`,
+    `${chain.available} of the ${chain.quorum} power that a quorum needs vote, so no seat can be replaced on chain. ${adviceWithoutQuorum(facts, chain)}`,
   );
 }
 

@@ -37,8 +37,8 @@ Each command needs these RBAC permissions in the namespace:
 
 | command | permissions |
 |---|---|
-| \`apply\` | \`get\`, \`create\`, \`patch\` on \`validatorswarms\` and \`swarmcheckpoints\` |
-| \`status\` | \`get\`, \`list\` (\`--watch\`: \`watch\`) on \`validatorswarms\`; for pods and heights \`list\` (\`watch\`) on \`pods\` and \`get\` on \`pods/proxy\` |
+| \`apply\` | \`get\`, \`create\`, \`patch\` on the kinds in the files |
+| \`status\` | \`get\`, \`list\` (\`--watch\`: \`watch\`) on \`validatorswarms\`; for pods and heights \`list\` (\`watch\`) on \`pods\` and \`get\` on \`pods/proxy\`; \`list\` (\`watch\`) on exports and agents to show those |
 | \`scale\` | \`get\` on \`validatorswarms\`, \`patch\` on \`validatorswarms\`; \`--wait\`: \`list\`, \`watch\` |
 | \`replace\` | \`list\`, \`patch\` on \`validatorswarms\` |
 | \`restart\`, \`hibernate\`, \`wake\`, \`confirm-date\` | \`get\`, \`patch\` on \`validatorswarms\` |

@@ -13,6 +13,8 @@ rules:
     resources:
       - validatorswarms
       - swarmcheckpoints
+      - swarmexports
+      - nettingagents
     verbs:
       - get
       - list

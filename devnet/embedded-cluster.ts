@@ -75,7 +75,7 @@ export type OpenClusterResult =
   | { readonly kind: "failed"; readonly reason: string };
 
 /** The only namespace of the embedded API server. */
-const defaultNamespace = "default";
+export const defaultNamespace = "default";
 /** Name of the API server's port, which follows the fixed ones in the range from `portBase` on. */
 const apiPortName = "api server";
 

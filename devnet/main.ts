@@ -1,6 +1,6 @@
 /** The work of `npm start`: runs the operator and a swarm on this machine, sends first payments, and shows both live. */
 
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setFlagsFromString } from "node:v8";
 import { applyManifest } from "../cli/client/apply-manifest.ts";
@@ -10,12 +10,14 @@ import { bold, cyan, dim, green, paymentTable, red, table, yellow } from "../cli
 import { startConsole } from "../cli/console/server.ts";
 import { createConsoleSource } from "../cli/console/source/console-source.ts";
 import { type LiveStats, startLiveStats } from "../cli/live/live-stats.ts";
-import { parseValidatorSwarm, type ValidatorSwarm } from "../operator/api/validator-swarm.ts";
+import type { Manifest } from "../cli/swarms/read-manifest-files.ts";
+import type { ValidatorSwarm } from "../operator/api/validator-swarm.ts";
 import { waitForAbort } from "../operator/kube/clock.ts";
 import { gatewayName } from "../operator/objects/names.ts";
 import type { Programs } from "./bundled-programs.ts";
 import { claimClusterDirectory, type EmbeddedCluster, openEmbeddedCluster } from "./embedded-cluster.ts";
 import { openSwarmView, type SwarmObserver, type SwarmView } from "./live-swarm-state.ts";
+import { readStartFile } from "./read-start-file.ts";
 import { type DemoPlan, planDemo, runDemo } from "./region-outage-demo.ts";
 import { exit, progress, reportFailure, usageError } from "./start-output.ts";
 import { awaitDeliveries, expectedDeliveries } from "./view/await-creditor-deliveries.ts";
@@ -46,18 +48,13 @@ export async function runDevnet(options: StartOptions, programs: Programs, stopp
   // On the command line, this would make Node reject the compiled code of its own modules.
   setFlagsFromString("--heap-growing-percent=30");
   if (options.banks !== undefined) return startConsortium({ ...options, banks: options.banks }, programs, stopping);
-  let text: string;
-  try {
-    text = readFileSync(options.file, "utf8");
-  } catch {
-    return usageError(`${options.file} cannot be read. Name a manifest with --file.`);
-  }
-  const parsed = parseValidatorSwarm(text);
+  if (!existsSync(options.file)) return usageError(`${options.file} cannot be read. Name a manifest with --file.`);
+  const parsed = readStartFile(options.file);
   if (parsed.kind === "invalid") {
     for (const { field, message } of parsed.problems) console.error(`${field === "" ? "" : `${field}: `}${message}`);
     return exit.usage;
   }
-  const { swarm } = parsed;
+  const { swarm, manifests } = parsed;
   const plan = options.demo ? planDemo(swarm) : undefined;
   if (plan?.kind === "impossible") return usageError(plan.reason);
 
@@ -80,7 +77,7 @@ export async function runDevnet(options: StartOptions, programs: Programs, stopp
   if (opened.kind === "failed") return reportFailure("The operator did not start.", opened.reason);
   const { cluster } = opened;
   try {
-    return await Promise.race([runSwarm(cluster, swarm, text, { ...options, plan }, stopping), cluster.failed]);
+    return await Promise.race([runSwarm(cluster, swarm, manifests, { ...options, plan }, stopping), cluster.failed]);
   } finally {
     if (!options.once || stopping.aborted) progress("ending every process");
     await cluster.close();
@@ -109,29 +106,40 @@ async function prepareDirectory(auditor: string): Promise<string> {
   return "";
 }
 
+/** Returns the problems of the first manifest that is refused. */
+async function applyAll(
+  cluster: EmbeddedCluster,
+  manifests: readonly Manifest[],
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  const api = cluster.api("npm start");
+  for (const { file, kind, object } of manifests) {
+    const text = JSON.stringify(object);
+    const applied = await applyManifest(api, cluster.namespace, object.metadata.name, text, signal, kind);
+    if (applied.kind === "refused") return applied.problems;
+    if (applied.kind === "kept")
+      progress(
+        yellow(
+          `${applied.fields.join(", ")}: modified by another field manager, so the manifest was not applied. ` +
+            `npx swarm apply -f ${file} --force-conflicts takes it over`,
+        ),
+      );
+  }
+  return [];
+}
+
 async function runSwarm(
   cluster: EmbeddedCluster,
   swarm: ValidatorSwarm,
-  text: string,
+  manifests: readonly Manifest[],
   options: RunOptions,
   stopping: AbortSignal,
 ): Promise<number> {
   const { namespace, directory } = cluster;
   const api = cluster.api("npm start");
-  const { name } = swarm.metadata;
-  const applied = await applyManifest(api, namespace, name, text, stopping);
+  const problems = await applyAll(cluster, manifests, stopping);
   if (stopping.aborted) return exit.ok;
-  if (applied.kind === "refused") {
-    for (const problem of applied.problems) console.error(problem);
-    return exit.usage;
-  }
-  if (applied.kind === "kept")
-    progress(
-      yellow(
-        `${applied.fields.join(", ")}: modified by another field manager, so the manifest was not applied. ` +
-          `npx swarm apply -f ${options.file} --force-conflicts takes it over`,
-      ),
-    );
+  if (problems.length > 0) return usageError(problems.join("\n"));
 
   const port = cluster.ports.port("page");
   const opened = openSwarmView({ api, namespace, swarm, directory, console: `http://127.0.0.1:${port}` });

@@ -125,6 +125,7 @@ export function createDevnetPlatform(addresses: Addresses, direct: boolean, secu
   const portOf = (from: string, to: string) => (direct ? addresses.pod(to).p2p : addresses.link(from, to));
   return {
     image: sourcesImage,
+    extensionsImage: sourcesImage,
     bindAddress: "127.0.0.1",
     tlsSecret: secured ? tlsSecret : () => undefined,
     trustsCallers: !secured,

@@ -24,7 +24,10 @@ const portRange = 8_192;
 const command = new Command("npm start --")
   .description("Starts a swarm of validators and a gateway on this machine and settles the sample payments.")
   .addOption(
-    new Option("--file <manifest>", "the ValidatorSwarm to start").default(quickstart, "manifests/quickstart.yaml"),
+    new Option("--file <manifest>", "the ValidatorSwarm to start, with any exports and netting agents").default(
+      quickstart,
+      "manifests/quickstart.yaml",
+    ),
   )
   .option("--port-base <port>", "first port; the others follow", parsePort, defaultPortBase)
   .option("--once", "end after the sample is settled on every validator", false)

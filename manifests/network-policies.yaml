@@ -74,7 +74,7 @@ spec:
       to: [{ podSelector: { matchLabels: { app.kubernetes.io/name: validator-swarm, app.kubernetes.io/component: validator } } }]
     - ports: [{ port: 7101, protocol: TCP }]
       to: [{ podSelector: { matchLabels: { app.kubernetes.io/name: validator-swarm, app.kubernetes.io/component: archiver } } }]
-    # Port of `nettingAgents[].port`.
+    # Port of a NettingAgent's `spec.port`.
     - ports: [{ port: 7103, protocol: TCP }]
       to: [{ podSelector: { matchLabels: { app.kubernetes.io/name: validator-swarm, app.kubernetes.io/component: netting-agent } } }]
     # Port and namespace of `screening.url`.

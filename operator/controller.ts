@@ -4,11 +4,12 @@
  */
 
 import { closeTurn } from "./apply/close-turn.ts";
+import { createExtensionController } from "./extensions/controller.ts";
 import { type Controller, type ControllerOptions, runController } from "./kube/controller-runtime.ts";
 import type { WatchedKind } from "./kube/informers.ts";
-import { childKinds, nodes, swarmCheckpoints, validatorSwarms } from "./kube/kinds.ts";
-import { keyOf, type ObjectKey, objectKey, type StoredObject, textAt } from "./kube/object-types-and-accessors.ts";
-import { collidingNames, managedSelector, operatorName, swarmOf } from "./objects/names.ts";
+import { childKinds, extensionKinds, nodes, swarmCheckpoints, validatorSwarms } from "./kube/kinds.ts";
+import { keyOf, type ObjectKey, objectKey, type StoredObject } from "./kube/object-types-and-accessors.ts";
+import { collidingNames, managedSelector, namedSwarmOf, operatorName, swarmOf } from "./objects/names.ts";
 import { createWarningLookup } from "./observe/warning-events.ts";
 import type { ReconcileOptions } from "./reconcile/context.ts";
 import { createReconciler } from "./reconciler.ts";
@@ -22,13 +23,17 @@ export interface OperatorOptions
 export function startOperator(options: OperatorOptions): Controller {
   const seesNodes = options.scope.kind === "cluster";
   const warningOf = createWarningLookup(options.api, () => options.clock.wall());
+  const reconcileSwarm = createReconciler({ ...options, seesNodes, warningOf });
+  const extensions = createExtensionController({ ...options, warningOf });
   const swarms = new Set<string>();
   const swarmKeyOf = (object: StoredObject): ObjectKey | undefined => {
     const swarm = swarmOf(object);
     return swarm === undefined ? undefined : objectKey(object.metadata.namespace, swarm);
   };
-  const swarmKeysOf = (object: StoredObject) => [swarmKeyOf(object) ?? []].flat();
-  const swarmOfCheckpoint = ({ metadata, spec }: StoredObject) => objectKey(metadata.namespace, textAt(spec, "swarm"));
+  const swarmKeysOf = (object: StoredObject) => {
+    const swarm = swarmKeyOf(object);
+    return swarm === undefined ? [] : [swarm, ...extensions.keysOfSwarm(swarm)];
+  };
   const managed = childKinds.map(
     (kind): WatchedKind => ({ kind, labelSelector: managedSelector, keys: swarmKeysOf, part: swarmKeyOf }),
   );
@@ -40,11 +45,13 @@ export function startOperator(options: OperatorOptions): Controller {
         const keyOfSwarm = (each: string) => keyOf({ metadata: { ...object.metadata, name: each } });
         swarms.add(keyOf(object));
         // A swarm that is refused because of this one's name can start once this one is gone.
-        return [name, ...collidingNames(name)].map(keyOfSwarm).filter((key) => swarms.has(key));
+        const affected = [name, ...collidingNames(name)].map(keyOfSwarm).filter((key) => swarms.has(key));
+        return [...affected, ...extensions.keysOfSwarm(keyOf(object))];
       },
     },
     ...managed,
-    { kind: swarmCheckpoints, keys: (object) => [swarmOfCheckpoint(object)], part: swarmOfCheckpoint },
+    { kind: swarmCheckpoints, keys: (object) => [namedSwarmOf(object)], part: namedSwarmOf },
+    ...extensionKinds.map((kind) => ({ kind, keys: extensions.keysOf, part: namedSwarmOf })),
     // Any swarm's pods may run on a node, so a node event enqueues every swarm.
     ...(seesNodes ? [{ kind: nodes, keys: () => [...swarms] }] : []),
   ];
@@ -52,7 +59,7 @@ export function startOperator(options: OperatorOptions): Controller {
     ...options,
     name: operatorName,
     kinds,
-    reconcile: createReconciler({ ...options, seesNodes, warningOf }),
+    reconcile: (run) => (extensions.isOwn(run.key) ? extensions.reconcile(run) : reconcileSwarm(run)),
     onShutdown: (tools) => Promise.all(tools.objects.list(validatorSwarms).map((swarm) => closeTurn(tools, swarm))),
     onScrape: (objects, leads) => updateSwarmMetrics(options.metrics, leads ? objects : undefined, options.validators),
   });

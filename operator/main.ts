@@ -15,15 +15,12 @@ import { startOperator } from "./controller.ts";
 import { createApiClient } from "./kube/api-client.ts";
 import { systemClock } from "./kube/clock.ts";
 import { createMetrics } from "./kube/metrics.ts";
-import { operatorName } from "./objects/names.ts";
+import { authoritySecret } from "./objects/names.ts";
 import { createValidatorClients } from "./observe/validator-clients.ts";
 
 /** Unique to this process: a restarted container must not take its predecessor's lease for its own. */
 const processId = randomUUID();
 const identityOf = ({ podName }: OperatorSettings) => `${podName}-${processId}`;
-
-/** All operators of a namespace share this Secret, whatever their leases are called. */
-const authoritySecret = `${operatorName}-authority`;
 
 /** Runs until a signal, and releases the lease. */
 async function run(settings: OperatorSettings, { log, signal, crash }: Service): Promise<void> {
@@ -81,7 +78,7 @@ async function run(settings: OperatorSettings, { log, signal, crash }: Service):
     identity: identityOf(settings),
     lease,
     uniqueId: randomUUID,
-    platform: clusterPlatform(settings.image, settings.namespace),
+    platform: clusterPlatform(settings.image, settings.namespace, settings.extensionsImage),
     validators,
     keys: createClusterKeys(api, signal),
     certificates,

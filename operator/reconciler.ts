@@ -15,7 +15,6 @@ import { validatorSwarms } from "./kube/kinds.ts";
 import type { ObjectKey } from "./kube/object-types-and-accessors.ts";
 import type { RunResult } from "./kube/work-queue.ts";
 import { recheckMs } from "./objects/workload-progress.ts";
-import { createExportMonitor } from "./observe/export-status.ts";
 import { type ReconcileOptions, reportBlocked } from "./reconcile/context.ts";
 import { executePlan } from "./reconcile/execute.ts";
 import { observeAndPlan } from "./reconcile/observe-and-plan.ts";
@@ -36,7 +35,6 @@ export function createReconciler(options: ReconcileOptions): (run: Run) => Promi
   let writer: Run["writer"] | undefined;
   const refusals = createRefusals(() => clock.wall());
   const appliedGenerations = new Map<ObjectKey, number | undefined>();
-  const monitorExports = createExportMonitor();
   const keys = createOperatorKeys(options.keys);
   const watchTurn = createTurnWatchdog(clock);
 
@@ -50,7 +48,7 @@ export function createReconciler(options: ReconcileOptions): (run: Run) => Promi
     if (!writes.areSatisfied(key, objects)) return { kind: "again", afterMs: staleCacheRequeueMs };
     const now = clock.wall();
     const statusWriter = createStatusWriter({ run, object, writes, now, onProblem });
-    const remembered = { writes, refusals, monitorExports, appliedGeneration: appliedGenerations.get(key) };
+    const remembered = { writes, refusals, appliedGeneration: appliedGenerations.get(key) };
     const context = { options, run, object, now, statusWriter, onProblem, ...remembered };
 
     const giveUp = (result: RunResult) => closeTurn(run, object).then(() => endWithoutActions(run, result));

@@ -1,11 +1,11 @@
 /** Metrics of each swarm, read from the statuses in the operator's stores at every scrape. */
 import { readStatus, type ValidatorSwarmStatus } from "./api/status.ts";
 import { readCheckpointStatus } from "./api/swarm-checkpoint.ts";
+import { extensionMetricNames, updateExtensionMetrics } from "./extensions/metrics.ts";
 import type { ObjectCache } from "./kube/informers.ts";
 import { swarmCheckpoints, validatorSwarms } from "./kube/kinds.ts";
 import type { Metrics } from "./kube/metrics.ts";
 import { isRecord, keyOf, type ObjectKey, type StoredObject } from "./kube/object-types-and-accessors.ts";
-import { extensions } from "./objects/extensions.ts";
 import type { Validators } from "./observe/validator-client-interface.ts";
 import type { Report } from "./plan/observed-state-types.ts";
 import { byZone, powerOf } from "./plan/placement.ts";
@@ -16,8 +16,7 @@ const swarmMetricNames = [
   "operator_seat_power",
   "operator_site_power",
   "operator_site_protocol_version",
-  "operator_export_state",
-  ...extensions.flatMap(({ metricNames }) => metricNames),
+  ...extensionMetricNames,
   "operator_open_proposals",
   "operator_proposal_expiry_timestamp_seconds",
   "operator_swarm_spare_seats",
@@ -42,6 +41,7 @@ export function updateSwarmMetrics(
   { forkCheck, reports }: Pick<Validators, "forkCheck" | "reports">,
 ): void {
   for (const name of swarmMetricNames) metrics.clear(name);
+  if (objects) updateExtensionMetrics(metrics, objects);
   for (const object of objects?.list(validatorSwarms) ?? []) {
     const swarm = keyOf(object);
     const { forkedAt, compared } = forkCheck(swarm);
@@ -53,7 +53,6 @@ export function updateSwarmMetrics(
       updateRolloutMetrics(metrics, object, read.status, reports(swarm));
       if (!inactive && compared !== undefined) metrics.set("operator_fork_check_compared", { swarm }, compared);
       if (!inactive) updateSiteMetrics(metrics, swarm, read.status);
-      if (!inactive) for (const extension of extensions) extension.setMetrics(metrics, object);
       if (!inactive) updateZoneMetrics(metrics, swarm, reports(swarm), read.status.seats);
     }
     if (forkedAt !== undefined) metrics.set("operator_swarm_forked_height", { swarm }, forkedAt);
@@ -84,8 +83,6 @@ function updateStatusMetrics(
   if (!inactive)
     for (const { type: condition, status: value, reason } of conditions)
       metrics.set("operator_swarm_condition", { swarm, condition, status: value, reason }, 1);
-  for (const { name, state } of status.exports ?? [])
-    metrics.set("operator_export_state", { swarm, export: name, state }, 1);
   if (canary) metrics.set("operator_canary_stage", { swarm, stage: canary.stage }, 1);
   if (lock)
     metrics.set(

@@ -6,12 +6,21 @@ import { randomUUID } from "node:crypto";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { JsonObject } from "../devnet/api-server/json.ts";
 import { eventually } from "../testkit/wait.ts";
+import { readSample } from "./api/testing/extensions.ts";
 import { readQuickstartDocument } from "./api/testing/quickstart.ts";
 import { createCertificates } from "./certificates/swarm-certificates.ts";
 import { clusterPlatform } from "./cluster/platform.ts";
 import { startOperator } from "./controller.ts";
 import { systemClock } from "./kube/clock.ts";
-import { childKinds, pods, secrets, swarmCheckpoints, validatorSwarms } from "./kube/kinds.ts";
+import {
+  childKinds,
+  nettingAgents,
+  pods,
+  secrets,
+  swarmCheckpoints,
+  swarmExports,
+  validatorSwarms,
+} from "./kube/kinds.ts";
 import { createMetrics } from "./kube/metrics.ts";
 import { arrayAt, type Kind, type StoredObject, textAt } from "./kube/object-types-and-accessors.ts";
 import { createFixture, type Fixture } from "./kube/testing/fixture.ts";
@@ -66,8 +75,6 @@ function swarmWithEverything() {
     gateway: { netting: {}, podTemplate },
     archive: { destination: { pvc: {} }, podTemplate },
     checkpoints: { everyBlocks: 1_000, destination: { pvc: {} }, podTemplate },
-    exports: [{ name: "books", postgres: {}, credentialsSecret: "books", podTemplate }],
-    nettingAgents: [{ group: "retail", keySecret: "agent", podTemplate }],
   };
   return { ...document, spec: { ...spec, ...features } };
 }
@@ -138,6 +145,8 @@ beforeAll(async () => {
   const swarm = swarmWithEverything();
   create(validatorSwarms, name, swarm);
   create(swarmCheckpoints, "now", { apiVersion: swarm.apiVersion, kind: swarmCheckpoints.kind, spec: { swarm: name } });
+  create(swarmExports, "books", readSample("SwarmExport", { podTemplate }));
+  create(nettingAgents, "retail", readSample("NettingAgent", { podTemplate }));
   const conditions = () => arrayAt(list(validatorSwarms)[0]?.["status"], "conditions");
   const ready = expect.objectContaining({ type: "Ready", status: "True" });
   await eventually(() => expect(conditions()).toContainEqual(ready), timeoutMs);

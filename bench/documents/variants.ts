@@ -1,4 +1,5 @@
 /** The measured swarms: the samples, with the departures that docs/internals/benchmarks.md lists. */
+import assert from "node:assert/strict";
 import { join } from "node:path";
 import { parse } from "yaml";
 import { createSecondKeys } from "../../devnet/second-keys.ts";
@@ -7,11 +8,14 @@ import { bankManifest } from "../../devnet/sites/manifests.ts";
 import type { SiteOptions } from "../../devnet/sites/site.ts";
 import { issueCertificate, makeAuthority } from "../../lib/testing/certificates.ts";
 import { readSample } from "../../operator/api/testing/samples.ts";
+import { swarmExports } from "../../operator/kube/kinds.ts";
 import { startPostgres } from "../../testkit/servers/postgres.ts";
+import { readExtension } from "../../testkit/swarm/extensions.ts";
 import { deriveManifest, frankfurt, newYork, singapore, stockholm } from "../../testkit/swarm/manifests.ts";
 import { objectsOf } from "../../testkit/swarm/objects.ts";
 import { reservePorts } from "../../testkit/swarm/ports.ts";
 import { launchSwarm, type Swarm, type SwarmOptions } from "../../testkit/swarm.ts";
+import { eventually } from "../../testkit/wait.ts";
 import { type SwarmContext, swarmOptions } from "../turns.ts";
 import { startClearingService } from "./clearing-service.ts";
 import type { VariantName } from "./scenarios.ts";
@@ -42,9 +46,12 @@ const screening: Variant = async (launch, stack) => {
 const exported: Variant = async (launch, stack) => {
   const ports = stack.adopt(await reservePorts(), ({ release }) => release());
   const postgres = stack.adopt(await startPostgres(ports.base), ({ close }) => close());
-  const exports = [{ name: "books", postgres: { schema: "swarm" }, credentialsSecret: "books" }];
-  const swarm = await launch("quickstart", { exports }, withSecret("books", postgres.secret));
-  await swarm.waitForStatus("the export runs", (status) => status.exports?.[0]?.state === "Current");
+  const swarm = await launch("quickstart", {}, withSecret("books", postgres.secret));
+  const spec = { swarm: swarm.name, postgres: {}, credentialsSecret: "books" };
+  await swarm.objects.create(swarmExports, "books", { spec });
+  await eventually(async () =>
+    assert((await readExtension(swarm.objects, swarmExports, "books")).ready, "the export does not run"),
+  );
   return [swarm];
 };
 

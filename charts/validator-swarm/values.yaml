@@ -8,6 +8,14 @@ image:
   # `sha256:…`: pins exactly this image, whatever the tag says.
   digest: ""
   pullPolicy: IfNotPresent
+# Image of new exports and netting agents whose spec names none. Existing ones keep theirs.
+extensionsImage:
+  # Empty: that of `image`, followed by `-extensions`.
+  repository: ""
+  # Empty: that of `image`.
+  tag: ""
+  # `sha256:…`: pins exactly this image, whatever the tag says.
+  digest: ""
 # Pull secrets of the operator's pods; each swarm's spec has its own.
 imagePullSecrets: []
 crds:
@@ -44,9 +52,9 @@ networkPolicy:
 # Restricts the repositories of swarms' images. An image runs with the swarm's keys, so people who may edit a swarm must not choose any image. Swarms that already have another image keep it.
 imagePolicy:
   enabled: true
-  # For example `registry.bank.example/validator-swarm`. Empty: only the repository of `image`.
+  # For example `registry.bank.example/validator-swarm`. Empty: only the repositories of `image` and `extensionsImage`.
   repositories: []
-# Restricts what else people who may edit a swarm can choose; `*` allows everything. Swarms keep what they already have.
+# Restricts what else people who may edit a swarm, an export or a netting agent can choose; `*` allows everything. Swarms keep what they already have.
 editorPolicy:
   # `HOST:PORT` of Kafka brokers and Fabric peers, which receive all bookings, and origins of receivers of traces that need a Secret.
   endpoints: []

@@ -17,18 +17,19 @@ export type AppliedManifest =
 
 const deadlineMs = 10_000;
 
-/** `text` is the YAML of one ValidatorSwarm. */
+/** `text` is the YAML of one object of that kind. */
 export async function applyManifest(
   api: ApiClient,
   namespace: string,
   name: string,
   text: string,
   signal: AbortSignal,
+  kind = validatorSwarms,
 ): Promise<AppliedManifest> {
   const document: unknown = parse(text);
   const answer = await api.request({
     method: "PATCH",
-    path: pathOf(validatorSwarms, namespace, name),
+    path: pathOf(kind, namespace, name),
     query: { fieldManager, fieldValidation: "Strict" },
     body: { type: "application/apply-patch+yaml", value: isRecord(document) ? document : {} },
     signal,

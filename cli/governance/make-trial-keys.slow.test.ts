@@ -32,6 +32,14 @@ test("the Secrets are for the namespace of the swarm, where its operator looks f
   expect(namespaces).toEqual(["payments", "payments", "payments"]);
 });
 
+test("an export in the swarm's file is passed on", async () => {
+  using home = createHome();
+  const input = ["extensions/export", "trial"].map((name) => readFileSync(join(manifests, `${name}.yaml`), "utf8"));
+  const { out } = await home.run(["make-keys", "-"], { input: input.join("---\n") });
+  const kinds = parseAllDocuments(out).map((document) => document.get("kind"));
+  expect(kinds).toEqual(["Secret", "Secret", "ValidatorSwarm", "SwarmExport"]);
+});
+
 test("keeps existing keys, and rejects a file that is not a swarm", async () => {
   using home = createHome();
   const { out } = await home.run(["make-keys", join(manifests, "production/frankfurt.yaml")]);

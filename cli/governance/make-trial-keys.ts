@@ -6,18 +6,20 @@ import { randomBytes } from "node:crypto";
 import { stringify } from "yaml";
 import { ed25519Signer } from "../../lib/keys/ed25519.ts";
 import { checkValidatorSwarm } from "../../operator/api/validator-swarm.ts";
+import { validatorSwarms } from "../../operator/kube/kinds.ts";
 import type { KubeObject } from "../../operator/kube/object-types-and-accessors.ts";
 import { delegateKey, institutionKeys, operatorKeySecret } from "../../operator/objects/names.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import type { Output } from "../output/output.ts";
 import { readManifests } from "../swarms/read-manifest-files.ts";
 
-/** Writes YAML to standard output: the Secrets, then the swarm. Needs no API server. */
+/** Writes YAML to standard output: the Secrets, then the swarm, then the file's other objects. Needs no API server. */
 export function makeKeys(file: string, output: Output): ExitCode {
   const { manifests, invalid } = readManifests([file], "");
-  const [object] = manifests.map((manifest) => manifest.object);
+  const [object, ...moreSwarms] = manifests.filter(({ kind }) => kind === validatorSwarms).map((each) => each.object);
+  const others = manifests.filter(({ kind }) => kind !== validatorSwarms).map((each) => each.object);
   const checked = checkValidatorSwarm(object);
-  if (!object || manifests.length > 1 || invalid.length > 0 || checked.kind === "invalid") {
+  if (!object || moreSwarms.length > 0 || invalid.length > 0 || checked.kind === "invalid") {
     output.error(`${file} is not one valid ValidatorSwarm: swarm apply --dry-run says what is wrong.`);
     return exitCodes.usage;
   }
@@ -39,6 +41,7 @@ export function makeKeys(file: string, output: Output): ExitCode {
       ...object,
       spec: { ...Object(object["spec"]), genesis: { ...genesis, institutions, ...(delegate && { delegate }) } },
     },
+    ...others,
   ];
   output.line(objects.map((each) => stringify(each).trimEnd()).join("\n---\n"));
   return exitCodes.ok;

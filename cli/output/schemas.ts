@@ -5,7 +5,7 @@
 
 import { z } from "zod";
 import { governance } from "../../operator/api/governance-status.ts";
-import { exportStatuses, unreachablePeers } from "../../operator/api/status.ts";
+import { unreachablePeers } from "../../operator/api/status.ts";
 import {
   dayResultSchema,
   incidentOutputSchema,
@@ -46,7 +46,7 @@ const conflict = z.object({
 
 const applyResult = z.object({
   file: text("Name of the file, as given."),
-  kind: text("`ValidatorSwarm` or `SwarmCheckpoint`; empty if the document cannot be read."),
+  kind: text("Kind of the object; empty if the document cannot be read."),
   namespace: text("Namespace of the object."),
   name: text("Name of the object; empty if the document cannot be read."),
   result: z
@@ -213,6 +213,14 @@ const canary = z.object({
   message: text("The verdict and its reason; empty before the verdict."),
   waitingFor: text("What the trial waits for; empty: nothing."),
 });
+const extension = z.object({
+  kind: text("Kind of the object, such as `SwarmExport`."),
+  name: text("Name of the object."),
+  ready: flag("Whether it does what its newest spec asks for."),
+  reason: text("Why it is ready or not, in a word."),
+  message: text("The same in a sentence."),
+});
+
 const checkpoint = z.object({
   name: text("Name of the SwarmCheckpoint."),
   height: count("Height of the checkpoint, blocks."),
@@ -243,7 +251,11 @@ const swarm = z.object({
   membershipChange: membershipChange.nullable().meta({ description: "The current change of the validator set." }),
   sites: z.array(site).meta({ description: "Sites of the chain." }),
   archive: archiveStateSchema,
-  exports: exportStatuses,
+  extensions: z
+    .array(extension)
+    .readonly()
+    .optional()
+    .meta({ description: "Its exports and agents. Unset: they cannot be listed." }),
   unreachablePeers,
   lastCheckpoint: checkpoint
     .nullable()

@@ -124,8 +124,8 @@ describe("invalid input", () => {
   test.each<[string, string, string]>([
     ["no YAML", "kind: [", "The file is not valid YAML (line 1)"],
     ["nothing", "# later\n", "The file is empty."],
-    ["another kind", "kind: Pod\nmetadata: { name: x }\n", "kind: Must be ValidatorSwarm or SwarmCheckpoint."],
-    ["a list", "- 1\n", "kind: Must be ValidatorSwarm or SwarmCheckpoint."],
+    ["another kind", "kind: Pod\nmetadata: { name: x }\n", "kind: Must be one of ValidatorSwarm, SwarmCheckpoint,"],
+    ["a list", "- 1\n", "kind: Must be one of ValidatorSwarm, SwarmCheckpoint,"],
     ["a name that is a path", stringify(withEdits(quickstart(), { "metadata.name": "../pods" })), "metadata.name: "],
     [
       "a namespace that is a path",

@@ -1,4 +1,4 @@
-/** `swarm apply -f FILE…`: server-side apply of swarms and checkpoints. */
+/** `swarm apply -f FILE…`: server-side apply of swarms and of the objects that name one. */
 import { isDeepStrictEqual } from "node:util";
 import { type Change, classifyChange } from "../../operator/api/spec-change-effects.ts";
 import type { Problem } from "../../operator/api/validation-errors.ts";

@@ -11,7 +11,7 @@ import type { StatusOptions } from "./status.ts";
 
 /** Adds the commands on a swarm's spec and status. */
 export function addSwarmCommands({ command, onCluster, inCluster }: CommandBuilder): void {
-  onCluster(command("apply", "Create or change the swarms and checkpoints that files describe."))
+  onCluster(command("apply", "Create or change the swarms, checkpoints, exports and agents that files describe."))
     .requiredOption("-f, --filename <files...>", "YAML files, - for standard input")
     .option("--dry-run", "let the server check the files and show what would change, without changing anything", false)
     .option("--force-conflicts", "overwrite fields that other managers have set", false)
@@ -113,8 +113,12 @@ export function addObjectCommands({ command, onCluster, inCluster }: CommandBuil
         (await import("./explain-operator-plan.ts")).explainSwarm(cluster, named, output),
       ),
     );
-  onCluster(command("logs", "Show the log of a validator or a gateway."))
-    .argument("<seat|pod>", "name of a seat, such as quickstart-eu-west-0, or of a pod", parseName)
+  onCluster(command("logs", "Show the log of a validator or another pod of a swarm."))
+    .argument(
+      "<seat|pod>",
+      "name of a seat, such as quickstart-eu-west-0, or of a pod, an export or an agent's group",
+      parseName,
+    )
     .option("--follow", "show new lines as they come, until the container ends", false)
     .option("--previous", "show the log of the container before the last restart", false)
     .option("--tail <lines>", "show only this many lines from the end", parseCount)

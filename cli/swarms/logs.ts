@@ -3,9 +3,10 @@
 import { pods, validatorSwarms } from "../../operator/kube/kinds.ts";
 import { pathOf, type StoredObject } from "../../operator/kube/object-types-and-accessors.ts";
 import { mainContainerName } from "../../operator/objects/containers.ts";
+import { extensionLabels } from "../../operator/objects/names.ts";
 import { type Failed, failed, failureOf } from "../cluster/api-error-messages.ts";
 import { getObject, listObjects, noSignal, requestTimeoutMs } from "../cluster/api-reads.ts";
-import { seatLabel } from "../cluster/pods.ts";
+import { instanceLabel, seatLabel } from "../cluster/pods.ts";
 import type { ClusterAccess } from "../cluster/select-api-server.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
@@ -61,7 +62,8 @@ export async function showLogs(
 }
 
 /**
- * The pod of that name, or the pod that holds the seat. A release that is being proven has a newer one without a vote.
+ * The pod of that name, the pod that holds the seat, or that of the export or agent's group. A release that is being
+ * proven has a newer pod for the seat, without a vote.
  */
 async function findPod(
   cluster: ClusterAccess,
@@ -70,7 +72,7 @@ async function findPod(
 ): Promise<{ readonly kind: "got"; readonly object: StoredObject } | Failed> {
   const named = await getObject(cluster, pods, target, `pod ${target}`);
   if (named.kind === "got" || named.code !== exitCodes.notFound) return named;
-  const listed = await listObjects(cluster, pods, seatLabel);
+  const listed = await listObjects(cluster, pods, instanceLabel);
   if (listed.kind === "failed") return listed;
   const seatOf = ({ metadata }: StoredObject) => metadata.labels?.[seatLabel] ?? "";
   const generationOf = ({ metadata }: StoredObject) => Number(metadata.labels?.["validatorswarm.io/generation"] ?? "0");
@@ -87,6 +89,10 @@ async function findPod(
       output.error(`This is the log of ${best.metadata.name}. For that of another pod of the seat, name it: ${names}.`);
     return { kind: "got", object: best };
   }
+  const ofExtension = listed.objects.findLast(({ metadata }) =>
+    extensionLabels.some((label) => metadata.labels?.[label] === target),
+  );
+  if (ofExtension) return { kind: "got", object: ofExtension };
   const seats = [...new Set(listed.objects.map(seatOf))].filter((seat) => seat !== "");
   return failed(
     exitCodes.notFound,

@@ -1,9 +1,11 @@
 /** Turns files into objects to send. Every mistake is found before anything is sent. */
 import { parseAllDocuments } from "yaml";
+import { checkExtension } from "../../operator/api/extension.ts";
+import { extensionApis } from "../../operator/api/extension-apis.ts";
 import { checkSwarmCheckpoint } from "../../operator/api/swarm-checkpoint.ts";
 import type { Problem } from "../../operator/api/validation-errors.ts";
 import { checkValidatorSwarm } from "../../operator/api/validator-swarm.ts";
-import { swarmCheckpoints, validatorSwarms } from "../../operator/kube/kinds.ts";
+import { extensionKinds, swarmCheckpoints, validatorSwarms } from "../../operator/kube/kinds.ts";
 import { isRecord, type Kind, type KubeObject, textAt } from "../../operator/kube/object-types-and-accessors.ts";
 import { readInput } from "../client/read-file.ts";
 import { isName, nameRule } from "../cluster/object-name-validation.ts";
@@ -32,11 +34,19 @@ export interface ReadManifests {
 /** Largest file, bytes. */
 const maxBytes = 4 << 20;
 
-type Check = typeof checkValidatorSwarm | typeof checkSwarmCheckpoint;
+type Check = (
+  document: unknown,
+) => { readonly kind: "ok" } | { readonly kind: "invalid"; readonly problems: readonly Problem[] };
 
 const kinds: Readonly<Record<string, { readonly kind: Kind; readonly check: Check }>> = {
   ValidatorSwarm: { kind: validatorSwarms, check: checkValidatorSwarm },
   SwarmCheckpoint: { kind: swarmCheckpoints, check: checkSwarmCheckpoint },
+  ...Object.fromEntries(
+    extensionApis.map((api) => {
+      const kind = extensionKinds.find((each) => each.kind === api.kind)!;
+      return [api.kind, { kind, check: (document: unknown) => checkExtension(api, document) }];
+    }),
+  ),
 };
 
 /** Reads files, `-` for standard input; objects without a namespace get the given one. */
@@ -89,7 +99,7 @@ function checkDocument(file: string, value: unknown, namespace: string): Manifes
   const name = `${type}/${textAt(metadata, "name")}`;
   const known = kinds[type];
   if (!known || !isRecord(value)) {
-    const message = `Must be ${Object.keys(kinds).join(" or ")}. Other objects are applied with kubectl apply.`;
+    const message = `Must be one of ${Object.keys(kinds).join(", ")}. Other objects are applied with kubectl apply.`;
     return { file, name: type === "" ? "" : name, problems: [{ field: "kind", message }] };
   }
   const checked = known.check(value);

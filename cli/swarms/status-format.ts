@@ -63,7 +63,10 @@ function activityLines(swarm: SwarmReport): readonly string[] {
     ...(swarm.archive?.state === "Behind" || swarm.archive?.state === "Failing"
       ? [`archive ${swarm.archive.state}: ${swarm.archive.message}`]
       : []),
-    ...(swarm.exports ?? []).map(({ name, state, message }) => `export  ${name} ${state}: ${message}`),
+    ...(swarm.extensions ?? []).map(
+      ({ kind, name, ready, reason, message }) =>
+        `${kind === "SwarmExport" ? "export " : "agent  "} ${name} ${ready ? green(reason) : yellow(reason)}: ${message}`,
+    ),
     ...(swarm.unreachablePeers ?? []).map(({ seat, address, message }) => `peer    ${seat} at ${address}: ${message}`),
     ...(lastCheckpoint
       ? [

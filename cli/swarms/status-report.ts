@@ -3,8 +3,14 @@
  */
 
 import { z } from "zod";
-import { exportStatuses, unreachablePeers } from "../../operator/api/status.ts";
-import { isRecord, numberAt, type StoredObject, textAt } from "../../operator/kube/object-types-and-accessors.ts";
+import { unreachablePeers } from "../../operator/api/status.ts";
+import {
+  arrayAt,
+  isRecord,
+  numberAt,
+  type StoredObject,
+  textAt,
+} from "../../operator/kube/object-types-and-accessors.ts";
 import { mainContainerStatus } from "../../operator/objects/containers.ts";
 import { isReady, podsOf, readinessOf } from "../cluster/pods.ts";
 import { type RegionReport, type SeatReport, type SwarmReport, statusParts } from "../output/schemas.ts";
@@ -60,18 +66,38 @@ const statusPart = z.object({
   rollout: statusParts.rollout.nullable().catch(null),
   canary: statusParts.canary.nullable().catch(null),
   archive: archiveStateSchema.catch(undefined),
-  exports: exportStatuses.catch(undefined),
   unreachablePeers: unreachablePeers.catch(undefined),
   lastCheckpoint: statusParts.checkpoint.nullable().catch(null),
 });
 
-/** Reports every swarm, each with its own pods. */
+/** Reports every swarm, each with its own pods and extensions. `extensions`: undefined if they are unknown. */
 export function buildSwarmReports(
   swarms: readonly StoredObject[],
   pods: readonly StoredObject[],
   live: ReadonlyMap<string, LiveMetrics>,
+  extensions: readonly StoredObject[] | undefined,
 ): readonly SwarmReport[] {
-  return swarms.map((swarm) => buildSwarmReport(swarm, podsOf(swarm.metadata.name, pods), live));
+  return swarms.map((swarm) => {
+    const { name } = swarm.metadata;
+    const own = extensions?.filter(({ spec }) => textAt(spec, "swarm") === name);
+    return { ...buildSwarmReport(swarm, podsOf(name, pods), live), extensions: own?.map(extensionReport) };
+  });
+}
+
+function extensionReport({ kind, metadata, status }: StoredObject): NonNullable<SwarmReport["extensions"]>[number] {
+  const { name, generation } = metadata;
+  if (numberAt(status, "observedGeneration") !== generation)
+    return {
+      kind,
+      name,
+      ready: false,
+      reason: "AwaitingOperator",
+      message: "The operator has not seen its newest spec yet.",
+    };
+  const condition = (type: string) => arrayAt(status, "conditions").find((each) => textAt(each, "type") === type);
+  const ready = textAt(condition("Ready"), "status") === "True";
+  const progress = condition("Reconciling");
+  return { kind, name, ready, reason: textAt(progress, "reason"), message: textAt(progress, "message") };
 }
 
 /** `pods` are the swarm's own. */

@@ -1,6 +1,6 @@
 /** `swarm status --watch`: shows the status again whenever it changes. */
 import { sleep, systemClock } from "../../operator/kube/clock.ts";
-import { pods, validatorSwarms } from "../../operator/kube/kinds.ts";
+import { extensionKinds, pods, validatorSwarms } from "../../operator/kube/kinds.ts";
 import { startListWatch } from "../../operator/kube/list-watch.ts";
 import { instanceLabel } from "../cluster/pods.ts";
 import type { ClusterAccess } from "../cluster/select-api-server.ts";
@@ -18,12 +18,12 @@ const debounceMs = 100;
 
 /**
  * Shows the status until it is interrupted, or until the named swarm is gone; the caller has checked that it exists.
- * `withPods` says whether pods may be listed.
+ * `listable` says what else may be listed.
  */
 export async function watchStatus(
   cluster: ClusterAccess,
   name: string | undefined,
-  withPods: boolean,
+  listable: { readonly pods: boolean; readonly extensions: boolean },
   output: Output,
 ): Promise<ExitCode> {
   const stop = new AbortController();
@@ -56,16 +56,20 @@ export async function watchStatus(
     },
     onObservation: createOutageReporter(cluster, output),
   });
-  const owned = withPods
+  const owned = listable.pods
     ? startListWatch({ ...common, selection: { kind: pods, namespace: cluster.namespace, labelSelector: label } })
     : undefined;
   const ownPods = () => owned?.store.list() ?? [];
+  const extensions = (listable.extensions ? extensionKinds : []).map((kind) =>
+    startListWatch({ ...common, selection: { kind, namespace: cluster.namespace } }),
+  );
+  const allExtensions = () => (listable.extensions ? extensions.flatMap(({ store }) => store.list()) : undefined);
 
   function show(): void {
     pending = false;
     const found = swarms.store.list().filter(({ metadata }) => name === undefined || metadata.name === name);
     if (name !== undefined && found.length === 0) return end();
-    const reports = buildSwarmReports(found, ownPods(), live);
+    const reports = buildSwarmReports(found, ownPods(), live, allExtensions());
     const text = output.json ? JSON.stringify(reports) : statusLines(reports, name, cluster).join("\n");
     if (text === shown) return;
     shown = text;
@@ -81,7 +85,7 @@ export async function watchStatus(
     }
   }
 
-  await Promise.all([swarms.synced, owned?.synced]);
+  await Promise.all([swarms.synced, owned?.synced, ...extensions.map(({ synced }) => synced)]);
   if (name !== undefined) live = await scrapeValidators(cluster, name, ownPods());
   begun = true;
   show();
@@ -89,6 +93,6 @@ export async function watchStatus(
   await gone;
   cancel();
   stop.abort();
-  await Promise.all([swarms.done, owned?.done, polling]);
+  await Promise.all([swarms.done, owned?.done, ...extensions.map(({ done }) => done), polling]);
   return output.fail(exitCodes.notFound, `Swarm ${name} was deleted.`);
 }

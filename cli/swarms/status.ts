@@ -1,6 +1,7 @@
 /** `swarm status [NAME]` */
 import { pods, validatorSwarms } from "../../operator/kube/kinds.ts";
 import { getObject, listObjects } from "../cluster/api-reads.ts";
+import { listExtensions } from "../cluster/extensions.ts";
 import { instanceLabel } from "../cluster/pods.ts";
 import type { ClusterAccess } from "../cluster/select-api-server.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
@@ -25,20 +26,24 @@ export async function showStatus(
   output: Output,
 ): Promise<ExitCode> {
   const label = name === undefined ? instanceLabel : `${instanceLabel}=${name}`;
-  const [found, owned] = await Promise.all([
+  const [found, owned, listed] = await Promise.all([
     name === undefined
       ? listObjects(cluster, validatorSwarms)
       : getObject(cluster, validatorSwarms, name, `swarm ${name}`),
     listObjects(cluster, pods, label),
+    listExtensions(cluster),
   ]);
   if (found.kind === "failed") return output.fail(found.code, found.reason);
   // A user who may not list pods still sees the swarm.
   const all = owned.kind === "listed" ? owned.objects : [];
   if (owned.kind === "failed") output.error(`Pods are not shown: ${owned.reason}`);
-  if (watch) return watchStatus(cluster, name, owned.kind === "listed", output);
+  const extensions = listed.kind === "listed" ? listed.objects : undefined;
+  if (listed.kind === "failed") output.error(`Exports and agents are not shown: ${listed.reason}`);
+  const listable = { pods: owned.kind === "listed", extensions: listed.kind === "listed" };
+  if (watch) return watchStatus(cluster, name, listable, output);
   const swarms = found.kind === "listed" ? found.objects : [found.object];
   const live = name === undefined ? new Map() : await scrapeValidators(cluster, name, all);
-  const reports = buildSwarmReports(swarms, all, live);
+  const reports = buildSwarmReports(swarms, all, live, extensions);
   if (output.json) writeJson(output, { swarms: reports });
   else for (const line of statusLines(reports, name, cluster)) output.line(line);
   return reports.every(({ ready, observed }) => ready && observed) ? exitCodes.ok : exitCodes.failed;

@@ -5,6 +5,7 @@
 import type { z } from "zod";
 import { kinds } from "../../operator/api/crd/definitions.ts";
 import { type StructuralSchema, withDefaults } from "../../operator/api/crd/structural-schema.ts";
+import { type ExtensionApi, extensionObjectRules } from "../../operator/api/extension.ts";
 import { checkpointChangeRules, checkpointRules } from "../../operator/api/rules/checkpoint-rules.ts";
 import { type ChangeRule, evaluateChangeRules, evaluateRules, type Rule } from "../../operator/api/rules/rule.ts";
 import {
@@ -29,7 +30,7 @@ export type AdmissionResult =
 export type Admission = (object: JsonObject, old: JsonObject | undefined) => AdmissionResult;
 
 interface Rules<Spec> {
-  readonly kind: "ValidatorSwarm" | "SwarmCheckpoint";
+  readonly kind: string;
   readonly spec: z.ZodType<Spec>;
   readonly status: z.ZodType;
   readonly object: readonly Rule<{ readonly metadata: { readonly name: string }; readonly spec: Spec }>[];
@@ -57,6 +58,9 @@ export const admitCheckpoint: Admission = createAdmission({
   changes: checkpointChangeRules,
   objectChanges: [],
 });
+
+export const admitExtension = <Spec>(api: ExtensionApi<Spec>): Admission =>
+  createAdmission({ ...api, object: extensionObjectRules, objectChanges: [] });
 
 function createAdmission<Spec>(rules: Rules<Spec>): Admission {
   const properties = kinds.find(({ kind }) => kind === rules.kind)?.schema.properties ?? {};

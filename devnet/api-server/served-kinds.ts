@@ -1,11 +1,14 @@
 /** The kinds that the API server serves, with their peculiarities. */
 import { kinds as definitions } from "../../operator/api/crd/definitions.ts";
 import type { StructuralSchema } from "../../operator/api/crd/structural-schema.ts";
+import { nettingAgentApi } from "../../operator/api/netting/agent.ts";
+import { swarmExportApi } from "../../operator/api/swarm-export.ts";
 import {
   configMaps,
   deployments,
   events,
   leases,
+  nettingAgents,
   networkPolicies,
   nodes,
   persistentVolumeClaims,
@@ -15,10 +18,11 @@ import {
   services,
   statefulSets,
   swarmCheckpoints,
+  swarmExports,
   validatorSwarms,
 } from "../../operator/kube/kinds.ts";
 import type { Kind } from "../../operator/kube/object-types-and-accessors.ts";
-import { type Admission, admitCheckpoint, admitSwarm } from "./admission.ts";
+import { type Admission, admitCheckpoint, admitExtension, admitSwarm } from "./admission.ts";
 import { admitAny, admitConfig, admitPod, type BuiltInAdmission } from "./built-in-admission.ts";
 import type { JsonObject } from "./json.ts";
 import { builtInMergeSchemas, type MergeSchema, metadataMergeSchema, toMergeSchema } from "./merge-schemas.ts";
@@ -145,4 +149,6 @@ export const servedKinds: readonly ServedKind[] = [
   }),
   defineCustomKind(validatorSwarms, admitSwarm),
   defineCustomKind(swarmCheckpoints, admitCheckpoint),
+  defineCustomKind(swarmExports, admitExtension(swarmExportApi)),
+  defineCustomKind(nettingAgents, admitExtension(nettingAgentApi)),
 ];

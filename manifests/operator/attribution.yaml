@@ -20,6 +20,8 @@ spec:
         resources:
           - validatorswarms
           - swarmcheckpoints
+          - swarmexports
+          - nettingagents
   variables:
     - name: user
       expression: request.userInfo.username.replace('\n', ' ')

@@ -1,4 +1,4 @@
-/** Schemas and helpers that both kinds share. */
+/** Schemas and helpers that all kinds share. */
 import { z } from "zod";
 
 /** The API's group and version. */

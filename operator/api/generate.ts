@@ -2,12 +2,16 @@
 import { stringify } from "yaml";
 import { buildCrd, kinds } from "./crd/definitions.ts";
 import { renderReferencePage } from "./crd/reference-docs.ts";
+import { extensionApis } from "./extension-apis.ts";
 
 const introductions: Readonly<Record<string, string>> = {
   ValidatorSwarm:
     "The last column says how a change takes effect. *live*: without a restart. *rolling*: pods are replaced one at a time, or by a green fleet. *chain-governed*: by a governance transaction, with the next epoch. *immutable*: not at all; the change is refused.",
   SwarmCheckpoint:
     "The operator creates them as a ValidatorSwarm's `checkpoints` says, and before every promotion. You can create more.",
+  ...Object.fromEntries(
+    extensionApis.map(({ kind, maxPerSwarm, guide }) => [kind, `A swarm runs at most ${maxPerSwarm}. See ${guide}.`]),
+  ),
 };
 
 /** The files, each with its path from the repository's root. */

@@ -6,7 +6,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { parameterTable } from "../../protocol/consensus/parameters.ts";
 import { isObject } from "./common.ts";
-import { extensionChangeEffects } from "./spec/extensions.ts";
 import type { ValidatorSwarmSpec } from "./spec/spec.ts";
 
 /**
@@ -70,8 +69,6 @@ const rows: readonly Row[] = [
   ["canary.analysis", "live", operatorOnly],
   ["canary.description", "live", operatorOnly],
   ["checkpoints", "live", "It applies from the next checkpoint on."],
-  ...extensionChangeEffects,
-  ["exports", "live", "Exporters are Deployments of their own; no validator restarts."],
   ["archive", "live", "Archivers are Deployments of their own; no validator restarts."],
   ["restoreFrom.checkpoint", "live", restored],
   ["restoreFrom.s3", "live", restored],

@@ -7,7 +7,6 @@ import { maxIdentities, maxMembers } from "../../protocol/ledger/membership/seat
 import { isObject, parseStored } from "./common.ts";
 import { conditionsSchema, swarmConditions, withoutUnknownConditions } from "./conditions.ts";
 import { governance } from "./governance-status.ts";
-import { maxExports } from "./spec/exports.ts";
 import { maxCanarySeats, metric } from "./spec/rollout.ts";
 import { anyText, listMap } from "./spec/schema-field-builders.ts";
 
@@ -23,22 +22,6 @@ const entries = <Entry extends z.ZodObject>(entry: Entry, keys: readonly string[
   listMap(entry, keys, maxItems).default([]);
 
 export const maxUnreachablePeers = 32;
-
-export const exportStatuses = z
-  .array(
-    z.strictObject({
-      name: anyText(15).meta({ description: "Name of the export." }),
-      state: z.enum(["Current", "Behind", "Stopped", "Hibernating", "Unknown"]).meta({
-        description: "Behind: by more than 15 minutes. Stopped: the exporter cannot go on, and retries.",
-      }),
-      reason: anyText(64).optional().meta({ description: "Why it has stopped, such as RangeMissing." }),
-      height: z.int().min(1).optional().meta({ description: "Last block in the sink of a stopped export, if known." }),
-      message: anyText(1_024).meta({ description: "The state in a sentence." }),
-    }),
-  )
-  .max(maxExports)
-  .optional()
-  .meta({ description: "The exports, as their exporters report them. Unset: the spec has none." });
 
 export const unreachablePeers = z
   .array(
@@ -510,7 +493,6 @@ export const status = z.strictObject({
     })
     .optional()
     .meta({ description: "The archive, as validators see it. Unset: the spec has none." }),
-  exports: exportStatuses,
   unreachablePeers,
   lastCheckpoint: checkpoint
     .optional()

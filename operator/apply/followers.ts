@@ -1,12 +1,9 @@
-/** Applies archivers, exporters and extensions, and removes those that the spec no longer has. Their data stays. */
+/** Applies archivers, and removes those that the spec no longer has. Their data stays. */
 
 import { configMaps, deployments, persistentVolumeClaims, services } from "../kube/kinds.ts";
 import { type Kind, type KubeObject, keyOf } from "../kube/object-types-and-accessors.ts";
 import { archiverObjects, type FollowerInput, zonesWithoutStore } from "../objects/archiver.ts";
-import { exporterObjects } from "../objects/exporter.ts";
-import type { Extension } from "../objects/extensions.ts";
 import { type Component, componentOf } from "../objects/names.ts";
-import type { ClientTarget } from "../objects/validator-list.ts";
 import { readDirectory } from "../sites/records.ts";
 import { contains } from "./compare.ts";
 import type { ApplyContext } from "./context.ts";
@@ -28,21 +25,6 @@ export async function ensureArchivers(context: ApplyContext, chain: Chain): Prom
     kind: "refused",
     message: `Private payloads of zone ${zone} are not archived, so validators keep all blocks. Add a bucket inside the zone to spec.archive.zones.`,
   };
-}
-
-export function ensureExporters(context: ApplyContext, chain: Chain): Promise<EnsureResult> {
-  const { swarm, spec, platform } = context;
-  return ensureComponent(context, "exporter", exporterObjects({ swarm, spec, ...chain }, platform));
-}
-
-export function ensureExtension(
-  context: ApplyContext,
-  extension: Extension,
-  validators: readonly ClientTarget[],
-): Promise<EnsureResult> {
-  const { swarm, spec, platform, objects } = context;
-  const input = { swarm, spec, validators, directory: readDirectory(swarm, objects) };
-  return ensureComponent(context, extension.component, extension.objects(input, platform));
 }
 
 async function ensureComponent(

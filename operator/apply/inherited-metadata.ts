@@ -2,7 +2,7 @@
  * Brings a change of `spec.inheritedMetadata` to the objects that exist. Many are written only once, such as volumes
  * and the genesis, and a StatefulSet's templates of claims cannot change.
  */
-import { childKinds, pods, swarmCheckpoints, validatorSwarms } from "../kube/kinds.ts";
+import { childKinds, extensionKinds, pods, swarmCheckpoints, validatorSwarms } from "../kube/kinds.ts";
 import { keyOf, type StoredObject } from "../kube/object-types-and-accessors.ts";
 import { userMetadataPatch } from "../objects/metadata.ts";
 import { swarmOf } from "../objects/names.ts";
@@ -35,7 +35,7 @@ export async function ensureInheritedMetadata({ swarm, objects, writer, writes }
   return refused;
 }
 
-const reconciledHere = [validatorSwarms.kind, swarmCheckpoints.kind];
+const reconciledHere = [validatorSwarms, swarmCheckpoints, ...extensionKinds].map(({ kind }) => kind);
 
 const hasOtherController = ({ metadata }: StoredObject): boolean =>
   metadata.ownerReferences?.some(({ controller, kind }) => controller && !reconciledHere.includes(kind)) ?? false;

@@ -77,6 +77,7 @@ test("requests all certificates, including the operator's, from the spec's issue
     [
       ["quickstart-archive-tls", "quickstart-archive", [namespace], usages],
       ["quickstart-checkpoint-tls", "quickstart-checkpoint", [namespace], ["digital signature", "client auth"]],
+      ["quickstart-export-tls", "quickstart-export", [namespace], ["digital signature", "client auth"]],
       [own, "validator-swarm-operator", undefined, ["digital signature", "client auth"]],
       ["quickstart-tls", "quickstart", [namespace], usages],
     ],
@@ -90,7 +91,7 @@ test("requests all certificates, including the operator's, from the spec's issue
   expect(certificates.credentials(keyOf(swarm))).toEqual(files);
   expect(certificates.credentials("bank/another")).toEqual({});
   // Existing Certificates are not written again, and the operator creates no authority of its own.
-  expect(fixture.server.requests.slice(before).map(({ verb }) => verb)).toEqual(Array(5).fill("get"));
+  expect(fixture.server.requests.slice(before).map(({ verb }) => verb)).toEqual(Array(6).fill("get"));
   expect(fixture.server.objects.list("/v1/secrets", namespace).map((each) => textAt(each["metadata"], "name"))).toEqual(
     [own],
   );

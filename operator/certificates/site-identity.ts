@@ -4,14 +4,14 @@ import { leadsTo, parseCertificates, parsePemCertificates } from "../../lib/net/
 import { readerEntry, siteProfileSchema } from "../../protocol/ledger/sites/site.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { archiverCertificates } from "../objects/archiver.ts";
-import { usesExtensions } from "../objects/extensions.ts";
 import { exportSubject, operatorSubject, swarmSubject } from "../objects/names.ts";
 
 /** Returns `profile.subjects`: the operator, the validators and gateways, extensions, and the archivers. */
 export function siteSubjects(swarm: string, namespace: string, spec: ValidatorSwarmSpec): string[] {
   const archivers = archiverCertificates(swarm, namespace, spec).map(({ subject }) => subject);
-  const readers = usesExtensions(spec) ? [readerEntry(exportSubject(swarm, namespace))] : [];
-  return [operatorSubject, swarmSubject(swarm, namespace), ...readers, ...archivers].slice(0, 16);
+  // Listed from the start, so that those who may only create an extension cause no change on the chain.
+  const reader = readerEntry(exportSubject(swarm, namespace));
+  return [operatorSubject, swarmSubject(swarm, namespace), reader, ...archivers].slice(0, 16);
 }
 
 /**

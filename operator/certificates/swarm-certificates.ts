@@ -23,7 +23,6 @@ import {
 import { buildManifest } from "../kube/typed-manifest-builder.ts";
 import type { WriteResult, Writer } from "../kube/writer.ts";
 import { archiverCertificates } from "../objects/archiver.ts";
-import { usesExtensions } from "../objects/extensions.ts";
 import { ownedMetadata, userMetadataPatch } from "../objects/metadata.ts";
 import {
   checkpointSubject,
@@ -146,12 +145,10 @@ function desiredCertificates(name: string, namespace: string, spec: ValidatorSwa
   const names = [`*.${peersService(name)}.${namespace}.svc`, gatewayName(name), gateway, `${gateway}.svc`];
   return [
     { secret: tlsSecret(name), subject: swarmSubject(name, namespace), names },
-    // A SwarmCheckpoint can be created at any time, also without `spec.checkpoints`.
+    // A SwarmCheckpoint or an extension can be created at any time.
     { secret: checkpointTlsSecret(name), subject: checkpointSubject(name, namespace), names: [] },
+    { secret: exportTlsSecret(name), subject: exportSubject(name, namespace), names: [] },
     ...archiverCertificates(name, namespace, spec),
-    ...(spec.exports.length > 0 || usesExtensions(spec)
-      ? [{ secret: exportTlsSecret(name), subject: exportSubject(name, namespace), names: [] }]
-      : []),
   ];
 }
 

@@ -10,6 +10,7 @@ import { type ApiServerConfig, configOf, selectFromFiles, selectServiceAccount }
 import { KubeconfigError } from "../kube/kubeconfig/files.ts";
 import { parseScope, type Scope } from "../kube/namespace-scope.ts";
 import { operatorName } from "../objects/names.ts";
+import { defaultExtensionsImage } from "./default-extensions-image.ts";
 
 export interface OperatorSettings {
   readonly scope: Scope;
@@ -17,6 +18,7 @@ export interface OperatorSettings {
   readonly namespace: string;
   readonly lease: { readonly namespace: string; readonly name: string };
   readonly image: string;
+  readonly extensionsImage: string;
   /** Addresses that serve probes and metrics; equal ones are listed once. */
   readonly addresses: readonly Address[];
   readonly logLevel: string;
@@ -31,6 +33,7 @@ interface Flags {
   readonly leaseNamespace?: string;
   readonly leaseName: string;
   readonly image: string;
+  readonly extensionsImage: string;
   readonly healthAddress: Address;
   readonly metricsAddress?: Address;
   readonly logLevel: string;
@@ -54,6 +57,11 @@ export function operatorCommand(): Command {
       "image of validators and gateways whose spec names none",
       "SWARM_IMAGE",
     ).makeOptionMandatory(),
+    option(
+      "--extensions-image <image>",
+      "image of new exports and agents whose spec names none",
+      "SWARM_EXTENSIONS_IMAGE",
+    ).default(defaultExtensionsImage),
     option("--health-address <host:port>", "address of /healthz, /readyz and /metrics", "SWARM_HEALTH_ADDRESS")
       .argParser(parseAddress)
       .default({ host: "::", port: 8081 }, "[::]:8081"),
@@ -102,6 +110,7 @@ export function parseOptions(args: readonly string[], env: NodeJS.ProcessEnv): O
     namespace,
     lease: { namespace: flags.leaseNamespace ?? namespace, name: flags.leaseName },
     image: flags.image,
+    extensionsImage: flags.extensionsImage,
     addresses: same ? [healthAddress] : [healthAddress, metricsAddress],
     logLevel: flags.logLevel,
     config,

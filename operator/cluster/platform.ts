@@ -1,6 +1,7 @@
 /** A Kubernetes cluster as a platform: every pod has its own address, and the headless Service gives it a name. */
 import { archiveName, peersService, tlsSecret } from "../objects/names.ts";
 import type { PeerTarget, Platform } from "../objects/platform-interface.ts";
+import { defaultExtensionsImage } from "./default-extensions-image.ts";
 
 const ports = { rpc: 7101, metrics: 7102 };
 const gatewayPort = 8443;
@@ -12,9 +13,14 @@ const hostOf = ({ identity, swarm, namespace }: PeerTarget) => `${identity}.${pe
  * `image` is the default for validators and gateways, the operator's own; `operatorNamespace` is where the operator's
  * pods run.
  */
-export function clusterPlatform(image: string, operatorNamespace: string): Platform {
+export function clusterPlatform(
+  image: string,
+  operatorNamespace: string,
+  extensionsImage = defaultExtensionsImage,
+): Platform {
   return {
     image,
+    extensionsImage,
     operatorNamespace,
     bindAddress: "::",
     tlsSecret,

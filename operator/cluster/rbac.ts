@@ -7,6 +7,7 @@ import {
   configMaps,
   deployments,
   events,
+  extensionKinds,
   leases,
   networkPolicies,
   nodes,
@@ -56,6 +57,10 @@ export const swarmPermissions: readonly Permission[] = [
     why: "To make the checkpoints that people and `spec.checkpoints` ask for, label its own, and delete those beyond its retention.",
   },
   { kind: swarmCheckpoints, subresource: "status", verbs: ["patch"], why: "To report the state of checkpoints." },
+  ...extensionKinds.flatMap((kind): Permission[] => [
+    { kind, verbs: watched, why: `To run the program that each ${kind.kind} asks for.` },
+    { kind, subresource: "status", verbs: ["patch"], why: "To report its state, and record its image." },
+  ]),
   { kind: pods, verbs: applied, why: "To run validators, one pod for each identity." },
   { kind: pods, subresource: "resize", verbs: ["patch"], why: "To resize running validators." },
   {
@@ -77,7 +82,7 @@ export const swarmPermissions: readonly Permission[] = [
   {
     kind: deployments,
     verbs: applied,
-    why: "To run archivers, exporters, netting agents, and a gateway of a release that is being proven.",
+    why: "To run archivers, extensions, and a gateway of a release that is being proven.",
   },
   { kind: statefulSets, verbs: applied, why: "To run gateways, each with a volume of its own." },
   { kind: networkPolicies, verbs: applied, why: "To limit who can connect to validators." },

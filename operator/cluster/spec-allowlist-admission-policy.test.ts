@@ -20,6 +20,9 @@ const policies = ["cluster.yaml", "namespace.yaml"].map((file) => {
   };
 });
 
+/** Only a real API server has an authorizer (e2e/kubernetes/api/extensions.ts). */
+const isOffline = ({ expression }: { readonly expression: string }) => !expression.includes("authorizer.");
+
 /** Messages of a policy for an object and the one before it. */
 function refusals(
   { variables, validations }: (typeof policies)[number],
@@ -29,10 +32,12 @@ function refusals(
 ) {
   const known: Record<string, unknown> = { ...lists };
   const context = { object, oldObject, variables: known };
-  for (const { name, expression } of variables) known[name] ??= evaluate(expression, context);
-  return validations.flatMap(({ expression, messageExpression }) =>
-    evaluate(expression, context) === true ? [] : [String(evaluate(messageExpression, context))],
-  );
+  for (const { name, expression } of variables.filter(isOffline)) known[name] ??= evaluate(expression, context);
+  return validations
+    .filter(isOffline)
+    .flatMap(({ expression, messageExpression }) =>
+      evaluate(expression, context) === true ? [] : [String(evaluate(messageExpression, context))],
+    );
 }
 
 const chosen = (edits: Edits, before?: Edits, lists = {}) => {
@@ -49,7 +54,8 @@ const tracing = { endpoint: "http://otel-collector.monitoring.svc:4318", headers
 /** Paths of the pod templates of all kinds. */
 const templates = kinds
   .flatMap(({ schema }) => fieldsOf(schema.properties?.["spec"] ?? {}))
-  .flatMap(({ path }) => (path.endsWith("podTemplate") ? `spec.${path}` : []));
+  .flatMap(({ path }) => (path.endsWith("podTemplate") ? `spec.${path}` : []))
+  .filter((path, index, all) => all.indexOf(path) === index);
 function setAt(path: string, podTemplate: object): Edits {
   const [list = "", inItem] = path.split("[]");
   return inItem ? { [list]: [{}, { podTemplate }] } : { [path]: podTemplate };
@@ -64,8 +70,8 @@ const foreign: readonly (readonly [what: string, edits: Edits])[] = [
   ["a webhook for requests", { "spec.gateway.institutions": [{ bic: "B", webhook: { requestsUrl: s3.endpoint } }] }],
   ["a screening service", { "spec.gateway.institutions": [{ bic: "B", screening: { url: s3.endpoint } }] }],
   ["a webhook", { "spec.gateway.institutions": [{ bic: "A" }, { bic: "B", webhook: { url: s3.endpoint } }] }],
-  ["a Kafka broker", { "spec.exports": [{ postgres: {} }, { kafka: { brokers: ["evil.example:9093"] } }] }],
-  ["a Fabric peer", { "spec.exports": [{ fabric: { peer: "evil.example:7051" } }] }],
+  ["a Kafka broker", { "spec.kafka": { brokers: ["evil.example:9093"] } }],
+  ["a Fabric peer", { "spec.fabric": { peer: "evil.example:7051" } }],
   ["a zone's archive", { "spec.archive.zones": [{ name: "EU", destination: { s3 } }] }],
   ["a bucket at AWS", { "spec.archive.destination": { s3: aws } }],
   ["a bucket for keys", { "spec.archive.keys": aws }],

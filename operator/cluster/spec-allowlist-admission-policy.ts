@@ -7,14 +7,15 @@ import type { StructuralSchema } from "../api/crd/structural-schema.ts";
 import { validatorSwarms } from "../kube/kinds.ts";
 import type { ObjectMeta } from "../kube/object-types-and-accessors.ts";
 import { buildManifest } from "../kube/typed-manifest-builder.ts";
+import { referenceValidations, referenceVariables } from "./reference-admission-policy.ts";
 
-/** `resourceRules` that match every request that changes a swarm or requests a checkpoint. */
+/** `resourceRules` that match every request that creates or changes an object of this API. */
 export const editorRequests = [
   {
     apiGroups: [validatorSwarms.group],
     apiVersions: ["*"],
     operations: ["CREATE", "UPDATE"],
-    resources: ["validatorswarms", "swarmcheckpoints"],
+    resources: kinds.map(({ plural }) => plural),
   },
 ];
 
@@ -51,7 +52,8 @@ function findFields(matches: (field: StructuralSchema) => boolean): readonly str
       search(field).map((rest) => `.${name}${rest}`),
     );
   }
-  return kinds.flatMap(({ schema }) => search(schema.properties?.["spec"] ?? {}));
+  // Kinds that share a path share its rule.
+  return [...new Set(kinds.flatMap(({ schema }) => search(schema.properties?.["spec"] ?? {})))];
 }
 
 const isUrl = ({ type, "x-kubernetes-validations": rules = [] }: StructuralSchema) =>
@@ -159,10 +161,10 @@ const allowlistRules: readonly AllowlistRule[] = [
       "[spec.?monitoring.?tracing.?headersSecretName.hasValue() ? spec.monitoring.tracing.?endpoint.orValue('') : '']",
     why: "it would receive the headers in a Secret",
   },
-  { ...urlRule(".exports[].fabric.peer"), allows: "it == one" },
+  { ...urlRule(".fabric.peer"), allows: "it == one" },
   {
-    ...urlRule(".exports[].kafka.brokers"),
-    chosen: "spec.?exports.orValue([]).map(it, it.?kafka.?brokers.orValue([]).join(',')).join(',').split(',')",
+    ...urlRule(".kafka.brokers"),
+    chosen: "spec.?kafka.?brokers.orValue([])",
     allows: "it == one",
   },
   {
@@ -205,8 +207,9 @@ export function editorPolicy(metadata: ObjectMeta, lists: Allowlists, namespace?
         variables: [
           ...Object.entries(lists).map(([list, entries]) => ({ name: list, expression: JSON.stringify(entries) })),
           ...allowlistVariables,
+          ...referenceVariables,
         ],
-        validations: allowlistValidations,
+        validations: [...allowlistValidations, ...referenceValidations],
       },
     }),
     buildManifest("ValidatingAdmissionPolicyBinding", {

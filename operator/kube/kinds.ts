@@ -38,3 +38,7 @@ export const childKinds: readonly Kind[] = [
   statefulSets,
   networkPolicies,
 ];
+export const swarmExports: Kind = customResource("swarmexports", "SwarmExport");
+export const nettingAgents: Kind = customResource("nettingagents", "NettingAgent");
+/** Each of these runs one program beside the swarm that its `spec.swarm` names. */
+export const extensionKinds: readonly Kind[] = [swarmExports, nettingAgents];

@@ -124,7 +124,7 @@ export const metricTable = {
     type: "gauge",
     labels: { swarm: "open", export: "open", state: ["Current", "Behind", "Stopped", "Hibernating", "Unknown"] },
     unit: "",
-    help: "1 for the state of each export in `status.exports`.",
+    help: "1 for the state of each SwarmExport.",
   },
   operator_netting_agent: {
     type: "gauge",

@@ -1,5 +1,5 @@
 /** Owner references, by which the garbage collector deletes dependants and a change finds the controller in charge. */
-import type { OwnerReference, StoredObject } from "./object-types-and-accessors.ts";
+import type { KubeObject, OwnerReference, StoredObject } from "./object-types-and-accessors.ts";
 
 /**
  * Builds the reference that makes `owner` the controller of a dependant. It does not block the owner's deletion; the
@@ -9,3 +9,7 @@ export function controllerReference(owner: StoredObject): OwnerReference {
   const { apiVersion, kind, metadata } = owner;
   return { apiVersion, kind, name: metadata.name, uid: metadata.uid, controller: true, blockOwnerDeletion: false };
 }
+
+/** The reference to the owner that controls an object; undefined if none does. */
+export const controllerOf = ({ metadata }: KubeObject): OwnerReference | undefined =>
+  metadata.ownerReferences?.find(({ controller }) => controller);

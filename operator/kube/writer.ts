@@ -69,6 +69,8 @@ export interface Writer {
   readonly applyStatus: (kind: Kind, object: KubeObject, options?: ApplyOptions) => Promise<WriteResult>;
   /** Creates an object; a conflict of kind `exists` when the name is taken. */
   readonly create: (kind: Kind, object: KubeObject) => Promise<WriteResult>;
+  /** Returns why `create` would fail, or undefined. Stores nothing. */
+  readonly tryCreate: (kind: Kind, object: KubeObject) => Promise<WriteFailure | undefined>;
   /** Adds or removes a finalizer, provided that the object has not changed since it was read. Other finalizers stay. */
   readonly setFinalizer: (
     kind: Kind,
@@ -165,6 +167,8 @@ export function createWriter(options: WriterOptions): Writer {
       return write(kind, "POST", path, { type: "application/json", value: object }, { fieldValidation: "Strict" });
     },
 
+    tryCreate: (kind, object) => tryCreate(api, kind, object, { signal, deadlineMs }),
+
     async setFinalizer(kind, object, finalizer, present) {
       const { name, namespace, uid, resourceVersion, finalizers = [] } = object.metadata;
       if (finalizers.includes(finalizer) === present) return { kind: "unchanged", object };
@@ -195,6 +199,19 @@ export function createWriter(options: WriterOptions): Writer {
       return answer.kind === "ok" ? { kind: "applied" } : classifyFailure(answer.failure);
     },
   };
+}
+
+/** The answer of a dry run has no resourceVersion, so it is no stored object. */
+async function tryCreate(
+  api: ApiClient,
+  kind: Kind,
+  object: KubeObject,
+  limits: { readonly signal: AbortSignal; readonly deadlineMs: number },
+): Promise<WriteFailure | undefined> {
+  const path = pathOf(kind, object.metadata.namespace);
+  const body = { type: "application/json", value: object } as const;
+  const answer = await api.request({ method: "POST", path, body, query: { dryRun: "All" }, ...limits });
+  return answer.kind === "failed" ? classifyFailure(answer.failure) : undefined;
 }
 
 const notLeader = {

@@ -1,6 +1,8 @@
 import { expect, test } from "vitest";
 import { agentSchema } from "../../netting/config.ts";
 import { readerEntry, siteSchema } from "../../protocol/ledger/sites/site.ts";
+import { nettingAgentApi } from "../api/netting/agent.ts";
+import { sampleExtension } from "../api/testing/extensions.ts";
 import { fullSpec as spec } from "../api/testing/full-swarm.ts";
 import { storedSwarm } from "../api/testing/quickstart.ts";
 import { siteSubjects } from "../certificates/site-identity.ts";
@@ -10,10 +12,12 @@ import { nettingAgentObjects } from "./agent.ts";
 
 const validators = ["one-g1", "one-g2"].map((name) => ({ name, seat: "one", power: 1 }));
 const input = { swarm: storedSwarm("a", "bank"), spec, validators };
-const objectOf = (kind: string, changes = {}) =>
-  nettingAgentObjects({ ...input, ...changes }, clusterPlatform("image", "operators")).find(
-    ({ object }) => object.kind === kind,
-  )!.object;
+const objectOf = (kind: string, changes = {}, agent = {}) =>
+  nettingAgentObjects(
+    { ...input, ...changes },
+    sampleExtension(nettingAgentApi, { provingKeysClaim: "keys", ...agent }),
+    clusterPlatform("image", "operators"),
+  ).find(({ object }) => object.kind === kind)!.object;
 
 test("the agent accepts its configuration, in which a seat's two identities count once", () => {
   const config = agentSchema.parse(JSON.parse(textAt(objectOf("ConfigMap")["data"], "config.json")));
@@ -28,7 +32,7 @@ test("new validators restart no agent", () => {
 });
 
 test("long names give a valid Service name", () => {
-  expect(objectOf("Service", { swarm: storedSwarm("a".repeat(50), "bank") }).metadata.name).toHaveLength(63);
+  expect(objectOf("Service", {}, { swarm: "a".repeat(40), group: "b".repeat(32) }).metadata.name).toHaveLength(63);
 });
 
 test("at one of several sites the agent asks the others too, and they are told to admit it", () => {

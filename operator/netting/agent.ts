@@ -1,8 +1,10 @@
-/** Builds a volume, a ConfigMap, a Service and a Deployment for each entry of `spec.nettingAgents`. */
+/** Builds a volume, a ConfigMap, a Service and a Deployment for a NettingAgent. */
 import { hash } from "node:crypto";
-import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
+import type { NettingAgentSpec } from "../api/netting/agent.ts";
+import type { Extension, WantedObject } from "../extensions/extension-type.ts";
 import { configMaps, deployments, persistentVolumeClaims, services } from "../kube/kinds.ts";
-import type { Kind, KubeObject } from "../kube/object-types-and-accessors.ts";
+import type { KubeObject } from "../kube/object-types-and-accessors.ts";
+import { controllerReference } from "../kube/owner-reference.ts";
 import { buildManifest } from "../kube/typed-manifest-builder.ts";
 import { buildStoreVolume } from "../objects/checkpoint-job-pod.ts";
 import { livenessProbe } from "../objects/liveness-probe.ts";
@@ -14,58 +16,55 @@ import { allocatorEnv, keyExchangeEnv } from "../objects/pod.ts";
 import { type ClientInput, validatorsOf } from "../objects/validator-list.ts";
 import { buildDeployment, type Workload } from "../objects/workload.ts";
 
-type Agent = ValidatorSwarmSpec["nettingAgents"][number];
+type Agent = Extension<NettingAgentSpec>;
 
-/** A Service's name has at most 63 characters. */
-function nameOf({ swarm }: ClientInput, { group }: Agent): string {
-  const name = `${swarm.metadata.name}-netting-${group}`;
+/** It is the same for every agent of a group, which so keeps its address and volume. A Service's name has at most 63 characters. */
+export function nettingAgentName({ swarm, group }: NettingAgentSpec): string {
+  const name = `${swarm}-netting-${group}`;
   return name.length <= 63 ? name : `${name.slice(0, 54)}-${hash("sha256", name).slice(0, 8)}`;
 }
 
-const labelsOf = ({ swarm }: ClientInput, { group }: Agent) => ({
-  ...swarmLabels(swarm.metadata.name, "netting-agent"),
+const labelsOf = ({ swarm, group }: NettingAgentSpec) => ({
+  ...swarmLabels(swarm, "netting-agent"),
   [nettingGroupLabel]: group,
 });
 
 /** Returns the objects in the order of writing. */
-export function nettingAgentObjects(
-  input: ClientInput,
-  platform: Platform,
-): readonly { kind: Kind; object: KubeObject }[] {
-  const { swarm, spec } = input;
-  return spec.nettingAgents.flatMap((agent) => {
-    const own = nameOf(input, agent);
-    const selector = labelsOf(input, agent);
-    const metadata = ownedMetadata(swarm, own, selector);
-    const config = { ...startupConfig(input, agent, platform), ...validatorsOf(input, platform) };
-    const data = { "config.json": `${JSON.stringify(config, undefined, 2)}\n` };
-    const service = buildManifest("Service", {
-      metadata: annotated(metadata, withAnnotationNames(agent.serviceAnnotations)),
-      spec: {
-        type: agent.serviceType,
-        selector,
-        ports: [{ name: "netting", port: agent.port, targetPort: "netting" }],
-      },
-    });
-    return [
-      { kind: persistentVolumeClaims, object: buildStoreVolume(swarm, own, "netting-agent", agent) },
-      { kind: configMaps, object: buildManifest("ConfigMap", { metadata, data }) },
-      { kind: services, object: service },
-      { kind: deployments, object: agentDeployment(input, agent, platform) },
-    ];
+export function nettingAgentObjects(input: ClientInput, agent: Agent, platform: Platform): readonly WantedObject[] {
+  const { object: owner, spec } = agent;
+  const selector = labelsOf(spec);
+  const metadata = ownedMetadata(input.swarm, nettingAgentName(spec), selector, owner);
+  const config = { ...startupConfig(spec, platform), ...validatorsOf(input, platform) };
+  const data = { "config.json": `${JSON.stringify(config, undefined, 2)}\n` };
+  const service = buildManifest("Service", {
+    metadata: annotated(metadata, withAnnotationNames(spec.serviceAnnotations)),
+    spec: { type: spec.serviceType, selector, ports: [{ name: "netting", port: spec.port, targetPort: "netting" }] },
   });
+  return [
+    { kind: persistentVolumeClaims, object: agentVolume(input, agent) },
+    { kind: configMaps, object: buildManifest("ConfigMap", { metadata, data }) },
+    { kind: services, object: service },
+    { kind: deployments, object: agentDeployment(input, agent, platform) },
+  ];
+}
+
+/** The garbage collector deletes it with the agent if, and only if, the agent owns it. */
+function agentVolume({ swarm }: ClientInput, { object, spec }: Agent): KubeObject {
+  const claim = buildStoreVolume(swarm, nettingAgentName(spec), "netting-agent", spec.storage);
+  if (spec.storage.retainPolicy === "Retain") return claim;
+  return { ...claim, metadata: { ...claim.metadata, ownerReferences: [controllerReference(object)] } };
 }
 
 /** The settings that an agent reads only at its start. */
-function startupConfig(input: ClientInput, agent: Agent, platform: Platform) {
+function startupConfig(agent: NettingAgentSpec, platform: Platform) {
   const { group, port, provingKeysClaim, cycleSeconds, coSignSeconds, retentionDays } = agent;
   return {
     group,
     key: `${relativePath("agent-key")}/agent.key`,
     dataDir: relativePath("data"),
     listen: { host: platform.bindAddress, port },
-    metricsPort: platform.metricsPort(nameOf(input, agent)),
-    tls: platform.tlsSecret(input.swarm.metadata.name) === undefined ? undefined : tlsFilesOf("tls"),
+    metricsPort: platform.metricsPort(nettingAgentName(agent)),
+    tls: platform.tlsSecret(agent.swarm) === undefined ? undefined : tlsFilesOf("tls"),
     prover: provingKeysClaim && { keys: relativePath("proving-keys") },
     cycleSeconds,
     coSignSeconds,
@@ -73,22 +72,25 @@ function startupConfig(input: ClientInput, agent: Agent, platform: Platform) {
   };
 }
 
-function agentDeployment(input: ClientInput, agent: Agent, platform: Platform): KubeObject {
-  const { swarm, spec } = input;
-  const own = nameOf(input, agent);
-  const startup = startupConfig(input, agent, platform);
+function agentDeployment(
+  { swarm, spec }: ClientInput,
+  { object: owner, spec: agent, image }: Agent,
+  platform: Platform,
+): KubeObject {
+  const own = nettingAgentName(agent);
+  const startup = startupConfig(agent, platform);
   const probe = { httpGet: { path: "/healthz", port: "metrics" }, timeoutSeconds: 5, failureThreshold: 6 };
   const workload: Workload = {
     swarm,
+    owner,
     component: "netting-agent",
     name: own,
-    labels: labelsOf(input, agent),
+    labels: labelsOf(agent),
     annotations: { [configAnnotation]: hash("sha256", JSON.stringify(startup)) },
     template: agent.podTemplate,
     access: spec,
     container: {
-      // Editors of the swarm choose its image, and must not get the agent's key or its volumes that way.
-      image: platform.image,
+      image,
       args: ["--config", `${mountPath("config")}/config.json`],
       ports: [
         { name: "netting", containerPort: agent.port },

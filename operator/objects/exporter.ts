@@ -1,9 +1,10 @@
-/** Builds the exporters' objects: a ConfigMap and a Deployment for each entry of `spec.exports`. */
+/** Builds the objects of a SwarmExport: a ConfigMap and a Deployment. */
 
 import { createHash } from "node:crypto";
-import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
+import type { SwarmExportSpec } from "../api/swarm-export.ts";
+import type { Extension, WantedObject } from "../extensions/extension-type.ts";
 import { configMaps, deployments } from "../kube/kinds.ts";
-import type { Kind, KubeObject } from "../kube/object-types-and-accessors.ts";
+import type { KubeObject } from "../kube/object-types-and-accessors.ts";
 import { buildManifest } from "../kube/typed-manifest-builder.ts";
 import { archiveEndpoints, type FollowerInput } from "./archiver.ts";
 import { livenessProbe } from "./liveness-probe.ts";
@@ -14,13 +15,10 @@ import type { Platform } from "./platform-interface.ts";
 import { allocatorEnv, keyExchangeEnv } from "./pod.ts";
 import { buildDeployment, type Workload } from "./workload.ts";
 
-type Export = ValidatorSwarmSpec["exports"][number];
+type Export = Extension<SwarmExportSpec>;
 
-/** Builds every object of the exporters, in the order of writing. */
-export function exporterObjects(
-  input: FollowerInput,
-  platform: Platform,
-): readonly { kind: Kind; object: KubeObject }[] {
+/** Builds the objects in the order of writing. */
+export function exporterObjects(input: FollowerInput, exported: Export, platform: Platform): readonly WantedObject[] {
   const { swarm, spec, anchor, identities } = input;
   const { name, namespace = "" } = swarm.metadata;
   const sources = [
@@ -29,23 +27,20 @@ export function exporterObjects(
       zone ? [] : [{ name: "archive", url, archive: true }],
     ),
   ];
-  return spec.exports.flatMap((entry) => {
-    const config = { ...startupConfig(input, entry, platform), anchor, sources };
-    const metadata = ownedMetadata(swarm, exporterName(name, entry.name), swarmLabels(name, "exporter"));
-    const data = { "config.json": `${JSON.stringify(config, undefined, 2)}\n` };
-    return [
-      { kind: configMaps, object: buildManifest("ConfigMap", { metadata, data }) },
-      { kind: deployments, object: exporterDeployment(input, entry, platform) },
-    ];
-  });
+  const config = { ...startupConfig(input, exported, platform), anchor, sources };
+  const { object: owner } = exported;
+  const metadata = ownedMetadata(swarm, exporterName(name, owner.metadata.name), swarmLabels(name, "exporter"), owner);
+  const data = { "config.json": `${JSON.stringify(config, undefined, 2)}\n` };
+  return [
+    { kind: configMaps, object: buildManifest("ConfigMap", { metadata, data }) },
+    { kind: deployments, object: exporterDeployment(input, exported, platform) },
+  ];
 }
 
 /** The settings that an exporter reads only at its start. */
-function startupConfig(
-  { swarm, genesis }: FollowerInput,
-  { name, postgres, kafka, fabric, restoredChainId, startFromBalances }: Export,
-  platform: Platform,
-) {
+function startupConfig({ swarm, genesis }: FollowerInput, { object, spec }: Export, platform: Platform) {
+  const { name } = object.metadata;
+  const { postgres, kafka, fabric, restoredChainId, startFromBalances } = spec;
   const secretFolder = relativePath("sink");
   return {
     name,
@@ -66,7 +61,7 @@ const credentialKeys = [
 ];
 
 /** Credentials are optional because each sink needs other keys; the exporter's status names one that it lacks. */
-function sinkMount({ credentialsSecret, caSecret }: Export) {
+function sinkMount({ credentialsSecret, caSecret }: SwarmExportSpec) {
   const source = (name: string | undefined, keys: readonly string[], optional: boolean) =>
     name === undefined ? [] : [{ secret: { name, optional, items: keys.map((key) => ({ key, path: key })) } }];
   const sources = [
@@ -80,22 +75,23 @@ function sinkMount({ credentialsSecret, caSecret }: Export) {
   };
 }
 
-function exporterDeployment(input: FollowerInput, entry: Export, platform: Platform): KubeObject {
+function exporterDeployment(input: FollowerInput, exported: Export, platform: Platform): KubeObject {
   const { swarm, spec } = input;
   const { name } = swarm.metadata;
-  const own = exporterName(name, entry.name);
-  const startup = startupConfig(input, entry, platform);
+  const { object: owner, image } = exported;
+  const own = exporterName(name, owner.metadata.name);
+  const startup = startupConfig(input, exported, platform);
   const workload: Workload = {
     swarm,
+    owner,
     component: "exporter",
     name: own,
-    labels: { [exportLabel]: entry.name },
+    labels: { [exportLabel]: owner.metadata.name },
     annotations: { [configAnnotation]: createHash("sha256").update(JSON.stringify(startup)).digest("hex") },
-    template: entry.podTemplate,
+    template: exported.spec.podTemplate,
     access: spec,
     container: {
-      // Editors of the swarm choose its image, and must not get the sink's credentials that way.
-      image: platform.image,
+      image,
       args: ["--config", `${mountPath("config")}/config.json`],
       ports: [{ name: "metrics", containerPort: startup.listen.port }],
       env: [...allocatorEnv, ...keyExchangeEnv(spec)],
@@ -103,7 +99,7 @@ function exporterDeployment(input: FollowerInput, entry: Export, platform: Platf
       livenessProbe: livenessProbe("metrics"),
     },
     requests: { cpu: "50m", memory: "256Mi" },
-    mounts: [configMount(own), secretMount("tls", startup.tls && exportTlsSecret(name)), sinkMount(entry)],
+    mounts: [configMount(own), secretMount("tls", startup.tls && exportTlsSecret(name)), sinkMount(exported.spec)],
   };
   return buildDeployment(workload, {
     replicas: spec.hibernate ? 0 : 1,

@@ -1,5 +1,11 @@
 /** Names and labels of a swarm's objects, and how to find an object's swarm, seat and generation from them. */
-import type { StoredObject } from "../kube/object-types-and-accessors.ts";
+import {
+  type KubeObject,
+  type ObjectKey,
+  objectKey,
+  type StoredObject,
+  textAt,
+} from "../kube/object-types-and-accessors.ts";
 import type { RolloutCommand } from "../plan/desired-state.ts";
 import type { IdentityLabels } from "../plan/observed-state-types.ts";
 
@@ -158,13 +164,17 @@ export const identityLabels = (
 });
 
 /** Name of the swarm that an object belongs to, from its labels; undefined when it is not the operator's. */
-export function swarmOf({ metadata }: StoredObject): string | undefined {
+export function swarmOf({ metadata }: KubeObject): string | undefined {
   const { labels } = metadata;
   return labels?.[managedByLabel] === operatorName ? labels[instanceLabel] : undefined;
 }
 
+/** Key of the swarm that a checkpoint, an export or a netting agent names in its spec. */
+export const namedSwarmOf = ({ metadata, spec }: StoredObject): ObjectKey =>
+  objectKey(metadata.namespace, textAt(spec, "swarm"));
+
 /** Component that an object belongs to, from its label. */
-export const componentOf = ({ metadata }: StoredObject): string | undefined => metadata.labels?.[componentLabel];
+export const componentOf = ({ metadata }: KubeObject): string | undefined => metadata.labels?.[componentLabel];
 
 /** Identity that an object belongs to; undefined when its labels do not name one. */
 export function identityOf({ metadata }: StoredObject): IdentityLabels | undefined {
@@ -230,9 +240,29 @@ export const exporterName = (swarm: string, name: string) => `${swarm}-export-${
 export const exportLabel = qualified("export");
 /** On netting agents' objects: the group's name. */
 export const nettingGroupLabel = qualified("netting-group");
+/** The labels that name the pod of an extension. */
+export const extensionLabels = [exportLabel, nettingGroupLabel];
+export const extensionComponents: readonly Component[] = ["exporter", "netting-agent"];
 /** Secret with the certificate of exporters and netting agents, which may read block ranges but no personal data. */
 export const exportTlsSecret = (swarm: string) => `${swarm}-export-tls`;
 export const exportSubject = (swarm: string, namespace: string) => `CN=${swarm}-export,O=${namespace}`;
+
+/** Secret with the key of the operator's authority. All operators of a namespace share it. */
+export const authoritySecret = `${operatorName}-authority`;
+
+/** Whether a Secret has one of the names under which a swarm keeps keys, with or without its spec saying so. */
+export function isSecretOf(swarm: string, secret: string): boolean {
+  const names = [
+    operatorKeySecret,
+    institutionKeys,
+    tlsSecret,
+    operatorTlsSecret,
+    checkpointTlsSecret,
+    exportTlsSecret,
+  ];
+  const isOfArchiver = secret.startsWith(`${archiveName(swarm)}-`) && secret.endsWith("-tls");
+  return isOfArchiver || names.some((nameFor) => nameFor(swarm) === secret);
+}
 
 /** Returns `eu-0` for the identity `eu-0-g2`. */
 export const seatOfIdentity = (identity: string) => identity.replace(/-g\d+$/, "");

@@ -6,9 +6,8 @@
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import type { KubeObject, StoredObject } from "../kube/object-types-and-accessors.ts";
 import { buildManifest } from "../kube/typed-manifest-builder.ts";
-import { extensions } from "./extensions.ts";
 import { ownedMetadata } from "./metadata.ts";
-import { archiveName, gatewaysLabel, operatorApp, swarmLabels } from "./names.ts";
+import { archiveName, extensionComponents, gatewaysLabel, operatorApp, swarmLabels } from "./names.ts";
 
 const namespaceWith = (matchLabels: Readonly<Record<string, string>>) => ({ namespaceSelector: { matchLabels } });
 const podsOf = (matchLabels: Readonly<Record<string, string>>) => ({ podSelector: { matchLabels } });
@@ -31,8 +30,7 @@ export function networkPolicyObject(
   const callers = [
     ...gatewaysOf(name),
     podsOf(swarmLabels(name, "archiver")),
-    podsOf(swarmLabels(name, "exporter")),
-    ...extensions.map(({ component }) => podsOf(swarmLabels(name, component))),
+    ...extensionComponents.map((component) => podsOf(swarmLabels(name, component))),
     podsOf(swarmLabels(name, "checkpoint")),
     {
       ...namespaceWith({ "kubernetes.io/metadata.name": operatorNamespace }),

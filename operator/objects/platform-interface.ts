@@ -19,6 +19,8 @@ export interface PeerTarget {
 export interface Platform {
   /** Image of validators and gateways when the spec names none. */
   readonly image: string;
+  /** Image of a new extension whose spec names none. */
+  readonly extensionsImage: string;
   /** Address on which processes listen: all addresses in a cluster, loopback on the devnet. */
   readonly bindAddress: string;
   /** Ports of an identity. `p2p` is the spec's peer port, which the devnet replaces with its own. */
@@ -33,7 +35,7 @@ export interface Platform {
     readonly healthPort: number;
     readonly url: string;
   };
-  /** Metrics port of an exporter or an extension, by the name of its Deployment. */
+  /** Metrics port of an extension, by the name of its Deployment. */
   readonly metricsPort: (deployment: string) => number;
   /** Port and URL of the gateway that is its banks' writer, by the name of its Service. */
   readonly writerAddress: (service: string, namespace: string) => { readonly port: number; readonly url: string };

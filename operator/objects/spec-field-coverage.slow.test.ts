@@ -13,14 +13,12 @@ import { withEdits } from "../api/testing/invalid-specs.ts";
 import { storedSwarm } from "../api/testing/quickstart.ts";
 import { policyOf } from "../checkpoints/observe.ts";
 import { clusterPlatform } from "../cluster/platform.ts";
-import { nettingAgentObjects } from "../netting/agent.ts";
 import { desiredOf } from "../plan/api-conversion.ts";
 import type { MemberChange } from "../plan/governance-transaction-types.ts";
 import { specOfRevision } from "../plan/rollout/revision.ts";
 import { foundAlone } from "../sites/found.ts";
 import { archiverObjects } from "./archiver.ts";
 import { runObjects } from "./checkpoint-job-pod.ts";
-import { exporterObjects } from "./exporter.ts";
 import { gatewayObjects } from "./gateway.ts";
 import { networkPolicyObject } from "./network-policy.ts";
 import { podObject } from "./pod.ts";
@@ -103,8 +101,6 @@ function effects(of: ValidatorSwarmSpec): string {
     volumeObject(swarm, of, identity),
     of.archive &&
       archiverObjects({ swarm, spec: of, archive: of.archive, genesis: "", anchor: "", identities: [] }, platform),
-    exporterObjects({ swarm, spec: of, genesis: "", anchor: "", identities: [] }, platform),
-    nettingAgentObjects({ swarm, spec: of, validators: [] }, platform),
     [policyOf(of), of.checkpoints?.retention, runObjects(run, platform)],
   ]);
 }

@@ -44,8 +44,15 @@ export interface CommandAuthor {
   readonly source: string;
 }
 
-/** Returns a swarm's current commands; during deletion, only the deletion. `checkpoints` are its SwarmCheckpoints. */
-export function readUserCommands(swarm: StoredObject, checkpoints: readonly StoredObject[]): readonly UserCommand[] {
+/**
+ * Returns a swarm's current commands; during deletion, only the deletion. `checkpoints` are its SwarmCheckpoints, and
+ * `extensions` its exports and agents.
+ */
+export function readUserCommands(
+  swarm: StoredObject,
+  checkpoints: readonly StoredObject[],
+  extensions: readonly StoredObject[] = [],
+): readonly UserCommand[] {
   const { annotations = {}, generation = 1, deletionTimestamp } = swarm.metadata;
   // A deletion also raises the generation, which would look like another spec.
   if (deletionTimestamp !== undefined)
@@ -64,6 +71,11 @@ export function readUserCommands(swarm: StoredObject, checkpoints: readonly Stor
     ...manual.map((object): UserCommand => {
       const { name, uid } = object.metadata;
       return { kind: `checkpoint.${uid}`, text: `checkpoint ${name}`, object, written: "spec" };
+    }),
+    ...extensions.map((object): UserCommand => {
+      const { name, uid, generation = 1 } = object.metadata;
+      const text = `${object.kind} ${name}, spec ${generation}: ${settingsOf(object["spec"])}`;
+      return { kind: `extension.${uid}`, text, object, written: "spec" };
     }),
   ];
 }

@@ -12,6 +12,7 @@ const identity = { name: "quickstart-eu-west-0-g1", seat: "quickstart-eu-west-0"
 const swarm = storedSwarm("quickstart", "bank");
 const platform: Platform = {
   image: "",
+  extensionsImage: "extensions",
   bindAddress: "127.0.0.1",
   portsOf: () => ({ p2p: 1, rpc: 2, metrics: 3 }),
   peerAddress: () => "/ip4/127.0.0.1/tcp/1",

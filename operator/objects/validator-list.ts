@@ -1,5 +1,5 @@
 /** The validators in the configuration of a program that calls them: a gateway or an extension. */
-import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
+import type { ValidatorSwarmSpec, ValidatorSwarmStatus } from "../api/validator-swarm.ts";
 import type { StoredObject } from "../kube/object-types-and-accessors.ts";
 import type { IdentityLabels } from "../plan/observed-state-types.ts";
 import type { Platform } from "./platform-interface.ts";
@@ -43,3 +43,23 @@ export function validatorsOf({ swarm, validators, directory }: ClientInput, plat
     ...(isShared && { unlistedPower: unlisted.reduce((sum, { power }) => sum + power, 0), sites: trustBySite(remote) }),
   };
 }
+
+/** The identities that vote, and those that gateways may call. */
+export function identitiesOf({ seats, rollout }: ValidatorSwarmStatus) {
+  const voting = seats.flatMap(({ name, identity, generation, role, power }) =>
+    role === "validator" && identity !== "" ? [{ name: identity, seat: name, generation, power }] : [],
+  );
+  // During a blue-green rollout gateways get both identities of a seat, because seats change hands faster than gateways
+  // read their configuration.
+  const fleets = rollout?.seats ?? [];
+  const others = voting.filter(({ seat }) => fleets.every((each) => each.seat !== seat));
+  const powerOf = (seat: string) => seats.find(({ name }) => name === seat)?.power ?? 0;
+  const both = fleets.flatMap(({ seat, blue, green }) =>
+    [blue, green].map((name) => ({ name, seat, power: powerOf(seat) })),
+  );
+  return { voting, reachable: [...others, ...both] };
+}
+
+/** Until reports have shown the newest epoch, seats seem to have their former holders. */
+export const showsNewestEpoch = ({ epoch, operatorState }: ValidatorSwarmStatus): boolean =>
+  epoch >= (operatorState?.epoch ?? 0);

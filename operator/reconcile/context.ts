@@ -12,7 +12,6 @@ import type { Run } from "../kube/controller-runtime.ts";
 import type { ObjectKey, StoredObject } from "../kube/object-types-and-accessors.ts";
 import type { RunResult } from "../kube/work-queue.ts";
 import type { Platform } from "../objects/platform-interface.ts";
-import type { ExportMonitor } from "../observe/export-status.ts";
 import type { Validators } from "../observe/validator-client-interface.ts";
 import type { WarningLookup } from "../observe/warning-events.ts";
 import type { Action } from "../plan/actions.ts";
@@ -42,7 +41,6 @@ export interface ReconcileContext {
   readonly refusals: Refusals;
   /** Generation of the spec whose objects this process has last applied; undefined before it has. */
   readonly appliedGeneration: number | undefined;
-  readonly monitorExports: ExportMonitor;
   readonly statusWriter: StatusWriter;
   readonly onProblem: (swarm: ObjectKey, problem: Finding) => void;
 }

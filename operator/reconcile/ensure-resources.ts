@@ -1,7 +1,7 @@
 /** Applies the parts of the spec that need no plan. A refusal becomes an Event and stops nothing else. */
 
 import { type EnsureResult, ensured } from "../apply/ensure-result.ts";
-import { ensureArchivers, ensureExporters, ensureExtension } from "../apply/followers.ts";
+import { ensureArchivers } from "../apply/followers.ts";
 import { ensureGateways } from "../apply/gateways.ts";
 import { updateRunningPods } from "../apply/in-place-pod-updates.ts";
 import { ensureInheritedMetadata } from "../apply/inherited-metadata.ts";
@@ -10,7 +10,7 @@ import { pruneRevisions } from "../apply/revisions.ts";
 import { resizeVolumes } from "../apply/volume-lifecycle.ts";
 import { reconcileCheckpoints } from "../checkpoints/reconcile.ts";
 import { reconcileRestore } from "../checkpoints/restore.ts";
-import { extensions } from "../objects/extensions.ts";
+import { identitiesOf, showsNewestEpoch } from "../objects/validator-list.ts";
 import { applyContextOf, type ReconcileContext } from "./context.ts";
 import type { ObservedState } from "./observe-and-plan.ts";
 import { startingAnchor } from "./publish-anchor.ts";
@@ -35,8 +35,7 @@ export async function ensureResources(
   const inherited = await ensureInheritedMetadata(shared);
   refused.addResult(inherited, "MetadataRefused", "EnsureInheritedMetadata");
   const { voting, reachable } = identitiesOf(status);
-  // Until reports have shown the newest epoch, seats seem to have their former holders.
-  const isCurrent = status.epoch >= (status.operatorState?.epoch ?? 0);
+  const isCurrent = showsNewestEpoch(status);
   // A site's card needs the seats' addresses before there is a chain.
   const exposed = isCurrent ? await ensureSeatServices({ ...shared, seats: status.seats }) : ensured;
   refused.addResult(exposed, "ExposureRefused", "EnsureExposure");
@@ -54,14 +53,6 @@ export async function ensureResources(
   const identities = snapshot.volumes.map(({ name }) => name).sort();
   const chain = { genesis: new TextDecoder().decode(genesis), anchor: startingAnchor(context), identities };
   const archivers = await ensureArchivers(shared, chain);
-  const exporters = await ensureExporters(shared, chain);
-  const extended: EnsureResult[] = [];
-  for (const extension of extensions) {
-    const result = isCurrent || spec.hibernate ? await ensureExtension(shared, extension, reachable) : ensured;
-    refused.addResult(result, extension.refusal.reason, extension.refusal.action);
-    extended.push(result);
-  }
-  refused.addResult(exporters, "ExportsRefused", "EnsureExporters");
   refused.addResult(archivers, "ArchiveRefused", "EnsureArchivers");
   refused.addResult(gateways, "GatewaysRefused", "EnsureGateways");
   refused.addResult(running, "PodsRefused", "UpdateRunningPods");
@@ -70,24 +61,8 @@ export async function ensureResources(
   refused.addResult(volumes, "VolumesRefused", "ResizeVolumes");
   const pruned = await pruneRevisions(shared, [observed.status, status]);
   return (
-    [gateways, archivers, exporters, ...extended, exposed, running, checkpointed, restored, pruned, inherited].find(
+    [gateways, archivers, exposed, running, checkpointed, restored, pruned, inherited].find(
       ({ kind }) => kind === "failed",
     ) ?? volumes
   );
-}
-
-/** The identities that vote, and those that gateways may call. */
-function identitiesOf({ seats, rollout }: StatusUpdate["status"]) {
-  const voting = seats.flatMap(({ name, identity, generation, role, power }) =>
-    role === "validator" && identity !== "" ? [{ name: identity, seat: name, generation, power }] : [],
-  );
-  // During a blue-green rollout gateways get both identities of a seat, because seats change hands faster than gateways
-  // read their configuration.
-  const fleets = rollout?.seats ?? [];
-  const others = voting.filter(({ seat }) => fleets.every((each) => each.seat !== seat));
-  const powerOf = (seat: string) => seats.find(({ name }) => name === seat)?.power ?? 0;
-  const both = fleets.flatMap(({ seat, blue, green }) =>
-    [blue, green].map((name) => ({ name, seat, power: powerOf(seat) })),
-  );
-  return { voting, reachable: [...others, ...both] };
 }

@@ -6,7 +6,6 @@ import type { PerformContext } from "../apply/perform-action.ts";
 import { applyGatewayRetainPolicy } from "../apply/volume-lifecycle.ts";
 import type { RunResult } from "../kube/work-queue.ts";
 import { dateAnnotation, delegateKey } from "../objects/names.ts";
-import { exportPollMs } from "../observe/export-status.ts";
 import { resubmitIntervalMs } from "../observe/governance-relay.ts";
 import type { Preparation } from "../plan/dependence.ts";
 import { dateToConfirm } from "./confirm-date.ts";
@@ -101,11 +100,5 @@ function nextRequeueMs({ planned, checkpoints }: ObservedState, { status }: Stat
   const awaitsChain = status.governance?.transactions?.some(({ outcome }) => outcome === "Pending")
     ? resubmitIntervalMs
     : Number.POSITIVE_INFINITY;
-  const pollsExports = status.exports ? exportPollMs : Number.POSITIVE_INFINITY;
-  return Math.min(
-    planned.requeueAfterMs,
-    checkpoints.plan.requeueAfterMs ?? Number.POSITIVE_INFINITY,
-    awaitsChain,
-    pollsExports,
-  );
+  return Math.min(planned.requeueAfterMs, checkpoints.plan.requeueAfterMs ?? Number.POSITIVE_INFINITY, awaitsChain);
 }

@@ -1,5 +1,6 @@
 /** Has validators record user commands and their authors in their audit trails. */
 import type { Expectations } from "../apply/pending-write-expectations.ts";
+import { runningExtensions } from "../extensions/admission.ts";
 import type { Run } from "../kube/controller-runtime.ts";
 import { configMaps, swarmCheckpoints, validatorSwarms } from "../kube/kinds.ts";
 import { isRecord, objectKey, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
@@ -31,7 +32,7 @@ export async function auditUserCommands({ options, run, object, writes }: AuditC
   const checkpoints = objects
     .list(swarmCheckpoints)
     .filter((each) => each.metadata.namespace === namespace && textAt(each["spec"], "swarm") === name);
-  const commands = readUserCommands(object, checkpoints);
+  const commands = readUserCommands(object, checkpoints, runningExtensions(objects, key));
   const record = objects.get(configMaps, objectKey(namespace, auditedCommandsName(name)));
   const audited = new Map(Object.entries(isRecord(record?.["data"]) ? record["data"] : {}));
   const fresh = commands.filter(({ kind, text }) => audited.get(kind) !== text);

@@ -9,7 +9,7 @@ import { replaceProgress } from "../apply/replace-progress.ts";
 import { createStatusWriter, type Finding } from "../apply/status-writer.ts";
 import { withCheckpoints } from "../checkpoints/reconcile.ts";
 import { restoreFinding } from "../checkpoints/restore.ts";
-import { configMaps, pods } from "../kube/kinds.ts";
+import { configMaps } from "../kube/kinds.ts";
 import { keyOf, type StoredObject } from "../kube/object-types-and-accessors.ts";
 import type { RunResult } from "../kube/work-queue.ts";
 import { releaseOf } from "../objects/image-release.ts";
@@ -56,9 +56,8 @@ export async function updateStatus(
   const lastRefused = refusals.of(run.key);
   const sized = withCapacity(next, { spec: observed.swarm.spec, reports: snapshot.reports, before, now });
   const archive = observed.swarm.spec.archive && { archive: summarizeArchive(snapshot.reports) };
-  const exports = context.monitorExports(observed.swarm.spec, run.objects.childrenOf(pods, run.key));
   const whole = withCheckpoints(
-    { ...sized, ...archive, ...(exports.length > 0 && { exports }), ...summarizeDialErrors(snapshot.reports) },
+    { ...sized, ...archive, ...summarizeDialErrors(snapshot.reports) },
     observed.checkpoints,
     restoreFinding(observed.restoreInput),
   );

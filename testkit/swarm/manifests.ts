@@ -10,9 +10,10 @@ export const newYork = "QSWBUS33XXX";
 export const singapore = "QSWCSGSGXXX";
 export const stockholm = "QSWDSESSXXX";
 
+export const manifestPath = (name: string) => join(import.meta.dirname, `../../manifests/${name}.yaml`);
+
 /** Returns the document of `manifests/NAME.yaml`, unchecked. */
-export const readManifest = (name: string) =>
-  parse(readFileSync(join(import.meta.dirname, `../../manifests/${name}.yaml`), "utf8"));
+export const readManifest = (name: string) => parse(readFileSync(manifestPath(name), "utf8"));
 
 /** Returns a copy of the manifest, with a merge patch applied to its spec. */
 export function deriveManifest(manifest: string | object, spec: object) {

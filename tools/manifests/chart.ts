@@ -11,6 +11,7 @@ import {
   toPolicyRules,
 } from "../../operator/cluster/rbac.ts";
 import { attributionPolicySpec } from "../../operator/cluster/record-author-admission-policy.ts";
+import { referenceValidations, referenceVariables } from "../../operator/cluster/reference-admission-policy.ts";
 import { allowlistValidations, allowlistVariables } from "../../operator/cluster/spec-allowlist-admission-policy.ts";
 import packageJson from "../../package.json" with { type: "json" };
 
@@ -23,6 +24,12 @@ const stringMap = () => z.record(z.string(), z.string()).default({});
  */
 export const operatorResources = { requests: { cpu: "250m", memory: "192Mi" }, limits: { memory: "768Mi" } };
 
+const digest = z
+  .string()
+  .regex(/^(sha256:[0-9a-f]{64})?$/)
+  .default("")
+  .meta({ description: "`sha256:…`: pins exactly this image, whatever the tag says." });
+
 const origins = z.array(z.string().regex(/^(\*|https?:\/\/[^/?#@\s]+)$/));
 
 /** Values of one release. Charts that include this one add `global`, and `enabled` to leave it out. */
@@ -31,15 +38,19 @@ export const chartValues = z.strictObject({
     .strictObject({
       repository: z.string().min(1).default(packageJson.name).meta({ description: "Includes the registry." }),
       tag: z.string().default("").meta({ description: "Empty: the chart's own version." }),
-      digest: z
-        .string()
-        .regex(/^(sha256:[0-9a-f]{64})?$/)
-        .default("")
-        .meta({ description: "`sha256:…`: pins exactly this image, whatever the tag says." }),
+      digest,
       pullPolicy: z.enum(["Always", "IfNotPresent", "Never"]).default("IfNotPresent"),
     })
     .prefault({})
     .meta({ description: "Image of the operator, and of swarms whose spec names none." }),
+  extensionsImage: z
+    .strictObject({
+      repository: z.string().default("").meta({ description: "Empty: that of `image`, followed by `-extensions`." }),
+      tag: z.string().default("").meta({ description: "Empty: that of `image`." }),
+      digest,
+    })
+    .prefault({})
+    .meta({ description: "Image of new exports and netting agents whose spec names none. Existing ones keep theirs." }),
   imagePullSecrets: z
     .array(z.strictObject({ name: z.string().min(1) }))
     .default([])
@@ -94,7 +105,8 @@ export const chartValues = z.strictObject({
     .strictObject({
       enabled: z.boolean().default(true),
       repositories: z.array(z.string().min(1)).default([]).meta({
-        description: "For example `registry.bank.example/validator-swarm`. Empty: only the repository of `image`.",
+        description:
+          "For example `registry.bank.example/validator-swarm`. Empty: only the repositories of `image` and `extensionsImage`.",
       }),
     })
     .prefault({})
@@ -149,7 +161,7 @@ export const chartValues = z.strictObject({
     .prefault({})
     .meta({
       description:
-        "Restricts what else people who may edit a swarm can choose; `*` allows everything. Swarms keep what they already have.",
+        "Restricts what else people who may edit a swarm, an export or a netting agent can choose; `*` allows everything. Swarms keep what they already have.",
     }),
   monitoring: z
     .strictObject({
@@ -230,7 +242,11 @@ const renderAttributionTemplate = () =>
   `{{- /* Made by npm run generate from operator/cluster/record-author-admission-policy.ts. */}}\n{{- define "validator-swarm.attribution" -}}\n${stringify(attributionPolicySpec, { lineWidth: 0 })}{{- end }}\n`;
 
 function renderAllowlistTemplate(): string {
-  const definitions = Object.entries({ variables: allowlistVariables, validations: allowlistValidations }).map(
+  const parts = {
+    variables: [...allowlistVariables, ...referenceVariables],
+    validations: [...allowlistValidations, ...referenceValidations],
+  };
+  const definitions = Object.entries(parts).map(
     ([part, entries]) =>
       `{{- define "validator-swarm.choices.${part}" -}}\n${stringify(entries, { lineWidth: 0 })}{{- end }}\n`,
   );

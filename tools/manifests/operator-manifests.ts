@@ -12,12 +12,12 @@ import {
 } from "../../operator/cluster/rbac.ts";
 import { attributionPolicy } from "../../operator/cluster/record-author-admission-policy.ts";
 import { editorPolicy } from "../../operator/cluster/spec-allowlist-admission-policy.ts";
-import { swarmCheckpoints, validatorSwarms } from "../../operator/kube/kinds.ts";
-import type { ObjectMeta } from "../../operator/kube/object-types-and-accessors.ts";
+import { extensionKinds, swarmCheckpoints, validatorSwarms } from "../../operator/kube/kinds.ts";
+import type { Kind, ObjectMeta } from "../../operator/kube/object-types-and-accessors.ts";
 import { buildManifest } from "../../operator/kube/typed-manifest-builder.ts";
 import { livenessProbe } from "../../operator/objects/liveness-probe.ts";
 import { operatorApp as name } from "../../operator/objects/names.ts";
-import { imageName } from "../image/config.ts";
+import { extensionsImage, imageName, referenceOf } from "../image/config.ts";
 import { chartValues, generateChartFiles, operatorResources } from "./chart.ts";
 
 const generatedNotice = "Made by `npm run generate` from operator/cluster/.";
@@ -36,6 +36,7 @@ export function generateOperatorFiles(): readonly { readonly path: string; reado
       content: manifest(attributionPolicy({ name: attributionPolicyName, labels })),
     },
     { path: "crds/view.yaml", content: manifest([viewer]) },
+    { path: "crds/editors.yaml", content: manifest(extensionKinds.map(editorOf)) },
     { path: "docs/reference/operator-permissions.md", content: renderPage() },
     ...generateChartFiles(),
   ];
@@ -52,11 +53,27 @@ const viewer = buildManifest("ClusterRole", {
   rules: [
     {
       apiGroups: [validatorSwarms.group],
-      resources: [validatorSwarms.plural, swarmCheckpoints.plural],
+      resources: [validatorSwarms, swarmCheckpoints, ...extensionKinds].map(({ plural }) => plural),
       verbs: ["get", "list", "watch"],
     },
   ],
 });
+
+/**
+ * For RoleBindings. It is not aggregated into `edit`, because an export reads all amounts of all banks. It lacks the
+ * status, where the operator records the image.
+ */
+const editorOf = ({ kind, group, plural }: Kind) =>
+  buildManifest("ClusterRole", {
+    metadata: { name: `${kind.toLowerCase()}-editor.${group}`, annotations: { "helm.sh/resource-policy": "keep" } },
+    rules: [
+      {
+        apiGroups: [group],
+        resources: [plural],
+        verbs: ["get", "list", "watch", "create", "update", "patch", "delete"],
+      },
+    ],
+  });
 
 const manifest = (objects: readonly object[]) =>
   `# ${generatedNotice}\n${objects.map((object) => stringify(object, { lineWidth: 120, aliasDuplicateObjects: false, compat: "yaml-1.1" })).join("---\n")}`;
@@ -95,7 +112,8 @@ function namespaceScopedObjects(): readonly object[] {
 function policy(namespace: string, swarms?: string): readonly object[] {
   const { image, editorPolicy: lists } = chartValues.parse({});
   const policyName = `${name}.${namespace}.${validatorSwarms.group}`;
-  return editorPolicy({ name: policyName, labels }, { repositories: [image.repository], ...lists }, swarms);
+  const repositories = [image.repository, extensionsImage.name];
+  return editorPolicy({ name: policyName, labels }, { repositories, ...lists }, swarms);
 }
 
 const restricted = { "pod-security.kubernetes.io/enforce": "restricted" };
@@ -149,6 +167,7 @@ function workloadObjects(namespace: string, args: readonly string[]): readonly o
                   field("POD_NAME", "metadata.name"),
                   field("POD_NAMESPACE", "metadata.namespace"),
                   { name: "SWARM_IMAGE", value: imageName },
+                  { name: "SWARM_EXTENSIONS_IMAGE", value: referenceOf(extensionsImage) },
                   { name: "SWARM_LEASE_NAME", value: name },
                   { name: "SWARM_LOG_LEVEL", value: "info" },
                 ],

@@ -440,7 +440,7 @@ or max by (swarm) (${of("storage_executed_keys")} / ${of("capacity_executed_keys
     expr: `max by (swarm, export) (${of("operator_export_state", { state: ["Behind", "Stopped", "Unknown"] })}) == 1`,
     forMinutes: 10,
     summary: `Export {{ $labels.export }} of ${swarm} is stopped, behind or does not answer`,
-    description: "Its sink may lack recent bookings. The swarm's status.exports says why.",
+    description: "Its sink may lack recent bookings. kubectl get swarmexports -o wide says why.",
   },
   {
     alert: "NettingAgentDown",

@@ -468,7 +468,7 @@ spec:
             severity: warning
           annotations:
             summary: Export {{ $labels.export }} of {{ $labels.swarm }} is stopped, behind or does not answer
-            description: Its sink may lack recent bookings. The swarm's status.exports says why.
+            description: Its sink may lack recent bookings. kubectl get swarmexports -o wide says why.
             runbook_url: /d/swarm-runbooks?viewPanel=197380&section=exportnotcurrent
         - alert: NettingAgentDown
           expr: max by (swarm, group) (operator_netting_agent) unless on (swarm, group) swarm_netting_following == 1

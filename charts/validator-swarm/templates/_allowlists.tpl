@@ -14,14 +14,6 @@
   expression: variables.specs.map(spec, spec.?archive.?podTemplate.?sidecars.orValue([]).map(each, each.image))
 - name: refused_archive_podTemplate_sidecars
   expression: variables.chosen_archive_podTemplate_sidecars[0].filter(it, it != '' && !(it in variables.chosen_archive_podTemplate_sidecars[1]) && !variables.repositories.exists(one, one == '*' || it == one || ((it.startsWith(one + ':') || it.startsWith(one + '@')) && !it.substring(size(one)).contains('/'))))
-- name: chosen_exports_podTemplate_sidecars
-  expression: variables.specs.map(spec, spec.?exports.orValue([]).map(it, it.?podTemplate.?sidecars.orValue([]).map(each, each.image).join('\n')).join('\n').split('\n'))
-- name: refused_exports_podTemplate_sidecars
-  expression: variables.chosen_exports_podTemplate_sidecars[0].filter(it, it != '' && !(it in variables.chosen_exports_podTemplate_sidecars[1]) && !variables.repositories.exists(one, one == '*' || it == one || ((it.startsWith(one + ':') || it.startsWith(one + '@')) && !it.substring(size(one)).contains('/'))))
-- name: chosen_nettingAgents_podTemplate_sidecars
-  expression: variables.specs.map(spec, spec.?nettingAgents.orValue([]).map(it, it.?podTemplate.?sidecars.orValue([]).map(each, each.image).join('\n')).join('\n').split('\n'))
-- name: refused_nettingAgents_podTemplate_sidecars
-  expression: variables.chosen_nettingAgents_podTemplate_sidecars[0].filter(it, it != '' && !(it in variables.chosen_nettingAgents_podTemplate_sidecars[1]) && !variables.repositories.exists(one, one == '*' || it == one || ((it.startsWith(one + ':') || it.startsWith(one + '@')) && !it.substring(size(one)).contains('/'))))
 - name: chosen_podTemplate_sidecars
   expression: variables.specs.map(spec, spec.?podTemplate.?sidecars.orValue([]).map(each, each.image))
 - name: refused_podTemplate_sidecars
@@ -98,14 +90,14 @@
   expression: "variables.specs.map(spec, [spec.?monitoring.?tracing.?headersSecretName.hasValue() ? spec.monitoring.tracing.?endpoint.orValue('') : ''])"
 - name: refused_secretHeaders
   expression: variables.chosen_secretHeaders[0].filter(it, it != '' && !(it in variables.chosen_secretHeaders[1]) && !variables.endpoints.exists(one, one == '*' || it == one || it.startsWith(one + '/')))
-- name: chosen_exports_fabric_peer
-  expression: variables.specs.map(spec, spec.?exports.orValue([]).map(it, it.?fabric.?peer.orValue('')))
-- name: refused_exports_fabric_peer
-  expression: variables.chosen_exports_fabric_peer[0].filter(it, it != '' && !(it in variables.chosen_exports_fabric_peer[1]) && !variables.endpoints.exists(one, one == '*' || it == one))
-- name: chosen_exports_kafka_brokers
-  expression: variables.specs.map(spec, spec.?exports.orValue([]).map(it, it.?kafka.?brokers.orValue([]).join(',')).join(',').split(','))
-- name: refused_exports_kafka_brokers
-  expression: variables.chosen_exports_kafka_brokers[0].filter(it, it != '' && !(it in variables.chosen_exports_kafka_brokers[1]) && !variables.endpoints.exists(one, one == '*' || it == one))
+- name: chosen_fabric_peer
+  expression: variables.specs.map(spec, [spec.?fabric.?peer.orValue('')])
+- name: refused_fabric_peer
+  expression: variables.chosen_fabric_peer[0].filter(it, it != '' && !(it in variables.chosen_fabric_peer[1]) && !variables.endpoints.exists(one, one == '*' || it == one))
+- name: chosen_kafka_brokers
+  expression: variables.specs.map(spec, spec.?kafka.?brokers.orValue([]))
+- name: refused_kafka_brokers
+  expression: variables.chosen_kafka_brokers[0].filter(it, it != '' && !(it in variables.chosen_kafka_brokers[1]) && !variables.endpoints.exists(one, one == '*' || it == one))
 - name: chosen_clusterIssuers
   expression: "variables.specs.map(spec, [spec.?tls.?issuerRef.?kind.orValue('') == 'ClusterIssuer' ? spec.tls.issuerRef.name : ''])"
 - name: refused_clusterIssuers
@@ -118,14 +110,6 @@
   expression: variables.specs.map(spec, spec.?archive.?podTemplate.?annotations.orValue({}).map(key, key + '=' + spec.?archive.?podTemplate.?annotations.orValue({})[key]))
 - name: refused_archive_podTemplate_annotations
   expression: variables.chosen_archive_podTemplate_annotations[0].filter(it, it != '' && !(it in variables.chosen_archive_podTemplate_annotations[1]) && !variables.podAnnotations.exists(one, one == '*' || it.startsWith(one + '=') || it.startsWith(one + '/')))
-- name: chosen_exports_podTemplate_annotations
-  expression: variables.specs.map(spec, spec.?exports.orValue([]).map(it, it.?podTemplate.?annotations.orValue({}).map(key, key + '=' + it.?podTemplate.?annotations.orValue({})[key]).join('\n')).join('\n').split('\n'))
-- name: refused_exports_podTemplate_annotations
-  expression: variables.chosen_exports_podTemplate_annotations[0].filter(it, it != '' && !(it in variables.chosen_exports_podTemplate_annotations[1]) && !variables.podAnnotations.exists(one, one == '*' || it.startsWith(one + '=') || it.startsWith(one + '/')))
-- name: chosen_nettingAgents_podTemplate_annotations
-  expression: variables.specs.map(spec, spec.?nettingAgents.orValue([]).map(it, it.?podTemplate.?annotations.orValue({}).map(key, key + '=' + it.?podTemplate.?annotations.orValue({})[key]).join('\n')).join('\n').split('\n'))
-- name: refused_nettingAgents_podTemplate_annotations
-  expression: variables.chosen_nettingAgents_podTemplate_annotations[0].filter(it, it != '' && !(it in variables.chosen_nettingAgents_podTemplate_annotations[1]) && !variables.podAnnotations.exists(one, one == '*' || it.startsWith(one + '=') || it.startsWith(one + '/')))
 - name: chosen_podTemplate_annotations
   expression: variables.specs.map(spec, spec.?podTemplate.?annotations.orValue({}).map(key, key + '=' + spec.?podTemplate.?annotations.orValue({})[key]))
 - name: refused_podTemplate_annotations
@@ -138,6 +122,8 @@
   expression: variables.specs.map(spec, spec.?gateway.?podTemplate.?annotations.orValue({}).map(key, key + '=' + spec.?gateway.?podTemplate.?annotations.orValue({})[key]))
 - name: refused_gateway_podTemplate_annotations
   expression: variables.chosen_gateway_podTemplate_annotations[0].filter(it, it != '' && !(it in variables.chosen_gateway_podTemplate_annotations[1]) && !variables.podAnnotations.exists(one, one == '*' || it.startsWith(one + '=') || it.startsWith(one + '/')))
+- name: mustAsk
+  expression: request.resource.resource in ["swarmexports","nettingagents"] && variables.specs[0] != variables.specs[1] && !authorizer.group('').resource('pods').namespace(request.namespace).check('create').allowed()
 {{- end }}
 {{- define "validator-swarm.choices.validations" -}}
 - expression: size(variables.refused_repositories) == 0
@@ -146,10 +132,6 @@
   messageExpression: "variables.refused_checkpoints_podTemplate_sidecars[0].split('=')[0] + ' is not allowed: a sidecar runs in the network of the swarm. The administrator of the operator can add it to imagePolicy.repositories.'"
 - expression: size(variables.refused_archive_podTemplate_sidecars) == 0
   messageExpression: "variables.refused_archive_podTemplate_sidecars[0].split('=')[0] + ' is not allowed: a sidecar runs in the network of the swarm. The administrator of the operator can add it to imagePolicy.repositories.'"
-- expression: size(variables.refused_exports_podTemplate_sidecars) == 0
-  messageExpression: "variables.refused_exports_podTemplate_sidecars[0].split('=')[0] + ' is not allowed: a sidecar runs in the network of the swarm. The administrator of the operator can add it to imagePolicy.repositories.'"
-- expression: size(variables.refused_nettingAgents_podTemplate_sidecars) == 0
-  messageExpression: "variables.refused_nettingAgents_podTemplate_sidecars[0].split('=')[0] + ' is not allowed: a sidecar runs in the network of the swarm. The administrator of the operator can add it to imagePolicy.repositories.'"
 - expression: size(variables.refused_podTemplate_sidecars) == 0
   messageExpression: "variables.refused_podTemplate_sidecars[0].split('=')[0] + ' is not allowed: a sidecar runs in the network of the swarm. The administrator of the operator can add it to imagePolicy.repositories.'"
 - expression: size(variables.refused_gateway_podTemplate_sidecars) == 0
@@ -188,24 +170,32 @@
   messageExpression: "variables.refused_monitoring_tracing_endpoint[0].split('=')[0] + ' is not allowed: spec.monitoring.tracing.endpoint makes the swarm send data to that host. The administrator of the operator can add it to editorPolicy.monitoringEndpoints.'"
 - expression: size(variables.refused_secretHeaders) == 0
   messageExpression: "variables.refused_secretHeaders[0].split('=')[0] + ' is not allowed: it would receive the headers in a Secret. The administrator of the operator can add it to editorPolicy.endpoints.'"
-- expression: size(variables.refused_exports_fabric_peer) == 0
-  messageExpression: "variables.refused_exports_fabric_peer[0].split('=')[0] + ' is not allowed: spec.exports[].fabric.peer makes the swarm send data to that host. The administrator of the operator can add it to editorPolicy.endpoints.'"
-- expression: size(variables.refused_exports_kafka_brokers) == 0
-  messageExpression: "variables.refused_exports_kafka_brokers[0].split('=')[0] + ' is not allowed: spec.exports[].kafka.brokers makes the swarm send data to that host. The administrator of the operator can add it to editorPolicy.endpoints.'"
+- expression: size(variables.refused_fabric_peer) == 0
+  messageExpression: "variables.refused_fabric_peer[0].split('=')[0] + ' is not allowed: spec.fabric.peer makes the swarm send data to that host. The administrator of the operator can add it to editorPolicy.endpoints.'"
+- expression: size(variables.refused_kafka_brokers) == 0
+  messageExpression: "variables.refused_kafka_brokers[0].split('=')[0] + ' is not allowed: spec.kafka.brokers makes the swarm send data to that host. The administrator of the operator can add it to editorPolicy.endpoints.'"
 - expression: size(variables.refused_clusterIssuers) == 0
   messageExpression: "variables.refused_clusterIssuers[0].split('=')[0] + ' is not allowed: other tenants might get certificates in the name of a bank from this issuer. The administrator of the operator can add it to editorPolicy.clusterIssuers.'"
 - expression: size(variables.refused_checkpoints_podTemplate_annotations) == 0
   messageExpression: "variables.refused_checkpoints_podTemplate_annotations[0].split('=')[0] + ' is not allowed: some annotations make other programs of a cluster mount or copy Secrets. The administrator of the operator can add it to editorPolicy.podAnnotations.'"
 - expression: size(variables.refused_archive_podTemplate_annotations) == 0
   messageExpression: "variables.refused_archive_podTemplate_annotations[0].split('=')[0] + ' is not allowed: some annotations make other programs of a cluster mount or copy Secrets. The administrator of the operator can add it to editorPolicy.podAnnotations.'"
-- expression: size(variables.refused_exports_podTemplate_annotations) == 0
-  messageExpression: "variables.refused_exports_podTemplate_annotations[0].split('=')[0] + ' is not allowed: some annotations make other programs of a cluster mount or copy Secrets. The administrator of the operator can add it to editorPolicy.podAnnotations.'"
-- expression: size(variables.refused_nettingAgents_podTemplate_annotations) == 0
-  messageExpression: "variables.refused_nettingAgents_podTemplate_annotations[0].split('=')[0] + ' is not allowed: some annotations make other programs of a cluster mount or copy Secrets. The administrator of the operator can add it to editorPolicy.podAnnotations.'"
 - expression: size(variables.refused_podTemplate_annotations) == 0
   messageExpression: "variables.refused_podTemplate_annotations[0].split('=')[0] + ' is not allowed: some annotations make other programs of a cluster mount or copy Secrets. The administrator of the operator can add it to editorPolicy.podAnnotations.'"
 - expression: size(variables.refused_inheritedMetadata_annotations) == 0
   messageExpression: "variables.refused_inheritedMetadata_annotations[0].split('=')[0] + ' is not allowed: some annotations make other programs of a cluster mount or copy Secrets. The administrator of the operator can add it to editorPolicy.podAnnotations.'"
 - expression: size(variables.refused_gateway_podTemplate_annotations) == 0
   messageExpression: "variables.refused_gateway_podTemplate_annotations[0].split('=')[0] + ' is not allowed: some annotations make other programs of a cluster mount or copy Secrets. The administrator of the operator can add it to editorPolicy.podAnnotations.'"
+- expression: "!variables.mustAsk || variables.specs[0].?credentialsSecret.orValue('') == '' || authorizer.group('').resource('secrets').namespace(request.namespace).name(variables.specs[0].?credentialsSecret.orValue('')).check('use').allowed() || authorizer.group('').resource('secrets').namespace(request.namespace).name(variables.specs[0].?credentialsSecret.orValue('')).check('get').allowed()"
+  messageExpression: "'spec.credentialsSecret: you may not use the Secret ' + variables.specs[0].?credentialsSecret.orValue('') + '. An administrator of the namespace can grant you the verb use on it.'"
+- expression: "!variables.mustAsk || variables.specs[0].?caSecret.orValue('') == '' || authorizer.group('').resource('secrets').namespace(request.namespace).name(variables.specs[0].?caSecret.orValue('')).check('use').allowed() || authorizer.group('').resource('secrets').namespace(request.namespace).name(variables.specs[0].?caSecret.orValue('')).check('get').allowed()"
+  messageExpression: "'spec.caSecret: you may not use the Secret ' + variables.specs[0].?caSecret.orValue('') + '. An administrator of the namespace can grant you the verb use on it.'"
+- expression: "!variables.mustAsk || variables.specs[0].?keySecret.orValue('') == '' || authorizer.group('').resource('secrets').namespace(request.namespace).name(variables.specs[0].?keySecret.orValue('')).check('use').allowed() || authorizer.group('').resource('secrets').namespace(request.namespace).name(variables.specs[0].?keySecret.orValue('')).check('get').allowed()"
+  messageExpression: "'spec.keySecret: you may not use the Secret ' + variables.specs[0].?keySecret.orValue('') + '. An administrator of the namespace can grant you the verb use on it.'"
+- expression: "!variables.mustAsk || variables.specs[0].?provingKeysClaim.orValue('') == '' || authorizer.group('').resource('persistentvolumeclaims').namespace(request.namespace).name(variables.specs[0].?provingKeysClaim.orValue('')).check('use').allowed()"
+  messageExpression: "'spec.provingKeysClaim: you may not use the PersistentVolumeClaim ' + variables.specs[0].?provingKeysClaim.orValue('') + '. An administrator of the namespace can grant you the verb use on it.'"
+- expression: "!variables.mustAsk || variables.specs[0].?podTemplate.?serviceAccountName.orValue('') == '' || authorizer.group('').resource('serviceaccounts').namespace(request.namespace).name(variables.specs[0].?podTemplate.?serviceAccountName.orValue('')).check('use').allowed()"
+  messageExpression: "'spec.podTemplate.serviceAccountName: you may not use the ServiceAccount ' + variables.specs[0].?podTemplate.?serviceAccountName.orValue('') + '. An administrator of the namespace can grant you the verb use on it.'"
+- expression: "!variables.mustAsk || variables.specs[0].?podTemplate.?priorityClassName.orValue('') == '' || authorizer.group('scheduling.k8s.io').resource('priorityclasses').namespace(request.namespace).name(variables.specs[0].?podTemplate.?priorityClassName.orValue('')).check('use').allowed()"
+  messageExpression: "'spec.podTemplate.priorityClassName: you may not use the PriorityClass ' + variables.specs[0].?podTemplate.?priorityClassName.orValue('') + '. An administrator of the namespace can grant you the verb use on it.'"
 {{- end }}

@@ -14,6 +14,8 @@ matchConstraints:
       resources:
         - validatorswarms
         - swarmcheckpoints
+        - swarmexports
+        - nettingagents
 variables:
   - name: user
     expression: request.userInfo.username.replace('\n', ' ')

@@ -20,6 +20,16 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{- end -}}
 {{- end }}
 
+{{- define "validator-swarm.extensionsRepository" -}}
+{{ .Values.extensionsImage.repository | default (printf "%s-extensions" .Values.image.repository) }}
+{{- end }}
+
+{{- define "validator-swarm.extensionsImage" -}}
+{{- with .Values.extensionsImage -}}
+{{ include "validator-swarm.extensionsRepository" $ }}{{ if .digest }}@{{ .digest }}{{ else }}:{{ .tag | default $.Values.image.tag | default $.Chart.AppVersion }}{{ end }}
+{{- end -}}
+{{- end }}
+
 {{- /* Settings that the restricted Pod Security Standard requires of a pod and of a container, and a read-only root. The image or the cluster chooses the user. */}}
 {{- define "validator-swarm.podSecurity" -}}
 runAsNonRoot: true

@@ -32,6 +32,32 @@
   verbs:
     - patch
 - apiGroups:
+    - validatorswarm.io
+  resources:
+    - swarmexports
+  verbs:
+    - list
+    - watch
+- apiGroups:
+    - validatorswarm.io
+  resources:
+    - swarmexports/status
+  verbs:
+    - patch
+- apiGroups:
+    - validatorswarm.io
+  resources:
+    - nettingagents
+  verbs:
+    - list
+    - watch
+- apiGroups:
+    - validatorswarm.io
+  resources:
+    - nettingagents/status
+  verbs:
+    - patch
+- apiGroups:
     - ""
   resources:
     - pods

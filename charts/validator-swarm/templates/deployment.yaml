@@ -64,6 +64,8 @@ spec:
                   fieldPath: metadata.namespace
             - name: SWARM_IMAGE
               value: {{ include "validator-swarm.image" . | quote }}
+            - name: SWARM_EXTENSIONS_IMAGE
+              value: {{ include "validator-swarm.extensionsImage" . | quote }}
             - name: SWARM_LEASE_NAME
               value: {{ .Values.leaseName | default $name | quote }}
             - name: SWARM_LOG_LEVEL

@@ -1,5 +1,5 @@
 {{- $name := printf "%s.%s.validatorswarm.io" (include "validator-swarm.name" .) .Release.Namespace }}
-{{- $repositories := .Values.imagePolicy.repositories | default (list .Values.image.repository) }}
+{{- $repositories := .Values.imagePolicy.repositories | default (list .Values.image.repository (include "validator-swarm.extensionsRepository" .)) }}
 {{- if not .Values.imagePolicy.enabled }}
 {{- $repositories = list "*" }}
 {{- end }}
@@ -16,7 +16,7 @@ spec:
       - apiGroups: [validatorswarm.io]
         apiVersions: ["*"]
         operations: [CREATE, UPDATE]
-        resources: [validatorswarms, swarmcheckpoints]
+        resources: [validatorswarms, swarmcheckpoints, swarmexports, nettingagents]
   variables:
     - name: repositories
       expression: {{ toJson $repositories | quote }}

@@ -1,10 +1,11 @@
-/** The life of an entry of `spec.exports`, with Secrets as CloudNativePG writes them, and `swarm sql`. */
+/** The life of a SwarmExport, with Secrets as CloudNativePG writes them, and `swarm sql`. */
 import { beforeAll, expect } from "vitest";
 import { createHome } from "../../../cli/testing/run-cli-process.ts";
-import { secrets } from "../../../operator/kube/kinds.ts";
+import { secrets, swarmExports } from "../../../operator/kube/kinds.ts";
 import { scenario, step, useCleanup, useSwarm } from "../../../testkit/scenario.ts";
 import { type PostgresServer, startPostgres } from "../../../testkit/servers/postgres.ts";
-import { frankfurt, stockholm } from "../../../testkit/swarm/manifests.ts";
+import { readExtension } from "../../../testkit/swarm/extensions.ts";
+import { frankfurt, manifestPath, stockholm } from "../../../testkit/swarm/manifests.ts";
 import type { Swarm } from "../../../testkit/swarm.ts";
 import { eventually } from "../../../testkit/wait.ts";
 
@@ -20,8 +21,10 @@ beforeAll(async () => {
 });
 
 const exporter = () => swarm.pods("exporter")[0]!;
-const expectExport = (expected: object) => eventually(() => expect(swarm.status()?.exports).toMatchObject([expected]));
-const expectStopped = (text: string) => expectExport({ state: "Stopped", message: expect.stringContaining(text) });
+const readExport = () => readExtension(swarm.objects, swarmExports, "books");
+const expectExport = (expected: object) => eventually(async () => expect(await readExport()).toMatchObject(expected));
+const expectStopped = (text: string) =>
+  expectExport({ state: "Stopped", stalled: true, message: expect.stringContaining(text) });
 const setSecret = (name: string, key: string, text: string) =>
   swarm.objects.patch(secrets, name, { data: { [key]: btoa(text) } });
 
@@ -30,8 +33,7 @@ const exporting = step("a new export names what its Secrets lack, and catches up
   const before = pids();
   await postgres.query("create role clerk login password 'right-word'; create schema swarm authorization clerk");
   await swarm.objects.createSecret("books-ca", { "ca.crt": swarm.tls.ca });
-  const entry = { name: "books", postgres: {}, credentialsSecret: "books-app", caSecret: "books-ca" };
-  await swarm.patchSpec({ exports: [entry] });
+  expect(await swarm.cli("apply", "-f", manifestPath("extensions/export"))).toMatchObject({ code: 0 });
   await expectStopped("uri");
 
   const uri = `postgresql://clerk:outdated@${new URL(postgres.secret.uri).host}/postgres?sslmode=no-verify`;
@@ -39,9 +41,11 @@ const exporting = step("a new export names what its Secrets lack, and catches up
   await expectExport({ state: "Stopped", reason: "SinkUnavailable", message: expect.stringContaining("certificate") });
   await setSecret("books-ca", "ca.crt", postgres.secret["ca.crt"]);
   await expectStopped("password");
-  expect(JSON.stringify(swarm.status())).not.toContain("outdated");
+  expect(JSON.stringify(await readExport())).not.toContain("outdated");
   await setSecret("books-app", "password", "right-word\n");
-  await expectExport({ name: "books", state: "Current" });
+  await expectExport({ state: "Current", ready: true, stalled: false });
+  expect((await swarm.cli("status", swarm.name)).stdout).toContain("export  books Exporting: The sink is less than");
+  expect((await swarm.cli("logs", "books")).stdout).toContain("SinkUnavailable");
 
   const { accounts } = swarm.view.swarm.spec.genesis;
   expect(await postgres.query("select from swarm.balances")).toHaveLength(accounts.length);
@@ -73,15 +77,15 @@ scenario("the status follows a crash of the database, and has no password", asyn
   await exporting();
   await postgres.crash();
   await expectExport({ state: "Stopped", reason: "SinkUnavailable" });
-  expect(JSON.stringify(swarm.status())).not.toContain("right-word");
+  expect(JSON.stringify(await readExport())).not.toContain("right-word");
   await postgres.start();
   await expectExport({ state: "Current" });
 });
 
-scenario("removing the export removes its pod and status, and leaves the books", async () => {
+scenario("deleting the export removes its pod, and leaves the books", async () => {
   await exporting();
-  await swarm.patchSpec({ exports: [] });
-  await swarm.waitForStatus("no export", ({ exports }) => !exports && swarm.pods("exporter").length === 0);
+  await swarm.objects.delete(swarmExports, "books");
+  await eventually(() => expect(swarm.pods("exporter")).toEqual([]));
   expect(await postgres.query("select from swarm.balances")).not.toEqual([]);
 });
 

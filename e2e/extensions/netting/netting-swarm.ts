@@ -7,6 +7,7 @@ import type { AgentSettings } from "../../../netting/config.ts";
 import { keyNamed } from "../../../protocol/ledger/testing/netting.ts";
 import type { Bank } from "../../../testkit/bank.ts";
 import { lazy, useSwarm } from "../../../testkit/scenario.ts";
+import { createAgent } from "../../../testkit/swarm/extensions.ts";
 import { oneGovernor } from "../../../testkit/swarm/governance.ts";
 import { agentPort, groupOf } from "../../../testkit/swarm/netting-group.ts";
 import type { Pod } from "../../../testkit/swarm/pods.ts";
@@ -110,7 +111,7 @@ export function useNettingSwarm(
   return lazy(async () => {
     const swarm = await shared();
     await swarm.objects.createSecret("retail-agent", { "agent.key": hash("sha256", "agent") });
-    await swarm.patchSpec({ nettingAgents: [{ group: "retail", keySecret: "retail-agent", port: agentPort }] });
+    await createAgent(swarm, { port: agentPort });
     const group = await groupOf(swarm);
     const proofs = prover ? ` --verifying-key ${prover.keys}/verifying.key` : "";
     await group.open(keyNamed("agent").key, "1000000000.00:1000000000.00", `--notice 4${proofs}`);

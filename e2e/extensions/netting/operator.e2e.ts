@@ -1,5 +1,5 @@
 /**
- * The life of an entry of `spec.nettingAgents`, with mutual TLS, second keys and the real prover. The test acts as the
+ * The life of a NettingAgent, with mutual TLS, second keys and the real prover. The test acts as the
  * writers, until `spec.gateway.netting` starts one.
  */
 import { hash } from "node:crypto";
@@ -11,12 +11,12 @@ import { saveCredentials } from "../../../devnet/sites/site.ts";
 import { connectAgent, memberTokens } from "../../../gateway/netting/agent-client.ts";
 import { developmentProver } from "../../../netting/testing/development-prover.ts";
 import { syncUntil, testMember } from "../../../netting/testing/member.ts";
-import { persistentVolumeClaims, pods, secrets, services } from "../../../operator/kube/kinds.ts";
+import { nettingAgents, persistentVolumeClaims, pods, secrets, services } from "../../../operator/kube/kinds.ts";
 import type { Kind } from "../../../operator/kube/object-types-and-accessors.ts";
 import { exportTlsSecret, institutionKeys } from "../../../operator/objects/names.ts";
 import { keyNamed } from "../../../protocol/ledger/testing/netting.ts";
 import { scenario, step, useCleanup, useSwarm } from "../../../testkit/scenario.ts";
-import { readManifest } from "../../../testkit/swarm/manifests.ts";
+import { createAgent, readExtension } from "../../../testkit/swarm/extensions.ts";
 import { agentPort, groupOf } from "../../../testkit/swarm/netting-group.ts";
 import { objectsOf } from "../../../testkit/swarm/objects.ts";
 import { banks } from "../../../testkit/swarm/three-banks.ts";
@@ -52,8 +52,10 @@ const opened = step("an agent added to a running swarm follows its group once th
     expect(objects.get(persistentVolumeClaims, "keys")).resolves.toHaveProperty("status.phase", "Bound"),
   );
   cpSync(prover.keys, join(kubeletLayout(directory).volumes(""), "keys"), { recursive: true });
-  const [sample] = readManifest("patches/netting-agent").spec.nettingAgents;
-  await swarm.patchSpec({ nettingAgents: [{ ...sample, port: agentPort, provingKeysClaim: "keys", cycleSeconds: 1 }] });
+  await createAgent(swarm, { port: agentPort, provingKeysClaim: "keys", cycleSeconds: 1 });
+  await eventually(async () =>
+    expect(await readExtension(objects, nettingAgents, "retail")).toMatchObject({ ready: true }),
+  );
   const metrics = () => swarm.pods("netting-agent")[0]!.metrics();
   await eventually(async () => expect(await metrics()).toContain('swarm_netting_following{group="retail"} 0'));
 
@@ -123,12 +125,12 @@ scenario("with `spec.gateway.netting`, the second gateway pays by both routes th
   expect(group.cycles.at(-1)).toMatchObject({ cycle: 4, positions: [{ net: 0 }, { net: -100 }, { net: 100 }] });
 });
 
-scenario("removing the agent removes its pod and Service, and leaves its volume", async () => {
+scenario("deleting the agent removes its pod and Service, and leaves its volume", async () => {
   await opened();
   const swarm = await shared();
   const list = (kind: Kind) => swarm.objects.list(kind, "netting-agent");
   expect(await list(services)).toHaveLength(1);
-  await swarm.patchSpec({ nettingAgents: [] });
+  await swarm.objects.delete(nettingAgents, "retail");
   await eventually(async () => expect([await list(pods), await list(services)]).toEqual([[], []]));
   expect(await list(persistentVolumeClaims)).toHaveLength(1);
 });

@@ -11,7 +11,7 @@ import { scenario } from "../../../testkit/scenario.ts";
 import { namespace, type Suite } from "./api-clients-fixture.ts";
 
 const root = join(import.meta.dirname, "../../..");
-const definitions = ["validatorswarms", "swarmcheckpoints"];
+const definitions = ["validatorswarms", "swarmcheckpoints", "swarmexports", "nettingagents"];
 const maxCrdBytes = 256 * 1024;
 const quickstart: unknown = parse(readFileSync(join(root, "manifests/quickstart.yaml"), "utf8"));
 

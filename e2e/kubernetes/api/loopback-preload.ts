@@ -27,9 +27,9 @@ function claimPort(use: string): number {
   return claimed.get(use)!;
 }
 
-export function clusterPlatform(image: string, operatorNamespace: string): Platform {
+export function clusterPlatform(image: string, operatorNamespace: string, extensionsImage: string): Platform {
   const addresses = createAddresses({ port: claimPort, uses: () => claimed, release() {} });
-  return { ...createDevnetPlatform(addresses, true, true), image, operatorNamespace };
+  return { ...createDevnetPlatform(addresses, true, true), image, operatorNamespace, extensionsImage };
 }
 
 export const createCertificates: typeof createForCluster = (options) =>

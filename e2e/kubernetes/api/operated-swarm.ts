@@ -43,8 +43,21 @@ export async function prepareOperators(
   mkdirSync(env.PORT_CLAIMS);
   const operators: OperatorProcess[] = [];
 
-  function startOperator({ image = sourcesImage, lease = account } = {}): OperatorProcess {
-    const args = ["--image", image, "--lease-namespace", accountNamespace, "--lease-name", lease];
+  function startOperator({
+    image = sourcesImage,
+    extensionsImage = sourcesImage,
+    lease = account,
+  } = {}): OperatorProcess {
+    const args = [
+      "--image",
+      image,
+      "--extensions-image",
+      extensionsImage,
+      "--lease-namespace",
+      accountNamespace,
+      "--lease-name",
+      lease,
+    ];
     const operator = startOperatorProcess(directory, `operator-${operators.length}`, kubeconfig, args, env);
     operators.push(operator);
     defer(() => operator.kill("SIGKILL"));

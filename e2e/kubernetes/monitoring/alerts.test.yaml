@@ -551,7 +551,7 @@ tests:
       - { alertname: ExportNotCurrent, eval_time: 9m }
       - alertname: ExportNotCurrent
         eval_time: 11m
-        exp_alerts: [{ exp_labels: { swarm: b/q, export: books, severity: warning }, exp_annotations: { summary: "Export books of b/q is stopped, behind or does not answer", description: "Its sink may lack recent bookings. The swarm's status.exports says why.", runbook_url: "/d/swarm-runbooks?viewPanel=197380&section=exportnotcurrent" } }]
+        exp_alerts: [{ exp_labels: { swarm: b/q, export: books, severity: warning }, exp_annotations: { summary: "Export books of b/q is stopped, behind or does not answer", description: "Its sink may lack recent bookings. kubectl get swarmexports -o wide says why.", runbook_url: "/d/swarm-runbooks?viewPanel=197380&section=exportnotcurrent" } }]
 
   - name: one archive keeps lacking details, and another gets them late
     interval: 1m

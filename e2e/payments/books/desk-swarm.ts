@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { expect } from "vitest";
 import { keyNamed } from "../../../protocol/ledger/testing/netting.ts";
 import { lazy, useLogDirectory, useSwarm } from "../../../testkit/scenario.ts";
+import { createAgent } from "../../../testkit/swarm/extensions.ts";
 import { oneGovernor } from "../../../testkit/swarm/governance.ts";
 import { agentPort, groupOf } from "../../../testkit/swarm/netting-group.ts";
 import { banks, threeBanks } from "../../../testkit/swarm/three-banks.ts";
@@ -44,8 +45,7 @@ export function useDeskSwarm(accounts: Readonly<Record<string, object>>, spec: o
     // Commands sign with the time of day, and `swarm sql` keeps a copy of the books.
     Object.assign(process.env, env, { XDG_CACHE_HOME: directory });
     await swarm.objects.createSecret("retail-agent", { "agent.key": hash("sha256", "agent") });
-    const agent = { group: "retail", keySecret: "retail-agent", port: agentPort, cycleSeconds: 5 };
-    await swarm.patchSpec({ nettingAgents: [agent] });
+    await createAgent(swarm, { port: agentPort, cycleSeconds: 5 });
     const group = await groupOf(swarm);
     await group.open(keyNamed("agent").key, "100000.00:100000000.00", "--notice 4");
     await eventually(async () => expect((await group.state()).members.filter(({ writer }) => writer)).toHaveLength(3));

@@ -3,6 +3,8 @@
 import type { V1CustomResourceSubresources } from "@kubernetes/client-node";
 import type { z } from "zod";
 import { buildManifest, type Manifest } from "../../kube/typed-manifest-builder.ts";
+import { type ExtensionApi, extensionObjectRules } from "../extension.ts";
+import { extensionApis } from "../extension-apis.ts";
 import { defaultStatus } from "../progress.ts";
 import { checkpointChangeRules, checkpointRules } from "../rules/checkpoint-rules.ts";
 import type { ChangeRule, Rule } from "../rules/rule.ts";
@@ -22,7 +24,7 @@ interface Column {
   readonly priority?: 1;
 }
 
-/** The parts in which the two kinds differ. */
+/** The parts in which the kinds differ. */
 interface Kind {
   readonly kind: string;
   readonly plural: string;
@@ -140,8 +142,31 @@ const checkpoint: Kind = {
   subresources: { status: {} },
 };
 
-/** Both kinds, for definitions and documents. */
-export const kinds: readonly Kind[] = [swarm, checkpoint];
+function extensionKind<Spec>(api: ExtensionApi<Spec>): Kind {
+  const { kind, plural, shortName, description } = api;
+  const schema: StructuralSchema = {
+    type: "object",
+    required: ["spec"],
+    properties: {
+      spec: withRules(toStructuralSchema(api.spec), api.specRules, api.changes),
+      status: statusSchema(api.status, "State of the program, as the operator last saw it."),
+    },
+    "x-kubernetes-validations": extensionObjectRules.map(toValidation),
+  };
+  const columns = [
+    column("Swarm", "string", ".spec.swarm", "Swarm beside which it runs."),
+    ...api.columns,
+    column("Ready", "string", condition("Ready", "status"), "Whether it does its work."),
+    column("Status", "string", condition("Reconciling", "reason"), "Why it is ready or not, in a word."),
+    age,
+    wide(column("Image", "string", ".status.image", "Image to run.")),
+    wide(column("Message", "string", condition("Reconciling", "message"), "Why it is ready or not.")),
+  ];
+  return { kind, plural, shortName, description, schema, columns, subresources: { status: {} } };
+}
+
+/** All kinds, for definitions and documents. */
+export const kinds: readonly Kind[] = [swarm, checkpoint, ...extensionApis.map(extensionKind)];
 
 /** Builds a CustomResourceDefinition in the API server's form. */
 export function buildCrd({ kind, plural, shortName, description, schema, columns, subresources }: Kind) {

@@ -89,19 +89,6 @@ const anyEdits = fc.record({
     fc.record({ seats: upTo(4), overrides: fc.record({ minTimeout: hundreds }, { requiredKeys: [] }) }),
   ),
   "spec.autoscaling": optional(fc.record({ minSeats: upTo(9), maxSeats: upTo(9) })),
-  "spec.exports": optional(
-    fc.tuple(
-      fc.record(
-        {
-          name: fc.constant("books"),
-          postgres: fc.constant({}),
-          kafka: fc.constantFrom({}, { sasl: "PLAIN" }).map((sasl) => ({ brokers: ["a:1"], topic: "a", ...sasl })),
-          credentialsSecret: fc.constant("a"),
-        },
-        { requiredKeys: ["name"] },
-      ),
-    ),
-  ),
   "spec.archive": optional(
     fc.record(
       { destination, podTemplate, keys: fc.constant({ bucket: "keys", region: "eu", credentialsSecret: "keys" }) },

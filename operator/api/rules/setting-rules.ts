@@ -147,16 +147,6 @@ export const settingRules: readonly Rule<Spec>[] = [
     ({ checkpoints }) => checkpoints?.destination.s3,
   ),
   {
-    field: "exports",
-    cel: "self.exports.all(e, [has(e.postgres), has(e.kafka), has(e.fabric)].exists_one(set, set) && (has(e.credentialsSecret) || (has(e.kafka) && !has(e.kafka.sasl))))",
-    sentence: "Set exactly one of postgres, kafka and fabric. All but Kafka without SASL need a credentialsSecret.",
-    holds: ({ exports }) =>
-      exports.every(
-        ({ postgres, kafka, fabric, credentialsSecret }) =>
-          [postgres, kafka, fabric].filter(Boolean).length === 1 && (credentialsSecret || (kafka && !kafka.sasl)),
-      ),
-  },
-  {
     field: "archive",
     cel: `!has(self.archive) || (${celUsableStores("self.archive")} && self.archive.zones.all(z, ${celUsableStores("z")}))`,
     sentence: "Set either pvc, or s3 together with keys. Each bucket needs a region or an endpoint.",

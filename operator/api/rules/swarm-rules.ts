@@ -34,15 +34,17 @@ const findOverlongRegion = ({ metadata, spec }: NamedSwarm) =>
   spec.regions.find(({ name }) => metadata.name.length + name.length > maxCombinedNameLength);
 const celTooLong = `self.spec.regions.filter(r, size(self.metadata.name) + size(r.name) > ${maxCombinedNameLength})`;
 
+export const nameRule: Rule<{ readonly metadata: { readonly name: string } }> = {
+  field: "",
+  cel: "self.metadata.name.matches('^[a-z]([a-z0-9-]{0,38}[a-z0-9])?$')",
+  sentence:
+    "metadata.name must be lower-case letters, digits and dashes, start with a letter, and be at most 40 characters.",
+  holds: ({ metadata }) => /^[a-z]([a-z0-9-]{0,38}[a-z0-9])?$/.test(metadata.name),
+};
+
 /** Rules about the whole object, checked at admission. */
 export const objectRules: readonly Rule<NamedSwarm>[] = [
-  {
-    field: "",
-    cel: "self.metadata.name.matches('^[a-z]([a-z0-9-]{0,38}[a-z0-9])?$')",
-    sentence:
-      "metadata.name must be lower-case letters, digits and dashes, start with a letter, and be at most 40 characters.",
-    holds: ({ metadata }) => /^[a-z]([a-z0-9-]{0,38}[a-z0-9])?$/.test(metadata.name),
-  },
+  nameRule,
   {
     field: "spec.regions",
     cel: `size(${celTooLong}) == 0`,

@@ -2,7 +2,7 @@
 import { z } from "zod";
 import { maxMembers } from "../../../protocol/ledger/membership/seat-limits.ts";
 import { profileNames, schemeReleases } from "../../../protocol/schemes/releases.ts";
-import { gatewayExtensionFields } from "./extensions.ts";
+import { nettingWriter } from "../netting/writer.ts";
 import { podTemplate } from "./pod-template.ts";
 import {
   annotations,
@@ -153,7 +153,7 @@ export const gateway = z
       description:
         "Port of a gateway's gRPC service. Default: 8444; on the devnet, the third port of the swarm's range.",
     }),
-    ...gatewayExtensionFields,
+    netting: nettingWriter,
     service: z
       .strictObject({
         type: serviceType().default("ClusterIP").meta({ description: "Type of the gateways' Service." }),

@@ -5,9 +5,7 @@ import { maxMembers } from "../../../protocol/ledger/membership/seat-limits.ts";
 import { archive } from "./archive.ts";
 import { autoscaling, disruption } from "./autoscaling-and-disruption.ts";
 import { consensus } from "./consensus.ts";
-import { exportList } from "./exports.ts";
 import { audit, exposure, gateway, monitoring, tls } from "./exposure-gateway-monitoring.ts";
-import { extensionFields } from "./extensions.ts";
 import { genesis } from "./genesis.ts";
 import { authority } from "./operator-chain-authority.ts";
 import { inheritedMetadata, validatorPodTemplate } from "./pod-template.ts";
@@ -58,11 +56,6 @@ export const spec = z.strictObject({
     description:
       "Archive of settled payments (docs/operations/archive.md). It cannot be removed again. Default: none; payments are known only while validators keep them.",
   }),
-  exports: exportList.meta({
-    description:
-      "Systems that receive every booking exactly once (docs/integration/exports.md). Removing an entry leaves its data.",
-  }),
-  ...extensionFields,
   restoreFrom: restoreFrom.optional().meta({
     description:
       "Checkpoint from which the chain starts; the operator then waits for `swarm join` (docs/operations/checkpoints.md). Default: a new chain.",

@@ -47,36 +47,6 @@ const written = withEdits(quickstart, {
     destination: { s3: { ...s3, objectLock: { days: 1 } } },
   },
   "spec.archive.personalData": { erasures: [{ bic: "QSWADEFFXXX", day: "2027-01-31" }] },
-  "spec.nettingAgents": [
-    {
-      group: "retail",
-      keySecret: "agent",
-      provingKeysClaim: "keys",
-      storageClassName: "fast",
-      podTemplate,
-    },
-  ],
-  "spec.exports": [
-    {
-      name: "books",
-      postgres: {},
-      credentialsSecret: "books-app",
-      caSecret: "books-ca",
-      startFromBalances: true,
-      restoredChainId: "ab".repeat(32),
-      podTemplate,
-    },
-    {
-      name: "events",
-      kafka: { brokers: ["kafka:9093"], topic: "bookings", sasl: "PLAIN" },
-      credentialsSecret: "kafka",
-    },
-    {
-      name: "fabric",
-      fabric: { peer: "peer:7051", channel: "a", mspId: "A", serverName: "peer" },
-      credentialsSecret: "a",
-    },
-  ],
   "spec.security": { readers: ["CN=books"] },
   "spec.archive.auditGigabytes": 15,
   "spec.archive.podTemplate": podTemplate,

@@ -212,16 +212,6 @@ export const invalidRules: readonly InvalidSpec[] = [
     message:
       "Give second a bucket with another name than that of destination, and each of its buckets a region or an endpoint.",
   },
-  ...Object.entries({
-    "an export without a sink": { credentialsSecret: "a" },
-    "an export to two sinks": { postgres: {}, kafka: { brokers: ["a:1"], topic: "a" }, credentialsSecret: "a" },
-    "an export to PostgreSQL without credentials": { postgres: {} },
-  }).map(([name, entry]) => ({
-    name,
-    set: { "spec.exports": [{ name: "books", ...entry }] },
-    field: "spec.exports",
-    message: "Set exactly one of postgres, kafka and fabric. All but Kafka without SASL need a credentialsSecret.",
-  })),
   {
     name: "a restore from nowhere",
     set: { "spec.restoreFrom": {} },

@@ -1,10 +1,10 @@
-/** `spec.exports` (docs/integration/exports.md). */
+/** `SwarmExport`: a system that receives every booking of a swarm exactly once (docs/integration/exports.md). */
 
 import { z } from "zod";
-import { podTemplate } from "./pod-template.ts";
-import { listMap, objectName, setOf, text } from "./schema-field-builders.ts";
-
-export const maxExports = 4;
+import { type ExtensionApi, extensionFields, extensionStatusFields, swarmIsImmutable } from "./extension.ts";
+import { podTemplateRules } from "./rules/pod-template-rules.ts";
+import { podTemplate } from "./spec/pod-template.ts";
+import { objectName, setOf, text } from "./spec/schema-field-builders.ts";
 
 const address = () => text(/^([A-Za-z0-9.-]+|\[[0-9a-f:]+\]):[0-9]{1,5}$/, 259, "must be HOST:PORT");
 const tls = () =>
@@ -42,11 +42,8 @@ const fabric = z.strictObject({
   tls: tls(),
 });
 
-const entry = z.strictObject({
-  // Without dashes, no two pairs of swarm and export give objects the same name.
-  name: text(/^[a-z][a-z0-9]*$/, 15, "must be lower-case letters and digits").meta({
-    description: "Name of the export in the status and in metrics.",
-  }),
+const spec = z.strictObject({
+  ...extensionFields,
   postgres: postgres.optional().meta({ description: "Writes to the PostgreSQL database of the Secret's `uri`." }),
   kafka: kafka.optional().meta({ description: "Writes to a Kafka topic." }),
   fabric: fabric.optional().meta({ description: "Submits block ranges to chaincode on a Hyperledger Fabric channel." }),
@@ -71,4 +68,43 @@ const entry = z.strictObject({
   podTemplate: podTemplate("exporter").meta({ description: "Pod of the exporter." }),
 });
 
-export const exportList = listMap(entry, ["name"], maxExports).default([]);
+export const exportStates = ["Current", "Behind", "Stopped", "Hibernating", "Unknown"] as const;
+
+const status = z.strictObject({
+  ...extensionStatusFields("The exporter runs, and the sink is less than 15 minutes behind."),
+  state: z.enum(exportStates).optional().meta({
+    description: "Behind: by more than 15 minutes. Stopped: the exporter cannot go on, and retries.",
+  }),
+  height: z.int().min(1).optional().meta({ description: "Last block in the sink of a stopped export, if known." }),
+});
+
+export type SwarmExportSpec = z.infer<typeof spec>;
+export type SwarmExportStatus = z.infer<typeof status>;
+
+export const swarmExportApi: ExtensionApi<SwarmExportSpec, SwarmExportStatus> = {
+  kind: "SwarmExport",
+  plural: "swarmexports",
+  shortName: "swex",
+  description: "Writes every booking of a swarm to PostgreSQL, Kafka or Hyperledger Fabric, exactly once.",
+  guide: "[Export the books](../integration/exports.md)",
+  columns: [],
+  maxPerSwarm: 4,
+  spec,
+  status,
+  specRules: [
+    {
+      field: "",
+      cel: "[has(self.postgres), has(self.kafka), has(self.fabric)].exists_one(set, set)",
+      sentence: "Set exactly one of postgres, kafka and fabric.",
+      holds: ({ postgres, kafka, fabric }) => [postgres, kafka, fabric].filter(Boolean).length === 1,
+    },
+    {
+      field: "credentialsSecret",
+      cel: "has(self.credentialsSecret) || (has(self.kafka) && !has(self.kafka.sasl))",
+      sentence: "Name the Secret with the sink's credentials. Only Kafka without SASL needs none.",
+      holds: ({ credentialsSecret, kafka }) => credentialsSecret !== undefined || (kafka !== undefined && !kafka.sasl),
+    },
+    ...podTemplateRules<SwarmExportSpec>("podTemplate", (spec) => spec.podTemplate),
+  ],
+  changes: [swarmIsImmutable],
+};

@@ -1,0 +1,112 @@
+/** Exports and netting agents on a real API server: its authorizer, its quotas and its garbage collector. */
+import { hash } from "node:crypto";
+import { expect } from "vitest";
+import { readSample } from "../../../operator/api/testing/extensions.ts";
+import { nettingAgents, persistentVolumeClaims, pods, swarmExports } from "../../../operator/kube/kinds.ts";
+import type { Kind } from "../../../operator/kube/object-types-and-accessors.ts";
+import { scenario } from "../../../testkit/scenario.ts";
+import { createAgent, readExtension } from "../../../testkit/swarm/extensions.ts";
+import { manifestPath } from "../../../testkit/swarm/manifests.ts";
+import { reservePorts } from "../../../testkit/swarm/ports.ts";
+import { eventually } from "../../../testkit/wait.ts";
+import { pollUntil, type Suite } from "./api-clients-fixture.ts";
+import type { OperatedSwarm } from "./operated-swarm.ts";
+
+/** `swarm` returns the running quickstart. */
+export function defineExtensionScenarios(suite: Suite, swarm: () => OperatedSwarm): void {
+  scenario("a data team names only what it may use", () => testDataTeam(suite));
+  scenario("an export and an agent quote refusals, outlast an operator upgrade, and go with their objects", () =>
+    testLife(swarm()),
+  );
+}
+
+async function testDataTeam({ plane, kubectl }: Suite): Promise<void> {
+  const team = ["--as=dana", "--as-group=data-team"];
+  await kubectl(["apply", "-f", manifestPath("extensions/data-team")]);
+  const agentRole = "--clusterrole=nettingagent-editor.validatorswarm.io";
+  await kubectl(["create", "rolebinding", "agents", agentRole, "--group=data-team"]);
+  const refusalOf = async (kind: "SwarmExport" | "NettingAgent", spec: object) =>
+    (await plane.kubectl([...team, "create", "--dry-run=server", "-f", "-"], JSON.stringify(readSample(kind, spec))))
+      .stderr;
+  await eventually(async () => expect(await refusalOf("SwarmExport", {})).toBe(""));
+  expect(await refusalOf("SwarmExport", { image: "validator-swarm-extensions:2" })).toBe("");
+
+  const forbidden = [
+    [{ credentialsSecret: "quickstart-tls" }, "spec.credentialsSecret: you may not use the Secret quickstart-tls."],
+    [{ caSecret: "other" }, "you may not use the Secret other."],
+    [{ podTemplate: { serviceAccountName: "archive" } }, "you may not use the ServiceAccount archive."],
+    [{ podTemplate: { priorityClassName: "high" } }, "you may not use the PriorityClass high."],
+    [{ image: "evil/x" }, "imagePolicy.repositories"],
+    [{ podTemplate: { sidecars: [{ name: "a", image: "evil/x" }] } }, "imagePolicy.repositories"],
+    [{ podTemplate: { annotations: { "sidecar.istio.io/userVolume": "[]" } } }, "editorPolicy.podAnnotations"],
+    [{ postgres: undefined, kafka: { brokers: ["evil.example:1"], topic: "a" } }, "editorPolicy.endpoints"],
+    [{ postgres: undefined, fabric: { peer: "evil.example:1", channel: "a", mspId: "a" } }, "editorPolicy.endpoints"],
+  ] as const;
+  for (const [spec, words] of forbidden) expect(await refusalOf("SwarmExport", spec)).toContain(words);
+  const own = { keySecret: "books-app" };
+  await eventually(async () => expect(await refusalOf("NettingAgent", own)).toBe(""));
+  expect(await refusalOf("NettingAgent", {})).toContain("you may not use the Secret retail-agent.");
+  expect(await refusalOf("NettingAgent", { ...own, provingKeysClaim: "any" })).toContain(
+    "the PersistentVolumeClaim any.",
+  );
+
+  // The Secret of an administrator's export cannot be sent elsewhere, and the recorded image cannot be set.
+  const theirs = readSample("SwarmExport", { swarm: "absent", credentialsSecret: "theirs" });
+  await kubectl(["create", "-f", "-"], JSON.stringify(theirs));
+  const patch = (...args: string[]) => kubectl([...team, "patch", "swex/books", "--type=merge", ...args]);
+  await expect(patch("-p", '{"spec":{"postgres":{"tls":false}}}')).rejects.toThrow("may not use the Secret theirs");
+  await expect(patch("--subresource=status", "-p", '{"status":{"image":"evil/x"}}')).rejects.toThrow("Forbidden");
+  await expect(kubectl([...team, "patch", "vsw/quickstart", "--type=merge", "-p", "{}"])).rejects.toThrow("Forbidden");
+  await eventually(async () =>
+    expect(await kubectl([...team, "get", "swex"])).toMatch(/^books +absent +False +SwarmMissing /m),
+  );
+  await kubectl([...team, "delete", "swex/books"]);
+}
+
+async function testLife(swarm: OperatedSwarm): Promise<void> {
+  const { objects, kubectl } = swarm;
+  const expectStatus = (kind: Kind, name: string, expected: object) =>
+    eventually(async () => expect(await readExtension(objects, kind, name)).toMatchObject(expected), 120_000);
+  const quoting = (words: string) => ({ ready: false, message: expect.stringContaining(words) });
+  const uids = async () => {
+    const found = [...(await objects.list(pods, "exporter")), ...(await objects.list(pods, "netting-agent"))];
+    return found.map(({ metadata }) => metadata.uid);
+  };
+  // No quota controller runs here, and the server enforces a quota only once it has a status.
+  const hard = { "requests.storage": "1Gi" };
+  const status = JSON.stringify({ status: { hard, used: { "requests.storage": "0" } } });
+  await kubectl("create", "quota", "small", "--hard=requests.storage=1Gi");
+  await kubectl("patch", "quota/small", "--subresource=status", "--type=merge", "-p", status);
+  const ports = await reservePorts();
+  await using _ = { [Symbol.asyncDispose]: async () => ports.release() };
+  await createAgent({ name: "quickstart", objects }, { port: ports.base, storage: { retainPolicy: "Delete" } });
+  await expectStatus(nettingAgents, "retail", { ...quoting("exceeded quota: small"), stalled: true });
+  await kubectl("delete", "quota/small");
+  await expectStatus(nettingAgents, "retail", quoting("retail-agent"));
+  await objects.createSecret("retail-agent", { "agent.key": hash("sha256", "agent") });
+  await kubectl("wait", "--for=condition=Ready", "nettingagent/retail", "--timeout=115s");
+
+  const missing = `validator-swarm-extensions@sha256:${"0".repeat(64)}`;
+  await objects.create(swarmExports, "books", {
+    spec: { swarm: "quickstart", postgres: {}, credentialsSecret: "books", image: missing },
+  });
+  await expectStatus(swarmExports, "books", { ...quoting(missing), reason: "ImagePullBackOff" });
+  await objects.patch(swarmExports, "books", { spec: { image: swarm.nextImage } });
+  await expectStatus(swarmExports, "books", { ...quoting("has no archive"), state: "Stopped", stalled: true });
+  console.log(await kubectl("get", "swex,swna", "-o", "wide"));
+
+  const before = await uids();
+  await swarm.leader().kill("SIGTERM");
+  await pollUntil("the next leads", 60_000, swarm.startOperator({ extensionsImage: missing }).isLeader);
+  // A change that restarts nothing shows that the next operator has reconciled.
+  await objects.patch(nettingAgents, "retail", { spec: { serviceAnnotations: { "example.org/a": "" } } });
+  await expectStatus(nettingAgents, "retail", { ready: true });
+  expect(await uids()).toEqual(before);
+  expect(before).toHaveLength(2);
+
+  await kubectl("delete", "swex/books", "swna/retail");
+  await eventually(async () => {
+    expect(await uids()).toEqual([]);
+    expect(await objects.list(persistentVolumeClaims, "netting-agent")).toEqual([]);
+  });
+}

@@ -1,0 +1,51 @@
+/** What the operator needs to know about a kind of extension. */
+import type { ExtensionApi, ExtensionSpec, ExtensionStatus } from "../api/extension.ts";
+import { current, type Progress } from "../api/progress.ts";
+import type { Metrics } from "../kube/metrics.ts";
+import type { Kind, KubeObject, StoredObject } from "../kube/object-types-and-accessors.ts";
+import type { Platform } from "../objects/platform-interface.ts";
+import type { RunningSwarm } from "./swarm-view.ts";
+
+/** An extension, such as a SwarmExport, as its builder gets it. */
+export interface Extension<Spec> {
+  /** Owns the objects that are built. */
+  readonly object: StoredObject;
+  readonly spec: Spec;
+  readonly image: string;
+}
+
+export interface WantedObject {
+  readonly kind: Kind;
+  readonly object: KubeObject;
+}
+
+/** `details`: the fields of the status that only this kind has. */
+export interface Report<Status> {
+  readonly progress: Progress;
+  readonly details?: Omit<Status, keyof ExtensionStatus>;
+}
+
+export const hibernatingReason = "Hibernating";
+
+export const hibernating = (swarm: string) => current(hibernatingReason, `Swarm ${swarm} hibernates, so no pod runs.`);
+
+export interface ExtensionType<Spec extends ExtensionSpec, Status extends ExtensionStatus> {
+  readonly kind: Kind;
+  readonly api: ExtensionApi<Spec, Status>;
+  /** A field of the spec whose value only one object of a swarm can have. */
+  readonly exclusiveField?: keyof Spec & string;
+  /** The Secret whose private parts the pod gets, and the volume of others that it mounts. */
+  readonly references: (spec: Spec) => { readonly secret?: string | undefined; readonly claim?: string | undefined };
+  /** Returns its objects in the order of writing. The last is its Deployment. */
+  readonly objects: (swarm: RunningSwarm, extension: Extension<Spec>, platform: Platform) => readonly WantedObject[];
+  readonly metricName: Parameters<Metrics["clear"]>[0];
+  /** Sets that metric for an object with a place, whose spec may be invalid. */
+  readonly setMetric: (metrics: Metrics, swarm: StoredObject, object: StoredObject) => void;
+  /** Says how it is doing, given the progress and the pods of its Deployment. */
+  readonly report: (
+    swarm: RunningSwarm,
+    extension: Extension<Spec>,
+    workload: Progress,
+    pods: readonly StoredObject[],
+  ) => Report<Status>;
+}

@@ -5,7 +5,7 @@ import { gatewayHost } from "./production-manifest-fixture.ts";
 import type { ScenarioContext } from "./scenario-context.ts";
 
 /** A low rate, because two cores run seven nodes and sixteen validators while a release is replaced. */
-const load = { count: Infinity, perFile: 20, intervalMs: 5_000 };
+const load = { count: Infinity, perFile: 20, intervalMs: 3_000 };
 
 /** Pays Stockholm until the result is disposed of or checked. `debtor`: a BIC among the bank's clients. */
 export function startPayments({ bank, gateways }: Pick<ScenarioContext, "bank" | "gateways">, debtor = frankfurt) {

@@ -72,8 +72,6 @@ export async function openBank({ kubectl }: Suite, terminal: Terminal): Promise<
   spec.gateway.replicas = 2;
   spec.gateway.podTemplate.resources = { requests, limits: { memory: "512Mi" } };
   spec.archive.podTemplate.resources = { requests };
-  // Few empty blocks: while a release is replaced, each block costs sixteen validators processor time.
-  spec.consensus = { ...spec.consensus, tickInterval: 10_000 };
   // There are few files, so all are traced.
   spec.monitoring.tracing.samplePercent = 100;
   // This suite has no object store; `faults` has one.

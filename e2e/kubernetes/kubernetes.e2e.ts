@@ -9,7 +9,7 @@ import { beforeAll, describe, test } from "vitest";
 import { startStopwatch } from "../../lib/testing/cpu-speed-clock.ts";
 import { install } from "../../testkit/programs.ts";
 import { scenario, useCleanup } from "../../testkit/scenario.ts";
-import { isLong } from "../../testkit/size.ts";
+import { isLong, sized } from "../../testkit/size.ts";
 import { applyDefaultDeny, openValidatorsToHosts, testNetworkAccess, testSecretAccess } from "./access-control.ts";
 import { testAutoscaling } from "./autoscaling.ts";
 import { testChaosExperiments } from "./chaos.ts";
@@ -30,7 +30,7 @@ import {
 import type { LocalScenarioContext, ScenarioContext } from "./scenario-context.ts";
 import { watchBlocks, watchSwarm } from "./swarm-watcher.ts";
 import { testTracing } from "./tracing.ts";
-import { testUpgrade } from "./upgrade.ts";
+import { testOperatorUpgrade, testUpgrade, testUpgradeBesideBusyCore } from "./upgrade.ts";
 
 /** Longest allowed pause between commits when one region fails, ms of the reference machine. */
 const maxCommitGapMs = 15_000;
@@ -48,16 +48,21 @@ beforeAll(async () => {
 scenario("readme: from a clone to a settled payment", () => testReadmePath(opened.suite));
 scenario("first-payment: from an empty cluster to a settled payment, and back", () => testFirstPayment(opened.suite));
 
-/** Runs a scenario while a bank pays from outside, and checks that every payment settles once. */
-function underLoad(title: string, act: (context: ScenarioContext) => Promise<string>): void {
+/**
+ * Runs a scenario while a bank pays from outside, and checks that every payment settles once. `isScaled`: a slower host
+ * may have longer commit gaps. A rollout's may not: it has to slow down instead.
+ */
+function underLoad(title: string, act: (context: ScenarioContext) => Promise<string>, { isScaled = true } = {}): void {
   scenario(title, async () => {
     using payments = startPayments(context);
     await payments.accepted(1);
+    // Gaps before the payments began are a resting chain's.
+    await blocks.longestGap();
     const watch = startStopwatch();
     const summary = await act(context);
     await payments.expectSettledOnce({ balances: false });
     const gap = await blocks.longestGap();
-    assert(gap <= maxCommitGapMs * watch().slowdown, `commits stalled for ${gap} ms. ${summary}`);
+    assert(gap <= maxCommitGapMs * (isScaled ? watch().slowdown : 1), `commits stalled for ${gap} ms. ${summary}`);
     return `${summary}\n        ${payments.uetrs.length} payments settled once; longest commit gap ${gap} ms`;
   });
 }
@@ -74,7 +79,7 @@ describe("production", () => {
     const { suite, cluster, own } = opened;
     // Compiling them later would stall the swarm.
     if (own) for (const name of ["chaos-controller-manager", "chaos-daemon", "chaos-mesh-crds"] as const) install(name);
-    if (own && isLong) install("prometheus");
+    if (own) install("prometheus");
     const bank = await openBank(suite, terminalOf(suite));
     console.log(`the chart is installed, with helm test: ${await installChart(suite)}`);
     await (own ? applyDefaultDeny(suite, own.host) : openValidatorsToHosts(suite));
@@ -100,7 +105,11 @@ describe("production", () => {
   underLoad("governance: funding an account, onboarding a bank, rotating a governance key", testGovernance);
   if (isLong) underLoad("replacement: a seat gets new keys", testSeatReplacement);
   underLoadHere("certificates: every certificate is replaced, and their authority", testCertificateRotation);
-  underLoad("upgrade: a new release, blue-green, and back", testUpgrade);
+  underLoad("operator-upgrade: a new operator replaces no pod", testOperatorUpgrade);
+  for (const run of sized({ usual: [1], long: [1, 2, 3] }))
+    underLoad(`upgrade: a new release, blue-green, and back (${run})`, testUpgrade, { isScaled: false });
+  for (const run of sized({ usual: [], long: [1, 2, 3] }))
+    underLoad(`busy-upgrade: the same beside a busy core (${run})`, testUpgradeBesideBusyCore, { isScaled: false });
   // Loses the payments since the checkpoint, so it comes last and without load.
   if (isLong) scenario("disaster: a new swarm goes on from a checkpoint", () => testDisasterRecovery(context));
 });

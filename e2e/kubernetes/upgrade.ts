@@ -1,5 +1,14 @@
-/** Rolls out a new release of the image beside the old one, and rolls it back. */
+/** Upgrades the operator; rolls out a new release of the image beside the old one, and rolls it back. */
 import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { fieldManager } from "../../cli/client/apply-manifest.ts";
+import { findFreePort } from "../../lib/testing/free-port.ts";
+import { componentLabel, templateOriginAnnotation } from "../../operator/objects/names.ts";
+import { pollUntil } from "./api/api-clients-fixture.ts";
+import { startPrometheus } from "./monitoring/prometheus.ts";
+import { buildScrapeJobs } from "./monitoring/prometheus-config.ts";
 import { runDocCommands } from "../../testkit/docs/command-runner.ts";
 import { createPatchPlugin, nextRelease } from "../../testkit/releases/builds.ts";
 import { extensionsImage, mainImage } from "../../tools/image/config.ts";
@@ -8,7 +17,7 @@ import { loadImage } from "./cluster/load-image.ts";
 import { terminalOf } from "./on-call-shell-fixture.ts";
 import { namespace, repository, swarm } from "./production-manifest-fixture.ts";
 import type { ScenarioContext } from "./scenario-context.ts";
-import { isReconciled } from "./swarm-watcher.ts";
+import { isReconciled, listValidatorPods } from "./swarm-watcher.ts";
 
 const seats = 8;
 const rolloutTimeoutMs = 300_000;
@@ -25,27 +34,93 @@ export async function loadReleases(cluster: AnyCluster): Promise<void> {
   }
 }
 
-export async function testUpgrade({ suite, watcher }: ScenarioContext): Promise<string> {
-  const started = performance.now();
+export async function testOperatorUpgrade({ suite }: ScenarioContext): Promise<string> {
+  const read = async (path: string, ...what: readonly string[]) =>
+    (await suite.kubectl(["get", "-n", namespace, ...what, "-o", `jsonpath={.items[*].metadata.${path}}`])).split(" ");
+  // Checkpoint pods come and go.
+  const uids = () => read("uid", "pods", "-l", `${componentLabel},${componentLabel}!=checkpoint`);
+  const before = await uids();
   await runDocCommands("operations/on-call.md#upgrade", terminalOf(suite));
+  const origins = () => read(`annotations.${templateOriginAnnotation.replaceAll(".", "\\.")}`, "deployments,statefulsets");
+  const isTakenOver = async () => (await origins()).filter((word) => word === `${repository}:0.1.0`).length === 0;
+  await pollUntil("the new operator has applied every workload", 60_000, isTakenOver);
+  assert((await origins()).includes("kept") && !(await origins()).includes("built"), "a pod template was replaced");
+  assert.deepEqual(await uids(), before);
+  return `${before.length} pods kept their UIDs`;
+}
+
+/** Runs the guide's upgrade and rollback, while Prometheus scrapes the swarm if its nodes are on this machine. */
+export async function testUpgrade(context: ScenarioContext): Promise<string> {
+  const { suite, watcher } = context;
+  await using scraper = context.isLocal ? await startScraper(context) : undefined;
+  const terminal = terminalOf(suite);
+  const started = performance.now();
+  await runDocCommands("operations/on-call.md#upgrade-a-swarm", terminal);
   const upgradeMs = Math.round(performance.now() - started);
   // kubectl has a separate watch, which may report the change first.
   await watcher.waitFor("the rollout is promoted", 10_000, ({ rollout }) => rollout?.stage === "Promoted");
   assert(watcher.status()?.rollout?.updatedSeats === seats, "not every seat has moved");
+  assert.equal(watcher.status()?.image, `${repository}:0.2.0`);
+  await scraper?.expectScraped(2 * seats);
 
   // Every seat has two volumes now, and the evidence is on that of the validator that votes.
-  await runDocCommands("operations/runbooks.md#validatormisbehaves", terminalOf(suite));
+  await runDocCommands("operations/runbooks.md#validatormisbehaves", terminal);
   const holder = watcher.status()?.seats.find(({ name }) => name === `${swarm}-eu-west-0`)?.identity ?? "";
   const claim = ["get", "pvc", "-n", namespace, holder, "-o", "jsonpath={.spec.volumeName}"];
   const volume = ["get", "pv", await suite.kubectl(claim), "-o", "jsonpath={.spec.persistentVolumeReclaimPolicy}"];
   assert((await suite.kubectl(volume)) === "Retain", `the volume of ${holder} is not kept`);
 
-  await runDocCommands("operations/on-call.md#roll-back", terminalOf(suite));
+  await runDocCommands("operations/on-call.md#roll-back", terminal);
+  await restoreImage(context);
+  const rollbackMs = Math.round(performance.now() - started) - upgradeMs;
+  return `${seats} seats on 0.2.0 after ${upgradeMs} ms, back after ${rollbackMs} ms`;
+}
+
+/** The rollout is promoted, or says that it waits for settlement. */
+export async function testUpgradeBesideBusyCore(context: ScenarioContext): Promise<string> {
+  await using scraper = context.isLocal ? await startScraper(context) : undefined;
+  using busy = spawn(process.execPath, ["--eval", "for (;;);"], { stdio: "ignore" });
+  await setImage(context, "0.2.0");
+  let outcome = "";
+  const ms = await context.watcher.waitFor("it is promoted, or waits", 2 * rolloutTimeoutMs, ({ rollout }) => {
+    const isWithdrawn = rollout?.waitingReason === "SettlementSuffers" && rollout.startedSeats === 0;
+    outcome = isWithdrawn ? rollout.waitingFor : (rollout?.stage ?? "");
+    return isWithdrawn || outcome === "Promoted";
+  });
+  await scraper?.expectScraped(seats);
+  assert(busy.exitCode === null && busy.kill(), "the busy process has ended early");
+  await restoreImage(context);
+  return `after ${ms} ms: ${outcome}`;
+}
+
+/** Changes the bank's manifest and applies it, as the guide does. */
+function setImage({ suite }: ScenarioContext, release: string): Promise<string> {
+  const manifest = join(terminalOf(suite).directory, "production.yaml");
+  writeFileSync(manifest, readFileSync(manifest, "utf8").replace(/(image: \S+):0\.[12]\.0/, `$1:${release}`));
+  return suite.kubectl(["apply", "-n", namespace, "--server-side", `--field-manager=${fieldManager}`, "-f", manifest]);
+}
+
+/** Resolves when the former release runs alone. */
+async function restoreImage(context: ScenarioContext): Promise<void> {
+  const { suite, watcher } = context;
+  await setImage(context, "0.1.0");
   await watcher.waitFor(
     "every seat is blue's again",
     rolloutTimeoutMs,
-    (status) => status.rollout?.stage === "Idle" && isReconciled(seats)(status),
+    (status) => status.rollout?.stage === "Idle" && status.image === `${repository}:0.1.0` && isReconciled(seats)(status),
   );
-  const rollbackMs = Math.round(performance.now() - started) - upgradeMs;
-  return `${seats} seats on 0.2.0 after ${upgradeMs} ms, back after ${rollbackMs} ms`;
+  await pollUntil("the greens are gone", rolloutTimeoutMs, async () => (await listValidatorPods(suite)).length === seats);
+}
+
+async function startScraper({ cluster: { plane } }: ScenarioContext) {
+  const config = { global: { scrape_interval: "10s" }, scrape_configs: buildScrapeJobs(plane.kubeconfig) };
+  const directory = join(plane.directory, "prometheus");
+  const prometheus = await startPrometheus({ directory, port: await findFreePort(), config, rules: { groups: [] } });
+  return {
+    async expectScraped(pods: number) {
+      const [scraped] = await prometheus.query("count(max_over_time(up[2m]) == 1)");
+      assert((scraped?.value ?? 0) >= pods, `Prometheus has scraped ${scraped?.value} pods`);
+    },
+    [Symbol.asyncDispose]: prometheus.close,
+  };
 }

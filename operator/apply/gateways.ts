@@ -21,6 +21,7 @@ import { contains } from "./compare.ts";
 import type { ApplyContext } from "./context.ts";
 import { combineResults, type EnsureResult, ensured } from "./ensure-result.ts";
 import { trackWrite } from "./pending-write-expectations.ts";
+import { withRunningTemplate } from "./running-template.ts";
 import { removeObject } from "./remove-object.ts";
 import { resolveRevision } from "./revisions.ts";
 
@@ -71,9 +72,10 @@ export async function ensureGateways(context: GatewayContext): Promise<EnsureRes
  */
 const scaledByOthers = new WeakSet<StoredObject>();
 
-async function ensureObject(context: GatewayContext, kind: Kind, object: KubeObject): Promise<EnsureResult> {
-  const { swarm, spec, objects, writer, writes } = context;
-  const known = objects.get(kind, keyOf(object));
+async function ensureObject(context: GatewayContext, kind: Kind, built: KubeObject): Promise<EnsureResult> {
+  const { swarm, spec, platform, objects, writer, writes } = context;
+  const known = objects.get(kind, keyOf(built));
+  const object = withRunningTemplate(known, built, { operator: platform.image, generation: swarm.metadata.generation });
   const possible = known ? withClaimsOf(known, object) : object;
   // The operator is the only writer of the ConfigMap, and hibernation overrides any external scaler.
   const force = kind === configMaps ? known !== undefined : kind === statefulSets && spec.hibernate;

@@ -239,8 +239,7 @@ function archiverDeployment(input: ArchiverInput, instance: Instance, platform: 
     ...placedTemplate(input, instance.name),
     access: spec,
     container: {
-      // The operator's own image, because the archive must not depend on an image that is being rolled out.
-      image: platform.image,
+      image: spec.image ?? platform.image,
       args: ["--config", `${mountPath("config")}/config.json`],
       ports: [
         { name: "rpc", containerPort: startup.listen.port },

@@ -170,8 +170,7 @@ function runPod(input: RunInput, platform: Platform): KubeObject {
     template: templateOf(spec),
     access: spec,
     container: {
-      // The operator's own image, because a checkpoint must not depend on an image that is being rolled out.
-      image: platform.image,
+      image: spec.image ?? platform.image,
       args: [command, "--config", `${mountPath("config")}/config.json`],
       env: keyExchangeEnv(spec),
       terminationMessagePath: `${mountPath("data")}/result`,

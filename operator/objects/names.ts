@@ -69,6 +69,8 @@ export const inheritedNamesAnnotations = {
 } as const;
 /** On Deployments and StatefulSets: digest of their pod template. */
 export const templateAnnotation = qualified("template");
+/** Beside it: which operator last applied the template, and from what (`../apply/running-template.ts`). */
+export const templateOriginAnnotation = qualified("template-origin");
 /** On pods: the container that `kubectl logs` and `kubectl exec` choose. */
 export const defaultContainerAnnotation = "kubectl.kubernetes.io/default-container";
 

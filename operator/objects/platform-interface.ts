@@ -17,7 +17,7 @@ export interface PeerTarget {
 
 /** The environment in which the swarm's pods run. */
 export interface Platform {
-  /** Image of validators and gateways when the spec names none. */
+  /** The operator's own image, which a new swarm takes when its spec names none. */
   readonly image: string;
   /** Image of a new extension whose spec names none. */
   readonly extensionsImage: string;

@@ -26,12 +26,9 @@ export async function ensureResources(
 ): Promise<EnsureResult> {
   const { snapshot, genesis, claims, chainId, checkpoints } = observed;
   const { spec } = observed.swarm;
-  // What has no revision of its own, such as archivers, follows once every seat runs a release.
-  const platform = {
-    ...context.options.platform,
-    image: observed.image ?? spec.image ?? context.options.platform.image,
-  };
-  const shared = { ...applyContextOf(context, spec), platform };
+  const shared = applyContextOf(context, spec);
+  // The archive and checkpoints must not depend on an image that is being rolled out.
+  const settled = { ...shared, spec: { ...spec, image: observed.image ?? spec.image } };
   const inherited = await ensureInheritedMetadata(shared);
   refused.addResult(inherited, "MetadataRefused", "EnsureInheritedMetadata");
   const { voting, reachable } = identitiesOf(status);
@@ -48,11 +45,11 @@ export async function ensureResources(
   const running = await updateRunningPods({ ...shared, snapshot, genesis });
   const volumes = await resizeVolumes({ ...shared, claims });
   const runs = { chainId, planned: checkpoints, validators: voting, events: context.run.events };
-  const checkpointed = await reconcileCheckpoints({ ...shared, ...runs });
+  const checkpointed = await reconcileCheckpoints({ ...settled, ...runs });
   const restored = await reconcileRestore({ ...shared, ...observed.restoreInput });
   const identities = snapshot.volumes.map(({ name }) => name).sort();
   const chain = { genesis: new TextDecoder().decode(genesis), anchor: startingAnchor(context), identities };
-  const archivers = await ensureArchivers(shared, chain);
+  const archivers = await ensureArchivers(settled, chain);
   refused.addResult(archivers, "ArchiveRefused", "EnsureArchivers");
   refused.addResult(gateways, "GatewaysRefused", "EnsureGateways");
   refused.addResult(running, "PodsRefused", "UpdateRunningPods");

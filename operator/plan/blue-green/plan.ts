@@ -31,7 +31,7 @@ export function planBlueGreen(facts: Facts): readonly Decision[] {
     case "Starting":
       return admitGreens(facts, chain, rollout);
     case "Shadowing":
-      return [wait("BlueGreen", "Shadowing", describeShadowProgress(facts, rollout))];
+      return [awaitShadow(facts, rollout)];
     case "AwaitingPromotion":
       return [awaitPromotion(facts, rollout)];
     case "Promoting":
@@ -66,15 +66,17 @@ const pausedMessage = "The rollout is paused; continue it with swarm resume.";
 const inTopic = (decision: Decision | undefined): readonly Decision[] =>
   decision?.kind === "wait" ? [{ ...decision, topic: "BlueGreen" }] : [];
 
-function describeShadowProgress(facts: Facts, rollout: GreenRollout): string {
+function awaitShadow(facts: Facts, rollout: GreenRollout): Decision {
   const { minBlocks, minPayments } = facts.desired.rollout;
   const proven = minShadowEvidence(greenSeats(facts, rollout).map(({ green }) => green));
   // Progress is shown in tenths, so that the status does not change with every block.
   const tenths = (part: number, whole: number) => Math.min(10, Math.floor((10 * part) / Math.max(1, whole)));
   const done = proven ? Math.min(tenths(proven.blocks, minBlocks), tenths(proven.payments, minPayments)) : 0;
   const held = isPaused(facts, rollout) ? " The rollout is paused." : "";
-  const gateways = done === 10 ? ` ${describeGatewayWait(facts, rollout) ?? ""}`.trimEnd() : "";
-  return `Every green identity must execute ${minBlocks} blocks with ${minPayments} payments and get the certified state roots: ${done * 10} % are done.${gateways}${held}`;
+  const progress = `Every green identity must execute ${minBlocks} blocks with ${minPayments} payments and get the certified state roots: ${done * 10} % are done.`;
+  const gateway = done === 10 ? describeGatewayWait(facts, rollout) : undefined;
+  if (gateway !== undefined) return wait("BlueGreen", "GreenGateway", `${progress} ${gateway}${held}`);
+  return wait("BlueGreen", "Shadowing", `${progress}${held}`);
 }
 
 function describeEvidence({ evidence }: GreenRollout): string {

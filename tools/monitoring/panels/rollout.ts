@@ -14,7 +14,6 @@ const progress = (done: string, whole: string) =>
   `clamp_max(${done} / (${whole} > 0) or 1 + (${whole} == 0), 1) * on () group_right () count_values("whole", ${whole})`;
 const shadowProgress = (name: "operator_rollout_shadow_blocks" | "operator_rollout_shadow_payments") =>
   progress(`max(${of(name, { state: "matched" })})`, `max(${of(name, { state: "required" })})`);
-const isShadowComplete = `${shadowProgress("operator_rollout_shadow_blocks")} == 1 and on () ${shadowProgress("operator_rollout_shadow_payments")} == 1`;
 const shadowing = of("operator_rollout_waiting", { reason: "Shadowing" });
 
 /** 1 for each pod of a blue-green rollout, with the label `fleet`. A pod has the name of its identity. */
@@ -64,7 +63,6 @@ export const rollout: Dashboard = {
             text: "{{reason}}",
             tone: "warning",
           },
-          { when: `${shadowing} and on () ${isShadowComplete}`, text: "The green gateway", tone: "changing" },
           { when: shadowing, text: "The shadow", tone: "changing" },
           { when: of("operator_rollout_waiting"), text: "{{reason}}", tone: "changing" },
           { when: stages, text: "Nothing", tone: "good" },

@@ -2,9 +2,10 @@
  * Gives one process a wrong date. Processes of a machine share its clock, and Linux has no namespace for the date. So
  * this changes the result of `Date` inside the running Node process (`inspector-code-injection.ts`).
  */
+
+import { parseDuration } from "../../cli/chaos/duration.ts";
 import { isAlive } from "../../devnet/process-identity.ts";
 import { textAt } from "../../operator/kube/object-types-and-accessors.ts";
-import { parseDuration } from "../../cli/chaos/duration.ts";
 import {
   commonFields,
   type Devnet,

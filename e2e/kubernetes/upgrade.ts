@@ -6,14 +6,14 @@ import { join } from "node:path";
 import { fieldManager } from "../../cli/client/apply-manifest.ts";
 import { findFreePort } from "../../lib/testing/free-port.ts";
 import { componentLabel, templateOriginAnnotation } from "../../operator/objects/names.ts";
-import { pollUntil } from "./api/api-clients-fixture.ts";
-import { startPrometheus } from "./monitoring/prometheus.ts";
-import { buildScrapeJobs } from "./monitoring/prometheus-config.ts";
 import { runDocCommands } from "../../testkit/docs/command-runner.ts";
 import { createPatchPlugin, nextRelease } from "../../testkit/releases/builds.ts";
 import { extensionsImage, mainImage } from "../../tools/image/config.ts";
+import { pollUntil } from "./api/api-clients-fixture.ts";
 import type { AnyCluster } from "./cluster/cluster.ts";
 import { loadImage } from "./cluster/load-image.ts";
+import { startPrometheus } from "./monitoring/prometheus.ts";
+import { buildScrapeJobs } from "./monitoring/prometheus-config.ts";
 import { terminalOf } from "./on-call-shell-fixture.ts";
 import { namespace, repository, swarm } from "./production-manifest-fixture.ts";
 import type { ScenarioContext } from "./scenario-context.ts";
@@ -41,7 +41,8 @@ export async function testOperatorUpgrade({ suite }: ScenarioContext): Promise<s
   const uids = () => read("uid", "pods", "-l", `${componentLabel},${componentLabel}!=checkpoint`);
   const before = await uids();
   await runDocCommands("operations/on-call.md#upgrade", terminalOf(suite));
-  const origins = () => read(`annotations.${templateOriginAnnotation.replaceAll(".", "\\.")}`, "deployments,statefulsets");
+  const origins = () =>
+    read(`annotations.${templateOriginAnnotation.replaceAll(".", "\\.")}`, "deployments,statefulsets");
   const isTakenOver = async () => (await origins()).filter((word) => word === `${repository}:0.1.0`).length === 0;
   await pollUntil("the new operator has applied every workload", 60_000, isTakenOver);
   assert((await origins()).includes("kept") && !(await origins()).includes("built"), "a pod template was replaced");
@@ -107,9 +108,14 @@ async function restoreImage(context: ScenarioContext): Promise<void> {
   await watcher.waitFor(
     "every seat is blue's again",
     rolloutTimeoutMs,
-    (status) => status.rollout?.stage === "Idle" && status.image === `${repository}:0.1.0` && isReconciled(seats)(status),
+    (status) =>
+      status.rollout?.stage === "Idle" && status.image === `${repository}:0.1.0` && isReconciled(seats)(status),
   );
-  await pollUntil("the greens are gone", rolloutTimeoutMs, async () => (await listValidatorPods(suite)).length === seats);
+  await pollUntil(
+    "the greens are gone",
+    rolloutTimeoutMs,
+    async () => (await listValidatorPods(suite)).length === seats,
+  );
 }
 
 async function startScraper({ cluster: { plane } }: ScenarioContext) {

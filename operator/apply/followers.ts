@@ -10,6 +10,7 @@ import type { ApplyContext } from "./context.ts";
 import { type EnsureResult, ensured } from "./ensure-result.ts";
 import { trackWrite } from "./pending-write-expectations.ts";
 import { removeObject } from "./remove-object.ts";
+import { withRunningTemplate } from "./running-template.ts";
 import { resizeStoreVolume } from "./volume-lifecycle.ts";
 
 type Chain = Omit<FollowerInput, "swarm" | "spec">;
@@ -32,10 +33,12 @@ async function ensureComponent(
   component: Component,
   wanted: readonly { readonly kind: Kind; readonly object: KubeObject }[],
 ): Promise<EnsureResult> {
-  const { swarm, objects, writer, writes } = context;
+  const { swarm, platform, objects, writer, writes } = context;
+  const origin = { operator: platform.image, generation: swarm.metadata.generation };
   const results: EnsureResult[] = [];
-  for (const { kind, object } of wanted) {
-    const known = objects.get(kind, keyOf(object));
+  for (const { kind, object: built } of wanted) {
+    const known = objects.get(kind, keyOf(built));
+    const object = withRunningTemplate(known, built, origin);
     if (known && kind === persistentVolumeClaims) {
       results.push(await resizeStoreVolume(context, known, object));
       continue;

@@ -21,9 +21,9 @@ import { contains } from "./compare.ts";
 import type { ApplyContext } from "./context.ts";
 import { combineResults, type EnsureResult, ensured } from "./ensure-result.ts";
 import { trackWrite } from "./pending-write-expectations.ts";
-import { withRunningTemplate } from "./running-template.ts";
 import { removeObject } from "./remove-object.ts";
 import { resolveRevision } from "./revisions.ts";
+import { withRunningTemplate } from "./running-template.ts";
 
 export interface GatewayContext extends ApplyContext, Pick<GatewayInput, "validators"> {
   readonly revisions: GatewayRevisions;

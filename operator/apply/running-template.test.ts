@@ -16,7 +16,12 @@ function argumentsAfter(...steps: readonly Step[]): readonly string[] {
     const annotations = { [templateAnnotation]: `${image} ${argument}`, [revisionAnnotation]: revision };
     const containers = [{ name: "gateway", image, args: [argument] }];
     const template = { metadata: { labels: swarmLabels("s", "gateway") }, spec: { containers } };
-    const wanted = { apiVersion: "apps/v1", kind: "Deployment", metadata: { name: "s", annotations }, spec: { template } };
+    const wanted = {
+      apiVersion: "apps/v1",
+      kind: "Deployment",
+      metadata: { name: "s", annotations },
+      spec: { template },
+    };
     known = withRunningTemplate(known as StoredObject | undefined, wanted, state);
     return Object(known["spec"]).template.spec.containers[0].args[0];
   });

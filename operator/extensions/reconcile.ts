@@ -1,8 +1,10 @@
 /** Reconciles one extension: decides whether it may run, applies its objects, and writes its status. */
+
 import { checkExtension, type ExtensionSpec, type ExtensionStatus } from "../api/extension.ts";
 import { failed, inProgress, type Progress, patienceMs, progressAsConditions } from "../api/progress.ts";
 import { sameJson } from "../apply/compare.ts";
 import type { Expectations } from "../apply/pending-write-expectations.ts";
+import { withRunningTemplate } from "../apply/running-template.ts";
 import type { Run } from "../kube/controller-runtime.ts";
 import { deployments, persistentVolumeClaims, pods } from "../kube/kinds.ts";
 import { arrayAt, type Kind, keyOf, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
@@ -54,7 +56,11 @@ export async function reconcileExtension<Spec extends ExtensionSpec, Status exte
   // The image is on record before a pod runs it, so that no later operator chooses another.
   if (image !== recorded) return { image, progress: inProgress("Updating", `Image ${image} is about to start.`) };
   const extension = { object, spec, image };
-  const wanted = type.objects(swarm, extension, platform);
+  const origin = { operator: platform.image, generation: object.metadata.generation };
+  const wanted = type.objects(swarm, extension, platform).map(({ kind, object: built }) => ({
+    kind,
+    object: withRunningTemplate(run.objects.get(kind, keyOf(built)), built, origin),
+  }));
   const applied = await applyWorkload(workload, swarm, wanted);
   if (applied.kind === "unknown") return undefined;
 

@@ -15,6 +15,7 @@ test("adds public keys to a trial's manifest, preceded by their Secrets", async 
   const [institutions, operator, swarm] = parseAllDocuments(out).map((document) => document.toJS());
   expect([institutions.metadata.name, operator.metadata.name]).toEqual(["trial-institutions", "trial-governance"]);
   expect(operator.stringData.key).toMatch(/^[0-9a-f]{64}$/);
+  expect(swarm.spec.genesis.accounts.at(-1)).toEqual({ institution: "QSWDSESSXXX", currency: "USD" });
   const checked = checkValidatorSwarm(swarm);
   if (checked.kind === "invalid") throw new Error(JSON.stringify(checked.problems));
   const publicOf = (seed: string) => Buffer.from(ed25519Signer(Buffer.from(seed, "hex")).publicKey).toString("hex");

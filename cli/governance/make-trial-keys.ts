@@ -24,9 +24,12 @@ export function makeKeys(file: string, output: Output): ExitCode {
     return exitCodes.usage;
   }
   const { name, namespace = "" } = object.metadata;
-  const { authority, genesis } = checked.swarm.spec;
-  const seeds = new Map(genesis.institutions.filter(({ key }) => !key).map(({ bic }) => [bic, randomBytes(32)]));
-  const institutions = genesis.institutions.map((institution) => {
+  const { authority } = checked.swarm.spec;
+  // As it was written: the checked one has every default spelled out.
+  const genesis: typeof checked.swarm.spec.genesis = Object(object["spec"]).genesis ?? {};
+  const written = genesis.institutions ?? [];
+  const seeds = new Map(written.filter(({ key }) => !key).map(({ bic }) => [bic, randomBytes(32)]));
+  const institutions = written.map((institution) => {
     const seed = seeds.get(institution.bic);
     return seed ? { ...institution, key: publicKeyOf(seed) } : institution;
   });

@@ -8,7 +8,7 @@ export const swarmConditions = {
   Ready: "Every desired seat is voting, and a gateway accepts payments.",
   ...progressConditions,
   GenesisMatches: "Present, and false, when the chain did not start from the spec's `genesis`.",
-  ValidatorsRunning: "Every seat votes, and every validator's pod is ready, those of greens and canaries too.",
+  ValidatorsRunning: "Every seat votes, and every validator's pod runs, those of greens and canaries too.",
   PlacementSatisfied: "The current validator set satisfies `placement`.",
   QuorumAvailable: "Enough voting power is seen voting to form a quorum.",
   RolloutHealthy: "No rollout is halted or rolled back.",

@@ -6,7 +6,7 @@ import { now } from "./model-checker/world.ts";
 import { observe } from "./model-checker/world-to-snapshot.ts";
 import type { Snapshot } from "./observed-state-types.ts";
 import { plan } from "./plan.ts";
-import { scenarioOf } from "./testing/model.ts";
+import { scenarioOf, traceOf } from "./testing/model.ts";
 
 const four = specOf([1, 1, 1, 1], 4);
 const scenario = scenarioOf(four);
@@ -43,6 +43,21 @@ test("a release is not current before the gateways run it too", () => {
   const progress = current("Running", "");
   const gateways = { wanted: 1, ready: 1, revision: "former", replaced: true, message: "", progress };
   expect(progressOf({ gateways })).toMatchObject({ state: "InProgress", reason: "GatewaysUpdating" });
+});
+
+test("a promoted release is current while the blues follow the chain without being ready", () => {
+  const blue = { ...four, rollout: { ...four.rollout, strategy: "BlueGreen" } } as const;
+  const green = { ...blue, podRevision: "b" };
+  const upgrade = scenarioOf(blue, green);
+  const promoted = traceOf(upgrade)
+    .map((world) => observe(world, upgrade))
+    .filter(({ memory }) => memory?.rollout?.stage === "Promoted");
+  const states = promoted.map((snapshot) => {
+    const progress = inProgress("PodNotReady", "It does not vote.");
+    const pods = snapshot.pods.map((pod) => (pod.generation === 1 ? { ...pod, progress } : pod));
+    return progressOf({ ...snapshot, pods }, green)?.state;
+  });
+  expect(states).toContain("Current");
 });
 
 test("a release that was rolled back has failed for as long as the spec asks for it", () => {

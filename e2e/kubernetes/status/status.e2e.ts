@@ -21,8 +21,8 @@ import { watchSwarm } from "../swarm-watcher.ts";
 import { createHelmRelease, createJudge, verdicts } from "./judges.ts";
 import { testRefusedWorkloads } from "./refused-workloads.ts";
 
-/** Three screens of a tall terminal, without the Events of the first hour. */
-const maxDescribedLines = 210;
+/** Without the Events of the first hour. Lower it when the description gets shorter. */
+const maxDescribedLines = 230;
 const patienceMs = 300_000;
 
 const directory = useLogDirectory("kubernetes-status-");

@@ -314,17 +314,18 @@ describe("a swarm that is reached from outside", () => {
     const countPatches = () =>
       fixture.server.requests.filter(({ verb, path }) => verb === "patch" && path.endsWith("/quickstart-gateway"))
         .length;
-    const runReconciles = async (...allowed: readonly boolean[]) => {
-      for (const allowSettlementPause of allowed) {
-        change({ disruption: { allowSettlementPause } });
-        await waitForSwarm(isObserved);
+    // An edit of the spec would not do: workloads record its generation.
+    const runReconciles = async (count: number) => {
+      for (let i = 0; i < count; i += 1) {
+        fixture.server.objects.remove({ resource: "/v1/services", namespace, name: "quickstart" });
+        await waitForObjects(() => list(services).some(({ metadata }) => textAt(metadata, "name") === "quickstart"));
       }
     };
     // Replicas are applied once more after the StatefulSet has changed.
     await waitForObjects(() => isObserved(read(gateways)));
-    await runReconciles(false, true);
+    await runReconciles(2);
     const before = countPatches();
-    await runReconciles(false, true, false);
+    await runReconciles(3);
     expect(countPatches()).toBe(before);
   });
 });

@@ -167,7 +167,15 @@ describe("pure cores", () => {
   test.each([
     {
       core: cores,
-      allowed: ["lib/assert.ts", "protocol/codec", "protocol/netting", "@noble/hashes", "@chainsafe/hashtree", "zod"],
+      allowed: [
+        "lib/assert.ts",
+        "lib/async/slowdown.ts",
+        "protocol/codec",
+        "protocol/netting",
+        "@noble/hashes",
+        "@chainsafe/hashtree",
+        "zod",
+      ],
     },
     { core: ["validator/signing/signing-record.ts"], allowed: ["protocol/consensus/types.ts"] },
     { core: ["operator/analysis"], allowed: [] },

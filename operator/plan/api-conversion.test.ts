@@ -96,7 +96,7 @@ test("the status fits the API's schema, and the memory in it is read back as it 
   const read = statusSchema.parse(JSON.parse(JSON.stringify(written)));
   expect(memoryOf(read)).toEqual(memory);
   expect(read.canary).toMatchObject({ stage: "Aborted", analysis: [{ metric: "FinalityLatency", windows: 3 }] });
-  expect(read.conditions).toHaveLength(11);
+  expect(read.conditions).toEqual(status.conditions);
 });
 
 test("parameters the chain governs are those of the table, and every region is required unless the spec says less", () => {

@@ -70,7 +70,7 @@ test("a convicted key gets no power back, and the status says what a person has 
   const scenario = scenarioOf(four);
   const { conditions, claims, waits } = reported(convicted(scenario, "s-r1-0"), scenario);
   expect(claims).toEqual([]);
-  expect(conditions).toMatchObject({ Ready: "False SeatConvicted", Degraded: "True SeatConvicted" });
+  expect(conditions).toMatchObject({ Ready: "False SeatConvicted", ValidatorsRunning: "False SeatConvicted" });
   expect(waits).toContain("kubectl swarm replace s-r1-0");
 });
 
@@ -109,7 +109,7 @@ test.each([[["s-r1-0"]], [["s-r1-0", "s-r2-0"]]])(
     world.chain!.current = { ...current, members };
     const { conditions, claims, waits } = reported({ ...world, spec: 0 }, scenario);
     expect(claims).toEqual([]);
-    expect(conditions).toMatchObject({ Ready: "False SeatConvicted", Degraded: "True SeatConvicted" });
+    expect(conditions).toMatchObject({ Ready: "False SeatConvicted", ValidatorsRunning: "False SeatConvicted" });
     expect(waits).toContain("still votes, but leads no view");
     const after = runUntil(world, 1, scenario);
     for (const seat of seats) expect(holder(after, seat)).toBe("g2 12");

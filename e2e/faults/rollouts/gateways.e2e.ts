@@ -36,8 +36,8 @@ scenario("gateways outlast a release whose image is missing, and one whose gatew
   onTestFinished(swarm.watch(() => served.add(isServed(swarm.status()!))));
 
   await swarm.patchSpec({ image: missingImage });
-  await swarm.waitForStatus("the rollout began", inStage("Starting"));
-  await expectGatewayImages(swarm, [sourcesImage, missingImage]);
+  await swarm.waitForStatus("a green is started", ({ rollout }) => Boolean(rollout?.startedSeats));
+  await expectGatewayImages(swarm, [sourcesImage]);
   await orderRollback(swarm);
   await swarm.waitForStatus("the former release is back", isIdle);
 

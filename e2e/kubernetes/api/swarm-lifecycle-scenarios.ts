@@ -28,6 +28,7 @@ import {
 import type { PlaneForDevnet } from "../../../testkit/control-plane/devnet-node.ts";
 import { scenario, useCleanup } from "../../../testkit/scenario.ts";
 import { reservePorts } from "../../../testkit/swarm/ports.ts";
+import { inStage } from "../../../testkit/swarm/status.ts";
 import { eventually } from "../../../testkit/wait.ts";
 import { isReconciled } from "../swarm-watcher.ts";
 import { pollUntil, type Suite } from "./api-clients-fixture.ts";
@@ -77,7 +78,7 @@ export function defineLifecycleScenarios(suite: Suite<PlaneForDevnet>, directory
   });
 
   scenario("kubectl get, swarm status and swarm explain show the applied quickstart", async () => {
-    expect(await swarm.kubectl("get", "vsw")).toMatch(/^quickstart +True +\S+ +4 +4 +48 +48 +15 +0 /m);
+    expect(await swarm.kubectl("get", "vsw")).toMatch(/^quickstart +True +Reconciled +sources +Idle +4 +4 +15 /m);
     expect(await swarm.cli("status", name)).toContain("eu-west");
     expect(await swarm.cli("explain", name)).toMatch(/\w/);
   });
@@ -263,6 +264,7 @@ async function testCheckpoints(): Promise<void> {
 
 async function testGreenGateway(): Promise<void> {
   await patchSpec({ rollout: { strategy: "BlueGreen" }, image: swarm.nextImage.replace("@", ":green@") });
+  await swarm.watcher.waitFor("every green has started", 240_000, inStage("Shadowing"));
   await eventually(async () => expect(await namesOf(deployments)).toContain(greenGatewayName(name)));
   await patchSpec({ image: null });
   await eventually(async () => expect(await namesOf(deployments)).not.toContain(greenGatewayName(name)));

@@ -20,6 +20,7 @@ import {
   pathOf,
   textAt,
 } from "../../../operator/kube/object-types-and-accessors.ts";
+import { mainContainer } from "../../../operator/objects/containers.ts";
 import packageJson from "../../../package.json" with { type: "json" };
 import { install } from "../../../testkit/programs.ts";
 import { scenario } from "../../../testkit/scenario.ts";
@@ -234,7 +235,7 @@ async function runHelmTestPod({ send }: Suite, url: string, done: Promise<string
     if (answer.kind === "ok") found = answer.body;
     return answer.kind === "ok";
   });
-  const [container] = arrayAt(found["spec"], "containers");
+  const container = mainContainer(found);
   const [, ...args] = arrayAt(container, "command").map(String);
   const env = { URL: url };
   const code = await new Promise((resolve) =>

@@ -14,6 +14,7 @@ import { findCrdProblem } from "../../../operator/cluster/crd-check.ts";
 import { bodyOf } from "../../../operator/contract/api-server-fixture.ts";
 import { pods } from "../../../operator/kube/kinds.ts";
 import { arrayAt, type JsonRecord, pathOf, textAt } from "../../../operator/kube/object-types-and-accessors.ts";
+import { mainContainer } from "../../../operator/objects/containers.ts";
 import { startControlPlane } from "../../../testkit/control-plane/control-plane.ts";
 import { readSections, runDocCommands } from "../../../testkit/docs/command-runner.ts";
 import { scenario, useCleanup } from "../../../testkit/scenario.ts";
@@ -62,7 +63,7 @@ function runOperatorPods(): ReadonlyMap<string, OperatorProcess> {
   const operators = new Map<string, OperatorProcess>();
   let isOver = false;
   async function syncPod(pod: JsonRecord): Promise<void> {
-    const [container] = arrayAt(pod["spec"], "containers");
+    const container = mainContainer(pod);
     const image = textAt(container, "image");
     const tag = image.split(":")[1]!;
     if (!operators.has(tag)) {

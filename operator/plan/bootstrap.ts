@@ -37,7 +37,7 @@ export function planIdentities(facts: Facts): readonly Decision[] {
   return facts.seats.flatMap((seat) => nextGeneration(facts, seat));
 }
 
-function nextGeneration({ memory: { rollout } }: Facts, seat: Seat): readonly Decision[] {
+function nextGeneration({ chain, memory: { rollout } }: Facts, seat: Seat): readonly Decision[] {
   const { id, memory, identities, plan } = seat;
   const latest = identities.at(-1);
   const known = memory?.generation ?? 0;
@@ -60,6 +60,9 @@ function nextGeneration({ memory: { rollout } }: Facts, seat: Seat): readonly De
       }),
     ];
   if (!seat.needsIdentity || seat.candidate || !plan) return [];
+  // An outdated set names former holders, so the seat only seems to have lost its own.
+  const seated = identities.find(({ generation }) => generation === memory?.seatedGeneration);
+  if (chain?.state === "outdated" && seated && !seated.loss) return [];
   if (!memory) return remember(1, false, `Seat ${id} gets its first identity.`);
   const name = identityName(id, known);
   if (!memory.volumeSeen)

@@ -5,13 +5,13 @@
 import { coversResidency } from "../../protocol/consensus/voting-power.ts";
 import { progressAsConditions, worstOf } from "../api/progress.ts";
 import { describeRollbackWindow } from "./blue-green/plan.ts";
-import { isRollingBack } from "./blue-green/rollout-state.ts";
+import { isDeferred, isRollingBack } from "./blue-green/rollout-state.ts";
 import { greenGenerations, nextRollout, type RolloutState } from "./blue-green/stages.ts";
 import { describeRollout, type RolloutStatus } from "./blue-green/status.ts";
 import { type Chain, provesKey } from "./chain-state.ts";
 import { conditionOf } from "./checkpoints/status.ts";
 import { gatewaysObstacle, validatorsObstacle } from "./component-progress.ts";
-import { type Facts, isConvicted, isKept, type Seat, unknownZones } from "./derived-facts.ts";
+import { type Facts, type Identity, isConvicted, isKept, type Seat, unknownZones } from "./derived-facts.ts";
 import { evictionsOf } from "./disruption/budgets.ts";
 import { refusalOf } from "./disruption/lock.ts";
 import { type Turn, turnOf } from "./disruption/turns.ts";
@@ -258,7 +258,8 @@ function validatorsCondition(facts: Facts): ConditionValue {
   const convicted = convictionCondition(facts);
   if (convicted) return { ...convicted, status: "False" };
   if (obstacle) return no(obstacle.reason, obstacle.message);
-  const podless = facts.identities.find((identity) => !identity.pod && isKept(facts, identity));
+  const isToRun = (identity: Identity) => isKept(facts, identity) && !isDeferred(facts.memory, identity);
+  const podless = facts.identities.find((identity) => !identity.pod && isToRun(identity));
   if (podless) return no("PodMissing", `${podless.name} has no pod.`);
   if (!chain) return no("Starting", "The chain has not started.");
   return chain.trusted

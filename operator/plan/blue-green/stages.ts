@@ -34,7 +34,7 @@ import {
   type RolloutStage,
   type StepTrial,
 } from "./rollout-state.ts";
-import { findStall, withdrawIfStalled, withNextStep } from "./surge.ts";
+import { findStall, stallFault, withdrawIfStalled, withNextStep } from "./surge.ts";
 
 /** How long the analysis of a step may stay inconclusive before the rollout fails, ms. */
 const analysisTimeoutMs = 600_000;
@@ -49,8 +49,7 @@ export function nextRollout(facts: Facts): RolloutState {
   const { rollout } = memory;
   const same: RolloutState = { revision: revisionInForce(facts), rollout, failedRollout };
   if (!chain || snapshot.swarm.deleting) return same;
-  if (desired.paused || desired.hibernate)
-    return rollout ? { ...same, rollout: { ...rollout, idleSince: rollout.idleSince ?? now } } : same;
+  if (desired.paused || desired.hibernate) return rollout ? { ...same, rollout: markIdle(rollout, now) } : same;
   if (!rollout) {
     const next = beginsNow(facts, chain) ? beginRollout(facts) : beginInPlaceRecovery(facts, chain);
     return next ? { ...same, rollout: next } : same;
@@ -59,8 +58,7 @@ export function nextRollout(facts: Facts): RolloutState {
   // The rollout may already be going back for the first of the failed greens; the new failure says that all are down.
   const recovering = { ...enterStage(rollout, "Recovering", now), failure: undefined };
   if (died) return { ...same, rollout: { ...recovering, failure: failureOf(facts, recovering, died) } };
-  // What was seen before a pause or a sleep says nothing about now.
-  const guarded = rollout.idleSince === undefined ? withdrawIfStalled(facts, rollout) : rollout;
+  const guarded = withdrawIfStalled(facts, rollout);
   if (!chain.trusted) return { ...same, rollout: guarded };
   const resumed = withoutPausedTime(facts, withoutIdleTime(guarded, now));
   return advanceRollout(facts, chain, withObservations(facts, chain, resumed), same);
@@ -73,6 +71,12 @@ export function nextRollout(facts: Facts): RolloutState {
 const isExplainedByNodeLoss = ({ memory: { failedRollout }, snapshot }: Facts): boolean =>
   failedRollout?.reason === "GreenSilent" &&
   snapshot.pods.some((pod) => pod.revision === failedRollout.revision && !isNodeReachable(pod, snapshot));
+
+/** A stall before a pause or a sleep says nothing about the time after it. */
+const markIdle = ({ stalledSince: _, ...rollout }: GreenRollout, now: number): GreenRollout => ({
+  ...rollout,
+  idleSince: rollout.idleSince ?? now,
+});
 
 /**
  * Leaves out the time in which the swarm hibernated or was paused. Greens may come back one after the other, and are
@@ -93,7 +97,6 @@ function withoutIdleTime(rollout: GreenRollout, now: number): GreenRollout {
     step: undefined,
     // Gateways start again as well, and get as long as the first time.
     gatewaysSince: undefined,
-    stalledSince: undefined,
   };
 }
 
@@ -270,7 +273,10 @@ function advanceRollout(facts: Facts, chain: Chain, rollout: GreenRollout, same:
     );
   }
   const wrong =
-    findReleaseFault(facts, chain, rollout) ?? gatewayFault(facts, rollout) ?? analysisFault(facts, rollout);
+    findReleaseFault(facts, chain, rollout) ??
+    gatewayFault(facts, rollout) ??
+    analysisFault(facts, rollout) ??
+    stallFault(facts, rollout);
   if (wrong) return rollBack(wrong);
   const over = stage === "Promoted" && now - rollout.since >= desired.rollout.rollbackWindow;
   if (over) return promoted(to);

@@ -1,11 +1,12 @@
 /** Greens start in steps, wait while settlement stalls, and are withdrawn if that lasts. */
 import { describe, expect, test } from "vitest";
+import { planFor } from "../model-checker/operator.ts";
 import { findScenario } from "../model-checker/scenarios.ts";
 import { now, type World } from "../model-checker/world.ts";
 import { observe } from "../model-checker/world-to-snapshot.ts";
 import type { Snapshot } from "../observed-state-types.ts";
 import { plan } from "../plan.ts";
-import { traceFrom, traceOf } from "../testing/model.ts";
+import { conditionIn, traceFrom, traceOf } from "../testing/model.ts";
 import type { GreenRollout } from "./rollout-state.ts";
 
 const scenario = findScenario("blue-green");
@@ -43,6 +44,11 @@ describe("greens start", () => {
       expect(greensOf(world).length - world.memory!.rollout!.caughtUp.length).toBeLessThanOrEqual(steps[1]!);
   });
 
+  test("without a pod that waits for its step counting as missing", () => {
+    const condition = conditionIn(planFor(betweenSteps, scenario), "ValidatorsRunning");
+    expect(condition?.status).toBe("True");
+  });
+
   test("although members with F power claim a stall", () => {
     expect(planWith(betweenSteps, stalling(1, 60_000))).toMatchObject({ startedSeats: 3 });
   });
@@ -74,12 +80,28 @@ describe("greens are withdrawn", () => {
     expect(planWith(shadowing, () => ({ reports: [] }), lasting)).toMatchObject({ stage: "Shadowing" });
   });
 
-  test("never once seats move: then the next seat waits", () => {
+  test("also after a sleep, and when the holders of genesis are long gone", () => {
+    const again = traceFrom(worlds.at(-1)!, scenario, 2).find(({ memory }) => memory?.rollout?.stage === "Shadowing")!;
+    const snapshot = observe(again, scenario);
+    const rollout = { ...again.memory!.rollout!, stalledSince: now - 30_000, idleSince: now - 60_000 };
+    const pods = snapshot.pods.map((pod) => ({ ...pod, ready: false }));
+    const starved = { ...snapshot, pods, reports: [], memory: { ...again.memory!, rollout } };
+    const { status, actions } = plan(scenario.specs[2]!, starved, now);
+    expect(status.rollout).toMatchObject({ stage: "Starting", startedSeats: 0 });
+    // Seats only seem to have lost their holders.
+    expect(status.memory.seats).toEqual(again.memory!.seats);
+    expect(actions.filter(({ kind }) => kind === "create-volume")).toEqual([]);
+  });
+
+  test("never once seats move: then the next seat waits, and after five minutes all go back", () => {
     const promoting = worlds[firstOf("Promoting")]!;
     const claims = ({ actions }: ReturnType<typeof planWith>) => actions.filter(({ kind }) => kind === "acquire-lock");
-    const stalled = planWith(promoting, stalling(4, 60_000), { stalledSince: now - 600_000 });
+    const stalled = planWith(promoting, stalling(4, 60_000), { stalledSince: now - 299_000 });
     expect(stalled).toMatchObject({ stage: "Promoting", startedSeats: 4, waitingReason: "SettlementSuffers" });
     expect([claims(stalled).length, claims(planWith(promoting, () => ({}))).length]).toEqual([0, 1]);
+    expect(planWith(promoting, stalling(4), { stalledSince: now - 300_000 }).state.failure?.reason).toBe(
+      "SettlementStalled",
+    );
   });
 
   test("for twice as long each time, up to 16 minutes", () => {

@@ -2,12 +2,11 @@
  * Decides how many greens run beside the blues. They share nodes and peers with them, so they start in steps, wait
  * while settlement stalls, and are withdrawn before promotion if that lasts.
  */
-import { provesKey } from "../chain-state.ts";
-import type { Facts, Seat } from "../derived-facts.ts";
+import type { Facts, Identity, Seat } from "../derived-facts.ts";
 import { type Decision, wait } from "../sub-planner-decision-types.ts";
 import { formatTime } from "../time.ts";
-import { greenSeats } from "./green-health.ts";
-import { type GreenRollout, greenName, isBeforePromotion } from "./rollout-state.ts";
+import { type Fault, greenSeats } from "./green-health.ts";
+import { type GreenRollout, greenName, isBeforePromotion, isBlue } from "./rollout-state.ts";
 
 /** Each step ends an epoch, so their number does not grow with the swarm. */
 const maxSteps = 4;
@@ -15,6 +14,8 @@ const maxSteps = 4;
 export const severeStallMs = 8_000;
 /** How long stalls may go on before any greens are withdrawn, ms. One failed leader does not explain so long. */
 const lastingStallMs = 30_000;
+/** How long they may go on while seats move, ms. Going back is work too, so it is the last resort. */
+const promotionStallMs = 300_000;
 /** Rest after the first withdrawal, ms. It doubles with each further one, up to `maxDoublings` times. */
 const firstBackoffMs = 30_000;
 const maxDoublings = 5;
@@ -30,11 +31,14 @@ interface Stall {
  * Whether settlement stalls, or did so a moment ago. Members with up to F power can neither feign nor hide that, unless
  * they are most of this site.
  */
-export function findStall({ chain, seats }: Facts): Stall | undefined {
+export function findStall({ chain, seats, memory }: Facts): Stall | undefined {
   if (!chain) return undefined;
   const own = seats.filter(({ member }) => member !== undefined);
+  // Without any report only the set of genesis is known, whose holders may be long gone.
+  const voterOf = ({ holder, identities }: Seat) => holder ?? identities.find((each) => isBlue(memory, each));
+  const stallMsOf = (seat: Seat) => voterOf(seat)?.report?.stallMs ?? 0;
   const isEnough = (some: readonly Seat[]) => powerOfSeats(some) > Math.min(chain.fault, powerOfSeats(own) / 2);
-  const stalled = own.filter((seat) => stallMsOf(seat) > 0 || isUnresponsive(seat));
+  const stalled = own.filter((seat) => stallMsOf(seat) > 0 || isUnresponsive(voterOf(seat)));
   if (!isEnough(stalled)) return undefined;
   const isSevere = isEnough(own.filter((seat) => stallMsOf(seat) >= severeStallMs));
   return { seats: stalled.map(({ id }) => id), isSevere };
@@ -42,12 +46,9 @@ export function findStall({ chain, seats }: Facts): Stall | undefined {
 
 const powerOfSeats = (seats: readonly Seat[]) => seats.reduce((sum, { member }) => sum + (member?.power ?? 0), 0);
 
-const stallMsOf = ({ holder, member }: Seat): number =>
-  holder?.report && member && provesKey(holder.report, member.blsKey) ? (holder.report.stallMs ?? 0) : 0;
-
 /** A starved validator cannot say that it stalls. A new operator has no reports either, so the kubelet must agree. */
-const isUnresponsive = ({ holder }: Seat): boolean =>
-  holder?.pod?.state === "running" && holder.pod.started && !holder.pod.ready && holder.report === undefined;
+const isUnresponsive = (voter: Identity | undefined): boolean =>
+  voter?.pod?.state === "running" && voter.pod.started && !voter.pod.ready && voter.report === undefined;
 
 /**
  * Withdraws all greens if settlement stalls too badly. That needs no quorum's reports, which are what a starved swarm
@@ -56,11 +57,12 @@ const isUnresponsive = ({ holder }: Seat): boolean =>
 export function withdrawIfStalled(facts: Facts, rollout: GreenRollout): GreenRollout {
   const { now } = facts;
   const areRunning = isBeforePromotion(rollout) && rollout.seats.some(({ deferred }) => !deferred);
-  const stall = areRunning ? findStall(facts) : undefined;
+  const stall = areRunning || rollout.stage === "Promoting" ? findStall(facts) : undefined;
   const { stalledSince = now, ...rest } = rollout;
   if (!stall) return rest;
   const isUrgent = stall.isSevere && rollout.stage === "Starting";
-  if (!isUrgent && now - stalledSince < lastingStallMs) return { ...rest, stalledSince };
+  const isLasting = areRunning && now - stalledSince >= lastingStallMs;
+  if (!isUrgent && !isLasting) return { ...rest, stalledSince };
   return {
     ...rest,
     stage: "Starting",
@@ -71,6 +73,13 @@ export function withdrawIfStalled(facts: Facts, rollout: GreenRollout): GreenRol
     evidence: undefined,
     withdrawn: { at: now, times: (rollout.withdrawn?.times ?? 0) + 1 },
   };
+}
+
+/** The fault of a promotion during which stalls do not end. */
+export function stallFault({ now }: Facts, { stage, stalledSince = now }: GreenRollout): Fault | undefined {
+  if (stage !== "Promoting" || now - stalledSince < promotionStallMs) return undefined;
+  const message = `Settlement kept stalling for ${promotionStallMs / 1_000} s while seats moved.`;
+  return { reason: "SettlementStalled", message, retryable: false };
 }
 
 /** When greens may start again, ms since the Unix epoch. */

@@ -16,7 +16,7 @@ import {
   specRules,
 } from "../../operator/api/rules/swarm-rules.ts";
 import { spec as swarmSpec } from "../../operator/api/spec/spec.ts";
-import { status as swarmStatus } from "../../operator/api/status.ts";
+import { storedStatus } from "../../operator/api/status.ts";
 import { checkpointSpec, checkpointStatus } from "../../operator/api/swarm-checkpoint.ts";
 import { issueToProblems, type Problem } from "../../operator/api/validation-errors.ts";
 import { isList, isObject, type Json, type JsonObject, listAt, objectAt, sameJson, stringAt, toJson } from "./json.ts";
@@ -42,7 +42,7 @@ interface Rules<Spec> {
 export const admitSwarm: Admission = createAdmission({
   kind: "ValidatorSwarm",
   spec: swarmSpec,
-  status: swarmStatus,
+  status: storedStatus,
   object: objectRules,
   specRules,
   changes: changeRules,

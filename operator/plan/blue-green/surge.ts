@@ -3,6 +3,7 @@
  * while settlement stalls, and are withdrawn before promotion if that lasts.
  */
 import type { Facts, Identity, Seat } from "../derived-facts.ts";
+import { powerOf } from "../placement.ts";
 import { type Decision, wait } from "../sub-planner-decision-types.ts";
 import { formatTime } from "../time.ts";
 import { type Fault, greenSeats } from "./green-health.ts";
@@ -44,7 +45,7 @@ export function findStall({ chain, seats, memory }: Facts): Stall | undefined {
   return { seats: stalled.map(({ id }) => id), isSevere };
 }
 
-const powerOfSeats = (seats: readonly Seat[]) => seats.reduce((sum, { member }) => sum + (member?.power ?? 0), 0);
+const powerOfSeats = (seats: readonly Seat[]) => powerOf(seats.flatMap(({ member }) => member ?? []));
 
 /** A starved validator cannot say that it stalls. A new operator has no reports either, so the kubelet must agree. */
 const isUnresponsive = (voter: Identity | undefined): boolean =>

@@ -75,10 +75,13 @@ function underLoadHere(title: string, act: (context: LocalScenarioContext) => Pr
 
 describe("production", () => {
   const defer = useCleanup();
-  beforeAll(async () => {
+  // biome-ignore lint/correctness/noEmptyPattern: vitest reads the fixtures from this pattern.
+  beforeAll(async ({}, { tasks }) => {
     const { suite, cluster, own } = opened;
     // Compiling them later would stall the swarm.
-    if (own) for (const name of ["chaos-controller-manager", "chaos-daemon", "chaos-mesh-crds"] as const) install(name);
+    const needsChaosMesh = own && tasks.some(({ name, mode }) => name.startsWith("chaos:") && mode === "run");
+    if (needsChaosMesh)
+      for (const name of ["chaos-controller-manager", "chaos-daemon", "chaos-mesh-crds"] as const) install(name);
     if (own) install("prometheus");
     const bank = await openBank(suite, terminalOf(suite));
     console.log(`the chart is installed, with helm test: ${await installChart(suite)}`);

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
-import type { LoadTarget } from "../cli/live/load/payment-series.ts";
+import type { LoadTarget } from "../cli/live/load/payer.ts";
 import { readSeeds } from "../cli/live/load/read-seeds.ts";
 import { bundledPrograms } from "../devnet/bundled-programs.ts";
 import type { PodOverrides } from "../devnet/kubelet/pod/reconciler-dependencies.ts";

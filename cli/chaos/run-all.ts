@@ -1,5 +1,6 @@
 /** Runs experiments one after the other, after checking all of them, and reports each. */
 import { messageOf } from "../../operator/kube/api-client.ts";
+import { findPayer } from "../live/load/payer.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import type { Output } from "../output/output.ts";
 import { type Experiment, readExperiments } from "./experiment-parser.ts";
@@ -37,7 +38,9 @@ export async function runAll(
       const result = await runExperiment(experiment, subject, progress, signal);
       for (const line of output.json ? [formatResultJson(result)] : formatResultLines(result)) output.line(line);
       if (result.kind === "not-steady") return exitCodes.refused;
-      if (result.kind !== "done" || !result.held) worst = exitCodes.failed;
+      if (result.kind === "done" && !result.held) worst = exitCodes.failed;
+      // It must not hide a hypothesis that failed.
+      if (result.kind === "not-injected" && worst === exitCodes.ok) worst = exitCodes.usage;
       if (signal.aborted) return exitCodes.failed;
     }
     return worst;
@@ -52,8 +55,14 @@ async function findRefusals(experiments: readonly Experiment[], subject: TargetS
     const mismatch = describeMismatch(experiment, subject.swarm, regions, listWithoutRegions);
     return mismatch === "" ? subject.injector.validate(experiment) : [mismatch];
   });
-  return (await Promise.all(found)).flat();
+  return (await Promise.all([...found, checkPayer(subject)])).flat();
 }
+
+const checkPayer = (subject: TargetSwarm): Promise<readonly string[]> =>
+  findPayer(subject).then(
+    () => [],
+    (error: unknown) => [`No payments can be made: ${messageOf(error)}.`],
+  );
 
 function listWithoutRegions(): readonly string[] {
   const read = readExperiments([...readShippedExperiments().keys()]);

@@ -6,6 +6,7 @@
 import { messageOf } from "../../operator/kube/api-client.ts";
 import { watchGaps } from "../live/load/commit-gaps.ts";
 import { startLoad } from "../live/load/load-generator.ts";
+import { describePayments } from "../live/load/payer.ts";
 import { executeSteps } from "./execute-steps.ts";
 import type { Experiment } from "./experiment-parser.ts";
 import { readSymptoms } from "./pod-logs.ts";
@@ -27,7 +28,7 @@ export async function runExperiment(
   const { bounds } = experiment;
   const load = await startLoad(subject, loadIntervalMs).catch(messageOf);
   if (typeof load === "string") return { kind: "not-injected", experiment, reason: load };
-  onProgress("paying 0.01 EUR at a time from the first institution; waiting for the steady state");
+  onProgress(`paying ${describePayments(load.payer)}; waiting for the steady state`);
   const baseline = watchGaps(subject);
   // The swarm may still be recovering from something else.
   const before = await awaitSteadyState(view, bounds.recovery, signal);

@@ -8,7 +8,7 @@ import { componentLabel } from "../cluster/pods.ts";
 import type { Right } from "../cluster/rights.ts";
 import type { ClusterAccess } from "../cluster/select-api-server.ts";
 import { attachToSwarm } from "../live/attach.ts";
-import type { LoadTarget } from "../live/load/payment-series.ts";
+import type { LoadTarget } from "../live/load/payer.ts";
 import { readInstitutionSeeds } from "../live/load/read-seeds.ts";
 import type { LiveSwarm } from "../live/observer.ts";
 import { exitCodes } from "../output/exit-codes.ts";

@@ -25,8 +25,9 @@ const shared = useSwarm("quickstart");
 /** Runs `work` under load. Every validator, a killed one too, must then find each acknowledged message. */
 async function withoutLoss(swarm: Swarm, work: () => Promise<unknown>) {
   const figures = await underLoad(swarm, load, work);
+  const { payer, messages } = figures;
   for (const link of swarm.view.links)
-    await eventually(async () => expect(await findUnsettled(link, figures.messages)).toEqual([]), load.settleMs);
+    await eventually(async () => expect(await findUnsettled(link, payer, messages)).toEqual([]), load.settleMs);
   return figures;
 }
 

@@ -17,7 +17,7 @@ async function settleThousandPayments({ view, seeds }: Swarm, links = view.links
   await expect.poll(() => load.acknowledged.size * paymentsPerMessage).toBeGreaterThanOrEqual(1_000);
   await load.stop();
   for (const link of links)
-    await expect.poll(() => findUnsettled(link, [...load.acknowledged.values()]), polling).toEqual([]);
+    await expect.poll(() => findUnsettled(link, load.payer, [...load.acknowledged.values()]), polling).toEqual([]);
   expect(view.state.divergedAt()).toBeUndefined();
 }
 

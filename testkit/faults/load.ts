@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { watchGaps } from "../../cli/live/load/commit-gaps.ts";
 import { type Load, startLoad } from "../../cli/live/load/load-generator.ts";
+import type { Payer } from "../../cli/live/load/payer.ts";
 import { assertAllSettled } from "../../cli/live/load/settlement-check.ts";
 import { scaledNow } from "../../lib/testing/cpu-speed-clock.ts";
 import type { Swarm } from "../swarm.ts";
@@ -22,6 +23,7 @@ export interface LoadFigures {
   readonly payments: number;
   /** The keys of their messages. */
   readonly messages: readonly Uint8Array[];
+  readonly payer: Payer;
   readonly paymentsPerSecond: number;
   readonly commitGapMs: number;
   readonly summary: string;
@@ -68,7 +70,8 @@ export async function underLoad(
   await assertAllSettled(swarm, load, new Set(), settleMs);
   await assertSeatsAgree(swarm);
   const summary = `${payments} payments settled at ${paymentsPerSecond}/s; commit gap ${commitGapMs} ms, settlement gap ${settlementGapMs} ms`;
-  return { payments, messages: [...load.acknowledged.values()], paymentsPerSecond, commitGapMs, summary };
+  const messages = [...load.acknowledged.values()];
+  return { payments, messages, payer: load.payer, paymentsPerSecond, commitGapMs, summary };
 }
 
 /** Compares heights and roots, because an identity that joined late cannot look up the earlier messages. */

@@ -1,5 +1,5 @@
 /** Records when a validator's final and settled heights grew, to compute the commit gap and the settlement gap. */
-import type { LoadTarget } from "./payment-series.ts";
+import type { LoadTarget } from "./payer.ts";
 
 export interface Gaps {
   /** Longest time in ms without a height increase since the start, including the time since the last one. */

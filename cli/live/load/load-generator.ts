@@ -8,9 +8,11 @@ import {
   GetMessageResponse_State as State,
 } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import type { ValidatorLink } from "../validator-status-stream.ts";
-import { createPaymentSeries, type LoadTarget, type PaymentSeries } from "./payment-series.ts";
+import { findPayer, type LoadTarget, type Payer } from "./payer.ts";
+import { createPaymentSeries, type PaymentSeries } from "./payment-series.ts";
 
 export interface Load {
+  readonly payer: Payer;
   /** What the load sends, from message 0 on. */
   readonly series: PaymentSeries;
   /** Messages acknowledged so far, by key in hexadecimal. */
@@ -29,7 +31,8 @@ export async function startLoad(
   payments = 10,
   sleep = sleepScaled,
 ): Promise<Load> {
-  const series = createPaymentSeries(payments);
+  const payer = await findPayer(target);
+  const series = createPaymentSeries(payer, payments);
   const sign = await series.signerFor(target);
   const acknowledged = new Map<string, Uint8Array>();
   const inFlight = new Set<Promise<unknown>>();
@@ -68,6 +71,7 @@ export async function startLoad(
   })();
 
   return {
+    payer,
     series,
     acknowledged,
     async stop() {
@@ -80,10 +84,14 @@ export async function startLoad(
 }
 
 /** The acknowledged messages among `keys` that have not settled at one validator. */
-export async function findUnsettled(link: ValidatorLink, keys: readonly Uint8Array[]): Promise<Uint8Array[]> {
+export async function findUnsettled(
+  link: ValidatorLink,
+  { institution }: Payer,
+  keys: readonly Uint8Array[],
+): Promise<Uint8Array[]> {
   const missing: Uint8Array[] = [];
   for (const messageKey of keys) {
-    const { state } = await link.settlement.getMessage({ institution: 0, messageKey });
+    const { state } = await link.settlement.getMessage({ institution, messageKey });
     if (state !== State.SETTLED) missing.push(messageKey);
   }
   return missing;

@@ -3,15 +3,19 @@ import { ConnectError } from "@connectrpc/connect";
 import { scaledNow } from "../../../lib/testing/cpu-speed-clock.ts";
 import { GetMessageResponse_State as MessageState } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import { findUnsettled, type Load } from "./load-generator.ts";
-import type { LoadTarget } from "./payment-series.ts";
+import type { LoadTarget, Payer } from "./payer.ts";
 
 /** Number of simultaneous requests for messages. */
 const lookupConcurrency = 16;
 
 /** The state of a message at each validator. */
-async function describeMessageStates({ view }: Pick<LoadTarget, "view">, messageKey: Uint8Array): Promise<string> {
+async function describeMessageStates(
+  { view }: Pick<LoadTarget, "view">,
+  { institution }: Payer,
+  messageKey: Uint8Array,
+): Promise<string> {
   const states = view.links.map(async ({ settlement }, i) => {
-    const { state, height } = await settlement.getMessage({ institution: 0, messageKey });
+    const { state, height } = await settlement.getMessage({ institution, messageKey });
     return `${view.seats[i]?.identity} ${MessageState[state]} ${height}`;
   });
   return `${Buffer.from(messageKey).toString("hex")}: ${(await Promise.all(states)).join(", ")}`;
@@ -24,7 +28,7 @@ async function describeMessageStates({ view }: Pick<LoadTarget, "view">, message
  */
 export async function assertAllSettled(
   devnet: Pick<LoadTarget, "view">,
-  { acknowledged }: Load,
+  { payer, acknowledged }: Load,
   seen = new Set<string>(),
   settleTimeoutMs = 120_000,
 ): Promise<void> {
@@ -39,7 +43,7 @@ export async function assertAllSettled(
       missing.filter((__, n) => n % lookupConcurrency === i),
     );
     try {
-      missing = (await Promise.all(slices.map((slice) => findUnsettled(link, slice)))).flat();
+      missing = (await Promise.all(slices.map((slice) => findUnsettled(link, payer, slice)))).flat();
     } catch (error) {
       // A validator that was just cut off may not answer yet, which says nothing about the messages.
       if (!(error instanceof ConnectError) || scaledNow() >= until) throw error;
@@ -48,7 +52,7 @@ export async function assertAllSettled(
     const [first] = missing;
     if (first && scaledNow() >= until)
       throw new Error(
-        `${missing.length} of ${acknowledged.size} not settled; the first: ${await describeMessageStates(devnet, first)}`,
+        `${missing.length} of ${acknowledged.size} not settled; the first: ${await describeMessageStates(devnet, payer, first)}`,
       );
   }
   for (const [key] of open) seen.add(key);

@@ -4,7 +4,7 @@ import { readExperiments } from "../cli/chaos/experiment-parser.ts";
 import { type ChaosOptions, withExperiments } from "../cli/chaos/options.ts";
 import { printProgress, runAll } from "../cli/chaos/run-all.ts";
 import { stopSignal } from "../cli/client/stop-signal.ts";
-import { openAccess } from "../cli/cluster/select-api-server.ts";
+import { isClusterSelected } from "../cli/cluster/select-api-server.ts";
 import { type ExitCode, exitCodes } from "../cli/output/exit-codes.ts";
 import type { OutputOptions } from "../cli/parsing/arguments.ts";
 import { createProgram, outputOf } from "../cli/program.ts";
@@ -42,7 +42,7 @@ async function runOnDevnet(names: readonly string[], options: ChaosOptions & Out
   const read = readExperiments(names);
   if (read.kind === "invalid") return refuse(...read.problems);
   // Neither guess is harmless: one disturbs a cluster, and the other says that it held when it was never tried.
-  if (isClusterSelected())
+  if (isClusterSelected(false))
     return refuse(
       "KUBECONFIG names a cluster, but this command experiments on this machine. Choose one:",
       `  in the cluster:   kubectl swarm chaos ${names.join(" ")}`,
@@ -54,13 +54,7 @@ async function runOnDevnet(names: readonly string[], options: ChaosOptions & Out
   const opened = await openDevnet(options.swarm, (line) => printProgress(output, line), signal);
   if (opened.kind === "failed") return output.fail(opened.code, opened.reason);
   const code = await runAll(read.experiments, opened.subject, options, output, signal);
-  const kept = await opened.subject.close(code === exitCodes.failed || code === exitCodes.refused);
+  const kept = await opened.subject.close(code !== exitCodes.ok);
   if (kept !== "") output.error(kept);
   return code;
-}
-
-function isClusterSelected(): boolean {
-  if (!process.env["KUBECONFIG"]) return false;
-  const found = openAccess({}, false);
-  return found.kind === "none" || !found.cluster.isDevnet;
 }

@@ -22,14 +22,21 @@ const genesis = [
 
 const anchor = ["--anchor <file>", "current trust anchor, needed after the chain's first trusting period"] as const;
 
-export function addAuditCommands(program: Command, { command, run }: CommandBuilder): void {
+const missingFolders = (folders: readonly string[]) =>
+  folders.length === 0 ? "the folders with the trails" : undefined;
+
+const missingKeys = ({ keys }: SignDayOptions) =>
+  keys === undefined ? "the auditor's keys with --keys FOLDER" : undefined;
+
+export function addAuditCommands(program: Command, builder: CommandBuilder): void {
+  const { command, withDevnetDefault } = builder;
   const audit = program
     .command("audit")
     .description("Check and read audit trails, in which validators record every message and administrative action.");
   const trailCommand = (name: string, description: string) =>
     command(name, description, audit).argument(
       "[folders...]",
-      "folders that contain audit trails, at any depth; default: SWARM_DIR",
+      "folders that contain audit trails, at any depth; default, unless a cluster is selected: SWARM_DIR",
     );
   trailCommand("verify", "Check whether audit trails are complete and unchanged, and agree with each other.")
     .option(
@@ -41,7 +48,9 @@ export function addAuditCommands(program: Command, { command, run }: CommandBuil
     .option(...anchor)
     .option(...trustingPeriodOption)
     .action((folders: readonly string[], options: AuditVerifyOptions & OutputOptions) =>
-      run(options, async (output) => (await import("./trails.ts")).verifyTrails(folders, options, output)),
+      withDevnetDefault(options, missingFolders(folders), async (output) =>
+        (await import("./trails.ts")).verifyTrails(folders, options, output),
+      ),
     );
   trailCommand("show", "Show records of audit trails in order of time.")
     .option("--payment <uetr>", "show this payment, from its batch to the block that settled it")
@@ -51,7 +60,9 @@ export function addAuditCommands(program: Command, { command, run }: CommandBuil
     .option("--since <time>", "records from this time on (ISO 8601)", parseTime)
     .option("--until <time>", "records up to this time (ISO 8601)", parseTime)
     .action((folders: readonly string[], options: AuditShowOptions & OutputOptions) =>
-      run(options, async (output) => (await import("./trails.ts")).showRecords(folders, options, output)),
+      withDevnetDefault(options, missingFolders(folders), async (output) =>
+        (await import("./trails.ts")).showRecords(folders, options, output),
+      ),
     );
   trailCommand(
     "residency",
@@ -63,15 +74,15 @@ export function addAuditCommands(program: Command, { command, run }: CommandBuil
     .option(...anchor)
     .option(...trustingPeriodOption)
     .action((folders: readonly string[], options: ResidencyOptions & OutputOptions) =>
-      run(options, async (output) =>
+      withDevnetDefault(options, missingFolders(folders), async (output) =>
         (await import("./data-residency-report.ts")).showResidency(folders, options, output),
       ),
     );
-  addIncidentCommand(trailCommand, run);
-  addAuditorCommands(audit, { command, run });
+  addIncidentCommand(trailCommand, builder);
+  addAuditorCommands(audit, builder);
 }
 
-function addAuditorCommands(audit: Command, { command, run }: Pick<CommandBuilder, "command" | "run">): void {
+function addAuditorCommands(audit: Command, { command, run, withDevnetDefault }: CommandBuilder): void {
   command("keys", "Create an auditor's keys, or those that are missing.", audit)
     .argument("<folder>", "folder for the keys, which only the auditor may read")
     .action((folder: string, options: OutputOptions) =>
@@ -85,7 +96,7 @@ function addAuditorCommands(audit: Command, { command, run }: Pick<CommandBuilde
     )
     .option(
       "--keys <folder>",
-      "folder with the auditor's keys; default: the development auditor's, which npm start makes",
+      "folder with the auditor's keys; default, unless a cluster is selected: the development auditor's, which npm start makes",
     )
     .requiredOption("--genesis <file>", "trusted genesis document")
     .option(...anchor)
@@ -94,7 +105,9 @@ function addAuditorCommands(audit: Command, { command, run }: Pick<CommandBuilde
     .option("--day <date>", "day to sign, UTC (YYYY-MM-DD); default: all unsigned ones that have ended", parseDay)
     .option("--trails <folder>", "folder with the audit trails, if they are not beside the checkpoints")
     .action((location: string, options: SignDayOptions & OutputOptions) =>
-      run(options, async (output) => (await import("./signed-days.ts")).signDay(location, options, output)),
+      withDevnetDefault(options, missingKeys(options), async (output) =>
+        (await import("./signed-days.ts")).signDay(location, options, output),
+      ),
     );
   command("verify-day", "Verify a day's totals that an auditor signed, offline.", audit)
     .argument("<file>", "file with the signed totals")
@@ -108,7 +121,7 @@ function addAuditorCommands(audit: Command, { command, run }: Pick<CommandBuilde
 
 function addIncidentCommand(
   trailCommand: (word: string, description: string) => Command,
-  run: CommandBuilder["run"],
+  { withDevnetDefault }: CommandBuilder,
 ): void {
   trailCommand(
     "incident",
@@ -126,6 +139,8 @@ function addIncidentCommand(
     .option(...trustingPeriodOption)
     .option("--html <file>", "also write the draft to this file as an HTML document, which a person finishes")
     .action((folders: readonly string[], options: IncidentOptions & OutputOptions) =>
-      run(options, async (output) => (await import("./incident-report.ts")).showIncident(folders, options, output)),
+      withDevnetDefault(options, missingFolders(folders), async (output) =>
+        (await import("./incident-report.ts")).showIncident(folders, options, output),
+      ),
     );
 }

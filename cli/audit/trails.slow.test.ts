@@ -9,7 +9,7 @@ import { encodeGossip } from "../../protocol/codec/gossip.ts";
 import { digest, epoch, seatIndex, view } from "../../protocol/consensus/types.ts";
 import { makeAuditorKeys } from "../client/auditor-key-folder.ts";
 import { outputSchemas } from "../output/schemas.ts";
-import { parseDocumentedLines, parseDocumentedOutput } from "../testing/api-server-fixture.ts";
+import { createCluster, failure, parseDocumentedLines, parseDocumentedOutput } from "../testing/api-server-fixture.ts";
 import { createHome, type Home } from "../testing/run-cli-process.ts";
 
 let home: Home;
@@ -85,6 +85,19 @@ describe("swarm audit verify", () => {
         )
         .join(""),
     );
+  });
+
+  test("does not take the devnet's trails for those of the cluster in KUBECONFIG", async () => {
+    await using cluster = await createCluster();
+    const folder = write(0, recordsOf(0));
+    const verify = (KUBECONFIG: string, ...folders: readonly string[]) =>
+      home.run(["audit", "verify", ...folders], { env: { KUBECONFIG } });
+    const clusters = join(cluster.home.path, ".kube/config");
+    expect(await verify(clusters)).toMatchObject({ ...failure(2, "KUBECONFIG names a cluster"), out: "" });
+    expect((await verify(clusters, folder)).out).toContain("603 records");
+    const devnets = join(home.path, ".swarm/kubeconfig");
+    writeFileSync(devnets, cluster.server.kubeconfig());
+    expect((await verify(devnets)).out).toContain("603 records");
   });
 
   test("names the tampered record, exits with 1, and reads the records after it", async () => {

@@ -62,6 +62,15 @@ export function openAccess(options: AccessOptions, plugin: boolean): FoundAccess
   }
 }
 
+/** Whether the user means a cluster, so that a command must not fall back to this machine's devnet. */
+export function isClusterSelected(plugin: boolean): boolean {
+  if (!process.env["KUBECONFIG"]) return plugin;
+  const found = openAccess({}, plugin);
+  if (found.kind === "none") return true;
+  found.cluster.api.close();
+  return !found.cluster.isDevnet;
+}
+
 function findAccess(options: AccessOptions, plugin: boolean): FoundAccess {
   const { files, from, autoDiscovered } = locateKubeconfig(options, plugin);
   const named = selectFromFiles(files, options);

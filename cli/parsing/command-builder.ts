@@ -2,7 +2,7 @@
 import { type Command, Option } from "commander";
 import type { OpenAccess } from "../cluster/find-swarm-endpoints.ts";
 import type { AccessOptions, ClusterAccess, FoundAccess } from "../cluster/select-api-server.ts";
-import { type ExitCode, exitMeanings } from "../output/exit-codes.ts";
+import { type ExitCode, exitCodes, exitMeanings } from "../output/exit-codes.ts";
 import type { Output } from "../output/output.ts";
 import { type OutputOptions, parseName, parseUrl } from "./arguments.ts";
 import { addKubectlFlags } from "./kubectl-flags.ts";
@@ -54,6 +54,10 @@ export function createCommandBuilder(program: Command, { plugin, outputOf, end }
   const run = async (options: OutputOptions, use: (output: Output) => Promise<ExitCode>): Promise<void> =>
     end(await use(outputOf(options)));
 
+  /** Like `run`, for commands whose default is a folder of the devnet. `missing` is what the user has not named. */
+  const withDevnetDefault = (options: OutputOptions, missing: string | undefined, use: Parameters<typeof run>[1]) =>
+    run(options, async (output) => (await refuseDevnetDefault(missing, plugin, output)) ?? use(output));
+
   const command = (name: string, description: string, parent: Command = program) =>
     parent
       .command(name)
@@ -78,7 +82,20 @@ export function createCommandBuilder(program: Command, { plugin, outputOf, end }
       .option("--cert <file>", "client certificate for the gateway, PEM")
       .option("--key <file>", "private key of the client certificate, PEM")
       .option("--ca <file>", "certificate authority of the gateway, PEM");
-  return { command, onCluster, onSwarm, onGateway, inCluster, withLazyCluster, run, plugin };
+  return { command, onCluster, onSwarm, onGateway, inCluster, withLazyCluster, run, withDevnetDefault, plugin };
+}
+
+/** A result about the devnet would pass for one about the cluster. */
+async function refuseDevnetDefault(
+  missing: string | undefined,
+  plugin: boolean,
+  output: Output,
+): Promise<ExitCode | undefined> {
+  if (missing === undefined) return undefined;
+  const { isClusterSelected } = await import("../cluster/select-api-server.ts");
+  if (!isClusterSelected(plugin)) return undefined;
+  const selected = plugin ? "kubectl swarm is for a cluster" : "KUBECONFIG names a cluster";
+  return output.fail(exitCodes.usage, `${selected}, so the devnet's files are not the default. Name ${missing}.`);
 }
 
 /** Completes the commands that use an API server, once all are declared. */

@@ -10,7 +10,7 @@ permissions:
   contents: read
 
 jobs:
-  # Each runner builds for both architectures, as the README does, and starts the programs of its own.
+  # Each runner builds for both architectures, as docs/operations/install.md does, and starts the programs of its own.
   images:
     strategy:
       fail-fast: false
@@ -22,6 +22,8 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
+      - name: Build as the README does, with Docker's default builder
+        run: docker buildx build --platform linux/amd64 .
       - uses: docker/setup-buildx-action@v3
       - name: Build both images
         run: |

@@ -109,6 +109,15 @@ test("the README leads from a clone to a payment on a cluster in at most six com
   ]);
 });
 
+test("an image for several platforms is not left to Docker's default builder, which may refuse it", () => {
+  const scripts = sections.flatMap(({ blocks }) => blocks.map(({ commands }) => commands));
+  for (const script of scripts)
+    for (const [build] of script.matchAll(/^docker .*--platform \S+,.*/gm)) {
+      const [, builder] = /--builder (\S+)/.exec(build) ?? [];
+      expect(script, build).toContain(`docker buildx create --name ${builder} --driver docker-container\n`);
+    }
+});
+
 test("on-call commands appear only in code blocks, since only those are run", () => {
   const loose = ["operations/on-call.md", "operations/runbooks.md"].flatMap(readSections).flatMap(({ link, text }) => {
     const prose = text.replace(/^```.*?^```$/gms, "");

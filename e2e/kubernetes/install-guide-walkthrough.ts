@@ -3,7 +3,7 @@
  * the tutorial does.
  */
 import assert from "node:assert/strict";
-import { mkdirSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { runProcess } from "../../lib/testing/run-process.ts";
 import { bodyOf } from "../../operator/contract/api-server-fixture.ts";
@@ -36,12 +36,21 @@ export async function testReadmePath(suite: Suite): Promise<string> {
   const clone = { directory: root, env: { ...env, PATH: `${substitutes}:${env["PATH"]}` } };
   const output = await runDocCommands("../README.md#run-it-on-kubernetes", clone);
   assert(output.includes(` -t ${repository}:${packageJson.version} `), "the README builds another image than it runs");
+  await testReadmeExperiment(clone);
   await suite.kubectl(["delete", "-n", "default", `vsw/${swarm}`, "--timeout=5m"]);
   const uninstall = ["uninstall", "validator-swarm", "-n", operatorNamespace, "--wait"];
   const { code, stderr } = await runProcess(install("helm"), uninstall, { env });
   assert(code === 0, stderr);
   await suite.kubectl(["delete", "namespace", operatorNamespace]);
   return `${/^pacs\.002.*/m.exec(output)}; ${/^not run.*/m.exec(output)}`;
+}
+
+/** The cluster has no Chaos Mesh yet, and that must be all that the README's experiment lacks. */
+async function testReadmeExperiment({ directory, env }: Terminal): Promise<void> {
+  const readme = readFileSync(join(root, "README.md"), "utf8");
+  const [, args = ""] = /`kubectl (swarm chaos [^`]* trial)`/.exec(readme) ?? assert.fail("the README has none");
+  const { code, stderr } = await runProcess("kubectl", args.split(" "), { cwd: directory, env });
+  assert.match(`${code}: ${stderr}`, /^2: Nothing was injected in .*\n.*is Chaos Mesh installed\?\n$/);
 }
 
 export async function testFirstPayment(suite: Suite): Promise<string> {

@@ -286,6 +286,8 @@ spec:
     metadata:
       labels:
         app.kubernetes.io/name: validator-swarm-operator
+      annotations:
+        kubectl.kubernetes.io/default-container: operator
     spec:
       serviceAccountName: validator-swarm-operator
       terminationGracePeriodSeconds: 30

@@ -1,7 +1,8 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { parse } from "yaml";
+import { parse, parseAllDocuments } from "yaml";
+import { defaultContainerAnnotation } from "../../operator/objects/names.ts";
 import { chartValues } from "./chart.ts";
 
 const chart = join(import.meta.dirname, "../../charts/validator-swarm");
@@ -30,4 +31,17 @@ test("templates use every value and no undefined one", () => {
 test("user-chosen names are quoted, because YAML does not read `no` or `123` as strings", () => {
   const bare = text.match(/^.*(: |- )\{\{ \$?\.(Release\.\w+)? \}\}$/gm);
   expect(bare ?? []).toEqual([]);
+});
+
+test("the notes give the README's next step", () => {
+  const [step] = /^.* make-keys .*$/m.exec(readFileSync(join(chart, "../../README.md"), "utf8"))!;
+  expect(readFileSync(join(chart, "templates/NOTES.txt"), "utf8")).toContain(step);
+});
+
+test("kubectl finds the operator's container behind an injected proxy", () => {
+  expect(text).toContain(`"${defaultContainerAnnotation}" "operator"`);
+  // e2e/kubernetes/install/chart.ts compares the rendered chart with this file.
+  const objects = parseAllDocuments(readFileSync(join(chart, "../../manifests/operator/cluster.yaml"), "utf8"));
+  const { metadata, spec } = objects.find((each) => each.get("kind") === "Deployment")!.toJS().spec.template;
+  expect(metadata.annotations).toEqual({ [defaultContainerAnnotation]: spec.containers[0].name });
 });

@@ -16,7 +16,7 @@ import { extensionKinds, swarmCheckpoints, validatorSwarms } from "../../operato
 import type { Kind, ObjectMeta } from "../../operator/kube/object-types-and-accessors.ts";
 import { buildManifest } from "../../operator/kube/typed-manifest-builder.ts";
 import { livenessProbe } from "../../operator/objects/liveness-probe.ts";
-import { operatorApp as name } from "../../operator/objects/names.ts";
+import { defaultContainerAnnotation, operatorApp as name } from "../../operator/objects/names.ts";
 import { extensionsImage, imageName, referenceOf } from "../image/config.ts";
 import { chartValues, generateChartFiles, operatorResources } from "./chart.ts";
 
@@ -150,7 +150,7 @@ function workloadObjects(namespace: string, args: readonly string[]): readonly o
         replicas: 2,
         selector: { matchLabels: labels },
         template: {
-          metadata: { labels },
+          metadata: { labels, annotations: { [defaultContainerAnnotation]: "operator" } },
           spec: {
             serviceAccountName: name,
             // Running reconciles may take 20 s to finish before the lease is released.

@@ -11,8 +11,9 @@ import { createInterface } from "node:readline";
 import { beforeAll, expect } from "vitest";
 import { listenLocally } from "../../../lib/testing/free-port.ts";
 import { runProcess } from "../../../lib/testing/run-process.ts";
+import { configOfFile } from "../../../operator/kube/kube-config.ts";
 import { browserTimeoutMs, openBrowser } from "../../../testkit/browser.ts";
-import { issueServer } from "../../../testkit/control-plane/certificates.ts";
+import { issueClient, issueServer } from "../../../testkit/control-plane/certificates.ts";
 import type { PlaneForDevnet } from "../../../testkit/control-plane/devnet-node.ts";
 import { servePortForwarding } from "../../../testkit/control-plane/port-forward-server.ts";
 import { install } from "../../../testkit/programs.ts";
@@ -21,6 +22,7 @@ import { root } from "../../../tools/image/bundle.ts";
 import type { Suite } from "../api/api-clients-fixture.ts";
 import { applyQuickstart } from "../api/operated-swarm.ts";
 import { uetr } from "./first-proof.ts";
+import { createMeshedApi } from "./intermediaries.ts";
 
 type Defer = ReturnType<typeof useCleanup>;
 type Rule = readonly [verbs: string, resources: string, name?: string];
@@ -30,6 +32,8 @@ const toFind: readonly Rule[] = [["list", "validatorswarms,pods"]];
 const toReadCertificate: Rule = ["get", "secrets", "quickstart-tls"];
 const toReach: readonly Rule[] = [...toFind, toReadCertificate, ["get,create", "pods/portforward"]];
 const toFollow: readonly Rule[] = [...toReach, ["list,watch", "validatorswarms,pods,configmaps"]];
+const toCheck: readonly Rule[] = [...toFollow, ["get", "pods/log"], ["get", "secrets"]];
+const toKillPods: readonly Rule[] = [...toCheck, ["create,list,watch,delete", "podchaos"]];
 
 /** Lets the API server forward ports to the nodes of the devnet's kubelet. */
 async function serveKubeletApi({ plane, kubectl, send }: Suite<PlaneForDevnet>, defer: Defer): Promise<void> {
@@ -40,6 +44,16 @@ async function serveKubeletApi({ plane, kubectl, send }: Suite<PlaneForDevnet>, 
   const status = { daemonEndpoints: { kubeletEndpoint: { Port: await listenLocally(server) } } };
   for (const node of (await kubectl(["get", "nodes", "-o", "jsonpath={.items[*].metadata.name}"])).split(" "))
     expect(await send("PATCH", `/api/v1/nodes/${node}/status`, { status })).toMatchObject({ kind: "ok" });
+}
+
+/** Returns its URL. */
+async function serveMeshedApi({ authority, kubeconfig }: PlaneForDevnet, user: string, defer: Defer): Promise<string> {
+  const own = await issueServer(authority, "mesh", [], ["127.0.0.1"]);
+  const { certificate: cert, key } = await issueClient(authority, user);
+  const client = { cert, key, ca: authority.certificate };
+  const server = createMeshedApi({ cert: own.certificate, key: own.key }, configOfFile(kubeconfig).server, client);
+  defer(() => void server.close());
+  return `https://127.0.0.1:${await listenLocally(server)}`;
 }
 
 /** Returns the options of a shell whose kubectl has the plugin, and a user with only these rights. */
@@ -104,18 +118,30 @@ export function defineCommandScenarios(suite: Suite<PlaneForDevnet>, directory: 
   });
 
   scenario("chaos reaches the namespace's only swarm, and says what it lacks", async () => {
-    const toCheck: readonly Rule[] = [...toFollow, ["get", "pods/log"], ["get", "secrets"]];
     const careless = await as("careless", ...toCheck, ["create,list,watch", "podchaos"]);
     expect(await careless.swarm("chaos", "pod-kill")).toMatch(/^4: .*\n {2}delete on podchaos.chaos-mesh.org\n$/);
-    const { swarm } = await as("tester", ...toCheck, ["create,list,watch,delete", "podchaos"]);
+    const { swarm } = await as("tester", ...toKillPods);
     const answer = await swarm("chaos", "pod-kill", "pod-failure", "--region", "ap-south=mars");
     expect(answer).toMatch(/^2: Nothing was injected in namespace default of context local /);
     expect(answer).toContain("PodChaos pod-kill: the cluster has no PodChaos: is Chaos Mesh installed?");
     expect(answer).toContain("pod-failure names region mars, but swarm quickstart has ");
   });
 
+  scenario("chaos reaches validators behind a mesh's proxy", async () =>
+    testChaosInMesh(await as("meshed", ...toKillPods), await serveMeshedApi(suite.plane, "meshed", defer)),
+  );
+
   scenario("the console shows the swarm to a user who can change nothing", async () =>
     testConsole(await as("watcher", ...toFollow), pay, defer),
+  );
+}
+
+async function testChaosInMesh({ options, swarm }: Shell, server: string): Promise<void> {
+  const listPods = ["get", "--raw", "/api/v1/namespaces/default/pods", "--server", server];
+  expect((await runProcess("kubectl", listPods, options)).stdout).toContain('"containers":[{"name":"proxy"');
+  // The validators have told their status and who can pay: only Chaos Mesh is missing.
+  expect(await swarm("chaos", "pod-kill", "--server", server)).toMatch(
+    /^2: Nothing was injected in .*\n.*is Chaos Mesh installed\?\n$/,
   );
 }
 

@@ -3,7 +3,9 @@ import { once } from "node:events";
 import { createServer as createHttpServer, type Server } from "node:http";
 import { createServer as createHttpsServer, request } from "node:https";
 import { connect, createServer } from "node:net";
+import { createInterface } from "node:readline";
 import { type Duplex, pipeline } from "node:stream";
+import { connect as connectTls } from "node:tls";
 
 export interface ServerPems {
   readonly cert: string;
@@ -44,6 +46,46 @@ export const createPrefixingProxy = (tls: ServerPems, prefix: string, server: st
     );
     pipeline(incoming, call, () => {});
   });
+
+/** What a service mesh puts first in these lists of a pod. */
+const meshEntries = new Map<string, object>([
+  ["containers", { name: "proxy", image: "proxy", ports: [{ name: "inbound", containerPort: 4_143 }] }],
+  ["containerStatuses", { name: "proxy", ready: true, restartCount: 0, state: { running: {} } }],
+]);
+
+/** An API server writes each answer, and each event of a watch, as one line. */
+function addMeshProxy(line: string): string {
+  const prepend = (key: string, value: unknown) =>
+    meshEntries.has(key) && Array.isArray(value) ? [meshEntries.get(key), ...value] : value;
+  return line.startsWith("{") ? JSON.stringify(JSON.parse(line, prepend)) : line;
+}
+
+/**
+ * Serves the API as the user with that certificate, and shows every pod with a mesh's proxy as its first container. The
+ * devnet's kubelet could not run such a pod.
+ */
+export function createMeshedApi(tls: ServerPems, server: string, user: ServerPems & { readonly ca: string }): Server {
+  const api = createHttpsServer(tls, (incoming, response) => {
+    const { "accept-encoding": _, ...headers } = incoming.headers;
+    const call = request(server + incoming.url, { method: incoming.method, headers, ...user }, (answer) => {
+      response.writeHead(answer.statusCode ?? 502, { "content-type": answer.headers["content-type"] ?? "" });
+      response.flushHeaders();
+      createInterface(answer)
+        .on("line", (line) => response.write(`${addMeshProxy(line)}\n`))
+        .on("close", () => response.end())
+        .on("error", () => response.destroy());
+    });
+    incoming.pipe(call).on("error", () => response.destroy());
+    response.on("close", () => call.destroy());
+  });
+  return api.on("upgrade", ({ url, headers }, client: Duplex) => {
+    const { hostname: host, port } = new URL(server);
+    const upstream = connectTls({ host, port: Number(port), ...user });
+    const fields = Object.entries(headers).map(([name, value]) => `${name}: ${value}\r\n`);
+    upstream.write(`GET ${url} HTTP/1.1\r\n${fields.join("")}\r\n`);
+    pipeline(client, upstream, client, () => {});
+  });
+}
 
 /** An OpenID provider that answers every refresh with this ID token. */
 export const createIssuer = (tls: ServerPems, idToken: string) =>

@@ -18,9 +18,7 @@ import { startModelKubelet } from "./testing/model-kubelet.ts";
 import { createModelValidators, type ModelValidators, modelKey } from "./testing/model-validators.ts";
 
 const namespace = "bank";
-
-/** The model validators take no certificates. */
-const platform = { ...clusterPlatform("validator-swarm:test", "operators"), tlsSecret: () => undefined };
+const firstImage = "validator-swarm:test";
 
 function quickstart(): ValidatorSwarm {
   const swarm = readQuickstart();
@@ -47,22 +45,23 @@ function quickstart(): ValidatorSwarm {
 let fixture: Fixture;
 let validators: ModelValidators;
 const stop = new AbortController();
-const ends: Promise<unknown>[] = [];
+let kubelet: ReturnType<typeof startModelKubelet>;
+let operator: ReturnType<typeof runOperator>;
 
-beforeAll(async () => {
-  fixture = await createFixture();
-  validators = createModelValidators((key) => operator.enqueue(key));
-  const operator = startOperator({
+function runOperator(image: string) {
+  const own = new AbortController();
+  const { enqueue, done } = startOperator({
     api: fixture.client("operator"),
     clock: systemClock,
     random: Math.random,
     scope: { kind: "namespaces", namespaces: [namespace] },
     metrics: createMetrics(),
-    signal: stop.signal,
-    identity: "operator-0",
+    signal: own.signal,
+    identity: randomUUID(),
     lease: { namespace, name: "operator" },
     uniqueId: () => randomUUID(),
-    platform,
+    // The model validators take no certificates.
+    platform: { ...clusterPlatform(image, "operators"), tlsSecret: () => undefined },
     validators,
     keys: {
       operator: async ({ metadata: { name } }) => {
@@ -72,12 +71,28 @@ beforeAll(async () => {
       institutions: async () => ({ kind: "ok", keys: new Map() }),
     },
   });
-  ends.push(operator.done, startModelKubelet(fixture.client("kubelet"), stop.signal).done);
+  function close() {
+    own.abort();
+    return done;
+  }
+  return { enqueue, close };
+}
+
+async function restartOperator(image = firstImage): Promise<void> {
+  await operator.close();
+  operator = runOperator(image);
+}
+
+beforeAll(async () => {
+  fixture = await createFixture();
+  validators = createModelValidators((key) => operator.enqueue(key));
+  operator = runOperator(firstImage);
+  kubelet = startModelKubelet(fixture.client("kubelet"), stop.signal);
 });
 
 afterAll(async () => {
   stop.abort();
-  await Promise.all(ends);
+  await Promise.all([operator.close(), kubelet.done]);
   await fixture[Symbol.asyncDispose]();
 });
 
@@ -353,6 +368,25 @@ describe("a changed swarm", () => {
     expect(reasons[0]).toBe("Applying");
   });
 
+  test("is not current for a new operator that has not met its refusal yet", async () => {
+    const reasonOf = (swarm: JsonRecord) => textAt(conditionOf(swarm, "Reconciling"), "reason");
+    fixture.server.admission(({ resource }) =>
+      resource === "/v1/services" ? statusError(403, "Forbidden", "denied by policy") : undefined,
+    );
+    change({ gateway: { service: { annotations: { changed: "again" } } } });
+    const refused = await waitForSwarm((each) => reasonOf(each) === "GatewaysRefused");
+    expect(textAt(conditionOf(refused, "GatewaysAvailable"), "message")).toContain("denied by policy");
+    const reasons: string[] = [];
+    const unsubscribe = fixture.server.objects.onEntry(() => reasons.push(reasonOf(read(path))));
+    await restartOperator();
+    await waitForSwarm((each) => reasonOf(each) !== "GatewaysRefused");
+    await waitForSwarm((each) => reasonOf(each) === "GatewaysRefused");
+    unsubscribe();
+    expect(reasons).not.toContain("Reconciled");
+    fixture.server.admission(() => undefined);
+    await waitForSwarm((each) => reasonOf(each) === "Reconciled");
+  });
+
   test("has its gateways read a changed configuration at once", async () => {
     const name = "quickstart-gateway-0";
     const request = { signal: stop.signal, deadlineMs: 5_000 };
@@ -471,6 +505,7 @@ describe("a swarm that loses objects", () => {
   });
 
   test("when recreated, resumes the retained chain and reports where the spec differs from its genesis", async () => {
+    await restartOperator("validator-swarm:upgraded");
     const again = quickstart();
     const { genesis } = again.spec;
     const accounts = genesis.accounts.map((account) => ({ ...account, balance: "7777.00" }));
@@ -480,6 +515,11 @@ describe("a swarm that loses objects", () => {
     const message = textAt(matches(swarm), "message");
     expect(message).toContain("Volumes of a former swarm quickstart were kept, and its chain continues.");
     expect(message).toContain("account QSWADEFFXXX EUR");
+  });
+
+  test("keeps the release that last ran on its volumes, although the operator has been upgraded", async () => {
+    await waitForObjects(() => list(pods).length > 0);
+    expect(list(pods).map((pod) => textAt(mainContainer(pod), "image"))).toContain("validator-swarm:next");
   });
 });
 

@@ -60,8 +60,9 @@ function underLoad(title: string, act: (context: ScenarioContext) => Promise<str
     await blocks.longestGap();
     const watch = startStopwatch();
     const summary = await act(context);
-    await payments.expectSettledOnce({ balances: false });
+    // While payments still arrive: afterwards the chain rests again.
     const gap = await blocks.longestGap();
+    await payments.expectSettledOnce({ balances: false });
     assert(gap <= maxCommitGapMs * (isScaled ? watch().slowdown : 1), `commits stalled for ${gap} ms. ${summary}`);
     return `${summary}\n        ${payments.uetrs.length} payments settled once; longest commit gap ${gap} ms`;
   });

@@ -1,12 +1,12 @@
 /** Upgrades the operator; rolls out a new release of the image beside the old one, and rolls it back. */
 import assert from "node:assert/strict";
-import { spawn } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fieldManager } from "../../cli/client/apply-manifest.ts";
 import { findFreePort } from "../../lib/testing/free-port.ts";
 import { componentLabel, templateOriginAnnotation } from "../../operator/objects/names.ts";
 import { runDocCommands } from "../../testkit/docs/command-runner.ts";
+import { occupyCore } from "../../testkit/faults/busy-core.ts";
 import { createPatchPlugin, nextRelease } from "../../testkit/releases/builds.ts";
 import { extensionsImage, mainImage } from "../../tools/image/config.ts";
 import { pollUntil } from "./api/api-clients-fixture.ts";
@@ -79,19 +79,27 @@ export async function testUpgrade(context: ScenarioContext): Promise<string> {
 
 /** The rollout is promoted, or says that it waits for settlement. */
 export async function testUpgradeBesideBusyCore(context: ScenarioContext): Promise<string> {
+  const outcome = await upgradeBesideBusyCore(context);
+  await restoreImage(context);
+  return outcome;
+}
+
+async function upgradeBesideBusyCore(context: ScenarioContext): Promise<string> {
   await using scraper = context.isLocal ? await startScraper(context) : undefined;
-  using busy = spawn(process.execPath, ["--eval", "for (;;);"], { stdio: "ignore" });
+  using busy = occupyCore();
   await setImage(context, "0.2.0");
   let outcome = "";
+  let mostGreens = 0;
   const ms = await context.watcher.waitFor("it is promoted, or waits", 2 * rolloutTimeoutMs, ({ rollout }) => {
-    const isWithdrawn = rollout?.waitingReason === "SettlementSuffers" && rollout.startedSeats === 0;
+    mostGreens = Math.max(mostGreens, rollout?.startedSeats ?? 0);
+    const isWithdrawn = mostGreens > 0 && rollout?.waitingReason === "SettlementSuffers" && rollout.startedSeats === 0;
     outcome = isWithdrawn ? rollout.waitingFor : (rollout?.stage ?? "");
     return isWithdrawn || outcome === "Promoted";
   });
   await scraper?.expectScraped(seats);
-  assert(busy.exitCode === null && busy.kill(), "the busy process has ended early");
-  await restoreImage(context);
-  return `after ${ms} ms: ${outcome}`;
+  const cores = busy.cores();
+  assert(cores >= 0.8, `the busy process has had only ${cores} cores`);
+  return `beside ${cores.toFixed(2)} busy cores, after ${ms} ms and with up to ${mostGreens} greens: ${outcome}`;
 }
 
 /** Changes the bank's manifest and applies it, as the guide does. */

@@ -5,7 +5,7 @@ import { anyText, listMap } from "./spec/schema-field-builders.ts";
 
 /** Conditions of a ValidatorSwarm. Those about parts that the swarm does not have are absent. */
 export const swarmConditions = {
-  Ready: "Every desired seat is voting, and a gateway accepts payments.",
+  Ready: "Every desired seat is voting, and a gateway accepts payments. Absent in hibernation.",
   ...progressConditions,
   GenesisMatches: "Present, and false, when the chain did not start from the spec's `genesis`.",
   ValidatorsRunning: "Every seat votes, and every validator's pod runs, those of greens and canaries too.",

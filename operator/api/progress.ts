@@ -58,6 +58,11 @@ export function progressAsConditions({ state, reason, message }: Progress) {
   return conditions;
 }
 
+export const hibernatingReason = "Hibernating";
+
+/** What hibernates is not ready, but kstatus would wait for ever for a `Ready` that is not true. So it has none. */
+export const hasReadyCondition = ({ reason }: Pick<Progress, "reason">): boolean => reason !== hibernatingReason;
+
 /** The inverse of `progressAsConditions`; undefined without `Reconciling`. */
 export function progressIn(conditions: readonly ConditionValue[]): Progress | undefined {
   const reconciling = conditions.find(({ type }) => type === "Reconciling");

@@ -34,7 +34,7 @@ async function ensureComponent(
   wanted: readonly { readonly kind: Kind; readonly object: KubeObject }[],
 ): Promise<EnsureResult> {
   const { swarm, platform, objects, writer, writes } = context;
-  const origin = { operator: platform.image, generation: swarm.metadata.generation };
+  const origin = { operator: platform.image, owner: swarm };
   const results: EnsureResult[] = [];
   for (const { kind, object: built } of wanted) {
     const known = objects.get(kind, keyOf(built));

@@ -22,7 +22,7 @@ import type { ApplyContext } from "./context.ts";
 import { combineResults, type EnsureResult, ensured } from "./ensure-result.ts";
 import { trackWrite } from "./pending-write-expectations.ts";
 import { removeObject } from "./remove-object.ts";
-import { resolveRevision } from "./revisions.ts";
+import { presentNameOf, resolveRevision } from "./revisions.ts";
 import { withRunningTemplate } from "./running-template.ts";
 
 export interface GatewayContext extends ApplyContext, Pick<GatewayInput, "validators"> {
@@ -75,7 +75,8 @@ const scaledByOthers = new WeakSet<StoredObject>();
 async function ensureObject(context: GatewayContext, kind: Kind, built: KubeObject): Promise<EnsureResult> {
   const { swarm, spec, platform, objects, writer, writes } = context;
   const known = objects.get(kind, keyOf(built));
-  const object = withRunningTemplate(known, built, { operator: platform.image, generation: swarm.metadata.generation });
+  const nameOf = (revision: string) => presentNameOf(context, revision);
+  const object = withRunningTemplate(known, built, { operator: platform.image, owner: swarm, nameOf });
   const possible = known ? withClaimsOf(known, object) : object;
   // The operator is the only writer of the ConfigMap, and hibernation overrides any external scaler.
   const force = kind === configMaps ? known !== undefined : kind === statefulSets && spec.hibernate;

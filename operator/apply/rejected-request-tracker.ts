@@ -55,7 +55,7 @@ const conditionOfRefusal: Readonly<Record<string, Condition["type"]>> = {
   ArchiveRefused: "ArchiversRunning",
 };
 
-/** Adds refusals to `Reconciling` and `Stalled`, and to `Ready` and their component's condition where it is unmet. */
+/** Adds refusals to `Reconciling` and `Stalled`, to their component's condition, and to `Ready` if it is false. */
 export function statusWithRefusals(
   status: ValidatorSwarmStatus,
   { refused, ageMs }: { readonly refused: readonly Finding[]; readonly ageMs: number },
@@ -65,8 +65,9 @@ export function statusWithRefusals(
   const refusal = refusalProgress(refused, ageMs);
   if (!refusal) return status;
   const conditions = status.conditions.map((each) => {
-    const own = refused.filter(({ reason }) => each.type === "Ready" || each.type === conditionOfRefusal[reason]);
-    return each.status === "False" && own.length > 0 ? { ...each, message: quoteAll([each, ...own]) } : each;
+    const isUnready = each.type === "Ready" && each.status === "False";
+    const own = refused.filter(({ reason }) => isUnready || each.type === conditionOfRefusal[reason]);
+    return own.length > 0 ? { ...each, message: quoteAll([each, ...own]) } : each;
   });
   const progress = worstOf([refusal, progressIn(conditions)]) ?? refusal;
   return replaceProgress({ ...status, conditions }, progress, before, now);

@@ -5,9 +5,9 @@
 import type { ValidatorSwarmSpec, ValidatorSwarmStatus } from "../api/validator-swarm.ts";
 import { configMaps, deployments, pods, statefulSets } from "../kube/kinds.ts";
 import { keyOf, objectKey } from "../kube/object-types-and-accessors.ts";
-import { revisionAnnotation, revisionName } from "../objects/names.ts";
-import { readRevision, revisionObject } from "../objects/state-config-maps.ts";
-import { revisionOf, specOfRevision } from "../plan/rollout/revision.ts";
+import { genesisName, imageAnnotation, revisionAnnotation, revisionName } from "../objects/names.ts";
+import { readRevision, retainedImage, revisionObject } from "../objects/state-config-maps.ts";
+import { revisionAliases, revisionOf, specOfRevision } from "../plan/rollout/revision.ts";
 import { contains } from "./compare.ts";
 import type { ApplyContext } from "./context.ts";
 import { type EnsureResult, ensured } from "./ensure-result.ts";
@@ -26,10 +26,28 @@ export async function recordRevision({ swarm, spec, objects, writer, writes }: A
   return trackWrite(writes, keyOf(swarm), configMaps, await writer.apply(configMaps, record));
 }
 
+/** Records the seats' image where a swarm that is applied again on retained volumes finds it. */
+export async function recordImage(
+  { swarm, objects, writer, writes }: ApplyContext,
+  image: string | undefined,
+): Promise<EnsureResult> {
+  const { name, namespace } = swarm.metadata;
+  const genesis = objects.get(configMaps, objectKey(namespace, genesisName(name)));
+  if (!genesis || image === undefined || retainedImage(genesis) === image) return ensured;
+  const metadata = { annotations: { [imageAnnotation]: image } };
+  return trackWrite(writes, keyOf(swarm), configMaps, await writer.merge(configMaps, genesis, { metadata }));
+}
+
 interface ResolvedRevision {
   readonly kind: "resolved";
   readonly revision: string;
   readonly spec: ValidatorSwarmSpec;
+}
+
+/** The name that this operator gives to a revision, which a former one may have named otherwise. */
+export function presentNameOf({ swarm, spec, objects }: ApplyContext, revision: string): string {
+  const records = objects.childrenOf(configMaps, keyOf(swarm)).flatMap((each) => readRevision(each) ?? []);
+  return revisionAliases(spec, records).get(revision) ?? revision;
 }
 
 /** The spec that pods of a revision are made from, or a refusal when no record has it any more. */

@@ -3,7 +3,7 @@ import type { KubeObject, StoredObject } from "../kube/object-types-and-accessor
 import { revisionAnnotation, swarmLabels, templateAnnotation } from "../objects/names.ts";
 import { withRunningTemplate } from "./running-template.ts";
 
-const first = { operator: "operator:1", generation: 1, image: "swarm:1", revision: "a", argument: "old" };
+const first = { operator: "operator:1", generation: 1, spec: {}, image: "swarm:1", revision: "a", argument: "old" };
 type Step = Partial<typeof first>;
 
 /** Applies what each step builds, and returns the argument that the pods have after each. */
@@ -22,7 +22,12 @@ function argumentsAfter(...steps: readonly Step[]): readonly string[] {
       metadata: { name: "s", annotations },
       spec: { template },
     };
-    known = withRunningTemplate(known as StoredObject | undefined, wanted, state);
+    const owner = {
+      metadata: { name: "s", uid: "", resourceVersion: "", generation: state.generation },
+      spec: state.spec,
+    };
+    const origin = { operator: state.operator, owner, nameOf: (name: string) => (name === "a" ? "alias of a" : name) };
+    known = withRunningTemplate(known as StoredObject | undefined, wanted, origin);
     return Object(known["spec"]).template.spec.containers[0].args[0];
   });
 }
@@ -34,11 +39,19 @@ test("a template outlasts upgrades of the operator, and edits that do not concer
   expect(new Set(argumentsAfter(upgrade, {}, { generation: 2 }, again, {}))).toEqual(new Set(["old"]));
 });
 
+test.each<readonly [string, Step]>([
+  ["a pause around it", { generation: 3, spec: { paused: false } }],
+  ["a default that its CRD stores", { spec: { added: true } }],
+  ["another name for the same revision", { revision: "alias of a" }],
+])("an upgrade with %s keeps the template", (_, change) => {
+  expect(argumentsAfter({ ...upgrade, ...change })).toEqual(["old", "old"]);
+});
+
 test("the first change of the template replaces all of it", () => {
   expect(argumentsAfter(upgrade, { argument: "edited" }, { argument: "new" })).toEqual(["old", "old", "edited", "new"]);
 });
 
-test.each<Step>([{ generation: 2 }, { image: "swarm:2" }, { revision: "b" }])(
+test.each<Step>([{ generation: 2, spec: { edited: true } }, { image: "swarm:2" }, { revision: "b" }])(
   "a change that comes with the upgrade is not lost: %j",
   (change) => expect(argumentsAfter({ ...upgrade, ...change })).toEqual(["old", "new"]),
 );

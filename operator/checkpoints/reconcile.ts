@@ -238,10 +238,7 @@ async function applyRunObject(
 export function withCheckpoints(
   status: ValidatorSwarmStatus,
   { plan: { fresh }, last }: Pick<PlannedCheckpoints, "plan" | "last">,
-  notRestored: { readonly reason: string; readonly message: string } | undefined,
 ): ValidatorSwarmStatus {
-  const others = status.conditions.map((each) =>
-    each.type === "Ready" && each.status === "False" && notRestored ? { ...each, ...notRestored } : each,
-  );
-  return { ...status, conditions: fresh ? [...others, fresh] : others, ...(last && { lastCheckpoint: last }) };
+  const { conditions } = status;
+  return { ...status, conditions: fresh ? [...conditions, fresh] : conditions, ...(last && { lastCheckpoint: last }) };
 }

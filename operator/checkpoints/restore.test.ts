@@ -1,11 +1,13 @@
 import { expect, test } from "vitest";
+import { progressIn } from "../api/progress.ts";
+import { status } from "../api/status.ts";
 import { createExpectations } from "../apply/pending-write-expectations.ts";
 import { clusterPlatform } from "../cluster/platform.ts";
 import type { ObjectCache } from "../kube/informers.ts";
 import { keyOf, type StoredObject } from "../kube/object-types-and-accessors.ts";
 import type { RemoveOptions, RemoveResult, Writer } from "../kube/writer.ts";
 import { restoreLabel } from "../objects/names.ts";
-import { reconcileRestore, restoreTargets } from "./restore.ts";
+import { reconcileRestore, restoreTargets, withRestoreObstacle } from "./restore.ts";
 
 const minute = 60_000;
 const now = Date.UTC(2030, 0, 1);
@@ -80,4 +82,28 @@ test.each<readonly [string, PodState, readonly (RemoveOptions | undefined)[]]>([
     return { kind: "applied" };
   });
   expect(given).toEqual(removals);
+});
+
+const unreadable = { reason: "CreateContainerConfigError", message: 'secret "bucket" not found' };
+const ended = { exitCode: 1, message: "no such bucket", finishedAt: at(0) };
+
+test.each([
+  [{ waiting: unreadable }, 1, "Failed", unreadable.message],
+  [{ terminated: ended }, 1, "InProgress", ended.message],
+  [{ terminated: ended }, 5, "Failed", ended.message],
+])("a run with %j is quoted, and after %i minutes the swarm is %s", (state, minutes, verdict, quoted) => {
+  const pod = {
+    ...run,
+    metadata: { ...run.metadata, creationTimestamp: at(1) },
+    spec: { containers: [{ name: "restore" }] },
+    status: { phase: "waiting" in state ? "Pending" : "Failed", containerStatuses: [{ name: "restore", state }] },
+  };
+  const objects: ObjectCache = { get: () => pod, list: () => [pod], childrenOf: () => [pod], hasReached: () => true };
+  const starting = { reason: "Starting", message: "", observedGeneration: 1, lastTransitionTime: at(minutes) };
+  const unready = status.parse({ conditions: [{ type: "Ready", status: "False", ...starting }] });
+  const waiting = [{ name: "quickstart-eu-0-g1", seat: "quickstart-eu-0", generation: 1 }];
+  const input = { swarm, spec: Object({}), objects, genesis: undefined, waiting, now };
+  const { conditions } = withRestoreObstacle(unready, undefined, input, undefined);
+  expect(progressIn(conditions)).toMatchObject({ state: verdict, message: expect.stringContaining(quoted) });
+  expect(conditions.find(({ type }) => type === "Ready")?.message).toContain(quoted);
 });

@@ -3,18 +3,23 @@
  * that waits for it.
  */
 import { parseGenesis, type RestorePoint } from "../../protocol/ledger/genesis.ts";
+import { failed, inProgress, type Progress, patienceMs, progressIn, worstOf } from "../api/progress.ts";
+import type { ValidatorSwarmStatus } from "../api/status.ts";
 import { checkSwarmCheckpoint, readCheckpointStatus } from "../api/swarm-checkpoint.ts";
 import { checkValidatorSwarm, type ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import type { ApplyContext } from "../apply/context.ts";
 import { type EnsureResult, ensured } from "../apply/ensure-result.ts";
 import { removeObject } from "../apply/remove-object.ts";
-import type { Finding } from "../apply/status-writer.ts";
+import { replaceProgress } from "../apply/replace-progress.ts";
 import type { ObjectCache } from "../kube/informers.ts";
-import { configMaps, pods, swarmCheckpoints, validatorSwarms } from "../kube/kinds.ts";
+import { configMaps, persistentVolumeClaims, pods, swarmCheckpoints, validatorSwarms } from "../kube/kinds.ts";
 import { keyOf, objectKey, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
 import { type Destination, isAbandoned, readTermination, runName, runObjects } from "../objects/checkpoint-job-pod.ts";
 import { checkpointVolume, restoreLabel } from "../objects/names.ts";
+import { historyOf } from "../objects/pod.ts";
+import { podProgress, type Surroundings } from "../objects/workload-progress.ts";
 import type { IdentityLabels, Report } from "../plan/observed-state-types.ts";
+import { parseTime } from "../plan/time.ts";
 import { joinRecord } from "../sites/records.ts";
 import { parseRunResult } from "./observe.ts";
 
@@ -47,11 +52,36 @@ export function restoreTargets<Pod extends { readonly name: string }>(
   return podsIn("restoring").length > 0 ? podsIn("waiting", "starting", "restoring") : [];
 }
 
-/** Why the restore has not succeeded so far, for the swarm's condition `Ready`; undefined when no failure is known. */
-export function restoreFinding({ swarm, objects, waiting }: RestoreInput): Finding | undefined {
+/** Quotes why the restore's run has failed or does not start, in `Ready` and in the swarm's progress. */
+export function withRestoreObstacle(
+  status: ValidatorSwarmStatus,
+  before: ValidatorSwarmStatus | undefined,
+  input: RestoreInput,
+  warningOf: Surroundings["warningOf"],
+): ValidatorSwarmStatus {
+  const unready = status.conditions.find((each) => each.type === "Ready" && each.status === "False");
+  const obstacle = unready && obstacleOf(input, parseTime(unready.lastTransitionTime), warningOf);
+  if (!obstacle) return status;
+  const { reason, message } = obstacle;
+  const conditions = status.conditions.map((each) => (each === unready ? { ...each, reason, message } : each));
+  const progress = worstOf([obstacle, progressIn(conditions)]) ?? obstacle;
+  return replaceProgress({ ...status, conditions }, progress, before, input.now);
+}
+
+/** `unreadySince`: ms since the Unix epoch. The first runs may fail while validators are still starting. */
+function obstacleOf(
+  { swarm, objects, waiting, now }: RestoreInput,
+  unreadySince: number,
+  warningOf: Surroundings["warningOf"],
+): Progress | undefined {
   const run = runOf(swarm, objects);
-  const end = run && waiting.length > 0 ? readTermination(run) : undefined;
-  return end && parseRunResult(end.message).failure;
+  if (!run || waiting.length === 0) return undefined;
+  const end = readTermination(run);
+  const claims = objects.childrenOf(persistentVolumeClaims, keyOf(swarm));
+  if (!end) return historyOf(run).started ? undefined : podProgress(run, { claims, now, warningOf });
+  const { failure } = parseRunResult(end.message);
+  const hasLasted = now - unreadySince >= patienceMs.infrastructure;
+  return failure && (hasLasted ? failed : inProgress)(failure.reason, failure.message);
 }
 
 export async function reconcileRestore(context: ApplyContext & RestoreInput): Promise<EnsureResult> {

@@ -140,6 +140,17 @@ test("an agent keeps its first image through an upgrade of the operator, until i
   expect((await metrics.scrape()).text).toContain('operator_netting_agent{swarm="bank/quickstart",group="retail"} 1');
 });
 
+test("an agent does not keep an image that never started", async () => {
+  createAgent("retail");
+  await reaches(nettingAgents, "retail", "Running");
+  const { image } = read(nettingAgents, "retail").status;
+  change(nettingAgents, "retail", { image: "extensions:missing" });
+  await reaches(nettingAgents, "retail", "PodNotReady");
+  change(nettingAgents, "retail", { image: null });
+  await reaches(nettingAgents, "retail", "Running");
+  expect(read(deployments, agentName).spec.template.spec.containers[0].image).toBe(image);
+});
+
 test("a group's second agent waits for the first to go, and continues with its volume", async () => {
   createAgent("second");
   await reaches(nettingAgents, "second", "Running");

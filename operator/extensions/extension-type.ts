@@ -1,6 +1,6 @@
 /** What the operator needs to know about a kind of extension. */
 import type { ExtensionApi, ExtensionSpec, ExtensionStatus } from "../api/extension.ts";
-import { current, type Progress } from "../api/progress.ts";
+import { current, hibernatingReason, type Progress } from "../api/progress.ts";
 import type { Metrics } from "../kube/metrics.ts";
 import type { Kind, KubeObject, StoredObject } from "../kube/object-types-and-accessors.ts";
 import type { Platform } from "../objects/platform-interface.ts";
@@ -24,8 +24,6 @@ export interface Report<Status> {
   readonly progress: Progress;
   readonly details?: Omit<Status, keyof ExtensionStatus>;
 }
-
-export const hibernatingReason = "Hibernating";
 
 export const hibernating = (swarm: string) => current(hibernatingReason, `Swarm ${swarm} hibernates, so no pod runs.`);
 

@@ -1,19 +1,36 @@
 /** Reconciles one extension: decides whether it may run, applies its objects, and writes its status. */
 
 import { checkExtension, type ExtensionSpec, type ExtensionStatus } from "../api/extension.ts";
-import { failed, inProgress, type Progress, patienceMs, progressAsConditions } from "../api/progress.ts";
+import {
+  failed,
+  hasReadyCondition,
+  inProgress,
+  type Progress,
+  patienceMs,
+  progressAsConditions,
+} from "../api/progress.ts";
 import { sameJson } from "../apply/compare.ts";
 import type { Expectations } from "../apply/pending-write-expectations.ts";
 import { withRunningTemplate } from "../apply/running-template.ts";
 import type { Run } from "../kube/controller-runtime.ts";
 import { deployments, persistentVolumeClaims, pods } from "../kube/kinds.ts";
-import { arrayAt, type Kind, keyOf, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
+import {
+  arrayAt,
+  type JsonRecord,
+  type Kind,
+  keyOf,
+  numberAt,
+  type StoredObject,
+  textAt,
+} from "../kube/object-types-and-accessors.ts";
+import { mainContainer } from "../objects/containers.ts";
 import { namedSwarmOf } from "../objects/names.ts";
 import type { Platform } from "../objects/platform-interface.ts";
-import { type Surroundings, workloadProgress } from "../objects/workload-progress.ts";
+import { historyOf } from "../objects/pod.ts";
+import { isReplaced, type Surroundings, workloadProgress } from "../objects/workload-progress.ts";
 import { formatTime, parseTime } from "../plan/time.ts";
 import { refuseReferences, type Seating } from "./admission.ts";
-import { type ExtensionType, hibernatingReason, type Report } from "./extension-type.ts";
+import type { ExtensionType, Report } from "./extension-type.ts";
 import type { SwarmView } from "./swarm-view.ts";
 import { applyWorkload, removeWorkload } from "./workload.ts";
 
@@ -51,12 +68,9 @@ export async function reconcileExtension<Spec extends ExtensionSpec, Status exte
   if (forbidden) return stop(forbidden);
   if (swarm.kind === "unusable") return { progress: swarm.progress };
 
-  const recorded = textAt(object["status"], "image");
-  const image = spec.image ?? (recorded || platform.extensionsImage);
-  // The image is on record before a pod runs it, so that no later operator chooses another.
-  if (image !== recorded) return { image, progress: inProgress("Updating", `Image ${image} is about to start.`) };
+  const image = spec.image ?? (textAt(object["status"], "image") || platform.extensionsImage);
   const extension = { object, spec, image };
-  const origin = { operator: platform.image, generation: object.metadata.generation };
+  const origin = { operator: platform.image, owner: object };
   const wanted = type.objects(swarm, extension, platform).map(({ kind, object: built }) => ({
     kind,
     object: withRunningTemplate(run.objects.get(kind, keyOf(built)), built, origin),
@@ -75,7 +89,17 @@ export async function reconcileExtension<Spec extends ExtensionSpec, Status exte
   const running = deployment
     ? workloadProgress(deployment, around)
     : inProgress("Updating", "Its Deployment is not there yet.");
-  return type.report(swarm, extension, applied.obstacle ?? running, around.pods);
+  const report = type.report(swarm, extension, applied.obstacle ?? running, around.pods);
+  // As for a swarm, an image that never started is not kept: whoever corrects it must get the correction.
+  return hasStarted(image, deployment, around.pods) ? { ...report, image } : report;
+}
+
+function hasStarted(image: string, deployment: StoredObject | undefined, pods: readonly StoredObject[]): boolean {
+  const hasImage = (pod: JsonRecord) => textAt(mainContainer(pod), "image") === image;
+  const isAvailable = deployment && isReplaced(deployment) && numberAt(deployment["status"], "availableReplicas");
+  if (isAvailable && hasImage(Object(deployment["spec"]).template)) return true;
+  // An exporter runs without being ready while its sink is away.
+  return pods.some((pod) => hasImage(pod) && historyOf(pod).started);
 }
 
 /** Helm and kubectl may create the swarm a moment after the objects that name it. */
@@ -97,11 +121,9 @@ export async function writeStatus<Status>(
   const { name, namespace = "", uid, resourceVersion, generation: observedGeneration = 0 } = object.metadata;
   const before = object["status"];
   const message = whole.slice(0, maxMessageLength);
-  // One that hibernates is not ready, but kstatus would wait for ever for a `Ready` that is false.
-  const ready =
-    reason === hibernatingReason
-      ? []
-      : [{ type: "Ready", status: state === "Current" ? "True" : "False", reason, message }];
+  const ready = hasReadyCondition({ reason })
+    ? [{ type: "Ready", status: state === "Current" ? "True" : "False", reason, message }]
+    : [];
   const conditions = [...ready, ...progressAsConditions({ state, reason, message })].map((condition) => {
     const same = arrayAt(before, "conditions").find(
       (each) => textAt(each, "type") === condition.type && textAt(each, "status") === condition.status,

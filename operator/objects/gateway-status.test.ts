@@ -71,3 +71,12 @@ test("a residency zone that shares no region with the gateways' is named", () =>
     "US",
   ]);
 });
+
+test.each([
+  ["LoadBalancer", [], true],
+  ["LoadBalancer", [{ hostname: "pay.bank.example" }], false],
+  ["ClusterIP", [], false],
+])("a Service of type %s with the ingress %j awaits an address: %s", (type, ingress, awaitsAddress) => {
+  const service = stored("Service", "q-gateway", "gateway", { spec: { type }, status: { loadBalancer: { ingress } } });
+  expect(readGateways("q", spec, [], { pods: [], claims: [], now: 0 }, [service])).toMatchObject({ awaitsAddress });
+});

@@ -1,19 +1,21 @@
 /** Reads the gateways' workloads and pods: how many accept payments, and which revision they run. */
 import { inProgress, type Progress } from "../api/progress.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
-import { numberAt, type StoredObject } from "../kube/object-types-and-accessors.ts";
+import { numberAt, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
 import type { Gateways, GreenGateway } from "../plan/observed-state-types.ts";
 import { unservedZones } from "./gateway-placement.ts";
 import { type Component, gatewayName, greenGatewayName, revisionAnnotation, swarmLabels } from "./names.ts";
 import { historyOf, isOnLostNode, isReady } from "./pod.ts";
-import { type Surroundings, workloadProgress } from "./workload-progress.ts";
+import { loadBalancerHosts } from "./seat-endpoints.ts";
+import { isReplaced, type Surroundings, workloadProgress } from "./workload-progress.ts";
 
-/** `workloads`: the swarm's StatefulSets and Deployments. */
+/** `workloads`: the swarm's StatefulSets and Deployments. `services`: its Services. */
 export function readGateways(
   swarm: string,
   spec: ValidatorSwarmSpec,
   workloads: readonly StoredObject[],
   around: Surroundings,
+  services: readonly StoredObject[] = [],
 ): Gateways {
   const { pods } = around;
   const named = (name: string) => workloads.find(({ metadata }) => metadata.name === name);
@@ -23,6 +25,7 @@ export function readGateways(
   // The cluster deletes a pod on a lost node after some minutes, but keeps it until its end is confirmed.
   const unready = podsIncludingTerminating(swarm, "gateway", pods).filter((pod) => !isReady(pod));
   const progress = serving && servingProgress(serving, scaled, around);
+  const service = services.find(({ metadata }) => metadata.name === gatewayName(swarm));
   return {
     // An external scaler may own the replica count, but zero counts as a fault when the spec requests gateways.
     wanted: scaled || spec.gateway.replicas,
@@ -32,6 +35,7 @@ export function readGateways(
     replaced: serving !== undefined && isReplaced(serving),
     stopped: scaled === 0,
     nodeLost: unready.length > 0 && unready.every(isOnLostNode),
+    awaitsAddress: textAt(service?.["spec"], "type") === "LoadBalancer" && loadBalancerHosts(service).length === 0,
     progress,
     message: obstacleIn(progress),
     ...(green ? { green: readGreen(green, podsOf(swarm, "green-gateway", pods), around) } : {}),
@@ -47,11 +51,6 @@ const podsIncludingTerminating = (swarm: string, component: Component, pods: rea
 
 const podsOf = (swarm: string, component: Component, pods: readonly StoredObject[]) =>
   podsIncludingTerminating(swarm, component, pods).filter(({ metadata }) => metadata.deletionTimestamp === undefined);
-
-/** Whether the controller has seen the template and no pod of another one is left. A server omits zeros. */
-const isReplaced = ({ metadata, status }: StoredObject): boolean =>
-  (numberAt(status, "observedGeneration") ?? 0) >= (metadata.generation ?? 0) &&
-  (numberAt(status, "updatedReplicas") ?? 0) === (numberAt(status, "replicas") ?? 0);
 
 function readGreen(deployment: StoredObject, pods: readonly StoredObject[], around: Surroundings): GreenGateway {
   const progress = workloadProgress(deployment, around);

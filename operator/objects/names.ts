@@ -37,6 +37,8 @@ export const refusedResources = (resources: string) => `refused ${resources}`;
  * region.
  */
 export const regionAnnotation = qualified("region");
+/** On the genesis: the image that the seats last ran. It stays with retained volumes, and the status does not. */
+export const imageAnnotation = qualified("image");
 /** On a claim: the size that the operator has last asked for. */
 export const requestedSizeAnnotation = qualified("requested-size");
 /** On an identity's claim: the StorageClass that was asked for. Admission may have put another in its spec. */

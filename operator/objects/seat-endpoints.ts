@@ -16,10 +16,7 @@ export function seatEndpoints(
   return [...new Set(seats)].sort().flatMap((seat) => {
     const announced = exposure.announce.find((each) => each.seat === seat);
     const service = services.find(({ metadata }) => metadata.name === seat);
-    const status = service?.["status"];
-    const ingress = arrayAt(isRecord(status) ? status["loadBalancer"] : undefined, "ingress");
-    const assigned = ingress.flatMap((each) => textAt(each, "hostname") || textAt(each, "ip") || []);
-    const hosts = announced ? [announced.host] : assigned.sort().slice(0, 4);
+    const hosts = announced ? [announced.host] : loadBalancerHosts(service).sort().slice(0, 4);
     const portOf = (name: string, standard: number) => {
       const found = arrayAt(service?.["spec"], "ports").find((each) => textAt(each, "name") === name);
       const { port = standard, nodePort = 0 } = isRecord(found) ? found : {};
@@ -35,6 +32,13 @@ export function seatEndpoints(
       rpc: `https://${isIP(first) === 6 ? `[${first}]` : first}:${rpc}`,
     };
   });
+}
+
+/** Returns the host names or addresses that a Service's load balancer has got. */
+export function loadBalancerHosts(service: KubeObject | undefined): string[] {
+  const status = service?.["status"];
+  const ingress = arrayAt(isRecord(status) ? status["loadBalancer"] : undefined, "ingress");
+  return ingress.flatMap((each) => textAt(each, "hostname") || textAt(each, "ip") || []);
 }
 
 /** The last proven sites and members of the chain. */

@@ -20,7 +20,15 @@ import type { Disruption, DisruptionLock, GenesisRecord } from "../plan/observed
 import { revisionOf, revisionText } from "../plan/rollout/revision.ts";
 import { type Directory, directoryOf } from "../sites/directory.ts";
 import { unownedMetadata } from "./metadata.ts";
-import { anchorName, auditedCommandsName, genesisName, lockName, revisionName, swarmLabels } from "./names.ts";
+import {
+  anchorName,
+  auditedCommandsName,
+  genesisName,
+  imageAnnotation,
+  lockName,
+  revisionName,
+  swarmLabels,
+} from "./names.ts";
 
 const text = () => z.string().max(1_024);
 const names = () => z.array(text()).max(maxIdentities).readonly();
@@ -101,6 +109,10 @@ export function genesisObject(swarm: StoredObject, document: Uint8Array): KubeOb
   const { metadata } = buildConfigMap(swarm, genesisName(swarm.metadata.name), data);
   return buildManifest("ConfigMap", { metadata, data, immutable: true });
 }
+
+/** The image that the chain of this genesis object last ran. */
+export const retainedImage = (genesis: StoredObject | undefined): string | undefined =>
+  genesis?.metadata.annotations?.[imageAnnotation];
 
 /** Format of a swarm's records and volumes, kept with its genesis. The operator leaves swarms of other formats alone. */
 export const swarmFormat = "1";

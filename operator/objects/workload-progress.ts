@@ -65,6 +65,11 @@ export function workloadProgress(workload: StoredObject, around: Surroundings): 
   return count("availableReplicas") < wanted ? inProgress("PodNotReady", ready) : current("Running", ready);
 }
 
+/** Whether the controller has seen the template and no pod of another one is left. A server omits zeros. */
+export const isReplaced = ({ metadata, status }: StoredObject): boolean =>
+  (numberAt(status, "observedGeneration") ?? 0) >= (metadata.generation ?? 0) &&
+  (numberAt(status, "updatedReplicas") ?? 0) === (numberAt(status, "replicas") ?? 0);
+
 /** What a Deployment's conditions say against it. A StatefulSet has none. */
 function controllerObstacle(workload: StoredObject, now: number): Progress | undefined {
   const title = `${workload.kind} ${workload.metadata.name}`;

@@ -18,6 +18,7 @@ import {
   validatorSwarms,
 } from "../kube/kinds.ts";
 import { type Kind, keyOf, objectKey, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
+import { archiverHosts } from "../objects/archiver.ts";
 import { readBudget } from "../objects/disruption-budget.ts";
 import { readGateways } from "../objects/gateway-status.ts";
 import {
@@ -34,7 +35,7 @@ import {
 } from "../objects/names.ts";
 import { isOutOfService, readNode } from "../objects/node.ts";
 import { portAddress, readPod } from "../objects/pod.ts";
-import { readGenesis, readLock, readRevision, swarmFormat } from "../objects/state-config-maps.ts";
+import { readGenesis, readLock, readRevision, retainedImage, swarmFormat } from "../objects/state-config-maps.ts";
 import { readVolume } from "../objects/volume.ts";
 import { podProgress, type Surroundings, workloadProgress } from "../objects/workload-progress.ts";
 import { desiredOf, memoryOf } from "../plan/api-conversion.ts";
@@ -105,7 +106,8 @@ export function observeSwarm(options: ObserveOptions): Observation {
 
   const own = (kind: Kind) => objects.childrenOf(kind, keyOf(object));
   const named = (kind: Kind, wanted: string) => objects.get(kind, objectKey(namespace, wanted));
-  const genesis = genesisOf(object, named(configMaps, genesisName(name)), status);
+  const genesisMap = named(configMaps, genesisName(name));
+  const genesis = genesisOf(object, genesisMap, status);
   if (genesis.kind === "damaged" && !deleting) return genesis;
   const lockMap = named(configMaps, lockName(name));
   const lock = readLock(lockMap);
@@ -119,7 +121,8 @@ export function observeSwarm(options: ObserveOptions): Observation {
   const revisions = own(configMaps).flatMap((each) => readRevision(each) ?? []);
   const validatorPods = podObjects.flatMap((each) => readValidatorPod(each, outOfService, around) ?? []);
   const images = imagesOfRevisions(revisions);
-  const swarm = withImage(parsed.swarm, status?.image ?? startedImage(validatorPods, images) ?? defaultImage);
+  const ownImage = status?.image ?? startedImage(validatorPods, images) ?? retainedImage(genesisMap);
+  const swarm = withImage(parsed.swarm, ownImage ?? defaultImage);
   const names = revisionAliases(swarm.spec, revisions);
   const nameOf = (revision: string) => names.get(revision) ?? revision;
   const memory = memoryOf(status, nameOf);
@@ -148,8 +151,8 @@ export function observeSwarm(options: ObserveOptions): Observation {
     lockVersion: lockMap?.metadata.resourceVersion ?? "",
     reports,
     analysis: samples,
-    gateways: readGateways(name, swarm.spec, [...own(statefulSets), ...own(deployments)], around),
-    archivers: swarm.spec.archive && archiversProgress(own(deployments), around),
+    gateways: readGateways(name, swarm.spec, [...own(statefulSets), ...own(deployments)], around, own(services)),
+    archivers: swarm.spec.archive && archiversProgress(archiverHosts(swarm.spec).length, own(deployments), around),
   };
   const targets = podObjects.flatMap((pod) => targetOf(object, pod) ?? []);
   const found = { claims, swarm, desired, snapshot, status, directory, targets, images };
@@ -177,10 +180,14 @@ function readValidatorPod(
   return pod && { ...pod, progress: podProgress(object, around) };
 }
 
-function archiversProgress(workloads: readonly StoredObject[], around: Surroundings): Progress {
+function archiversProgress(wanted: number, workloads: readonly StoredObject[], around: Surroundings): Progress {
   const archivers = workloads.filter((each) => componentOf(each) === "archiver");
   if (archivers.length === 0) return inProgress("Starting", "Archivers start after the chain.");
-  return worstOf(archivers.map((each) => workloadProgress(each, around))) ?? current("Running", "Every archiver runs.");
+  const missing = inProgress("ArchiverMissing", `Only ${archivers.length} of ${wanted} archivers have a Deployment.`);
+  const parts = archivers.map((each) => workloadProgress(each, around));
+  return (
+    worstOf([...parts, archivers.length < wanted ? missing : undefined]) ?? current("Running", "Every archiver runs.")
+  );
 }
 
 function targetOf({ metadata: swarm }: StoredObject, pod: StoredObject): ValidatorTarget | undefined {

@@ -401,6 +401,8 @@ export interface Gateways {
   readonly stopped?: boolean;
   /** Whether some are not ready, and the nodes of all these do not answer. */
   readonly nodeLost?: boolean;
+  /** Whether their Service is a load balancer without an address. */
+  readonly awaitsAddress?: boolean;
   /** Undefined before their StatefulSet exists. */
   readonly progress?: Progress | undefined;
   /** The cluster's words on why a gateway is not ready; "" when all are. */

@@ -3,7 +3,7 @@
  */
 
 import { coversResidency } from "../../protocol/consensus/voting-power.ts";
-import { progressAsConditions, worstOf } from "../api/progress.ts";
+import { hasReadyCondition, hibernatingReason, progressAsConditions, worstOf } from "../api/progress.ts";
 import { describeRollbackWindow } from "./blue-green/plan.ts";
 import { isDeferred, isRollingBack } from "./blue-green/rollout-state.ts";
 import { greenGenerations, nextRollout, type RolloutState } from "./blue-green/stages.ts";
@@ -175,7 +175,7 @@ type ConditionValue = Pick<Condition, "status" | "reason" | "message">;
 const yes = (reason: string, message: string): ConditionValue => ({ status: "True", reason, message });
 const no = (reason: string, message: string): ConditionValue => ({ status: "False", reason, message });
 const unknown = (reason: string, message: string): ConditionValue => ({ status: "Unknown", reason, message });
-const hibernating = no("Hibernating", "The swarm hibernates. Set spec.hibernate to false to start it again.");
+const hibernating = no(hibernatingReason, "The swarm hibernates. Set spec.hibernate to false to start it again.");
 
 function computeConditions(
   facts: Facts,
@@ -196,8 +196,10 @@ function computeConditions(
     GatewaysAvailable: gatewaysCondition(facts),
     ArchiversRunning: archiversCondition(facts),
   };
-  const others = Object.entries(findings).flatMap(([type, finding]) => (finding ? [{ type, ...finding }] : []));
-  return [...progressAsConditions(swarmProgress(facts, decisions, rollouts, findings)), ...others].map((each) =>
+  const progress = swarmProgress(facts, decisions, rollouts, findings);
+  const shown = hasReadyCondition(progress) ? findings : { ...findings, Ready: undefined };
+  const others = Object.entries(shown).flatMap(([type, finding]) => (finding ? [{ type, ...finding }] : []));
+  return [...progressAsConditions(progress), ...others].map((each) =>
     conditionOf(snapshot.conditions, each, snapshot.swarm.generation, now),
   );
 }
@@ -406,7 +408,13 @@ function gatewaysCondition(facts: Facts): ConditionValue | undefined {
   const obstacle = gatewaysObstacle(facts);
   if (ready > 0 && obstacle)
     return yes(obstacle.reason, `${ready} of ${wanted} gateways take payments. ${obstacle.message}`);
-  // Not a fault: those banks may run gateways of their own.
+  // Not a fault: banks may come through the nodes' ports, or run in the cluster.
+  if (ready > 0 && snapshot.gateways?.awaitsAddress)
+    return yes(
+      "AddressPending",
+      `${ready} of ${wanted} gateways take payments, but their load balancer has no address.`,
+    );
+  // Nor is this: those banks may run gateways of their own.
   if (ready > 0 && unservedZones.length > 0)
     return yes(
       "ZonesNotServed",

@@ -71,6 +71,14 @@ test("a release that was rolled back has failed for as long as the spec asks for
   expect(progressOf({ memory }, { rollout })?.state).toBe("Current");
 });
 
+test("a hibernating swarm is current, and has no Ready for kstatus to wait for", () => {
+  const asleep = { ...four, hibernate: true };
+  const sleep = scenarioOf(four, asleep);
+  const conditions = conditionsOf(observe(traceOf(sleep).at(-1)!, sleep), asleep);
+  expect(progressIn(conditions)).toMatchObject({ state: "Current", reason: "Hibernating" });
+  expect(conditions.map(({ type }) => type)).not.toContain("Ready");
+});
+
 test("a paused swarm is current only if its seats are those of the spec", () => {
   expect(progressOf({}, { paused: true })?.state).toBe("Current");
   expect(progressOf({}, { paused: true, podRevision: "next" })?.state).toBe("Failed");

@@ -6,6 +6,7 @@ import {
   type ConditionValue,
   current,
   failed,
+  hibernatingReason,
   inProgress,
   type Progress,
   patienceMs,
@@ -36,7 +37,7 @@ export function swarmProgress(
   if (desired.paused) return pausedProgress(facts, findings);
   const { Ready, PlacementSatisfied } = findings;
   if (desired.hibernate)
-    return work ?? (snapshot.pods.length > 0 ? inProgress : current)("Hibernating", Ready?.message ?? "");
+    return work ?? (snapshot.pods.length > 0 ? inProgress : current)(hibernatingReason, Ready?.message ?? "");
   const unmet = [Ready, PlacementSatisfied].find((each) => each?.status === "False");
   const worst = worstOf([
     failedRelease(facts, rollouts, findings),
@@ -113,7 +114,12 @@ function workUnderWay(facts: Facts, decisions: readonly Decision[], { rollout }:
 const quorumPatienceMs = 60_000;
 
 /** Reasons of `QuorumAvailable` for a chain that is not expected to settle yet. */
-export const beforeQuorum: readonly string[] = ["NoChain", "Hibernating", "ValidatorsStarting", "AwaitingAdmission"];
+export const beforeQuorum: readonly string[] = [
+  "NoChain",
+  hibernatingReason,
+  "ValidatorsStarting",
+  "AwaitingAdmission",
+];
 
 /** The first condition that is unmet for good, or for longer than it takes to mend itself. */
 function failedCondition(facts: Facts, findings: Findings): Progress | undefined {

@@ -1,6 +1,7 @@
 /** Passes a confirmed date to the validators that wait for one (docs/internals/consensus.md, Long gaps). */
 import { parseIsoTime } from "../../lib/iso-time.ts";
 import { isCoveredBy } from "../../protocol/consensus/time-gap.ts";
+import { hibernatingReason } from "../api/progress.ts";
 import type { ValidatorSwarmStatus } from "../api/status.ts";
 import type { Report } from "../plan/observed-state-types.ts";
 import { formatTime } from "../plan/time.ts";
@@ -12,7 +13,9 @@ export function trackWaking(
   now: number,
 ): { readonly wokenAt?: string } {
   if (hibernate) return {};
-  const wokenAt = before?.conditions.some(({ reason }) => reason === "Hibernating") ? formatTime(now) : before?.wokenAt;
+  const wokenAt = before?.conditions.some(({ reason }) => reason === hibernatingReason)
+    ? formatTime(now)
+    : before?.wokenAt;
   return wokenAt === undefined ? {} : { wokenAt };
 }
 

@@ -6,7 +6,7 @@ import { ensureGateways } from "../apply/gateways.ts";
 import { updateRunningPods } from "../apply/in-place-pod-updates.ts";
 import { ensureInheritedMetadata } from "../apply/inherited-metadata.ts";
 import { ensureSeatServices } from "../apply/networking.ts";
-import { pruneRevisions } from "../apply/revisions.ts";
+import { pruneRevisions, recordImage } from "../apply/revisions.ts";
 import { resizeVolumes } from "../apply/volume-lifecycle.ts";
 import { reconcileCheckpoints } from "../checkpoints/reconcile.ts";
 import { reconcileRestore } from "../checkpoints/restore.ts";
@@ -56,9 +56,11 @@ export async function ensureResources(
   refused.addResult(restored, "RestoreRefused", "ReconcileRestore");
   refused.addResult(checkpointed, "CheckpointsRefused", "ReconcileCheckpoints");
   refused.addResult(volumes, "VolumesRefused", "ResizeVolumes");
+  const recorded = await recordImage(shared, observed.image);
+  refused.addResult(recorded, "RevisionNotRecorded", "RecordImage");
   const pruned = await pruneRevisions(shared, [observed.status, status]);
   return (
-    [gateways, archivers, exposed, running, checkpointed, restored, pruned, inherited].find(
+    [gateways, archivers, exposed, running, checkpointed, restored, recorded, pruned, inherited].find(
       ({ kind }) => kind === "failed",
     ) ?? volumes
   );

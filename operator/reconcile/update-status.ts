@@ -8,7 +8,7 @@ import { explanationWithRefusals, statusWithRefusals } from "../apply/rejected-r
 import { replaceProgress } from "../apply/replace-progress.ts";
 import { createStatusWriter, type Finding } from "../apply/status-writer.ts";
 import { withCheckpoints } from "../checkpoints/reconcile.ts";
-import { restoreFinding } from "../checkpoints/restore.ts";
+import { withRestoreObstacle } from "../checkpoints/restore.ts";
 import { configMaps } from "../kube/kinds.ts";
 import { keyOf, type StoredObject } from "../kube/object-types-and-accessors.ts";
 import type { RunResult } from "../kube/work-queue.ts";
@@ -56,11 +56,11 @@ export async function updateStatus(
   const lastRefused = refusals.of(run.key);
   const sized = withCapacity(next, { spec: observed.swarm.spec, reports: snapshot.reports, before, now });
   const archive = observed.swarm.spec.archive && { archive: summarizeArchive(snapshot.reports) };
-  const whole = withCheckpoints(
+  const saved = withCheckpoints(
     { ...sized, ...archive, ...summarizeDialErrors(snapshot.reports) },
     observed.checkpoints,
-    restoreFinding(observed.restoreInput),
   );
+  const whole = withRestoreObstacle(saved, before, observed.restoreInput, options.warningOf);
   const unrefused = untilApplied(context, whole, before);
   // The change may be what ends the refusals.
   const isNewSpec = whole.observedGeneration !== before?.observedGeneration;
@@ -76,12 +76,11 @@ export async function updateStatus(
 }
 
 const applying = inProgress("Applying", "The operator applies the changed spec.");
-const isApplying = (status: ValidatorSwarmStatus | undefined) =>
-  progressIn(status?.conditions ?? [])?.reason === applying.reason;
 
 /**
  * The status is written before the objects of a changed spec are. Until then it describes the former ones, and whoever
- * waits for the change must take neither their health nor their failure for its result.
+ * waits for the change must take neither their health nor their failure for its result. A new operator knows no
+ * refusals before it has tried, so it does not call a swarm current either that was not.
  */
 function untilApplied(
   { appliedGeneration, refusals, run, now }: ReconcileContext,
@@ -90,9 +89,11 @@ function untilApplied(
 ): ValidatorSwarmStatus {
   const generation = status.observedGeneration;
   const isNew = generation !== before?.observedGeneration;
-  const isRetried = isApplying(before) && appliedGeneration !== generation && refusals.of(run.key).length === 0;
-  const isSettled = progressIn(status.conditions)?.state !== "InProgress";
-  return (isNew || isRetried) && isSettled ? replaceProgress(status, applying, before, now) : status;
+  const [was, is] = [progressIn(before?.conditions ?? []), progressIn(status.conditions)];
+  const isUntried = appliedGeneration !== generation && refusals.of(run.key).length === 0;
+  const isInDoubt = was?.reason === applying.reason || (is?.state === "Current" && was?.state !== "Current");
+  const isSettled = is?.state !== "InProgress";
+  return (isNew || (isUntried && isInDoubt)) && isSettled ? replaceProgress(status, applying, before, now) : status;
 }
 
 /** Writes the explanation. It is only informational, so a failed write is left to the next reconcile. */

@@ -43,7 +43,7 @@ export function startModelKubelet(api: ApiClient, signal: AbortSignal): { readon
     const { metadata, spec, status } = object;
     const names = arrayAt(spec, "containers").map((container) => textAt(container, "name"));
     const deleting = metadata.deletionTimestamp !== undefined;
-    const isMissing = arrayAt(spec, "containers").some((container) => textAt(container, "image").endsWith(":missing"));
+    const isMissing = lacksImage(spec);
     const phase = deleting ? "Succeeded" : isMissing ? "Pending" : "Running";
     if (textAt(spec, "nodeName") === "") {
       if (!deleting) patch(pods, object, { spec: { nodeName: "model" } });
@@ -70,10 +70,14 @@ export function startModelKubelet(api: ApiClient, signal: AbortSignal): { readon
     const known = object["status"];
     if (numberAt(known, "observedGeneration") === observedGeneration && numberAt(known, "replicas") === replicas)
       return;
-    const status = { observedGeneration, replicas, updatedReplicas: replicas, availableReplicas: replicas };
+    const availableReplicas = lacksImage(Object(object["spec"]).template.spec) ? 0 : replicas;
+    const status = { observedGeneration, replicas, updatedReplicas: replicas, availableReplicas };
     patch(kind, object, { status }, "status");
   };
   const workloads = [deployments, statefulSets].map((kind) => watch(kind, replicated(kind)));
   const watches = [watch(pods, pod), watch(persistentVolumeClaims, claim), ...workloads];
   return { done: Promise.all(watches).then(() => {}) };
 }
+
+const lacksImage = (podSpec: unknown) =>
+  arrayAt(podSpec, "containers").some((container) => textAt(container, "image").endsWith(":missing"));

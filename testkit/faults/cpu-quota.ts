@@ -5,6 +5,7 @@ import { join } from "node:path";
 const root = "/sys/fs/cgroup/cpu";
 /** The kernel's default period, µs. */
 const periodUs = 100_000;
+const maxShares = 262_144;
 
 export const canLimitCpu = process.getuid?.() === 0 && existsSync(join(root, "cpu.cfs_quota_us"));
 
@@ -19,6 +20,8 @@ export function createCpuQuota() {
     /** `cores`: what all its processes get together, at least 0.01. */
     limit: (cores: number) => write("cpu.cfs_quota_us", Math.round(cores * periodUs)),
     lift: () => write("cpu.cfs_quota_us", -1),
+    /** Lets its processes run before those of all other groups. */
+    prefer: () => write("cpu.shares", maxShares),
     /** Returns for how many seconds in all the processes have wanted more than the limit. */
     throttledSeconds: () => (Number(/nr_throttled (\d+)/.exec(read("cpu.stat"))?.[1]) * periodUs) / 1e6,
     [Symbol.dispose]() {

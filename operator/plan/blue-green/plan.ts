@@ -15,7 +15,7 @@ import { describeGatewayWait } from "./gateways.ts";
 import { excludedPerMillion, type GreenSeat, greenSeats, minShadowEvidence } from "./green-health.ts";
 import { type GreenRollout, greenName, isBeforePromotion, prePromotionCheckpointName } from "./rollout-state.ts";
 import { findRolloutBlocker, isPaused, isRolloutNeeded, promotionWindow, stepPassed } from "./stages.ts";
-import { waitForSettlement } from "./surge.ts";
+import { findStall, waitForSettlement } from "./surge.ts";
 
 export function planBlueGreen(facts: Facts): readonly Decision[] {
   const { chain, memory } = facts;
@@ -261,5 +261,9 @@ export const windowEnd = ({ desired }: Facts, { since }: GreenRollout): number =
 
 /** Status message while the rollback window is open. */
 export function describeRollbackWindow(facts: Facts, rollout: GreenRollout): string {
-  return `The former fleet keeps running until ${formatTime(windowEnd(facts, rollout))}. Until then swarm rollback takes effect ${facts.memory.turnAt === undefined ? "at once" : "in this site's next turn"}.`;
+  // Ending the window unasked would take the way back just when the new release may be the cause.
+  const advice = findStall(facts) ? ` ${stallAdvice}` : "";
+  return `The former fleet keeps running until ${formatTime(windowEnd(facts, rollout))}. Until then swarm rollback takes effect ${facts.memory.turnAt === undefined ? "at once" : "in this site's next turn"}.${advice}`;
 }
+
+const stallAdvice = "Blocks are late. If both fleets are too much for the nodes, lower rollout.rollbackWindowSeconds.";

@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 import { withEdits } from "../../api/testing/invalid-specs.ts";
 import { quickstartText } from "../../api/testing/quickstart.ts";
 import { parseValidatorSwarm, type ValidatorSwarmSpec } from "../../api/validator-swarm.ts";
-import { canaryOf, revisionAliases, revisionOf, revisionText, specOfRevision } from "./revision.ts";
+import { canaryOf, resourcesOf, revisionAliases, revisionOf, revisionText, specOfRevision } from "./revision.ts";
 
 const text = quickstartText;
 const trial =
@@ -58,6 +58,12 @@ describe("a pod of a former revision is made from", () => {
     expect(specOfRevision(now, revision, revisionText(spec))).toBeUndefined();
     expect(specOfRevision(now, revision, record.replace("payments", "others"))).toBeUndefined();
   });
+});
+
+// Most defaults are not stored in the spec, so an operator with another default would replace or resize every validator.
+test("the defaults that running validators depend on stay as they are", () => {
+  const { canary: _, ...plain } = spec;
+  expect([revisionText(plain), resourcesOf(plain)]).toMatchInlineSnapshot();
 });
 
 test("revisions recorded in another format are recognised by their content", () => {

@@ -3,11 +3,11 @@
 import type { PodLocation } from "../actions.ts";
 import { awaitsArchive } from "../archive.ts";
 import { revisionFor } from "../blue-green/revision-for-pod.ts";
-import { isDeferred } from "../blue-green/rollout-state.ts";
+import { isBeforePromotion, isDeferred, isGreen } from "../blue-green/rollout-state.ts";
 import { describeLoss } from "../bootstrap.ts";
 import type { Chain } from "../chain-state.ts";
 import { isNodeReachable } from "../chain-state.ts";
-import { type Facts, type Identity, isConvicted, isKept, type Seat } from "../derived-facts.ts";
+import { type Facts, type Identity, isConvicted, isGivenUp, isKept, type Seat } from "../derived-facts.ts";
 import { adviceWithoutQuorum } from "../lost-quorum.ts";
 import type { Pod, Snapshot } from "../observed-state-types.ts";
 import { powerOf } from "../placement.ts";
@@ -20,8 +20,33 @@ import { ensureAdmitted, membershipClaim, waitForCatchUp, waitIfChainBusy } from
 /** Keeps one pod per identity; a new one is created only after the end of the old one was confirmed. */
 export function planPods(facts: Facts): readonly Decision[] {
   const kept = facts.identities.filter((identity) => isKept(facts, identity));
-  // Members come first, because a quota may not have room for all.
-  return kept.toSorted((a, b) => Number(b.inSet) - Number(a.inSet)).flatMap((identity) => planPod(facts, identity));
+  // Members come first, because a quota may not have room for all. It frees a pod's room before the pod is gone.
+  const returning = kept.find((identity) => identity.inSet && isReturning(facts, identity));
+  return kept
+    .toSorted((a, b) => Number(b.inSet) - Number(a.inSet))
+    .flatMap((identity) => {
+      const decisions = planPod(facts, identity);
+      if (!returning || !decisions.some(createsPod) || !canWait(facts, identity)) return decisions;
+      return [wait("Repair", "MembersFirst", `${identity.name} gets its pod once ${returning.name} has one again.`)];
+    });
+}
+
+const createsPod = (decision: Decision) => decision.kind === "act" && decision.action.kind === "create-pod";
+
+/** Whether the identity gets a new pod now, or as soon as a node that answers has ended the present one. */
+function isReturning(facts: Facts, identity: Identity): boolean {
+  const { pod } = identity;
+  if (isGivenUp(identity)) return false;
+  if (!pod) return planPod(facts, identity).some(createsPod);
+  return hasEnded(identity) || (pod.deleting && isNodeReachable(pod, facts.snapshot));
+}
+
+/** Whether the identity certainly has no seat, and no seat depends on it to vote again. */
+function canWait({ chain, memory, seats }: Facts, identity: Identity): boolean {
+  const { rollout } = memory;
+  if (rollout && isBeforePromotion(rollout) && isGreen(memory, identity)) return true;
+  if (identity.named || !chain?.trusted || rollout?.stage === "RollingBack") return false;
+  return !seats.some(({ id, orphaned }) => id === identity.seat && orphaned);
 }
 
 function planPod(facts: Facts, identity: Identity): readonly Decision[] {

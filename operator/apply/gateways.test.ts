@@ -72,6 +72,37 @@ test("volumes are expanded in place, because claim templates are immutable; a ne
   ]);
 });
 
+test.each([{ storageClassName: "fast" }, {}])(
+  "a class that gives no volume can be corrected to %j",
+  async (corrected) => {
+    const { fixture, context, all } = await createSwarmFixture("quickstart", statefulSets);
+    await using _ = fixture;
+    const specWith = (storage: typeof corrected) => ({
+      ...context.spec,
+      gateway: { ...context.spec.gateway, storage },
+    });
+    /** Applies the gateways, and returns the claim that their StatefulSet would make. */
+    async function claimUnder(spec: ValidatorSwarmSpec) {
+      await ensureGateways({
+        ...context,
+        spec,
+        validators: [],
+        revisions: { serving: revisionOf(spec), green: undefined },
+      });
+      return Object(all()[0]?.["spec"]).volumeClaimTemplates[0];
+    }
+    const stuck = await claimUnder(specWith({ storageClassName: "typo" }));
+    const spec = specWith(corrected);
+    expect(await resizeVolumes({ ...context, spec, claims: [stuck] })).toMatchObject({
+      message: expect.stringMatching(/has no volume yet.*kubectl delete statefulset quickstart-gateway/),
+    });
+    fixture.server.objects.remove({ resource: "apps/v1/statefulsets", namespace, name: "quickstart-gateway" });
+    const made = await claimUnder(spec);
+    expect(made.spec.storageClassName).toBe(corrected.storageClassName);
+    expect(await resizeVolumes({ ...context, spec, claims: [made] })).toEqual({ kind: "ensured" });
+  },
+);
+
 test("deleting the swarm applies the current retain policy to all gateway volumes, including scaled-down ones", async () => {
   addVolume(4);
   const volumes = () => objects.list(persistentVolumeClaims);

@@ -11,8 +11,11 @@ const { fixture, context, all } = await createSwarmFixture("quickstart", persist
 afterAll(() => fixture[Symbol.asyncDispose]());
 
 /** Returns the claim's request afterwards, and the refusal if there is one. */
-async function ask(size: string, storageClassName = "slow") {
-  const archive = { ...context.spec.archive!, destination: { pvc: { size, storageClassName } } };
+async function ask(size: string, storageClassName: string | null = "slow") {
+  const archive = {
+    ...context.spec.archive!,
+    destination: { pvc: { size, ...(storageClassName && { storageClassName }) } },
+  };
   const chain = { genesis: "{}", anchor: "", identities: [] };
   const result = await ensureArchivers({ ...context, spec: { ...context.spec, archive } }, chain);
   const message = result.kind === "refused" ? result.message : "";
@@ -22,6 +25,7 @@ async function ask(size: string, storageClassName = "slow") {
 
 test("a size that is refused or not reached can be withdrawn; a shrink and another class are answered", async () => {
   expect(await ask("2Gi")).toEqual(["2Gi", ""]);
+  expect(await ask("2Gi", null)).toEqual(["2Gi", expect.stringContaining("has no volume yet")]);
   const path = { resource: "/v1/persistentvolumeclaims", namespace: "bank", name: all()[0]!.metadata.name };
   fixture.server.objects.merge(path, { status: { phase: "Bound", capacity: { storage: "2Gi" } } }, "provisioner");
 

@@ -20,7 +20,7 @@ import {
 import { buildManifest } from "../kube/typed-manifest-builder.ts";
 import type { IdentityLabels } from "../plan/observed-state-types.ts";
 import { mainContainerStatus } from "./containers.ts";
-import { ownedMetadata, unownedMetadata } from "./metadata.ts";
+import { annotated, askedClassRecord, ownedMetadata, unownedMetadata } from "./metadata.ts";
 import {
   claimMount,
   configMount,
@@ -97,7 +97,10 @@ export function buildStoreVolume(
 ): KubeObject {
   const { name } = swarm.metadata;
   return buildManifest("PersistentVolumeClaim", {
-    metadata: unownedMetadata(swarm, claim, swarmLabels(name, component)),
+    metadata: annotated(
+      unownedMetadata(swarm, claim, swarmLabels(name, component)),
+      askedClassRecord(storageClassName),
+    ),
     spec: {
       accessModes: ["ReadWriteOnce"],
       resources: { requests: { storage: size } },

@@ -5,7 +5,7 @@
 
 import { isRecord, type KubeObject, type ObjectMeta, type StoredObject } from "../kube/object-types-and-accessors.ts";
 import { controllerReference } from "../kube/owner-reference.ts";
-import { givenNamesAnnotations, inheritedNamesAnnotations, isReservedKey } from "./names.ts";
+import { givenNamesAnnotations, inheritedNamesAnnotations, isReservedKey, storageClassAnnotation } from "./names.ts";
 
 type Values = Readonly<Record<string, string>>;
 const fields = ["labels", "annotations"] as const;
@@ -36,6 +36,10 @@ export const annotated = (metadata: ObjectMeta, annotations: Values): ObjectMeta
   ...metadata,
   annotations: { ...metadata.annotations, ...annotations },
 });
+
+/** Annotations that record the class a claim asks for. Admission fills in the default class, so its spec does not tell. */
+export const askedClassRecord = (storageClass: string | undefined): Values =>
+  storageClass === undefined ? {} : { [storageClassAnnotation]: storageClass };
 
 /** Adds the list of names, so that an object with an annotation that the spec has dropped is seen to differ. */
 export function withAnnotationNames(given: Values): Values {

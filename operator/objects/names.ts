@@ -39,7 +39,7 @@ export const refusedResources = (resources: string) => `refused ${resources}`;
 export const regionAnnotation = qualified("region");
 /** On a claim: the size that the operator has last asked for. */
 export const requestedSizeAnnotation = qualified("requested-size");
-/** On an identity's claim: the StorageClass that was asked for. Admission may have put another in its spec. */
+/** On a claim: the StorageClass that was asked for, unless the default. Admission may have put another in its spec. */
 export const storageClassAnnotation = qualified("storage-class");
 /** On a swarm: identities to replace, separated by commas. Names that no longer exist are ignored. */
 export const replaceAnnotation = qualified("replace");

@@ -6,11 +6,13 @@ import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import type { KubeObject, StoredObject } from "../kube/object-types-and-accessors.ts";
 import { arrayAt, isRecord, textAt } from "../kube/object-types-and-accessors.ts";
 import { buildManifest } from "../kube/typed-manifest-builder.ts";
+import type { BoundVolume } from "../plan/capacity-status.ts";
 import type { PublicKeys } from "../plan/governance-transaction-types.ts";
 import type { IdentityLabels, Volume } from "../plan/observed-state-types.ts";
 import { type ObservedClaim, parseSize } from "../plan/storage/resize.ts";
-import { annotated, unownedMetadata } from "./metadata.ts";
+import { annotated, askedClassRecord, unownedMetadata } from "./metadata.ts";
 import {
+  componentOf,
   identityLabels,
   identityOf,
   keyAnnotations,
@@ -27,12 +29,8 @@ export function volumeObject(swarm: StoredObject, spec: ValidatorSwarmSpec, iden
   const { storage } = spec;
   const metadata = unownedMetadata(swarm, identity.name, identityLabels(name, identity));
   const size = volumeSizes(spec).validator;
-  const asked = {
-    [requestedSizeAnnotation]: size,
-    ...(storage.storageClassName && { [storageClassAnnotation]: storage.storageClassName }),
-  };
   return buildManifest("PersistentVolumeClaim", {
-    metadata: annotated(metadata, asked),
+    metadata: annotated(metadata, { [requestedSizeAnnotation]: size, ...askedClassRecord(storage.storageClassName) }),
     spec: {
       accessModes: ["ReadWriteOncePod"],
       resources: { requests: { storage: size } },
@@ -54,7 +52,7 @@ export function readVolume(object: StoredObject): Volume | undefined {
   const identity = identityOf(object);
   if (!identity) return undefined;
   const { metadata } = object;
-  const { storageClass, requested, capacity } = readClaim(object);
+  const { storageClass, askedClass, requested, capacity } = readClaim(object);
   // Admission may have changed size and class, and would do so again for every successor.
   const askedSize = parseSize(metadata.annotations?.[requestedSizeAnnotation] ?? "") ?? requested;
   return {
@@ -63,7 +61,8 @@ export function readVolume(object: StoredObject): Volume | undefined {
     keys: recordedKeys(metadata.annotations ?? {}),
     state: textAt(object["status"], "phase") === "Lost" ? "lost" : "present",
     deleting: metadata.deletionTimestamp !== undefined,
-    storageClass: metadata.annotations?.[storageClassAnnotation] ?? storageClass,
+    storageClass: askedClass ?? storageClass,
+    askedClass,
     unboundSize: capacity === undefined ? askedSize : undefined,
   };
 }
@@ -79,11 +78,23 @@ export function readClaim({ metadata, spec, status }: KubeObject): ObservedClaim
   return {
     name: metadata.name,
     storageClass: textAt(spec, "storageClassName"),
+    askedClass: metadata.annotations?.[storageClassAnnotation],
     requested,
     capacity: textAt(status, "phase") === "Bound" ? capacity : undefined,
     isOwnRequest: parseSize(metadata.annotations?.[requestedSizeAnnotation] ?? "") === requested,
     resizeError: resizeError && `${resizeError.replace(/\.$/, "")}.`,
   };
+}
+
+/** The volumes of seats and gateways that are in use. That of a gateway that was scaled away may grow only once mounted. */
+export function volumesInUse(claims: readonly StoredObject[], { gateway }: ValidatorSwarmSpec): readonly BoundVolume[] {
+  return claims.flatMap((claim): readonly BoundVolume[] => {
+    const { name, capacity } = readClaim(claim);
+    if (capacity === undefined || claim.metadata.deletionTimestamp !== undefined) return [];
+    if (identityOf(claim)) return [{ name, capacity, sizedAs: "validatorVolume" }];
+    const serves = componentOf(claim) === "gateway" && Number(name.split("-").at(-1)) < gateway.replicas;
+    return serves ? [{ name, capacity, sizedAs: "gatewayVolume" }] : [];
+  });
 }
 
 /** The recorded keys; undefined unless all parts are valid. */

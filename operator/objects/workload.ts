@@ -8,7 +8,7 @@ import { type Requests, withDefaultRequests } from "../api/capacity.ts";
 import type { PodTemplate } from "../api/spec/pod-template.ts";
 import type { KubeObject, ObjectMeta, StoredObject } from "../kube/object-types-and-accessors.ts";
 import { buildManifest, type Manifest } from "../kube/typed-manifest-builder.ts";
-import { annotated, ownedMetadata, userMetadata } from "./metadata.ts";
+import { annotated, askedClassRecord, ownedMetadata, userMetadata } from "./metadata.ts";
 import { workingDir } from "./mounts.ts";
 import {
   type Component,
@@ -88,7 +88,7 @@ export function buildStatefulSet(
   const inherited = userMetadata(workload.swarm);
   const labels = { ...inherited.labels, ...labelsOf(workload) };
   const volumeClaimTemplates = Object.entries(claims).map(([name, claim]) => ({
-    metadata: { name, ...inherited, labels },
+    metadata: { name, labels, annotations: { ...inherited.annotations, ...askedClassRecord(claim?.storageClassName) } },
     spec: claim,
   }));
   return buildManifest("StatefulSet", { metadata, spec: { ...spec, ...pods, volumeClaimTemplates } });

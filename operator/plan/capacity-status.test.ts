@@ -20,7 +20,7 @@ const declared = { ...quickstart, capacity: production.capacity };
 
 function statusOf(spec: ValidatorSwarmSpec, windows: readonly number[] = [], before?: ValidatorSwarmStatus) {
   const reports = windows.map((duplicateWindowDays) => ({ duplicateWindowDays }));
-  return statusSchema.parse(withCapacity(statusSchema.parse({}), { spec, reports, before, now: 0 }));
+  return statusSchema.parse(withCapacity(statusSchema.parse({}), { spec, volumes: [], reports, before, now: 0 }));
 }
 const conditionOf = (...given: Parameters<typeof statusOf>) => statusOf(...given).conditions[0];
 
@@ -55,11 +55,24 @@ test("a window that governance has raised counts, also while no validator answer
 
 test("the condition says when the chain's capacity and the spec's disagree", () => {
   const messageOf = (spec: ValidatorSwarmSpec, paymentsPerDay: number) => {
-    const input = { spec, reports: [{ paymentsPerDay }], before: undefined, now: 0 };
+    const input = { spec, volumes: [], reports: [{ paymentsPerDay }], before: undefined, now: 0 };
     return withCapacity(statusSchema.parse({}), input).conditions[0]?.message;
   };
   expect(messageOf(quickstart, 86_400_000)).toMatch(/is 20Gi and needs 251Gi.*Raise capacity.paymentsPerDay/);
   expect(messageOf(declared, 100_000)).toContain("the banks' shares are for 100,000 payments a day");
+});
+
+test("a volume counts with the size that it has reached", () => {
+  const conditionWith = (gibibytes: number) => {
+    const volumes = [{ name: "data", capacity: gibibytes * 2 ** 30, sizedAs: "validatorVolume" }] as const;
+    const input = { spec: declared, volumes, reports: [], before: undefined, now: 0 };
+    return withCapacity(statusSchema.parse({}), input).conditions[0];
+  };
+  expect(conditionWith(20)).toMatchObject({
+    status: "False",
+    message: expect.stringContaining("data has 20Gi and needs 251Gi"),
+  });
+  expect(conditionWith(251)?.status).toBe("True");
 });
 
 test("pods of the revision before a change of capacity get the new resources", () => {

@@ -1,4 +1,4 @@
-/** Reports whether the spec carries its declared capacity. No decision depends on it, so it never stops a swarm. */
+/** Reports whether the spec and the volumes carry the declared capacity. No decision depends on it, so it never stops a swarm. */
 
 import { sharedCapacity } from "../../protocol/ledger/shares/allocation.ts";
 import { computeSizing, findShortfalls, type Sizing, sizedWindowDays } from "../api/capacity.ts";
@@ -6,9 +6,18 @@ import type { ValidatorSwarmSpec } from "../api/spec/spec.ts";
 import type { ValidatorSwarmStatus } from "../api/status.ts";
 import { conditionOf } from "./checkpoints/status.ts";
 import type { Report } from "./observed-state-types.ts";
+import { formatSize, parseSize } from "./storage/resize.ts";
+
+export interface BoundVolume {
+  readonly name: string;
+  /** Bytes that it has, whatever its claim asks for. */
+  readonly capacity: number;
+  readonly sizedAs: "validatorVolume" | "gatewayVolume";
+}
 
 interface CapacityInput {
   readonly spec: ValidatorSwarmSpec;
+  readonly volumes: readonly BoundVolume[];
   readonly reports: readonly Pick<Report, "duplicateWindowDays" | "paymentsPerDay">[];
   readonly before: ValidatorSwarmStatus | undefined;
   readonly now: number;
@@ -23,7 +32,7 @@ function medianOf(reports: CapacityInput["reports"], field: keyof CapacityInput[
 const perDay = (payments: number) => `${payments.toLocaleString("en-US")} payments a day`;
 
 /** `onChain`: the payments a day that the chain declares. */
-function judge(spec: ValidatorSwarmSpec, capacity: Sizing, onChain: number) {
+function judge(spec: ValidatorSwarmSpec, volumes: readonly BoundVolume[], capacity: Sizing, onChain: number) {
   const { paymentsPerDay, duplicateWindowDays: days } = capacity;
   const load = `${perDay(paymentsPerDay)} with a duplicate window of ${days} days`;
   const shortfalls = findShortfalls(spec, capacity);
@@ -33,6 +42,11 @@ function judge(spec: ValidatorSwarmSpec, capacity: Sizing, onChain: number) {
     if (onChain > spec.capacity.paymentsPerDay)
       sentences.push(`Raise capacity.paymentsPerDay to the chain's ${onChain}.`);
     return { status: "False", reason: "TooSmall", message: sentences.join(" ") } as const;
+  }
+  const small = volumes.find((volume) => volume.capacity < (parseSize(capacity[volume.sizedAs]) ?? 0));
+  if (small) {
+    const message = `For ${load}, volume ${small.name} has ${formatSize(small.capacity)} and needs ${capacity[small.sizedAs]}.`;
+    return { status: "False", reason: "VolumeTooSmall", message } as const;
   }
   if (sharedCapacity(onChain, days).keys < sharedCapacity(paymentsPerDay, days).keys) {
     const message = `The spec carries ${load}, but the banks' shares are for ${perDay(onChain)}. Governance raises them with set-capacity.`;
@@ -44,7 +58,7 @@ function judge(spec: ValidatorSwarmSpec, capacity: Sizing, onChain: number) {
 /** Adds `capacity` and the condition CapacitySufficient, for the chain's load and window or larger ones of the spec. */
 export function withCapacity(
   status: ValidatorSwarmStatus,
-  { spec, reports, before, now }: CapacityInput,
+  { spec, volumes, reports, before, now }: CapacityInput,
 ): ValidatorSwarmStatus {
   const window =
     medianOf(reports, "duplicateWindowDays") ?? before?.capacity?.duplicateWindowDays ?? sizedWindowDays(spec);
@@ -53,7 +67,7 @@ export function withCapacity(
     medianOf(reports, "paymentsPerDay") ?? before?.capacity?.paymentsPerDay ?? spec.capacity.paymentsPerDay;
   const paymentsPerDay = Math.max(onChain, spec.capacity.paymentsPerDay);
   const capacity = computeSizing({ ...spec, capacity: { paymentsPerDay } }, days);
-  const finding = judge(spec, capacity, onChain);
+  const finding = judge(spec, volumes, capacity, onChain);
   const condition = conditionOf(
     before?.conditions ?? [],
     { type: "CapacitySufficient", ...finding },

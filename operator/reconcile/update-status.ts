@@ -15,6 +15,7 @@ import type { RunResult } from "../kube/work-queue.ts";
 import { releaseOf } from "../objects/image-release.ts";
 import { swarmLabels } from "../objects/names.ts";
 import { explanationObject } from "../objects/state-config-maps.ts";
+import { volumesInUse } from "../objects/volume.ts";
 import type { Action } from "../plan/actions.ts";
 import { toStatus } from "../plan/api-conversion.ts";
 import { summarizeArchive } from "../plan/archive.ts";
@@ -54,7 +55,8 @@ export async function updateStatus(
   const last = before?.governance;
   const governance = deleting ? last : await reconcileGovernance(object, last, options.validators);
   const lastRefused = refusals.of(run.key);
-  const sized = withCapacity(next, { spec: observed.swarm.spec, reports: snapshot.reports, before, now });
+  const volumes = volumesInUse(observed.claims, observed.swarm.spec);
+  const sized = withCapacity(next, { spec: observed.swarm.spec, volumes, reports: snapshot.reports, before, now });
   const archive = observed.swarm.spec.archive && { archive: summarizeArchive(snapshot.reports) };
   const whole = withCheckpoints(
     { ...sized, ...archive, ...summarizeDialErrors(snapshot.reports) },

@@ -7,7 +7,7 @@ import { emptyWorld, missingClass, type Scenario, type World } from "../model-ch
 import { createWorldCache } from "../model-checker/world-cache.ts";
 import { afterSpecChange, scenarioOf, traceFrom, traceOf } from "../testing/model.ts";
 
-const on = (storageClass: string) => specOf([2, 2, 2, 2], 4, { storage: { storageClass, size: 1 } });
+const on = (storageClass: string | undefined) => specOf([2, 2, 2, 2], 4, { storage: { storageClass, size: 1 } });
 const volumesOf = ({ regions }: World) => regions.flatMap(({ volumes }) => volumes);
 const namesOf = (world: World | undefined) => volumesOf(world!).map((each) => `${each.name} ${each.storageClass}`);
 
@@ -40,4 +40,12 @@ test("a new swarm whose claims were never bound starts once its class is correct
   const scenario = scenarioOf(on(missingClass), on("fast"));
   const stuck = stuckFrom(emptyWorld(scenario), scenario);
   expect(namesOf(traceFrom(stuck, scenario, 1).at(-1))).toEqual([0, 1, 2, 3].map((r) => `s-r${r}-0-g2 fast`));
+});
+
+test("it also starts once the class is removed from the spec, but running seats keep theirs", () => {
+  const scenario = scenarioOf(on(missingClass), on(undefined));
+  const stuck = stuckFrom(emptyWorld(scenario), scenario);
+  expect(namesOf(traceFrom(stuck, scenario, 1).at(-1))).toEqual([0, 1, 2, 3].map((r) => `s-r${r}-0-g2 undefined`));
+  const kept = traceOf(scenarioOf(on("slow"), on(undefined))).at(-1);
+  expect(namesOf(kept)).toEqual([0, 1, 2, 3].map((r) => `s-r${r}-0-g1 slow`));
 });

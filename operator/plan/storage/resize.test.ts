@@ -52,6 +52,12 @@ test("a shrink and another class are answered with the way there, unless only a 
   expect(resize([claim(900, undefined)], 1, { defaults })).toEqual([expect.stringContaining("has no volume yet")]);
 });
 
+test("only an unbound claim that named a class is in the way of the default class", () => {
+  const typo = { storageClass: "typo", askedClass: "typo" };
+  expect(resize([claim(1, undefined, typo)], 1)).toEqual([expect.stringContaining("has no volume yet")]);
+  expect([resize([claim(1, 1, typo)], 1), resize([claim(1, undefined)], 1)]).toEqual([[], []]);
+});
+
 test("sizes are read in every form that a claim can have", () => {
   expect(["1.5Gi", "1073741824", "5243928k", "2T", "1x", ""].map(parseSize)).toEqual([
     1.5 * gi,

@@ -7,6 +7,8 @@ export interface ObservedClaim {
   readonly name: string;
   /** "" when it has none. */
   readonly storageClass: string;
+  /** StorageClass that the spec named when it was made; undefined for the default class. */
+  readonly askedClass?: string | undefined;
   readonly requested: number;
   /** Size of its volume; undefined until it is bound to one. */
   readonly capacity: number | undefined;
@@ -18,7 +20,7 @@ export interface ObservedClaim {
 
 export interface WantedClaims {
   readonly size: number;
-  /** Undefined accepts any. */
+  /** Undefined for the default class, and accepts any volume that exists. */
   readonly storageClass: string | undefined;
   /** What the spec leaves to a default. Existing volumes may be larger than a default, or of another class. */
   readonly defaults?: { readonly size?: boolean; readonly storageClass?: boolean };
@@ -66,12 +68,25 @@ function describeFailure({ name, requested, capacity, resizeError }: ObservedCla
 
 export const howToWithdraw = (capacity: number) => `To withdraw the size, set it back to ${formatSize(capacity)}.`;
 
+/** Whether a claim without a volume waits for another class than the wanted one, where undefined is the default. */
+export function awaitsOtherClass(
+  {
+    askedClass,
+    storageClass,
+  }: { readonly askedClass?: string | undefined; readonly storageClass?: string | undefined },
+  wanted: string | undefined,
+): boolean {
+  return wanted === undefined ? askedClass !== undefined : (askedClass ?? storageClass) !== wanted;
+}
+
 function describeMismatch(claims: readonly ObservedClaim[], requests: ResizePlan["requests"], wanted: WantedClaims) {
   const { size, storageClass, defaults, howToReplace } = wanted;
   const hasOtherClass = (claim: ObservedClaim) => storageClass !== undefined && claim.storageClass !== storageClass;
   const isLarger = ({ name, requested }: ObservedClaim) => (requests.get(name) ?? requested) > size + margin;
   const bound = claims.filter(({ capacity }) => capacity !== undefined);
-  const unbound = claims.find((claim) => !bound.includes(claim) && (hasOtherClass(claim) || isLarger(claim)));
+  const unbound = claims.find(
+    (claim) => !bound.includes(claim) && (awaitsOtherClass(claim, storageClass) || isLarger(claim)),
+  );
   if (unbound)
     return [
       `${unbound.name} has no volume yet, and cannot change what it asks for. Nothing is lost with it. ${howToReplace}`,

@@ -8,7 +8,7 @@ import type { ValidatorSwarmStatus } from "./api/status.ts";
 import { closeTurn, createTurnWatchdog } from "./apply/close-turn.ts";
 import { createExpectations } from "./apply/pending-write-expectations.ts";
 import { createRefusals } from "./apply/rejected-request-tracker.ts";
-import { releaseEndedPods } from "./apply/release-ended-pods.ts";
+import { probeNamespace, type ReleaseOptions, releaseEndedPods } from "./apply/release-ended-pods.ts";
 import { createStatusWriter } from "./apply/status-writer.ts";
 import type { Run } from "./kube/controller-runtime.ts";
 import { validatorSwarms } from "./kube/kinds.ts";
@@ -27,9 +27,10 @@ import { updateStatus } from "./reconcile/update-status.ts";
  */
 const staleCacheRequeueMs = 1_000;
 const internalErrorRequeueMs = 10_000;
+const strandedPodRequeueMs = 10_000;
 
 export function createReconciler(options: ReconcileOptions): (run: Run) => Promise<RunResult> {
-  const { validators, clock, certificates, onProblem = () => {} } = options;
+  const { validators, clock, certificates, seesNodes, onProblem = () => {} } = options;
   let writes = createExpectations();
   /** Writer of the current leadership term. */
   let writer: Run["writer"] | undefined;
@@ -38,21 +39,21 @@ export function createReconciler(options: ReconcileOptions): (run: Run) => Promi
   const keys = createOperatorKeys(options.keys);
   const watchTurn = createTurnWatchdog(clock);
 
-  async function reconcile(run: Run): Promise<RunResult> {
+  async function reconcile(run: Run, known: ReleaseOptions): Promise<RunResult> {
     const { key, objects } = run;
     // Each term starts with fresh lists. A write missing from them was lost in a restore from backup and will never
     // appear.
     if (run.writer !== writer) [writer, writes] = [run.writer, createExpectations()];
     const object = objects.get(validatorSwarms, key);
-    if (!object) return endWithoutActions(run, forget(key));
+    if (!object) return endWithoutActions(run, known, forget(key));
     if (!writes.areSatisfied(key, objects)) return { kind: "again", afterMs: staleCacheRequeueMs };
     const now = clock.wall();
     const statusWriter = createStatusWriter({ run, object, writes, now, onProblem });
     const remembered = { writes, refusals, appliedGeneration: appliedGenerations.get(key) };
     const context = { options, run, object, now, statusWriter, onProblem, ...remembered };
 
-    const giveUp = (result: RunResult) => closeTurn(run, object).then(() => endWithoutActions(run, result));
-    const observed = observeAndPlan(context);
+    const giveUp = (result: RunResult) => closeTurn(run, object).then(() => endWithoutActions(run, known, result));
+    const observed = observeAndPlan(context, known.isNamespaceTerminating);
     if (observed.kind === "unclear") return giveUp(await reportBlocked(context, observed.finding));
     const prepared = await ensurePrerequisites(context, observed, keys);
     if (prepared.kind !== "prepared") return giveUp(prepared);
@@ -76,7 +77,7 @@ export function createReconciler(options: ReconcileOptions): (run: Run) => Promi
   }
 
   /** Reports an operator fault that one swarm causes in that swarm's condition; other swarms are not affected. */
-  async function fail(run: Run, error: unknown): Promise<RunResult> {
+  async function fail(run: Run, known: ReleaseOptions, error: unknown): Promise<RunResult> {
     const { key, objects } = run;
     const { message, stack } = error instanceof Error ? error : new Error(String(error));
     onProblem(key, { reason: "InternalError", message: stack ?? message });
@@ -88,16 +89,22 @@ export function createReconciler(options: ReconcileOptions): (run: Run) => Promi
         reason: "InternalError",
         message: sentence,
       });
-    return endWithoutActions(run, { kind: "retry", atLeastMs: internalErrorRequeueMs });
+    return endWithoutActions(run, known, { kind: "retry", atLeastMs: internalErrorRequeueMs });
   }
 
-  return (run) => reconcile(run).catch((error: unknown) => fail(run, error));
+  return withNamespaceProbe(seesNodes, (run, known) => reconcile(run, known).catch((error) => fail(run, known, error)));
 }
 
+/** Asks first, so that a reconcile reads its objects without a pause between them. */
+const withNamespaceProbe =
+  (seesNodes: boolean, work: (run: Run, known: ReleaseOptions) => Promise<RunResult>) => async (run: Run) =>
+    work(run, { seesNodes, isNamespaceTerminating: await probeNamespace(run, seesNodes) });
+
 /** Ends a reconcile that performs no plan. Releasing pods needs none. */
-async function endWithoutActions(run: Run, result: RunResult): Promise<RunResult> {
-  const isReleased = await releaseEndedPods(run);
-  return isReleased || result.kind !== "done" ? result : { kind: "retry" };
+async function endWithoutActions(run: Run, known: ReleaseOptions, result: RunResult): Promise<RunResult> {
+  const outcome = await releaseEndedPods(run, known);
+  if (outcome === "released" || result.kind !== "done") return result;
+  return outcome === "stranded" ? { kind: "again", afterMs: strandedPodRequeueMs } : { kind: "retry" };
 }
 
 /** Brings the next reconcile forward where time alone changes something. */

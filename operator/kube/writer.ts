@@ -44,8 +44,8 @@ export type WriteResult =
     }
   /** Not permitted by RBAC, or the credentials were not accepted. */
   | { readonly kind: "forbidden"; readonly message: string }
-  /** The object, its namespace or its resource type does not exist. */
-  | { readonly kind: "gone"; readonly message: string }
+  /** The object, its namespace or its resource type does not exist, or the namespace is being deleted. */
+  | { readonly kind: "gone"; readonly message: string; readonly isNamespaceTerminating?: true }
   /**
    * The server did not answer, or could not handle the request: try again later. The write may have been carried out
    * all the same.
@@ -240,7 +240,7 @@ export function classifyFailure(found: ApiFailure): WriteFailure {
     case 403:
       // Nothing can be created in a namespace that is being deleted.
       return causes.some((cause) => cause.reason === "NamespaceTerminating")
-        ? { kind: "gone", message }
+        ? { kind: "gone", message, isNamespaceTerminating: true }
         : { kind: "forbidden", message };
     case 404:
     case 410:

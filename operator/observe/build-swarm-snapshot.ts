@@ -32,7 +32,7 @@ import {
   restartOf,
   swarmFinalizer,
 } from "../objects/names.ts";
-import { isOutOfService, readNode } from "../objects/node.ts";
+import { outOfServiceAmong, readNode } from "../objects/node.ts";
 import { portAddress, readPod } from "../objects/pod.ts";
 import { readGenesis, readLock, readRevision, swarmFormat } from "../objects/state-config-maps.ts";
 import { readVolume } from "../objects/volume.ts";
@@ -112,7 +112,7 @@ export function observeSwarm(options: ObserveOptions): Observation {
   if (lock.kind === "damaged" && !deleting) return lock;
 
   const nodeObjects = seesNodes ? objects.list(nodes) : [];
-  const outOfService = new Set(nodeObjects.filter(isOutOfService).map(({ metadata }) => metadata.name));
+  const outOfService = outOfServiceAmong(nodeObjects);
   const podObjects = own(pods);
   const claims = own(persistentVolumeClaims);
   const around = { pods: podObjects, claims, now: options.now, warningOf: options.warningOf };

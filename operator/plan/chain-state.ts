@@ -7,7 +7,7 @@
 import { power } from "../../protocol/consensus/types.ts";
 import { computeThresholds } from "../../protocol/consensus/voting-power.ts";
 import type { Desired } from "./desired-state.ts";
-import type { Pod, Report, SetMember, Snapshot, ValidatorSet, Volume } from "./observed-state-types.ts";
+import type { ClusterState, Pod, Report, SetMember, Snapshot, ValidatorSet, Volume } from "./observed-state-types.ts";
 import { powerOf } from "./placement.ts";
 
 /** Greatest age of a fresh report, ms. */
@@ -237,7 +237,7 @@ function podOf(member: SetMember, snapshot: Snapshot): Pod | "absent" | undefine
 }
 
 /** Whether the pod's node answers. */
-export function isNodeReachable(pod: Pod, { nodes }: Snapshot): boolean {
+export function isNodeReachable(pod: Pod, { nodes }: ClusterState): boolean {
   if (pod.node === undefined) return true;
   if (nodes === undefined) return !pod.nodeLost;
   return nodes.find((node) => node.name === pod.node)?.reachable === true;

@@ -88,6 +88,31 @@ describe("a lasting refusal", () => {
   });
 });
 
+describe("the room that a voter's pod leaves in a quota", () => {
+  const scenario = findScenario("refusals beside blue-green");
+  const voter = "s-r0-0-g1";
+  const createdIn = (world: World) =>
+    planFor(world, scenario).actions.flatMap((action) => (action.kind === "create-pod" ? [action.identity] : []));
+  const withWaitingGreen = () => restUnder({ kind: "create-pod" }, afterSpecChange(scenario), scenario);
+
+  test("goes to no green, from the eviction until the voter has a pod again", () => {
+    const waiting = withWaitingGreen();
+    expect(createdIn(waiting)).toEqual(["s-r0-0-g2"]);
+    expect(createdIn(withoutProcess(waiting, voter, { deleting: true }))).toEqual([]);
+    const ended = withoutProcess(waiting, voter, { deleting: true, state: "ended" });
+    expect(createdIn(ended)).toEqual([]);
+    const released = withoutProcess(ended, voter, {});
+    released.regions[0]!.pods = [];
+    expect(createdIn(released)).toEqual([voter]);
+  });
+
+  test("is not kept for a voter whose node is lost", () => {
+    const world = withoutProcess(withWaitingGreen(), voter, { deleting: true });
+    for (const node of world.regions[0]!.nodes) node.state = "cut";
+    expect(createdIn(world)).toEqual(["s-r0-0-g2"]);
+  });
+});
+
 describe("a namespace that is deleted goes", () => {
   const sampled = (worlds: readonly World[], step: number) => worlds.filter((_, i) => i % step === 0);
 
@@ -105,6 +130,21 @@ describe("a namespace that is deleted goes", () => {
   ])("during %s", (_, scenario) => {
     const worlds = traceOf(scenario);
     expectConvergence(sampled(worlds, Math.ceil(worlds.length / 20)).map(withNamespaceDeleted), scenario);
+  });
+
+  test.each([
+    ["runs", base, false],
+    ["is paused", { ...base, paused: true }, false],
+    ["hibernates", { ...base, hibernate: true }, false],
+    ["runs under an operator that sees no nodes", base, true],
+  ])("although a node is lost while the swarm %s", (_, spec, namespaced) => {
+    const scenario = { ...scenarioOf(base, { ...spec, retainPolicy: "Retain" }), namespaced };
+    const world = withNamespaceDeleted(afterSpecChange(scenario));
+    for (const node of world.regions[0]!.nodes) node.state = "cut";
+    const releasedIn = (each: World) =>
+      planFor(each, scenario).actions.flatMap((action) => (action.kind === "release-pod" ? [action.identity] : []));
+    expect([releasedIn(world), releasedIn({ ...world, terminating: false })]).toEqual([["s-r0-0-g1"], []]);
+    expectConvergence([world], scenario);
   });
 
   test("although the pod that ended first cannot be made again", () => {

@@ -77,6 +77,8 @@ export interface Volume extends IdentityLabels {
   readonly state: "present" | "lost";
   /** StorageClass that it was made with. */
   readonly storageClass?: string | undefined;
+  /** StorageClass that the spec named when it was made; undefined for the default class. */
+  readonly askedClass?: string | undefined;
   /** Bytes that it asks for, while it is bound to no volume. */
   readonly unboundSize?: number | undefined;
   readonly deleting: boolean;
@@ -363,6 +365,8 @@ export interface Snapshot {
   readonly budgets: readonly Budget[];
   /** Undefined when nodes may not be listed, as by an operator of one namespace. */
   readonly nodes: readonly Node[] | undefined;
+  /** Whether the namespace is known to be being deleted. It is asked only where a pod's release depends on it. */
+  readonly isNamespaceTerminating?: boolean;
   readonly genesis: GenesisRecord | undefined;
   readonly lock: DisruptionLock | undefined;
   /** resourceVersion of the lock's object; "" when there is none. */
@@ -433,4 +437,9 @@ export interface Samples {
   readonly windows: readonly Window[];
   /** Why some windows could not be read; "" when all could. */
   readonly problem: string;
+}
+
+/** The part of a snapshot that can be had without the swarm's spec and records. */
+export interface ClusterState extends Pick<Snapshot, "isNamespaceTerminating"> {
+  readonly nodes: readonly Pick<Node, "name" | "reachable">[] | undefined;
 }

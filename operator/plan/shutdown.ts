@@ -5,7 +5,7 @@ import { servicesOf } from "./bootstrap.ts";
 import { isNodeReachable } from "./chain-state.ts";
 import type { Facts } from "./derived-facts.ts";
 import { hasEnded, howToConfirm } from "./membership/repair.ts";
-import type { Pod } from "./observed-state-types.ts";
+import type { ClusterState, Pod } from "./observed-state-types.ts";
 import { act, type Decision, wait } from "./sub-planner-decision-types.ts";
 
 export function planFinalizer({ snapshot }: Facts): readonly Decision[] {
@@ -14,8 +14,16 @@ export function planFinalizer({ snapshot }: Facts): readonly Decision[] {
   return [act("Bootstrap", { kind: "add-finalizer", reason: "FirstReconcile", message })];
 }
 
-/** Whether the pod was deleted and has certainly ended. Releasing it is safe, whatever else is known of its swarm. */
-export const awaitsRelease = (pod: Pod | undefined): pod is Pod => pod?.deleting === true && hasEnded({ pod });
+/** Whether the pod was deleted, and its node is not there to confirm that it has ended. */
+export const isStranded = (pod: Pod, cluster: ClusterState): boolean =>
+  pod.deleting && !hasEnded({ pod }) && !isNodeReachable(pod, cluster);
+
+/**
+ * Whether releasing a deleted pod is safe, whatever else is known of its swarm: it has certainly ended, or its namespace
+ * is being deleted. No pod can be created there, and the claims go too, so its identity never starts a second time.
+ */
+export const awaitsRelease = (pod: Pod, cluster: ClusterState): boolean =>
+  isStranded(pod, cluster) ? cluster.isNamespaceTerminating === true : pod.deleting && hasEnded({ pod });
 
 /**
  * Releases the deleted pods that no other decision does, for example in a paused swarm. A drain waits for them, and so
@@ -26,10 +34,16 @@ export function planReleases({ snapshot }: Facts, decisions: readonly Decision[]
     each.kind === "act" && each.action.kind === "release-pod" ? [each.action.identity] : [],
   );
   return snapshot.pods
-    .filter((pod) => awaitsRelease(pod) && !released.includes(pod.name))
-    .map(({ name, uid }) => {
-      const message = `The pod of ${name} was deleted, and has certainly ended.`;
-      return act("Deletion", { kind: "release-pod", identity: name, uid, reason: "PodEnded", message });
+    .filter((pod) => awaitsRelease(pod, snapshot) && !released.includes(pod.name))
+    .map((pod) => {
+      const { name, uid, node } = pod;
+      const why = hasEnded({ pod })
+        ? { reason: "PodEnded", message: `The pod of ${name} was deleted, and has certainly ended.` }
+        : {
+            reason: "NamespaceDeleted",
+            message: `${name} goes with its namespace, but may still run on node ${node}.`,
+          };
+      return act("Deletion", { kind: "release-pod", identity: name, uid, ...why });
     });
 }
 
@@ -42,7 +56,7 @@ function endPods(facts: Facts, reason: string, message: string, unconfirmed: boo
   return facts.identities.flatMap((identity): readonly Decision[] => {
     const { name, pod } = identity;
     if (!pod) return [];
-    const isUnreachable = pod.deleting && !isNodeReachable(pod, facts.snapshot);
+    const isUnreachable = isStranded(pod, facts.snapshot);
     if (hasEnded(identity) || (unconfirmed && isUnreachable))
       return [act("Deletion", { kind: "release-pod", identity: name, uid: pod.uid, reason, message })];
     if (!pod.deleting)

@@ -26,6 +26,7 @@ export interface ObservedState extends Observed {
 
 export function observeAndPlan(
   context: ReconcileContext,
+  isNamespaceTerminating: boolean,
 ): ObservedState | { readonly kind: "unclear"; readonly finding: Finding } {
   const { options, run, object, now } = context;
   const { objects, key } = run;
@@ -50,6 +51,7 @@ export function observeAndPlan(
   );
   const snapshot = {
     ...observed.snapshot,
+    isNamespaceTerminating,
     checkpoints: spec.checkpoints && checkpoints.plan.standing,
     recordedSites: observed.directory?.sites,
     remote: validators.remote?.(key),

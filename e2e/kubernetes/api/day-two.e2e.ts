@@ -1,13 +1,13 @@
 /** Changes of a running swarm's volumes, and the deletion of its namespace, under the real admission and controllers. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, beforeAll, describe, expect } from "vitest";
+import { afterAll, afterEach, beforeAll, describe, expect } from "vitest";
 import { createRandom } from "../../../lib/random.ts";
 import { seed } from "../../../lib/testing/property-seed.ts";
 import type { ValidatorSwarmStatus } from "../../../operator/api/status.ts";
 import type { ApiClient } from "../../../operator/kube/api-client.ts";
 import { persistentVolumeClaims, pods, validatorSwarms } from "../../../operator/kube/kinds.ts";
-import { pathOf } from "../../../operator/kube/object-types-and-accessors.ts";
+import { pathOf, textAt } from "../../../operator/kube/object-types-and-accessors.ts";
 import type { Component } from "../../../operator/objects/names.ts";
 import { readClaim } from "../../../operator/objects/volume.ts";
 import { formatSize } from "../../../operator/plan/storage/resize.ts";
@@ -26,10 +26,13 @@ const timeoutMs = 240_000;
 
 /** While true, the node's storage reports nothing about volumes, so none grows. */
 let isPoolFull = false;
-const withPool = (api: ApiClient): ApiClient => ({
+/** A pod about which its node reports nothing, so that its end is never confirmed. */
+let lost: { readonly pod: string; readonly node: string } | undefined;
+const withOutages = (api: ApiClient): ApiClient => ({
   ...api,
   request({ body, ...request }) {
-    const isHeld = isPoolFull && /persistentvolumeclaims\/.+\/status$/.test(request.path);
+    const isAboutVolume = /persistentvolumeclaims\/.+\/status$/.test(request.path);
+    const isHeld = (isPoolFull && isAboutVolume) || (lost !== undefined && request.path.includes(`/pods/${lost.pod}`));
     return api.request(isHeld ? { ...request, method: "GET" } : { ...request, ...(body && { body }) });
   },
 });
@@ -38,7 +41,7 @@ const directory = useLogDirectory("kubernetes-day-two-");
 const defer = useCleanup();
 const plane = await startRealControlPlane(kubernetesUnderTest(), ["namespace"]);
 defer(plane.stop);
-const suite = createSuite({ ...plane, api: withPool(plane.api) });
+const suite = createSuite({ ...plane, api: withOutages(plane.api) });
 defer(suite.close);
 const watcher = watchSwarm(suite, namespace, name);
 defer(watcher.stop);
@@ -173,6 +176,18 @@ const states: Readonly<Record<string, () => Promise<unknown>>> = {
     await patchSpec({ rollout: { strategy: "BlueGreen" }, image: node.nextImage });
     await eventually(async () => expect((await validatorPods()).length).toBeGreaterThan(4), timeoutMs);
   },
+  hibernating: async () => {
+    await patchSpec({ hibernate: true });
+    await eventually(async () => expect(await validatorPods()).toEqual([]), timeoutMs);
+  },
+  "left with a lost node": async () => {
+    const [first] = await node.objects.list(pods, "validator");
+    lost = { pod: first!.metadata.name, node: textAt(first!["spec"], "nodeName") };
+    // This is what the node lifecycle controller writes.
+    const conditions = [{ type: "Ready", status: "Unknown", lastTransitionTime: new Date().toISOString() }];
+    const patch = JSON.stringify({ status: { conditions } });
+    await suite.kubectl(["patch", "node", lost.node, "--subresource=status", "--type=merge", "-p", patch]);
+  },
   "making a checkpoint": async () => {
     await patchSpec({ checkpoints: { everyBlocks: 1_000_000, destination: { pvc: { size: "1Gi" } } } });
     const checkpoint = {
@@ -186,21 +201,24 @@ const states: Readonly<Record<string, () => Promise<unknown>>> = {
     );
     await kubectl("wait", "--for=create", "pod/checkpoint-last", "--timeout=115s");
   },
-  hibernating: async () => {
-    await patchSpec({ hibernate: true });
-    await eventually(async () => expect(await validatorPods()).toEqual([]), timeoutMs);
-  },
 };
 
-/** Kinds that go before the pods, as they may before Kubernetes 1.33. Their number is coprime to that of the states. */
+/** Kinds that go before the pods, as they may before Kubernetes 1.33. */
 const earlyKinds = ["", "configmaps,secrets", "persistentvolumeclaims,services", "validatorswarms"];
 
 describe("a namespace is deleted", () => {
   const random = createRandom(seed);
-  const rounds = sized({ usual: 3, long: 20 });
+  const count = Object.keys(states).length;
+  const rounds = sized({ usual: 5, long: count * earlyKinds.length });
+  afterEach(async () => {
+    // The kubelet registers the node anew.
+    if (lost) await suite.kubectl(["delete", "node", lost.node, "--ignore-not-found"]);
+    lost = undefined;
+  });
   for (let round = 0; round < rounds; round++) {
-    const [state, enter] = Object.entries(states)[round % Object.keys(states).length]!;
-    const early = earlyKinds[round % earlyKinds.length]!;
+    const [state, enter] = Object.entries(states)[round % count]!;
+    // Each pass through the states gives every one the next kind.
+    const early = earlyKinds[((round % count) + Math.floor(round / count)) % earlyKinds.length]!;
     scenario(`${round + 1} of ${rounds}: its swarm is ${state}, and its ${early || "pods"} go first`, async () => {
       await ensureSwarm();
       await enter();

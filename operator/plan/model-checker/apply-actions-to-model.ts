@@ -177,9 +177,8 @@ function performOnIdentity(world: World, action: OnIdentity, storageClass: strin
     case "release-pod": {
       if (pod?.uid !== action.uid) return refused;
       region.pods = region.pods.filter((each) => each !== pod);
-      const breach =
-        process && mayVote(world, process.key) ? `released the pod of ${action.identity} while it runs` : undefined;
-      return { changed: true, breach };
+      const isUnsafe = process && mayVoteTwice(world, process.key);
+      return { changed: true, breach: isUnsafe ? `released the pod of ${action.identity} while it runs` : undefined };
     }
     case "provide-genesis":
       if (!volume || pod?.uid !== action.podUid || !process || !pod.healthy || volume.genesis) return refused;
@@ -201,6 +200,9 @@ function mayVote({ chain, deleting }: World, key: string): boolean {
     live.some((transaction) => JSON.stringify(transaction).includes(`"${key}"`))
   );
 }
+
+/** A namespace that is being deleted admits no second pod. */
+const mayVoteTwice = (world: World, key: string) => mayVote(world, key) && !world.terminating;
 
 /** Whether the ledger refuses the set: it brings back a key that may not return, or a required region lacks power. */
 export function isForbidden({ mempool, formerKeys, predecessors }: ModelChain, next: ValidatorSet): boolean {

@@ -79,8 +79,7 @@ function classifyFinalState(
       ? { kind: "converged", worlds }
       : stuck("objects outlive the swarm");
   }
-  // Nothing may keep a namespace but a pod whose node does not answer, which keeps any namespace.
-  if (world.terminating) return hasUnseenPod(world) ? { kind: "lost", worlds } : stuck("the namespace stays");
+  if (world.terminating) return stuck("the namespace stays");
   if (plan.actions.length > 0)
     return stuck(`these actions change nothing: ${plan.actions.map(({ kind }) => kind).join(", ")}`);
   const mismatch = diffFromSpec(world, scenario) ?? findUnexplainedDrain(world, plan);

@@ -32,9 +32,11 @@ export function updateRolloutMetrics(
   if (reason) metrics.set("operator_rollout_waiting", { swarm, reason }, 1);
   // A recovery in place names one identity as both.
   const pairs = rollout.seats.filter(({ blue, green }) => blue !== green);
-  if (pairs.length === 0) return;
-  metrics.set("operator_rollout_seats", { swarm, state: "total" }, pairs.length);
+  const total = rollout.stage === "Restarting" ? seats.filter(isHeldHere).length : pairs.length;
+  if (total === 0) return;
+  metrics.set("operator_rollout_seats", { swarm, state: "total" }, total);
   metrics.set("operator_rollout_seats", { swarm, state: "updated" }, rollout.updatedSeats);
+  if (pairs.length === 0) return;
   if (rollout.startedSeats !== undefined)
     metrics.set("operator_rollout_seats", { swarm, state: "started" }, rollout.startedSeats);
   for (const pair of pairs) {
@@ -51,6 +53,9 @@ export function updateRolloutMetrics(
     metrics.set("operator_rollout_shadow_payments", { swarm, state }, shadow.payments);
   }
 }
+
+const isHeldHere = ({ role, identity }: ValidatorSwarmStatus["seats"][number]) =>
+  role === "validator" && identity !== "";
 
 /** The status has the evidence only once it is complete, or it would change with every block. */
 function matchedShadow(

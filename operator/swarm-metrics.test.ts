@@ -103,6 +103,8 @@ describe("metrics of swarms", () => {
       'operator_seat_power{swarm="bank/one",seat="bob",region="eu",voting="unknown"} 12',
       'operator_swarm_condition{swarm="bank/one",condition="Ready",status="False",reason="Because"} 1',
       'operator_rollout_stage{swarm="bank/one",stage="Restarting"} 1',
+      'operator_rollout_seats{swarm="bank/one",state="total"} 2',
+      'operator_rollout_seats{swarm="bank/one",state="updated"} 1',
       'operator_rollout_updated_power{swarm="bank/one"} 12',
       'operator_canary_stage{swarm="bank/one",stage="Watching"} 1',
       `operator_disruption_started_timestamp_seconds{swarm="bank/one",purpose="restart"} ${seconds}`,
@@ -159,6 +161,15 @@ describe("metrics of swarms", () => {
   test("are exported only by the leader", async () => {
     expect(await scrapeMetrics(undefined)).toEqual([]);
   });
+});
+
+test("metrics of a rolling update count only the seats that are held here, and none once it has ended", async () => {
+  const seats = [...status.seats, { ...seat("oslo", "yes"), identity: "" }, { ...seat("new", "no"), role: "learner" }];
+  expect(await scrapeMetrics(objectsWith({}, [], seats))).toContain(
+    'operator_rollout_seats{swarm="bank/one",state="total"} 2',
+  );
+  const rollout = { ...status.rollout, stage: "Idle" };
+  expect((await scrapeMetrics(objectsWith({}, [], seats, { rollout }))).join()).not.toContain("rollout_seats");
 });
 
 test("metrics report what a blue-green rollout waits for, its fleets, and the progress of its slowest green", async () => {

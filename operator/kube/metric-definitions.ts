@@ -184,7 +184,7 @@ export const metricTable = {
     type: "gauge",
     labels: { swarm: "open", state: ["total", "started", "updated"] },
     unit: "",
-    help: "Seats of a blue-green rollout, those whose green has been started, and those that a green holds.",
+    help: "Seats of a rollout, those whose green has been started, and those that run the new revision.",
   },
   operator_rollout_shadow_blocks: {
     type: "gauge",

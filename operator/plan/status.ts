@@ -22,6 +22,7 @@ import { waitForOtherSites } from "./membership/repair.ts";
 import type { Condition, PlannerState, SeatMemory } from "./observed-state-types.ts";
 import { byZone, faultPower, powerOf, regionPowers } from "./placement.ts";
 import { type CanaryStatus, describeCanary, nextTrial, outcomeReason, trialOf } from "./rollout/canary.ts";
+import { findRollingHalt } from "./rollout/rolling-status.ts";
 import { describeSites, describeStanding, type SiteStatus } from "./sites.ts";
 import type { ApiStatus, Planned } from "./status-form.ts";
 import { describeStorageMove, type StorageMove } from "./storage/move.ts";
@@ -422,11 +423,8 @@ const quorumNumbers = (chain: Chain) =>
   `${chain.available} of ${chain.total} power is seen voting; a quorum needs ${chain.quorum}.`;
 
 function rolloutCondition(facts: Facts, decisions: readonly Decision[], next: RolloutState): ConditionValue {
-  const halted = decisions.find(
-    (each) =>
-      each.kind === "wait" && each.topic === "Rollout" && !["LockAcquired", "MaintenanceWindow"].includes(each.reason),
-  );
-  if (halted?.kind === "wait") return no(halted.reason, halted.message);
+  const halted = findRollingHalt(facts, decisions);
+  if (halted) return no(halted.reason, halted.message);
   const { rollout: green, failedRollout } = next;
   if (green?.failure && isRollingBack(green)) return no(green.failure.reason, green.failure.message);
   if (failedRollout)

@@ -2,6 +2,7 @@
 
 import { evaluateAnalysis } from "../../analysis/promote-or-abort-verdict.ts";
 import type { Facts } from "../derived-facts.ts";
+import { findRollingWait } from "../rollout/rolling-status.ts";
 import type { ApiStatus, Planned } from "../status-form.ts";
 import type { Decision } from "../sub-planner-decision-types.ts";
 import { excludedPerMillion, greenSeats } from "./green-health.ts";
@@ -53,16 +54,17 @@ export function describeRollout(
   }
   const own = facts.seats.filter(({ member, holder }) => member && holder);
   const updated = own.filter(({ holder }) => holder?.pod?.revision === (holder && revisionFor(facts, holder)));
+  const rolling = findRollingWait(facts, decisions);
   return {
-    stage: updated.length === own.length ? "Idle" : "Restarting",
+    stage: updated.length === own.length && !rolling ? "Idle" : "Restarting",
     revision: revisionInForce(facts),
     previous: "",
     updatedSeats: updated.length,
     updatedPower: updated.reduce((sum, { member }) => sum + (member?.power ?? 0), 0),
     seats: [],
     paused: false,
-    waitingFor: messageOf(waiting),
-    waitingReason: reasonOf(waiting),
+    waitingFor: messageOf(waiting ?? rolling),
+    waitingReason: reasonOf(waiting ?? rolling),
     analysis: [],
     message: failedRollout?.message ?? "",
     since: failedRollout?.endedAt,

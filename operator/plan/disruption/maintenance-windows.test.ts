@@ -41,6 +41,10 @@ describe("a new revision", () => {
   test("waits, and the rollout stays healthy", () => {
     expect(planned({}).actions).toEqual([]);
     expect(healthOf({})).toMatchObject({ status: "True", reason: "MaintenanceWindow" });
+    expect(planned({}).status.rollout).toMatchObject({
+      waitingReason: "MaintenanceWindow",
+      waitingFor: expect.stringContaining("window that opens at"),
+    });
   });
 
   test("does not wait when a person asks for a restart", () => {

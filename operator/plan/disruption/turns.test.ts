@@ -42,6 +42,9 @@ test("only the plans of an open turn have a deadline", () => {
 test("a restart waits for the turn", () => {
   const locksAt = (time: number) => planAt(time, { spec: { podRevision: "b" } }).locks;
   expect([turnAt - 1, turnAt].map(locksAt)).toEqual([false, true]);
+  const waiting = planAt(turnAt - 1, { spec: { podRevision: "b" } });
+  expect(waiting.status.rollout?.waitingReason).toBe("AwaitingTurn");
+  expect(conditionIn(waiting, "RolloutHealthy")?.status).toBe("True");
 });
 
 test.each([-5_000, 5_000])("a clock that is off by %i ms keeps the turn closed", (clockErrorMs) => {

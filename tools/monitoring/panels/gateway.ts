@@ -25,7 +25,11 @@ export const gateway: Dashboard = {
           { when: available("False"), text: "None ready", tone: "bad" },
           { when: `${of("gateway_store_writable")} == 0`, text: "{{pod}} cannot write", tone: "bad" },
           { when: `${of("gateway_key_usable")} == 0`, text: "{{bic}} cannot sign", tone: "bad" },
-          { when: mostSubmissionsRefused(swarmSelectors, present), text: "Refusing most", tone: "bad" },
+          {
+            when: whileReported(mostSubmissionsRefused(swarmSelectors, present), gateways),
+            text: "Refusing most",
+            tone: "bad",
+          },
           { when: whileReported(available("True"), gateways), text: "Accepting", tone: "good" },
         ),
         runbook: "GatewaysUnavailable",

@@ -14,6 +14,8 @@ const progress = (done: string, whole: string) =>
   `clamp_max(${done} / (${whole} > 0) or 1 + (${whole} == 0), 1) * on () group_right () count_values("whole", ${whole})`;
 const shadowProgress = (name: "operator_rollout_shadow_blocks" | "operator_rollout_shadow_payments") =>
   progress(`max(${of(name, { state: "matched" })})`, `max(${of(name, { state: "required" })})`);
+const waiting = of("operator_rollout_waiting");
+const restarting = of("operator_rollout_waiting", { reason: ["LockHeld", "UpdatedPodNotVoting"] });
 const shadowing = of("operator_rollout_waiting", { reason: "Shadowing" });
 
 /** 1 for each pod of a blue-green rollout, with the label `fleet`. A pod has the name of its identity. */
@@ -63,8 +65,10 @@ export const rollout: Dashboard = {
             text: "{{reason}}",
             tone: "warning",
           },
+          { when: `${waiting} and on () ${halted}`, text: "{{reason}}", tone: "warning" },
+          { when: restarting, text: "A restart", tone: "changing" },
           { when: shadowing, text: "The shadow", tone: "changing" },
-          { when: of("operator_rollout_waiting"), text: "{{reason}}", tone: "changing" },
+          { when: waiting, text: "{{reason}}", tone: "changing" },
           { when: stages, text: "Nothing", tone: "good" },
         ),
       },
@@ -82,7 +86,8 @@ export const rollout: Dashboard = {
       },
       {
         title: "Seats",
-        description: "Seats whose green has been started, and seats that a green holds.",
+        description:
+          "Seats whose green has been started, and seats that run the new revision. A rolling update has only the latter.",
         view: "bars",
         unit: "percentunit",
         queries: [

@@ -9,6 +9,8 @@ import type { Prometheus, Series } from "./prometheus.ts";
 
 const timeoutMs = 60_000;
 const scrapeIntervalMs = 1_000;
+/** Samples bear the time at which their scrape began, so the answer for a more recent time may still change, ms. */
+const scrapeDelayMs = 3 * scrapeIntervalMs;
 /** Replaces the variables as Grafana does. */
 export const interpolateVariables = (expr: string) =>
   expr.replaceAll("$swarm", "default/quickstart").replaceAll("$seat", ".*").replaceAll("$__rate_interval", "10s");
@@ -20,22 +22,29 @@ export const formatLegend = (legend: string, labels: Series["labels"]) =>
     return labels[label];
   });
 
-/** Returns the first time at which the expression is seen to have a series, ms since the Unix epoch. */
-export async function waitForSeries(prometheus: Prometheus, expr: string, ms: number): Promise<number> {
-  for (const until = scaledNow() + ms; ; await delay(scrapeIntervalMs)) {
-    const now = Date.now();
-    const found = await prometheus.queryRange(expr, { from: now, to: now, stepMs: scrapeIntervalMs });
-    if (found.length > 0) return now;
+/** Returns the first second from `since` on at which the expression has a series. Times are in ms since the Unix epoch. */
+export async function waitForSeries(
+  prometheus: Prometheus,
+  expr: string,
+  ms: number,
+  since = Date.now(),
+): Promise<number> {
+  for (let at = since, until = scaledNow() + ms; ; at += scrapeIntervalMs) {
+    await delay(Math.max(0, at + scrapeDelayMs - Date.now()));
+    const found = await prometheus.queryRange(expr, { from: at, to: at, stepMs: scrapeIntervalMs });
+    if (found.length > 0) return at;
     assert(scaledNow() < until, `no series: ${expr}. ${await prometheus.scrapeErrors()}`);
   }
 }
 
-/** The same for a verdict whose words match the regular expression. */
-export function waitForVerdict(prometheus: Prometheus, { queries }: Panel, words: string): Promise<number> {
+/** An expression that has a series while the verdict's words match the regular expression. */
+export function verdictIs({ queries }: Panel, words: string): string {
   const matching = `label_replace(${interpolateVariables(queries[0]!.expr)}, "matches", "yes", "text", "${words}")`;
-  const expr = `${matching} and on (matches) label_replace(vector(1), "matches", "yes", "", "")`;
-  return waitForSeries(prometheus, expr, 3 * timeoutMs);
+  return `${matching} and on (matches) label_replace(vector(1), "matches", "yes", "", "")`;
 }
+
+export const waitForVerdict = (prometheus: Prometheus, panel: Panel, words: string): Promise<number> =>
+  waitForSeries(prometheus, verdictIs(panel, words), 3 * timeoutMs);
 
 /**
  * Waits until each panel with this `during` has had data; undefined selects the panels that always have some. Audits are

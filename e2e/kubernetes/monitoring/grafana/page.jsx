@@ -180,7 +180,9 @@ window.readPanels = async ({ panels, screenshot }) => {
     const { data } = canvas.getImageData(x, y, width, height);
     const pixels = { red: 0, green: 0 };
     for (let index = 0; index < data.length; index += 4) {
-      const [r, g, b] = data.subarray(index, index + 3);
+      const r = data[index];
+      const g = data[index + 1];
+      const b = data[index + 2];
       // Orange has much more green than blue, and purple more blue than red.
       if (r > 120 && r > 2 * g && r > 1.5 * b && g < b + 20) pixels.red++;
       if (g > 120 && g > 1.3 * r && g > 1.3 * b) pixels.green++;

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { parse, stringify } from "yaml";
 import { fieldManager } from "../../cli/client/apply-manifest.ts";
 import { findFreePort } from "../../lib/testing/free-port.ts";
 import { componentLabel, templateOriginAnnotation } from "../../operator/objects/names.ts";
@@ -77,6 +78,22 @@ export async function testUpgrade(context: ScenarioContext): Promise<string> {
   return `${seats} seats on 0.2.0 after ${upgradeMs} ms, back after ${rollbackMs} ms`;
 }
 
+/** Promotes `release`, and then lets the former fleet go. */
+export async function testPromotion(context: ScenarioContext, release: string): Promise<string> {
+  const { watcher } = context;
+  await using scraper = context.isLocal ? await startScraper(context) : undefined;
+  await applyRelease(context, release);
+  const ms = await watcher.waitFor("the rollout ends", 3 * rolloutTimeoutMs, ({ rollout }) =>
+    ["Promoted", "RollingBack"].includes(rollout?.stage ?? ""),
+  );
+  assert.equal(watcher.status()?.rollout?.stage, "Promoted", watcher.status()?.rollout?.message);
+  await scraper?.expectScraped(2 * seats);
+  await applyRelease(context, release, 0);
+  await waitUntilAlone(context, release);
+  await applyRelease(context, release);
+  return `${seats} seats on ${release} after ${ms} ms`;
+}
+
 /** The rollout is promoted, or says that it waits for settlement. */
 export async function testUpgradeBesideBusyCore(context: ScenarioContext): Promise<string> {
   const outcome = await upgradeBesideBusyCore(context);
@@ -87,7 +104,7 @@ export async function testUpgradeBesideBusyCore(context: ScenarioContext): Promi
 async function upgradeBesideBusyCore(context: ScenarioContext): Promise<string> {
   await using scraper = context.isLocal ? await startScraper(context) : undefined;
   using busy = occupyCore();
-  await setImage(context, "0.2.0");
+  await applyRelease(context, "0.2.0");
   let outcome = "";
   let mostGreens = 0;
   const ms = await context.watcher.waitFor("it is promoted, or waits", 2 * rolloutTimeoutMs, ({ rollout }) => {
@@ -103,24 +120,30 @@ async function upgradeBesideBusyCore(context: ScenarioContext): Promise<string> 
 }
 
 /** Changes the bank's manifest and applies it, as the guide does. */
-function setImage({ suite }: ScenarioContext, release: string): Promise<string> {
-  const manifest = join(terminalOf(suite).directory, "production.yaml");
-  writeFileSync(manifest, readFileSync(manifest, "utf8").replace(/(image: \S+):0\.[12]\.0/, `$1:${release}`));
-  return suite.kubectl(["apply", "-n", namespace, "--server-side", `--field-manager=${fieldManager}`, "-f", manifest]);
+function applyRelease({ suite }: ScenarioContext, release: string, rollbackWindowSeconds = 86_400): Promise<string> {
+  const file = join(terminalOf(suite).directory, "production.yaml");
+  const manifest = parse(readFileSync(file, "utf8"));
+  manifest.spec.image = `${repository}:${release}`;
+  manifest.spec.rollout.rollbackWindowSeconds = rollbackWindowSeconds;
+  writeFileSync(file, stringify(manifest));
+  return suite.kubectl(["apply", "-n", namespace, "--server-side", `--field-manager=${fieldManager}`, "-f", file]);
 }
 
-/** Resolves when the former release runs alone. */
+/** Resolves when the first release runs alone again. */
 async function restoreImage(context: ScenarioContext): Promise<void> {
-  const { suite, watcher } = context;
-  await setImage(context, "0.1.0");
+  await applyRelease(context, "0.1.0");
+  await waitUntilAlone(context, "0.1.0");
+}
+
+async function waitUntilAlone({ suite, watcher }: ScenarioContext, release: string): Promise<void> {
   await watcher.waitFor(
-    "every seat is blue's again",
+    `every seat runs ${release}`,
     rolloutTimeoutMs,
     (status) =>
-      status.rollout?.stage === "Idle" && status.image === `${repository}:0.1.0` && isReconciled(seats)(status),
+      status.rollout?.stage === "Idle" && status.image === `${repository}:${release}` && isReconciled(seats)(status),
   );
   await pollUntil(
-    "the greens are gone",
+    "the other fleet is gone",
     rolloutTimeoutMs,
     async () => (await listValidatorPods(suite)).length === seats,
   );

@@ -21,7 +21,7 @@ afterEach(() => swarm.fixture[Symbol.asyncDispose]());
 
 function addPod(generation: number) {
   const name = `${seat}-g${generation}`;
-  const labels = identityLabels("quickstart", { name, seat, generation });
+  const labels = identityLabels("quickstart", { seat, generation });
   const metadata = { name, namespace, labels, finalizers: [identityFinalizer] };
   const spec = { nodeName: "lost", containers: [{ name: "validator", image: "a" }] };
   const path = { resource: "/v1/pods", namespace, name };

@@ -91,7 +91,8 @@ function untilApplied(
 ): ValidatorSwarmStatus {
   const generation = status.observedGeneration;
   const isNew = generation !== before?.observedGeneration;
-  const [was, is] = [progressIn(before?.conditions ?? []), progressIn(status.conditions)];
+  const was = progressIn(before?.conditions ?? []);
+  const is = progressIn(status.conditions);
   const isUntried = appliedGeneration !== generation && refusals.of(run.key).length === 0;
   const isInDoubt = was?.reason === applying.reason || (is?.state === "Current" && was?.state !== "Current");
   const isSettled = is?.state !== "InProgress";

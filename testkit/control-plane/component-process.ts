@@ -2,6 +2,7 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { closeSync, openSync, readFileSync } from "node:fs";
+import { writeFile } from "node:fs/promises";
 
 export interface Component {
   readonly name: string;
@@ -18,13 +19,13 @@ export interface Component {
  * Runs the control plane with a higher priority. Real clusters have separate machines for it; here pods that use every
  * core would block it for minutes. Only root may do that; for other users the log has a warning.
  */
-const niceArgs = ["-n", "-15"];
+const niceness = "-15";
 const endWithParent = ["setpriv", "--pdeathsig", "KILL"];
 
 /** Throws when the program cannot be run. Its output is appended to `log`. */
 export async function startComponent(name: string, command: readonly string[], log: string): Promise<Component> {
   const output = openSync(log, "a");
-  const child = spawn("nice", [...niceArgs, ...endWithParent, ...command], {
+  const child = spawn("nice", ["-n", niceness, ...endWithParent, ...command], {
     stdio: ["ignore", output, output],
     // A separate process group, so that Ctrl-C reaches only this process, which ends the components in order.
     detached: true,
@@ -35,6 +36,8 @@ export async function startComponent(name: string, command: readonly string[], l
   await once(child, "spawn");
   const { pid } = child;
   if (pid === undefined) throw new Error(`${name} has no process id`);
+  // With autogroups, a session's niceness counts against others, not that of its processes: sched(7).
+  await writeFile(`/proc/${pid}/autogroup`, niceness).catch(() => {});
   return {
     name,
     pid,

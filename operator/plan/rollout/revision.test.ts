@@ -63,7 +63,12 @@ describe("a pod of a former revision is made from", () => {
 // Most defaults are not stored in the spec, so an operator with another default would replace or resize every validator.
 test("the defaults that running validators depend on stay as they are", () => {
   const { canary: _, ...plain } = spec;
-  expect([revisionText(plain), resourcesOf(plain)]).toMatchInlineSnapshot();
+  expect([revisionText(plain), resourcesOf(plain)]).toMatchInlineSnapshot(`
+    [
+      "{"capacity":{"paymentsPerDay":100000},"consensus":{"gossip":"proposals","hintTimeout":50,"idleInterval":10000,"maxTimeout":10000,"minTimeout":150,"settleInterval":200,"silentViews":3,"tickInterval":1000,"timeoutPolicy":"jacobson"},"monitoring":{"logLevel":"info"},"security":{"fsGroup":65532}}",
+      "4f0d3d87572376dc",
+    ]
+  `);
 });
 
 test("revisions recorded in another format are recognised by their content", () => {

@@ -255,7 +255,8 @@ async function run(config: ValidatorConfig, log: Log, closers: Closer[], runtime
 function watchReachability(check: () => number): Closer {
   let timer: NodeJS.Timeout;
   const run = () => {
-    timer = setTimeout(run, check());
+    // On a starved host a deadline may pass during the check.
+    timer = setTimeout(run, Math.max(0, check()));
   };
   run();
   return () => clearTimeout(timer);

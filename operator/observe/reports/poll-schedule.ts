@@ -46,8 +46,11 @@ export interface PollDemand {
 
 /** Blocks after which a new report is worthwhile, with and without a learner. */
 const blocksPerPoll = { learning: 16, resting: 256 };
-/** Time after which any new height justifies a report, ms. */
-const idlePollIntervalMs = 60_000;
+/**
+ * Time after which any new height justifies a report, ms. A rollout asks whether a learner's height has grown, so on a
+ * slow chain it must not wait for `blocksPerPoll`.
+ */
+const pollIntervalMs = { learning: 5_000, resting: 60_000 };
 /** Maximum backoff for a pod whose reports do not confirm its statuses. */
 const maxBackoffMs = 300_000;
 /** Backoff after the first invalid report; doubles with each further one. */
@@ -80,8 +83,9 @@ export function dueAt(
   if (moved <= 0) return undefined;
   // Another site's proposal ends no epoch.
   const isGoverned = (status.governanceHeight ?? 0) > shown.rootHeight;
-  const isUrgent = awaited || isGoverned || moved >= (learning ? blocksPerPoll.learning : blocksPerPoll.resting);
-  return isUrgent ? now : Math.max(now, polledAt + idlePollIntervalMs);
+  const pace = learning ? "learning" : "resting";
+  const isUrgent = awaited || isGoverned || moved >= blocksPerPoll[pace];
+  return isUrgent ? now : Math.max(now, polledAt + pollIntervalMs[pace]);
 }
 
 /**

@@ -34,7 +34,7 @@ import {
   type RolloutStage,
   type StepTrial,
 } from "./rollout-state.ts";
-import { findStall, stallFault, withdrawIfStalled, withNextStep } from "./surge.ts";
+import { findStall, stallFault, starvesWithBlues, withdrawIfStalled, withNextStep } from "./surge.ts";
 
 /** How long the analysis of a step may stay inconclusive before the rollout fails, ms. */
 const analysisTimeoutMs = 600_000;
@@ -241,14 +241,14 @@ function withObservations(facts: Facts, chain: Chain, rollout: GreenRollout): Gr
   const caughtUp = [...new Set([...rollout.caughtUp, ...following])].sort();
   const approved = rollout.approved || desired.rollout.auto || activeCommand(facts, rollout) === "promote";
   const observed = { ...rollout, seats: pairs, caughtUp, approved };
-  const isStalled = findStall(facts) !== undefined;
   // A gateway on a lost node can be replaced by no release.
   const waits =
     rollout.stage === "Promoting" && !snapshot.gateways?.nodeLost && describeGatewayWait(facts, rollout) !== undefined;
   return {
     ...observed,
-    // A learner that starves with the blues says nothing about its release.
-    unhealthy: findUnhealthyGreens(facts, chain, observed).filter(({ reason }) => reason !== "behind" || !isStalled),
+    unhealthy: findUnhealthyGreens(facts, chain, observed).filter(
+      ({ identity, reason }) => reason !== "behind" || !starvesWithBlues(facts, identity),
+    ),
     step: updateStepAnalysis(facts, chain, observed, seats),
     gatewaysSince: waits ? (rollout.gatewaysSince ?? facts.now) : undefined,
   };

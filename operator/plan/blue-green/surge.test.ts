@@ -1,12 +1,12 @@
 /** Greens start in steps, wait while settlement stalls, and are withdrawn if that lasts. */
 import { describe, expect, test } from "vitest";
 import { planFor } from "../model-checker/operator.ts";
-import { findScenario } from "../model-checker/scenarios.ts";
+import { findScenario, specOf } from "../model-checker/scenarios.ts";
 import { now, type World } from "../model-checker/world.ts";
 import { observe } from "../model-checker/world-to-snapshot.ts";
 import type { Snapshot } from "../observed-state-types.ts";
 import { plan } from "../plan.ts";
-import { conditionIn, traceFrom, traceOf } from "../testing/model.ts";
+import { conditionIn, scenarioOf, traceFrom, traceOf } from "../testing/model.ts";
 import type { GreenRollout } from "./rollout-state.ts";
 
 const scenario = findScenario("blue-green");
@@ -44,6 +44,15 @@ describe("greens start", () => {
       expect(greensOf(world).length - world.memory!.rollout!.caughtUp.length).toBeLessThanOrEqual(steps[1]!);
   });
 
+  test("in as many regions as a step has seats", () => {
+    const blue = specOf([2, 2, 2, 2], 8, { rollout: scenario.specs[0]!.rollout });
+    const steps = traceOf(scenarioOf(blue, { ...blue, podRevision: "b" })).flatMap(({ memory }) => {
+      const started = memory?.rollout?.seats.filter(({ deferred }) => !deferred) ?? [];
+      return started.length === 4 ? [started.map(({ seat }) => seat)] : [];
+    });
+    expect(steps[0]).toEqual(["s-r0-0", "s-r1-0", "s-r2-0", "s-r3-0"]);
+  });
+
   test("without a pod that waits for its step counting as missing", () => {
     const condition = conditionIn(planFor(betweenSteps, scenario), "ValidatorsRunning");
     expect(condition?.status).toBe("True");
@@ -60,6 +69,22 @@ describe("greens start", () => {
       waitingFor: "Blocks are late at 2 seats, among them s-r0-0. The rollout waits until they are in time.",
     });
   });
+});
+
+test("a green that stands still is not blamed while its own blue is slow too", () => {
+  const stalls = findScenario("blue-green that stalls");
+  const world = traceOf(stalls).find(({ memory }) =>
+    memory?.rollout?.unhealthy.some(({ reason }) => reason === "behind"),
+  )!;
+  const [green] = world.memory!.rollout!.unhealthy;
+  const blue = green!.identity.replace(/g2$/, "g1");
+  const snapshot = observe(world, stalls);
+  const isBlamed = (stallMs: number) => {
+    const reports = snapshot.reports.map((report) => (report.identity === blue ? { ...report, stallMs } : report));
+    const { unhealthy = [] } = plan(stalls.specs[1]!, { ...snapshot, reports }, now).status.memory.rollout ?? {};
+    return unhealthy.some(({ identity }) => identity === green!.identity);
+  };
+  expect([isBlamed(0), isBlamed(6_000)]).toEqual([true, false]);
 });
 
 describe("greens are withdrawn", () => {

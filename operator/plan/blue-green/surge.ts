@@ -6,7 +6,7 @@ import type { Facts, Identity, Seat } from "../derived-facts.ts";
 import { powerOf } from "../placement.ts";
 import { type Decision, wait } from "../sub-planner-decision-types.ts";
 import { formatTime } from "../time.ts";
-import { type Fault, greenSeats } from "./green-health.ts";
+import { type Fault, type GreenSeat, greenSeats } from "./green-health.ts";
 import { type GreenRollout, greenName, isBeforePromotion, isBlue } from "./rollout-state.ts";
 
 /** Each step ends an epoch, so their number does not grow with the swarm. */
@@ -32,17 +32,36 @@ interface Stall {
  * Whether settlement stalls, or did so a moment ago. Members with up to F power can neither feign nor hide that, unless
  * they are most of this site.
  */
-export function findStall({ chain, seats, memory }: Facts): Stall | undefined {
+export function findStall(facts: Facts): Stall | undefined {
+  const { chain, seats } = facts;
   if (!chain) return undefined;
   const own = seats.filter(({ member }) => member !== undefined);
-  // Without any report only the set of genesis is known, whose holders may be long gone.
-  const voterOf = ({ holder, identities }: Seat) => holder ?? identities.find((each) => isBlue(memory, each));
-  const stallMsOf = (seat: Seat) => voterOf(seat)?.report?.stallMs ?? 0;
   const isEnough = (some: readonly Seat[]) => powerOfSeats(some) > Math.min(chain.fault, powerOfSeats(own) / 2);
-  const stalled = own.filter((seat) => stallMsOf(seat) > 0 || isUnresponsive(voterOf(seat)));
+  const stalled = own.filter((seat) => isStalling(facts, seat));
   if (!isEnough(stalled)) return undefined;
-  const isSevere = isEnough(own.filter((seat) => stallMsOf(seat) >= severeStallMs));
+  const isSevere = isEnough(own.filter((seat) => stallMsOf(voterOf(facts, seat)) >= severeStallMs));
   return { seats: stalled.map(({ id }) => id), isSevere };
+}
+
+/**
+ * Whether a green that falls behind may only be short of processor time: settlement stalls, or its own blue, which runs
+ * in the same region, does not keep up either. That says nothing about its release.
+ */
+export function starvesWithBlues(facts: Facts, green: string): boolean {
+  const seat = facts.seats.find(({ identities }) => identities.some(({ name }) => name === green));
+  const isBlueSlow = seat && (isStalling(facts, seat) || facts.chain?.voting.get(seat.id) === "no");
+  return isBlueSlow || findStall(facts) !== undefined;
+}
+
+/** Without any report only the set of genesis is known, whose holders may be long gone. */
+const voterOf = ({ memory }: Facts, { holder, identities }: Seat) =>
+  holder ?? identities.find((each) => isBlue(memory, each));
+
+const stallMsOf = (voter: Identity | undefined) => voter?.report?.stallMs ?? 0;
+
+function isStalling(facts: Facts, seat: Seat): boolean {
+  const voter = voterOf(facts, seat);
+  return stallMsOf(voter) > 0 || isUnresponsive(voter);
 }
 
 const powerOfSeats = (seats: readonly Seat[]) => powerOf(seats.flatMap(({ member }) => member ?? []));
@@ -91,7 +110,7 @@ function retryAt({ withdrawn }: GreenRollout): number {
 
 /** Starts the next greens, once those before have caught up and settlement has not suffered from them. */
 export function withNextStep(facts: Facts, rollout: GreenRollout): GreenRollout {
-  const pairs = greenSeats(facts, rollout).map(({ pair }) => pair);
+  const pairs = acrossRegions(greenSeats(facts, rollout)).map(({ pair }) => pair);
   const isSettled = pairs.every((pair) => pair.deferred || rollout.caughtUp.includes(greenName(pair)));
   if (!isSettled || waitForSettlement(facts, rollout)) return rollout;
   const next = pairs.filter(({ deferred }) => deferred).slice(0, Math.ceil(pairs.length / maxSteps));
@@ -100,6 +119,13 @@ export function withNextStep(facts: Facts, rollout: GreenRollout): GreenRollout 
     return next.includes(pair) ? started : pair;
   });
   return { ...rollout, seats };
+}
+
+/** The first seat of every region, then the second, and so on. A start costs most, and a region's seats share nodes. */
+function acrossRegions(seats: readonly GreenSeat[]): readonly GreenSeat[] {
+  const regions = Map.groupBy(seats, ({ seat }) => seat.plan?.region);
+  const rankOf = (each: GreenSeat) => regions.get(each.seat.plan?.region)!.indexOf(each);
+  return seats.toSorted((a, b) => rankOf(a) - rankOf(b));
 }
 
 /** Says why the rollout may not add to the swarm's work now; undefined when it may. */

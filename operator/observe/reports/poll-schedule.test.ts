@@ -57,7 +57,7 @@ describe("a pod is asked for a chain report", () => {
 
   test("sooner while a learner catches up, an outcome is awaited, or other transactions are followed", () => {
     expect(dueAt(known, statusAt(116), { ...resting, learning: true })).toBe(1_000);
-    expect(dueAt(known, statusAt(115), { ...resting, learning: true })).toBe(6_000);
+    expect(dueAt(known, statusAt(115), { ...resting, learning: true })).toBe(11_000);
     expect(dueAt(known, statusAt(101), { ...resting, awaited: true })).toBe(1_000);
     expect(dueAt(known, statusAt(100), { ...resting, awaited: true })).toBeUndefined();
     expect(dueAt(known, statusAt(100), { ...resting, followings: 1 })).toBe(1_000);

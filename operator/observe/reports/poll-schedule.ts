@@ -50,7 +50,7 @@ const blocksPerPoll = { learning: 16, resting: 256 };
  * Time after which any new height justifies a report, ms. A rollout asks whether a learner's height has grown, so on a
  * slow chain it must not wait for `blocksPerPoll`.
  */
-const pollIntervalMs = { learning: 5_000, resting: 60_000 };
+const pollIntervalMs = { learning: 10_000, resting: 60_000 };
 /** Maximum backoff for a pod whose reports do not confirm its statuses. */
 const maxBackoffMs = 300_000;
 /** Backoff after the first invalid report; doubles with each further one. */

@@ -14,6 +14,7 @@ export const verdicts = {
   current: "Current/Healthy",
   inProgress: "InProgress/Progressing",
   failed: "Failed/Degraded",
+  suspended: "Current/Suspended",
 } as const;
 
 export interface Judgement {

@@ -5,6 +5,7 @@
 import { join } from "node:path";
 import { expect } from "vitest";
 import { parseAllDocuments } from "yaml";
+import { progressIn } from "../../../operator/api/progress.ts";
 import type { ValidatorSwarmStatus } from "../../../operator/api/status.ts";
 import { systemClock } from "../../../operator/kube/clock.ts";
 import { pods, validatorSwarms } from "../../../operator/kube/kinds.ts";
@@ -162,7 +163,7 @@ const upgrading = step("an upgrade that corrects it: in progress, although the s
   return expectVerdicts(verdicts.inProgress);
 });
 
-scenario("a rollback: failed while the spec asks for the release, and current once it does not", async () => {
+const rolledBack = step("a rollback: failed while the spec asks for the release, and current once it does not", async () => {
   await upgrading();
   const { release, nextImage } = await cluster();
   expect(await release(blueGreen(nextImage, 60), 120)).toContain("Failed");
@@ -172,4 +173,12 @@ scenario("a rollback: failed while the spec asks for the release, and current on
   await watcher.waitFor("it is current", patienceMs, isCurrent);
   expectVerdicts(verdicts.inProgress, verdicts.current);
   return message;
+});
+
+scenario("hibernation: current once no pod is left", async () => {
+  await rolledBack();
+  const { release } = await cluster();
+  expect(await release({ hibernate: true }, 120)).toBe("");
+  await watcher.waitFor("it rests", patienceMs, ({ conditions }) => progressIn(conditions)?.state === "Current");
+  return expectVerdicts(verdicts.inProgress, verdicts.suspended);
 });

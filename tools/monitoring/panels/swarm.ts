@@ -42,10 +42,11 @@ export const swarm: Dashboard = {
       {
         title: "Seats that may still fail",
         description:
-          "Number of seats, the heaviest first, that may still fail. At 0 the next failure stops settlement; below 0 it has stopped.",
+          "Number of seats, the heaviest first, that may still fail. At 0 the next failure stops settlement; at -1 no quorum is seen.",
         view: "number",
         unit: "count",
-        queries: [{ expr: seatsToSpare(series), legend: "seats" }],
+        // Without a quorum's reports no seat is known to vote, so a lower number would overstate the loss.
+        queries: [{ expr: `clamp_min(${seatsToSpare(series)}, -1)`, legend: "seats" }],
         limit: { below: 1, tone: "bad" },
         runbook: "SwarmOneFailureFromStopping",
       },

@@ -110,11 +110,11 @@ describe("production", () => {
   if (isLong) underLoad("replacement: a seat gets new keys", testSeatReplacement);
   underLoadHere("certificates: every certificate is replaced, and their authority", testCertificateRotation);
   underLoad("operator-upgrade: a new operator replaces no pod", testOperatorUpgrade);
+  for (const run of sized({ usual: [], long: [1, 2, 3] }))
+    underLoad(`busy-upgrade: beside a busy core (${run})`, testUpgradeBesideBusyCore, { isScaled: false });
   for (const release of sized({ usual: [], long: ["0.2.0", "0.1.0"] }))
     underLoad(`upgrade: to ${release}, for good`, (each) => testPromotion(each, release), { isScaled: false });
   underLoad("upgrade: a new release, blue-green, and back", testUpgrade, { isScaled: false });
-  for (const run of sized({ usual: [], long: [1, 2, 3] }))
-    underLoad(`busy-upgrade: the same beside a busy core (${run})`, testUpgradeBesideBusyCore, { isScaled: false });
   // Loses the payments since the checkpoint, so it comes last and without load.
   if (isLong) scenario("disaster: a new swarm goes on from a checkpoint", () => testDisasterRecovery(context));
 });

@@ -3,7 +3,7 @@
  * processes with the chart's account, and their pods are as ready as their probes say.
  */
 import assert from "node:assert/strict";
-import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { afterEach, expect, onTestFinished } from "vitest";
@@ -44,11 +44,11 @@ afterEach(() => shell(`helm uninstall validator-swarm -n ${namespace}`));
 async function applyOlderCrds(): Promise<void> {
   const folder = join(terminal.directory, "older-crds");
   mkdirSync(folder, { recursive: true });
-  for (const file of readdirSync(join(root, "crds"))) {
+  for (const file of kinds.map(({ plural }) => `${plural}.yaml`)) {
     const object = parse(readFileSync(join(root, "crds", file), "utf8"));
-    const status = object.spec?.versions[0].schema.openAPIV3Schema.properties.status;
-    delete status?.properties.conditions.items.properties.observedGeneration;
-    delete status?.default;
+    const status = object.spec.versions[0].schema.openAPIV3Schema.properties.status;
+    delete status.properties.conditions.items.properties.observedGeneration;
+    delete status.default;
     writeFileSync(join(folder, file), JSON.stringify(object));
   }
   await kubectl(["apply", "--server-side", "--force-conflicts", "-f", folder]);

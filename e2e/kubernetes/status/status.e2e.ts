@@ -163,17 +163,20 @@ const upgrading = step("an upgrade that corrects it: in progress, although the s
   return expectVerdicts(verdicts.inProgress);
 });
 
-const rolledBack = step("a rollback: failed while the spec asks for the release, and current once it does not", async () => {
-  await upgrading();
-  const { release, nextImage } = await cluster();
-  expect(await release(blueGreen(nextImage, 60), 120)).toContain("Failed");
-  await watcher.waitFor("it is rolled back", patienceMs, (status) => status.rollout?.stage === "Idle");
-  const message = expectVerdicts(verdicts.inProgress, verdicts.failed);
-  expect(await release({ rollout: { strategy: "BlueGreen" } }, 300)).toBe("");
-  await watcher.waitFor("it is current", patienceMs, isCurrent);
-  expectVerdicts(verdicts.inProgress, verdicts.current);
-  return message;
-});
+const rolledBack = step(
+  "a rollback: failed while the spec asks for the release, and current once it does not",
+  async () => {
+    await upgrading();
+    const { release, nextImage } = await cluster();
+    expect(await release(blueGreen(nextImage, 60), 120)).toContain("Failed");
+    await watcher.waitFor("it is rolled back", patienceMs, (status) => status.rollout?.stage === "Idle");
+    const message = expectVerdicts(verdicts.inProgress, verdicts.failed);
+    expect(await release({ rollout: { strategy: "BlueGreen" } }, 300)).toBe("");
+    await watcher.waitFor("it is current", patienceMs, isCurrent);
+    expectVerdicts(verdicts.inProgress, verdicts.current);
+    return message;
+  },
+);
 
 scenario("hibernation: current once no pod is left", async () => {
   await rolledBack();

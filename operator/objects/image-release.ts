@@ -4,3 +4,6 @@ export function releaseOf(image: string): string {
   const name = image.slice(0, digest?.index).replace(/@$/, "");
   return /:([\w.-]{1,128})$/.exec(name)?.[1] ?? digest?.[1] ?? "latest";
 }
+
+/** The image without tag and digest: `host:5000/swarm`. */
+export const repositoryOf = (image: string): string => image.replace(/@[^/]*$/, "").replace(/:[^/:]*$/, "");

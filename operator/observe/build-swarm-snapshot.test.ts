@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { readQuickstart } from "../api/testing/quickstart.ts";
 import type { ObjectCache } from "../kube/informers.ts";
 import type { StoredObject } from "../kube/object-types-and-accessors.ts";
-import { identityLabels, swarmLabels } from "../objects/names.ts";
+import { identityLabels, imageAnnotation, swarmLabels } from "../objects/names.ts";
 import { observeSwarm } from "./build-swarm-snapshot.ts";
 
 const { apiVersion, kind, spec } = readQuickstart();
@@ -39,6 +39,22 @@ test("a damaged status does not keep a swarm from being deleted", () => {
   const deleting = { ...metadata, deletionTimestamp: "2030-01-01T00:00:00Z" };
   const status = { operatorState: { seats: [], lost: [], epoch: "three" } };
   expect(observeOnly({ apiVersion, kind, metadata: deleting, spec, status }).kind).toBe("ok");
+});
+
+test.each([
+  ["validator:0", "validator:0"],
+  ["elsewhere.example/validator:0", "validator:1"],
+])("a genesis that names the image %s gives a swarm without one %s", (named, image) => {
+  const annotations = { [imageAnnotation]: named };
+  const genesis = {
+    apiVersion: "v1",
+    kind: "ConfigMap",
+    metadata: { ...metadata, name: "quickstart-genesis", annotations },
+  };
+  // A deletion needs no valid genesis document.
+  const deleting = { ...metadata, deletionTimestamp: "2030-01-01T00:00:00Z" };
+  const observed = observeOnly({ apiVersion, kind, metadata: deleting, spec }, genesis);
+  expect(observed).toMatchObject({ swarm: { spec: { image } } });
 });
 
 test("a swarm of another format is refused before anything is planned", () => {

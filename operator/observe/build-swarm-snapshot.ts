@@ -21,6 +21,7 @@ import { type Kind, keyOf, objectKey, type StoredObject, textAt } from "../kube/
 import { archiverHosts } from "../objects/archiver.ts";
 import { readBudget } from "../objects/disruption-budget.ts";
 import { readGateways } from "../objects/gateway-status.ts";
+import { repositoryOf } from "../objects/image-release.ts";
 import {
   collidingNames,
   componentOf,
@@ -121,7 +122,7 @@ export function observeSwarm(options: ObserveOptions): Observation {
   const revisions = own(configMaps).flatMap((each) => readRevision(each) ?? []);
   const validatorPods = podObjects.flatMap((each) => readValidatorPod(each, outOfService, around) ?? []);
   const images = imagesOfRevisions(revisions);
-  const ownImage = status?.image ?? startedImage(validatorPods, images) ?? retainedImage(genesisMap);
+  const ownImage = status?.image ?? startedImage(validatorPods, images) ?? retainedRelease(genesisMap, defaultImage);
   const swarm = withImage(parsed.swarm, ownImage ?? defaultImage);
   const names = revisionAliases(swarm.spec, revisions);
   const nameOf = (revision: string) => names.get(revision) ?? revision;
@@ -169,6 +170,12 @@ const withImage = (swarm: ValidatorSwarm, image: string): ValidatorSwarm => ({
 function startedImage(pods: readonly Pod[], images: Observed["images"]): string | undefined {
   const [oldest] = pods.filter(({ started }) => started).toSorted((a, b) => a.generation - b.generation);
   return oldest && images.get(oldest.revision);
+}
+
+/** The image that last ran on retained volumes. Whoever may edit a ConfigMap must not choose who gets their keys. */
+function retainedRelease(genesis: StoredObject | undefined, defaultImage: string): string | undefined {
+  const image = retainedImage(genesis);
+  return image !== undefined && repositoryOf(image) === repositoryOf(defaultImage) ? image : undefined;
 }
 
 function readValidatorPod(

@@ -255,8 +255,7 @@ async function run(config: ValidatorConfig, log: Log, closers: Closer[], runtime
 function watchReachability(check: () => number): Closer {
   let timer: NodeJS.Timeout;
   const run = () => {
-    // On a starved host a deadline may pass during the check.
-    timer = setTimeout(run, Math.max(0, check()));
+    timer = setTimeout(run, check());
   };
   run();
   return () => clearTimeout(timer);

@@ -32,7 +32,9 @@ export function createReachability(options: {
   return {
     untilNext(now) {
       const heard = members.values().filter(({ unreachable }) => !unreachable);
-      return Math.min(now, ...heard.map(({ lastContactMs }) => lastContactMs)) + boundMs() + 1 - now;
+      const due = Math.min(now, ...heard.map(({ lastContactMs }) => lastContactMs)) + boundMs() + 1;
+      // On a starved host a deadline may have passed since the last check.
+      return Math.max(0, due - now);
     },
     recordContact: (seat, now) => {
       const member = members.get(seat);

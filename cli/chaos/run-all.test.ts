@@ -24,7 +24,7 @@ async function killPod(bank: Bank, options: ChaosOptions): Promise<string> {
   return `${code}: ${output.lines.join("\n")}`;
 }
 
-test.each([true, false])("a swarm in which nobody can pay is refused (dry run: %s)", async (dryRun) => {
+test.each([true, false])("a swarm without a payer for the load is refused (dry run: %s)", async (dryRun) => {
   expect(await killPod({ funds: { USD: 100 } }, { dryRun })).toMatch(/^2: Nothing was .*\n {2}No payments can be made/);
 });
 

@@ -90,7 +90,7 @@ export async function reconcileExtension<Spec extends ExtensionSpec, Status exte
     ? workloadProgress(deployment, around)
     : inProgress("Updating", "Its Deployment is not there yet.");
   const report = type.report(swarm, extension, applied.obstacle ?? running, around.pods);
-  // As for a swarm, an image that never started is not kept: whoever corrects it must get the correction.
+  // As for a swarm, an image that never started stays out of `status.image`, so a corrected default takes effect.
   return hasStarted(image, deployment, around.pods) ? { ...report, image } : report;
 }
 

@@ -37,7 +37,7 @@ export const annotated = (metadata: ObjectMeta, annotations: Values): ObjectMeta
   annotations: { ...metadata.annotations, ...annotations },
 });
 
-/** Annotations that record the class a claim asks for. Admission fills in the default class, so its spec does not tell. */
+/** Annotations with the StorageClass that a claim requests. Admission writes the default one into its spec. */
 export const askedClassRecord = (storageClass: string | undefined): Values =>
   storageClass === undefined ? {} : { [storageClassAnnotation]: storageClass };
 

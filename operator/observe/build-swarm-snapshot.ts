@@ -172,7 +172,10 @@ function startedImage(pods: readonly Pod[], images: Observed["images"]): string 
   return oldest && images.get(oldest.revision);
 }
 
-/** The image that last ran on retained volumes. Whoever may edit a ConfigMap must not choose who gets their keys. */
+/**
+ * The image that last ran on retained volumes, if it is from the operator's repository. Write access to a ConfigMap must
+ * not suffice to run a foreign image with the validators' keys.
+ */
 function retainedRelease(genesis: StoredObject | undefined, defaultImage: string): string | undefined {
   const image = retainedImage(genesis);
   return image !== undefined && repositoryOf(image) === repositoryOf(defaultImage) ? image : undefined;

@@ -21,7 +21,7 @@ test.each<[string, Bank]>([
   expect(await findPayer(createLoadTarget(first, able, able))).toMatchObject({ bic: "BANK1" });
 });
 
-test("says why nobody can pay", async () => {
+test("says why no institution can be the payer", async () => {
   const elsewhere = { funds: { EUR: 100 } };
   await expect(findPayer(createLoadTarget(elsewhere, elsewhere))).rejects.toThrow("no active institution has a key");
   const alone = createLoadTarget(able, { ...elsewhere, suspended: true });

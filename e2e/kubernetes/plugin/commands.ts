@@ -139,7 +139,7 @@ export function defineCommandScenarios(suite: Suite<PlaneForDevnet>, directory: 
 async function testChaosInMesh({ options, swarm }: Shell, server: string): Promise<void> {
   const listPods = ["get", "--raw", "/api/v1/namespaces/default/pods", "--server", server];
   expect((await runProcess("kubectl", listPods, options)).stdout).toContain('"containers":[{"name":"proxy"');
-  // The validators have told their status and who can pay: only Chaos Mesh is missing.
+  // The runner has read the validators' status and found a payer: only Chaos Mesh is missing.
   expect(await swarm("chaos", "pod-kill", "--server", server)).toMatch(
     /^2: Nothing was injected in .*\n.*is Chaos Mesh installed\?\n$/,
   );

@@ -162,10 +162,9 @@ export class Bank {
 
   async #page(name: string, after: FeedEntry | undefined, waitSeconds: number) {
     const query = new URLSearchParams({ wait: String(waitSeconds), ...(after && { from: after.cursor }) });
-    const { headers, body } = await this.#read(`/institutions/${this.bic}/${name}?${query}`);
-    const lines = body.split("\n").filter(Boolean);
-    const entries = lines.map((line): FeedEntry => JSON.parse(line));
-    return { entries, isEnd: entries.length === 0 && headers["x-delayed-senders"] === undefined };
+    const page = await this.get(`/institutions/${this.bic}/${name}?${query}`);
+    const entries: FeedEntry[] = page.entries;
+    return { entries, isEnd: entries.length === 0 && page.delayedSenders === undefined };
   }
 
   async #read(path: string): Promise<BankResponse> {

@@ -62,7 +62,8 @@ function createPool(target: ConnectionOptions, poolSize: number, listener: Liste
     let response = "";
     function post(request: Request): void {
       current = request;
-      const head = "POST /iso20022 HTTP/1.1\r\nhost: gateway\r\ncontent-type: application/xml\r\ncontent-length: ";
+      const head =
+        "POST /iso20022 HTTP/1.1\r\nhost: gateway\r\ncontent-type: application/xml\r\naccept: application/xml\r\ncontent-length: ";
       socket.write(`${head}${request.xml.length}\r\n\r\n${request.xml}`, "latin1");
     }
     function release(): void {

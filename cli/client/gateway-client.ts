@@ -158,7 +158,7 @@ export async function dryRunFile(
   const { status: code, headers, body } = answer;
   const problem = problemOf(body);
   if (code === 429 || code === 503) return toBusyResult(answer);
-  if (code === 422 && problem !== undefined) return { kind: "declined", reason: problem };
+  if (code === 400 && problem !== undefined) return { kind: "declined", reason: problem };
   const status = code === 200 || code === 422 ? statusSchema.safeParse(body).data : undefined;
   if (status === undefined) return { kind: "failed", reason: `The gateway refuses: ${problem ?? `HTTP ${code}`}.` };
   return { kind: "report", status, repeated: isRepeated(headers) };
@@ -188,7 +188,7 @@ export async function submitDocument(
   if (answer.kind === "unreachable") return answer;
   const { status: code, headers, body } = answer;
   const reason = problemOf(body) ?? `HTTP ${code}`;
-  if (code === 200 || code === 202 || (code === 422 && problemOf(body) === undefined)) {
+  if (code === 200 || code === 202 || code === 422) {
     const status = statusSchema.safeParse(body);
     if (!status.success) return { kind: "failed", reason: "The gateway's answer cannot be read." };
     if (code === 200) return { kind: "answered", status: status.data };

@@ -9,7 +9,7 @@ export interface Delivery {
   readonly delivered: number;
 }
 
-const entrySchema = z.object({ cursor: z.string(), uetrs: z.array(z.string()) });
+const pageSchema = z.object({ entries: z.array(z.object({ uetrs: z.array(z.string()) })), next: z.string() });
 
 /** Returns the UETRs of settled payments by receiving institution. */
 export function expectedDeliveries(results: readonly SampleResult[]): ReadonlyMap<string, ReadonlySet<string>> {
@@ -49,11 +49,9 @@ async function countDelivered(
       const url = `${gateway}/institutions/${institution}/feed?from=${from}&wait=5`;
       const response = await fetch(url, { headers: { "x-institution": institution }, signal });
       if (!response.ok) break;
-      for (const line of (await response.text()).split("\n").filter((text) => text !== "")) {
-        const entry = entrySchema.parse(JSON.parse(line));
-        from = entry.cursor;
-        for (const uetr of entry.uetrs) if (uetrs.has(uetr)) seen.add(uetr);
-      }
+      const { entries, next } = pageSchema.parse(await response.json());
+      for (const uetr of entries.flatMap((entry) => entry.uetrs)) if (uetrs.has(uetr)) seen.add(uetr);
+      from = next;
     }
   } catch {
     // The time is over: return what was found so far.

@@ -37,11 +37,15 @@ export function connect({ url, bic, tls, log, signal }: Connection) {
       await sleep(delay, undefined, { signal });
     }
   }
-  const api = createClient<paths>({ baseUrl: url, fetch: fetchWithRetries, headers: { "x-institution": bic } });
+  const api = createClient<paths, "application/json" | "application/problem+json">({
+    baseUrl: url,
+    fetch: fetchWithRetries,
+    headers: { "x-institution": bic },
+  });
 
   /** Posts a document, and returns its outcome: ACSC, RJCT, or PDNG if it waits for funds or for its date. */
   async function send(body: string): Promise<Schemas["PaymentStatus"]> {
-    const headers = { "content-type": "application/xml", accept: "application/json" };
+    const headers = { "content-type": "application/xml" };
     for (; ; await sleep(100, undefined, { signal })) {
       const answer = await api.POST("/iso20022", {
         params: { query: { wait: 30 } },
@@ -50,7 +54,7 @@ export function connect({ url, bic, tls, log, signal }: Connection) {
         bodySerializer: String,
       });
       const report = answer.data ?? answer.error;
-      if (typeof report !== "object" || !("payments" in report)) throw new Error(JSON.stringify(report));
+      if (!report || !("payments" in report)) throw new Error(JSON.stringify(report));
       const [payment] = report.payments;
       if (report.reasons[0]) return { status: "RJCT", reason: report.reasons[0] };
       if (payment && !["ACTC", "ACSP"].includes(payment.status) && payment.pending?.waitsFor !== "decision")
@@ -62,24 +66,23 @@ export function connect({ url, bic, tls, log, signal }: Connection) {
   async function* follow(feed: "feed" | "requests", from: string): AsyncGenerator<Schemas["FeedEntry"]> {
     for (;;) {
       const params = { path: { bic }, query: { from, wait: 30 } };
-      const page = textOf(await api.GET(`/institutions/{bic}/${feed}`, { params, parseAs: "text" }));
-      for (const line of page.split("\n").filter(Boolean)) {
-        const entry: Schemas["FeedEntry"] = JSON.parse(line);
+      const { entries, next } = resultOf(await api.GET(`/institutions/{bic}/${feed}`, { params }));
+      for (const entry of entries) {
         if (entry.kind === "erased") throw new Error(`The content of entry ${entry.cursor} is no longer kept.`);
         yield entry;
-        from = entry.cursor;
       }
+      from = next;
     }
   }
 
   /** Returns the camt.053 of the last closed business day, or the camt.052 of the open one. */
   const statement = async (kind: "statement" | "report", currency: string) =>
-    textOf(await api.GET(`/accounts/{currency}/${kind}`, { params: { path: { currency } }, parseAs: "text" }));
+    resultOf(await api.GET(`/accounts/{currency}/${kind}`, { params: { path: { currency } }, parseAs: "text" }));
 
   return { bic, log, send, follow, statement };
 }
 
-function textOf({ response, data = "", error }: { response: Response; data?: string; error?: { detail: string } }) {
-  if (!response.ok) throw new Error(`The gateway answers ${response.status}: ${error?.detail}`);
+function resultOf<Data>({ response, data, error }: { response: Response; data?: Data; error?: { detail: string } }) {
+  if (data === undefined) throw new Error(`The gateway answers ${response.status}: ${error?.detail}`);
   return data;
 }

@@ -73,7 +73,7 @@ export async function answerDecisions(
     ({ resolved }, at) => onlyFollowsAcwp(document.decisions[at]!) && !isUnposted(resolved),
   );
   if (misplaced.some(({ resolved, record }) => !resolved && !record)) return NO_OUTCOME;
-  if (misplaced.length > 0) return decline(422, "CH16", `CH16 TxSts: ${NO_DECISION}`);
+  if (misplaced.length > 0) return decline(400, "CH16", `CH16 TxSts: ${NO_DECISION}`);
   const ends = await Promise.all(holds.map((hold, at) => decide(creditor, hold, document.decisions[at]!)));
   if (ends.some((end, at) => !end && document.decisions[at]!.verdict)) return NO_OUTCOME;
   // A decision may find that ACWP has ended its hold, and is then the status that follows.
@@ -126,7 +126,7 @@ async function findHolds(
 ): Promise<readonly Hold[] | HttpResponse> {
   const { index } = creditor.caller;
   const wrongSender = checkHeaderSender(creditor.gateway.scopeOf(index).directory, index, sender);
-  if (wrongSender) return problem(422, wrongSender.message);
+  if (wrongSender) return problem(400, wrongSender.message);
   const found = await Promise.all(decisions.map((decision) => findHold(creditor, decision)));
   return found.find((one) => "status" in one) ?? found.filter((one) => "id" in one);
 }

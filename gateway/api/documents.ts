@@ -121,7 +121,7 @@ export function* answerDocument(
       return { status, type, body, messageId, repeated: result.repeated };
     }
     case "declined":
-      return rejectResponse(422, result.reject, xml, to);
+      return rejectResponse(400, result.reject, xml, to);
     case "busy":
       return retryLater(429, result.retryAfterMs, "the validators' queues are full");
     case "unavailable":

@@ -2,9 +2,10 @@
 
 import type { Directory } from "../chain/participant-directory.ts";
 import type { PublicFeed } from "../delivery/block-places.ts";
-import { formatCursor, type Gone, parseCursor } from "../delivery/feed-cursor.ts";
+import { formatCursor, type Gone, parseCursor, placeOf } from "../delivery/feed-cursor.ts";
 import type { FeedEvent } from "../delivery/lanes.ts";
 import { REAUTHENTICATE_MS, type Refusal, reauthenticate, refuse } from "./authentication.ts";
+import { checkCursorHeight } from "./cursor-height.ts";
 import type { Exchange } from "./exchange.ts";
 
 export const TOO_MANY_STREAMS = refuse(429, "too many readers wait");
@@ -21,11 +22,16 @@ interface FeedRequest {
 
 /** Yields the feed's events. A refusal or a gap is the last one. The exchange must hold the place of a stream. */
 export async function* readCallerFeed(
-  { gateway, caller }: Exchange,
+  exchange: Exchange,
   { name, from, signal, stopWaiting }: FeedRequest,
 ): AsyncGenerator<FeedEvent | Refusal> {
+  const { gateway, caller } = exchange;
   const start = parseCursor(gateway.scopeOf(caller.index).directory, from);
   if (start?.kind !== "ok") return yield start ?? refuse(400, "the place to read from is not a cursor");
+  const unreached = await checkCursorHeight(exchange, placeOf(start.cursor).height);
+  const isValid = !unreached || (await feedReaches(exchange, name, start.cursor, signal));
+  if (signal.aborted) return;
+  if (!isValid) return yield unreached;
   const ended = new AbortController();
   let isCurrent = false;
   let refusal: Refusal | undefined;
@@ -48,6 +54,15 @@ export async function* readCallerFeed(
     for (const each of [signal, stopWaiting]) each.removeEventListener("abort", check);
     ended.abort();
   }
+}
+
+/** A feed that is not read from the chain outlasts a restore, and is then ahead of it. */
+async function feedReaches({ gateway, caller }: Exchange, name: PublicFeed, cursor: bigint, signal: AbortSignal) {
+  for await (const event of gateway.readFeed(caller.index, name, { cursor: cursor - 1n }, signal)) {
+    if (event.kind !== "progress" || event.cursor >= cursor) return true;
+    if (event.isCurrent) break;
+  }
+  return false;
 }
 
 /** Describes a gap to the client. `from` is the cursor to continue from. */

@@ -47,7 +47,9 @@ export async function handleStatusRequest(
   const reason = wrongSender?.code ?? REJECT_REASONS[answer.status];
   if (reason === undefined) return answer;
   const reject = { reference: messageId, reason, description: answer.detail ?? "", time: Date.now() };
-  return rejectResponse(answer.status, reject, query.xml, recipientOf(query.bank, query.directory));
+  // For a document, 422 is a final rejection.
+  const status = answer.status === 422 ? 400 : answer.status;
+  return rejectResponse(status, reject, query.xml, recipientOf(query.bank, query.directory));
 }
 
 /** A receiver never sees the sender's MsgId, only that of the delivery or the request. */

@@ -18,7 +18,6 @@ import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import {
   type HttpResponse,
   jsonReport,
-  jsonResponse,
   problem,
   type ReserveCapacity,
   retryLater,
@@ -414,8 +413,6 @@ async function ledgerStatus(
   const from = directory.institutions.get(agreed?.sender ?? institution)?.bic;
   const timeline =
     agreed && timelineOnLedger(agreed, agreed.pending && recent.resolutionOf(toHex(agreed.pending.id))?.time);
-  const body = { uetr, type: kind, ...outcome, heights: agreed ? [agreed.height] : [], from, timeline };
-  if (!xml) return jsonResponse(body);
   const report = {
     messageId: `L${outcome.status[0]}${(uetr ?? reference)?.replaceAll("-", "")}`,
     time: Date.now(),
@@ -429,5 +426,8 @@ async function ledgerStatus(
         : undefined,
     transactions: [{ instructionId, endToEndId, transactionId, uetr, statedUetr, ...outcome }],
   };
-  return runCooperatively(xmlReport(200, report, to));
+  const heights = agreed ? [agreed.height] : [];
+  return runCooperatively(
+    xml ? xmlReport(200, report, to) : jsonReport(200, report, { uetr, from, heights, timeline }),
+  );
 }

@@ -22,8 +22,9 @@ const uetrsOf = (entries: readonly { readonly uetrs: readonly string[] }[]) => e
 
 async function delayedSendersAfter(entries: readonly { readonly cursor: string }[]) {
   const response = await it.get(`/institutions/${payee}/feed?from=${entries.at(-1)!.cursor}`, payee);
-  expect(await response.text()).toBe("");
-  return response.headers.get("x-delayed-senders");
+  const page = await response.json();
+  expect(page.entries).toEqual([]);
+  return page.delayedSenders;
 }
 
 test("feeds and webhooks go on past a sender whose zone is down, and have its payments once the zone is back", async () => {
@@ -54,7 +55,7 @@ test("feeds and webhooks go on past a sender whose zone is down, and have its pa
   expect(uetrsOf(passed)).toEqual([uetrAt(2)]);
   const rest = () => it.feedOf(payee, `?from=${passed[0]!.cursor}`);
   expect(await rest()).toEqual([]);
-  expect(await delayedSendersAfter(passed)).toBe("1");
+  expect(await delayedSendersAfter(passed)).toBe(1);
   // Nothing in a cursor tells the sender that a report is missing, so an empty page would mislead it.
   expect(await it.feedOf(BANKS[0], "", "reports")).toMatchObject([{ status: 503 }]);
   expect([...pushed]).toEqual([second]);
@@ -62,7 +63,7 @@ test("feeds and webhooks go on past a sender whose zone is down, and have its pa
   await it.restart(other, url);
   it.swarm.forgePrivate = undefined;
   await expect.poll(async () => uetrsOf(await rest()), { timeout: 15_000 }).toEqual([1, 3].map(uetrAt));
-  expect(await delayedSendersAfter(await rest())).toBeNull();
+  expect(await delayedSendersAfter(await rest())).toBeUndefined();
   await until(() => pushed.size === 3);
   expect([...pushed]).toEqual([second, first, third]);
 });

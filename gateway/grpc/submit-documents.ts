@@ -213,8 +213,8 @@ export class DocumentStream {
 }
 
 function outcomeOf({ status, isDeclined }: HttpResponse, isDryRun: boolean): Outcome {
+  if (status === 400 && isDeclined) return Outcome.DECLINED;
   if (status !== 422) return OUTCOMES[status] ?? Outcome.UNAVAILABLE;
-  if (isDeclined) return Outcome.DECLINED;
   // REJECTED is final, and a dry run uses up nothing.
   return isDryRun ? Outcome.REPORTED : Outcome.REJECTED;
 }

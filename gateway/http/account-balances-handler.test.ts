@@ -35,8 +35,6 @@ test("a bank sees its balances and limits as of a block, despite one Byzantine v
         balance: "0.07",
         debitCap: "0.00",
         available: "0.07",
-        paymentLimit: null,
-        dayLimit: null,
         paidToday: "0.00",
         businessDate: "2026-11-23",
         held: "0.00",

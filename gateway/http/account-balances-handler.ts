@@ -25,8 +25,8 @@ export async function getAccountsResponse(gateway: GatewayContext, institution: 
       available: money(balance + debitCap - held),
       queued: money(account.queued),
       queuedPayments: account.queuedPayments,
-      paymentLimit: paymentLimit === undefined ? null : money(paymentLimit),
-      dayLimit: dayLimit === undefined ? null : money(dayLimit),
+      paymentLimit: paymentLimit === undefined ? undefined : money(paymentLimit),
+      dayLimit: dayLimit === undefined ? undefined : money(dayLimit),
       paidToday: money(paidToday),
     };
   });

@@ -4,6 +4,7 @@ import { originalKeyOf } from "../../protocol/codec/follow-up.ts";
 import type { PaymentRecord } from "../../protocol/codec/payment-message.ts";
 import { receiptOf } from "../../protocol/ledger/payments/receipt-codes.ts";
 import type { PendingPayment } from "../../protocol/proto/validator/v1/validator_pb.js";
+import { checkPageToken } from "../api/cursor-height.ts";
 import type { Exchange } from "../api/exchange.ts";
 import { searchScopeFor } from "../api/handler-context.ts";
 import { TOO_MANY_UNREAD } from "../api/status-query-handlers.ts";
@@ -11,7 +12,7 @@ import { UNDER_REVIEW } from "../chain/message-outcome.ts";
 import { readPendingPage } from "../chain/pending-lookup.ts";
 import { formatTime } from "../iso20022/field-validation.ts";
 import { uuidFromBytes } from "../iso20022/uetr.ts";
-import { type HttpResponse, jsonResponse, problem, retryLater } from "../runtime/http-responses.ts";
+import { type HttpResponse, jsonResponse, problem, refusalResponse, retryLater } from "../runtime/http-responses.ts";
 import { paymentSubject } from "../screening/payment-subject.ts";
 import { DIRECTORY_OVERDUE_MS } from "../screening/watch.ts";
 import { sequenceOf } from "../search/follow-ups.ts";
@@ -33,6 +34,8 @@ export async function listHolds(
   const { gateway, caller } = exchange;
   // The payloads of a page may be as large as a file.
   if (!exchange.takeFile(Number.POSITIVE_INFINITY)) return TOO_MANY_UNREAD;
+  const refusal = await checkPageToken(exchange, pageToken);
+  if (refusal) return refusalResponse(refusal);
   const scope = searchScopeFor(gateway, caller);
   const page = await readPendingPage(scope, { institution: caller.index, underReview: true, pageToken, pageSize });
   if (page === undefined) return UNKNOWN;

@@ -1,7 +1,7 @@
 /** Parameters and responses of the compliance desk's operations. */
 import { z } from "zod";
 import { reviewDecision } from "../submission/review-decisions.ts";
-import { describeProblem, describeResponse, lookupErrors, pendingPayment, time } from "./schemas.ts";
+import { describeProblem, describeResponse, lookupErrors, pendingPayment, time, wholeNumber } from "./schemas.ts";
 
 const result = z
   .object({
@@ -11,6 +11,9 @@ const result = z
     reasonCode: z.string().optional(),
   })
   .meta({ id: "ScreeningResult" });
+
+const verdict = result.extend({ uetr: z.string().optional(), time }).meta({ id: "PaymentVerdict" });
+const hit = result.extend({ bic: z.string(), lei: z.string().optional() }).meta({ id: "ParticipantHit" });
 
 const hold = pendingPayment
   .extend({
@@ -32,6 +35,7 @@ const decision = reviewDecision
 const operation = (operationId: string, summary: string, body: z.ZodType, errors = {}) => ({
   operationId,
   summary,
+  tags: ["Desk"],
   description: "Needs a certificate whose subject is in the institution's `screening.desk`.",
   response: { ...lookupErrors, ...errors, 200: describeResponse(summary, { "application/json": body }) },
 });
@@ -40,11 +44,11 @@ export const listHolds = {
   ...operation(
     "listHolds",
     "Payments that wait for the desk, oldest first",
-    z.object({ holds: z.array(hold), next: z.string().optional() }),
+    z.object({ holds: z.array(hold), next: z.string().optional() }).meta({ id: "HoldPage" }),
   ),
   querystring: z.object({
     after: z.string().max(200).default("").describe("`next` of the previous page"),
-    limit: z.coerce.number().int().min(1).max(100).default(100),
+    limit: wholeNumber(1, 100).prefault(100),
   }),
 };
 
@@ -72,7 +76,7 @@ export const listVerdicts = {
   ...operation(
     "listVerdicts",
     "Up to 1,000 verdicts on a file that this replica has recorded, newest first",
-    z.object({ verdicts: z.array(result.extend({ uetr: z.string().optional(), time })) }),
+    z.object({ verdicts: z.array(verdict) }).meta({ id: "VerdictList" }),
   ),
   querystring: z.object({ messageId: z.string().max(140), uetr: z.string().max(36).optional() }),
 };
@@ -80,9 +84,11 @@ export const listVerdicts = {
 export const getParticipants = operation(
   "getScreenedParticipants",
   "The participants that the last complete run did not clear",
-  z.object({
-    screenedAt: time.optional(),
-    overdue: z.boolean().describe("True without a complete run in the last 24 hours"),
-    hits: z.array(result.extend({ bic: z.string(), lei: z.string().optional() })).optional(),
-  }),
+  z
+    .object({
+      screenedAt: time.optional(),
+      overdue: z.boolean().describe("True without a complete run in the last 24 hours"),
+      hits: z.array(hit).optional(),
+    })
+    .meta({ id: "ScreenedParticipants" }),
 );

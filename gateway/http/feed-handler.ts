@@ -1,92 +1,154 @@
-/** Serves a feed over HTTP as newline-delimited JSON from a cursor: as a page, a long poll or a stream. */
+/** Serves a feed over HTTP from a cursor: as a JSON page, for which it may wait, or as a stream of lines. */
 
 import type { ServerResponse } from "node:http";
+import type { Refusal } from "../api/authentication.ts";
 import type { Exchange } from "../api/exchange.ts";
 import { describeGone, readCallerFeed, TOO_MANY_STREAMS } from "../api/feeds.ts";
 import type { Directory } from "../chain/participant-directory.ts";
 import type { PublicFeed } from "../delivery/block-places.ts";
-import { formatCursor, type Gone, resumeAfter } from "../delivery/feed-cursor.ts";
+import { formatCursor, type Gone, type Resume, resumeAfter } from "../delivery/feed-cursor.ts";
 import type { FeedEntry } from "../delivery/feed-entry-builder.ts";
+import { serializeEntry } from "../delivery/feed-json.ts";
+import type { FeedEvent } from "../delivery/lanes.ts";
 import { encodeChunks, runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
-import { type HttpResponse, onResponseClosed, problem, retryLater, writeChunks } from "../runtime/http-responses.ts";
-import type { FeedQuery } from "./schemas.ts";
+import {
+  type HttpResponse,
+  onResponseClosed,
+  problem,
+  refusalResponse,
+  retryLater,
+  writeChunks,
+} from "../runtime/http-responses.ts";
+import { FEED_LIMITS, type FeedQuery } from "./schemas.ts";
 
-const HEARTBEAT_MS = 15_000;
+const NOT_KNOWN = retryLater(
+  503,
+  1000,
+  "the next entry is not known yet: validators or the archive have not served it",
+);
+
+interface Reading {
+  readonly chain: Directory;
+  readonly events: AsyncIterable<FeedEvent | Refusal>;
+  readonly response: ServerResponse;
+  /** Ends the events when it fires. */
+  readonly stalled: NodeJS.Timeout;
+}
 
 /**
- * Streams the entries, or returns the response that replaces them. An empty page means that there are none, unless it
- * has `x-delayed-senders`. `stopping` ends the response once it is up to date: the reader continues from its cursor at
- * another gateway.
+ * Writes the entries, or returns the response that replaces them. `stopping` ends the response once it is up to date:
+ * the reader continues from its cursor at another gateway.
  */
 export async function serveFeed(
   exchange: Exchange,
-  query: FeedQuery & { readonly name: PublicFeed },
+  { name, from, wait, limit, follow }: FeedQuery & { readonly name: PublicFeed },
   response: ServerResponse,
   stopping: AbortSignal,
 ): Promise<HttpResponse | undefined> {
-  if (!exchange.takeStream()) return retryLater(429, 1000, TOO_MANY_STREAMS.reason);
+  if (!exchange.takeStream()) return refusalResponse(TOO_MANY_STREAMS);
   const { directory: chain, timeoutMs } = exchange.gateway.scopeOf(exchange.caller.index);
-  const follow = query.follow === "true";
+  const waitMs = 1000 * Math.min(wait, FEED_LIMITS.waitSeconds);
   const ended = new AbortController();
   const waited = new AbortController();
-  let sent = 0;
-  let isCurrent = false;
-  let delayedSenders = 0;
   const stopWaiting = () => waited.abort();
-  if (stopping.aborted || (!follow && query.wait === 0)) stopWaiting();
-  const begin = () => {
-    if (response.headersSent) return;
-    response.writeHead(200, { "content-type": "application/x-ndjson", "cache-control": "no-store" }).flushHeaders();
-  };
-  // No heartbeat while the response is buffered: a slow reader may be in the middle of a line.
-  const beat = () => response.headersSent && !response.writableNeedDrain && response.write("\n");
-  const timer = follow ? setInterval(beat, HEARTBEAT_MS) : setTimeout(stopWaiting, query.wait * 1000);
-  const stalled = setTimeout(() => (follow && response.headersSent) || ended.abort(), query.wait * 1000 + timeoutMs);
+  if (stopping.aborted || (!follow && waitMs === 0)) stopWaiting();
+  const waiting = follow ? undefined : setTimeout(stopWaiting, waitMs);
+  const stalled = setTimeout(() => ended.abort(), waitMs + timeoutMs);
   stopping.addEventListener("abort", stopWaiting);
   onResponseClosed(response, () => ended.abort());
+  const events = readCallerFeed(exchange, { name, from, signal: ended.signal, stopWaiting: waited.signal });
+  const reading = { chain, events, response, stalled };
   try {
-    for await (const event of readCallerFeed(exchange, {
-      ...query,
-      signal: ended.signal,
-      stopWaiting: waited.signal,
-    })) {
-      if (event.kind === "refused" && !response.headersSent) return problem(event.status, event.reason);
-      // A reader that has got entries learns of the gap when it continues.
-      if (event.kind === "gone" && !response.headersSent) return goneResponse(chain, event);
-      isCurrent = event.kind === "progress" && event.isCurrent;
-      if (event.kind === "progress") delayedSenders = event.behind?.length ?? 0;
-      if (isCurrent && follow) begin();
-      if (isCurrent && sent > 0 && !follow) break;
-      if (event.kind !== "entries") continue;
-      begin();
-      const entries = follow ? event.entries : event.entries.slice(0, query.limit - sent);
-      await writeChunks(response, await runCooperatively(encodeChunks(serializeEntries(chain, entries))));
-      stalled.refresh();
-      sent += entries.length;
-      if (sent === query.limit && !follow) break;
-    }
+    return await (follow ? writeStream(reading) : writePage(reading, limit));
   } finally {
-    for (const each of [timer, stalled]) clearTimeout(each);
+    clearTimeout(waiting);
+    clearTimeout(stalled);
     stopping.removeEventListener("abort", stopWaiting);
   }
-  if (!isCurrent && !response.headersSent)
-    return retryLater(503, 1000, "the next entry is not known yet: validators or the archive have not served it");
-  if (delayedSenders > 0 && !response.headersSent) response.setHeader("x-delayed-senders", delayedSenders);
-  begin();
-  return void response.end();
 }
 
-function goneResponse(chain: Directory, gone: Gone): HttpResponse {
-  const { detail, from, restoredHeight } = describeGone(chain, gone);
-  return { ...problem(410, detail), body: `${JSON.stringify({ status: 410, detail, from, restoredHeight })}\n` };
-}
-
-function* serializeEntries(chain: Directory, entries: readonly FeedEntry[]): Generator<string> {
-  for (const entry of entries) {
-    const { kind, height, position, name, messageId, from, settled, deadline, cycle, uetrs, xml } = entry;
-    const cursor = formatCursor(chain, resumeAfter(entry));
-    yield `${JSON.stringify({ cursor, kind, height, position, name, messageId, from, settled, deadline, cycle, uetrs }).slice(0, -1)},"xml":"`;
-    for (const piece of xml) yield JSON.stringify(piece).slice(1, -1);
-    yield '"}\n';
+/** A page is written as its entries are read, and `next` comes last, so it can end after any entry. */
+async function writePage({ chain, events, response, stalled }: Reading, limit: number) {
+  let count = 0;
+  let length = 0;
+  let next: Resume = { cursor: 0n };
+  let isCurrent = false;
+  const isFull = () => count >= limit || length >= FEED_LIMITS.pageLength;
+  function begin(): void {
+    if (response.headersSent) return;
+    response.writeHead(200, { "content-type": "application/json", "cache-control": "no-store" });
+    response.write('{"entries":[');
   }
+  function* serialize(entries: readonly FeedEntry[]): Generator<string> {
+    for (const entry of entries) {
+      if (isFull()) return;
+      if (count++ > 0) yield ",";
+      for (const piece of serializeEntry(chain, entry)) {
+        length += piece.length;
+        yield piece;
+      }
+      next = resumeAfter(entry);
+    }
+  }
+
+  for await (const event of events) {
+    isCurrent = event.kind === "progress" && event.isCurrent;
+    if (event.kind === "entries") {
+      begin();
+      await writeChunks(response, await runCooperatively(encodeChunks(serialize(event.entries))));
+      stalled.refresh();
+    } else if (event.kind === "progress") next = event;
+    // A reader that has got entries meets the obstacle again when it continues.
+    else if (count === 0) return obstacleResponse(chain, event);
+    if (isFull() || (isCurrent && count > 0)) break;
+  }
+  if (count === 0 && !isCurrent) return NOT_KNOWN;
+  begin();
+  const rest = { next: formatCursor(chain, next), delayedSenders: next.behind?.length };
+  return void response.end(`],${JSON.stringify(rest).slice(1)}\n`);
+}
+
+const STREAM_HEADERS = {
+  "content-type": "application/x-ndjson",
+  // A proxy that compresses holds lines back, and so does nginx by default.
+  "cache-control": "no-store, no-transform",
+  "x-accel-buffering": "no",
+};
+
+async function writeStream({ chain, events, response, stalled }: Reading) {
+  let heartbeat: NodeJS.Timeout | undefined;
+  function begin(): void {
+    if (response.headersSent) return;
+    clearTimeout(stalled);
+    response.writeHead(200, STREAM_HEADERS).flushHeaders();
+    // None while the response is buffered: a slow reader may be in the middle of a line.
+    const beat = () => response.writableNeedDrain || response.write("\n");
+    heartbeat = setInterval(beat, 1000 * FEED_LIMITS.heartbeatSeconds);
+  }
+  function* serialize(entries: readonly FeedEntry[]): Generator<string> {
+    for (const entry of entries) {
+      yield* serializeEntry(chain, entry);
+      yield "\n";
+    }
+  }
+
+  try {
+    for await (const event of events) {
+      if (event.kind === "entries") {
+        begin();
+        await writeChunks(response, await runCooperatively(encodeChunks(serialize(event.entries))));
+      } else if (event.kind === "progress") {
+        if (event.isCurrent) begin();
+      } else if (!response.headersSent) return obstacleResponse(chain, event);
+    }
+  } finally {
+    clearInterval(heartbeat);
+  }
+  return response.headersSent ? void response.end() : NOT_KNOWN;
+}
+
+function obstacleResponse(chain: Directory, obstacle: Gone | Refusal): HttpResponse {
+  if (obstacle.kind === "refused") return refusalResponse(obstacle);
+  const { detail, from, restoredHeight } = describeGone(chain, obstacle);
+  return { ...problem(410, detail), body: `${JSON.stringify({ status: 410, detail, from, restoredHeight })}\n` };
 }

@@ -1,65 +1,58 @@
 /** Options that generate the OpenAPI 3.1 document from the routes' schemas. */
 import type { FastifyDynamicSwaggerOptions } from "@fastify/swagger";
 import { jsonSchemaTransform, jsonSchemaTransformObject } from "fastify-type-provider-zod";
-import { z } from "zod";
-import { screeningAnswer, screeningRequest } from "../screening/schema.ts";
+import { WEBHOOKS } from "./webhook-schemas.ts";
 
-type Responses = Record<string, { headers?: unknown }>;
+type Response = { headers?: unknown; content?: Record<string, object> };
+type Responses = Record<string, Response>;
+type Paths = Record<string, Record<string, { parameters?: { name: string }[]; responses: Responses }>>;
 
-const XML = { "application/xml": { schema: { type: "string" } } };
-
-/** Describes a request that gateways send. `headers`: descriptions by name. */
-function describeWebhook(operationId: string, summary: string, headers: Record<string, string>, responses: object) {
-  const parameters = Object.entries({
-    "webhook-id": "The same at every attempt, from any gateway",
-    "webhook-timestamp": "Seconds since the Unix epoch",
-    "webhook-signature": "As https://www.standardwebhooks.com specifies",
-    "x-message-name": "Name and version of the XML",
-    "x-message-id": "MsgId of the XML",
-    ...headers,
-  }).map(([name, description]) => ({ name, description, in: "header", required: true, schema: { type: "string" } }));
-  return {
-    post: { operationId, summary, security: [], parameters, requestBody: { required: true, content: XML }, responses },
-  };
-}
-
-const WEBHOOKS = {
-  entry: describeWebhook(
-    "receiveEntry",
-    "An entry of `feed` or `reports`, posted to `webhook.url` in order",
-    { "x-feed-cursor": "The entry's cursor", "x-entry-kind": "The entry's kind" },
-    { "2XX": { description: "Stored; after any other response the entry comes again" } },
-  ),
-  decisionRequest: describeWebhook(
-    "decidePayment",
-    "The pacs.008 of a held payment, posted to `webhook.requestsUrl`. No money has moved",
-    { "x-deadline": "When the payment times out, RFC 3339" },
-    {
-      200: { description: "The decision: a pacs.002 whose OrgnlMsgId is the request's MsgId", content: XML },
-      202: { description: "Received, but not accepted: the pacs.002 follows by `POST /iso20022`" },
-    },
-  ),
+/** Generators make a class of each tag. Without tags, that of the webhooks overwrites that of all operations. */
+const TAGS = {
+  Payments: "Send ISO 20022 documents, and ask what became of them",
+  Feeds: "Receive payments, reports and requests for decisions",
+  Accounts: "Balances and statements",
+  Institutions: "The participants",
+  Desk: "Payments that screening has held for the compliance desk",
+  Service: "Probes, metrics and this description",
+  Webhooks: "Requests that gateways send to a bank",
 };
 
-function describeScreening() {
-  const json = (schema: z.ZodType) => ({ "application/json": { schema: z.toJSONSchema(schema, { io: "input" }) } });
-  return {
-    post: {
-      operationId: "screen",
-      summary: "Payments or participants, posted to `screening.url`",
-      security: [{ clientCertificate: [] }],
-      requestBody: { required: true, content: json(screeningRequest) },
-      responses: {
-        200: { description: "The verdicts. Any other response is an outage", content: json(screeningAnswer) },
-      },
-    },
-  };
+const DESCRIPTION = `Banks send ISO 20022 documents, and read settled payments from their feeds.
+
+- A client certificate identifies the bank.
+- Reports are JSON, unless \`Accept\` prefers XML. Documents are XML: take them as bytes.
+- **After 429, 5xx or no response, send the same bytes again.** That never pays twice.
+- Responses may gain fields. A query parameter that is not known gets 400.`;
+
+/** Rewrites zod's schemas, in place, into the forms that client generators understand. */
+function adaptSchemas(node: unknown): void {
+  if (typeof node !== "object" || node === null) return;
+  const schema = node as Record<string, unknown>;
+  // Without a format, Java's integers have 32 bits.
+  if (schema["type"] === "integer" && schema["maximum"] === Number.MAX_SAFE_INTEGER) {
+    schema["format"] = "int64";
+    delete schema["maximum"];
+    if (schema["minimum"] === Number.MIN_SAFE_INTEGER) delete schema["minimum"];
+  } else if (schema["type"] === "integer") schema["format"] = Number(schema["maximum"]) < 2 ** 31 ? "int32" : "int64";
+  // Unless this is stated, the Java client refuses fields that it does not know.
+  if (schema["type"] === "object" && schema["properties"]) schema["additionalProperties"] = true;
+  Object.values(schema).forEach(adaptSchemas);
 }
+
+/** A generated method has one result type, so only a response's first media type keeps its schema. */
+function keepFirstSchema({ content = {} }: Response): void {
+  for (const type of Object.keys(content).slice(1)) content[type] = {};
+}
+
+/** OpenAPI 3.1 cannot describe a stream, and a generated method would wait for its end. */
+const isForGenerators = ({ name }: { name: string }) => name !== "follow";
 
 export const OPENAPI_OPTIONS: FastifyDynamicSwaggerOptions = {
   openapi: {
     openapi: "3.1.0",
-    info: { title: "Validator Swarm ISO 20022 gateway", version: "1" },
+    info: { title: "Validator Swarm ISO 20022 gateway", version: "1", description: DESCRIPTION },
+    tags: Object.entries(TAGS).map(([name, description]) => ({ name, description })),
     security: [{ clientCertificate: [] }, { clientCertificate: [], institutionHeader: [] }, { institutionHeader: [] }],
     components: {
       securitySchemes: {
@@ -80,13 +73,19 @@ export const OPENAPI_OPTIONS: FastifyDynamicSwaggerOptions = {
     for (const [status, response] of Object.entries(schema.response as Responses))
       response.headers = (route.schema.response as Responses)[status]?.headers;
     // A streamed body has no schema in its route, where Fastify would validate it.
-    return { url, schema: schema.consumes ? { ...schema, body: { type: "string" } } : schema };
+    return { url, schema: schema.consumes ? { ...schema, body: { type: "string", format: "binary" } } : schema };
   },
   transformObject(source) {
     const document = jsonSchemaTransformObject(source);
     // The zod provider adds an input variant of every named schema, which no request here uses.
     const schemas = ("components" in document && document.components?.schemas) || {};
     for (const name of Object.keys(schemas)) if (name.endsWith("Input")) delete schemas[name];
-    return { ...document, webhooks: { ...WEBHOOKS, screening: describeScreening() } as never };
+    for (const operation of Object.values(document.paths as Paths).flatMap((methods) => Object.values(methods))) {
+      Object.values(operation.responses).forEach(keepFirstSchema);
+      if (operation.parameters) operation.parameters = operation.parameters.filter(isForGenerators);
+    }
+    const whole = { ...document, webhooks: structuredClone(WEBHOOKS) as never };
+    adaptSchemas(whole);
+    return whole;
   },
 };

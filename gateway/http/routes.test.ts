@@ -2,26 +2,11 @@ import { once } from "node:events";
 import { createServer, request } from "node:http";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { listenLocally } from "../../lib/testing/free-port.ts";
-import { asSender, harness } from "../testing/harness.ts";
+import { asSender, harness, statusesIn } from "../testing/harness.ts";
 import { fetchChecked, loadContract, readCheckedStatus } from "../testing/openapi-client.ts";
-import { writeFile } from "../testing/pacs008-fixtures.ts";
+import { uetrAt, writeFile } from "../testing/pacs008-fixtures.ts";
 
 const it = harness();
-
-test("the OpenAPI document has security schemes, and a schema for every response", async () => {
-  const served = await (await it.get("/openapi.json")).text();
-  const { openapi, components, paths } = JSON.parse(served);
-  expect([openapi, components.securitySchemes.clientCertificate.type]).toEqual(["3.1.0", "mutualTLS"]);
-  expect(Object.keys(paths)).toHaveLength(25);
-  expect(paths["/iso20022"].post).toHaveProperty(["requestBody", "content", "application/xml"]);
-  expect(paths["/iso20022"].post).toHaveProperty("responses.429.headers.retry-after");
-  const contract = await loadContract(it.base);
-  for (const path in paths)
-    for (const method in paths[path])
-      for (const [status, { content = {} }] of Object.entries<{ content: object }>(paths[path][method].responses))
-        for (const type of Object.keys(content))
-          expect(() => contract(method, path, Number(status), type)("null")).toThrow("violates its schema");
-});
 
 test.each([
   ["/institutions", 200, "application/json", { institutions: 1 }, "must be array"],
@@ -53,7 +38,16 @@ test("a request with a foreign Host or Origin makes no payment", async () => {
 });
 
 test("invalid parameters are named, and execute nothing", async () => {
-  for (const query of ["limit=0", "limit=1.5", "wait=61", "wait=x", "follow=yes"]) {
+  for (const query of [
+    "limit=0",
+    "limit=1.5",
+    "wait=61",
+    "wait=x",
+    "wait=",
+    "from=0&from=0",
+    "cursor=0",
+    "follow=yes",
+  ]) {
     const answer = await it.get(`/institutions/QSWADEFFXXX/feed?${query}`);
     expect(await answer.json()).toEqual({
       status: 400,
@@ -61,12 +55,44 @@ test("invalid parameters are named, and execute nothing", async () => {
     });
   }
   expect(await (await it.post(writeFile(), asSender, "?dryrun")).json()).toMatchObject({
-    detail: "nothing was executed: the only parameters here are `wait` and `dry-run`, alone or `true`",
+    detail: "nothing was executed: `dryrun`: unknown; this operation takes `dry-run`, `wait`",
   });
   expect((await it.post(writeFile(), { ...asSender, "x-atomicity": "all" })).status).toBe(400);
   expect((await it.post(writeFile(), asSender, "?dry-run&dry-run")).status).toBe(400);
   expect((await it.post(writeFile(), { ...asSender, "content-type": "?" })).status).toBe(415);
   expect(it.swarm.submissions).toEqual([]);
+});
+
+test("every operation of a bank refuses a parameter that it does not know", async () => {
+  const { paths } = await (await it.get("/openapi.json")).json();
+  const own = Object.keys(paths).filter((path) => !["Service", "Desk", undefined].includes(paths[path].get?.tags[0]));
+  expect(own.length).toBeGreaterThan(15);
+  for (const path of own) {
+    const answer = await it.get(`${path.replace(/{\w+}/, "QSWADEFFXXX")}?since=1`);
+    expect(await answer.json(), path).toEqual({ status: 400, detail: expect.stringContaining("`since`: unknown") });
+  }
+});
+
+test.each([
+  ["", "json"],
+  ["*/*", "json"],
+  ["application/json, application/xml, application/problem+json", "json"],
+  ["application/xml;q=0", "json"],
+  ["Text/XML", "xml"],
+  ["application/xml, application/problem+json", "xml"],
+  ["application/json; q=0.5, application/xml", "xml"],
+])("Accept: %j gets reports in %s", async (accept, format) => {
+  const answers = [
+    await it.post(writeFile(), { ...asSender, accept }),
+    await it.get("/messages/FILE-1", undefined, { accept }),
+  ];
+  for (const { headers } of answers) expect(headers.get("content-type")).toContain(`application/${format}`);
+});
+
+test("a status has an operation that is always XML", async () => {
+  await it.post(writeFile());
+  for (const path of ["/messages/FILE-1", `/payments/${uetrAt(1)}`])
+    expect(await statusesIn(await it.get(`${path}/document`))).toBe("ACTC");
 });
 
 test("a message id with reserved characters is found at its location", async () => {

@@ -11,9 +11,11 @@ import {
   type FastifyReply,
   type FastifySchemaValidationError,
   fastify,
+  type RouteOptions,
 } from "fastify";
 import { serializerCompiler, validatorCompiler, type ZodTypeProvider } from "fastify-type-provider-zod";
 import type { Logger } from "pino";
+import { z } from "zod";
 import { checkHostAndOrigin } from "../../lib/net/host-origin-check.ts";
 import { probeRoutes } from "../../lib/service/probes.ts";
 import {
@@ -37,8 +39,8 @@ import {
   NOT_FOUND,
   onResponseClosed,
   problem,
+  refusalResponse,
   sendResponse,
-  wantsJson,
   wantsXml,
 } from "../runtime/http-responses.ts";
 import { getAccountsResponse } from "./account-balances-handler.ts";
@@ -115,7 +117,10 @@ async function createApp(
     document ??= [Buffer.from(JSON.stringify(app.swagger()))];
     return send(reply, { status: 200, type: "application/json", body: document });
   });
-  await app.register(async (scope) => addInstitutionRoutes(scope, context, stopping));
+  await app.register(async (scope) => {
+    authenticateInstitutions(scope, context);
+    addInstitutionRoutes(scope, context, stopping);
+  });
   await app.register(async (scope) => addDeskRoutes(scope, context));
   await app.ready();
   return app;
@@ -125,11 +130,9 @@ async function createApp(
 type Handler = (exchange: Exchange) => Promise<HttpResponse | undefined>;
 
 /** Every route of this scope authenticates its caller before its parameters are validated. */
-function addInstitutionRoutes(scope: FastifyInstance, context: ApiContext, stopping: () => AbortSignal): void {
-  const app = scope.withTypeProvider<ZodTypeProvider>();
-  const { gateway } = context;
-  const serve = (reply: FastifyReply, handle: Handler) => void runHandler(context, reply, handle);
+function authenticateInstitutions(scope: FastifyInstance, { gateway }: ApiContext): void {
   scope.decorateRequest("caller", null);
+  scope.addHook("onRoute", refuseUnknownParameters);
   scope.addHook<{ Params: { bic?: string } }>("onRequest", (request, reply, done) => {
     const { bic } = request.params;
     const certificate = certificateOf(request.raw.socket);
@@ -140,19 +143,24 @@ function addInstitutionRoutes(scope: FastifyInstance, context: ApiContext, stopp
       request.raw.headers["x-institution"] ?? (certificate && bic),
     );
     if (caller === EXPIRED) reply.raw.setHeader("connection", "close");
-    if (caller.kind === "refused") return send(reply, problem(caller.status, caller.reason));
+    if (caller.kind === "refused") return send(reply, refusalResponse(caller));
     if (bic !== undefined && bic !== caller.institution.bic)
       return send(reply, problem(403, "this feed is another institution's"));
     request.setDecorator("caller", caller);
     done();
   });
+}
 
+function addInstitutionRoutes(scope: FastifyInstance, context: ApiContext, stopping: () => AbortSignal): void {
+  const app = scope.withTypeProvider<ZodTypeProvider>();
+  const { gateway } = context;
+  const serve = (reply: FastifyReply, handle: Handler) => void runHandler(context, reply, handle);
   app.post("/iso20022", { schema: schemas.submitFile }, ({ query, raw }, reply) => {
     const options = {
-      isDryRun: query["dry-run"] !== undefined,
+      isDryRun: query["dry-run"] ?? false,
       atomic: raw.headers["x-atomicity"] === "message",
-      xml: !wantsJson(raw),
-      waitMs: Math.ceil(1000 * (query.wait ?? 0)),
+      xml: wantsXml(raw),
+      waitMs: 1000 * (query.wait ?? 0),
     };
     return serve(reply, (exchange) => handleFileUpload(exchange, raw, options));
   });
@@ -168,6 +176,12 @@ function addInstitutionRoutes(scope: FastifyInstance, context: ApiContext, stopp
         await runStatusQuery(exchange, wantsXml(raw), (query) => getTransferStatus(query, params)),
       ),
     ),
+  );
+  app.get("/messages/:messageId/document", { schema: schemas.getFileDocument }, ({ params }, reply) =>
+    serve(reply, (exchange) => runStatusQuery(exchange, true, (query) => getFileStatus(query, params.messageId))),
+  );
+  app.get("/payments/:uetr/document", { schema: schemas.getPaymentDocument }, ({ params }, reply) =>
+    serve(reply, (exchange) => runStatusQuery(exchange, true, (query) => getTransferStatus(query, params))),
   );
   app.get("/payments", { schema: findPayments }, ({ query }, reply) =>
     serve(reply, (exchange) => getSearchResponse(exchange, query)),
@@ -203,11 +217,12 @@ function addDeskRoutes(scope: FastifyInstance, context: ApiContext): void {
   const app = scope.withTypeProvider<ZodTypeProvider>();
   const serve = (reply: FastifyReply, handle: Handler) => void runHandler(context, reply, handle);
   scope.decorateRequest("caller", null);
+  scope.addHook("onRoute", refuseUnknownParameters);
   scope.addHook("onRequest", (request, reply, done) => {
     const { socket, headers } = request.raw;
     const caller = authenticateOfficer(context.gateway, certificateOf(socket), headers["x-institution"]);
     if (caller === EXPIRED) reply.raw.setHeader("connection", "close");
-    if (caller.kind === "refused") return send(reply, problem(caller.status, caller.reason));
+    if (caller.kind === "refused") return send(reply, refusalResponse(caller));
     // An officer's browser would present the certificate for any page that posts here.
     if (headers.origin !== undefined) return send(reply, problem(403, "web pages cannot act for a desk"));
     request.setDecorator("caller", caller);
@@ -242,6 +257,18 @@ async function runHandler({ gateway, quotas, log }: ApiContext, reply: FastifyRe
     reportFailure(log, reply, error);
   }
   onResponseClosed(response, () => exchange.release());
+}
+
+/** Otherwise a misspelt `from` would replay a feed, and a misspelt `dry-run` would pay. */
+function refuseUnknownParameters(route: RouteOptions): void {
+  const { shape } = (route.schema?.querystring ?? z.object()) as z.ZodObject;
+  const list = (names: readonly string[]) => names.map((name) => `\`${name}\``).join(", ");
+  const known = list(Object.keys(shape)) || "none";
+  const querystring = z.strictObject(shape, {
+    error: (issue) =>
+      issue.code === "unrecognized_keys" ? `${list(issue.keys)}: unknown; this operation takes ${known}` : undefined,
+  });
+  route.schema = { ...route.schema, querystring };
 }
 
 function describeInvalidParameter({ instancePath, message = "invalid" }: FastifySchemaValidationError): string {

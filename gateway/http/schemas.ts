@@ -21,7 +21,9 @@ const status = z
 
 const type = text("The message reported on, such as pacs.004; absent for pacs.008").optional();
 
-const problem = z.object({ status: z.int(), detail: z.string() }).meta({ id: "Problem", description: "RFC 9457" });
+const problem = z
+  .object({ status: z.int().min(400).max(599), detail: z.string() })
+  .meta({ id: "Problem", description: "RFC 9457" });
 const cursorGone = problem
   .extend({ from: text("Cursor to resume from"), restoredHeight: z.int().optional() })
   .meta({ id: "CursorGone" });
@@ -104,7 +106,7 @@ export const paymentStatus = z
 
 const statusReport = z
   .object({
-    messageId: text("MsgId of the file; absent if it could not be read").optional(),
+    messageId: text("MsgId of the file; absent if it could not be read, or is another bank's").optional(),
     type,
     status,
     time,
@@ -112,25 +114,12 @@ const statusReport = z
     note: text("What the status does not cover").optional(),
     payments: z.array(paymentStatus),
     uetr: text("Present in a report on one payment").optional(),
+    from: text("BIC of the sender, in a report without its references, such as on a received payment").optional(),
     heights: heights.optional(),
     timeline: timeline.optional(),
     followUps,
   })
   .meta({ id: "StatusReport" });
-
-const ledgerStatus = z
-  .object({
-    uetr: text("Absent if a pacs.028 did not name it").optional(),
-    type,
-    status: status.extract(["PDNG", "ACSC", "RJCT"]),
-    ...progress,
-    timeline: timeline.optional(),
-    followUps,
-    reason: reason.optional(),
-    heights,
-    from: text("BIC of the sender").optional(),
-  })
-  .meta({ id: "LedgerStatus", description: "A payment without its sender's references, such as a received one" });
 
 const account = z
   .object({
@@ -144,8 +133,8 @@ const account = z
     available: amount,
     queued: amount,
     queuedPayments: z.int(),
-    paymentLimit: amount.nullable(),
-    dayLimit: amount.nullable(),
+    paymentLimit: amount.optional().describe("Absent without a limit"),
+    dayLimit: amount.optional().describe("Absent without a limit"),
     paidToday: amount,
   })
   .meta({ id: "Account", description: "`available` is `balance` plus `debitCap` minus `held`" });
@@ -185,19 +174,55 @@ const feedEntry = z
   })
   .meta({ id: "FeedEntry" });
 
-const flag = (description: string) => z.enum(["true", "false"]).optional().describe(description);
+const feedPage = z
+  .object({
+    entries: z.array(feedEntry),
+    next: text("Pass it as `from` for the next page, at any gateway. An empty page advances it too"),
+    delayedSenders: z.int().optional().describe("So many senders may have earlier entries, which come on later pages"),
+  })
+  .meta({ id: "FeedPage" });
+
+/** A flag without a value is set. */
+const FLAG_VALUES = new Map<unknown, boolean>([
+  ["", true],
+  ["true", true],
+  ["false", false],
+]);
+const flag = (description: string) =>
+  z
+    .preprocess((value) => FLAG_VALUES.get(value) ?? value, z.boolean("must be true or false"))
+    .optional()
+    .describe(description);
+
+/** A whole number in a query. Coercion would take an empty value for 0. */
+export const wholeNumber = (min: number, max: number) =>
+  z.preprocess(
+    (value) => (/^-?\d+$/.test(String(value)) ? Number(value) : value),
+    z.int(`must be a whole number from ${min} to ${max}`).min(min).max(max),
+  );
+
+export const FEED_LIMITS = {
+  /** Proxies commonly end a request that is silent for 60 s. */
+  waitSeconds: 45,
+  heartbeatSeconds: 5,
+  /** Characters after which a page takes no further entry: its reader holds all of it in memory. */
+  pageLength: 4 * 2 ** 20,
+};
+
 const feedQuery = z.object({
-  from: z.string().default("0").describe("Cursor to continue after; 0 starts at the oldest entry"),
-  limit: z.coerce.number().int().min(1).max(1000).default(1000).describe("Maximum number of entries"),
-  wait: z.coerce.number().min(0).max(60).default(0).describe("Seconds to wait for a first entry"),
-  follow: flag("Stream new entries, with an empty line every 15 s as a heartbeat"),
+  from: z.string().default("0").describe("A page's `next` or an entry's `cursor`; 0 starts at the oldest entry"),
+  limit: wholeNumber(1, 1000).prefault(1000).describe("Maximum number of entries. A page may have fewer"),
+  wait: wholeNumber(0, 60)
+    .prefault(0)
+    .describe(`Seconds to wait for a first entry; an empty page comes after ${FEED_LIMITS.waitSeconds} at most`),
+  follow: flag("Stream the entries"),
 });
 export type FeedQuery = z.output<typeof feedQuery>;
 
 const JSON_TYPE = "application/json";
 const PROBLEM_TYPE = "application/problem+json";
 
-/** Describes a response by the schema of each media type and the description of each header. */
+/** Describes a response by the schema of each media type, the default first, and the description of each header. */
 export function describeResponse(
   description: string,
   bodies: Record<string, z.ZodType>,
@@ -218,10 +243,9 @@ const describeEmpty = (description: string, headers: Record<string, string>) =>
   Object.assign(z.null().describe(description), { headers: describeResponse(description, {}, headers).headers });
 const describeText = (description: string) => describeResponse(description, { "text/plain": z.string() });
 
-const xml = { "application/xml": text("An ISO 20022 document") };
-const fileReport = { ...xml, [JSON_TYPE]: statusReport };
-const paymentReport = { ...xml, [JSON_TYPE]: z.union([statusReport, ledgerStatus]) };
-const rejection = { ...xml, [PROBLEM_TYPE]: problem };
+const xml = { "application/xml": text("An ISO 20022 document").meta({ format: "binary" }) };
+const report = { [JSON_TYPE]: statusReport, ...xml };
+const rejection = { [PROBLEM_TYPE]: problem, ...xml };
 const retryAfter = { "retry-after": "Seconds to wait before a retry" };
 const repeated = { "x-repeated": "`true` for an idempotent replay: nothing was executed again" };
 
@@ -231,12 +255,12 @@ const publicErrors = {
 };
 const errors = {
   ...publicErrors,
+  400: describeProblem("A parameter is unknown or invalid, or a cursor is beyond the chain"),
   401: describeProblem("The request does not identify one institution"),
   503: describeProblem("Temporarily unavailable; retry here or at another gateway", retryAfter),
 };
 export const lookupErrors = {
   ...errors,
-  400: describeProblem("A parameter is invalid"),
   404: describeProblem("Not found among the caller's records"),
   429: describeProblem("The caller's quota or the validators' queues are full", retryAfter),
 };
@@ -248,68 +272,80 @@ const statusErrors = {
 
 export const submitFile = {
   operationId: "submitFile",
-  summary: "Send a pacs.008.001 (.02 to .13), or ask for a status by pacs.028.001",
+  tags: ["Payments"],
+  summary: "Send a payment, a decision, a return or another document",
   consumes: ["application/xml"],
-  // Strict, so that a misspelt `dry-run` does not execute the file.
-  querystring: z.strictObject(
-    {
-      "dry-run": z.enum(["", "true"]).optional().describe("Check the file as if it were sent, and make no payment"),
-      wait: z.coerce.number().min(0).max(30).optional().describe("Seconds to wait for the outcome, also of a hold"),
-    },
-    "the only parameters here are `wait` and `dry-run`, alone or `true`",
-  ),
+  querystring: z.object({
+    "dry-run": flag("Check the file as if it were sent, and make no payment"),
+    wait: wholeNumber(0, 30).optional().describe("Seconds to wait for the outcome, also of a hold"),
+  }),
   headers: z.object({
     "x-atomicity": z.enum(["payment", "message"]).optional().describe("`message`: settle all payments or none"),
+    traceparent: text("W3C Trace Context: the trace that this document's payments continue").optional(),
   }),
   response: {
     ...lookupErrors,
     200: describeResponse(
       "The pacs.002 for a pacs.028, a decision, `wait` or a dry run; the camt.029 of a cancellation",
-      paymentReport,
+      report,
       repeated,
     ),
-    202: describeResponse("Accepted: pacs.002 ACTC or PART", fileReport, {
+    202: describeResponse("Accepted: pacs.002 ACTC or PART", report, {
       ...repeated,
       location: "Path of the file's status",
       "x-message-id": "MsgId of the file, percent-encoded",
     }),
-    400: describeResponse("The request is invalid; admi.002 for a pacs.028", rejection),
+    400: describeResponse(
+      "Nothing was executed, which is no verdict on a payment; admi.002 if the document is at fault",
+      rejection,
+    ),
     404: describeResponse(
       "admi.002: the pacs.028 or pacs.002 refers to an unknown payment, file or request",
       rejection,
     ),
     410: describeResponse("admi.002: whether the subject of the pacs.028 has settled is no longer known", rejection),
     415: describeProblem("The body is not uncompressed XML"),
-    422: describeResponse("pacs.002 RJCT; admi.002 if not a payment order", { ...fileReport, ...rejection }, repeated),
+    422: describeResponse("Rejected for good: pacs.002 RJCT", report, repeated),
   },
 };
 
 export const getFile = {
   operationId: "getFileStatus",
+  tags: ["Payments"],
   summary: "Status of a file",
   params: z.object({ messageId: text("MsgId of the file, or its BizMsgIdr if that is NONREF") }),
-  response: { ...statusErrors, 200: describeResponse("pacs.002", fileReport) },
+  response: { ...statusErrors, 200: describeResponse("pacs.002", report) },
 };
 
 export const getPayment = {
   operationId: "getPaymentStatus",
+  tags: ["Payments"],
   summary: "Status of a payment that the caller sent or received",
   params: z.object({ uetr: text("UETR of the payment") }),
-  response: { ...statusErrors, 200: describeResponse("pacs.002", paymentReport) },
+  response: {
+    ...getFile.response,
+    422: describeProblem("The caller both received and sent this UETR, and its own attempt is not known"),
+  },
 };
+
+/** Generated clients ask for JSON wherever there is a choice, so the XML has operations of its own. */
+const asDocument = <Operation extends { summary: string; response: object }>(operationId: string, of: Operation) => ({
+  ...of,
+  operationId,
+  summary: `${of.summary}, as XML`,
+  response: { ...of.response, 200: describeResponse("pacs.002", xml) },
+});
+
+export const getFileDocument = asDocument("getFileStatusDocument", getFile);
+export const getPaymentDocument = asDocument("getPaymentStatusDocument", getPayment);
 
 export const getNettedProof = {
   operationId: "getNettedProof",
+  tags: ["Payments"],
   summary: "Proof that a netted payment of the caller was in a settled cycle",
   params: getPayment.params,
   querystring: z.object({
-    "from-epoch": z.coerce
-      .number()
-      .int()
-      .min(0)
-      .max(0xffff_ffff)
-      .default(0)
-      .describe("Epoch of the verifier's trust anchor; 0: genesis"),
+    "from-epoch": wholeNumber(0, 0xffff_ffff).prefault(0).describe("Epoch of the verifier's trust anchor; 0: genesis"),
   }),
   response: {
     ...statusErrors,
@@ -319,26 +355,32 @@ export const getNettedProof = {
 
 export const listAccounts = {
   operationId: "listAccounts",
+  tags: ["Accounts"],
   summary: "The caller's balances and limits after the newest block, and what was paid on the business day",
   response: {
     ...errors,
     200: describeResponse("Accounts", {
-      [JSON_TYPE]: z.object({ height: z.int(), time, accounts: z.array(account), shares: z.array(shareUse) }),
+      [JSON_TYPE]: z
+        .object({ height: z.int(), time, accounts: z.array(account), shares: z.array(shareUse) })
+        .meta({ id: "AccountList" }),
     }),
   },
 };
 
 export const listPending = {
   operationId: "listPendingPayments",
+  tags: ["Payments"],
   summary: "Pending payments that the caller has sent or has to decide, oldest first",
   querystring: z.object({
     after: z.string().max(200).default("").describe("`next` of the previous page"),
-    limit: z.coerce.number().int().min(1).max(1000).default(100),
+    limit: wholeNumber(1, 1000).prefault(100),
   }),
   response: {
     ...lookupErrors,
     200: describeResponse("One page", {
-      [JSON_TYPE]: z.object({ payments: z.array(pendingPayment), next: text("Absent on the last page").optional() }),
+      [JSON_TYPE]: z
+        .object({ payments: z.array(pendingPayment), next: text("Absent on the last page").optional() })
+        .meta({ id: "PendingPage" }),
     }),
   },
 };
@@ -352,9 +394,9 @@ const describeStatement = <Query extends z.ZodRawShape>(
 ) => ({
   operationId,
   summary,
+  tags: ["Accounts"],
   params: z.object({ currency: text("ISO 4217") }),
-  // Strict, so that a misspelt parameter does not return another account's or day's document.
-  querystring: z.strictObject({
+  querystring: z.object({
     account: text("Name of the account; default: the main one").optional(),
     details: flag("`false` leaves out personal data, and all references but the UETR"),
     ...query,
@@ -386,23 +428,24 @@ export const statements = {
 
 export const listInstitutions = {
   operationId: "listInstitutions",
+  tags: ["Institutions"],
   summary: "Participants, their currencies, and the agents that are paid through each",
   response: {
     ...errors,
-    200: describeResponse("Institutions", { [JSON_TYPE]: z.object({ institutions: z.array(institution) }) }),
+    200: describeResponse("Institutions", {
+      [JSON_TYPE]: z.object({ institutions: z.array(institution) }).meta({ id: "InstitutionList" }),
+    }),
   },
 };
 
-const delayedSenders = {
-  "x-delayed-senders": "On an empty page: so many senders may have entries that are not read yet",
-};
-
 const feed = {
+  tags: ["Feeds"],
+  description: `With \`follow=true\`, which generated clients lack, the response is a stream: one \`FeedEntry\` in a line, and an empty line every ${FEED_LIMITS.heartbeatSeconds} s.`,
   params: z.object({ bic: text("The caller's own BIC, 11 characters") }),
   querystring: feedQuery,
   response: {
     ...lookupErrors,
-    200: describeResponse("One entry per line", { "application/x-ndjson": feedEntry }, delayedSenders),
+    200: describeResponse("One page", { [JSON_TYPE]: feedPage, "application/x-ndjson": feedEntry }),
     410: describeResponse("The feed cannot continue from this cursor", { [PROBLEM_TYPE]: cursorGone }),
   },
 };
@@ -415,7 +458,7 @@ export const feeds = {
 };
 
 function describePublic(operationId: string, summary: string, response: object) {
-  return { operationId, summary, security: [], response: { ...publicErrors, ...response } };
+  return { operationId, summary, tags: ["Service"], security: [], response: { ...publicErrors, ...response } };
 }
 
 export const probes = {
@@ -425,5 +468,5 @@ export const probes = {
 };
 
 export const getOpenApi = describePublic("getOpenApi", "This document", {
-  200: describeResponse("OpenAPI 3.1", { [JSON_TYPE]: z.looseObject({ openapi: z.string() }) }),
+  200: describeResponse("OpenAPI 3.1", { [JSON_TYPE]: z.looseObject({}) }),
 });

@@ -1,9 +1,10 @@
 /** `GET /payments`, and the history in the status of one payment. */
+import { checkPageToken } from "../api/cursor-height.ts";
 import type { Exchange } from "../api/exchange.ts";
 import { searchScopeFor } from "../api/handler-context.ts";
 import { TOO_MANY_UNREAD } from "../api/status-query-handlers.ts";
 import { parseDate } from "../iso20022/field-validation.ts";
-import { type HttpResponse, jsonResponse, problem, retryLater } from "../runtime/http-responses.ts";
+import { type HttpResponse, jsonResponse, problem, refusalResponse, retryLater } from "../runtime/http-responses.ts";
 import { searchPayments } from "../search/desk-search.ts";
 import { dateOf, describeFollowUps, describePayment } from "../search/history.ts";
 import { isTransfer } from "../search/known-payment.ts";
@@ -26,6 +27,8 @@ export async function getSearchResponse(exchange: Exchange, query: SearchQuery):
   if (!exchange.takeFile(Number.POSITIVE_INFINITY)) return TOO_MANY_UNREAD;
   const [height, position] = query.after?.split(".").map(Number) ?? [];
   const after = height === undefined ? undefined : { height, position };
+  const refusal = await checkPageToken(exchange, query.after);
+  if (refusal) return refusalResponse(refusal);
   const page = await searchPayments(scope, { ...query, counterparty, after });
   if (page === undefined) return NO_SOURCE;
   const payments = await lookUpAll(page.payments, (payment) => describePayment(scope, payment));
@@ -45,6 +48,6 @@ export async function withFollowUps({ gateway, caller }: Exchange, status: HttpR
   const payment = isSent ? sent : await findOnAnyRoute(scope, "received", keys);
   if (typeof payment !== "object" || !isTransfer(payment.record)) return status;
   // A status from the ledger's keys alone lacks the currency, and so the date.
-  const settlementDate = body.payments ? undefined : (body.settlementDate ?? dateOf(scope, payment));
-  return jsonResponse({ ...body, settlementDate, followUps: await describeFollowUps(scope, payment) });
+  body.payments[0].settlementDate ??= dateOf(scope, payment);
+  return jsonResponse({ ...body, followUps: await describeFollowUps(scope, payment) });
 }

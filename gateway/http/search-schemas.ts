@@ -1,6 +1,15 @@
 /** The operation that finds a bank's payments. */
 import { z } from "zod";
-import { amount, date, describeResponse, followUps, lookupErrors, paymentStatus, text } from "./schemas.ts";
+import {
+  amount,
+  date,
+  describeResponse,
+  followUps,
+  lookupErrors,
+  paymentStatus,
+  text,
+  wholeNumber,
+} from "./schemas.ts";
 
 const foundPayment = paymentStatus
   .omit({ note: true, resolution: true })
@@ -23,7 +32,7 @@ const foundPayment = paymentStatus
   })
   .meta({ id: "FoundPayment" });
 
-const querystring = z.strictObject({
+const querystring = z.object({
   reference: z.string().min(1).max(140).optional().describe("UETR, TxId, EndToEndId, InstrId, RtrId or MsgId"),
   date: z.iso.date().optional().describe("Business date"),
   counterparty: z.string().max(41).optional().describe("BIC of the other bank, or of an agent behind it"),
@@ -42,22 +51,25 @@ const querystring = z.strictObject({
     .regex(/^\d{1,15}(\.\d{1,15})?$/, "must be the `next` of a page")
     .optional()
     .describe("`next` of the previous page"),
-  limit: z.coerce.number().int().min(1).max(200).default(50),
+  limit: wholeNumber(1, 200).prefault(50),
 });
 export type SearchQuery = z.output<typeof querystring>;
 
 export const findPayments = {
   operationId: "findPayments",
+  tags: ["Payments"],
   summary: "Payments that the caller sent or received, with their history, newest first",
   querystring,
   response: {
     ...lookupErrors,
     200: describeResponse("One page", {
-      "application/json": z.object({
-        payments: z.array(foundPayment),
-        next: text("Absent on the last page. A page may be empty and still have a next one").optional(),
-        note: text("Present if older payments that may match are no longer kept").optional(),
-      }),
+      "application/json": z
+        .object({
+          payments: z.array(foundPayment),
+          next: text("Absent on the last page. A page may be empty and still have a next one").optional(),
+          note: text("Present if older payments that may match are no longer kept").optional(),
+        })
+        .meta({ id: "SearchPage" }),
     }),
   },
 };

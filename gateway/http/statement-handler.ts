@@ -1,9 +1,10 @@
 /** Streams an account's camt.052, camt.053 or camt.054. */
 import type { ServerResponse } from "node:http";
 import { currencyOf } from "../../protocol/ledger/accounts/currencies.ts";
+import { checkCursorHeight } from "../api/cursor-height.ts";
 import type { Exchange } from "../api/exchange.ts";
 import type { Directory } from "../chain/participant-directory.ts";
-import { formatCursor, heightAfter, lastCursorOfBlock, parseCursor } from "../delivery/feed-cursor.ts";
+import { formatCursor, heightAfter, lastCursorOfBlock, parseCursor, placeOf } from "../delivery/feed-cursor.ts";
 import { encodeChunks, runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import {
   type HttpResponse,
@@ -29,7 +30,7 @@ export interface StatementQuery {
   readonly currency: string;
   /** The account's name; absent for the main one. */
   readonly account?: string | undefined;
-  readonly details?: string | undefined;
+  readonly details?: boolean | undefined;
   /** YYYY-MM-DD. */
   readonly date?: string | undefined;
   readonly from?: string | undefined;
@@ -59,7 +60,8 @@ export async function serveStatement(
   }
 }
 
-async function sendDocument({ gateway, caller }: Exchange, query: StatementQuery, response: ServerResponse) {
+async function sendDocument(exchange: Exchange, query: StatementQuery, response: ServerResponse) {
+  const { gateway, caller } = exchange;
   const scope = gateway.scopeOf(caller.index);
   const { directory } = scope;
   const [account] =
@@ -74,14 +76,14 @@ async function sendDocument({ gateway, caller }: Exchange, query: StatementQuery
   if (query.from === undefined) requireCurrent(calendar, gateway.directoryTime(), gateway.recent.time);
   const allDays = [...directory.calendars.values()].flat();
   const books = { account, calendar, allDays, read: openAccountHistory(scope, account, closed.signal) };
-  const period = await findPeriod(books, query, directory);
+  const period = await findPeriod(exchange, books, query, directory);
   const headers = {
     "cache-control": "no-store",
     "x-cursor": formatCursor(directory, { cursor: lastCursorOfBlock(period.last) }),
   };
   if (!period.day && period.bookings === 0) return response.writeHead(204, headers).end();
   response.writeHead(200, { ...headers, "content-type": XML_TYPE });
-  for await (const pieces of writePeriod(scope, books, period, query.details !== "false")) {
+  for await (const pieces of writePeriod(scope, books, period, query.details ?? true)) {
     const chunks = await runCooperatively(encodeChunks(pieces));
     const stalled = setTimeout(() => response.destroy(), STALLED_MS);
     await writeChunks(response, chunks);
@@ -91,7 +93,12 @@ async function sendDocument({ gateway, caller }: Exchange, query: StatementQuery
   return response.end();
 }
 
-function findPeriod(books: AccountBooks, { document, date, from }: StatementQuery, directory: Directory) {
+async function findPeriod(
+  exchange: Exchange,
+  books: AccountBooks,
+  { document, date, from }: StatementQuery,
+  directory: Directory,
+) {
   if (document === "statement") return findStatement(books, date ? Number(date.replaceAll("-", "")) : undefined);
   if (document === "report") return findReport(books);
   if (from === undefined) return findNotification(books, Math.max(1, startOfOpenDay(books)));
@@ -102,5 +109,7 @@ function findPeriod(books: AccountBooks, { document, date, from }: StatementQuer
       410,
       `${parsed.detail}; continue from ${formatCursor(directory, { cursor: parsed.cursor })}`,
     );
+  const refusal = await checkCursorHeight(exchange, placeOf(parsed.cursor).height);
+  if (refusal) throw new StatementError(refusal.status === 400 ? 400 : 503, refusal.reason);
   return findNotification(books, heightAfter(parsed.cursor));
 }

@@ -12,7 +12,7 @@ import { isAwaited, SteppedSwarm } from "../../testkit/virtual-time/stepped-swar
 import { BANKS } from "../testing/directory-fixture.ts";
 import { writeKeyFiles } from "../testing/harness.ts";
 import { LARGE_FILES } from "../testing/large-files.ts";
-import { fetchChecked } from "../testing/openapi-client.ts";
+import { fetchChecked, readWholeFeed } from "../testing/openapi-client.ts";
 import { uetrAt } from "../testing/pacs008-fixtures.ts";
 import { startWebhookServer } from "../testing/webhook-server.ts";
 import { runAsInstitution, runCooperatively, stringifyChunks } from "./fair-cpu-scheduler.ts";
@@ -126,8 +126,8 @@ test("no turn is long while large files settle, are reported, delivered and aske
     await expect.poll(async () => (await get("/metrics")).text()).toContain(`gateway_settled_height ${swarm.height}\n`);
     const paths = ["/institutions/QSWADEFFXXX/reports", `/messages/${messageId}`, `/payments/${uetrAt(1)}`];
     for (const path of paths) expect((await (await get(path)).text()).length).toBeGreaterThan(0);
-    const delivered = await (await get("/institutions/QSWDSESSXXX/feed", "QSWDSESSXXX")).text();
-    await expect.poll(() => pushed).toBe(delivered.trim().split("\n").length);
+    const delivered = await readWholeFeed(base, "QSWDSESSXXX", "feed");
+    await expect.poll(() => pushed).toBe(delivered.length);
   });
 });
 

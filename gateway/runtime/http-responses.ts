@@ -101,17 +101,28 @@ export function retryLater(status: 429 | 503, delayMs: number, detail: string): 
   return { ...problem(status, detail), retryAfterMs: delayMs };
 }
 
-/** True when the client asks for XML by name. */
-export function wantsXml({ headers }: IncomingMessage): boolean {
-  return /\b(?:application|text)\/xml\b/.test(headers.accept ?? "");
+/** Returns the problem for a request that was turned away, with `retry-after` if that is temporary. */
+export function refusalResponse({
+  status,
+  reason,
+}: {
+  readonly status: number;
+  readonly reason: string;
+}): HttpResponse {
+  return status === 429 || status === 503 ? retryLater(status, 1000, reason) : problem(status, reason);
 }
 
-/** True when the client asks for JSON and nothing else. */
-export function wantsJson(request: IncomingMessage): boolean {
-  return /\bapplication\/json\b/.test(request.headers.accept ?? "") && !wantsXml(request);
+/** True if `Accept` names XML with a higher quality than JSON. Generated clients send none, or list both. */
+export function wantsXml({ headers: { accept = "" } }: Pick<IncomingMessage, "headers">): boolean {
+  const ranges = accept.split(",");
+  const qualityOf = (type: RegExp): number => {
+    const range = ranges.find((each) => type.test(each));
+    return range === undefined ? 0 : Number(/;\s*q=([\d.]+)/i.exec(range)?.[1] ?? 1);
+  };
+  return qualityOf(/\b(?:application|text)\/xml\b/i) > qualityOf(/\bapplication\/json\b/i);
 }
 
-/** Responds to a file that is not a payment order: with admi.002, or with a problem if the client wants only JSON. */
+/** Responds to a document that was not executed: with admi.002 or, in JSON, with a problem. */
 export function rejectResponse(status: number, reject: MessageReject, xml: boolean, to?: Recipient): HttpResponse {
   if (!xml) return problem(status, reject.description);
   return { status, type: XML_TYPE, body: writeMessageReject(reject, to), isDeclined: true };

@@ -1,5 +1,6 @@
 /** A gateway with its HTTP server in front of a small swarm, new for each test. */
 
+import assert from "node:assert/strict";
 import { writeFile as writeToDisk } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
@@ -156,16 +157,13 @@ export function harness(options: SteppedOptions & { readonly startsGateway?: fal
       fetchChecked(`${it.base}/iso20022${query}`, {
         method: "POST",
         body,
-        headers: { "content-type": "application/xml", ...headers },
+        headers: { "content-type": "application/xml", accept: "application/xml", ...headers },
       }),
     get: (path, bic = "QSWADEFFXXX", headers = {}) =>
       fetchChecked(`${it.base}${path}`, { headers: { "x-institution": bic, ...headers } }),
     async feedOf(bic, query = "", feed = "feed") {
-      const text = await (await it.get(`/institutions/${bic}/${feed}${query}`, bic)).text();
-      return text
-        .split("\n")
-        .filter(Boolean)
-        .map((line): ReadEntry => JSON.parse(line));
+      const page = await (await it.get(`/institutions/${bic}/${feed}${query}`, bic)).json();
+      return page.entries ?? assert.fail(page.detail);
     },
     statusOf: async (messageId = "FILE-1", bic?) =>
       JSON.parse(await (await it.get(`/messages/${messageId}`, bic)).text()),

@@ -7,7 +7,7 @@ import { type Contract, parseContract } from "../../gateway/testing/openapi-clie
 export interface BankRequest {
   /** Default: POST with a body, otherwise GET. */
   readonly method?: string;
-  /** XML, unless the headers say otherwise. */
+  /** XML, and answered in XML, unless the headers say otherwise. */
   readonly body?: string | Uint8Array;
   readonly headers?: Readonly<Record<string, string>>;
 }
@@ -69,7 +69,7 @@ export function connect(bic: string, tls: AgentOptions) {
       const { method = hasBody ? "POST" : "GET" } = options;
       const headers = {
         "x-institution": bic,
-        ...(hasBody && { "content-type": "application/xml" }),
+        ...(hasBody && { "content-type": "application/xml", accept: "application/xml" }),
         ...options.headers,
       };
       const response = await exchange(url, { ...options, method, headers });

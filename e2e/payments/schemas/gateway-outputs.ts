@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { BANKS } from "../../../gateway/testing/directory-fixture.ts";
 import { serveGateway, until, writeKeyFiles } from "../../../gateway/testing/harness.ts";
-import { fetchChecked } from "../../../gateway/testing/openapi-client.ts";
+import { fetchChecked, readWholeFeed } from "../../../gateway/testing/openapi-client.ts";
 import { writeFile } from "../../../gateway/testing/pacs008-fixtures.ts";
 import { SteppedSwarm } from "../../../testkit/virtual-time/stepped-swarm.ts";
 import { mutateDocument } from "./xml-document-mutator.ts";
@@ -42,7 +42,7 @@ export async function collectGatewayOutputs(
     written.set(name, [...(written.get(name) ?? []), xml]);
   };
   for (const [at, file] of buildInputFiles(random, mutated).entries()) {
-    const headers = { "x-institution": BANKS[0], "content-type": "application/xml" };
+    const headers = { "x-institution": BANKS[0], "content-type": "application/xml", accept: "application/xml" };
     const post = () => fetchChecked(`${base}/iso20022`, { method: "POST", headers, body: file });
     const first = await post();
     // An earlier file with its id may still wait for a block.
@@ -54,12 +54,7 @@ export async function collectGatewayOutputs(
   const last = await swarm.settle(NOW);
   await until(() => last.messages.length === 0 || gateway.store.height >= last.height);
   for (const bic of BANKS)
-    for (const feed of ["feed", "reports"]) {
-      const answer = await fetchChecked(`${base}/institutions/${bic}/${feed}?limit=1000`, {
-        headers: { "x-institution": bic },
-      });
-      for (const line of (await answer.text()).split("\n").filter(Boolean)) collect(JSON.parse(line).xml);
-    }
+    for (const feed of ["feed", "reports"]) for (const { xml } of await readWholeFeed(base, bic, feed)) collect(xml);
 
   await close();
   await swarm.close();

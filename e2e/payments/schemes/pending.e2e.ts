@@ -78,7 +78,7 @@ test("a held payment is pending everywhere, and settles on the bank's yes at any
     await eventually(async () =>
       expect(await bank.get(`/messages/${messageId}`)).toMatchObject({ status: "PDNG", payments: [{ pending }] }),
     );
-  expect(await payee.get(`/payments/${uetr}`)).toMatchObject({ status: "PDNG", pending });
+  expect(await payee.get(`/payments/${uetr}`)).toMatchObject({ status: "PDNG", payments: [{ pending }] });
   expect(await answerTo(payee, writeStatusRequest(request))).toBe("PDNG");
   expect(await payee.get("/pending")).toMatchObject({
     payments: [{ uetr, requestId: request.messageId, amount: "100.00" }],
@@ -86,7 +86,7 @@ test("a held payment is pending everywhere, and settles on the bank's yes at any
   expect((await payer.get("/accounts")).accounts).toMatchObject([
     { balance: "5000.00", held: "100.00", available: "4900.00" },
   ]);
-  expect((await payee.send(`/institutions/${stockholm}/feed`)).body).toBe("");
+  expect(await payee.feed()).toEqual([]);
 
   expect(await answerTo(payeeElsewhere, writeDecision(request))).toBe("ACSC");
   expect([await reportOn(payer, uetr), await reportOn(payee, uetr)]).toEqual(["ACSC", "ACSC"]);
@@ -131,7 +131,7 @@ test("only the creditor's bank decides, silence is AB05 for both banks, and a la
   expect(await answerTo(payee, writeDecision(request), "?dry-run")).toBe("PDNG");
   expect([await reportOn(payer, uetr), await reportOn(payee, uetr)]).toEqual(["AB05", "AB05"]);
   expect(await answerTo(payee, writeDecision(request))).toBe("AB05");
-  expect((await payee.send(`/institutions/${stockholm}/requests`)).body).toBe("");
+  expect(await payee.feed("requests")).toEqual([]);
 });
 
 test("a file's holds are decided one by one over gRPC, while its sender waits", async () => {

@@ -78,7 +78,7 @@ function newPayment(from: string, to: string, currency: string, iban: string) {
 const ask = (bic: string, gateway: number, path: string) => swarm.bank(bic).at(gateway).get(path);
 const statusOf = ({ from, uetr }: Payment, gateway: number) => ask(from, gateway, `/payments/${uetr}`);
 const firstDelivery = ({ to }: Payment, gateway: number) =>
-  ask(to, gateway, `/institutions/${to}/feed?from=0&wait=30&limit=1`);
+  ask(to, gateway, `/institutions/${to}/feed?from=0&wait=30&limit=1`).then(({ entries }) => entries[0]);
 
 async function submit({ from, xml }: Payment, gateway: number): Promise<void> {
   expect(await swarm.bank(from).at(gateway).post(xml)).toMatchObject({ status: 202 });

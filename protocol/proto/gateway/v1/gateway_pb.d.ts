@@ -336,7 +336,7 @@ export enum Outcome {
   REPORTED = 3,
 
   /**
-   * The id, or a reference in a pacs.028, is invalid.
+   * The id is invalid.
    *
    * @generated from enum value: OUTCOME_INVALID = 4;
    */

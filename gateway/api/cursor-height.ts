@@ -1,0 +1,26 @@
+/** The check of every cursor that a bank sends. Reading on from a block that does not exist would skip payments. */
+import { isBeyondChain } from "../chain/chain-head.ts";
+import { type Refusal, refuse } from "./authentication.ts";
+import type { Exchange } from "./exchange.ts";
+
+/** Replicas behind a load balancer are often a block apart, which is not worth a query to all validators. */
+const CATCH_UP_MS = 500;
+
+/**
+ * Waits briefly for the block that a cursor names. Returns undefined once this gateway has it, 400 if the chain does
+ * not, and 503 if the gateway is behind or cannot tell.
+ */
+export async function checkCursorHeight({ gateway, caller }: Exchange, height: number): Promise<Refusal | undefined> {
+  const { recent } = gateway;
+  const isReached = () => height <= recent.height;
+  if (!isReached()) await recent.waitFor(height, AbortSignal.timeout(CATCH_UP_MS));
+  const isBeyond = !isReached() && (await isBeyondChain(gateway.scopeOf(caller.index), height));
+  if (isReached()) return undefined;
+  return isBeyond
+    ? refuse(400, `the cursor is beyond the chain, which has no block ${height}: use one that a gateway gave you`)
+    : refuse(503, `this gateway is at block ${recent.height}, and the cursor at ${height}: ask again`);
+}
+
+/** The same for the `next` of a list, which begins with a height. Its form is left to the list. */
+export const checkPageToken = (exchange: Exchange, token = ""): Promise<Refusal | undefined> =>
+  checkCursorHeight(exchange, Number.parseInt(token, 10) || 0);

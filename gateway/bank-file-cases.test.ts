@@ -339,6 +339,6 @@ async function send(name: string, sender: string, now: number): Promise<Outcome>
 function formatOutcome({ status, reasons, final, answer }: Outcome): string {
   const why = reasons.map(({ code, text }) => ` ${code} ${text}`).join(",");
   const first =
-    status === "422" || status === "200" ? (/<RsnDesc>([^<]*)/.exec(answer)?.[1] ?? status) : `${status}${why}`;
+    status === "400" || status === "200" ? (/<RsnDesc>([^<]*)/.exec(answer)?.[1] ?? status) : `${status}${why}`;
   return final.length === 0 ? first : `${first}, then ${final.join(" and ")}`;
 }

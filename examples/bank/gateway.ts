@@ -53,8 +53,7 @@ export function connect({ url, bic, tls, log, signal }: Connection) {
         body,
         bodySerializer: String,
       });
-      const report = answer.data ?? answer.error;
-      if (!report || !("payments" in report)) throw new Error(JSON.stringify(report));
+      const report = answer.response.status === 422 ? (answer.error as Schemas["StatusReport"]) : resultOf(answer);
       const [payment] = report.payments;
       if (report.reasons[0]) return { status: "RJCT", reason: report.reasons[0] };
       if (payment && !["ACTC", "ACSP"].includes(payment.status) && payment.pending?.waitsFor !== "decision")
@@ -82,7 +81,7 @@ export function connect({ url, bic, tls, log, signal }: Connection) {
   return { bic, log, send, follow, statement };
 }
 
-function resultOf<Data>({ response, data, error }: { response: Response; data?: Data; error?: { detail: string } }) {
-  if (data === undefined) throw new Error(`The gateway answers ${response.status}: ${error?.detail}`);
+function resultOf<Data>({ response, data, error }: { response: Response; data?: Data; error?: unknown }) {
+  if (data === undefined) throw new Error(`The gateway answers ${response.status}: ${JSON.stringify(error)}`);
   return data;
 }

@@ -57,7 +57,7 @@ test("feeds and webhooks go on past a sender whose zone is down, and have its pa
   expect(await rest()).toEqual([]);
   expect(await delayedSendersAfter(passed)).toBe(1);
   // Nothing in a cursor tells the sender that a report is missing, so an empty page would mislead it.
-  expect(await it.feedOf(BANKS[0], "", "reports")).toMatchObject([{ status: 503 }]);
+  expect((await it.get(`/institutions/${BANKS[0]}/reports`)).status).toBe(503);
   expect([...pushed]).toEqual([second]);
 
   await it.restart(other, url);

@@ -43,7 +43,7 @@ test("every response has one schema, and all successes of an operation the same"
     for (const result of results) expect(result, operationId).toEqual(results[0]);
     expect(results[0]?.properties ?? {}, `${operationId} needs a name for its result`).toEqual({});
   }
-  expect(nodes.filter((node) => "anyOf" in node || "oneOf" in node)).toEqual([]);
+  expect(JSON.stringify([api.paths, api.components])).not.toMatch(/"(any|one)Of"/);
 });
 
 test("XML is bytes", () => {

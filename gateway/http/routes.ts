@@ -51,6 +51,7 @@ import { OPENAPI_OPTIONS } from "./openapi.ts";
 import { getInstitutionsResponse } from "./participant-directory-handler.ts";
 import { getPendingResponse } from "./pending-payments-handler.ts";
 import { gatewayProbes } from "./probes.ts";
+import { renderReference } from "./reference-page.ts";
 import * as schemas from "./schemas.ts";
 import { getSearchResponse, withFollowUps } from "./search-handler.ts";
 import { findPayments } from "./search-schemas.ts";
@@ -116,6 +117,11 @@ async function createApp(
   app.get("/openapi.json", { schema: schemas.getOpenApi }, (_, reply) => {
     document ??= [Buffer.from(JSON.stringify(app.swagger()))];
     return send(reply, { status: 200, type: "application/json", body: document });
+  });
+  let reference: Promise<HttpResponse> | undefined;
+  app.get("/docs", { schema: schemas.getReference }, async (_, reply) => {
+    reference ??= renderReference(app.swagger());
+    return send(reply, await reference);
   });
   await app.register(async (scope) => {
     authenticateInstitutions(scope, context);

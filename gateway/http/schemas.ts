@@ -470,3 +470,7 @@ export const probes = {
 export const getOpenApi = describePublic("getOpenApi", "This document", {
   200: describeResponse("OpenAPI 3.1", { [JSON_TYPE]: z.looseObject({}) }),
 });
+
+export const getReference = describePublic("getReference", "This document, for a browser", {
+  200: describeResponse("One page", { "text/html": z.string() }),
+});

@@ -98,7 +98,7 @@ test("a previously submitted file gets its first response, also from another gat
 });
 
 test("a misspelt dry-run parameter executes nothing", async () => {
-  for (const query of ["?dryrun", "?dry-run=yes", "?dry-run&x=1", "?dry-run=false"]) {
+  for (const query of ["?dryrun", "?dry-run=yes", "?dry-run&x=1", "?dry-run=0"]) {
     const answer = await postDryRun({}, asSender, query);
     expect(answer.status).toBe(400);
     expect(await answer.json()).toMatchObject({ detail: expect.stringContaining("nothing was executed") });

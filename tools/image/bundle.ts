@@ -1,5 +1,5 @@
 /** Bundles programs for images: one JavaScript file each, and the native modules that they load. */
-import { writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { basename, dirname, join, relative } from "node:path";
 import { build, type Metafile, type Plugin } from "esbuild";
 
@@ -54,6 +54,17 @@ const separateVerifier: Plugin = {
     ),
 };
 
+/** Copies the script of the gateway's reference page, which is read only when someone opens it. */
+const rapidoc: Plugin = {
+  name: "rapidoc",
+  setup({ onResolve, onLoad }) {
+    onResolve({ filter: /\/rapidoc-url\.ts$/ }, () => ({
+      path: join(root, "node_modules/rapidoc/dist/rapidoc-min.js"),
+    }));
+    onLoad({ filter: /\/rapidoc-min\.js$/ }, ({ path }) => ({ contents: readFileSync(path), loader: "file" }));
+  },
+};
+
 /** `programs` are folders with a `main.ts`. The same sources give the same bytes. Throws when a build fails. */
 export async function bundlePrograms(
   programs: readonly string[],
@@ -78,7 +89,7 @@ export async function bundlePrograms(
     sourcemap: sourceMapsFor !== undefined,
     sourcesContent: false,
     logLevel: "silent",
-    plugins: [koffi, separateVerifier, ...plugins],
+    plugins: [koffi, separateVerifier, rapidoc, ...plugins],
     define,
     // The default entry of the Kafka client's helpers reads its WebAssembly from a file of the package.
     alias: { "@platformatic/wasm-utils": "@platformatic/wasm-utils/bundled" },

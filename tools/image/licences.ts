@@ -11,7 +11,7 @@ interface Part {
 }
 
 const ownLicence = "LICENSE";
-/** Licence files, from the repository's root, of packages that bring none and are not under Apache-2.0 alone. */
+/** Licence files, from the repository's root, of packages whose own folder lacks some of them. */
 const licenceOverrides: Readonly<Record<string, readonly string[]>> = {
   "@bufbuild/protobuf": [ownLicence, "node_modules/@bufbuild/protobuf/dist/esm/wire/varint.js"],
   "@chainsafe/hashtree-*": ["node_modules/@chainsafe/hashtree/LICENSE"],
@@ -21,6 +21,7 @@ const licenceOverrides: Readonly<Record<string, readonly string[]>> = {
   "mcl-wasm": ["tools/image/mcl-wasm.licence.txt"],
   "pg-types": ["node_modules/pg-types/README.md"],
   pgpass: ["node_modules/pgpass/README.md"],
+  rapidoc: ["node_modules/rapidoc/LICENSE.txt", "node_modules/rapidoc/dist/rapidoc-min.js.LICENSE.txt"],
   saxes: ["tools/image/saxes.licence.txt"],
 };
 
@@ -50,10 +51,8 @@ function packagePart(folder: string): Part {
     .filter((file) => /^((un)?licen[cs]e|copying|notice)/i.test(file))
     .sort()
     .map((file) => join(folder, file));
-  const files =
-    shipped.length > 0
-      ? shipped
-      : (licenceOverrides[withoutPlatform(name)] ?? (/^Apache-2.0( OR MIT)?$/.test(license) ? [ownLicence] : []));
+  const implied = /^Apache-2.0( OR MIT)?$/.test(license) ? [ownLicence] : [];
+  const files = licenceOverrides[withoutPlatform(name)] ?? (shipped.length > 0 ? shipped : implied);
   if (files.length === 0)
     throw new Error(`${name} is under ${license} and brings no text of it: tools/image/licences.ts needs one`);
   // The name as in the bill of materials: a package may be installed under an alias.

@@ -137,7 +137,7 @@ test("a request for several payments gets their file's report, and is refused if
   for (const id of ["", "A".repeat(36)]) {
     const refused = await it.post(request.replace(/<OrgnlGrpInf>.*<\/OrgnlGrpInf>/, "").replace("ASK-1", id));
     // The schema admits neither id.
-    expect([refused.status, await refused.text()]).toEqual([422, expect.stringContaining("<Ref>NOTPROVIDED</Ref>")]);
+    expect([refused.status, await refused.text()]).toEqual([400, expect.stringContaining("<Ref>NOTPROVIDED</Ref>")]);
   }
 });
 

@@ -58,7 +58,7 @@ scenario(
     expect([await replica.pay(mixed), await replica.pay(whole)]).toEqual(["ACSP AM04", "AM04"]);
     expect(await replica.pay(misrouted.replace("NG/retail", "NG/retial"))).toBe("AG01");
     // A damaged copy must not be rejected while the first can settle.
-    expect(await replica.pay(mixed.replace("</GrpHdr>", "<Unknown/>$&").replace("3.00", "4.00"))).toBe("422");
+    expect(await replica.pay(mixed.replace("</GrpHdr>", "<Unknown/>$&").replace("3.00", "4.00"))).toBe("400");
     await cycleUntil(A, paid, "ACSC");
     await group.order(A, "prefund retail 1000.00");
     await swarm.gateway(A).hold();
@@ -66,7 +66,7 @@ scenario(
     await swarm.gateway(A).replaceVolume();
     for (const [file, answer] of [
       [mixed, "ACSC AB03"],
-      [whole, "422"],
+      [whole, "400"],
       [misrouted, "AG01"],
     ] as const)
       for (const copy of [file, ordinaryCopy(file)]) expect(await clients[A].pay(copy)).toBe(answer);

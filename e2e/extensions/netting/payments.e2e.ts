@@ -122,7 +122,7 @@ const firstCycle = step("a co-signed cycle settles HTTP and gRPC payments, with 
   expect(await replica.pay(fileOf(A, [ordinary], "ordinary"))).toBe("ACTC");
   expect(await clients[A].pay(file)).toBe("ACSP ACSP");
   expect(await replica.pay(fileOf(A, first))).toBe("DUPL DUPL");
-  expect(await replica.pay(fileOf(A, first, "ordinary"))).toBe("422");
+  expect(await replica.pay(fileOf(A, first, "ordinary"))).toBe("400");
 
   expect(await settle(4)).toMatchObject({ entries: 4, proven: false });
   await expectExactlyOnce();
@@ -165,7 +165,7 @@ scenario("duplicates are refused across cycles and routes, and so is what the gr
   const later = new Date(Date.now() + 5 * 86_400_000).toISOString().slice(0, 10);
   expect([await send(uncovered), await send(uncovered.replace(/(?<=SttlmDt>)\d[^<]*/g, later))]).toEqual([
     "AM04",
-    "422",
+    "400",
   ]);
 
   const closed = new AbortController();
@@ -249,7 +249,7 @@ scenario("a writer with an old copy of its volume pays nothing twice", async () 
   await pay(A, [open]);
   await agent.holds(1);
   await restore();
-  expect(await replica.pay(fileOf(A, [open], "ordinary"))).toBe("422");
+  expect(await replica.pay(fileOf(A, [open], "ordinary"))).toBe("400");
   expect(await replica.pay(fileOf(A, [settled, open]))).toBe("DU03 DUPL");
   await settle(1);
   await expectExactlyOnce();

@@ -1,0 +1,34 @@
+"""Gives most of schemathesis' requests real identifiers and documents: random ones would meet nothing but errors."""
+
+import collections
+import json
+import pathlib
+import random
+
+import schemathesis
+
+KNOWN = json.loads(pathlib.Path("known.json").read_text())
+calls = collections.Counter()
+choose = random.Random(0).choice
+
+
+@schemathesis.hook
+def before_call(context, case, kwargs):
+    query = case.query or {}
+    if query.get("wait") in range(1, 61):
+        query["wait"] = 1
+    calls[case.operation.label] += 1
+    if calls[case.operation.label] % 4 == 0:
+        return
+    for parameters in (case.path_parameters or {}, query):
+        for name in sorted(parameters.keys() & KNOWN.keys()):
+            parameters[name] = choose(KNOWN[name])
+    if case.path == "/iso20022" and case.media_type == "application/xml":
+        case.body = choose(KNOWN["documents"]).encode()
+
+
+@schemathesis.hook
+def after_call(context, case, response):
+    content = " with entries" if b'"entries":[{' in response.content else ""
+    with open("seen.txt", "a") as seen:
+        print(f"{case.operation.definition.raw['operationId']} {response.status_code}{content}", file=seen)

@@ -46,7 +46,7 @@ test("each type of document that is dated the open day settles at once, and a la
 test("a payment dated by the clock has the business day in report, delivery, status and search", async () => {
   expect(await pay({ ...transfer(1), date: utcDayOf(time) })).toMatchObject(settled);
   expect((await it.feedOf(payee))[0]!.xml).toContain(`<IntrBkSttlmDt>${date}<`);
-  expect(await (await it.get(`/payments/${uetrAt(1)}`, payee)).json()).toMatchObject(settled);
+  expect(await (await it.get(`/payments/${uetrAt(1)}`, payee)).json()).toMatchObject({ payments: [settled] });
   for (const bic of [payer, payee])
     expect(await (await it.get(`/payments?date=${date}`, bic)).json()).toMatchObject({ payments: [settled] });
 });

@@ -62,7 +62,7 @@ async function fuzz(caller: "bank" | "desk"): Promise<readonly string[]> {
   writeFileSync(join(cwd, "known.json"), JSON.stringify(await knownValues()));
   const { ca, cert, key } = caller === "bank" ? swarm.tlsFiles : saveCredentials(cwd, await swarm.issue(desk));
   const args = [
-    ...["run", `${swarm.gateway(0).url}/openapi.json`, `--checks=${checks}`, "--continue-on-failure"],
+    ...["run", `${swarm.gateway(0).url}/openapi.json`, `--checks=${checks}`, "--continue-on-failure", "--workers=3"],
     ...[`--tls-verify=${ca}`, `--request-cert=${cert}`, `--request-cert-key=${key}`, "--request-timeout=60"],
     ...(caller === "bank" ? ["--exclude-tag=Desk", `--header=x-institution:${frankfurt}`] : ["--include-tag=Desk"]),
     ...[`--seed=${seed}`, `--max-examples=${sized({ usual: 30, long: 300 })}`, "--suppress-health-check=too_slow"],

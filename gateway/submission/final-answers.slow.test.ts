@@ -221,7 +221,7 @@ test("a copy with a later date does not share the rejection that an earlier one 
   const redated = send(dated(9));
   await until(() => receive.mock.calls.length === 1);
   await it.settle();
-  expect([await late, await redated, await send(dated(9))]).toEqual(["422 DT05", "503", "422 DU01"]);
+  expect([await late, await redated, await send(dated(9))]).toEqual(["422 DT05", "503", "400 DU01"]);
 });
 
 test("a copy inherits the rejection of an undated file only up to the horizon of that time", async () => {

@@ -217,7 +217,7 @@ describe("a return", () => {
     await withdraw(payee, 3_000);
     expect(await sendBack({ ...first, returnId: "R-1", amount: "600.00" })).toBe("PDNG");
     expect(await sendBack({ ...first, amount: "600.00" })).toBe("AM09");
-    expect(await sendBack({ ...first, returnId: "R-1", amount: "600.00" })).toBe("422");
+    expect(await sendBack({ ...first, returnId: "R-1", amount: "600.00" })).toBe("400");
     await it.swarm.decide(it.swarm.validator.services.listPending(3, EVERY_PENDING)[0]!, "cancel");
     await it.settle(now);
     expect(await sendBack({ ...first, returnId: "R-1", amount: "1000.00" })).toBe("PDNG");

@@ -3140,6 +3140,12 @@ spec:
                                   minLength: 1
                                   maxLength: 256
                                 x-kubernetes-list-type: atomic
+                          maxEntryBytes:
+                            description: "Largest feed entry and webhook body that the institution takes, in bytes of JSON. A single larger payment is whole in a feed, and a webhook is told where to fetch it. Default: 100000."
+                            type: integer
+                            format: int32
+                            minimum: 16000
+                            maximum: 3145728
                           webhook:
                             description: Pushes the institution's feeds, signed with `<BIC>.webhook` from the Secret `<swarm>-institutions`. Needs the objects in manifests/webhooks.yaml.
                             type: object

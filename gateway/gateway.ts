@@ -93,6 +93,7 @@ export async function openGateway(config: GatewayConfig, log: Logger, now = Date
     zone,
     allowUnknownOriginals,
     profile,
+    maxEntryBytes,
     signedHeaders,
     screening: hook,
   } of config.institutions) {
@@ -109,6 +110,7 @@ export async function openGateway(config: GatewayConfig, log: Logger, now = Date
       keys,
       zone,
       profile,
+      maxEntryBytes,
       rulebook,
       verifySignature,
       screening,

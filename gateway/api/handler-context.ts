@@ -43,5 +43,6 @@ export function searchScopeFor(
 ) {
   const { store, recent, offLedger } = gateway;
   const scope = gateway.scopeOf(index);
-  return { ...scope, store, recent, books: offLedger.booksOf(index), to: recipientOf(institution, scope.directory) };
+  const to = recipientOf(institution, scope.directory);
+  return { ...scope, store, recent, books: offLedger.booksOf(index), to, terms: institution };
 }

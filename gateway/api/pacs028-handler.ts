@@ -2,7 +2,7 @@
 
 import { recipientOf } from "../chain/participant-directory.ts";
 import { pendingIdIn } from "../chain/pending-lookup.ts";
-import { isDeliveryId } from "../delivery/feed-entry-builder.ts";
+import { isDeliveryId } from "../delivery/delivery-id.ts";
 import { checkHeaderSender } from "../iso20022/agent-routing.ts";
 import { orderTypeOf } from "../iso20022/message-table.ts";
 import type { OrderType } from "../iso20022/message-type.ts";

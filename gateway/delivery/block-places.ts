@@ -47,16 +47,18 @@ export interface Booking extends ChainPosition {
   readonly resolution: Resolution | undefined;
 }
 
-/** Returns the bookings that follow a place in the feed. */
-export function bookingsOf(place: Placed, after: Omit<ChainPosition, "time">): readonly Booking[] {
+/** Returns how many positions from `first` on are not after a reader's place. */
+export const countRead = (first: ChainPosition, after: Omit<ChainPosition, "time">): number =>
+  first.height > after.height ? 0 : Math.max(0, after.position + 1 - first.position);
+
+export function bookingsOf(place: Placed): readonly Booking[] {
   const { height, time, position, span, outcome, resolutions } = place;
-  const first = height > after.height ? 0 : Math.max(0, after.position + 1 - position);
-  const bookings = new Array<Booking>(Math.max(0, span - first));
-  for (let at = first; at < span; at++) {
+  const bookings = new Array<Booking>(span);
+  for (let at = 0; at < span; at++) {
     const resolution = resolutions?.[at];
     const index = resolution ? resolution.payment!.index : at;
     const code = receiptAt(outcome, index);
-    bookings[at - first] = { height, time, position: position + at, place, index, code, resolution };
+    bookings[at] = { height, time, position: position + at, place, index, code, resolution };
   }
   return bookings;
 }

@@ -10,8 +10,7 @@ import type { Resolution } from "../../protocol/proto/validator/v1/validator_pb.
 import type { Directory } from "../chain/participant-directory.ts";
 import type { MessageWithPayload } from "../chain/private-payload-fetcher.ts";
 import { businessDateAt } from "../chain/settlement-date.ts";
-import { isProfileId, type Recipient } from "../iso20022/bank-profiles.ts";
-import { deriveMessageId, messageIdFor } from "../iso20022/envelope.ts";
+import type { Recipient } from "../iso20022/bank-profiles.ts";
 import { agentName, formatTime } from "../iso20022/field-validation.ts";
 import { type Output, reportOutput, writeDelivery } from "../iso20022/output.ts";
 import type { PaymentKeys } from "../iso20022/payment-keys.ts";
@@ -23,6 +22,8 @@ import type { FileRecord } from "../store/file-record.ts";
 import { EMPTY_RECORD } from "../submission/rebuild-file-from-chain.ts";
 import { buildExcerptReport, buildResolutionReport, buildStatusReport } from "../submission/status-report-builder.ts";
 import type { Booking, ChainPosition } from "./block-places.ts";
+import { deliveryId } from "./delivery-id.ts";
+import { cutEntries, deliveredBytes, type Range, reportedBytes } from "./entry-size.ts";
 import type { Resume } from "./feed-cursor.ts";
 
 /** The fields are described in `http/schemas.ts`. The position is that of its last payment. */
@@ -35,6 +36,8 @@ export interface FeedEntry extends Omit<ChainPosition, "time"> {
   readonly sender: number;
   /** Where a reader continues. Default: at the entry's own place. */
   resume?: Resume;
+  /** Number of positions that it covers, up to its own. */
+  readonly span: number;
   readonly settled: string;
   readonly deadline?: string;
   readonly cycle?: string | undefined;
@@ -53,7 +56,7 @@ export function buildEntry(
 ): FeedEntry {
   const from = bicOf(directory, sender);
   const settled = formatTime(time);
-  return { kind, height, position, name, messageId, from, sender, settled, uetrs, xml };
+  return { kind, height, position, span: 1, name, messageId, from, sender, settled, uetrs, xml };
 }
 
 /** Builds an entry without content. */
@@ -83,6 +86,8 @@ export interface Bank {
   readonly institution: number;
   readonly directory: Directory;
   readonly to: Recipient | undefined;
+  /** See `entryRoomOf`. */
+  readonly entryRoom: number;
 }
 
 /** Returns a booked payment with its record; undefined if the bank is not its creditor. */
@@ -97,26 +102,60 @@ export function paymentTo(
   return { record, payment: toSettledPayment(record, items?.[index], place.outcome.institution, time, directory) };
 }
 
-/** Returns the bookings of each entry. Readers of several documents under one root keep the last, without an error. */
-export const splitBookings = ({ to }: Bank, bookings: readonly Booking[]): readonly (readonly Booking[])[] =>
-  to?.profile.header ? bookings.map((booking) => [booking]) : [bookings];
-
-/** Delivers the bookings of one message to their creditor, in the message and version that the payments came in. */
-export function buildDeliveryEntry(
+/**
+ * Delivers one message's payments to their creditor, in the message and version that they came in. `bookings` are all
+ * of its place, of which the reader has the first `skipped`.
+ */
+export function buildDeliveries(
   bank: Bank,
   bookings: readonly Booking[],
+  skipped: number,
   opened: MessageWithPayload,
-): Work<FeedEntry | undefined> {
-  const paymentAt = (at: number) =>
-    isReceived(bookings[at]!.code) ? paymentTo(bank, bookings[at]!, opened)?.payment : undefined;
-  return mapSliced(bookings.length, paymentAt, (all) => {
-    const payments = all.every(isDefined) ? all : all.filter(isDefined);
-    if (payments.length === 0) return undefined;
-    const last = bookings.at(-1)!;
-    const messageId = deliveryId(bookings[0]!, bank.institution);
+): Work<FeedEntry[]> {
+  const all: (SettledPayment | undefined)[] = [];
+  function sizeAt(at: number): number {
+    const payment = isReceived(bookings[at]!.code) ? paymentTo(bank, bookings[at]!, opened)?.payment : undefined;
+    all.push(payment);
+    if (payment === undefined) return 0;
+    // Most messages have one payment, which need not be measured.
+    return bookings.length === 1 ? 1 : deliveredBytes(payment.fields);
+  }
+  return buildEntries(bank, { count: bookings.length, skipped, sizeAt }, (range, sizes) => {
+    const payments = all.slice(...range).filter(isDefined);
+    if (payments.length === 0) return finished(undefined);
+    const last = bookings[range[1] - 1]!;
+    const messageId = deliveryId(last.place, bank.institution, sizes, range);
     const output = writeDelivery({ messageId, time: last.time, payments }, bank.to);
-    return buildEntry(output, uetrsOf(payments), last.place.outcome.institution, last, bank.directory);
+    return finished(buildEntry(output, uetrsOf(payments), last.place.outcome.institution, last, bank.directory));
   });
+}
+
+interface Payments {
+  readonly count: number;
+  /** How many of them the reader has. */
+  readonly skipped: number;
+  readonly sizeAt: (at: number) => number;
+}
+
+/** Measures a message's payments, cuts them into the bank's entries, and builds each. */
+export function buildEntries(
+  { entryRoom }: Pick<Bank, "entryRoom">,
+  { count, skipped, sizeAt }: Payments,
+  build: (range: Range, sizes: readonly number[]) => Work<FeedEntry | undefined>,
+): Work<FeedEntry[]> {
+  if (count === 1 && skipped === 0) return andThen(build([0, 1], [sizeAt(0)]), (entry) => (entry ? [entry] : []));
+  return buildInSteps(entryRoom, { count, skipped, sizeAt }, build);
+}
+
+function* buildInSteps(room: number, payments: Payments, build: Parameters<typeof buildEntries>[2]): Work<FeedEntry[]> {
+  const sizes = yield* mapSliced(payments.count, payments.sizeAt, (all) => all);
+  const entries: FeedEntry[] = [];
+  for (const range of cutEntries(sizes, room, payments.skipped)) {
+    const entry = yield* build(range, sizes);
+    if (entry) entries.push({ ...entry, span: range[1] - range[0] });
+    yield;
+  }
+  return entries;
 }
 
 const isDefined = <Value>(value: Value | undefined): value is Value => value !== undefined;
@@ -130,7 +169,22 @@ function uetrsOf(payments: readonly PaymentKeys[]): readonly string[] {
  * Reports the bookings of one message to their sender. `file` has that message alone. Without it, as after a restore,
  * pending payments that have ended are reported by their keys.
  */
-export function buildFinalReport(
+export function buildFinalReports(
+  bank: Bank,
+  bookings: readonly Booking[],
+  skipped: number,
+  file: FileRecord | undefined,
+): Work<FeedEntry[]> {
+  function sizeAt(at: number): number {
+    const { index, code } = bookings[at]!;
+    return bookings.length === 1 ? 1 : reportedBytes(file?.payments[index], !isReceived(code));
+  }
+  return buildEntries(bank, { count: bookings.length, skipped, sizeAt }, (range) =>
+    buildFinalReport(bank, bookings.slice(...range), file),
+  );
+}
+
+function buildFinalReport(
   { directory, to }: Bank,
   bookings: readonly Booking[],
   file: FileRecord | undefined,
@@ -142,7 +196,7 @@ export function buildFinalReport(
   const first = bookings[0]!.index;
   if (last.resolution) {
     // The id of a report follows from its file's digest.
-    const digest = bookings.length < span ? `${whole.digest}/${first}` : whole.digest;
+    const digest = bookings.length < span ? `${whole.digest}/${first}-${last.index}` : whole.digest;
     const payments = bookings.map(({ index, resolution }) => whole.payments[index] ?? keysOfPending(resolution!));
     const record = { ...whole, digest, payments };
     const resolutions = bookings.map(({ resolution }) => resolution!);
@@ -197,19 +251,4 @@ function verifiedAgent(directory: Directory, institution: number, named: string 
   return named !== undefined && directory.agent(named) === institution
     ? agentName(named)
     : bicOf(directory, institution);
-}
-
-/** True for the MsgId of a delivery. */
-export const isDeliveryId = (messageId: string): boolean => /^D[0-9a-f]{34}$/.test(messageId) || isProfileId(messageId);
-
-/** Returns a function that gives the MsgId under which the bank gets each of one message's bookings. */
-export function deliveryIdsOf({ institution, to }: Omit<Bank, "directory">, bookings: readonly Booking[]) {
-  const idOf = (first: Booking) => messageIdFor(to, deliveryId(first, institution), first.time);
-  const shared = to?.profile.header ? undefined : idOf(bookings[0]!);
-  return (at: number): string => shared ?? idOf(bookings[at]!);
-}
-
-/** Derives the delivery's MsgId: always the same for one message, institution and place. Pending payments come later. */
-function deliveryId({ place, height, position }: Booking, creditor: number): string {
-  return deriveMessageId("D", `delivery${place.name}${creditor}/${height}/${position}`);
 }

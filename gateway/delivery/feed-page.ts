@@ -13,7 +13,6 @@ import { type Directory, recipientOf } from "../chain/participant-directory.ts";
 import { readFirstHoldHeight } from "../chain/pending-lookup.ts";
 import { type MessageWithPayload, openEntry } from "../chain/private-payload-fetcher.ts";
 import type { RecentBlocks } from "../chain/recent-blocks.ts";
-import type { Recipient } from "../iso20022/bank-profiles.ts";
 import { runCooperatively, yieldToEventLoop } from "../runtime/fair-cpu-scheduler.ts";
 import type { Metrics } from "../runtime/metrics.ts";
 import type { FilePart } from "../store/file-record.ts";
@@ -23,15 +22,10 @@ import { reviewReport } from "../submission/idempotency.ts";
 import { rebuildRecord, sliceRecord } from "../submission/rebuild-file-from-chain.ts";
 import type { SentEntry } from "../submission/resubmission.ts";
 import { buildStatusReport } from "../submission/status-report-builder.ts";
-import { bookingsOf, type ChainPosition, type FeedName, type Placed, placeBlock } from "./block-places.ts";
+import { bookingsOf, type ChainPosition, countRead, type FeedName, type Placed, placeBlock } from "./block-places.ts";
+import { entryRoomOf } from "./entry-size.ts";
 import { cursorOf, heightAfter, placeOf } from "./feed-cursor.ts";
-import {
-  buildDeliveryEntry,
-  buildFinalReport,
-  buildNotice,
-  type FeedEntry,
-  splitBookings,
-} from "./feed-entry-builder.ts";
+import { type Bank, buildDeliveries, buildFinalReports, buildNotice, type FeedEntry } from "./feed-entry-builder.ts";
 import type { PageEvent, PageRequest, ReadPage } from "./lanes.ts";
 import { buildLocalEntries, type PlacedReport, placeReports } from "./local-reports.ts";
 import { type FetchedMessage, fetchSettled, groupMessages, MAX_GROUP_PAYMENTS } from "./message-fetcher.ts";
@@ -150,8 +144,7 @@ export function createPageReader(feed: Feed): ReadPage {
     const hasLocal = (name === "reports" || name === "local-reports") && isWanted(institution);
     const reports = hasLocal ? await store.reportsBetween(institution, first, last) : [];
     if (reports.length > 0) {
-      const isOneEach = recipientFor(feed, feed.scopeOf(institution).directory)?.profile.header !== undefined;
-      for (const report of placeReports(reports, isOneEach)) if (isUnread(report, report.span)) items.push(report);
+      for (const report of placeReports(reports)) if (isUnread(report, report.span)) items.push(report);
       items.sort((a, b) => a.height - b.height || a.position - b.position);
     }
     if (items.length > 0 && !(page.isGap && after > 0n))
@@ -347,45 +340,42 @@ function* writeEntries(
 ): Generator<void, FeedEntry[]> {
   const { institution, scopeOf, recent, payloads } = reader;
   const { directory } = scopeOf(institution);
-  const bank = { institution, directory, recent, to: recipientFor(reader, directory) };
+  const bank = { ...bankOf(reader, directory), recent };
   const after = placeOf(reader.after);
-  const entries: (FeedEntry | undefined)[] = [];
+  const entries: FeedEntry[] = [];
   for (let at = 0; at < group.length; at++) {
     const place = group[at]!;
     const source = sources[at];
     const { outcome, name, role } = place;
     if (source === undefined) continue;
     yield;
-    const bookings = bookingsOf(place, after);
+    const bookings = bookingsOf(place);
+    const skipped = countRead(place, after);
     const opened = typeof source === "object" && "items" in source ? source : undefined;
-    if (role === "outcomes") entries.push(...(yield* buildOutcomes(bank, bookings, opened)));
+    if (role === "outcomes") entries.push(...(yield* buildOutcomes(bank, bookings.slice(skipped), opened)));
     else if (role === "requests") {
       // A bank cannot decide without the payload, so the hold times out.
       if (opened === undefined) continue;
       payloads.set(`${institution}/${name}`, opened, { ttl: REQUESTED.ms });
-      entries.push(...(yield* buildRequests(bank, bookings, opened)));
+      entries.push(...(yield* buildRequests(bank, bookings.slice(skipped), opened)));
     } else if (typeof source === "string" && !(role === "report" && place.resolutions))
       entries.push(buildNotice("erased", outcome.institution, bookings.at(-1)!, directory));
     else {
       const own = typeof source === "object" && "file" in source ? sliceRecord(source.file, source.part) : undefined;
       const file = opened && role === "report" ? yield* rebuildRecord(opened, name) : own;
-      for (const some of splitBookings(bank, bookings)) {
-        if (some[0] !== bookings[0]) yield;
-        entries.push(
-          yield* role === "report" ? buildFinalReport(bank, some, file) : buildDeliveryEntry(bank, some, opened!),
-        );
-      }
+      if (role === "report") entries.push(...(yield* buildFinalReports(bank, bookings, skipped, file)));
+      else entries.push(...(yield* buildDeliveries(bank, bookings, skipped, opened!)));
     }
   }
-  return entries.filter((entry) => entry !== undefined);
+  return entries;
 }
 
-export function recipientFor(
+export function bankOf(
   { institution, institutions }: Pick<Feed, "institution" | "institutions">,
   directory: Directory,
-): Recipient | undefined {
+): Bank {
   const bank = institutions.get(directory.institutions.get(institution)?.bic ?? "");
-  return bank && recipientOf(bank, directory);
+  return { institution, directory, to: recipientOf(bank, directory), entryRoom: entryRoomOf(bank) };
 }
 
 /** The ledger never judged an expired message, whose payments may be copies of settled ones. Waits for a verdict. */
@@ -400,8 +390,7 @@ async function reviewLocalReport(reader: Reader, report: PlacedReport) {
   for (; !signal.aborted; await sleep(RETRY_MS, signal)) {
     const scope = { ...scopeOf(institution), store, books: offLedger.booksOf(institution) };
     const reviewed = await reviewReport(scope, { ...file, received: report.time }, built);
-    const { directory } = scope;
-    const bank = { directory, to: recipientFor(reader, directory) };
+    const bank = bankOf(reader, scope.directory);
     if (reviewed) return buildLocalEntries(bank, report, file, reviewed, reader.after);
   }
   return none;

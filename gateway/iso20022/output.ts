@@ -34,7 +34,7 @@ function outputOf(count: number, messageAt: (at: number) => OutgoingMessage, to:
 const idAt = (id: string, at: number): string => (at === 0 ? id : deriveMessageId(id[0]!, `${id}/${at}`));
 
 /** Returns the part of a report that is about one of its transactions, under an id of its own. */
-export function reportOnTransaction(report: StatusReport, at: number): StatusReport {
+function reportOnTransaction(report: StatusReport, at: number): StatusReport {
   const one = report.transactions[at]!;
   return { ...report, messageId: idAt(report.messageId, at), status: one.status, transactions: [one] };
 }

@@ -6,7 +6,8 @@ import { currencyOf } from "../../protocol/ledger/accounts/currencies.ts";
 import { uetrIn } from "../../protocol/netting/content.ts";
 import type { SettledCycle } from "../../protocol/netting/group.ts";
 import type { Segment } from "../../protocol/proto/netting/v1/agent_pb.js";
-import { idUnder, isOneEach } from "../iso20022/bank-profiles.ts";
+import { cutEntries, deliveredBytes, entryRoomOf } from "../delivery/entry-size.ts";
+import { idUnder } from "../iso20022/bank-profiles.ts";
 import { deriveMessageId } from "../iso20022/envelope.ts";
 import { readPrivateFields } from "../iso20022/private-fields.ts";
 import { deriveUetr } from "../iso20022/uetr.ts";
@@ -101,11 +102,11 @@ export async function deliverNextCycle(
   return true;
 }
 
-/** `sender`: BIC. `leaf`: of the delivery's first payment. A rebuilt writer delivers under the same id. */
-export const deliveryIdOf = (sender: string, time: number, leaf: string): string =>
-  deriveMessageId("D", `netted/${sender}/${time}/${leaf}`);
+/** `sender`: BIC. `leaf`: of the first of `count` payments. A rebuilt writer delivers under the same id. */
+export const deliveryIdOf = (sender: string, time: number, leaf: string, count: number): string =>
+  deriveMessageId("D", `netted/${sender}/${time}/${leaf}/${count}`);
 
-/** Records the credits of a verified segment from the index `first` on, with their feed entry. */
+/** Records the credits of a verified segment from the index `first` on, with their feed entries. */
 async function deliveryOf(
   { name: journal, member: creditor, owner }: Journal,
   { cycle, height, time, positions, currency }: SettledCycle,
@@ -118,23 +119,27 @@ async function deliveryOf(
   if (awaitsKey && items.some(({ salt }) => salt === "")) throw new Error(MISSING_KEY);
   const sender = positions[debtor]!.bic;
   const common = { journal, state: "received", debtor, creditor, cycle, height, time } as const;
-  let deliveryId: string | undefined;
-  const rows = share.credits.flatMap(({ index, amount, commitment }, at) => {
+  const credits = share.credits.flatMap(({ index, amount, commitment }, at) => {
     if (index < first) return [];
     const before = toHex(index === 0 ? from : leaves.subarray(32 * index - 32, 32 * index));
-    if (deliveryId === undefined || isOneEach(owner.profile))
-      deliveryId = idUnder(owner.profile, deliveryIdOf(sender, time, before + toHex(commitment)), time);
     const uetr = uetrIn(items[at]!.content) ?? deriveUetr(sender, `${journal}/${before}`, undefined);
-    const { messageId, instructionId, endToEndId, transactionId } =
-      readPrivateFields(Buffer.from(items[at]!.content)) ?? {};
-    const references = { uetr, messageId, deliveryId, instructionId, endToEndId, transactionId };
-    const refs = JSON.stringify({ ...references, currency: currencyOf(currency)?.numeric });
-    const own = { uetr, refs, before, amount: Number(amount), commitment: toHex(commitment) };
-    return [owner.tables.savePayment({ ...common, ...own, ...items[at]! })];
+    const row = { ...common, uetr, before, amount: Number(amount), commitment: toHex(commitment), ...items[at]! };
+    return [{ row, fields: readPrivateFields(Buffer.from(row.content)) }];
   });
+  if (credits.length === 0) return [];
   const entry = `INSERT INTO feed (sender, height, time, ids)
-    SELECT ?, ?, ?, json_group_array(id) FROM (SELECT id FROM payments ORDER BY id DESC LIMIT ?)
-    ${isOneEach(owner.profile) ? "GROUP BY id ORDER BY id" : ""}`;
-  if (rows.length === 0) return [];
-  return [...rows, ...advanceFeed(owner.feedStart(height)), [entry, sender, height, owner.now(), rows.length]];
+    SELECT ?, ?, ?, json_group_array(id) FROM (SELECT id FROM payments ORDER BY id DESC LIMIT ?)`;
+  const sizes = credits.map(({ fields }) => deliveredBytes(fields));
+  const entries = cutEntries(sizes, entryRoomOf(owner)).flatMap(([start, end]): Statement[] => {
+    const { before, commitment } = credits[start]!.row;
+    const deliveryId = idUnder(owner.profile, deliveryIdOf(sender, time, before + commitment, end - start), time);
+    const rows = credits.slice(start, end).map(({ row, fields }) => {
+      const { messageId, instructionId, endToEndId, transactionId } = fields ?? {};
+      const references = { uetr: row.uetr, messageId, deliveryId, instructionId, endToEndId, transactionId };
+      const refs = JSON.stringify({ ...references, currency: currencyOf(currency)?.numeric });
+      return owner.tables.savePayment({ ...row, refs });
+    });
+    return [...rows, [entry, sender, height, owner.now(), rows.length]];
+  });
+  return [...advanceFeed(owner.feedStart(height)), ...entries];
 }

@@ -7,7 +7,7 @@ import type { LookupScope } from "../chain/message-lookup.ts";
 import type { ReadFeed } from "../delivery/feed.ts";
 import { placeOf } from "../delivery/feed-cursor.ts";
 import { buildEntry, buildReportEntry, type FeedEntry, toSettledPayment } from "../delivery/feed-entry-builder.ts";
-import { type FeedSources, recipientFor } from "../delivery/feed-page.ts";
+import { bankOf, type FeedSources } from "../delivery/feed-page.ts";
 import type { Recipient } from "../iso20022/bank-profiles.ts";
 import { writeDelivery } from "../iso20022/output.ts";
 import { uuidToBytes } from "../iso20022/uetr.ts";
@@ -49,7 +49,7 @@ async function* readNettingFeed(
     }
     for (const entry of page?.entries ?? []) {
       // A reader may stay connected past the day of a profile's release.
-      const to = recipientFor({ institution, institutions }, scopeOf(institution).directory);
+      const { to } = bankOf({ institution, institutions }, scopeOf(institution).directory);
       if (entry.payments.length > 0)
         yield {
           kind: "entries" as const,
@@ -83,7 +83,7 @@ function* toFeedEntry(entry: NettedEntry, scope: LookupScope, to: Recipient | un
     payments.push({ ...payment, fields: payment.fields && { ...payment.fields, clearingSystemReference: cycle } });
     yield;
   }
-  const messageId = deliveryIdOf(entry.sender, time, entry.credits[0]!.leaf);
+  const messageId = deliveryIdOf(entry.sender, time, entry.credits[0]!.leaf, payments.length);
   const uetrs = payments.map(({ uetr }) => uetr);
   return { ...buildEntry(writeDelivery({ messageId, time, payments }, to), uetrs, sender, place, directory), cycle };
 }

@@ -4,22 +4,20 @@ import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { fieldToHex, type NettingGroup, type SettledCycle, totalAfter } from "../../protocol/netting/group.ts";
 import { headOf } from "../../protocol/netting/segment.ts";
 import { type Segment, SegmentSchema } from "../../protocol/proto/netting/v1/agent_pb.js";
-import type { ProfileName } from "../../protocol/schemes/releases.ts";
-import { isOneEach } from "../iso20022/bank-profiles.ts";
+
+import { type EntryTerms, entryRoomOf, reportedBytes } from "../delivery/entry-size.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import type { Statement } from "../store/database.ts";
 import { refusalOf } from "./controls.ts";
 import { type Backup, sealSegment, type WriterKey } from "./payloads.ts";
 import { advanceFeed, LISTED, type PaymentRow, type StoredPayment, saveFile, type WriterTables } from "./tables.ts";
 
-export interface JournalOwner {
+export interface JournalOwner extends EntryTerms {
   readonly bic: string;
   /** Names this run of the writer on the chain. It is never stored, so no copy of a volume has it. */
   readonly id: string;
   readonly tables: WriterTables;
   readonly now: () => number;
-  /** It decides how payments are grouped into feed entries, and the form of their ids. */
-  readonly profile?: ProfileName | undefined;
   /** Returns the first feed cursor of the newest block, or of this one if it is later. */
   readonly feedStart: (height: number) => bigint;
   /** Returns what is left of an account's day limit, minor units. */
@@ -315,14 +313,18 @@ export class Journal {
     }
   }
 
-  /** Gives the selected payments their outcome, and each of their files a report. */
+  /** Gives the selected payments their outcome, and each of their files its reports. */
   private end(
     [selected, ...values]: Statement,
     { state, cycle, height, time }: Pick<PaymentRow, "state" | "cycle" | "height" | "time">,
   ): readonly Statement[] {
-    const { bic, now, feedStart, profile } = this.owner;
+    const { bic, now, feedStart } = this.owner;
     const table = state === "void" ? "rejections" : "feed";
-    const reports = `SELECT ?, ?, ?, json_group_array(id) FROM payments INDEXED BY open_payments WHERE ${selected} GROUP BY ${isOneEach(profile) ? "id" : "file"} ORDER BY min(id)`;
+    const perEntry = Math.max(1, Math.floor(entryRoomOf(this.owner) / reportedBytes(undefined, state === "void")));
+    const numbered = `SELECT id, file, row_number() OVER (PARTITION BY file ORDER BY id) - 1 AS number
+      FROM payments INDEXED BY open_payments WHERE ${selected}`;
+    const reports = `SELECT ?, ?, ?, json_group_array(id) FROM (${numbered})
+      GROUP BY file, number / ${perEntry} ORDER BY min(id)`;
     return [
       ...advanceFeed(feedStart(height)),
       [

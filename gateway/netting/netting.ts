@@ -22,7 +22,7 @@ import { type WriterApi, WriterUnavailable, writerApiOf } from "./writer-api.ts"
 
 interface NettingOptions extends Pick<BankOptions, "closeFile"> {
   readonly config: GatewayConfig;
-  readonly institutions: ReadonlyMap<string, Pick<ClientInstitution, "keys" | "zone" | "profile">>;
+  readonly institutions: ReadonlyMap<string, Pick<ClientInstitution, "keys" | "zone" | "profile" | "maxEntryBytes">>;
   readonly scopeOf: (institution: number) => LookupScope;
   readonly recent: Pick<RecentBlocks, "height">;
   readonly metrics: Metrics;
@@ -158,6 +158,7 @@ export class Netting {
         log: log.child({ bic }),
         tables: await WriterTables.open(join(config.dataDir, `netting-${bic}.db`), maxBytes),
         profile: this.options.institutions.get(bic)?.profile,
+        maxEntryBytes: this.options.institutions.get(bic)?.maxEntryBytes,
         bankKey: () => this.bankKey(bic),
         heldKeys: () => this.options.institutions.get(bic)?.keys.all() ?? [],
         readLeftToday: (account) => readLeftToday(scope(), account),

@@ -11,6 +11,8 @@ import { SIGNATURE_FORM_NAMES } from "../iso20022/signature/forms.ts";
 const MIB = 1024 * 1024;
 const GIB = 1024 * MIB;
 const DEFAULT_FILE_BYTES = 64 * MIB;
+/** Passes the 100 kB of Express, and so the 1 MiB of nginx. */
+export const DEFAULT_ENTRY_BYTES = 100_000;
 
 const zone = z.string().min(1).max(63);
 const bic = z.string().transform((text, context) => {
@@ -75,6 +77,12 @@ const schema = z.strictObject({
       z.strictObject({
         bic: bic.describe("The institution's BIC."),
         keyFile: path.describe("File with the institution's ed25519 key, or with the name of a key in a device."),
+        maxEntryBytes: z
+          .int()
+          .min(16_000)
+          .max(3 * MIB)
+          .default(DEFAULT_ENTRY_BYTES)
+          .describe("Largest feed entry and webhook body. The same at all the institution's gateways."),
         webhook: z
           .strictObject({
             url: url.optional(),

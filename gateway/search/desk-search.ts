@@ -1,10 +1,12 @@
 /** Finds a bank's own payments by a reference, or by day, counterparty and amount, a page at a time. */
+
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { messageKey } from "../../protocol/codec/payment-message.ts";
 import { currencyByNumber, currencyOf } from "../../protocol/ledger/accounts/currencies.ts";
 import { identityOf } from "../../protocol/ledger/payments/bookings.ts";
 import { archiveScope, readSettledMessage } from "../chain/message-lookup.ts";
 import { keyProfileOf } from "../chain/participant-directory.ts";
+import { isDeliveredAs } from "../delivery/delivery-id.ts";
 import { parseDate } from "../iso20022/field-validation.ts";
 import { institutionTransferKeys } from "../iso20022/messages/pacs009.ts";
 import { parseDecimal, toMinorUnits } from "../iso20022/money.ts";
@@ -48,9 +50,11 @@ function amountsOf({ directory, institution }: SearchScope, { amount, currency }
   });
 }
 
-function hasReference({ record, fields, deliveryId }: KnownPayment, text: string): boolean {
+function hasReference(payment: KnownPayment, text: string): boolean {
+  if (isDeliveredAs(payment, text)) return true;
+  const { record, fields } = payment;
   const { messageId, instructionId, endToEndId, transactionId, statedUetr } = fields ?? {};
-  if ([messageId, deliveryId, instructionId, endToEndId, transactionId].includes(text)) return true;
+  if ([messageId, instructionId, endToEndId, transactionId].includes(text)) return true;
   const uuid = normalizeUuid(text);
   return (
     uuid !== undefined && [statedUetr, ...[record.uetr, identityOf(record).uetr].map(uuidFromBytes)].includes(uuid)

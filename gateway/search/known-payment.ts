@@ -1,8 +1,11 @@
 /** A payment that a search has found, on any route. Returns, recalls and the desk all work from this. */
+
 import type { PaymentRecord } from "../../protocol/codec/payment-message.ts";
 import type { PendingPayment } from "../../protocol/proto/validator/v1/validator_pb.js";
 import type { LookupScope } from "../chain/message-lookup.ts";
 import type { RecentBlocks } from "../chain/recent-blocks.ts";
+import type { Delivered } from "../delivery/delivery-id.ts";
+import type { EntryTerms } from "../delivery/entry-size.ts";
 import type { Recipient } from "../iso20022/bank-profiles.ts";
 import type { PrivateFields } from "../iso20022/private-fields.ts";
 import type { IdempotencyScope, KeyChecker } from "../submission/idempotency.ts";
@@ -10,7 +13,7 @@ import type { Outcome } from "../submission/status-report-builder.ts";
 
 export type Side = "sent" | "received";
 
-export interface KnownPayment {
+export interface KnownPayment extends Delivered {
   /** Index of the institution that sent it. */
   readonly sender: number;
   readonly record: PaymentRecord;
@@ -28,8 +31,6 @@ export interface KnownPayment {
   readonly pending?: PendingPayment | undefined;
   /** Absent until they are fetched, and once they are erased. */
   readonly fields?: PrivateFields | undefined;
-  /** The MsgId under which its receiver got it. */
-  readonly deliveryId?: string | undefined;
   /** Off the ledger, where the receipt code only says whether it is paid, open or unpaid. */
   readonly outcome?: Outcome | undefined;
 }
@@ -64,6 +65,7 @@ export interface SearchableBooks extends KeyChecker {
 export interface SearchScope extends IdempotencyScope {
   readonly recent: RecentBlocks;
   readonly books: SearchableBooks | undefined;
+  readonly terms: EntryTerms;
   readonly to: Recipient | undefined;
 }
 

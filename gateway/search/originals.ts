@@ -1,4 +1,5 @@
 /** Finds the payments that returns, recalls and answers refer to, by whichever references they quote. */
+
 import { hash } from "node:crypto";
 import { bytesEqual, toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { statedUetrOf } from "../../protocol/codec/stated-uetr.ts";
@@ -7,6 +8,7 @@ import { midnightOf } from "../../protocol/ledger/payments/business-days.ts";
 import { isRejection, receiptCode } from "../../protocol/ledger/payments/receipt-codes.ts";
 import { REFUSED } from "../chain/message-outcome.ts";
 import { keyProfileOf } from "../chain/participant-directory.ts";
+import { isDeliveredAs, withoutRange } from "../delivery/delivery-id.ts";
 import { agentName } from "../iso20022/field-validation.ts";
 import { orderTypeOf } from "../iso20022/message-table.ts";
 import { keysOfOriginal } from "../iso20022/messages/camt056.ts";
@@ -42,8 +44,8 @@ function hasType({ version }: Quote, { record }: KnownPayment): boolean {
   return named === undefined ? isTransfer(record) : named === (record.type ?? "customer-transfer");
 }
 
-const hasMessageId = ({ messageId }: Quote, { fields, deliveryId }: KnownPayment): boolean =>
-  messageId !== undefined && (messageId === fields?.messageId || messageId === deliveryId);
+const hasMessageId = ({ messageId }: Quote, payment: KnownPayment): boolean =>
+  messageId !== undefined && (messageId === payment.fields?.messageId || isDeliveredAs(payment, messageId));
 
 /** Payments whose dates, yyyymmdd, are further apart may have the same references. */
 const isNear = (date: number, other: number): boolean => Math.abs(midnightOf(date) - midnightOf(other)) <= minReuseMs;
@@ -179,14 +181,14 @@ async function findByScan(
   const booked = scope.books ? await scope.books.search(query) : [];
   const pruned = scope.books ? await scope.books.prunedHeight() : 0;
   if (booked === undefined || pruned === undefined) return undefined;
-  const byText = Map.groupBy(quotes, (quote) => textsOf(quote)[0]);
+  const byText = Map.groupBy(quotes, (quote) => withoutRange(textsOf(quote)[0]));
   const isWanted = (payment: KnownPayment) =>
     [
       ...REFERENCES.map((name) => payment.fields?.[name]),
       payment.fields?.messageId,
       payment.deliveryId,
       uetrOf(payment),
-    ].some((text) => byText.get(text)?.some((quote) => matches(quote, payment)));
+    ].some((text) => byText.get(withoutRange(text))?.some((quote) => matches(quote, payment)));
   const senders = new Set(quotes.map(({ sender }) => sender));
   const sender = senders.size === 1 ? quotes[0]!.sender : undefined;
   const filter = { side, sender, isWanted };

@@ -11,9 +11,11 @@ import { payloadSources } from "../chain/message-lookup.ts";
 import { calendarIn } from "../chain/participant-directory.ts";
 import { readPendingPage, readPendingStates } from "../chain/pending-lookup.ts";
 import { fetchMessage, type MessageWithPayload } from "../chain/private-payload-fetcher.ts";
-import { bookingsOf, type Placed, placeBlock } from "../delivery/block-places.ts";
-import { deliveryIdsOf } from "../delivery/feed-entry-builder.ts";
+import { type Booking, bookingsOf, type Placed, placeBlock } from "../delivery/block-places.ts";
+import { deliveryId } from "../delivery/delivery-id.ts";
+import { cutEntries, deliveredBytes, entryRoomOf } from "../delivery/entry-size.ts";
 import { type FetchedMessage, fetchSettled, groupMessages } from "../delivery/message-fetcher.ts";
+import { messageIdFor } from "../iso20022/envelope.ts";
 import { readPrivateFields } from "../iso20022/private-fields.ts";
 import { readReceivedFields } from "../iso20022/received-fields.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
@@ -134,6 +136,27 @@ async function fetchPlaces(scope: SearchScope, places: readonly Placed[], signal
 
 const fieldsAt = ({ items }: MessageWithPayload, at: number) => items?.[at] && readPrivateFields(items[at].content);
 
+/** Returns each booking's fields, size and MsgId as the bank's feed has them. The size is 0 if it does not get it. */
+function* readReceived(scope: SearchScope, bookings: readonly Booking[], { message, items }: MessageWithPayload) {
+  const fields: KnownPayment["fields"][] = [];
+  const sizes: number[] = [];
+  for (const { index, code } of bookings) {
+    const { creditor, type } = readRecord(message.records, index);
+    const isOwn = isReceived(code) && ownerOf(scope, creditor) === scope.institution;
+    const item = isOwn ? items?.[index] : undefined;
+    fields.push(item && readReceivedFields(item.content, type));
+    sizes.push(isOwn ? deliveredBytes(fields.at(-1)) : 0);
+    yield;
+  }
+  const ids = new Array<string>(bookings.length);
+  for (const range of cutEntries(sizes, entryRoomOf(scope.terms))) {
+    const { place, time } = bookings[range[0]]!;
+    ids.fill(messageIdFor(scope.to, deliveryId(place, scope.institution, sizes, range), time), ...range);
+    yield;
+  }
+  return { fields, sizes, ids };
+}
+
 /** `id`: hexadecimal, of a payment with a pending receipt. */
 type Listed = KnownPayment & { readonly id?: string | undefined };
 
@@ -148,24 +171,23 @@ function* paymentsIn(
     const opened = fetched.get(place.name);
     if (typeof opened !== "object") continue;
     const { institution: sender, messageKey, message } = place.outcome;
-    const bookings = bookingsOf(place, { height: 0, position: 0 });
-    const deliveryIdAt = place.role === "delivery" ? deliveryIdsOf(scope, bookings) : undefined;
+    const bookings = bookingsOf(place);
+    const received = place.role === "delivery" ? yield* readReceived(scope, bookings, opened) : undefined;
     for (let at = bookings.length - 1; at >= 0; at--) {
       yield;
       const { index, code, height, time, resolution } = bookings[at]!;
       const record = readRecord(opened.message.records, index);
-      if (deliveryIdAt && !(isReceived(code) && ownerOf(scope, record.creditor) === scope.institution)) continue;
-      const item = opened.items?.[index];
-      const fields = deliveryIdAt ? item && readReceivedFields(item.content, record.type) : fieldsAt(opened, index);
+      if (received?.sizes[at] === 0) continue;
+      const fields = received ? received.fields[at] : fieldsAt(opened, index);
       // It stands for a whole file, or only uses up an id.
       if (record.refused && (fields?.closed || (fields?.standsFor ?? 1) !== 1)) continue;
       const { payment: pending, reasonCode } = resolution ?? {};
       const id = isPending(code) ? toHex(pendingId(message, index)) : undefined;
-      const deliveryId = deliveryIdAt?.(at);
+      const delivered = received && { deliveryId: received.ids[at], deliveryIndex: at };
       // Reports and deliveries each count their own positions.
-      const position = 2 * bookings[at]!.position + (deliveryIdAt ? 1 : 0);
+      const position = 2 * bookings[at]!.position + (received ? 1 : 0);
       const receipt = { code, reasonCode, height, position, time };
-      const payment = { sender, record, ...receipt, messageKey, pending, fields, deliveryId, id };
+      const payment = { sender, record, ...receipt, messageKey, pending, fields, ...delivered, id };
       if (isWanted(payment)) payments.push(payment);
     }
   }

@@ -44,6 +44,7 @@ export interface ClientInstitution extends KeyProfile {
   /** Present if the institution has registered certificates for signed headers. */
   readonly verifySignature?: VerifySignature | undefined;
   readonly zone: string | undefined;
+  readonly maxEntryBytes?: number | undefined;
   readonly allowUnknownOriginals?: boolean | undefined;
 }
 
@@ -175,7 +176,7 @@ export function lookupScopeOf({ options, directory, institution }: Sender): Idem
 export function searchScopeOf(sender: Sender): SearchScope {
   const { options, client, directory, institution } = sender;
   const books = options.offLedger.booksOf(institution);
-  return { ...lookupScopeOf(sender), books, recent: options.recent, to: recipientOf(client, directory) };
+  return { ...lookupScopeOf(sender), books, recent: options.recent, to: recipientOf(client, directory), terms: client };
 }
 
 /** See `OffLedgerBooks.claimToken`. */

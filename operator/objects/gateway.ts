@@ -150,12 +150,13 @@ function configOf(input: GatewayInput, { ports, component }: Role, platform: Pla
     archives: archiveEndpoints(swarm, spec, platform),
     ...(secured ? { validatorTls: tlsFilesOf("tls") } : {}),
     institutions: institutions.map(
-      ({ bic, zone, allowUnknownOriginals, profile, signedHeaders, webhook, screening }) => ({
+      ({ bic, zone, allowUnknownOriginals, profile, maxEntryBytes, signedHeaders, webhook, screening }) => ({
         bic,
         keyFile: `${relativePath("keys")}/${bic}.hex`,
         ...(zone === undefined ? {} : { zone }),
         ...(allowUnknownOriginals && { allowUnknownOriginals }),
         ...(profile && { profile }),
+        ...(maxEntryBytes && { maxEntryBytes }),
         ...(signedHeaders && { signedHeaders }),
         ...(screening && {
           screening: {

@@ -127,6 +127,12 @@ const gatewayInstitution = z.strictObject({
   screening: screening
     .optional()
     .meta({ description: "Asks the institution's sanctions screening about each payment before it is signed." }),
+  maxEntryBytes: integer(16_000, 3 * 2 ** 20)
+    .optional()
+    .meta({
+      description:
+        "Largest feed entry and webhook body that the institution takes, in bytes of JSON. A single larger payment is whole in a feed, and a webhook is told where to fetch it. Default: 100000.",
+    }),
   webhook: z
     .strictObject({
       url: webhookUrl("URL to which each settled payment and each report is posted."),

@@ -29,6 +29,7 @@ import {
   addHoldCommands,
   addPaymentCommands,
   addProofCommands,
+  addWebhookCommands,
 } from "./payments/commands.ts";
 import { addSiteCommands } from "./sites/commands.ts";
 import { addSqlCommand } from "./sql/command.ts";
@@ -159,6 +160,7 @@ function addCommands(program: Command, builder: CommandBuilder): void {
   program.commandsGroup("Payments:");
   addPaymentCommands(builder);
   addHoldCommands(program, builder);
+  addWebhookCommands(program, builder);
   addNettingCommands(program, builder);
   addSqlCommand(builder);
   program.commandsGroup("Proofs and audits:");

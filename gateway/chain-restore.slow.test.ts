@@ -95,8 +95,8 @@ test("a lagging reader gets what settled before the checkpoint from the archive,
 test("a webhook gets what had settled before the checkpoint, nothing that was lost, and the new payments", async () => {
   const cursors: (string | undefined)[] = [];
   let isOpen = false;
-  const { url, close } = await startWebhookServer(({ headers }) => {
-    if (isOpen) cursors.push(String(headers["x-feed-cursor"]));
+  const { url, close } = await startWebhookServer(({ data }) => {
+    if (isOpen) cursors.push(data.cursor);
     return isOpen ? 204 : 500;
   });
   await it.restart({}, url);

@@ -1,7 +1,6 @@
 /** Assembles one gateway from its clients, records, feeds and followers, and closes them in order. */
 
 import { statfs } from "node:fs/promises";
-import { join } from "node:path";
 import type { Logger } from "pino";
 import { ALL_INSTITUTIONS, followSettlements } from "../client/block-follower.ts";
 import { createKeyedMutex } from "../lib/async/keyed-mutex.ts";
@@ -19,20 +18,14 @@ import type { Directory } from "./chain/participant-directory.ts";
 import { watchDirectory } from "./chain/participant-directory-poller.ts";
 import { RecentBlocks } from "./chain/recent-blocks.ts";
 import { type Connections, connectValidators } from "./chain/validator-client.ts";
-import type { FeedName } from "./delivery/block-places.ts";
 import { createFeedReader } from "./delivery/feed.ts";
-import { pushRequests } from "./delivery/request-webhook.ts";
-import { pushFeed } from "./delivery/webhook.ts";
-import { type Cursors, sendWhileLeader, sendWithLocalCursors } from "./delivery/webhook-cursors.ts";
-import type { Webhook } from "./delivery/webhook-request.ts";
+import { Webhooks } from "./delivery/webhooks/service.ts";
 import { createRulebook } from "./iso20022/rulebook.ts";
 import { asOffLedger, closeFile } from "./netting/books.ts";
 import { withNettingFeed } from "./netting/feed.ts";
 import { Netting } from "./netting/netting.ts";
-import { type GatewayConfig, isNettingWriter, outsideZoneError } from "./runtime/config.ts";
-import { runAsInstitution } from "./runtime/fair-cpu-scheduler.ts";
+import type { GatewayConfig } from "./runtime/config.ts";
 import { loadVerifier, signingDeadline } from "./runtime/header-certificates.ts";
-import { createLeaseClient } from "./runtime/lease-client.ts";
 import { createMetrics, type Metrics, metricTable } from "./runtime/metrics.ts";
 import { ScreeningService } from "./screening/service.ts";
 import { watchScreening } from "./screening/watch.ts";
@@ -174,6 +167,7 @@ function assembleGateway(
   const submission = createSubmission(parts, keys, decider, () => gateway.includedUpTo);
   const sentEntries = submission.resubmitter.entries;
   const feedSources = { scopeOf, recent, store, offLedger, metrics, institutions, sentEntries };
+  const readFeed = withNettingFeed(createFeedReader(feedSources, signal), netting, feedSources);
   const whenReady = async (task: (running: Running) => Promise<unknown>): Promise<void> => {
     while (watch.newest === undefined && !signal.aborted) await sleep(10, signal);
     if (!signal.aborted) await task(gateway);
@@ -191,7 +185,8 @@ function assembleGateway(
     files: createPipeline(submission, institutions),
     decider,
     sentEntries,
-    readFeed: withNettingFeed(createFeedReader(feedSources, signal), netting, feedSources),
+    readFeed,
+    webhooks: new Webhooks({ ...shared, readFeed }),
     proveOffLedger: (bic, uetr, fromEpoch) => netting.of(bic).prove({ uetr, fromEpoch }),
     notReady: () => {
       if (directory() === undefined)
@@ -315,52 +310,10 @@ async function followChain(gateway: Running): Promise<void> {
   });
 }
 
-function askBank(gateway: Running, bic: string, webhook: Webhook, isSender: () => boolean): Promise<void> {
-  const { readFeed, scopeOf, recent, metrics, log } = gateway;
-  const institution = gateway.institutions.get(bic)!;
-  const onAnswer = (index: number, requestId: string, body: Uint8Array) =>
-    takeWebhookAnswer({ gateway, caller: { institution, index } }, requestId, body);
-  const signal = AbortSignal.any([gateway.signal]);
-  return runAsInstitution(`${bic} requests`, () =>
-    pushRequests({ readFeed, scopeOf, recent, metrics, log, bic, webhook, isSender, onAnswer, signal }),
-  );
-}
-
-/** The Lease's holder pushes what is on the chain. Every gateway pushes the reports that only it has. */
-async function sendWebhooks(gateway: Running): Promise<unknown> {
-  const { config, store, metrics, log, signal } = gateway;
-  const receivers = config.institutions.flatMap(({ bic, zone, webhook }) =>
-    webhook && !outsideZoneError(config, zone) ? { bic, webhook } : [],
-  );
-  if (receivers.length === 0) return;
-  const startHeight = store.height;
-  const send = (names: readonly FeedName[]) => (cursors: Cursors, until: AbortSignal) => {
-    const feeds = receivers.flatMap(({ bic, webhook: { url, secretFile } }) =>
-      url ? names.map((name) => ({ ...gateway, bic, webhook: { url, secretFile }, name, startHeight, cursors })) : [],
-    );
-    return Promise.all(
-      feeds.map((feed) =>
-        runAsInstitution(`${feed.bic} feeds`, () => pushFeed({ ...feed, signal: AbortSignal.any([until]) })),
-      ),
-    );
-  };
-  const shared = ["feed", "chain-reports"] as const;
-  const client = config.webhookLease && createLeaseClient(config.webhookLease);
-  let term = client ? AbortSignal.abort() : signal;
-  const lead = (cursors: Cursors, until: AbortSignal) => {
-    term = until;
-    return send(shared)(cursors, until);
-  };
-  return Promise.all([
-    ...receivers.map(
-      ({ bic, webhook: { requestsUrl: url, secretFile } }) =>
-        url && askBank(gateway, bic, { url, secretFile }, () => !term.aborted),
-    ),
-    client && sendWhileLeader({ metrics, log, signal, client }, lead),
-    sendWithLocalCursors(
-      join(config.dataDir, "webhook-cursors.json"),
-      send(["local-reports", ...(isNettingWriter(config) ? (["netting"] as const) : []), ...(client ? [] : shared)]),
-      signal,
-    ),
-  ]);
+function sendWebhooks(gateway: Running): Promise<void> {
+  const { webhooks, store, institutions } = gateway;
+  return webhooks.run(store.height, (bic) => (index, requestId, body) => {
+    const caller = { institution: institutions.get(bic)!, index };
+    return takeWebhookAnswer({ gateway, caller }, requestId, body);
+  });
 }

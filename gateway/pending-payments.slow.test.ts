@@ -18,7 +18,8 @@ import {
 import { unfunded } from "../testkit/virtual-time/stepped-swarm.ts";
 import { pendingIdIn, requestIdOf } from "./chain/pending-lookup.ts";
 import { settlementDateOf } from "./chain/settlement-date.ts";
-import { pushRequests } from "./delivery/request-webhook.ts";
+import type { Webhook } from "./delivery/webhooks/post.ts";
+import { pushRequests, type RequestPushOptions } from "./delivery/webhooks/push-requests.ts";
 import { harness, until } from "./testing/harness.ts";
 import { outcomesIn, writeDecision, writeHeld, writeStatusRequest } from "./testing/instant-fixtures.ts";
 import { uetrAt, writeFile } from "./testing/pacs008-fixtures.ts";
@@ -99,12 +100,31 @@ test("requests go out concurrently, and only a 2xx with a pacs.002 on the reques
   }
 });
 
+function pushTo(
+  webhook: Webhook,
+  options: Pick<RequestPushOptions, "isSender" | "maxOpenRequests" | "signal">,
+  maxSenderBytes?: number,
+) {
+  const receiver = { ...webhook, bic: payee, maxEntryBytes: 100_000 };
+  const ignored = { onAnswer: async () => "", onError() {}, log: pino({ level: "silent" }) };
+  return pushRequests({ ...it.gateway, ...ignored, ...options, receiver }, maxSenderBytes);
+}
+
+test("a sender's requests beyond its share of memory are counted as failed", async () => {
+  const [webhook, stop, ids] = [await listen(), new AbortController(), await hold(3)];
+  const running = pushTo(webhook, { isSender: () => true, maxOpenRequests: 256, signal: stop.signal }, 1);
+  await expect.poll(async () => (await it.get("/metrics")).text()).toContain(`{bic="${payee}",result="failed"} 2`);
+  await until(() => webhook.calls.length > 0);
+  expect(webhook.calls).toMatchObject([{ id: ids[0] }]);
+  stop.abort();
+  await running;
+});
+
 test("a gateway without the Lease posts only the requests that are undecided after two seconds", async () => {
   const [webhook, stop, time] = [await listen(), new AbortController(), Date.now() - 1_700];
   const ids = await hold(2, time);
   await resolve("accept");
-  const standby = { bic: payee, webhook, isSender: () => false, onAnswer: async () => "", signal: stop.signal };
-  const running = pushRequests({ ...it.gateway, ...standby, log: pino({ level: "silent" }) });
+  const running = pushTo(webhook, { isSender: () => false, maxOpenRequests: 256, signal: stop.signal });
   await until(() => webhook.calls.length > 0);
   expect(Date.now() - time).toBeGreaterThan(1_990);
   expect(webhook.calls).toMatchObject([{ id: ids[1] }]);
@@ -114,8 +134,7 @@ test("a gateway without the Lease posts only the requests that are undecided aft
 
 test("requests beyond the bound wait, and are dropped if their holds end meanwhile", async () => {
   const [webhook, stop, ids] = [await listen(), new AbortController(), await hold(3)];
-  const sender = { bic: payee, webhook, isSender: () => true, onAnswer: async () => "", signal: stop.signal };
-  const running = pushRequests({ ...it.gateway, ...sender, log: pino({ level: "silent" }) }, 1);
+  const running = pushTo(webhook, { isSender: () => true, maxOpenRequests: 2, signal: stop.signal });
   await until(() => webhook.calls.length > 0);
   await resolve("reject", "reject");
   webhook.calls[0]!.response.writeHead(500).end();

@@ -20,7 +20,8 @@ rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     resourceNames: [production-webhooks]
-    verbs: [get, update]
+    # With `create`, the gateways restore this Lease if it is deleted.
+    verbs: [get, update, create]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

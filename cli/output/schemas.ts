@@ -25,6 +25,8 @@ import {
   proofResultSchema,
   submitResultSchema,
   verifyResultSchema,
+  webhookReplaySchema,
+  webhookStatusSchema,
 } from "../payments/json-output-schemas.ts";
 import { amount, count, flag, text } from "./schema-fields.ts";
 
@@ -437,6 +439,8 @@ export const outputSchemas = {
   check: checkResultSchema,
   balance: balanceResultSchema,
   payments: paymentsResultSchema,
+  "webhook status": webhookStatusSchema,
+  "webhook replay": webhookReplaySchema,
   "holds list": holdsSchema,
   "holds release": holdDecisionSchema,
   "holds reject": holdDecisionSchema,

@@ -1,31 +1,14 @@
 /** `swarm holds` */
-import { DeskError, describeParticipants, readDesk, requestDecision } from "../client/desk-client.ts";
-import type { GatewayAddress } from "../client/gateway-http.ts";
+import { describeParticipants, readDesk, requestDecision } from "../client/desk-client.ts";
 import { groupThousands, table } from "../client/terminal-formatting.ts";
-import { type GatewayOptions, type OpenAccess, withGateway } from "../cluster/find-swarm-endpoints.ts";
-import { exitCodes } from "../output/exit-codes.ts";
+import type { GatewayOptions, OpenAccess } from "../cluster/find-swarm-endpoints.ts";
 import { type Output, writeJson } from "../output/output.ts";
+import { runOnGateway } from "./run-on-gateway.ts";
 
 export type DeskOptions = GatewayOptions & { readonly as?: string };
 
-const withDesk = (
-  open: OpenAccess,
-  options: DeskOptions,
-  output: Output,
-  use: (gateway: GatewayAddress) => Promise<void>,
-) =>
-  withGateway(open, options, output, async (gateway) => {
-    try {
-      await use(gateway);
-      return exitCodes.ok;
-    } catch (error) {
-      if (!(error instanceof DeskError)) throw error;
-      return output.fail(error.isRefusal ? exitCodes.refused : exitCodes.unreachable, error.message);
-    }
-  });
-
 export const listHolds = (open: OpenAccess, options: DeskOptions, output: Output) =>
-  withDesk(open, options, output, async (gateway) => {
+  runOnGateway(open, options, output, async (gateway) => {
     const desk = await readDesk({ gateway, bic: options.as });
     if (output.json) return writeJson(output, desk);
     const columns = ["id", "UETR", "to", "amount", "verdict now", "case", "deadline"].map((title) => ({
@@ -46,7 +29,7 @@ export const listHolds = (open: OpenAccess, options: DeskOptions, output: Output
   });
 
 export const actOnHold = (open: OpenAccess, id: string, action: string, options: DeskOptions, output: Output) =>
-  withDesk(open, options, output, async (gateway) => {
+  runOnGateway(open, options, output, async (gateway) => {
     const decision = await requestDecision({ gateway, bic: options.as }, id, action);
     if (output.json) return writeJson(output, decision);
     const { officer, time, height, outcome = "no longer known" } = decision;

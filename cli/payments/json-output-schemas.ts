@@ -262,3 +262,29 @@ export const archiveStateSchema = z
   .object({ state: text("Current, Behind, Failing or Unknown."), message: text("The state in a sentence.") })
   .optional()
   .meta({ description: "State of the archive; absent if the swarm has none." });
+
+const webhookError = z.object({
+  time: text("When it happened, RFC 3339."),
+  reason: text("E.g. `HTTP 413` or `ECONNREFUSED`."),
+  from: text("BIC of the entry's sender.").optional(),
+  messageId: text("MsgId of the entry.").optional(),
+});
+const webhookBacklog = z.object({
+  entries: count("Entries that have been read, and are not acknowledged."),
+  blocks: count("Blocks since the oldest entry that may be unacknowledged."),
+  since: text("When the oldest of the entries settled, RFC 3339.").optional(),
+});
+export const webhookReplaySchema = z.object({
+  feed: text("Name of the feed."),
+  cursor: text("The webhook continues after this cursor."),
+});
+const pushedFeed = webhookReplaySchema.partial({ cursor: true }).extend({
+  state: text("`current`, `behind`, `failing`, or `unknown` while no gateway is known to send it."),
+  backlog: webhookBacklog.optional().describe("What waits for the bank."),
+  lastError: webhookError.optional().describe("It stays after a recovery."),
+});
+export const webhookStatusSchema = z.object({
+  maxEntryBytes: count("Largest body of a request."),
+  feeds: z.array(pushedFeed).describe("The feeds that are pushed."),
+  lastRequestError: webhookError.optional().describe("Of the decision requests that this gateway has posted."),
+});

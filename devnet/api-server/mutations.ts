@@ -195,9 +195,11 @@ export function decideReplace(
   const { resource, name } = target;
   const refusal = checkMatchesPath(target, body);
   if (refusal) return refused(refusal);
-  if (!entry) return refused(notFound(objectRefOf(resource, name)));
   const metadata = objectAt(body, "metadata");
-  if (resource.versionedUpdates && stringAt(metadata, "resourceVersion") === "") {
+  const hasVersion = stringAt(metadata, "resourceVersion") !== "";
+  if (!entry && !hasVersion && resource.createsOnUpdate) return decideCreate(target, body, context, () => undefined);
+  if (!entry) return refused(notFound(objectRefOf(resource, name)));
+  if (resource.versionedUpdates && !hasVersion) {
     const cause = invalidValue("metadata.resourceVersion", 0, "must be specified for an update");
     return refused(invalid(objectRefOf(resource, name), [cause]));
   }

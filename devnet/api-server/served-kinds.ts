@@ -44,6 +44,8 @@ export interface ServedKind {
   readonly generation: boolean;
   /** True when a replacement must name the version that was read. */
   readonly versionedUpdates: boolean;
+  /** True when a replacement that names no version creates a missing object. */
+  readonly createsOnUpdate: boolean;
   /** True when deletion waits for the kubelet, as for pods. */
   readonly graceful: boolean;
   /** Fields other than metadata that field selectors may name. */
@@ -76,6 +78,7 @@ export function defineBuiltInKind(kind: Kind, { admit = admitAny, ...overrides }
     scale: false,
     generation: false,
     versionedUpdates: false,
+    createsOnUpdate: false,
     graceful: false,
     selectable: [],
     initialStatus: undefined,
@@ -134,7 +137,7 @@ export const servedKinds: readonly ServedKind[] = [
   defineBuiltInKind(deployments, { shortNames: ["deploy"], categories: ["all"], generation: true, scale: true }),
   defineBuiltInKind(statefulSets, { shortNames: ["sts"], categories: ["all"], generation: true, scale: true }),
   defineBuiltInKind(networkPolicies, { shortNames: ["netpol"], status: false, generation: true }),
-  defineBuiltInKind(leases, { status: false }),
+  defineBuiltInKind(leases, { status: false, versionedUpdates: true, createsOnUpdate: true }),
   defineBuiltInKind(events, {
     shortNames: ["ev"],
     status: false,

@@ -5,6 +5,7 @@ import type { Validator } from "../../client/validator-pool.ts";
 import { type Directory, recipientOf } from "../chain/participant-directory.ts";
 import type { ReadFeed } from "../delivery/feed.ts";
 import type { FeedSources } from "../delivery/feed-page.ts";
+import type { Webhooks } from "../delivery/webhooks/service.ts";
 import type { GatewayConfig } from "../runtime/config.ts";
 import type { ClientInstitution } from "../submission/attempt.ts";
 import type { Decider } from "../submission/decisions.ts";
@@ -25,6 +26,7 @@ export interface GatewayContext extends FeedSources {
   readonly files: Pipeline;
   readonly decider: Decider;
   readonly readFeed: ReadFeed;
+  readonly webhooks: Webhooks;
   /** Resolves with the proof, in JSON, of a bank's payment that settled off the ledger; null if none is kept. */
   readonly proveOffLedger: (bic: string, uetr: string, fromEpoch: number) => Promise<string | null>;
   readonly validators: readonly Validator[];

@@ -7,6 +7,10 @@ export const CURSORS_PER_BLOCK = 2n ** 23n;
 export const cursorOf = ({ height, position }: { readonly height: number; readonly position: number }): bigint =>
   BigInt(height) * CURSORS_PER_BLOCK + BigInt(position);
 
+/** Returns the cursor from which a feed continues with this very entry. */
+export const cursorBefore = (entry: Parameters<typeof cursorOf>[0] & { readonly span: number }): bigint =>
+  cursorOf(entry) - BigInt(entry.span);
+
 export const placeOf = (cursor: bigint) => ({
   height: Number(cursor / CURSORS_PER_BLOCK),
   position: Number(cursor % CURSORS_PER_BLOCK),
@@ -32,6 +36,17 @@ export function resumeAt(cursor: bigint, lanes: NonNullable<Resume["behind"]>): 
   return behind.length > 0 ? { cursor, behind } : { cursor };
 }
 
+/** Goes back until at most `max` lanes are behind, which repeats the other senders' entries since then. */
+export function limitLanes(resume: Resume, max: number): Resume {
+  const { behind = [] } = resume;
+  if (behind.length <= max) return resume;
+  const places = behind.map(([, at]) => at).sort((a, b) => Number(a - b));
+  return resumeAt(places[max]!, behind);
+}
+
+/** Returns the place up to which all senders have been read. */
+export const oldestOf = (resume: Resume): bigint => limitLanes(resume, 0).cursor;
+
 export const resumeAfter = (entry: Parameters<typeof cursorOf>[0] & { readonly resume?: Resume | undefined }): Resume =>
   entry.resume ?? { cursor: cursorOf(entry) };
 
@@ -44,6 +59,21 @@ export const formatCursor = (chain: Directory, resume: Resume): string =>
 /** Lanes of one reader (`lanes.ts`), which its cursor may all name. Beyond that, it waits for the next late sender. */
 export const MAX_LANES = 256;
 
+export const CURSOR_FORM = new RegExp(String.raw`^[0-9a-f]{8}-\d{1,22}(\.\d{1,10}-\d{1,22}){0,${MAX_LANES}}$`);
+
+/** `text` has the form of a cursor. */
+function splitCursor(text: string) {
+  const [[prefix, digits] = [], ...lanes] = text.split(".").map((part) => part.split("-"));
+  const behind = lanes.map(([sender, at]) => [Number(sender), BigInt(at!)] as const);
+  return { prefix, cursor: BigInt(digits!), behind };
+}
+
+/** Shortens a cursor of any chain to the place of its oldest lane. */
+export function withoutLanes(text: string): string {
+  const { prefix, cursor, behind } = splitCursor(text);
+  return `${prefix}-${oldestOf(resumeAt(cursor, behind))}`;
+}
+
 /** Why a feed cannot continue from a cursor, and where it can. */
 export interface Gone extends Resume {
   readonly kind: "gone";
@@ -54,14 +84,8 @@ export interface Gone extends Resume {
 /** Returns undefined for text that is not a cursor. "0" stands for the oldest entry. */
 export function parseCursor(chain: Directory, text: string): ({ readonly kind: "ok" } & Resume) | Gone | undefined {
   if (text === "0") return { kind: "ok", cursor: 0n };
-  const [, prefix, digits, lanes] = /^([0-9a-f]{8})-(\d{1,22})((?:\.\d{1,10}-\d{1,22})*)$/.exec(text) ?? [];
-  if (digits === undefined) return undefined;
-  const cursor = BigInt(digits);
-  const behind = Array.from(
-    lanes!.matchAll(/(\d+)-(\d+)/g),
-    ([, sender, at]) => [Number(sender), BigInt(at!)] as const,
-  );
-  if (behind.length > MAX_LANES) return undefined;
+  if (!CURSOR_FORM.test(text)) return undefined;
+  const { prefix, cursor, behind } = splitCursor(text);
   if (prefix === chainPrefix(chain)) return { kind: "ok", ...resumeAt(cursor, behind) };
   const { restored } = chain;
   if (restored === undefined || prefix !== chainPrefix(restored))

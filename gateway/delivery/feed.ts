@@ -6,16 +6,20 @@ import { formatResume, type Resume, resumeAfter } from "./feed-cursor.ts";
 import { createFeedMemory, createPageReader, type FeedSources } from "./feed-page.ts";
 import { type FeedEvent, type Lane, LaneReader } from "./lanes.ts";
 
-/**
- * Yields what follows a cursor, until a gap or until the signal aborts. It waits for sources that do not answer.
- * `delayMs` returns how long after their block requests are read. Those that have ended by then cost nothing.
- */
+interface ReadOptions {
+  /** Returns how long after their block requests are read. Those that have ended by then cost nothing. */
+  readonly delayMs?: () => number;
+  /** Reads only this institution's entries, from a cursor without lanes. */
+  readonly sender?: number;
+}
+
+/** Yields what follows a cursor, until a gap or until the signal aborts. It waits for sources that do not answer. */
 export type ReadFeed = (
   institution: number,
   name: FeedName,
   after: Resume,
   signal: AbortSignal,
-  delayMs?: () => number,
+  options?: ReadOptions,
 ) => AsyncGenerator<FeedEvent>;
 
 /** How long a lane goes on after its reader has left, ms, and how many of one bank do. */
@@ -54,13 +58,14 @@ export function createFeedReader(sources: FeedSources, stopped: AbortSignal): Re
     for (const key of parked.keys()) take(key)?.close();
   });
 
-  return (institution, name, after, signal, delayMs) => {
-    const feed = `${institution}/${name}`;
+  return (institution, name, after, signal, { delayMs, sender: only } = {}) => {
+    const feed = `${institution}/${name}/${only ?? "all"}`;
+    const readPage = createPageReader({ ...shared, institution, name, delayMs });
     let resume = after;
     const reader = new LaneReader(
       {
         recent,
-        readPage: createPageReader({ ...shared, institution, name, delayMs }),
+        readPage: only === undefined ? readPage : (request) => readPage({ ...request, senders: only }),
         isUrgent: name === "requests",
         onEntries(entries) {
           resume = resumeAfter(entries.at(-1)!);

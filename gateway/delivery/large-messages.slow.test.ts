@@ -34,8 +34,8 @@ test("every gateway cuts deliveries and reports alike, and a search finds an ent
   const search = async () => (await it.get(`/payments?reference=${second.messageId}&limit=100`, payee)).json();
   const found = second.uetrs.toReversed().map((uetr) => ({ uetr }));
   expect(await search()).toMatchObject({ payments: found.map((one) => ({ ...one, deliveryId: second.messageId })) });
-  await it.restartBanks({ maxEntryBytes: 16_000 });
-  await readBoth(16_000);
+  await it.restartPayee({ maxEntryBytes: 16_000 });
+  await expectCut(payee, "feed", 16_000);
   expect(await search()).toMatchObject({ payments: found });
 });
 

@@ -1,7 +1,7 @@
 /** Options that generate the OpenAPI 3.1 document from the routes' schemas. */
 import type { FastifyDynamicSwaggerOptions } from "@fastify/swagger";
 import { jsonSchemaTransform, jsonSchemaTransformObject } from "fastify-type-provider-zod";
-import { WEBHOOKS } from "./webhook-schemas.ts";
+import { WEBHOOK_EVENT, WEBHOOKS } from "./webhook-schemas.ts";
 
 type Response = { headers?: unknown; content?: Record<string, object> };
 type Responses = Record<string, Response>;
@@ -80,6 +80,7 @@ export const OPENAPI_OPTIONS: FastifyDynamicSwaggerOptions = {
     // The zod provider adds an input variant of every named schema, which no request here uses.
     const schemas = ("components" in document && document.components?.schemas) || {};
     for (const name of Object.keys(schemas)) if (name.endsWith("Input")) delete schemas[name];
+    Object.assign(schemas, { WebhookEvent: structuredClone(WEBHOOK_EVENT) });
     for (const operation of Object.values(document.paths as Paths).flatMap((methods) => Object.values(methods))) {
       Object.values(operation.responses).forEach(keepFirstSchema);
       if (operation.parameters) operation.parameters = operation.parameters.filter(isForGenerators);

@@ -57,6 +57,8 @@ import { getSearchResponse, withFollowUps } from "./search-handler.ts";
 import { findPayments } from "./search-schemas.ts";
 import { serveStatement } from "./statement-handler.ts";
 import { handleFileUpload, withConnectionClose } from "./upload.ts";
+import { getEntry, getWebhookStatus, replayWebhook } from "./webhook-handlers.ts";
+import * as webhook from "./webhook-schemas.ts";
 
 const INVALID_PATH = problem(400, "the path is not valid");
 
@@ -126,6 +128,7 @@ async function createApp(
   await app.register(async (scope) => {
     authenticateInstitutions(scope, context);
     addInstitutionRoutes(scope, context, stopping);
+    addWebhookRoutes(scope, context);
   });
   await app.register(async (scope) => addDeskRoutes(scope, context));
   await app.ready();
@@ -217,6 +220,20 @@ function addInstitutionRoutes(scope: FastifyInstance, context: ApiContext, stopp
         ),
       ),
     );
+}
+
+function addWebhookRoutes(scope: FastifyInstance, context: ApiContext): void {
+  const app = scope.withTypeProvider<ZodTypeProvider>();
+  const serve = (reply: FastifyReply, handle: Handler) => void runHandler(context, reply, handle);
+  app.get("/institutions/:bic/webhook", { schema: webhook.getWebhook }, (_, reply) => serve(reply, getWebhookStatus));
+  app.post("/institutions/:bic/webhook/replay", { schema: webhook.replayWebhook }, ({ query, headers }, reply) => {
+    // A browser would present the bank's certificate for any page that posts here.
+    if (headers.origin !== undefined) return send(reply, problem(403, "web pages cannot replay a webhook"));
+    return serve(reply, (exchange) => replayWebhook(exchange, query));
+  });
+  app.get("/institutions/:bic/entries/:messageId", { schema: webhook.getEntry }, ({ params, query }, reply) =>
+    serve(reply, (exchange) => getEntry(exchange, params.messageId, query)),
+  );
 }
 
 function addDeskRoutes(scope: FastifyInstance, context: ApiContext): void {

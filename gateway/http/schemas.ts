@@ -24,7 +24,7 @@ const type = text("The message reported on, such as pacs.004; absent for pacs.00
 const problem = z
   .object({ status: z.int().min(400).max(599), detail: z.string() })
   .meta({ id: "Problem", description: "RFC 9457" });
-const cursorGone = problem
+export const cursorGone = problem
   .extend({ from: text("Cursor to resume from"), restoredHeight: z.int().optional() })
   .meta({ id: "CursorGone" });
 
@@ -153,7 +153,7 @@ const institution = z
   })
   .meta({ id: "Institution" });
 
-const feedEntry = z
+export const feedEntry = z
   .object({
     cursor: text("Pass it as `from` to continue after this entry, at any gateway"),
     kind: z

@@ -1,9 +1,88 @@
-/** The requests that gateways send, for the OpenAPI document. */
+/** The requests that gateways send, and the operations on them, for the OpenAPI document. */
+
 import { z } from "zod";
+import { PUBLIC_FEEDS } from "../delivery/block-places.ts";
+import { webhookError } from "../delivery/webhooks/records.ts";
 import { screeningAnswer, screeningRequest } from "../screening/schema.ts";
+import { cursorGone, describeResponse, feedEntry, lookupErrors, text, time } from "./schemas.ts";
 
 const XML = { "application/xml": { schema: { type: "string", format: "binary" } } };
 const tags = ["Webhooks"];
+
+const params = z.object({ bic: text("The caller's BIC") });
+const describeJson = (description: string, schema: z.ZodType) =>
+  describeResponse(description, { "application/json": schema });
+const feedErrors = {
+  ...lookupErrors,
+  410: describeResponse("The feed cannot continue from this cursor", { "application/problem+json": cursorGone }),
+};
+
+const error = webhookError.extend({ time }).meta({ id: "WebhookError" });
+const backlog = z
+  .object({
+    entries: z.int().describe("Read from the feed, and not acknowledged"),
+    blocks: z.int().describe("Since the oldest entry that may be unacknowledged"),
+    since: time.optional().describe("When the oldest of the entries settled"),
+  })
+  .meta({ id: "WebhookBacklog" });
+const pushedFeed = z
+  .object({
+    feed: text("`feed`, `reports`, `netting`, or `local-reports`: this gateway's reports on messages in no block"),
+    state: z.enum(["current", "behind", "failing", "unknown"]).describe("`unknown`: no gateway is known to send it"),
+    cursor: text("All entries up to here are acknowledged").optional(),
+    backlog: backlog.optional(),
+    lastError: error.optional(),
+  })
+  .meta({ id: "WebhookFeed" });
+const status = z
+  .object({ maxEntryBytes: z.int(), feeds: z.array(pushedFeed), lastRequestError: error.optional() })
+  .meta({ id: "WebhookStatus" });
+const replay = z.object({ feed: z.string(), cursor: z.string() }).meta({ id: "WebhookReplay" });
+
+export const getWebhook = {
+  operationId: "getWebhook",
+  tags: ["Feeds"],
+  summary: "Your webhook's backlog and last errors",
+  params,
+  response: { ...lookupErrors, 200: describeJson("Some seconds old at most. Errors stay after a recovery", status) },
+};
+
+export const replayWebhook = {
+  operationId: "replayWebhook",
+  tags: ["Feeds"],
+  summary: "Push a feed to your webhook again, from a cursor",
+  params,
+  querystring: z.object({
+    feed: z.enum(PUBLIC_FEEDS).exclude(["requests"]).default("feed"),
+    from: text("A cursor of that feed, or 0 for its oldest entry. One ahead of the webhook skips entries"),
+  }),
+  response: { ...feedErrors, 202: describeJson("The cursor is stored, and the replay begins within seconds", replay) },
+};
+
+export const getEntry = {
+  operationId: "getEntry",
+  tags: ["Feeds"],
+  summary: "The whole entry that a webhook's `entryPath` names",
+  params: params.extend({ messageId: text("MsgId of the entry") }),
+  querystring: z.object({ feed: z.enum(PUBLIC_FEEDS), from: text("The cursor just before the entry") }),
+  response: { ...feedErrors, 200: describeJson("The entry", feedEntry) },
+};
+
+/** The component `WebhookEvent`. No route has it, so it is not made from zod. */
+export const WEBHOOK_EVENT = {
+  type: "object",
+  required: ["type", "timestamp", "data"],
+  properties: {
+    type: { type: "string", description: "`feed.entry`, `reports.entry`, `requests.entry` or `netting.entry`" },
+    timestamp: { type: "string", format: "date-time", description: "Time of the entry's block" },
+    entryPath: {
+      type: "string",
+      description: "If present, `data.xml` was too large or was refused, and is empty. GET this path at a gateway",
+    },
+    data: { $ref: "#/components/schemas/FeedEntry" },
+  },
+};
+const EVENT = { "application/json": { schema: { $ref: "#/components/schemas/WebhookEvent" } } };
 
 /** Describes a request that gateways send. `headers`: descriptions by name. */
 function describeWebhook(operationId: string, summary: string, headers: Record<string, string>, responses: object) {
@@ -11,6 +90,7 @@ function describeWebhook(operationId: string, summary: string, headers: Record<s
     "webhook-id": "The same at every attempt, from any gateway",
     "webhook-timestamp": "Seconds since the Unix epoch",
     "webhook-signature": "As https://www.standardwebhooks.com specifies",
+    "x-entry-kind": "The entry's kind",
     "x-message-name": "Name and version of the XML",
     "x-message-id": "MsgId of the XML",
     ...headers,
@@ -22,7 +102,7 @@ function describeWebhook(operationId: string, summary: string, headers: Record<s
       tags,
       security: [],
       parameters,
-      requestBody: { required: true, content: XML },
+      requestBody: { required: true, content: EVENT },
       responses,
     },
   };
@@ -31,8 +111,8 @@ function describeWebhook(operationId: string, summary: string, headers: Record<s
 export const WEBHOOKS = {
   entry: describeWebhook(
     "receiveEntry",
-    "An entry of `feed` or `reports`, posted to `webhook.url` in order",
-    { "x-feed-cursor": "The entry's cursor", "x-entry-kind": "The entry's kind" },
+    "An entry of `feed`, `reports` or `netting`, posted to `webhook.url` in its sender's order",
+    {},
     { "2XX": { description: "Stored; after any other response the entry comes again" } },
   ),
   decisionRequest: describeWebhook(

@@ -5,7 +5,7 @@ import { currencyByNumber } from "../../protocol/ledger/accounts/currencies.ts";
 import { businessDayAt } from "../../protocol/ledger/payments/business-days.ts";
 import type { LookupScope } from "../chain/message-lookup.ts";
 import type { ReadFeed } from "../delivery/feed.ts";
-import { placeOf } from "../delivery/feed-cursor.ts";
+import { oldestOf, placeOf, type Resume, resumeAt } from "../delivery/feed-cursor.ts";
 import { buildEntry, buildReportEntry, type FeedEntry, toSettledPayment } from "../delivery/feed-entry-builder.ts";
 import { bankOf, type FeedSources } from "../delivery/feed-page.ts";
 import type { Recipient } from "../iso20022/bank-profiles.ts";
@@ -23,41 +23,51 @@ const POLL_MS = 250;
 /** Adds this feed to those that the chain has. */
 export const withNettingFeed =
   (readFeed: ReadFeed, netting: Netting, sources: FeedSources): ReadFeed =>
-  (institution, name, after, signal, delayMs) =>
+  (institution, name, after, signal, options) =>
     name === "netting"
-      ? readNettingFeed(netting, sources, institution, after.cursor, signal)
-      : readFeed(institution, name, after, signal, delayMs);
+      ? readNettingFeed(netting, sources, institution, after, signal, options?.sender)
+      : readFeed(institution, name, after, signal, options);
 
-/** Waits for a writer that does not answer. */
+/** Waits for a writer that does not answer. This feed opens no lanes, but a webhook's cursor may have some. */
 async function* readNettingFeed(
   netting: Netting,
   { scopeOf, institutions }: FeedSources,
   institution: number,
-  after: bigint,
+  after: Resume,
   signal: AbortSignal,
+  only: number | undefined,
 ) {
-  for (let cursor = after; !signal.aborted; ) {
+  const lanes = new Map(after.behind);
+  function resumeFrom(read: bigint): Resume {
+    const later = (cursor: bigint) => (cursor > read ? cursor : read);
+    return resumeAt(
+      later(after.cursor),
+      Array.from(lanes, ([sender, at]) => [sender, later(at)]),
+    );
+  }
+  for (let cursor = oldestOf(after); !signal.aborted; ) {
     const writer = netting.ofMember(institution);
     const page = writer ? await orUnknown(writer.readFeed({ after: `${cursor}` })) : { entries: [], prunedUntil: "0" };
     if (page && cursor > 0n && cursor < BigInt(page.prunedUntil)) {
       yield {
         kind: "gone",
         detail: "the netting writer no longer keeps these entries",
-        cursor: BigInt(page.prunedUntil),
+        ...resumeFrom(BigInt(page.prunedUntil)),
       } as const;
       return;
     }
     for (const entry of page?.entries ?? []) {
-      // A reader may stay connected past the day of a profile's release.
-      const { to } = bankOf({ institution, institutions }, scopeOf(institution).directory);
-      if (entry.payments.length > 0)
-        yield {
-          kind: "entries" as const,
-          entries: [await runCooperatively(toFeedEntry(entry, scopeOf(institution), to))],
-        };
+      const scope = scopeOf(institution);
+      const sender = entry.credits.length > 0 ? scope.directory.institution(entry.sender)! : institution;
       cursor = BigInt(entry.cursor);
+      const isWanted = sender === (only ?? sender) && cursor > (lanes.get(sender) ?? after.cursor);
+      if (!isWanted || entry.payments.length === 0) continue;
+      // A reader may stay connected past the day of a profile's release.
+      const { to } = bankOf({ institution, institutions }, scope.directory);
+      const written = await runCooperatively(toFeedEntry(entry, scope, to));
+      yield { kind: "entries" as const, entries: [{ ...written, resume: resumeFrom(cursor) }] };
     }
-    yield { kind: "progress", cursor, isCurrent: page?.entries.length === 0 } as const;
+    yield { kind: "progress", ...resumeFrom(cursor), isCurrent: page?.entries.length === 0 } as const;
     if (!page?.entries.length) await sleep(POLL_MS, signal);
   }
 }

@@ -139,6 +139,17 @@ test("a bank whose profile takes one payment at a time gets a report for each", 
   expect(await tables.all("SELECT ids FROM feed ORDER BY cursor")).toEqual([{ ids: "[1]" }, { ids: "[2]" }]);
 });
 
+test("a large file takes several entries at both banks, which have each payment once", async () => {
+  const { debtor, creditor, deliver, segment } = await settleOne(90, 1);
+  await debtor.settle(segment);
+  await deliver();
+  for (const { tables } of [debtor, creditor]) {
+    const entries = await tables.all<{ ids: string }>("SELECT ids FROM feed ORDER BY cursor");
+    const ids = entries.flatMap((entry) => JSON.parse(entry.ids));
+    expect([entries.length, ids.length, new Set(ids).size]).toEqual([2, 90, 90]);
+  }
+});
+
 test.for([
   ["nothing has changed", 0, {}, 100, "open,open"],
   ["the creditor is suspended", 1, { suspended: true }, 100, "AG10,AG10"],
@@ -419,10 +430,10 @@ test("cycles that the agent lost delay no new one, and stay due until the bank w
   expect(await journal.undelivered()).toBeUndefined();
 });
 
-/** Settles one payment. `deliver` fetches it with the keys that the creditor then has. */
-async function settleOne() {
+/** Settles one file. `deliver` fetches it with the keys that the creditor then has. */
+async function settleOne(payments = 1, amount = 10) {
   const [debtor, creditor] = [await openWriter(), await openWriter("B")];
-  await debtor.pay("F", [1, 10]);
+  await debtor.pay("F", ...Array.from({ length: payments }, (_, at) => [at + 1, amount] as const));
   const segment = await debtor.cut();
   await creditor.settle(segment);
   const deliver = () =>
@@ -435,7 +446,7 @@ async function settleOne() {
       takeChecked: () => undefined,
       waive: () => false,
     });
-  return { debtor, creditor, deliver };
+  return { debtor, creditor, deliver, segment };
 }
 
 const contentsOf = async (tables: WriterTables) =>

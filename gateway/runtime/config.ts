@@ -87,6 +87,12 @@ const schema = z.strictObject({
           .strictObject({
             url: url.optional(),
             requestsUrl: url.optional(),
+            maxOpenRequests: z
+              .int()
+              .min(2)
+              .max(4_096)
+              .default(256)
+              .describe("Most decision requests that wait for a response. One sender gets at most half."),
             secretFile: path.describe("File with the secret that signs the webhook's requests."),
           })
           .optional()

@@ -12,7 +12,7 @@ const leaseSchema = z.object({
     resourceVersion: z.string().optional(),
     annotations: z.record(z.string(), z.string()).optional(),
   }),
-  spec: z.looseObject({ holderIdentity: z.string().optional() }).optional(),
+  spec: z.looseObject({ holderIdentity: z.string().optional(), renewTime: z.string().nullish() }).optional(),
 });
 export type Lease = z.infer<typeof leaseSchema>;
 
@@ -49,7 +49,7 @@ export function createLeaseClient({
   /** Returns undefined for the `expected` error status. */
   async function call(method: string, expected: number, lease?: Lease): Promise<Lease | undefined> {
     const { server, ca, token } = await readCredentials(kubeconfig);
-    const url = `${server}/apis/coordination.k8s.io/v1/namespaces/${namespace}/leases${method === "POST" ? "" : `/${name}`}`;
+    const url = `${server}/apis/coordination.k8s.io/v1/namespaces/${namespace}/leases/${name}`;
     const headers = { authorization: `Bearer ${token}`.trim(), "content-type": "application/json" };
     // Leases hold no secret, and the API server may lack a hybrid that banks must use.
     const sent = request(url, { ...hybridPreferred, method, ca, headers, signal: AbortSignal.timeout(TIMEOUT_MS) }).on(
@@ -66,6 +66,7 @@ export function createLeaseClient({
   return {
     name,
     read: async () => (await call("GET", 404)) ?? { metadata: { namespace, name } },
-    write: async (lease) => (await call(lease.metadata.resourceVersion ? "PUT" : "POST", 409, lease)) ?? "conflict",
+    // A PUT creates a missing Lease. Unlike a POST, it can be permitted for one name.
+    write: async (lease) => (await call("PUT", 409, lease)) ?? "conflict",
   };
 }

@@ -144,6 +144,16 @@ export const metricTable = {
     help: "Blocks whose entries a webhook has not acknowledged, at the gateway that sends them",
     labels: { bic: "open", feed: ["feed", "chain-reports", "local-reports", "netting"] },
   },
+  gateway_webhook_backlog_entries: {
+    type: "gauge",
+    help: "Entries that a webhook has not acknowledged, at the gateway that sends them",
+    labels: { bic: "open", feed: ["feed", "chain-reports", "local-reports", "netting"] },
+  },
+  gateway_webhook_failing: {
+    type: "gauge",
+    help: "Senders whose next entry a webhook has failed to take",
+    labels: { bic: "open", feed: ["feed", "chain-reports", "local-reports", "netting"] },
+  },
   gateway_webhook_sender: {
     type: "gauge",
     help: "1 while this gateway holds the webhooks' Lease",

@@ -40,8 +40,8 @@ export interface Harness {
   restart: Harness["start"];
   /** Starts the gateway again for these institutions alone, whose payments have to stay in the residency zone. */
   serve(bics: readonly string[], more?: { readonly zone?: string; readonly dataDir?: string }): Promise<void>;
-  /** Starts the gateway again with these settings for every institution. */
-  restartBanks(settings: object): Promise<void>;
+  /** Starts the gateway again with these settings for Stockholm. */
+  restartPayee(settings: object): Promise<void>;
   post(body: string, headers?: Record<string, string>, query?: string): Promise<Response>;
   get(path: string, bic?: string, headers?: Record<string, string>): Promise<Response>;
   feedOf(bic: string, query?: string, feed?: "feed" | "reports" | "requests"): Promise<readonly ReadEntry[]>;
@@ -155,8 +155,10 @@ export function harness(options: SteppedOptions & { readonly startsGateway?: fal
         zones: zone ? [zone] : [],
         ...more,
       }),
-    restartBanks: (settings) =>
-      it.restart({ institutions: BANKS.map((bic) => ({ bic, keyFile: join(folder, bic), ...settings })) }),
+    restartPayee: (settings) =>
+      it.restart({
+        institutions: BANKS.map((bic) => ({ bic, keyFile: join(folder, bic), ...(bic === "QSWDSESSXXX" && settings) })),
+      }),
     post: (body, headers = asSender, query = "") =>
       fetchChecked(`${it.base}/iso20022${query}`, {
         method: "POST",

@@ -1,13 +1,29 @@
 /** A bank's webhook. */
-import { createServer, type IncomingMessage } from "node:http";
+import { createServer, type IncomingHttpHeaders } from "node:http";
+import { text } from "node:stream/consumers";
 import { listenLocally } from "../../lib/testing/free-port.ts";
+import type { FeedEntry } from "../../testkit/bank/connection.ts";
 
-/** `answer`: returns the status code for a delivery. */
-export async function startWebhookServer(answer: (request: IncomingMessage) => number) {
-  const server = createServer((request, response) => {
-    request.resume();
-    response.statusCode = answer(request);
-    response.end();
+/** A request, with the fields of its body. */
+export interface WebhookCall {
+  readonly headers: IncomingHttpHeaders;
+  readonly body: string;
+  readonly type: string;
+  readonly data: FeedEntry & { readonly from: string };
+  readonly entryPath?: string;
+}
+
+/** A status code, or the body of a 200. */
+export type WebhookAnswer = (call: WebhookCall) => number | string | Promise<number | string>;
+
+export async function startWebhookServer(answer: WebhookAnswer) {
+  const server = createServer(async (request, response) => {
+    // Tests kill gateways in the middle of a request.
+    const body = await text(request).catch(() => undefined);
+    if (body === undefined) return;
+    const result = await answer({ ...JSON.parse(body), headers: request.headers, body });
+    if (typeof result === "string") response.end(result);
+    else response.writeHead(result).end();
   });
   const port = await listenLocally(server);
   return {

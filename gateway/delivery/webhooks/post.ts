@@ -2,7 +2,7 @@
 import { createHmac } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { unescape as unescaped } from "node:querystring";
-import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
+import { runCooperatively } from "../../runtime/fair-cpu-scheduler.ts";
 
 export interface Webhook {
   readonly url: string;
@@ -17,7 +17,7 @@ export interface WebhookMessage {
   readonly body: readonly Buffer[];
 }
 
-/** Returns the header `webhook-signature`. `timestamp`: seconds since the Unix epoch. Throws without a valid secret. */
+/** Returns the header `webhook-signature`. `timestamp`: seconds since the Unix epoch. Empty without a valid secret. */
 export function* signWebhook(
   secrets: string,
   { id, body }: WebhookMessage,
@@ -29,31 +29,54 @@ export function* signWebhook(
     for (const piece of body) yield void mac.update(piece);
     signatures.push(`v1,${mac.digest("base64")}`);
   }
-  if (signatures.length === 0) throw new Error("the webhook's secret is not whsec_ and at least 24 bytes in base64");
   return signatures.join(" ");
 }
 
+/** `reason` is shown to the bank, and has nothing of the URL, the secret or the response's body. `cause` is for the log. */
+export type PostResult =
+  | { readonly kind: "answered"; readonly body: Buffer }
+  | { readonly kind: "failed"; readonly reason: string; readonly status?: number; readonly cause?: unknown };
+
 /**
- * Rejects unless the receiver answers 2xx. A redirect is not followed: it could lead to a host that is not allowed.
- * With `maxBytes` it returns the response's body, and rejects a longer one.
+ * Fails unless the receiver answers 2xx. A redirect is not followed: it could lead to a host that is not allowed.
+ * With `maxBytes` it returns the response's body, and fails at a longer one.
  */
 export async function postWebhook(
   webhook: Webhook,
   message: WebhookMessage,
   signal: AbortSignal,
   maxBytes = 0,
-): Promise<Buffer> {
+): Promise<PostResult> {
+  try {
+    return await send(webhook, message, signal, maxBytes);
+  } catch (cause) {
+    const code = Object(Object(cause).cause).code;
+    const fault = typeof code === "string" ? code : "the connection failed";
+    return { kind: "failed", reason: signal.aborted ? "no response in time" : fault, cause };
+  }
+}
+
+const NO_SECRET = "the gateway has no secret of the form whsec_ and at least 24 bytes in base64";
+
+async function send(
+  webhook: Webhook,
+  message: WebhookMessage,
+  signal: AbortSignal,
+  maxBytes: number,
+): Promise<PostResult> {
   const { origin, pathname, search, username, password } = new URL(webhook.url);
   const credentials = Buffer.from(`${unescaped(username)}:${unescaped(password)}`).toString("base64");
   const timestamp = Math.floor(Date.now() / 1000);
-  const secrets = await readFile(webhook.secretFile, "utf8");
+  const secrets = await readFile(webhook.secretFile, "utf8").catch(() => "");
+  const signature = await runCooperatively(signWebhook(secrets, message, timestamp));
+  if (signature === "") return { kind: "failed", reason: NO_SECRET };
   const headers = {
     ...message.headers,
     ...(username + password !== "" && { authorization: `Basic ${credentials}` }),
-    "content-type": "application/xml",
+    "content-type": "application/json",
     "webhook-id": message.id,
     "webhook-timestamp": String(timestamp),
-    "webhook-signature": await runCooperatively(signWebhook(secrets, message, timestamp)),
+    "webhook-signature": signature,
   };
   // Each piece becomes a blob of its own, from which it is sent bit by bit.
   const body = new Blob(message.body.map((piece) => new Blob([piece as Buffer<ArrayBuffer>])));
@@ -61,17 +84,17 @@ export async function postWebhook(
     method: "POST",
     headers,
     body,
-    redirect: "error",
+    redirect: "manual",
     signal,
   });
   if (!response.ok || maxBytes === 0) await response.body?.cancel();
-  if (!response.ok) throw new Error(`the answer is ${response.status}`);
+  if (!response.ok) return { kind: "failed", reason: `HTTP ${response.status}`, status: response.status };
   const chunks: Uint8Array[] = [];
   let size = 0;
   for await (const chunk of (maxBytes > 0 && response.body) || []) {
     size += chunk.length;
-    if (size > maxBytes) throw new Error(`the answer has more than ${maxBytes} bytes`);
+    if (size > maxBytes) return { kind: "failed", reason: `the response has more than ${maxBytes} bytes` };
     chunks.push(chunk);
   }
-  return Buffer.concat(chunks);
+  return { kind: "answered", body: Buffer.concat(chunks) };
 }

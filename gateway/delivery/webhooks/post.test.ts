@@ -1,20 +1,17 @@
 import { createHmac } from "node:crypto";
-import { once } from "node:events";
 import { writeFile as writeToDisk } from "node:fs/promises";
 import { createServer, type RequestListener } from "node:http";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { Code } from "@connectrpc/connect";
-import { pino } from "pino";
 import { expect, onTestFinished, test } from "vitest";
-import { runToCompletion } from "../../lib/async/cooperative-scheduler.ts";
-import { listenLocally } from "../../lib/testing/free-port.ts";
-import { failWith } from "../../testkit/virtual-time/lying-proxy.ts";
-import type { Lease } from "../runtime/lease-client.ts";
-import { harness, until, WEBHOOK_SECRET } from "../testing/harness.ts";
-import { writeFile } from "../testing/pacs008-fixtures.ts";
-import { sendWhileLeader, sendWithLocalCursors } from "./webhook-cursors.ts";
-import { postWebhook, signWebhook } from "./webhook-request.ts";
+import { runToCompletion } from "../../../lib/async/cooperative-scheduler.ts";
+import { listenLocally } from "../../../lib/testing/free-port.ts";
+import { failWith } from "../../../testkit/virtual-time/lying-proxy.ts";
+import { harness, WEBHOOK_SECRET } from "../../testing/harness.ts";
+import { writeFile } from "../../testing/pacs008-fixtures.ts";
+import { postWebhook, signWebhook } from "./post.ts";
+import { RecordFile } from "./records.ts";
 
 const it = harness();
 
@@ -67,46 +64,11 @@ test("nothing is sent after a redirect or without a secret, and a failure has it
   const secretFile = join(it.folder, "secret");
   const post = (status: number) =>
     postWebhook({ url: url + status, secretFile }, { id: "", headers: {}, body: [] }, new AbortController().signal);
-  await expect(post(307)).rejects.toThrow();
-  await expect(post(404)).rejects.toThrow("the answer is 404");
+  await expect(post(307)).resolves.toMatchObject({ reason: "HTTP 307" });
+  await expect(post(404)).resolves.toMatchObject({ reason: "HTTP 404" });
   await writeToDisk(secretFile, "whsec_c2hvcnQ=");
-  await expect(post(200)).rejects.toThrow("at least 24 bytes");
+  await expect(post(200)).resolves.toMatchObject({ reason: expect.stringContaining("at least 24 bytes") });
   expect(paths).toEqual(["/307", "/404"]);
-});
-
-test("a sender that is cut off from the Lease stops before another one continues from its cursor", async () => {
-  let lease: Lease = { metadata: { resourceVersion: "1" } };
-  const events: string[] = [];
-  const stop = new AbortController();
-  const options = {
-    metrics: it.gateway.metrics,
-    log: pino({ level: "silent" }),
-    signal: stop.signal,
-    times: { duration: 400, renewDeadline: 200, interval: 10 },
-  };
-  const start = (name: string) => {
-    const write = async ({ metadata, spec }: Lease) => {
-      if (name === "a" && JSON.stringify(lease).includes("from a")) throw new Error("cut off");
-      if (metadata.resourceVersion !== lease.metadata.resourceVersion) return "conflict";
-      lease = { metadata: { ...metadata, resourceVersion: crypto.randomUUID() }, spec };
-      return lease;
-    };
-    return sendWhileLeader(
-      { ...options, client: { name, read: async () => lease, write } },
-      async (cursors, signal) => {
-        events.push(`${name} starts ${cursors.get("cursor") ?? "anew"}`);
-        cursors.set("cursor", `from ${name}`);
-        await once(signal, "abort");
-        events.push(`${name} stops`);
-      },
-    );
-  };
-  const running = [start("a"), start("b")];
-  await until(() => events.length >= 3);
-  stop.abort();
-  await Promise.all(running);
-  expect(events).toEqual(["a starts anew", "a stops", "b starts from a", "b stops"]);
-  expect(lease.spec?.holderIdentity).toBe("");
 });
 
 test("an entry that is erased before its delivery is counted as skipped", async () => {
@@ -120,5 +82,5 @@ test("an entry that is erased before its delivery is counted as skipped", async 
 });
 
 test("cursors that cannot be read are not replaced by new ones", async () => {
-  await expect(sendWithLocalCursors(it.folder, async () => {}, AbortSignal.abort())).rejects.toThrow("EISDIR");
+  await expect(new RecordFile(it.folder).load()).rejects.toThrow("EISDIR");
 });

@@ -1,0 +1,48 @@
+/** A request to a gateway that is safe to repeat, and whose answer is JSON. */
+import { setTimeout as delay } from "node:timers/promises";
+import type { z } from "zod";
+import { problemOf } from "./gateway-client.ts";
+import { type GatewayAddress, requestGateway } from "./gateway-http.ts";
+
+export class GatewayError extends Error {
+  /** False if the request may have had its effect; repeating it is safe. */
+  readonly isRefusal: boolean;
+
+  constructor(message: string, isRefusal = false) {
+    super(message);
+    this.isRefusal = isRefusal;
+  }
+}
+
+export interface Caller {
+  readonly gateway: GatewayAddress;
+  readonly bic: string | undefined;
+}
+
+const maxAttempts = 5;
+
+/** Retries after 429 and 5xx. Rejects with `GatewayError`. */
+export async function askGateway<Body>(
+  { gateway, bic }: Caller,
+  method: "GET" | "POST",
+  path: string,
+  schema: z.ZodType<Body>,
+) {
+  const request = {
+    method,
+    path,
+    headers: { ...(bic && { "x-institution": bic }) },
+    timeoutMs: 60_000,
+  };
+  for (let attempt = 1; ; attempt++) {
+    const { status, body } = await requestGateway(gateway, request).catch((error: Error) => {
+      throw new GatewayError(`The gateway does not answer (${error.message}).`);
+    });
+    const parsed = schema.safeParse(body);
+    if (status < 300 && parsed.success) return parsed.data;
+    const isRefusal = status >= 400 && status < 500 && status !== 429;
+    if (isRefusal || attempt === maxAttempts)
+      throw new GatewayError(`The gateway answers: ${problemOf(body) ?? `HTTP ${status}`}.`, isRefusal);
+    await delay(250 * attempt);
+  }
+}

@@ -1,0 +1,74 @@
+/** A feed entry as a webhook's request, in a form that its receiver takes. */
+import type { Directory } from "../../chain/participant-directory.ts";
+import { encodeChunks, runCooperatively } from "../../runtime/fair-cpu-scheduler.ts";
+import type { PublicFeed } from "../block-places.ts";
+import { chainPrefix, cursorBefore, formatCursor } from "../feed-cursor.ts";
+import type { FeedEntry } from "../feed-entry-builder.ts";
+import { serializeEntry } from "../feed-json.ts";
+import { type PostResult, postWebhook, type Webhook, type WebhookMessage } from "./post.ts";
+
+/** An entry whose XML can be read again. */
+export type WrittenEntry = FeedEntry & { readonly xml: readonly string[] };
+
+export const writeOut = (entry: FeedEntry): WrittenEntry => ({ ...entry, xml: [...entry.xml] });
+
+/** Returns about the bytes that it takes in memory. */
+export const sizeOf = ({ xml }: WrittenEntry): number => xml.reduce((sum, { length }) => sum + length, 512);
+
+export interface Receiver extends Webhook {
+  readonly bic: string;
+  readonly maxEntryBytes: number;
+}
+
+export interface Attempt {
+  readonly chain: Directory;
+  readonly feed: PublicFeed;
+  readonly entry: WrittenEntry;
+  /** Number of earlier attempts. */
+  readonly failures: number;
+  readonly signal: AbortSignal;
+  /** Is told why the receiver has refused the XML, before the entry goes without it. */
+  readonly onRefusal: (reason: string) => void;
+}
+
+/** Firewalls refuse content with these. Other faults have them too, so the whole entry is first tried again. */
+const FIREWALL = { statuses: [403, 406], failures: 2 };
+const MAX_DECISION_BYTES = 64 * 1024;
+
+/** Posts the entry. If it is too large, or its content is refused, it goes with `entryPath` in place of its XML. */
+export async function postEntry(receiver: Receiver, attempt: Attempt): Promise<PostResult> {
+  const { chain, feed, entry, failures, signal } = attempt;
+  const post = (message: WebhookMessage) =>
+    postWebhook(receiver, message, signal, feed === "requests" ? MAX_DECISION_BYTES : 0);
+  const whole = await messageOf(attempt);
+  if (whole.body.reduce((sum, { length }) => sum + length, 0) <= receiver.maxEntryBytes) {
+    const result = await post(whole);
+    if (result.kind === "answered" || !refusesContent(result.status, failures)) return result;
+    attempt.onRefusal(result.reason);
+  }
+  const from = formatCursor(chain, { cursor: cursorBefore(entry) });
+  const entryPath = `/institutions/${receiver.bic}/entries/${entry.messageId}?feed=${feed}&from=${from}`;
+  return post(await messageOf({ ...attempt, entry: { ...entry, xml: [] } }, entryPath));
+}
+
+const refusesContent = (status: number | undefined, failures: number): boolean =>
+  status === 413 || (FIREWALL.statuses.includes(status ?? 0) && failures >= FIREWALL.failures);
+
+async function messageOf({ chain, feed, entry }: Attempt, entryPath?: string): Promise<WebhookMessage> {
+  const { kind, name, messageId, deadline, height, settled } = entry;
+  function* serialize(): Generator<string> {
+    yield `${JSON.stringify({ type: `${feed}.entry`, timestamp: settled, entryPath }).slice(0, -1)},"data":`;
+    yield* serializeEntry(chain, entry);
+    yield "}";
+  }
+  // An entry that survived a restore keeps its id. A payment that is made again gets a new one.
+  const origin = chain.restored && height <= chain.restored.height ? chain.restored : chain;
+  const id = feed === "requests" ? messageId : `${chainPrefix(origin)}-${messageId}`;
+  const headers = {
+    "x-entry-kind": kind,
+    "x-message-name": name,
+    "x-message-id": messageId,
+    ...(deadline && { "x-deadline": deadline }),
+  };
+  return { id, headers, body: await runCooperatively(encodeChunks(serialize())) };
+}

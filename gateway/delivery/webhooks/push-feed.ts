@@ -1,0 +1,263 @@
+/** Pushes a feed to a webhook, at least once: each sender's entries one by one and in order, and senders side by side. */
+import { setMaxListeners } from "node:events";
+import { isDeepStrictEqual } from "node:util";
+import type { Logger } from "pino";
+import { backoffDelayMs } from "../../../lib/async/backoff.ts";
+import { sleep } from "../../../lib/async/sleep.ts";
+import { deadline } from "../../../lib/async/timeout-after-io.ts";
+import { runCooperatively } from "../../runtime/fair-cpu-scheduler.ts";
+import type { ReadFeed } from "../feed.ts";
+import { formatCursor, type Gone, heightAfter, lastCursorOfBlock, oldestOf, parseCursor } from "../feed-cursor.ts";
+import type { FeedEntry } from "../feed-entry-builder.ts";
+import type { FeedSources } from "../feed-page.ts";
+import { Backlog, type SenderQueue } from "./backlog.ts";
+import { postEntry, type Receiver, type WrittenEntry } from "./event.ts";
+import type { Records, WebhookError, WebhookRecord } from "./records.ts";
+import { createSlots } from "./slots.ts";
+
+export type PushedFeed = "feed" | "chain-reports" | "local-reports" | "netting";
+
+export interface PushOptions extends Pick<FeedSources, "scopeOf" | "recent" | "metrics"> {
+  readonly readFeed: ReadFeed;
+  readonly receiver: Receiver;
+  readonly name: PushedFeed;
+  readonly records: Records;
+  /** A webhook without a cursor gets the entries after this block. */
+  readonly startHeight: number;
+  readonly log: Logger;
+  readonly signal: AbortSignal;
+}
+
+const BACKOFF = { initialMs: 500, maxMs: 60_000 };
+const TICK_MS = 1_000;
+/** Time for which a gap is retried before it is skipped: new validators may still be fetching its blocks. */
+const GAP_DEADLINE_MS = 600_000;
+/** Time that open requests get when sending stops, so that a rollout repeats no entry. */
+const GRACE_MS = 2_000;
+/** First attempts and retries each get at most half of them, so that entries that hang delay no others. */
+const MAX_OPEN_REQUESTS = 16;
+
+export const recordKey = (bic: string, name: PushedFeed): string => `${bic}/${name}`;
+
+/** Runs until the signal aborts, and starts over at each replay. */
+export async function pushFeed(options: PushOptions): Promise<void> {
+  const { receiver, name, records, scopeOf, startHeight, metrics, log, signal } = options;
+  const { bic } = receiver;
+  const key = recordKey(bic, name);
+  if (!records.has(key)) {
+    const cursor = formatCursor(scopeOf(0).directory, { cursor: lastCursorOfBlock(startHeight) });
+    log.info({ institution: bic, feed: name, cursor }, "a webhook has no cursor, and starts at this one");
+    records.set(key, { cursor, epoch: -Date.now(), revision: 0 });
+  }
+  for (; !signal.aborted; await sleep(TICK_MS, signal)) {
+    const institution = scopeOf(0).directory.institution(bic);
+    if (institution !== undefined) await new Pusher(options, institution, records.get(key)!).run();
+  }
+  metrics.gateway_webhook_lag_blocks.remove({ bic, feed: name });
+  metrics.gateway_webhook_backlog_entries.remove({ bic, feed: name });
+  metrics.gateway_webhook_failing.remove({ bic, feed: name });
+}
+
+/** Pushes from one record's cursor, until the record has another epoch. */
+class Pusher {
+  private readonly options: PushOptions;
+  private readonly institution: number;
+  private readonly epoch: number;
+  private readonly backlog: Backlog;
+  private readonly replaced = new AbortController();
+  private readonly signal: AbortSignal;
+  private readonly withSlot = createSlots<"first" | "retry">(MAX_OPEN_REQUESTS);
+  private readonly senders = new Set<Promise<void>>();
+  private readonly open = new Set<AbortController>();
+  /** Number of entries whose last attempt has failed. */
+  private failing = 0;
+  private lastError: WebhookError | undefined;
+  /** The block before which all was read. The cursor of a feed that the chain does not have stays at its last entry. */
+  private currentAt = 0;
+  /** Since when a reader has stood at a gap, by the queue or backlog that it fills. */
+  private readonly gaps = new WeakMap<object, { readonly cursor: bigint; readonly since: number }>();
+
+  constructor(options: PushOptions, institution: number, { cursor, epoch, lastError }: WebhookRecord) {
+    this.options = options;
+    this.institution = institution;
+    this.epoch = epoch;
+    this.lastError = lastError;
+    this.backlog = new Backlog(parseCursor(options.scopeOf(0).directory, cursor)!);
+    this.signal = AbortSignal.any([options.signal, this.replaced.signal]);
+    setMaxListeners(0, this.signal);
+  }
+
+  async run(): Promise<void> {
+    const ticker = setInterval(() => this.publish(), TICK_MS);
+    this.publish();
+    await this.repeat(() => this.read());
+    clearInterval(ticker);
+    const grace = setTimeout(() => {
+      for (const request of this.open) request.abort();
+    }, GRACE_MS);
+    await Promise.all(this.senders);
+    clearTimeout(grace);
+  }
+
+  /** Repeats the work until it returns true, or sending stops. */
+  private async repeat(work: () => Promise<boolean>): Promise<void> {
+    for (; !this.signal.aborted; await sleep(TICK_MS, this.signal)) {
+      try {
+        if (await work()) return;
+      } catch (error) {
+        this.noteError("the gateway cannot read the feed", undefined, error);
+      }
+    }
+  }
+
+  private async read(): Promise<false> {
+    const { readFeed, name, recent } = this.options;
+    const { backlog } = this;
+    for await (const event of readFeed(this.institution, name, backlog.read, this.signal)) {
+      if (event.kind === "progress" && event.isCurrent && !event.behind) this.currentAt = recent.height + 1;
+      if (event.kind === "gone" && !this.skipsGap(backlog, oldestOf(backlog.read), event)) break;
+      if (event.kind === "entries") await runCooperatively(this.enqueue(event.entries));
+      else backlog.read = event;
+      this.publish();
+    }
+    return false;
+  }
+
+  private *enqueue(entries: readonly FeedEntry[]): Generator<void, void> {
+    for (const entry of entries) {
+      const queue = this.backlog.add(entry);
+      if (queue) {
+        const sending: Promise<void> = this.repeat(() => this.drain(queue)).then(
+          () => void this.senders.delete(sending),
+        );
+        this.senders.add(sending);
+      }
+      yield;
+    }
+  }
+
+  /** Returns false if the sender still has entries. */
+  private async drain(queue: SenderQueue): Promise<boolean> {
+    for (let hasMore = true; hasMore; ) {
+      if (queue.entries.length === 0 && !(await this.refill(queue))) return false;
+      const [entry] = queue.entries;
+      if (entry && !(await this.deliver(entry))) return false;
+      hasMore = this.backlog.acknowledge(queue);
+      this.publish();
+    }
+    return true;
+  }
+
+  /** Reads entries again for which the queue had no room. Returns false at a gap, or if sending stops. */
+  private async refill(queue: SenderQueue): Promise<boolean> {
+    const { readFeed, name } = this.options;
+    const { backlog } = this;
+    const { sender, loaded: cursor } = queue;
+    function* load(entries: readonly FeedEntry[]): Generator<void, boolean> {
+      for (const entry of entries) {
+        if (!backlog.load(queue, entry)) return false;
+        yield;
+      }
+      return true;
+    }
+    for await (const event of readFeed(this.institution, name, { cursor }, this.signal, { sender })) {
+      if (event.kind === "gone" && !this.skipsGap(queue, queue.loaded, event)) break;
+      const wantsMore =
+        event.kind === "entries"
+          ? await runCooperatively(load(event.entries))
+          : backlog.passTo(queue, event.cursor) && queue.entries.length === 0;
+      if (!wantsMore) return true;
+    }
+    return false;
+  }
+
+  /** Retries until the receiver acknowledges the entry; false if sending stops before. */
+  private async deliver(entry: WrittenEntry): Promise<boolean> {
+    if (entry.kind === "erased") {
+      this.noteSkipped(`the content of a message in block ${entry.height} is no longer kept`);
+      return true;
+    }
+    if (await this.withSlot("first", () => this.attempt(entry, 0))) return true;
+    this.failing += 1;
+    try {
+      for (let failures = 1; !this.signal.aborted; failures++) {
+        this.publish();
+        await sleep(backoffDelayMs(BACKOFF, failures), this.signal);
+        if (await this.withSlot("retry", () => this.attempt(entry, failures))) return true;
+      }
+      return false;
+    } finally {
+      this.failing -= 1;
+    }
+  }
+
+  private async attempt(entry: WrittenEntry, failures: number): Promise<boolean> {
+    if (this.signal.aborted) return false;
+    const { receiver, name, scopeOf, metrics } = this.options;
+    const { directory: chain, timeoutMs } = scopeOf(0);
+    const fail = (reason: string, cause?: unknown) => {
+      metrics.gateway_webhooks_total.inc({ result: "failed" });
+      this.noteError(reason, entry, cause);
+    };
+    // The timeout grows, or a receiver that needs longer for a large entry would never get the next one.
+    const timeout = deadline(Math.max(timeoutMs, backoffDelayMs(BACKOFF, failures + 1)));
+    const request = new AbortController();
+    this.open.add(request);
+    const result = await postEntry(receiver, {
+      chain,
+      feed: name === "feed" || name === "netting" ? name : "reports",
+      entry: { ...entry, resume: this.backlog.resumeWith(entry) },
+      failures,
+      signal: AbortSignal.any([request.signal, timeout]),
+      onRefusal: fail,
+    }).finally(() => this.open.delete(request));
+    if (result.kind === "answered") metrics.gateway_webhooks_total.inc({ result: "delivered" });
+    else if (!request.signal.aborted) fail(result.reason, result.cause);
+    return result.kind === "answered";
+  }
+
+  /** Returns whether the reader, which stands at `cursor`, has waited long enough. */
+  private skipsGap(reader: object, cursor: bigint, gone: Gone): boolean {
+    if (this.gaps.get(reader)?.cursor !== cursor) {
+      this.gaps.set(reader, { cursor, since: performance.now() });
+      this.noteError(gone.detail);
+    }
+    const { restored } = this.options.scopeOf(0).directory;
+    const isBeforeRestore = oldestOf(gone) <= lastCursorOfBlock(restored?.height ?? 0);
+    if (!isBeforeRestore && performance.now() < this.gaps.get(reader)!.since + GAP_DEADLINE_MS) return false;
+    this.noteSkipped(gone.detail);
+    return true;
+  }
+
+  private noteSkipped(reason: string): void {
+    const { receiver, name: feed, metrics, log } = this.options;
+    this.lastError = { time: new Date().toISOString(), reason: `skipped: ${reason}` };
+    metrics.gateway_webhooks_total.inc({ result: "skipped" });
+    log.error({ institution: receiver.bic, feed, reason }, "entries were gone before the webhook acknowledged them");
+  }
+
+  private noteError(reason: string, entry?: FeedEntry, err?: unknown): void {
+    const { receiver, name: feed, log } = this.options;
+    const error = { reason, from: entry?.from, messageId: entry?.messageId };
+    this.lastError = { time: new Date().toISOString(), ...error };
+    log.warn({ institution: receiver.bic, feed, ...error, err }, "webhook delivery failed");
+  }
+
+  /** Updates the record and the metrics, or stops if a replay has replaced the record. */
+  private publish(): void {
+    const { receiver, name, records, scopeOf, recent, metrics } = this.options;
+    const key = recordKey(receiver.bic, name);
+    const before = records.get(key)!;
+    if (before.epoch !== this.epoch) return void this.replaced.abort();
+    const resume = this.backlog.resume();
+    const { entries, since } = this.backlog.measure();
+    const firstDue = Math.max(entries > 0 ? 0 : this.currentAt, heightAfter(oldestOf(resume)));
+    const status = { entries, blocks: Math.max(0, recent.height + 1 - firstDue), since, isFailing: this.failing > 0 };
+    const record = { ...before, cursor: formatCursor(scopeOf(0).directory, resume), status, lastError: this.lastError };
+    if (!isDeepStrictEqual(record, before)) records.set(key, { ...record, revision: before.revision + 1 });
+    const labels = { bic: receiver.bic, feed: name };
+    metrics.gateway_webhook_lag_blocks.set(labels, status.blocks);
+    metrics.gateway_webhook_backlog_entries.set(labels, entries);
+    metrics.gateway_webhook_failing.set(labels, this.failing);
+  }
+}

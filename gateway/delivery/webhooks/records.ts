@@ -1,0 +1,106 @@
+/**
+ * What is kept of each pushed feed: its cursor and its state. The Lease and every gateway's volume have a copy. Copies
+ * are merged record by record, so any one of them restores the others, and a stale one only repeats entries.
+ */
+import { readFile } from "node:fs/promises";
+import { z } from "zod";
+import { replaceFile } from "../../../lib/fs/durable-files.ts";
+import { tryParseJson } from "../../../lib/json.ts";
+import { CURSOR_FORM, withoutLanes } from "../feed-cursor.ts";
+
+const time = z.iso.datetime();
+
+export const webhookError = z.object({
+  time,
+  reason: z.string().max(200).describe("Such as `HTTP 413` or `ECONNREFUSED`"),
+  from: z.string().max(11).optional().describe("BIC of the entry's sender"),
+  messageId: z.string().max(35).optional().describe("MsgId of the entry"),
+});
+export type WebhookError = z.infer<typeof webhookError>;
+
+const recordSchema = z.object({
+  cursor: z.string().regex(CURSOR_FORM),
+  /**
+   * The greater one wins. A replay sets it to its time in ms, so the last replay counts. A webhook that starts without
+   * a cursor has the negative time, so it yields to any older record that turns up.
+   */
+  epoch: z.int(),
+  /** Orders the records of one epoch. */
+  revision: z.int(),
+  /** Absent until the sender has taken up the cursor. */
+  status: z.object({ entries: z.int(), blocks: z.int(), since: time.optional(), isFailing: z.boolean() }).optional(),
+  lastError: webhookError.optional(),
+});
+export type WebhookRecord = z.infer<typeof recordSchema>;
+
+/** By `BIC/FEED`. */
+export type Records = Map<string, WebhookRecord>;
+
+/** Leaves out whatever is no valid record. */
+export function decodeRecords(text = ""): Records {
+  const records: Records = new Map();
+  for (const [key, value] of Object.entries(tryParseJson(text) ?? {})) {
+    const { data } = recordSchema.safeParse(value);
+    if (data) records.set(key, data);
+  }
+  return records;
+}
+
+/** Above `maxLength`, the longest records keep only the place of their oldest lane. */
+export function encodeRecords(records: Records, maxLength = Number.POSITIVE_INFINITY): string {
+  const all = Object.fromEntries(records);
+  const lengthOf = (value: object) => JSON.stringify(value).length;
+  let excess = lengthOf(all) - maxLength;
+  const longestFirst = excess > 0 ? [...records].sort(([, a], [, b]) => lengthOf(b) - lengthOf(a)) : [];
+  for (const [key, record] of longestFirst) {
+    if (excess <= 0) break;
+    all[key] = { cursor: withoutLanes(record.cursor), epoch: record.epoch, revision: record.revision };
+    excess -= lengthOf(record) - lengthOf(all[key]);
+  }
+  return JSON.stringify(all);
+}
+
+export function mergeRecords(own: Records, others: Records): void {
+  for (const [key, other] of others) {
+    const known = own.get(key);
+    if (!known || (other.epoch - known.epoch || other.revision - known.revision) > 0) own.set(key, other);
+  }
+}
+
+/** True if `copy` has this record's replay or start, or a later one. */
+export const hasEpoch = (copy: Records, key: string, { epoch }: WebhookRecord): boolean =>
+  (copy.get(key)?.epoch ?? Number.NEGATIVE_INFINITY) >= epoch;
+
+/** Records on the own volume. They are not in the store, which a restore of the chain replaces. */
+export class RecordFile {
+  /** Senders replace their records here. */
+  readonly records: Records = new Map();
+  /** What the file has. */
+  stored: Records = new Map();
+  private readonly path: string;
+
+  constructor(path: string) {
+    this.path = path;
+  }
+
+  /** Rejects if the file exists but is no readable JSON: without its cursor a webhook would skip its backlog. */
+  async load(): Promise<void> {
+    const unlessAbsent = (error: NodeJS.ErrnoException) => (error.code === "ENOENT" ? "{}" : Promise.reject(error));
+    const text = await readFile(this.path, "utf8").catch(unlessAbsent);
+    if (tryParseJson(text) === undefined) throw new Error(`${this.path} is damaged`);
+    this.stored = decodeRecords(text);
+    mergeRecords(this.records, this.stored);
+  }
+
+  /** Calls must not overlap. */
+  async save(): Promise<void> {
+    if (this.records.entries().every(([key, record]) => this.stored.get(key) === record)) return;
+    const copy = new Map(this.records);
+    try {
+      await replaceFile(this.path, encodeRecords(copy));
+      this.stored = copy;
+    } catch {
+      // An unsaved cursor only repeats entries.
+    }
+  }
+}

@@ -1,7 +1,7 @@
 /** Commands on payments and their proofs. Each command's code is loaded only when it runs. */
 
 import { type Command, Option } from "commander";
-import type { GatewayOptions, GatewayOptions } from "../cluster/find-swarm-endpoints.ts";
+import type { GatewayOptions } from "../cluster/find-swarm-endpoints.ts";
 import type { TrustOptions } from "../cluster/trusted-chain.ts";
 import {
   collectUrls,
@@ -129,15 +129,22 @@ export function addHoldCommands(program: Command, { command, onGateway, withLazy
 
 export function addWebhookCommands(program: Command, { command, onGateway, withLazyCluster }: CommandBuilder): void {
   const webhook = program.command("webhook").description("Inspect and replay a bank's webhook.");
-  const ofBank = (name: string, description: string) => onGateway(command(name, description, webhook)).argument("<bic>", "the bank");
+  const ofBank = (name: string, description: string) =>
+    onGateway(command(name, description, webhook)).argument("<bic>", "the bank");
   ofBank("status", "Show a webhook's backlog, cursors and last errors.").action(
     (bic: string, options: ClusterCommandOptions<GatewayOptions>) =>
-      withLazyCluster(options, async (open, output) => (await import("./webhook.ts")).showWebhook(open, bic, options, output)));
+      withLazyCluster(options, async (open, output) =>
+        (await import("./webhook.ts")).showWebhook(open, bic, options, output),
+      ),
+  );
   ofBank("replay", "Push a feed again from a cursor. A cursor ahead of the webhook skips entries.")
     .requiredOption("--from <cursor>", "cursor of that feed; 0 for its oldest entry")
     .option("--feed <name>", "feed, reports or netting", "feed")
     .action((bic: string, options: ClusterCommandOptions<ReplayOptions>) =>
-      withLazyCluster(options, async (open, output) => (await import("./webhook.ts")).replayWebhook(open, bic, options, output)));
+      withLazyCluster(options, async (open, output) =>
+        (await import("./webhook.ts")).replayWebhook(open, bic, options, output),
+      ),
+    );
 }
 
 export const onValidators = (target: Command) =>

@@ -62,7 +62,11 @@ export const MAX_LANES = 256;
 export const CURSOR_FORM = new RegExp(String.raw`^[0-9a-f]{8}-\d{1,22}(\.\d{1,10}-\d{1,22}){0,${MAX_LANES}}$`);
 
 /** `text` has the form of a cursor. */
-function splitCursor(text: string) {
+function splitCursor(text: string): {
+  prefix: string | undefined;
+  cursor: bigint;
+  behind: NonNullable<Resume["behind"]>;
+} {
   const [[prefix, digits] = [], ...lanes] = text.split(".").map((part) => part.split("-"));
   const behind = lanes.map(([sender, at]) => [Number(sender), BigInt(at!)] as const);
   return { prefix, cursor: BigInt(digits!), behind };
@@ -90,7 +94,7 @@ export function parseCursor(chain: Directory, text: string): ({ readonly kind: "
   const { restored } = chain;
   if (restored === undefined || prefix !== chainPrefix(restored))
     return { kind: "gone", detail: "the cursor is of another chain", cursor: 0n };
-  const shared = lastCursorOfBlock(restored.height);
+  const shared: bigint = lastCursorOfBlock(restored.height);
   const detail = `the ledger was restored as of block ${restored.height}: entries of later blocks count only if they come again`;
   return {
     kind: "gone",

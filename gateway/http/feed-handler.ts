@@ -147,7 +147,7 @@ async function writeStream({ chain, events, response, stalled }: Reading) {
   return response.headersSent ? void response.end() : NOT_KNOWN;
 }
 
-function obstacleResponse(chain: Directory, obstacle: Gone | Refusal): HttpResponse {
+export function obstacleResponse(chain: Directory, obstacle: Gone | Refusal): HttpResponse {
   if (obstacle.kind === "refused") return refusalResponse(obstacle);
   const { detail, from, restoredHeight } = describeGone(chain, obstacle);
   return { ...problem(410, detail), body: `${JSON.stringify({ status: 410, detail, from, restoredHeight })}\n` };

@@ -6,8 +6,8 @@ import { formatCursor, heightAfter, oldestOf, parseCursor } from "../delivery/fe
 import { serializeEntry } from "../delivery/feed-json.ts";
 import type { FeedEvent } from "../delivery/lanes.ts";
 import { encodeChunks, runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
-import { type HttpResponse, jsonResponse, problem, refusalResponse, retryLater } from "../runtime/http-responses.ts";
-import { goneResponse } from "./feed-handler.ts";
+import { type HttpResponse, jsonResponse, problem, retryLater } from "../runtime/http-responses.ts";
+import { obstacleResponse } from "./feed-handler.ts";
 
 interface FeedPlace<Feed = PublicFeed> {
   readonly feed: Feed;
@@ -63,8 +63,8 @@ async function answerFromFeed(
   const { directory, timeoutMs } = exchange.gateway.scopeOf(exchange.caller.index);
   const signal = AbortSignal.timeout(timeoutMs);
   for await (const event of readCallerFeed(exchange, { name, from, signal, stopWaiting: signal })) {
-    if (event.kind === "refused") return refusalResponse(event);
-    const response = event.kind === "gone" ? goneResponse(directory, event) : await answer(event);
+    if (event.kind === "refused" || event.kind === "gone") return obstacleResponse(directory, event);
+    const response = await answer(event);
     if (response) return response;
   }
   return retryLater(503, 1000, "validators or the archive have not served the feed");

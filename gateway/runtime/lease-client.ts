@@ -46,8 +46,8 @@ export function createLeaseClient({
   name,
   kubeconfig,
 }: NonNullable<GatewayConfig["webhookLease"]>): LeaseClient {
-  /** Returns undefined for the `expected` error status. */
-  async function call(method: string, expected: number, lease?: Lease): Promise<Lease | undefined> {
+  /** Returns undefined for an `expected` error status. */
+  async function call(method: string, expected: readonly number[], lease?: Lease): Promise<Lease | undefined> {
     const { server, ca, token } = await readCredentials(kubeconfig);
     const url = `${server}/apis/coordination.k8s.io/v1/namespaces/${namespace}/leases/${name}`;
     const headers = { authorization: `Bearer ${token}`.trim(), "content-type": "application/json" };
@@ -59,14 +59,16 @@ export function createLeaseClient({
     sent.end(lease && JSON.stringify({ apiVersion: "coordination.k8s.io/v1", kind: "Lease", ...lease }));
     const [response] = await once(sent, "response");
     const body = await text(response);
-    if (response.statusCode === expected) return undefined;
+    if (expected.includes(response.statusCode)) return undefined;
     if (response.statusCode >= 300) throw new Error(`${method} ${url}: ${response.statusCode} ${body.slice(0, 500)}`);
     return leaseSchema.parse(JSON.parse(body));
   }
   return {
     name,
-    read: async () => (await call("GET", 404)) ?? { metadata: { namespace, name } },
+    read: async () => (await call("GET", [404])) ?? { metadata: { namespace, name } },
     // A PUT creates a missing Lease. Unlike a POST, it can be permitted for one name.
-    write: async (lease) => (await call("PUT", 409, lease)) ?? "conflict",
+    // If another gateway has just created it, the missing version gets 422.
+    write: async (lease) =>
+      (await call("PUT", lease.metadata.resourceVersion ? [409] : [409, 422], lease)) ?? "conflict",
   };
 }

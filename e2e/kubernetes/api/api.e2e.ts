@@ -1,4 +1,5 @@
 /** The operator's side of the Kubernetes API against a real etcd, kube-apiserver and kube-controller-manager. */
+
 import { beforeAll, describe } from "vitest";
 import { describeContract } from "../../../operator/contract/api-server-contract-suite.ts";
 import { startRealControlPlane } from "../../../testkit/control-plane/devnet-node.ts";
@@ -11,6 +12,7 @@ import { defineListWatchScenarios } from "./list-watch.ts";
 import { testNamespacedOperator } from "./operator-rbac.ts";
 import { defineLifecycleScenarios } from "./swarm-lifecycle-scenarios.ts";
 import { defineOrderAttributionScenarios } from "./user-attribution-policy.ts";
+import { testWebhookLease } from "./webhook-lease.ts";
 import { defineWriteScenarios } from "./write-semantics.ts";
 
 const directory = useLogDirectory("kubernetes-api-");
@@ -32,6 +34,7 @@ describe("admission", () => defineAdmissionScenarios(suite));
 // This comes next, because its operators would also reconcile the swarms that other parts leave.
 describe("lifecycle", () => defineLifecycleScenarios(suite, directory));
 scenario("a namespace-scoped operator needs no permissions in other namespaces", () => testNamespacedOperator(suite));
+scenario("gateways may create their deleted Lease, and no other", () => testWebhookLease(suite));
 describe("orders", () => defineOrderAttributionScenarios(suite));
 describe("embedded", () => defineDevnetScenarios(suite));
 describe("writing", () => defineWriteScenarios(suite));

@@ -6,6 +6,9 @@ import { createMetrics } from "../../runtime/metrics.ts";
 import { WebhookLease } from "./lease.ts";
 import { decodeRecords, encodeRecords, type Records } from "./records.ts";
 
+// Fake timers do not reach `node:timers/promises`.
+vi.mock("../../../lib/async/sleep.ts", () => ({ sleep: (ms: number) => new Promise((wake) => setTimeout(wake, ms)) }));
+
 const metrics = createMetrics();
 const pass = (seconds: number) => vi.advanceTimersByTimeAsync(1000 * seconds);
 const recordAt = (place: number, epoch = -1) => ({ cursor: `0123abcd-${place}`, epoch, revision: place });

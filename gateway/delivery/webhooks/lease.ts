@@ -21,13 +21,12 @@ interface LeaseOptions {
   readonly records: Records;
   readonly metrics: Pick<Metrics, "gateway_webhook_sender">;
   readonly log: Logger;
-  readonly times?: typeof LEASE_TIMES;
 }
 
 export class WebhookLease {
   /** What the Lease had when it was last read or written. */
   stored: Records = new Map();
-  private readonly options: Required<LeaseOptions>;
+  private readonly options: LeaseOptions;
   private readonly identity = `${hostname()}_${randomUUID()}`;
   /** The last renewal, and when it was first seen. Expiry is measured on this clock alone, so skew does not matter. */
   private seen = { holder: "", renewTime: "", at: 0 };
@@ -35,7 +34,7 @@ export class WebhookLease {
   private lastError = "";
 
   constructor(options: LeaseOptions) {
-    this.options = { times: LEASE_TIMES, ...options };
+    this.options = options;
   }
 
   get isHeldHere(): boolean {
@@ -44,16 +43,16 @@ export class WebhookLease {
 
   /** True while some gateway is known to hold it. */
   get isHeld(): boolean {
-    return this.seen.holder !== "" && performance.now() < this.seen.at + this.options.times.duration;
+    return this.seen.holder !== "" && performance.now() < this.seen.at + LEASE_TIMES.duration;
   }
 
   /** Competes for the Lease until the signal aborts, and sends while this process holds it. */
   async run(send: (until: AbortSignal) => Promise<unknown>, signal: AbortSignal): Promise<void> {
-    const { client, metrics, log, times } = this.options;
+    const { client, metrics, log } = this.options;
     const renew = async (until: AbortSignal) => {
-      for (; !until.aborted; await sleep(times.interval, until)) await this.exchange(this.identity);
+      for (; !until.aborted; await sleep(LEASE_TIMES.interval, until)) await this.exchange(this.identity);
     };
-    for (; !signal.aborted; await sleep(times.interval, signal)) {
+    for (; !signal.aborted; await sleep(LEASE_TIMES.interval, signal)) {
       metrics.gateway_webhook_sender.set({ lease: client.name }, 0);
       await this.exchange(this.identity);
       if (this.term === undefined) continue;
@@ -81,7 +80,7 @@ export class WebhookLease {
 
   /** Returns false if the Lease has changed between reading and writing. */
   private async tryExchange(holderIdentity: string): Promise<boolean> {
-    const { client, records, times } = this.options;
+    const { client, records } = this.options;
     const found = await client.read();
     this.observe(found);
     const isOthers = this.isHeld && this.seen.holder !== this.identity;
@@ -90,12 +89,12 @@ export class WebhookLease {
     const began = performance.now();
     const annotations = { ...found.metadata.annotations, [ANNOTATION]: encodeRecords(records, MAX_ANNOTATION_LENGTH) };
     const renewTime = new Date().toISOString().replace("Z", "000Z");
-    const renewal = { holderIdentity, renewTime, leaseDurationSeconds: Math.ceil(times.duration / 1000) };
+    const renewal = { holderIdentity, renewTime, leaseDurationSeconds: Math.ceil(LEASE_TIMES.duration / 1000) };
     const spec = isOthers ? found.spec : renewal;
     const written = await client.write({ metadata: { ...found.metadata, annotations }, spec });
     if (written === "conflict") return false;
     this.observe(written);
-    if (!isOthers && holderIdentity !== "") this.holdUntil(began + times.renewDeadline);
+    if (!isOthers && holderIdentity !== "") this.holdUntil(began + LEASE_TIMES.renewDeadline);
     return true;
   }
 

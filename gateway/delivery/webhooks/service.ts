@@ -95,7 +95,7 @@ export class Webhooks {
     this.shared.records.set(key, record);
     log.info({ institution: bic, feed: name, cursor, before: before?.cursor }, "a webhook is replayed");
     const end = performance.now() + REPLAY_MS.timeout;
-    for (; !signal.aborted && performance.now() < end; await sleep(REPLAY_MS.interval))
+    for (; !signal.aborted && performance.now() < end; await sleep(REPLAY_MS.interval, signal))
       if (hasEpoch((this.lease ?? this.shared).stored, key, record)) return "stored";
     return "unconfirmed";
   }

@@ -137,12 +137,10 @@ const gatewayInstitution = z.strictObject({
     .strictObject({
       url: webhookUrl("URL to which each settled payment and each report is posted."),
       requestsUrl: webhookUrl("URL to which each held instant payment is posted, and which responds with a pacs.002."),
-      maxOpenRequests: integer(2, 4_096)
-        .optional()
-        .meta({
-          description:
-            "Most requests of one gateway that wait for a response from `requestsUrl`. One sender gets at most half. Default: 256.",
-        }),
+      maxOpenRequests: integer(2, 4_096).optional().meta({
+        description:
+          "Most requests of one gateway that wait for a response from `requestsUrl`. One sender gets at most half. Default: 256.",
+      }),
     })
     .optional()
     .meta({

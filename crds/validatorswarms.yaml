@@ -3164,6 +3164,12 @@ spec:
                                 x-kubernetes-validations:
                                   - rule: self.matches('^https?:\\/\\/[^\\s#@]+$')
                                     message: Must be an http or https URL without credentials.
+                              maxOpenRequests:
+                                description: "Most requests of one gateway that wait for a response from `requestsUrl`. One sender gets at most half. Default: 256."
+                                type: integer
+                                format: int32
+                                minimum: 2
+                                maximum: 4096
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - bic

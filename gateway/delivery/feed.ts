@@ -9,6 +9,8 @@ import { type FeedEvent, type Lane, LaneReader } from "./lanes.ts";
 interface ReadOptions {
   /** Returns how long after their block requests are read. Those that have ended by then cost nothing. */
   readonly delayMs?: () => number;
+  /** True if the reader itself keeps one sender's burst from delaying the others. */
+  readonly queuesBySender?: boolean;
   /** Reads only this institution's entries, from a cursor without lanes. */
   readonly sender?: number;
 }
@@ -24,6 +26,9 @@ export type ReadFeed = (
 
 /** How long a lane goes on after its reader has left, ms, and how many of one bank do. */
 const PARKED = { ms: 30_000, lanes: 32 };
+
+/** Requests of one sender that another's may have to follow. A burst is written twice, so usual loads stay below it. */
+const REQUESTS_PER_TURN = 256;
 
 /** Reads the feeds that the chain has. `stopped` ends the lanes that have no reader. */
 export function createFeedReader(sources: FeedSources, stopped: AbortSignal): ReadFeed {
@@ -58,7 +63,7 @@ export function createFeedReader(sources: FeedSources, stopped: AbortSignal): Re
     for (const key of parked.keys()) take(key)?.close();
   });
 
-  return (institution, name, after, signal, { delayMs, sender: only } = {}) => {
+  return (institution, name, after, signal, { delayMs, queuesBySender, sender: only } = {}) => {
     const feed = `${institution}/${name}/${only ?? "all"}`;
     const readPage = createPageReader({ ...shared, institution, name, delayMs });
     let resume = after;
@@ -67,6 +72,7 @@ export function createFeedReader(sources: FeedSources, stopped: AbortSignal): Re
         recent,
         readPage: only === undefined ? readPage : (request) => readPage({ ...request, senders: only }),
         isUrgent: name === "requests",
+        turnLength: name === "requests" && !queuesBySender ? REQUESTS_PER_TURN : undefined,
         onEntries(entries) {
           resume = resumeAfter(entries.at(-1)!);
           for (const [kind, { length }] of Map.groupBy(entries, (entry) => entry.kind))

@@ -42,8 +42,14 @@ const sourceOf = (chain: readonly Payment[], height: number, withheld: readonly 
 });
 
 /** Returns what a new reader yields until nothing moves. */
-async function poll(chain: readonly Payment[], height: number, withheld: readonly number[], from: Resume) {
-  const source = sourceOf(chain, height, withheld);
+async function poll(
+  chain: readonly Payment[],
+  height: number,
+  withheld: readonly number[],
+  from: Resume,
+  turnLength?: number,
+) {
+  const source = { ...sourceOf(chain, height, withheld), turnLength };
   const left = new AbortController();
   const entries: FeedEntry[] = [];
   void setImmediate().then(() => left.abort());
@@ -58,14 +64,14 @@ test("from any entry's cursor, each payment comes once, in its sender's order, a
   const polls = fc.array(
     fc.record({ withheld: fc.array(sender, { maxLength: 3 }), limit: fc.nat(12), grows: fc.nat(4) }),
   );
-  const holds = fc.asyncProperty(blocks, polls, async (blocks, polls) => {
+  const holds = fc.asyncProperty(blocks, polls, fc.constantFrom(undefined, 1), async (blocks, polls, turnLength) => {
     const chain = chainOf(blocks);
     const read: Payment[] = [];
     let from: Resume = { cursor: 0n };
     let height = 0;
     for (const { withheld, limit, grows } of [...polls, { withheld: [], limit: chain.length, grows: blocks.length }]) {
       height = Math.min(blocks.length, height + grows);
-      const entries = await poll(chain, height, withheld, from);
+      const entries = await poll(chain, height, withheld, from, turnLength);
       for (const each of [0, 1, 2, 3].filter((one) => !withheld.includes(one))) {
         const cursorsOf = (some: readonly Payment[]) => some.filter((one) => one.sender === each).map(cursorOf);
         expect(cursorsOf([...read, ...entries])).toEqual(cursorsOf(chain.filter((one) => one.height <= height)));

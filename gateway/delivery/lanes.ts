@@ -1,7 +1,8 @@
 /**
  * The order of a feed. It is that of the chain while payloads arrive promptly. Otherwise the senders that are waited for
  * continue in lanes of their own, so that each delays only itself. No entry of a lane passes the main one, which takes
- * its sender back once the lane has caught up. Cursors name the lanes that have been overtaken.
+ * its sender back once the lane has caught up. Cursors name the lanes that have been overtaken. In a feed with
+ * deadlines, a sender with a burst of entries gets a lane too, which takes turns with the main one.
  */
 import { createCondition } from "../../lib/async/condition.ts";
 import type { RecentBlocks } from "../chain/recent-blocks.ts";
@@ -60,6 +61,11 @@ export class Lane {
     return this.page === undefined;
   }
 
+  /** Number of entries that it has ready. */
+  get waiting(): number {
+    return this.event?.kind === "entries" ? this.event.entries.length : 0;
+  }
+
   open(readPage: ReadPage, senders: PageRequest["senders"]): void {
     const stop = new AbortController();
     this.page = { events: readPage({ after: this.cursor, senders, signal: stop.signal }), stop };
@@ -99,6 +105,8 @@ export interface LaneSource {
   readonly readPage: ReadPage;
   /** True if a poll must end, so that the next can start, although a lane may have the feed's very next entry. */
   readonly isUrgent: boolean;
+  /** More entries of one sender at once are a burst, which comes in turns of this length. Default: no limit. */
+  readonly turnLength?: number | undefined;
   readonly onEntries: (entries: readonly FeedEntry[]) => void;
   /** Is told that the client has all entries up to this cursor. */
   readonly onSearched: (cursor: bigint) => void;
@@ -117,6 +125,8 @@ export class LaneReader {
   private newest: bigint;
   /** The lane whose entries the consumer has now. */
   private taken: Lane | undefined;
+  /** True if the main lane has read a page since a burst last had its turn. */
+  private isBurstsTurn = false;
   private hasEntries = false;
   private lingersUntil = performance.now() + LINGER_MS.empty;
 
@@ -145,7 +155,7 @@ export class LaneReader {
           // A suspended generator retains its last values, and a reader may wait for long.
           event.entries.length = 0;
           // Only now, because their bytes stay reserved until then.
-          this.taken!.advance();
+          if (this.taken!.waiting === 0) this.taken!.advance();
           this.taken = undefined;
           continue;
         }
@@ -198,13 +208,12 @@ export class LaneReader {
   /** Acts on the next event that is due; older entries come first. */
   private takeEvent(): Exclude<FeedEvent, { kind: "progress" }> | { readonly kind: "moved" } | undefined {
     const { main } = this;
-    const isDue = ({ event }: Lane) =>
-      event && (event.kind !== "entries" || cursorOf(event.entries.at(-1)!) <= main.cursor);
-    const lane = this.lanes.values().find(isDue) ?? main;
-    const { event } = lane;
+    const lane = this.lanes.values().find((each) => this.isDue(each)) ?? main;
+    const event = (lane === main && this.burstAsLate()) || lane.event;
     if (event === undefined) return undefined;
     if (event.kind === "failed") throw event.error;
-    if (event.kind === "entries") return this.takeEntries(lane, event.entries);
+    if (event.kind === "entries") return this.takeEntries(lane, this.takeTurn(lane, event.entries));
+    if (event.kind === "end" && lane === main) this.isBurstsTurn = true;
     if (event.kind === "gap" && this.newest > 0n) return this.goneUpTo(event);
     if (event.kind === "late" && this.lanes.size + event.senders.length > MAX_LANES) lane.advance();
     else {
@@ -213,6 +222,37 @@ export class LaneReader {
       if (event.kind === "late") for (const sender of event.senders) this.addLane(sender, main.cursor);
     }
     return { kind: "moved" };
+  }
+
+  private isDue({ event, waiting }: Lane): boolean {
+    if (event?.kind !== "entries") return event !== undefined;
+    const { recent, turnLength = waiting } = this.source;
+    const isAtHead = heightAfter(this.main.cursor) > recent.height;
+    const hasTurn = waiting <= turnLength || isAtHead || this.isBurstsTurn;
+    return hasTurn && cursorOf(event.entries.at(-1)!) <= this.main.cursor;
+  }
+
+  /** Returns the event that moves the senders with a burst out of the main lane, if its entries have any. */
+  private burstAsLate(): PageEvent | undefined {
+    const { event, waiting, cursor } = this.main;
+    const { turnLength = waiting } = this.source;
+    if (event?.kind !== "entries" || waiting <= turnLength) return undefined;
+    const bySender = [...Map.groupBy(event.entries, ({ sender }) => sender)];
+    const senders = bySender.flatMap(([sender, { length }]) => (length > turnLength ? sender : []));
+    const hasLanes = senders.length > 0 && this.lanes.size + senders.length <= MAX_LANES;
+    return hasLanes ? { kind: "late", cursor, senders } : undefined;
+  }
+
+  /** Returns the lane's entries or, if they are a burst, takes the first ones out. */
+  private takeTurn(lane: Lane, entries: FeedEntry[]): FeedEntry[] {
+    const { turnLength = entries.length } = this.source;
+    if (lane === this.main || entries.length <= turnLength) return entries;
+    this.isBurstsTurn = false;
+    // The other senders' bursts come first next time, also in the cursor.
+    const { sender } = entries[0]!;
+    this.lanes.delete(sender);
+    this.lanes.set(sender, lane);
+    return entries.splice(0, turnLength);
   }
 
   private takeEntries(lane: Lane, entries: FeedEntry[]) {

@@ -52,3 +52,28 @@ test.for(["hang", "are withheld"])("a sender whose payloads %s delays only its o
   await until(() => streamed.length >= 6);
   expect(streamed).toEqual([2, 4, 6, 1, 3, 5].map(uetrAt));
 });
+
+test("requests overtake another sender's burst, in a stream and in pages, and each comes once", async () => {
+  async function hold(bic: string, uetrs: readonly string[]): Promise<void> {
+    const payments = uetrs.map((uetr) => ({ uetr, debtorAgent: bic, amount: "0.01" }));
+    const file = writeHeld({ messageId: uetrs[0]!.slice(-8), instructingAgent: bic, payments });
+    expect((await it.post(file, { "x-institution": bic })).status).toBe(202);
+    await it.settle();
+  }
+  const [first = "", second = "", ...burst] = Array.from({ length: 602 }, (_, at) => uetrAt(at + 1));
+  await hold(hostile, burst);
+  await hold(honest, [first]);
+  const page = await it.feedOf(payee, "?wait=5&limit=1", "requests");
+  expect(page[0]!.uetrs).toEqual([first]);
+  const rest = await it.feedOf(payee, `?wait=5&from=${page[0]!.cursor}`, "requests");
+  expect(rest.flatMap(({ uetrs }) => uetrs)).toEqual(burst);
+
+  const streamed: string[] = [];
+  for await (const event of it.gateway.readFeed(3, "requests", { cursor: 0n }, new AbortController().signal)) {
+    if (event.kind !== "entries") continue;
+    streamed.push(...event.entries.flatMap(({ uetrs }) => uetrs));
+    if (streamed.length === 257) await hold(honest, [second]);
+    if (streamed.length >= 602) break;
+  }
+  expect(streamed).toEqual([first, ...burst.toSpliced(256, 0, second)]);
+});

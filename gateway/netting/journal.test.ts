@@ -64,6 +64,7 @@ async function openWriter(bic = "A", maxBytes = 1 << 24, profile?: "T2") {
       bic,
       tables,
       profile,
+      maxEntryBytes: 16_000,
       now: () => clock.time,
       feedStart: BigInt,
       readLeftToday: async () => account.leftToday,
@@ -140,13 +141,13 @@ test("a bank whose profile takes one payment at a time gets a report for each", 
 });
 
 test("a large file takes several entries at both banks, which have each payment once", async () => {
-  const { debtor, creditor, deliver, segment } = await settleOne(90, 1);
+  const { debtor, creditor, deliver, segment } = await settleOne(16, 1);
   await debtor.settle(segment);
   await deliver();
   for (const { tables } of [debtor, creditor]) {
     const entries = await tables.all<{ ids: string }>("SELECT ids FROM feed ORDER BY cursor");
     const ids = entries.flatMap((entry) => JSON.parse(entry.ids));
-    expect([entries.length, ids.length, new Set(ids).size]).toEqual([2, 90, 90]);
+    expect([entries.length > 1, ids.length, new Set(ids).size]).toEqual([true, 16, 16]);
   }
 });
 

@@ -6,9 +6,8 @@ import { createMetrics } from "../../runtime/metrics.ts";
 import { WebhookLease } from "./lease.ts";
 import { decodeRecords, encodeRecords, type Records } from "./records.ts";
 
-// Fake timers do not reach `node:timers/promises`.
-vi.mock("../../../lib/async/sleep.ts", () => ({ sleep: (ms: number) => new Promise((wake) => setTimeout(wake, ms)) }));
-
+/** Fake timers do not reach `node:timers/promises`. */
+const sleep = (ms: number) => new Promise<void>((wake) => setTimeout(wake, ms));
 const metrics = createMetrics();
 const pass = (seconds: number) => vi.advanceTimersByTimeAsync(1000 * seconds);
 const recordAt = (place: number, epoch = -1) => ({ cursor: `0123abcd-${place}`, epoch, revision: place });
@@ -35,7 +34,7 @@ function createCluster() {
     }
     const stop = new AbortController();
     const lease = new WebhookLease({ client: { name, read, write }, records, metrics, log: pino({ level: "silent" }) });
-    void lease.run(send, stop.signal);
+    void lease.run(send, stop.signal, sleep);
     return { records, lease, stop };
   }
   return cluster;

@@ -47,12 +47,12 @@ export class WebhookLease {
   }
 
   /** Competes for the Lease until the signal aborts, and sends while this process holds it. */
-  async run(send: (until: AbortSignal) => Promise<unknown>, signal: AbortSignal): Promise<void> {
+  async run(send: (until: AbortSignal) => Promise<unknown>, signal: AbortSignal, wait = sleep): Promise<void> {
     const { client, metrics, log } = this.options;
     const renew = async (until: AbortSignal) => {
-      for (; !until.aborted; await sleep(LEASE_TIMES.interval, until)) await this.exchange(this.identity);
+      for (; !until.aborted; await wait(LEASE_TIMES.interval, until)) await this.exchange(this.identity);
     };
-    for (; !signal.aborted; await sleep(LEASE_TIMES.interval, signal)) {
+    for (; !signal.aborted; await wait(LEASE_TIMES.interval, signal)) {
       metrics.gateway_webhook_sender.set({ lease: client.name }, 0);
       await this.exchange(this.identity);
       if (this.term === undefined) continue;

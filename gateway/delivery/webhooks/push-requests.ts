@@ -75,7 +75,10 @@ export async function pushRequests(options: RequestPushOptions, maxSenderBytes =
   }
   const delayMs = () => (isSender() ? 0 : STANDBY_MS);
   async function push(institution: number): Promise<void> {
-    for await (const event of readFeed(institution, "requests", { cursor: 0n }, signal, { delayMs }))
+    for await (const event of readFeed(institution, "requests", { cursor: 0n }, signal, {
+      delayMs,
+      queuesBySender: true,
+    }))
       if (event.kind === "entries") await runCooperatively(startAll(institution, event.entries));
   }
   for (; !signal.aborted; await sleep(1_000, signal)) {

@@ -22,7 +22,7 @@ import { createFeedReader } from "./delivery/feed.ts";
 import { Webhooks } from "./delivery/webhooks/service.ts";
 import { createRulebook } from "./iso20022/rulebook.ts";
 import { asOffLedger, closeFile } from "./netting/books.ts";
-import { withNettingFeed } from "./netting/feed.ts";
+import { pushesNettingFeed, withNettingFeed } from "./netting/feed.ts";
 import { Netting } from "./netting/netting.ts";
 import type { GatewayConfig } from "./runtime/config.ts";
 import { loadVerifier, signingDeadline } from "./runtime/header-certificates.ts";
@@ -186,7 +186,7 @@ function assembleGateway(
     decider,
     sentEntries,
     readFeed,
-    webhooks: new Webhooks({ ...shared, readFeed }),
+    webhooks: new Webhooks({ ...shared, readFeed, offLedgerFeeds: pushesNettingFeed(config) ? ["netting"] : [] }),
     proveOffLedger: (bic, uetr, fromEpoch) => netting.of(bic).prove({ uetr, fromEpoch }),
     notReady: () => {
       if (directory() === undefined)

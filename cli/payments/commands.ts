@@ -139,7 +139,7 @@ export function addWebhookCommands(program: Command, { command, onGateway, withL
   );
   ofBank("replay", "Push a feed again from a cursor. A cursor ahead of the webhook skips entries.")
     .requiredOption("--from <cursor>", "cursor of that feed; 0 for its oldest entry")
-    .option("--feed <name>", "feed, reports or netting", "feed")
+    .option("--feed <name>", "name of the feed, from `webhook status`", "feed")
     .action((bic: string, options: ClusterCommandOptions<ReplayOptions>) =>
       withLazyCluster(options, async (open, output) =>
         (await import("./webhook.ts")).replayWebhook(open, bic, options, output),

@@ -4,15 +4,22 @@
  */
 import { isProfileId } from "../iso20022/bank-profiles.ts";
 import { deriveMessageId } from "../iso20022/envelope.ts";
-import type { Placed } from "./block-places.ts";
 import type { Range } from "./entry-size.ts";
 
 const FORM = /^(D[0-9a-f]{26})([0-9a-f]{4})([0-9a-f]{4})$/;
 
+/** A message's hash, and the place of the first of its payments that a block has booked. */
+type MessagePlace = { readonly name: string; readonly height: number; readonly position: number };
+
 const hex = (number: number): string => number.toString(16).padStart(4, "0");
 
 /** `sizes`: of all payments of the place, 0 for those that the creditor does not get. The range has one that it gets. */
-export function deliveryId(place: Placed, creditor: number, sizes: readonly number[], [start, end]: Range): string {
+export function deliveryId(
+  place: MessagePlace,
+  creditor: number,
+  sizes: readonly number[],
+  [start, end]: Range,
+): string {
   const own = sizes.slice(start, end);
   const first = start + own.findIndex((size) => size > 0);
   const last = start + own.findLastIndex((size) => size > 0);

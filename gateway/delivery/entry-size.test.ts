@@ -10,14 +10,13 @@ import { buildRequestReport } from "../submission/status-report-builder.ts";
 import { testDirectory } from "../testing/directory-fixture.ts";
 import { uetrAt } from "../testing/pacs008-fixtures.ts";
 import { sample } from "../testing/sample-documents.ts";
-import type { Placed } from "./block-places.ts";
 import { deliveryId, isDeliveredAs } from "./delivery-id.ts";
 import { cutEntries, deliveredBytes, reportedBytes } from "./entry-size.ts";
 import { toSettledPayment } from "./feed-entry-builder.ts";
 
 const anySizes = fc.array(fc.oneof(fc.constant(0), fc.nat(60)), { maxLength: 40 }).map((sizes) => [...sizes, 1]);
 const anyRoom = fc.nat(150);
-const place = { name: "ab", height: 1, position: 0 } as Placed;
+const place = { name: "ab", height: 1, position: 0 };
 
 /** Returns each entry's id, and the numbers of its payments. */
 function entriesOf(sizes: readonly number[], room: number, skipped = 0) {

@@ -3,12 +3,13 @@
  * longest form on any transport. They follow from what the chain has fixed, and not from the written XML, which also
  * depends on the directory and the release: all gateways must cut at the same places, at any time.
  */
+
+import type { ProfileName } from "../../protocol/schemes/releases.ts";
 import { isOneEach } from "../iso20022/bank-profiles.ts";
 import { escapeXml } from "../iso20022/escape.ts";
 import type { RecordedReferences } from "../iso20022/payment-keys.ts";
 import type { PrivateFields } from "../iso20022/private-fields.ts";
 import { DEFAULT_ENTRY_BYTES } from "../runtime/config.ts";
-import type { ClientInstitution } from "../submission/attempt.ts";
 
 /** What the gateway writes around a sender's text, in bytes. */
 const OVERHEAD = {
@@ -26,7 +27,10 @@ const OVERHEAD = {
 const LONGEST_REFERENCES_BYTES = 630;
 
 /** The settings of a bank that decide where its entries end. */
-export type EntryTerms = Pick<ClientInstitution, "profile" | "maxEntryBytes">;
+export interface EntryTerms {
+  readonly profile?: ProfileName | undefined;
+  readonly maxEntryBytes?: number | undefined;
+}
 
 /**
  * Returns the bytes that the payments of one entry may take. It is 0, which gives each payment an entry, for a profile

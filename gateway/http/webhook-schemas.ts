@@ -27,7 +27,7 @@ const backlog = z
   .meta({ id: "WebhookBacklog" });
 const pushedFeed = z
   .object({
-    feed: text("`feed`, `reports`, `netting`, or `local-reports`: this gateway's reports on messages in no block"),
+    feed: text("Its name, or `local-reports`: this gateway's reports on messages in no block"),
     state: z.enum(["current", "behind", "failing", "unknown"]).describe("`unknown`: no gateway is known to send it"),
     cursor: text("All entries up to here are acknowledged").optional(),
     backlog: backlog.optional(),
@@ -73,7 +73,7 @@ export const WEBHOOK_EVENT = {
   type: "object",
   required: ["type", "timestamp", "data"],
   properties: {
-    type: { type: "string", description: "`feed.entry`, `reports.entry`, `requests.entry` or `netting.entry`" },
+    type: { type: "string", description: "Names the entry's feed, such as `feed.entry` or `reports.entry`" },
     timestamp: { type: "string", format: "date-time", description: "Time of the entry's block" },
     entryPath: {
       type: "string",
@@ -111,7 +111,7 @@ function describeWebhook(operationId: string, summary: string, headers: Record<s
 export const WEBHOOKS = {
   entry: describeWebhook(
     "receiveEntry",
-    "An entry of `feed`, `reports` or `netting`, posted to `webhook.url` in its sender's order",
+    "A delivery or a report, posted to `webhook.url` in its sender's order",
     {},
     { "2XX": { description: "Stored; after any other response the entry comes again" } },
   ),

@@ -11,6 +11,7 @@ import { bankOf, type FeedSources } from "../delivery/feed-page.ts";
 import type { Recipient } from "../iso20022/bank-profiles.ts";
 import { writeDelivery } from "../iso20022/output.ts";
 import { uuidToBytes } from "../iso20022/uetr.ts";
+import { type GatewayConfig, isNettingWriter } from "../runtime/config.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import { orUnknown } from "../store/database.ts";
 import { deliveryIdOf } from "./deliveries.ts";
@@ -19,6 +20,10 @@ import { buildNettedReport } from "./report.ts";
 import type { NettedEntry } from "./writer-api.ts";
 
 const POLL_MS = 250;
+
+/** Any holder of the webhooks' Lease can read this feed from the writer. Without a Lease, the writer pushes it. */
+export const pushesNettingFeed = (config: GatewayConfig): boolean =>
+  config.webhookLease ? config.netting !== undefined : isNettingWriter(config);
 
 /** Adds this feed to those that the chain has. */
 export const withNettingFeed =

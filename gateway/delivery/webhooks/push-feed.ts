@@ -1,4 +1,5 @@
 /** Pushes a feed to a webhook, at least once: each sender's entries one by one and in order, and senders side by side. */
+
 import { setMaxListeners } from "node:events";
 import { isDeepStrictEqual } from "node:util";
 import type { Logger } from "pino";
@@ -6,6 +7,7 @@ import { backoffDelayMs } from "../../../lib/async/backoff.ts";
 import { sleep } from "../../../lib/async/sleep.ts";
 import { deadline } from "../../../lib/async/timeout-after-io.ts";
 import { runCooperatively } from "../../runtime/fair-cpu-scheduler.ts";
+import type { FeedName } from "../block-places.ts";
 import type { ReadFeed } from "../feed.ts";
 import { formatCursor, type Gone, heightAfter, lastCursorOfBlock, oldestOf, parseCursor } from "../feed-cursor.ts";
 import type { FeedEntry } from "../feed-entry-builder.ts";
@@ -15,7 +17,7 @@ import { postEntry, type Receiver, type WrittenEntry } from "./event.ts";
 import type { Records, WebhookError, WebhookRecord } from "./records.ts";
 import { createSlots } from "./slots.ts";
 
-export type PushedFeed = "feed" | "chain-reports" | "local-reports" | "netting";
+export type PushedFeed = Exclude<FeedName, "reports" | "requests">;
 
 export interface PushOptions extends Pick<FeedSources, "scopeOf" | "recent" | "metrics"> {
   readonly readFeed: ReadFeed;
@@ -205,7 +207,7 @@ class Pusher {
     this.open.add(request);
     const result = await postEntry(receiver, {
       chain,
-      feed: name === "feed" || name === "netting" ? name : "reports",
+      feed: name === "chain-reports" || name === "local-reports" ? "reports" : name,
       entry: { ...entry, resume: this.backlog.resumeWith(entry) },
       failures,
       signal: AbortSignal.any([request.signal, timeout]),

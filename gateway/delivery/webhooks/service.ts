@@ -2,7 +2,7 @@
 import { join } from "node:path";
 import type { Logger } from "pino";
 import { sleep } from "../../../lib/async/sleep.ts";
-import { type GatewayConfig, isNettingWriter, outsideZoneError } from "../../runtime/config.ts";
+import { type GatewayConfig, outsideZoneError } from "../../runtime/config.ts";
 import { runAsInstitution } from "../../runtime/fair-cpu-scheduler.ts";
 import { createLeaseClient } from "../../runtime/lease-client.ts";
 import type { ReadFeed } from "../feed.ts";
@@ -15,6 +15,8 @@ import { hasEpoch, RecordFile, type WebhookError, type WebhookRecord } from "./r
 interface WebhookOptions extends Pick<FeedSources, "scopeOf" | "recent" | "metrics"> {
   readonly config: GatewayConfig;
   readonly readFeed: ReadFeed;
+  /** Pushed beside those of the chain. */
+  readonly offLedgerFeeds: readonly PushedFeed[];
   readonly log: Logger;
   readonly signal: AbortSignal;
 }
@@ -38,10 +40,9 @@ export class Webhooks {
   constructor(options: WebhookOptions) {
     const { config, metrics, log } = options;
     const client = config.webhookLease && createLeaseClient(config.webhookLease);
-    const hasNetting = client ? config.netting !== undefined : isNettingWriter(config);
     this.options = options;
     this.banks = banksOf(config);
-    this.sharedFeeds = hasNetting ? ["feed", "chain-reports", "netting"] : ["feed", "chain-reports"];
+    this.sharedFeeds = ["feed", "chain-reports", ...options.offLedgerFeeds];
     this.shared = new RecordFile(join(config.dataDir, "webhook-cursors.json"));
     this.local = new RecordFile(join(config.dataDir, "local-webhook-cursors.json"));
     this.lease = client && new WebhookLease({ client, records: this.shared.records, metrics, log });

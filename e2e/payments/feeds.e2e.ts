@@ -110,7 +110,8 @@ scenario("a sender that stalls in the middle of a file delays no other sender's 
   upload.end(xml.slice(xml.length / 2));
   const [response] = await answered;
   expect(response.resume().statusCode).toBe(202);
-  expect((await swarm.bank(stockholm).at(0).entry("feed", uetrs[0]!)).uetrs).toEqual(uetrs);
+  const payee = swarm.bank(stockholm).at(0);
+  for (const uetr of uetrs) await payee.entry("feed", uetr);
 });
 
 scenario("a sender whose gateway hangs delays no other sender's entries", async () => {

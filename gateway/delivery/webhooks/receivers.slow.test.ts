@@ -1,10 +1,11 @@
 /** Webhooks with limits and firewalls, and senders that run into them. */
+
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { BANKS } from "../../testing/directory-fixture.ts";
 import { harness, until } from "../../testing/harness.ts";
 import { writeHeld } from "../../testing/instant-fixtures.ts";
-import { fetchChecked } from "../../testing/openapi-client.ts";
+import { fetchChecked, readWholeFeed } from "../../testing/openapi-client.ts";
 import { longestRemittance, uetrAt, writeFile } from "../../testing/pacs008-fixtures.ts";
 import { startWebhookServer, type WebhookAnswer, type WebhookCall } from "../../testing/webhook-server.ts";
 
@@ -94,7 +95,9 @@ test("a sender whose entries are refused delays only itself, also beyond its que
   expect(await (await it.get("/metrics")).text()).toContain(`_backlog_entries{bic="${payee}",feed="feed"} 15`);
   refused = "";
   await expect.poll(feedStatus, patiently).toMatchObject({ state: "current", backlog: { entries: 0 } });
-  expect(bank.uetrs()).toEqual([...passed, ...stuck]);
+  // A block may have a file's messages in any order.
+  const inOrder = (await readWholeFeed(it.base, payee, "feed")).flatMap(({ uetrs }) => uetrs);
+  expect(bank.uetrs()).toEqual([...passed, ...stuck.sort((a, b) => inOrder.indexOf(a) - inOrder.indexOf(b))]);
 });
 
 test("a payment overtakes a file that comes payment by payment, and its cursor misses none of that", async () => {

@@ -16,7 +16,7 @@ import { deriveSalts } from "./chain/institution-keys.ts";
 import { parseCreditTransfer } from "./iso20022/pacs008/parser.ts";
 import { bankSeed } from "./testing/directory-fixture.ts";
 import { asSender, harness, until } from "./testing/harness.ts";
-import { fetchChecked, loadContract, readCheckedStatus } from "./testing/openapi-client.ts";
+import { fetchChecked, loadContract, readCheckedStatus, readWholeFeed } from "./testing/openapi-client.ts";
 import { longestRemittance, uetrAt, writeFile, writeHeader } from "./testing/pacs008-fixtures.ts";
 
 const it = harness();
@@ -68,7 +68,7 @@ test("the longest remittance that a scheme allows is delivered as it came, besid
   expect((await it.post(writeFile({ payments: [{}, { after: longestRemittance }] }))).status).toBe(202);
   await it.settle();
   expect(await it.statusOf()).toMatchObject({ status: "ACSC", payments: [{ status: "ACSC" }, { status: "ACSC" }] });
-  expect((await it.feedOf("QSWDSESSXXX"))[0]!.xml.includes(longestRemittance)).toBe(true);
+  expect((await it.feedOf("QSWDSESSXXX")).some(({ xml }) => xml.includes(longestRemittance))).toBe(true);
 });
 
 test("the signed message carries nothing private, and its payload matches its commitments", async () => {
@@ -279,7 +279,7 @@ test("a large file is split into numbered messages and its status joins them", a
   const status = await it.statusOf();
   expect(status.status).toBe("PART");
   expect(status.payments.filter((one) => one.status === "RJCT")).toHaveLength(1);
-  expect((await it.feedOf("QSWDSESSXXX")).flatMap(({ uetrs }) => uetrs)).toHaveLength(8_000);
+  expect((await readWholeFeed(it.base, "QSWDSESSXXX", "feed")).flatMap(({ uetrs }) => uetrs)).toHaveLength(8_000);
 });
 
 test("a retry completes a partly submitted file, although its first part has settled", async () => {

@@ -109,4 +109,5 @@ export const coveredElsewhere: Readonly<Record<string, string>> = {
   "swarm console": "e2e/kubernetes/plugin/commands.ts",
   "swarm confirm-date": "e2e/retention/age/long-gap.e2e.ts",
   "swarm wake": "e2e/faults/identities.e2e.ts",
+  "swarm webhook": "e2e/payments/webhooks.e2e.ts",
 };

@@ -9,6 +9,7 @@ import { sleep } from "../lib/async/sleep.ts";
 import { claimDirectory } from "../lib/fs/data-format-version.ts";
 import { createKeyring } from "../lib/keys/keyring.ts";
 import { ExitError, exitCodes, UsageError } from "../lib/service/exit.ts";
+import type { Spans } from "../lib/tracing/exporter.ts";
 import { toHex } from "../protocol/codec/binary-reader-writer.ts";
 import type { SecondReference } from "../protocol/ledger/payments/second-reference.ts";
 import { takeWebhookAnswer } from "./api/decision-handler.ts";
@@ -46,6 +47,7 @@ import { Decider } from "./submission/decisions.ts";
 import { createBundles } from "./submission/payment-bundler.ts";
 import { createPipeline } from "./submission/pipeline.ts";
 import { createResubmitter } from "./submission/resubmission.ts";
+import { createTracing } from "./tracing/tracing.ts";
 
 export interface Gateway extends GatewayContext {
   /** Replaces the gateway's validators after a membership change. */
@@ -74,7 +76,7 @@ interface GatewayKeys {
 }
 
 /** Reads the keys and starts to follow the chain. Throws `ExitError` for a bad key file, or data of another format. */
-export async function openGateway(config: GatewayConfig, log: Logger, now = Date.now): Promise<Gateway> {
+export async function openGateway(config: GatewayConfig, log: Logger, now = Date.now, spans?: Spans): Promise<Gateway> {
   // `openStore` reports and retries a failing volume.
   const message = await claimDataDir(config).catch(() => "");
   if (message !== "") throw new ExitError(exitCodes.format, message);
@@ -121,7 +123,7 @@ export async function openGateway(config: GatewayConfig, log: Logger, now = Date
   }
   // A missing or invalid delegate key stops no payments: each institution's own key signs them instead.
   if (config.delegateKeyFile) delegate = await watchOptionalKeyFile(config.delegateKeyFile, keyring, log);
-  const gateway: Gateway = assembleGateway(config, log, { institutions, delegate, close }, metrics, now);
+  const gateway: Gateway = assembleGateway(config, log, { institutions, delegate, close }, metrics, now, spans);
   const overdue = signingDeadline(config);
   if (Number.isFinite(overdue))
     gateway.metrics.gateway_tls_overdue_timestamp_seconds.set({ file: "signed-headers" }, overdue);
@@ -144,6 +146,7 @@ function assembleGateway(
   keys: GatewayKeys,
   metrics: Metrics,
   now: () => number,
+  spans: Spans | undefined,
 ): Gateway {
   const { submitTimeoutMs: timeoutMs } = config;
   const { institutions } = keys;
@@ -167,7 +170,8 @@ function assembleGateway(
     closeFile: (bic, file, token) => closeFile(senderOf(submission, institutions.get(bic)!), file, token),
   });
   const offLedger = asOffLedger(netting, scopeOf);
-  const parts = { config, validators, archives, directory, store, recent, offLedger, metrics, now, signal };
+  const tracing = spans && createTracing(spans, shared);
+  const parts = { config, validators, archives, directory, store, recent, offLedger, metrics, tracing, now, signal };
   const decider = new Decider({ scopeOf, recent, metrics, now, signal, delegate: keys.delegate });
   const submission = createSubmission(parts, keys, decider, () => gateway.includedUpTo);
   const sentEntries = submission.resubmitter.entries;
@@ -212,12 +216,22 @@ function assembleGateway(
 
 type SubmissionParts = Pick<
   Running,
-  "config" | "validators" | "archives" | "directory" | "store" | "recent" | "offLedger" | "metrics" | "now" | "signal"
+  | "config"
+  | "validators"
+  | "archives"
+  | "directory"
+  | "store"
+  | "recent"
+  | "offLedger"
+  | "metrics"
+  | "tracing"
+  | "now"
+  | "signal"
 >;
 
 /** Creates what signs payments and submits them until they are in a block. */
 function createSubmission(parts: SubmissionParts, keys: GatewayKeys, decider: Decider, includedUpTo: () => number) {
-  const { directory, store, metrics, now, signal } = parts;
+  const { directory, store, metrics, tracing, now, signal } = parts;
   const { submitTimeoutMs, messageLifetimeMs } = parts.config;
   const { institutions } = keys;
   // No institution has this index, so these keys are independent of all salts.
@@ -228,7 +242,7 @@ function createSubmission(parts: SubmissionParts, keys: GatewayKeys, decider: De
       .map(({ salts }) => salts.for(ALL_INSTITUTIONS, hash, 2)),
   );
   const resubmitter = createResubmitter({ directory, metrics, submitTimeoutMs, now, signal, outbox, includedUpTo });
-  const bundles = createBundles({ keys: keys.delegate, directory, store, resubmitter, now });
+  const bundles = createBundles({ keys: keys.delegate, directory, store, resubmitter, tracing, now });
   const locks = { withLargeMessageLock: createKeyedMutex(), withFollowUpLock: createKeyedMutex() };
   const decide = decider.decide.bind(decider);
   const scanDeeply = createDeepScanner();

@@ -6,12 +6,13 @@ import { fromConfigFile, type Invocation } from "../lib/service/arguments.ts";
 import { reloadMs } from "../lib/service/config.ts";
 import { serveProbes } from "../lib/service/probes.ts";
 import { runService, type Service } from "../lib/service/run.ts";
+import type { Spans } from "../lib/tracing/exporter.ts";
 import { awaitPendingOutcomes } from "./drain-pending-outcomes.ts";
 import { openGateway } from "./gateway.ts";
 import { gatewayProbes } from "./http/probes.ts";
 import { type GatewayConfig, gatewayProgram, overridePorts } from "./runtime/config.ts";
-import { startTelemetry } from "./runtime/telemetry.ts";
 import { createGatewayServers } from "./servers.ts";
+import { exportSpans } from "./tracing/tracing.ts";
 
 /**
  * Grace period for in-flight requests and for outcomes of accepted payments. Instant payments have theirs within 20 s
@@ -20,18 +21,18 @@ import { createGatewayServers } from "./servers.ts";
 const graceMs = 20_000;
 
 async function run({ reload }: Invocation<GatewayConfig>, { log, signal, stopping }: Service): Promise<void> {
-  const flush = startTelemetry(process.env);
-  while ((await serve(() => reload(log), log, stopping)) === "outdated" && !signal.aborted)
+  const spans = await exportSpans(process.env, log);
+  while ((await serve(() => reload(log), log, stopping, spans)) === "outdated" && !signal.aborted)
     log.info("starting again with the records of the new chain");
-  await flush();
+  await spans?.close();
 }
 
 /** Serves until a stop signal arrives, or the gateway must open another chain's records. */
-async function serve(readConfig: () => GatewayConfig, log: Logger, stopping: Promise<void>) {
+async function serve(readConfig: () => GatewayConfig, log: Logger, stopping: Promise<void>, spans?: Spans) {
   const stopped = stopping.then(() => "stopped" as const);
   const config = overridePorts(readConfig(), process.env);
   // Opening may wait for a key's device, and there is nothing to drain yet.
-  const gateway = await Promise.race([openGateway(config, log), stopped]);
+  const gateway = await Promise.race([openGateway(config, log, Date.now, spans), stopped]);
   if (gateway === "stopped") return gateway;
 
   const { server, grpc, drain } = await createGatewayServers(gateway, log);

@@ -109,6 +109,10 @@ export const programs = {
   },
   haproxy: { origin: "haproxy.org", source: debian("/usr/sbin/haproxy", "haproxy") },
   nginx: { origin: "nginx.org", source: debianFiles(hostArchitecture, "nginx") },
+  "otlp-receiver": {
+    origin: "opentelemetry.io",
+    source: fromSharedModule("go.opentelemetry.io/collector/receiver/otlpreceiver", "./otlp-receiver"),
+  },
   softhsm: { origin: "softhsm.org", source: debian("/usr/bin/softhsm2-util", "softhsm2", "opensc") },
   screening: { origin: "opensanctions.org", source: pipRequirements("examples/screening/requirements.txt") },
   cometbft: {

@@ -26,6 +26,7 @@ const gatewayLayers: Layers = [
   "runtime",
   "store",
   "chain",
+  "tracing",
   "screening",
   "submission",
   "delivery",

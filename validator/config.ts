@@ -270,7 +270,7 @@ export const validatorProgram: Program<ValidatorConfig> = {
   check: validateAcrossFields,
   environment: {
     OTEL_EXPORTER_OTLP_ENDPOINT: "Turns on traces.",
-    OTEL_TRACES_SAMPLER_ARG: "Share of payments that are traced. Default: 0.01.",
+    OTEL_TRACES_SAMPLER_ARG: "Share of messages outside any trace that begin one. Default: 0.01.",
   },
   exits: Object.values(ownExits),
 };

@@ -85,7 +85,11 @@ async function run(config: ValidatorConfig, log: Log, closers: Closer[], runtime
   const { dataDir } = config;
   const metrics = createMetrics(config.seat);
   metrics.set("validator_info", { region: config.region, version: packageJson.version }, 1);
-  const telemetry = await startTelemetry(process.env, config.seat, packageJson.version);
+  const telemetry = await startTelemetry(process.env, {
+    instance: config.seat,
+    version: packageJson.version,
+    onFailure: (error) => log("export-failed", { error }),
+  });
   closers.push(telemetry.close);
 
   const disk = await claimVolume(dataDir, log);

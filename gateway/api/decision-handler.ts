@@ -1,5 +1,6 @@
 /** Takes the pacs.002 of a creditor's bank, from any transport, and answers with the payments' outcomes. */
 
+import type { SpanContext } from "@opentelemetry/api";
 import { acceptedWithoutPosting } from "../../protocol/codec/decision-record.ts";
 import { type PaymentRecord, readRecord } from "../../protocol/codec/payment-message.ts";
 import { HELD } from "../chain/message-outcome.ts";
@@ -42,6 +43,7 @@ interface Hold {
 /** A document about requests: it decides those with a verdict, and asks for the status of the others. */
 type AboutRequests = Pick<Decisions, "sender"> & {
   readonly messageId: string | undefined;
+  readonly traceContext?: SpanContext | undefined;
   readonly decisions: readonly (Partial<Decision> & Pick<Decision, "original">)[];
 };
 
@@ -74,7 +76,9 @@ export async function answerDecisions(
   );
   if (misplaced.some(({ resolved, record }) => !resolved && !record)) return NO_OUTCOME;
   if (misplaced.length > 0) return decline(422, "CH16", `CH16 TxSts: ${NO_DECISION}`);
-  const ends = await Promise.all(holds.map((hold, at) => decide(creditor, hold, document.decisions[at]!)));
+  const ends = await Promise.all(
+    holds.map((hold, at) => decide(creditor, hold, document.decisions[at]!, document.traceContext)),
+  );
   if (ends.some((end, at) => !end && document.decisions[at]!.verdict)) return NO_OUTCOME;
   // A decision may find that ACWP has ended its hold, and is then the status that follows.
   for (const [at, { postingStatus, reasonCode }] of document.decisions.entries()) {
@@ -157,7 +161,20 @@ async function findHold(
   return { id, original, record, resolved: kind === "resolved" ? state : undefined };
 }
 
-async function decide(
+function decide(creditor: Creditor, hold: Hold, decision: Partial<Decision>, traceContext?: SpanContext) {
+  const { tracing } = creditor.gateway;
+  const { verdict } = decision;
+  const ending = endHold(creditor, hold, decision);
+  // Without its record, the hold is not known to be this bank's.
+  if (tracing && verdict && hold.record) {
+    const { bic } = creditor.caller.institution;
+    const uetr = uuidFromBytes(hold.record.uetr);
+    tracing.decisions.follow({ bic, id: hold.id, uetr, verdict, traceContext }, ending);
+  }
+  return ending;
+}
+
+async function endHold(
   { gateway, caller }: Creditor,
   { id, record, resolved }: Hold,
   { verdict, reasonCode }: Partial<Decision>,

@@ -2,6 +2,7 @@
 
 import { createHash, hash } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
+import type { SpanContext } from "@opentelemetry/api";
 import type { Logger } from "pino";
 import { recipientOf } from "../chain/participant-directory.ts";
 import { pendingIdIn } from "../chain/pending-lookup.ts";
@@ -34,6 +35,8 @@ export interface DocumentOptions {
   readonly xml: boolean;
   /** How long to wait for the outcome of an accepted file, ms. */
   readonly waitMs?: number;
+  /** From the bank's `traceparent`, if this gateway traces. */
+  readonly traceContext?: SpanContext | undefined;
 }
 
 export interface ParsedDocument {
@@ -92,12 +95,12 @@ export function* answerDocument(
   { parsed, digest, size }: ParsedDocument,
   options: DocumentOptions,
 ): Task<HttpResponse> {
-  const { isDryRun, atomic, xml, waitMs } = options;
+  const { isDryRun, atomic, xml, waitMs, traceContext } = options;
   if (parsed.kind === "decisions" || parsed.kind === "status-request")
     return yield* wait(answerInquiry(exchange, parsed, options));
   const { institution } = exchange.caller;
   exchange.quotas.bulk.noteActivity(institution.bic);
-  const result = yield* exchange.gateway.files.receive(institution, { parsed, digest, atomic, isDryRun });
+  const result = yield* exchange.gateway.files.receive(institution, { parsed, digest, atomic, isDryRun, traceContext });
   // Only now: while a file waits for validators, all that was read of it stays in memory.
   exchange.releaseBytes();
   if (size > SMALL_BYTES && (result.kind === "rejected" || result.kind === "declined"))
@@ -146,12 +149,12 @@ async function answerWithOutcome(
 async function answerInquiry(
   exchange: Exchange,
   parsed: ParseResult & { readonly kind: "decisions" | "status-request" },
-  { isDryRun, xml }: DocumentOptions,
+  { isDryRun, xml, traceContext }: DocumentOptions,
 ): Promise<HttpResponse> {
   if (parsed.kind === "decisions") {
     if (!exchange.reserveCapacity(parsed.decisions.length)) return TOO_MANY_UNREAD;
     const decisions = isDryRun ? parsed.decisions.map(({ original }) => ({ original })) : parsed.decisions;
-    return answerDecisions(exchange, { ...parsed, decisions }, xml);
+    return answerDecisions(exchange, { ...parsed, decisions, traceContext }, xml);
   }
   if (pendingIdIn(parsed.original.messageId)) {
     const answer = await answerDecisions(exchange, { ...parsed, decisions: [{ original: parsed.original }] }, xml);

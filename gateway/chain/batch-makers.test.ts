@@ -33,7 +33,7 @@ function gatewaysOf(size: number, faults = new Map<number, "silent" | "slow" | "
   return seats.map((from) => {
     const validators = seats.map((to) => connect(from, to) as unknown as Validator);
     return async ({ bytes = 9, zone = size } = {}) => {
-      const options = { traceparent: "", timeoutMs: 10_000, first: from, directory };
+      const options = { timeoutMs: 10_000, first: from, directory };
       const result = await submitWithFailover(
         validators.slice(0, zone),
         new Uint8Array(288),

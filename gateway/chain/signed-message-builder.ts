@@ -3,6 +3,7 @@
 import { hash } from "node:crypto";
 import { andThen, mapSliced, type Work } from "../../lib/async/slices.ts";
 import type { Signer } from "../../lib/keys/signer.ts";
+import { traceparentLength } from "../../lib/tracing/traceparent.ts";
 import { bytesEqual } from "../../protocol/codec/binary-reader-writer.ts";
 import { hashEntries, merkleRoot } from "../../protocol/codec/merkle.ts";
 import { recordToEntry } from "../../protocol/codec/payment-bundle.ts";
@@ -36,7 +37,12 @@ import { keysAt, referencesAt } from "../iso20022/message-type.ts";
 import type { Transaction } from "../iso20022/pacs008/types.ts";
 import type { Payment, RefusedPayment, ValidationResult } from "../iso20022/pacs008/validation.ts";
 import type { KeyProfile, RecordedReferences } from "../iso20022/payment-keys.ts";
-import { type FirstItemFields, writePrivateFields, writeRefusedFields } from "../iso20022/private-fields.ts";
+import {
+  type FirstItemFields,
+  MAX_TRACED_PAYMENTS,
+  writePrivateFields,
+  writeRefusedFields,
+} from "../iso20022/private-fields.ts";
 import { reasonOfFinding } from "../iso20022/reason-codes.ts";
 import { lastDateOf, statedExpiry } from "../iso20022/settlement-times.ts";
 import { uuidToBytes } from "../iso20022/uetr.ts";
@@ -93,6 +99,8 @@ interface HeaderOptions {
 
 export interface BuildOptions extends HeaderOptions {
   readonly bank: KeyProfile;
+  /** Changes private items, but neither the cut nor the fingerprint. */
+  readonly traceparent?: string | undefined;
 }
 
 /** Maximum private bytes per message: the message and its private payload reach the zone's members in one push. */
@@ -103,10 +111,8 @@ export function fitsPrivateContent(transfer: CreditTransfer, transaction: Transa
   const { paymentType, terms, parties } = transaction;
   // Shortcut: a UTF-16 unit takes at most three bytes, or two as an escaped quote, and all else is short.
   if (paymentType.length + terms.length + parties.length < maxPrivateContentBytes / 4) return true;
-  const content = writePrivateFields(transfer, transaction, true, {
-    filePayments: Number.MAX_SAFE_INTEGER,
-    fingerprint: "0".repeat(64),
-  });
+  const longest = { filePayments: Number.MAX_SAFE_INTEGER, fingerprint: "0".repeat(64) };
+  const content = writePrivateFields(transfer, transaction, true, longest, "0".repeat(traceparentLength));
   return Buffer.byteLength(content) <= maxPrivateContentBytes;
 }
 
@@ -198,7 +204,8 @@ function* cutFile(transfer: CreditTransfer, { payments, refused }: Checked, opti
       parts.push([]);
       bytes = 0;
     }
-    parts.at(-1)!.push({ payment, content: isRefused ? Buffer.from(contentOf(transfer, options, payment)) : whole });
+    const isRewritten = isRefused || traceparentAt(options, index) !== undefined;
+    parts.at(-1)!.push({ payment, content: isRewritten ? Buffer.from(contentOf(transfer, options, payment)) : whole });
     bytes += whole.length + itemOverheadBytes;
     lastExpiry = expiry;
     yield;
@@ -206,14 +213,24 @@ function* cutFile(transfer: CreditTransfer, { payments, refused }: Checked, opti
   return parts;
 }
 
+const traceparentAt = ({ traceparent }: BuildOptions, index: number) =>
+  index < MAX_TRACED_PAYMENTS ? traceparent : undefined;
+
 function contentOf(
   transfer: CreditTransfer,
-  { bank }: BuildOptions,
+  options: BuildOptions,
   payment: Judged["payment"],
   more?: FirstItemFields,
 ) {
-  const withCreationTime = bank.profile !== undefined;
-  if (!("finding" in payment)) return writePrivateFields(transfer, payment.transaction, withCreationTime, more);
+  const withCreationTime = options.bank.profile !== undefined;
+  if (!("finding" in payment))
+    return writePrivateFields(
+      transfer,
+      payment.transaction,
+      withCreationTime,
+      more,
+      traceparentAt(options, payment.index),
+    );
   const { version, group } = transfer;
   const fields = {
     version,

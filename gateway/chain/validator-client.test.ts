@@ -31,8 +31,7 @@ function swarmOf(...failures: readonly (Code | ConnectError | undefined)[]) {
     return { seat: String(at), client } as unknown as Validator;
   });
   const [message, payload] = [new Uint8Array(288), new Uint8Array(9)];
-  const send = (first: number) =>
-    submitWithFailover(validators, message, payload, { traceparent: "", timeoutMs: 1_000, first });
+  const send = (first: number) => submitWithFailover(validators, message, payload, { timeoutMs: 1_000, first });
   return { validators, contacted, send };
 }
 

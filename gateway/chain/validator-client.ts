@@ -1,6 +1,7 @@
 /** Validator client: connections, submission with failover, and reads that any validator can serve. */
 
 import { Code, ConnectError, type Transport } from "@connectrpc/connect";
+import type { SpanContext } from "@opentelemetry/api";
 import type { Logger } from "pino";
 import { connectValidator } from "../../client/connect.ts";
 import { failOver, markResponsive, markUnresponsive } from "../../client/failover.ts";
@@ -12,6 +13,7 @@ import {
   type ValidatorPool,
 } from "../../client/validator-pool.ts";
 import { readTls, type TlsPems } from "../../lib/service/tls-files.ts";
+import { formatTraceparents } from "../../lib/tracing/traceparent.ts";
 import { creditBundle, parseMessage } from "../../protocol/codec/payment-message.ts";
 import { partOfVolumeUsed } from "../../protocol/ledger/shares/allocation.ts";
 import { RetryInfoSchema } from "../../protocol/proto/google/rpc/error_details_pb.js";
@@ -103,7 +105,8 @@ export type SubmitResult =
     };
 
 export interface SubmitOptions {
-  readonly traceparent: string;
+  /** The spans under which the validator continues. */
+  readonly traces?: readonly SpanContext[] | undefined;
   /** ms per attempt. */
   readonly timeoutMs: number;
   /** Index of the validator that is asked first. */
@@ -154,7 +157,7 @@ export async function submitWithFailover(
     const { seat, client } = validator;
     try {
       const answer = await client.submit(
-        { message, private: content, traceparent: options.traceparent },
+        { message, private: content, traceparents: options.traces ? formatTraceparents(options.traces) : "" },
         { timeoutMs: executed ? Math.min(options.timeoutMs, CROSS_CHECK_TIMEOUT_MS) : options.timeoutMs },
       );
       markResponsive(validator);

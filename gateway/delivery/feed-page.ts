@@ -23,6 +23,7 @@ import { reviewReport } from "../submission/idempotency.ts";
 import { rebuildRecord, sliceRecord } from "../submission/rebuild-file-from-chain.ts";
 import type { SentEntry } from "../submission/resubmission.ts";
 import { buildStatusReport } from "../submission/status-report-builder.ts";
+import type { Tracing } from "../tracing/tracing.ts";
 import { bookingsOf, type ChainPosition, type FeedName, type Placed, placeBlock } from "./block-places.ts";
 import { cursorOf, heightAfter, placeOf } from "./feed-cursor.ts";
 import {
@@ -43,6 +44,7 @@ export interface FeedSources {
   readonly store: Store;
   readonly offLedger: OffLedger;
   readonly metrics: Metrics;
+  readonly tracing?: Tracing | undefined;
   /** By BIC. */
   readonly institutions: ReadonlyMap<string, ClientInstitution>;
   /** Bundle entries that this gateway has just submitted, by name. */

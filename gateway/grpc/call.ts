@@ -1,6 +1,8 @@
 /** What the parts of the gRPC transport share about one call. */
+
 import { setTimeout as delay } from "node:timers/promises";
 import { Code, ConnectError } from "@connectrpc/connect";
+import type { SpanContext } from "@opentelemetry/api";
 import type { Logger } from "pino";
 import { type Refusal, reauthenticate } from "../api/authentication.ts";
 import type { Exchange } from "../api/exchange.ts";
@@ -14,6 +16,8 @@ export interface Call {
   readonly intake: AbortController;
   /** Aborted when the stream has closed. */
   readonly closed: AbortSignal;
+  /** From the metadata `traceparent`. */
+  readonly traceContext?: SpanContext | undefined;
   readonly pacer: Pacer;
   /** Resolves when the stream takes more, or has closed. */
   readonly send: (response: ResponseWriter) => Promise<void>;

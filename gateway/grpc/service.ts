@@ -8,6 +8,7 @@ import { codeToString } from "@connectrpc/connect/protocol-connect";
 import { setTrailerStatus } from "@connectrpc/connect/protocol-grpc";
 import { createKeyedMutex } from "../../lib/async/keyed-mutex.ts";
 import { coalesceUnreadChunks } from "../../lib/net/coalesce-unread-chunks.ts";
+import { parseTraceparent } from "../../lib/tracing/traceparent.ts";
 import { DocumentService } from "../../protocol/proto/gateway/v1/gateway_pb.js";
 import { authenticateCaller, certificateOf, REAUTHENTICATE_MS } from "../api/authentication.ts";
 import { answerFailure } from "../api/documents.ts";
@@ -86,6 +87,7 @@ export function createService({ gateway, quotas, log }: ApiContext, stopWaiting:
       log,
       intake,
       closed: closed.signal,
+      traceContext: parseTraceparent(headers["traceparent"]),
       pacer: pacers.get(bic)!,
       send: (response: ResponseWriter) => send(stream, response.finish()),
     };

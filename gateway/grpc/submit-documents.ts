@@ -3,6 +3,7 @@ import type { ServerHttp2Stream } from "node:http2";
 import { Code, ConnectError } from "@connectrpc/connect";
 import { createCondition } from "../../lib/async/condition.ts";
 import type { KeyedMutex } from "../../lib/async/keyed-mutex.ts";
+import { parseTraceparent } from "../../lib/tracing/traceparent.ts";
 import {
   type Document,
   DocumentResultSchema,
@@ -143,7 +144,7 @@ export class DocumentStream {
       quotas.released.notify();
     };
     checkCaller(this.call);
-    for (const { id, xml, dryRun, atomic } of documents) {
+    for (const { id, xml, dryRun, atomic, traceparent } of documents) {
       if (!pacer.tryTake(1)) await start().then(() => pacer.take(1));
       const exchange = new Exchange(gateway, quotas, caller);
       const size = Math.min(xml.length, gateway.config.limits.maxFileBytes);
@@ -160,7 +161,8 @@ export class DocumentStream {
       this.unanswered += 1;
       // A copy, because a slice would keep all of a long id in memory.
       const shortId = refusal === ID_TOO_LONG ? structuredClone(id.slice(0, MAX_ID_LENGTH)) : id;
-      const taken = { id: shortId, exchange, isDryRun: dryRun, atomic, xml: true };
+      const traceContext = gateway.tracing && (parseTraceparent(traceparent) ?? this.call.traceContext);
+      const taken = { id: shortId, exchange, isDryRun: dryRun, atomic, xml: true, traceContext };
       if (refusal) this.complete(taken, refusal);
       else if (xml.length <= SMALL_BYTES) batch.push({ taken, xml });
       else runAsInstitution(caller.institution.bic, () => this.startLarge(taken, xml));

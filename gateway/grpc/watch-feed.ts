@@ -46,6 +46,8 @@ export async function watchFeed(stream: ServerHttp2Stream, call: Call, stopWaiti
     switch (event.kind) {
       case "entries":
         await sendEntries(call, chain, event.entries);
+        if (!call.closed.aborted)
+          exchange.gateway.tracing?.deliveries.delivered(exchange.caller.institution.bic, "grpc", event.entries);
         break;
       case "progress":
         if (event.isCurrent && !caughtUp) await sendCaughtUp(call);
@@ -121,5 +123,6 @@ function writeEntry(out: ResponseWriter, chain: Directory, entry: FeedEntry, xml
   out.text(field.settled, entry.settled);
   if (entry.deadline) out.text(field.deadline, entry.deadline);
   if (entry.cycle) out.text(field.cycle, entry.cycle);
+  if (entry.trace) out.text(field.traceparent, entry.trace.traceparent);
   out.close(start);
 }

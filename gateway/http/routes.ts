@@ -16,6 +16,7 @@ import { serializerCompiler, validatorCompiler, type ZodTypeProvider } from "fas
 import type { Logger } from "pino";
 import { checkHostAndOrigin } from "../../lib/net/host-origin-check.ts";
 import { probeRoutes } from "../../lib/service/probes.ts";
+import { parseTraceparent } from "../../lib/tracing/traceparent.ts";
 import {
   authenticateCaller,
   authenticateOfficer,
@@ -153,6 +154,7 @@ function addInstitutionRoutes(scope: FastifyInstance, context: ApiContext, stopp
       atomic: raw.headers["x-atomicity"] === "message",
       xml: !wantsJson(raw),
       waitMs: Math.ceil(1000 * (query.wait ?? 0)),
+      traceContext: gateway.tracing && parseTraceparent(raw.headers["traceparent"]),
     };
     return serve(reply, (exchange) => handleFileUpload(exchange, raw, options));
   });

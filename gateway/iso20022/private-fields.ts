@@ -34,6 +34,8 @@ const schema = z.object({
   filePayments: z.int().optional(),
   /** See `MessageSummary.fingerprint`. Only in a message's first item. */
   fingerprint: z.string().max(64).optional(),
+  /** The span of a traced file, in its first `MAX_TRACED_PAYMENTS` items. A malformed one must not cost the other fields. */
+  traceparent: z.unknown().optional(),
   /** Why the record is refused. */
   reason: z.object({ code: z.string().regex(/^[A-Z0-9]{4}$/), message: z.string() }).optional(),
   /** For a refused record that replaces a whole message or file: the number of payments that it stands for. */
@@ -41,6 +43,8 @@ const schema = z.object({
   /** The record only uses up the id of a file that is settled outside the ledger's messages. */
   closed: z.literal(true).optional(),
 });
+
+export const MAX_TRACED_PAYMENTS = 100;
 
 export type PrivateFields = z.infer<typeof schema>;
 export type FirstItemFields = Pick<PrivateFields, "filePayments" | "fingerprint">;
@@ -51,6 +55,7 @@ export function writePrivateFields(
   transaction: Transaction,
   withCreationTime: boolean,
   { filePayments, fingerprint }: FirstItemFields = {},
+  traceparent?: string,
 ): string {
   return JSON.stringify({
     version,
@@ -69,6 +74,7 @@ export function writePrivateFields(
     creationTime: withCreationTime ? group.creationTime : undefined,
     filePayments,
     fingerprint,
+    traceparent,
   });
 }
 

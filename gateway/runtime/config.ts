@@ -225,8 +225,9 @@ export const gatewayProgram: Program<GatewayConfig> = {
     PORT_CLIENTS: "Replaces `listen.port`.",
     PORT_GRPC: "Replaces `listen.grpcPort`.",
     PORT_METRICS: "Replaces `metrics.port`.",
-    POD_NAME: "This replica's name, for `netting.writerPod`.",
+    POD_NAME: "This replica's name, for `netting.writerPod` and for spans.",
     OTEL_EXPORTER_OTLP_ENDPOINT: "Turns on traces.",
+    OTEL_TRACES_SAMPLER_ARG: "Share of files without a `traceparent` that are traced. Default: 0.01.",
   },
 };
 

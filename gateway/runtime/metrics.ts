@@ -195,6 +195,11 @@ export const metricTable = {
     help: "Used share of the bank's netting store. Above 0.6, netted files get 503",
     labels: { bic: "open" },
   },
+  gateway_trace_limited_payments_total: {
+    type: "counter",
+    help: "Sampled payments that got no span, because their bank was at its limit",
+    labels: { bic: "open", stage: ["file", "delivery", "decision"] },
+  },
   gateway_store_writable: {
     type: "gauge",
     help: "0 if the store could not be opened or the last file could not be recorded, as on a full volume",

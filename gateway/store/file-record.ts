@@ -56,6 +56,8 @@ export interface FileRecord {
   readonly lastDate?: number | undefined;
   /** For a file that was refused as a whole: the block that executed this gateway's refusal. */
   readonly refusedIn?: number | undefined;
+  /** What its private items carry, if the first attempt was traced. */
+  readonly traceparent?: string | undefined;
   readonly original: Omit<StatusReport["original"], "messageId">;
   readonly payments: readonly FilePayment[];
   /** In the record of one message: the number of payments in its file. */

@@ -1,5 +1,6 @@
 /** What the steps of the pipeline hand to each other, and what they need of the gateway. */
 
+import type { SpanContext } from "@opentelemetry/api";
 import type { Validator } from "../../client/validator-pool.ts";
 import type { KeyedMutex } from "../../lib/async/keyed-mutex.ts";
 import { bytesEqual } from "../../protocol/codec/binary-reader-writer.ts";
@@ -20,6 +21,8 @@ import type { SearchableBooks, SearchScope } from "../search/known-payment.ts";
 import type { DeepScanner } from "../search/scan-types.ts";
 import type { FilePayment, FileRecord, FileState, ScreeningResult } from "../store/file-record.ts";
 import type { Store } from "../store/idempotency-store.ts";
+import type { FileSpan } from "../tracing/files.ts";
+import type { Tracing } from "../tracing/tracing.ts";
 import type { IdempotencyScope } from "./idempotency.ts";
 import type { Bundles } from "./payment-bundler.ts";
 import type { CheckedFile } from "./refuse-payments.ts";
@@ -35,6 +38,8 @@ export interface ReceivedFile {
   readonly atomic: boolean;
   /** Asks for the result that the file would have now. Nothing is signed, sent or stored. */
   readonly isDryRun: boolean;
+  /** From the bank's `traceparent`. */
+  readonly traceContext?: SpanContext | undefined;
 }
 
 /** An institution that this gateway signs for. */
@@ -54,6 +59,7 @@ export interface SubmissionOptions {
   readonly recent: RecentBlocks;
   readonly store: Store;
   readonly metrics: Metrics;
+  readonly tracing?: Tracing | undefined;
   readonly bundles: Bundles;
   readonly offLedger: OffLedger;
   readonly resubmitter: Resubmitter;
@@ -89,6 +95,8 @@ export interface SubmissionAttempt extends Sender {
   readonly turn: number;
   /** Present if the file asks to be settled off the ledger. */
   readonly offLedgerRoute: Route | undefined;
+  /** Present if this attempt is traced. */
+  readonly span?: FileSpan | undefined;
   /** By position in the file, once it has been screened. */
   screened?: readonly (ScreeningResult | undefined)[];
 }
@@ -115,7 +123,7 @@ export interface Route<Signed extends Stage<"signed"> = Stage<"signed">, Recorde
   /** Answers a file by what only this route knows of earlier attempts, or one that the route cannot take. */
   admit?(attempt: SubmissionAttempt): Task<FileResult | undefined>;
   /** Gives the payments the form that a signature covers. One that many files share is made for all of them later. */
-  sign(attempt: SubmissionAttempt, prepared: PreparedFile, traceparent: string): Task<Signed | FileResult>;
+  sign(attempt: SubmissionAttempt, prepared: PreparedFile): Task<Signed | FileResult>;
   /** Makes the file durable, so that a crash from here on leaves no payment without an answer. */
   record(attempt: SubmissionAttempt, signed: Signed): Task<Recorded | FileResult>;
   /** Returns undefined once every payment is accepted or has an outcome. */

@@ -174,7 +174,7 @@ export class Decider {
     const message = withSignature(unsigned, signed.signature);
     const { validators, timeoutMs } = scopeOf(0);
     const directory = performance.now() < this.spreadUntil ? undefined : scopeOf(0).directory;
-    const options = { traceparent: "", timeoutMs, first: this.roundRobin++, directory, signal };
+    const options = { timeoutMs, first: this.roundRobin++, directory, signal };
     const { kind } = await submitWithFailover(validators, message, new Uint8Array(0), options);
     metrics.gateway_submissions_total.inc({ outcome: kind });
     return kind === "accepted";

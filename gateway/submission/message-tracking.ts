@@ -242,9 +242,7 @@ class TrackedEntry extends Tracked implements BundledPayment {
   async resubmitUnbundled(): Promise<boolean> {
     // The hash spreads a failed bundle's payments over the validators.
     const first = Number.parseInt(this.sent.name.slice(0, 4), 16);
-    return this.adopt(
-      await this.submitUnbundled({ traceparent: "", timeoutMs: this.sender.options.submitTimeoutMs, first }),
-    );
+    return this.adopt(await this.submitUnbundled({ timeoutMs: this.sender.options.submitTimeoutMs, first }));
   }
 }
 

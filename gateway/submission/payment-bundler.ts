@@ -32,6 +32,7 @@ import { createLinger, createReadPause, type ReadPause } from "../runtime/linger
 import { type Task, wait } from "../runtime/tasks.ts";
 import type { FileRecord, FileState } from "../store/file-record.ts";
 import type { Store } from "../store/idempotency-store.ts";
+import type { Tracing } from "../tracing/tracing.ts";
 import type { Resubmitter, SentEntry, TrackedMessage } from "./resubmission.ts";
 
 export interface BundledPayment extends TrackedMessage {
@@ -87,6 +88,7 @@ export interface BundlesOptions {
   readonly directory: () => Directory | undefined;
   readonly store: Pick<Store, "addAll">;
   readonly resubmitter: Pick<Resubmitter, "submit">;
+  readonly tracing?: Tracing | undefined;
   readonly now: () => number;
 }
 
@@ -152,8 +154,10 @@ function createQueue(options: BundlesOptions, delegate: InstitutionKey | undefin
   });
 }
 
+const tracesOf = ({ submitOptions }: PendingEntry) => submitOptions.traces ?? [];
+
 async function signAndSubmit(
-  { directory, resubmitter, now }: BundlesOptions,
+  { directory, resubmitter, tracing, now }: BundlesOptions,
   delegate: InstitutionKey | undefined,
   queued: readonly PendingEntry[],
 ): Promise<readonly SubmitResult[]> {
@@ -176,7 +180,10 @@ async function signAndSubmit(
   if (signed.kind === "failed") return submitUnbundled();
 
   const message = withSignature(unsigned, signed.signature);
-  const answer = await resubmitter.submit({ message, privatePayload }, payments, submitOptions);
+  const spans = tracing?.files.startBundle(queued.flatMap(tracesOf), queued.length);
+  const traced = spans ? { ...submitOptions, traces: spans.contexts } : submitOptions;
+  const answer = await resubmitter.submit({ message, privatePayload }, payments, traced);
+  spans?.end(answer.kind);
   // Small volumes turn a whole bundle away for one of its banks.
   if (answer.kind === "refused" || (answer.kind === "unavailable" && answer.isBankLimited)) return submitUnbundled();
   // No block had the bundle before it was sent, so its outcomes come with later blocks and need not be looked up.

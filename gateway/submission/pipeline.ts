@@ -8,8 +8,8 @@
 
 import { finished } from "../../lib/async/slices.ts";
 import { type Task, wait } from "../runtime/tasks.ts";
-import { withSpan } from "../runtime/telemetry.ts";
 import { type FilePart, keyOf } from "../store/file-record.ts";
+import type { FileSpan } from "../tracing/files.ts";
 import {
   type ClientInstitution,
   type PreparedFile,
@@ -63,18 +63,8 @@ function accept(attempt: SubmissionAttempt): Task<FileResult> {
   return followsUp ? wait(acceptFollowUps(attempt, followsUp, acceptFile)) : acceptFile(attempt);
 }
 
-function send(attempt: SubmissionAttempt, prepared: PreparedFile, route: Route): Task<FileResult> {
-  const attributes = { "payment.count": prepared.checked.payments.length };
-  return withSpan("gateway.file", attributes, (traceparent) => followRoute(attempt, prepared, route, traceparent));
-}
-
-function* followRoute(
-  attempt: SubmissionAttempt,
-  prepared: PreparedFile,
-  route: Route,
-  traceparent: string,
-): Task<FileResult> {
-  const signed = yield* route.sign(attempt, prepared, traceparent);
+function* send(attempt: SubmissionAttempt, prepared: PreparedFile, route: Route): Task<FileResult> {
+  const signed = yield* route.sign(attempt, prepared);
   if (signed.kind !== "signed") return signed;
 
   const recorded = yield* route.record(attempt, signed);
@@ -153,8 +143,10 @@ export function createPipeline(options: SubmissionOptions, clients: ReadonlyMap<
       const sender = senderOf(options, client);
       if ("kind" in sender) return finished(sender);
       const order = extractPaymentOrder(file.parsed, options.now(), sender.directory.openDate(options.now()));
-      if (order.kind !== "order")
-        return file.isDryRun ? finished(order) : wait(answerUnreadable(sender, file, order, startedAt));
+      if (order.kind !== "order" && file.isDryRun) return finished(order);
+      const tracing = file.isDryRun ? undefined : options.tracing;
+      const span = tracing?.files.start(client, file.traceContext, order.kind === "order" ? order.transfer : undefined);
+      if (order.kind !== "order") return within(span, wait(answerUnreadable(sender, file, order, startedAt)));
       const { transfer, lastDate } = order;
       const attempt: SubmissionAttempt = {
         kind: "attempt",
@@ -168,8 +160,9 @@ export function createPipeline(options: SubmissionOptions, clients: ReadonlyMap<
         lastDate,
         turn: file.isDryRun ? 0 : turns++,
         offLedgerRoute: options.offLedger.routeOf(transfer),
+        span,
       };
-      return file.isDryRun ? accept(attempt) : answerOnce(attempt, startedAt);
+      return file.isDryRun ? accept(attempt) : within(span, answerOnce(attempt, startedAt));
     },
     readPause: options.bundles.readPause,
     refuseExpired: createExpiryQueue(options, clients),
@@ -178,6 +171,8 @@ export function createPipeline(options: SubmissionOptions, clients: ReadonlyMap<
     hasOpen: options.resubmitter.hasOpen,
   };
 }
+
+const within = (span: FileSpan | undefined, task: Task<FileResult>) => span?.around(task) ?? task;
 
 async function answerUnreadable(sender: Sender, { digest }: ReceivedFile, proposed: FileResult, startedAt: number) {
   const result = proposed.kind === "rejected" ? await refuseUnreadable(sender, digest, proposed) : proposed;

@@ -386,17 +386,22 @@ export function expiryOf({ options, directory }: Sender, group: Partial<GroupHea
   return Math.min((isRecent ? created : now) + lifetime, deadline ?? Number.POSITIVE_INFINITY);
 }
 
-/** Builds a file's messages deterministically: every gateway of the institution gets the same bytes. */
+/** Builds a file's messages deterministically: every gateway of the institution gets the same bytes, unless one traces it. */
 export function buildUnsignedMessages(
-  { client: bank, directory, institution, transfer, file: { atomic } }: SubmissionAttempt,
-  { checked, expiry, fencingToken }: Pick<PreparedFile, "checked" | "expiry" | "fencingToken">,
+  { client: bank, directory, institution, transfer, file: { atomic }, span }: SubmissionAttempt,
+  { checked, expiry, fencingToken, record }: Pick<PreparedFile, "checked" | "expiry"> & Partial<PreparedFile>,
   { salts }: InstitutionKey,
 ): Generator<void, readonly UnsignedMessage[]> {
-  const options = { institution, directory, bank, zone: bank.zone, atomic, expiry, salts, fencingToken };
+  // A retry makes the messages that are recorded, whatever trace it is in.
+  const traceparent = (record ?? span)?.traceparent;
+  const options = { institution, directory, bank, zone: bank.zone, atomic, expiry, salts, fencingToken, traceparent };
   return buildMessages(transfer, checked, options);
 }
 
-type RecordInput = Pick<SubmissionAttempt, "institution" | "messageId" | "transfer" | "lastDate" | "screened"> & {
+type RecordInput = Pick<
+  SubmissionAttempt,
+  "institution" | "messageId" | "transfer" | "lastDate" | "screened" | "span"
+> & {
   readonly options: Pick<SubmissionOptions, "now">;
   readonly client: KeyProfile;
   readonly file: Pick<ReceivedFile, "digest">;
@@ -404,7 +409,7 @@ type RecordInput = Pick<SubmissionAttempt, "institution" | "messageId" | "transf
 
 /** Builds a file's record for the store. */
 export function buildFileRecord(
-  { options, client, institution, messageId, transfer, file, lastDate, screened }: RecordInput,
+  { options, client, institution, messageId, transfer, file, lastDate, screened, span }: RecordInput,
   { checked, expiry }: Pick<PreparedFile, "checked" | "expiry">,
   messages: readonly (MessageSummary & { readonly hash?: Uint8Array })[],
 ): Work<FileRecord> {
@@ -436,6 +441,7 @@ export function buildFileRecord(
     received: options.now(),
     expiry,
     lastDate,
+    traceparent: span?.traceparent,
     original: { creationTime, numberOfTransactions, controlSum },
     payments,
     messages: messages.map(toFileMessage),

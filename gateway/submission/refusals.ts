@@ -89,7 +89,7 @@ export async function signRecord(
 /** Returns undefined if validators have this refusal, or another message with its id. */
 async function submitRefusal(sender: Sender, refusal: Submittable): Promise<Retry | undefined> {
   const { submitTimeoutMs: timeoutMs, metrics } = sender.options;
-  const submitOptions = { traceparent: "", timeoutMs, first: refusal.hash[0]! };
+  const submitOptions = { timeoutMs, first: refusal.hash[0]! };
   const answer = await ("item" in refusal
     ? runTask(submitEntry(sender, refusal, submitOptions, false))
     : submitSigned(sender, refusal, submitOptions, false));

@@ -120,7 +120,7 @@ function createFixture(state?: State) {
   };
   const adopt = async () => true;
   const submit = (sent: SentMessage, contents = { bic: "", validators, isPending, adopt }) =>
-    resubmitter.submit(sent, [contents], { traceparent: "", timeoutMs: 1_000, first: 1 });
+    resubmitter.submit(sent, [contents], { timeoutMs: 1_000, first: 1 });
   return { contacted, blamed, seen, validators, adopt, submit, stop: () => stop.abort() };
 }
 const anything = { message: new Uint8Array(288), privatePayload: new Uint8Array(9) };

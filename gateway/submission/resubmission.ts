@@ -234,7 +234,7 @@ async function resubmitMessage(
   const isHeld = await isHeldByQuorum(validators, message, options);
   if (isHeld && waitedMs < INCLUSION_DEADLINE_MS.known) return undefined;
   const others = validators.filter(({ seat }) => !acceptedBy.includes(seat));
-  const submitOptions = { traceparent: "", timeoutMs, first: messageHash(message)[0] ?? 0, signal };
+  const submitOptions = { timeoutMs, first: messageHash(message)[0] ?? 0, signal };
   const candidates = others.length > 0 ? others : validators;
   const copy = !isHeld && acceptedBy.length > 1 ? await tracked.renew?.(message, acceptedBy.length) : undefined;
   const answer = await submitWithFailover(candidates, copy ?? message, privatePayload, submitOptions);

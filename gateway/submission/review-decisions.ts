@@ -70,7 +70,7 @@ export async function submitReviewDecision(
   const validators = validatorsFor(scope, client, scope.directory);
   const signal = AbortSignal.timeout(WAIT_MS);
   // A retry has another hash, and so gets past a validator that loses messages.
-  const options = { traceparent: "", timeoutMs: scope.timeoutMs, first: signed.hash[0]!, signal };
+  const options = { timeoutMs: scope.timeoutMs, first: signed.hash[0]!, signal };
   const answer = await submitWithFailover(validators, signed.message, signed.privatePayload, options);
   if (answer.kind === "refused" && answer.code !== "DU01") return { refusal: answer.reason };
   for (; !signal.aborted; await delay(50)) {

@@ -12,6 +12,7 @@ interface TextDocument {
   readonly xml: string;
   readonly dryRun?: boolean;
   readonly atomic?: boolean;
+  readonly traceparent?: string;
 }
 
 const frame = <Schema extends DescMessage>(schema: Schema, message: MessageInitShape<Schema>) =>

@@ -8,6 +8,7 @@ import { afterEach, beforeEach } from "vitest";
 import { parseConfig } from "../../lib/service/config.ts";
 import { listenLocally } from "../../lib/testing/free-port.ts";
 import { temporaryFolder } from "../../lib/testing/temporary-folder.ts";
+import type { Spans } from "../../lib/tracing/exporter.ts";
 import type { FeedEntry } from "../../testkit/bank/connection.ts";
 import { type SteppedOptions, SteppedSwarm } from "../../testkit/virtual-time/stepped-swarm.ts";
 import { type Gateway, openGateway } from "../gateway.ts";
@@ -78,10 +79,10 @@ async function awaitReady(gateway: Gateway): Promise<boolean> {
 }
 
 /** Opens a gateway and serves it on a free port; throws if it cannot start. `renewMs`: see `createGatewayServers`. */
-export async function serveGateway(settings: object, now?: () => number, renewMs?: number) {
+export async function serveGateway(settings: object, now?: () => number, renewMs?: number, spans?: Spans) {
   const log = pino({ level: "silent" });
   const config = parseConfig(gatewayProgram, settings);
-  const gateway = await openGateway(config, log, now);
+  const gateway = await openGateway(config, log, now, spans);
   const { server, grpc, quotas, drain } = await createGatewayServers(gateway, log, renewMs);
   const port = await listenLocally(server);
   const grpcPort = grpc && (await listenLocally(grpc.server));
@@ -104,7 +105,9 @@ export async function writeKeyFiles(folder: string) {
 }
 
 /** Registers the setup before each test of the calling file; Stockholm has the webhook. */
-export function harness(options: SteppedOptions & { readonly startsGateway?: false } = {}): Harness {
+export function harness(
+  options: SteppedOptions & { readonly startsGateway?: false; readonly spans?: () => Spans | undefined } = {},
+): Harness {
   let folder: string;
   let swarm: SteppedSwarm;
   let served: Awaited<ReturnType<typeof serveGateway>>;
@@ -141,7 +144,7 @@ export function harness(options: SteppedOptions & { readonly startsGateway?: fal
         submitTimeoutMs: 2000,
         ...more,
       };
-      served = await serveGateway(settings, now);
+      served = await serveGateway(settings, now, undefined, options.spans?.());
       if (!(await awaitReady(it.gateway))) await it.restart(more, webhook, now);
     },
     stop: async () => served?.close(),

@@ -4,13 +4,13 @@
  * Event.
  */
 import type { EventsV1Event } from "@kubernetes/client-node";
+import { createTokenBucket, type Rate, type TokenBucket } from "../../lib/async/token-bucket.ts";
 import { createCache } from "../../lib/cache.ts";
 import type { ApiClient, ContentType } from "./api-client.ts";
 import { type Clock, sleep } from "./clock.ts";
 import { events } from "./kinds.ts";
 import { microTime } from "./lease.ts";
 import { pathOf, type StoredObject } from "./object-types-and-accessors.ts";
-import { createTokenBucket, type Rate, type TokenBucket } from "./token-bucket.ts";
 import { buildManifest, type Manifest } from "./typed-manifest-builder.ts";
 
 export interface Report {

@@ -3,8 +3,9 @@
  * and runs again when it was added during its run, as in client-go's work queue. After each failure a key waits longer,
  * and all retries share one rate limit.
  */
+
+import { createTokenBucket, type Rate } from "../../lib/async/token-bucket.ts";
 import type { Clock } from "./clock.ts";
-import { createTokenBucket, type Rate } from "./token-bucket.ts";
 
 /** Result of one run for a key. */
 export type RunResult =

@@ -279,8 +279,6 @@ function buildGreenDeployment(input: GatewayInput, green: GatewayRelease, platfo
   );
 }
 
-const sampler = { name: "OTEL_TRACES_SAMPLER", value: "parentbased_traceidratio" };
-
 /** `secret`: that of the swarm's own certificate, if it has one. */
 function certificateMounts({ gateway }: ValidatorSwarmSpec, secret: string | undefined): readonly Mounts[] {
   const own = secret === undefined ? undefined : gateway.tls;
@@ -319,9 +317,9 @@ function workloadOf(
       // Gateways decide which traces are sampled; validators follow.
       env: [
         ...mallocEnv,
-        ...(spec.gateway.netting ? [podNameEnv] : []),
+        ...(spec.gateway.netting || traced.length > 0 ? [podNameEnv] : []),
         ...keyExchangeEnv(spec),
-        ...(traced.length === 0 ? [] : [...traced, sampler]),
+        ...traced,
       ],
       ports: [
         { name: "clients", containerPort: ports.clients },

@@ -433,10 +433,10 @@ export class BlockPrunedError extends RangeError {
 /** A running validator as its RPC services see it. */
 export interface ValidatorServices {
   /**
-   * Takes a signed payment message (`docs/reference/formats.md`). The callee keeps the arrays. `traceparent` (W3C, "" if not
+   * Takes a signed payment message (`docs/reference/formats.md`). The callee keeps the arrays. `traceparents` (W3C, "" if not
    * traced) comes back in `batch-sealed`, for spans.
    */
-  submit(message: Uint8Array, privatePayload: Uint8Array | undefined, traceparent: string): Promise<SubmitResult>;
+  submit(message: Uint8Array, privatePayload: Uint8Array | undefined, traceparents: string): Promise<SubmitResult>;
   /**
    * Returns the response of `submit` if there is no capacity for an institution's message of this size; else undefined.
    */

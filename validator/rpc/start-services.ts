@@ -1,6 +1,7 @@
 /** Serves all services of one validator on one port. */
 
 import type { TlsPems } from "../../lib/service/tls-files.ts";
+import { maxTraceparentsLength } from "../../lib/tracing/traceparent.ts";
 import { maxGovernanceBytes } from "../../protocol/codec/block.ts";
 import { maxMessagePayments } from "../../protocol/codec/payment-message.ts";
 import type { ValidatorConfig } from "../config.ts";
@@ -33,7 +34,7 @@ export interface RpcOptions {
   readonly release: AdminOptions["release"];
 }
 
-/** Bytes that field tags, lengths and a traceparent add to a submission. */
+/** Bytes that field tags and lengths add to a request. */
 const framingBytes = 1_024;
 const maxGenesisBytes = 8 << 20;
 const maxStatePartBytes = (1 << 20) + 1_024;
@@ -50,7 +51,7 @@ export function startRpc(options: RpcOptions): Promise<RpcServer> {
   const calls = createMiddleware({ metrics, log, knows, note: host.note });
   const auditAccess = createPrivateAccessAudit(host.note);
   const maxBytesByMethod: Readonly<Record<string, number>> = {
-    Submit: maxPaymentMessageBytes + config.limits.privateBytes + framingBytes,
+    Submit: maxPaymentMessageBytes + config.limits.privateBytes + maxTraceparentsLength + framingBytes,
     WatchSettlements: 128 << 10,
     GetPrivate: maxPrivateRequestBytes,
     RefreshProof: 1 << 20,

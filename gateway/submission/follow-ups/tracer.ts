@@ -133,7 +133,7 @@ function withNumbers(kind: FollowUpKind, prepared: PreparedFile): PreparedFile {
 /** Returns a route into the ledger that numbers its payments, and answers only after their block. */
 export function numbering(route: Route, kind: FollowUpKind): Route {
   return {
-    sign: (attempt, prepared, traceparent) => route.sign(attempt, withNumbers(kind, prepared), traceparent),
+    sign: (attempt, prepared) => route.sign(attempt, withNumbers(kind, prepared)),
     record: route.record,
     submit: route.submit,
     *report(attempt, recorded) {

@@ -12,7 +12,7 @@ import { mayHaveOutcome, type RecordedFile, reportOnFile, type SignedFile, signF
 type BundledFile = RecordedFile<EntryMessage> & { readonly place?: BundlePlace };
 
 export const bundleRoute: Route<SignedFile<EntryMessage>, BundledFile> = {
-  sign: (attempt, prepared, traceparent) => signFile(attempt, prepared, traceparent, toEntry),
+  sign: (attempt, prepared) => signFile(attempt, prepared, toEntry),
 
   *record(attempt, signed) {
     const { prepared, messages, submitOptions } = signed;

@@ -43,7 +43,6 @@ export interface RecordedFile<Message = Submittable> {
 export function* signFile<Message>(
   attempt: SubmissionAttempt,
   screened: PreparedFile,
-  traceparent: string,
   sign: (message: UnsignedMessage, key: InstitutionKey) => Message | Promise<Message | undefined>,
 ): Task<SignedFile<Message> | FileResult> {
   const { options, client, directory, institution, transfer, file } = attempt;
@@ -69,7 +68,8 @@ export function* signFile<Message>(
     if (signed === undefined) return NO_KEY;
     messages[at] = signed;
   }
-  const submitOptions = { traceparent, timeoutMs: options.submitTimeoutMs, first: attempt.turn };
+  const traces = attempt.span && [attempt.span.context];
+  const submitOptions = { traces, timeoutMs: options.submitTimeoutMs, first: attempt.turn };
   return { kind: "signed", prepared, messages, submitOptions };
 }
 
@@ -100,6 +100,7 @@ export function* submitPart(
   submit: () => Task<SubmitResult>,
 ): Task<FileResult | undefined> {
   const { store, metrics } = attempt.options;
+  if (at === 0) attempt.span?.followBookings(file.state);
   if (file.state.parts[at]?.kind !== "pending") return undefined;
   const { key } = file.signed.messages[at]!;
   const isKnown = mayHaveOutcome(attempt, file.signed.prepared, key) && (yield* wait(hasOutcome(attempt, key)));

@@ -1,6 +1,7 @@
 /** The route of files, and of single payments that no delegate may sign: the bank's own key signs each message. */
 
 import { type SignedMessage, signMessage } from "../../chain/signed-message-builder.ts";
+import { MAX_TRACED_PAYMENTS } from "../../iso20022/private-fields.ts";
 import { runTask, wait } from "../../runtime/tasks.ts";
 import { awaitBlocks, type Route, type SubmissionAttempt } from "../attempt.ts";
 import { submitSigned } from "../message-tracking.ts";
@@ -16,8 +17,7 @@ const LARGE_MESSAGE_BYTES = 1024 * 1024;
 type OwnFile = RecordedFile<SignedMessage>;
 
 export const ownSignatureRoute: Route<SignedFile<SignedMessage>, OwnFile> = {
-  sign: (attempt, prepared, traceparent) =>
-    signFile(attempt, prepared, traceparent, (message, key) => signMessage(message, key.signer)),
+  sign: (attempt, prepared) => signFile(attempt, prepared, (message, key) => signMessage(message, key.signer)),
 
   *record(attempt, signed) {
     const { prepared, messages } = signed;
@@ -37,7 +37,8 @@ export const ownSignatureRoute: Route<SignedFile<SignedMessage>, OwnFile> = {
 function submitMessage(attempt: SubmissionAttempt, file: OwnFile, at: number) {
   const { messages, submitOptions } = file.signed;
   const one = messages[at]!;
-  const submit = () => submitSigned(attempt, one, { ...submitOptions, first: submitOptions.first + at });
+  const traces = at < MAX_TRACED_PAYMENTS ? submitOptions.traces : undefined;
+  const submit = () => submitSigned(attempt, one, { ...submitOptions, traces, first: submitOptions.first + at });
   const isLarge = one.message.length + one.privatePayload.length > LARGE_MESSAGE_BYTES;
   const { withLargeMessageLock } = attempt.options;
   return submitPart(attempt, file, at, () =>

@@ -232,7 +232,9 @@ export const monitoring = z
           description:
             "Secret whose `headers` are sent to the endpoint with each request, such as `authorization=Bearer …`.",
         }),
-        samplePercent: integer(0, 100).default(1).meta({ description: "Share of payments that are traced, percent." }),
+        samplePercent: integer(0, 100)
+          .default(1)
+          .meta({ description: "Share of files without a `traceparent` that are traced, percent." }),
       })
       .prefault({})
       .meta({ description: "Traces of payments." }),

@@ -1,6 +1,5 @@
 // Command hyper is everything of Kubernetes in one binary, hyper NAME [flags]: etcd, every component of a control plane
-// and of a node, CoreDNS, volumes on the nodes' disks, Prometheus' figures as metrics of the API, and a receiver of
-// traces.
+// and of a node, CoreDNS, volumes on the nodes' disks, and Prometheus' figures as metrics of the API.
 package main
 
 import (
@@ -35,7 +34,6 @@ var components = map[string]func(){
 	"coredns":                 coremain.Run,
 	"volumes":                 provisionVolumes,
 	"prometheus-adapter":      adapt,
-	"otlp-receiver":           receiveTraces,
 }
 
 func main() {

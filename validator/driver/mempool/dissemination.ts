@@ -192,7 +192,7 @@ function encodeAnnouncement({ sealed: { batch, zone }, holders }: InFlightBatch)
 
 /** Returns the traces of a sealed batch's messages, for the log. */
 export function tracesOf({ entries }: SealedBatch): readonly string[] {
-  return entries.map(({ submission }) => submission.traceparent).filter((trace) => trace !== "");
+  return entries.map(({ submission }) => submission.traceparents).filter((trace) => trace !== "");
 }
 
 /** Reports the batch's holders to the core once, when they are enough. The core knows it once this member holds it. */

@@ -1,16 +1,25 @@
 /**
  * OpenTelemetry spans for the stages of a payment message: `submit` (accepted here) → `batch` (sealed to held by `F +
- * 1`) → `block` (to finality) → `settlement` (to covered finality), all in the trace that the gateway began. Without
+ * 1`) → `block` (to finality) → `settlement` (to covered finality), in the trace of each of its payments. Without
  * OTEL_EXPORTER_OTLP_ENDPOINT nothing is loaded or kept.
  */
-import { setTimeout as wait } from "node:timers/promises";
-import type { Context, Span, SpanContext, Tracer } from "@opentelemetry/api";
+import type { Span, SpanContext } from "@opentelemetry/api";
+import { LRUCache } from "lru-cache";
+import { createRateLimit } from "../../../lib/async/token-bucket.ts";
+import { type Spans, startExport, type TracedService, type TracingEnvironment } from "../../../lib/tracing/exporter.ts";
+import { formatTraceparents, parseTraceparents, traceparentLength } from "../../../lib/tracing/traceparent.ts";
 import type { DriverEvent, Observer } from "../../driver/service-interfaces.ts";
 
 export interface Telemetry {
-  /** Begins the span of one submission. The returned traceparent travels with the message; "" if it is not traced. */
-  readonly submission: (traceparent: string) => {
-    readonly traceparent: string;
+  /**
+   * Begins a submission's span in each listed trace. The returned list travels with the message; "" if it is not traced.
+   * `caller`: the subject of its certificate.
+   */
+  readonly submission: (
+    traceparents: string,
+    caller: string,
+  ) => {
+    readonly traceparents: string;
     readonly end: (outcome: string) => void;
   };
   readonly observe: Observer;
@@ -18,32 +27,13 @@ export interface Telemetry {
   readonly close: () => Promise<void>;
 }
 
-const untraced = { traceparent: "", end: () => {} };
+const untraced = { traceparents: "", end: () => {} };
 
 /** Does nothing and costs nothing. */
 export const noTelemetry: Telemetry = { submission: () => untraced, observe: () => {}, close: async () => {} };
 
-/** W3C Trace Context §3.2: version, trace id, parent id, flags. */
-const traceparentFormat = /^00-([0-9a-f]{32})-([0-9a-f]{16})-([0-9a-f]{2})$/;
-
-/** Returns undefined for anything but a well-formed traceparent. */
-export function parseTraceparent(text: string): SpanContext | undefined {
-  const [, traceId, spanId, flags] = traceparentFormat.exec(text) ?? [];
-  if (!traceId || !spanId || !flags || /^0+$/.test(traceId) || /^0+$/.test(spanId)) return undefined;
-  return { traceId, spanId, traceFlags: Number.parseInt(flags, 16), isRemote: true };
-}
-
-/** Returns the W3C traceparent of a span. */
-export function formatTraceparent({ traceId, spanId, traceFlags }: SpanContext): string {
-  return `00-${traceId}-${spanId}-${traceFlags.toString(16).padStart(2, "0")}`;
-}
-
-/** The parts of @opentelemetry/api that are needed, passed in so that it is loaded only with tracing on. */
-export interface TracingApi {
-  readonly tracer: Tracer;
-  /** Returns a context with this span context as parent; the root context if undefined. */
-  readonly under: (parent: SpanContext | undefined) => Context;
-}
+/** Traces that one caller may continue. Its further messages are accepted without spans. */
+const callerRate = { perSecond: 500, burst: 2_000 };
 
 /** Spans of one traced message, or of several in the same batch. */
 interface BatchTrace {
@@ -51,16 +41,20 @@ interface BatchTrace {
   spans: readonly Span[];
 }
 
-/** Maximum batches tracked at once. Beyond that the oldest is dropped and its spans end. */
-const maxTracedBatches = 1_024;
+/** Spans of batches that wait for a block. Beyond that the oldest batch is dropped, and its spans end. */
+const maxOpenSpans = 8_192;
 
-/** Creates spans with the given tracer. Memory is bounded: traces of messages that never settle are dropped. */
-export function createTracing(api: TracingApi, close: () => Promise<void>): Telemetry {
-  const traces = new Map<string, BatchTrace>();
+/** Memory is bounded: traces of messages that never settle are dropped. */
+export function createTracing(spans: Spans): Telemetry {
+  const traces = new LRUCache<string, BatchTrace>({
+    maxSize: maxOpenSpans,
+    sizeCalculation: ({ parents }) => parents.length,
+    dispose: (trace) => endSpans(trace),
+  });
   const settling = new Map<number, BatchTrace[]>();
 
   const startSpans = (trace: BatchTrace, name: string, attributes: Record<string, string | number>): void => {
-    trace.spans = trace.parents.map((parent) => api.tracer.startSpan(name, { attributes }, api.under(parent)));
+    trace.spans = trace.parents.map((parent) => spans.start(name, parent, { attributes }));
   };
   const endSpans = (trace: BatchTrace): void => {
     for (const span of trace.spans) span.end();
@@ -70,17 +64,12 @@ export function createTracing(api: TracingApi, close: () => Promise<void>): Tele
   const observe = (event: DriverEvent): void => {
     switch (event.kind) {
       case "batch-sealed": {
-        const parents = event.traceparents.map(parseTraceparent).filter((context) => context !== undefined);
+        const parents = event.traceparents.flatMap(parseTraceparents);
         if (parents.length === 0) return;
         const trace: BatchTrace = { parents, spans: [] };
         const { digest, payments, bytes } = event;
         startSpans(trace, "batch", { "batch.digest": digest, "batch.payments": payments, "batch.bytes": bytes });
         traces.set(event.digest, trace);
-        const [oldest] = traces;
-        if (traces.size > maxTracedBatches && oldest) {
-          endSpans(oldest[1]);
-          traces.delete(oldest[0]);
-        }
         return;
       }
       case "batch-available": {
@@ -95,8 +84,8 @@ export function createTracing(api: TracingApi, close: () => Promise<void>): Tele
         for (const digest of event.batches) {
           const trace = traces.get(digest);
           if (!trace) continue;
-          traces.delete(digest);
           endSpans(trace);
+          traces.delete(digest);
           startSpans(trace, "settlement", { "block.hash": event.block, "block.height": event.height });
           settling.set(event.height, [...(settling.get(event.height) ?? []), trace]);
         }
@@ -114,64 +103,32 @@ export function createTracing(api: TracingApi, close: () => Promise<void>): Tele
     }
   };
 
-  return {
-    submission: (traceparent) => {
-      const span = api.tracer.startSpan("submit", {}, api.under(parseTraceparent(traceparent)));
-      if (!span.isRecording()) return untraced;
-      return {
-        traceparent: formatTraceparent(span.spanContext()),
-        end: (outcome) => {
-          span.setAttribute("outcome", outcome);
-          span.end();
-        },
-      };
-    },
-    observe,
-    close,
+  return { submission: traceSubmissions(spans), observe, close: spans.close };
+}
+
+function traceSubmissions(spans: Spans): Telemetry["submission"] {
+  const mayTrace = createRateLimit(callerRate);
+  return (traceparents, caller) => {
+    // The list is paid for before it is parsed.
+    const count =
+      traceparents === "" ? Number(spans.sample()) : Math.ceil(traceparents.length / (traceparentLength + 1));
+    if (count === 0 || !mayTrace(caller, count)) return untraced;
+    const parents = traceparents === "" ? [undefined] : parseTraceparents(traceparents);
+    const started = parents.map((parent) => spans.start("submit", parent));
+    return {
+      traceparents: formatTraceparents(started.map((span) => span.spanContext())),
+      end(outcome) {
+        for (const span of started) span.setAttribute("outcome", outcome).end();
+      },
+    };
   };
 }
 
-/** Longest wait for the collector when the process ends, ms. The library would try again for 10 s. */
-const flushTimeoutMs = 2_000;
-
-/** The OpenTelemetry variables that are read here. The exporter reads others itself. */
-export interface TracingEnvironment {
-  readonly OTEL_EXPORTER_OTLP_ENDPOINT?: string | undefined;
-  readonly OTEL_TRACES_SAMPLER_ARG?: string | undefined;
-}
-
-/**
- * Starts tracing if the environment asks for it: OTEL_EXPORTER_OTLP_ENDPOINT, and OTEL_TRACES_SAMPLER_ARG (share of the
- * traces begun here, 0 … 1).
- */
+/** Starts tracing if the environment names a collector. */
 export async function startTelemetry(
   environment: TracingEnvironment,
-  seat: string,
-  version: string,
+  service: Omit<TracedService, "name">,
 ): Promise<Telemetry> {
-  if (!environment.OTEL_EXPORTER_OTLP_ENDPOINT) return noTelemetry;
-  const [api, sdk, { OTLPTraceExporter }, { resourceFromAttributes }, names] = await Promise.all([
-    import("@opentelemetry/api"),
-    import("@opentelemetry/sdk-trace-node"),
-    import("@opentelemetry/exporter-trace-otlp-http"),
-    import("@opentelemetry/resources"),
-    import("@opentelemetry/semantic-conventions"),
-  ]);
-  const { BatchSpanProcessor, NodeTracerProvider, ParentBasedSampler, TraceIdRatioBasedSampler } = sdk;
-  const share = Number(environment.OTEL_TRACES_SAMPLER_ARG ?? "0.01");
-  const provider = new NodeTracerProvider({
-    resource: resourceFromAttributes({
-      [names.ATTR_SERVICE_NAME]: "validator",
-      [names.ATTR_SERVICE_VERSION]: version,
-      "service.instance.id": seat,
-    }),
-    // A gateway's sampling decision is followed. Without one, this share of submissions is traced.
-    sampler: new ParentBasedSampler({ root: new TraceIdRatioBasedSampler(share >= 0 && share <= 1 ? share : 0.01) }),
-    spanProcessors: [new BatchSpanProcessor(new OTLPTraceExporter(), { maxQueueSize: 4_096 })],
-  });
-  const under = (parent: SpanContext | undefined): Context =>
-    parent ? api.trace.setSpanContext(api.ROOT_CONTEXT, parent) : api.ROOT_CONTEXT;
-  // An unreachable collector must not fail the validator's shutdown.
-  const close = () => Promise.race([provider.shutdown().catch(() => {}), wait(flushTimeoutMs)]);
-  return createTracing({ tracer: provider.getTracer("validator-swarm", version), under }, close);
+  const spans = await startExport(environment, { name: "validator", ...service });
+  return spans ? createTracing(spans) : noTelemetry;
 }

@@ -183,9 +183,9 @@ export function routeSettlement(router: ConnectRouter, options: SettlementOption
       const zone = message.kind === "ok" ? message.value.header.zone : 0;
       if (zone > 0) options.auditAccess?.(caller, services().directory().zones[zone - 1] ?? "", "submit");
       const started = performance.now();
-      const span = telemetry.submission(request.traceparent);
+      const span = telemetry.submission(request.traceparents, caller.kind === "local" ? "" : caller.subject);
       const content = request.private.length > 0 ? request.private : undefined;
-      const result = await services().submit(request.message, content, span.traceparent);
+      const result = await services().submit(request.message, content, span.traceparents);
       span.end(result.kind);
       metrics.count("ingress_messages_total", { outcome: result.kind });
       if (result.kind === "accepted")

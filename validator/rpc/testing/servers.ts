@@ -184,7 +184,7 @@ export interface Script {
   readonly submitted: {
     readonly message: Uint8Array;
     readonly privatePayload: Uint8Array | undefined;
-    readonly traceparent: string;
+    readonly traceparents: string;
   }[];
   answerSubmit: (message: Uint8Array) => Promise<SubmitResult>;
   status: ValidatorStatus;
@@ -233,8 +233,8 @@ export function scriptedServices(): Script {
     bundle: [],
     ended: () => ended,
     services: {
-      submit: (message, privatePayload, traceparent) => {
-        script.submitted.push({ message, privatePayload, traceparent });
+      submit: (message, privatePayload, traceparents) => {
+        script.submitted.push({ message, privatePayload, traceparents });
         return script.answerSubmit(message);
       },
       shed: () => undefined,

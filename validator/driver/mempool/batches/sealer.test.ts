@@ -22,7 +22,7 @@ function pending(count: number, zone = "", privateBytes = 0, institution = 0): P
     key: new Uint8Array(32),
     sender: String(institution),
     zone,
-    traceparent: "",
+    traceparents: "",
   };
   return { submission, since: 0, batch: undefined, acceptedAt: undefined, waiting: [] };
 }

@@ -193,13 +193,13 @@ export function createSubmitHandler(options: SubmitHandlerOptions): SubmitHandle
       for (const digest of digests) for (const accept of foreignBatchWaiters.get(digest)?.splice(0) ?? []) accept();
     },
     shed: (header) => (options.notReady() === "" ? admission.shed(header) : undefined),
-    async submit(bytes, privatePayload, traceparent) {
+    async submit(bytes, privatePayload, traceparents) {
       const reason = options.notReady();
       if (reason !== "") return { kind: "not-ready", reason };
       const size = bytes.length + (privatePayload?.length ?? 0);
       const free = admission.reserve(bytes, size);
       if (!free) return admission.refuse(size);
-      const check = validateSubmission(bytes, privatePayload, traceparent, ingressContext(options));
+      const check = validateSubmission(bytes, privatePayload, traceparents, ingressContext(options));
       const measured = measureSteps(clock, observe, "ingress-check", check);
       const checked = await runCooperatively(queueOf(size), measured).finally(free);
       if (checked.kind === "refused") return checked;

@@ -30,7 +30,7 @@ export interface Submission {
    */
   readonly sender: string;
   readonly zone: string;
-  readonly traceparent: string;
+  readonly traceparents: string;
 }
 
 export type ValidationResult =
@@ -57,7 +57,7 @@ const refuse = (code: string, reason: string): ValidationResult => ({ kind: "ref
 export function* validateSubmission(
   bytes: Uint8Array,
   privatePayload: Uint8Array | undefined,
-  traceparent: string,
+  traceparents: string,
   context: IngressContext,
 ): Generator<void, ValidationResult> {
   if (bytes.length > context.maxBatchMessageBytes) return refuse("FF01", "the message does not fit a batch");
@@ -94,7 +94,7 @@ export function* validateSubmission(
   if (!key && keys.some(hasSecondKey) && !secondPartOf(message)) return refuse("DS17", missingSecondSignature);
   if (!key) return refuse("DS17", `the ${isBundle ? "delegate" : "institution"}'s signature is not genuine`);
   const part = privatePayload && { message: toHex(hash), content: privatePayload };
-  const submission = { message, hash, private: part, key, sender: senderOf(message), zone, traceparent };
+  const submission = { message, hash, private: part, key, sender: senderOf(message), zone, traceparents };
   return { kind: "ok", submission };
 }
 

@@ -1,8 +1,11 @@
+// Command otlp-receiver is the OpenTelemetry Collector's receiver of traces. What it takes goes to standard output, a
+// line of OTLP's JSON for each request.
 package main
 
 import (
 	"context"
 	"flag"
+	"log"
 	"os"
 
 	"go.opentelemetry.io/collector/component/componenttest"
@@ -11,12 +14,15 @@ import (
 	"go.opentelemetry.io/collector/pdata/ptrace"
 	"go.opentelemetry.io/collector/receiver/otlpreceiver"
 	"go.opentelemetry.io/collector/receiver/receivertest"
-	"k8s.io/apiserver/pkg/server"
 )
 
-// receiveTraces is the OpenTelemetry Collector's receiver. What it takes goes to standard output, a line of OTLP's JSON for
-// each request.
-func receiveTraces() {
+func must(err error) {
+	if err != nil {
+		log.Fatal(err)
+	}
+}
+
+func main() {
 	endpoint := flag.String("endpoint", "127.0.0.1:4318", "where it listens for OTLP over HTTP")
 	flag.Parse()
 
@@ -34,9 +40,9 @@ func receiveTraces() {
 	})
 	must(err)
 
-	ctx := server.SetupSignalContext()
+	ctx := context.Background()
 	receiver, err := factory.CreateTraces(ctx, receivertest.NewNopSettings(factory.Type()), settings, out)
 	must(err)
 	must(receiver.Start(ctx, componenttest.NewNopHost()))
-	<-ctx.Done()
+	select {}
 }

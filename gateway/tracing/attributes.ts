@@ -1,0 +1,22 @@
+/** What the spans of several stages say about a payment. */
+import type { Attributes } from "@opentelemetry/api";
+import { isRejection, receiptOf } from "../../protocol/ledger/payments/receipt-codes.ts";
+import { reasonOf } from "../chain/receipt-reason-codes.ts";
+import { normalizeUuid } from "../iso20022/uetr.ts";
+
+/** Returns the first that is a UUID. A refused document, or another site, may have any text in the place of one. */
+export const firstUuid = (...texts: readonly (string | undefined)[]): string | undefined =>
+  texts.map((text = "") => normalizeUuid(text)).find((uuid) => uuid !== undefined);
+
+/** What a block did with a payment. `code`: its receipt. `reasonCode`: the ISO code of the bank that ended it. */
+export interface Booked {
+  readonly height: number;
+  readonly code: number;
+  readonly reasonCode?: string;
+}
+
+export const bookingAttributes = ({ height, code, reasonCode }: Booked): Attributes => ({
+  "block.height": height,
+  "payment.outcome": receiptOf(code)?.name ?? "unknown",
+  "payment.reason": isRejection(code) ? reasonOf(code, reasonCode).code : undefined,
+});

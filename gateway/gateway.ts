@@ -328,13 +328,13 @@ async function followChain(gateway: Running): Promise<void> {
 }
 
 function askBank(gateway: Running, bic: string, webhook: Webhook, isSender: () => boolean): Promise<void> {
-  const { readFeed, scopeOf, recent, metrics, log } = gateway;
+  const { readFeed, scopeOf, recent, metrics, tracing, log } = gateway;
   const institution = gateway.institutions.get(bic)!;
   const onAnswer = (index: number, requestId: string, body: Uint8Array) =>
     takeWebhookAnswer({ gateway, caller: { institution, index } }, requestId, body);
   const signal = AbortSignal.any([gateway.signal]);
   return runAsInstitution(`${bic} requests`, () =>
-    pushRequests({ readFeed, scopeOf, recent, metrics, log, bic, webhook, isSender, onAnswer, signal }),
+    pushRequests({ readFeed, scopeOf, recent, metrics, tracing, log, bic, webhook, isSender, onAnswer, signal }),
   );
 }
 

@@ -22,6 +22,7 @@ import type { StatusReport } from "../iso20022/writers/pacs002-status.ts";
 import type { FileRecord } from "../store/file-record.ts";
 import { EMPTY_RECORD } from "../submission/rebuild-file-from-chain.ts";
 import { buildExcerptReport, buildResolutionReport, buildStatusReport } from "../submission/status-report-builder.ts";
+import { type EntryTrace, withTrace } from "../tracing/deliveries.ts";
 import type { Booking, ChainPosition } from "./block-places.ts";
 import type { Resume } from "./feed-cursor.ts";
 
@@ -38,6 +39,7 @@ export interface FeedEntry extends Omit<ChainPosition, "time"> {
   readonly settled: string;
   readonly deadline?: string;
   readonly cycle?: string | undefined;
+  readonly trace?: EntryTrace;
   readonly uetrs: readonly string[];
   /** Pieces of whole elements, which are generated as they are read, once. */
   readonly xml: Iterable<string>;
@@ -115,7 +117,8 @@ export function buildDeliveryEntry(
     const last = bookings.at(-1)!;
     const messageId = deliveryId(bookings[0]!, bank.institution);
     const output = writeDelivery({ messageId, time: last.time, payments }, bank.to);
-    return buildEntry(output, uetrsOf(payments), last.place.outcome.institution, last, bank.directory);
+    const entry = buildEntry(output, uetrsOf(payments), last.place.outcome.institution, last, bank.directory);
+    return withTrace(entry, payments);
   });
 }
 

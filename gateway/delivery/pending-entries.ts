@@ -12,6 +12,7 @@ import { writeDelivery } from "../iso20022/output.ts";
 import { uuidFromBytes } from "../iso20022/uetr.ts";
 import { EMPTY_RECORD } from "../submission/rebuild-file-from-chain.ts";
 import { buildRequestReport, outcomeOfResolution } from "../submission/status-report-builder.ts";
+import { withTrace } from "../tracing/deliveries.ts";
 import type { Booking, Placed } from "./block-places.ts";
 import {
   type Bank,
@@ -53,7 +54,7 @@ export function* buildRequests(
     const bytes = new Uint8Array(records.subarray(index * recordLength, (index + 1) * recordLength));
     recent.requested.set(toHex(id), { record: bytes, receiver: institution, reason: HELD });
     entries.push({
-      ...buildNotice("request", outcome.institution, booking, directory),
+      ...withTrace(buildNotice("request", outcome.institution, booking, directory), [payment]),
       ...writeDelivery({ messageId: requestIdOf(id, record.valueDate), time, payments: [payment] }, to),
       kind: "request",
       uetrs: [payment.uetr],

@@ -3,12 +3,13 @@ import type { Logger } from "pino";
 import { createCondition } from "../../lib/async/condition.ts";
 import { sleep } from "../../lib/async/sleep.ts";
 import { pendingIdIn } from "../chain/pending-lookup.ts";
+import { traceHeaders } from "../tracing/deliveries.ts";
 import type { ReadFeed } from "./feed.ts";
 import type { FeedEntry } from "./feed-entry-builder.ts";
 import type { FeedSources } from "./feed-page.ts";
 import { postWebhook, type Webhook } from "./webhook-request.ts";
 
-export interface RequestPushOptions extends Pick<FeedSources, "scopeOf" | "recent" | "metrics"> {
+export interface RequestPushOptions extends Pick<FeedSources, "scopeOf" | "recent" | "metrics" | "tracing"> {
   readonly readFeed: ReadFeed;
   readonly bic: string;
   readonly webhook: Webhook;
@@ -67,14 +68,15 @@ export async function pushRequests(options: RequestPushOptions, maxOpen = MAX_OP
 
 /** Retries until the bank responds with 2xx, the hold ends, or the signal aborts. */
 async function ask(options: RequestPushOptions, institution: number, entry: FeedEntry, warn: (cause: unknown) => void) {
-  const { bic, webhook, recent, metrics, onAnswer, signal } = options;
+  const { bic, webhook, recent, metrics, tracing, onAnswer, signal } = options;
   const { messageId: id, name, deadline = "" } = entry;
-  const headers = { "x-message-name": name, "x-message-id": id, "x-deadline": deadline };
+  const headers = { "x-message-name": name, "x-message-id": id, "x-deadline": deadline, ...traceHeaders(entry) };
   const message = { id, headers, body: [Buffer.from([...entry.xml].join(""))] };
   const isOpen = () => !signal.aborted && !recent.resolutionOf(pendingIdIn(id)!);
   for (let delay = BACKOFF_MS.first; isOpen(); delay = Math.min(2 * delay, BACKOFF_MS.last)) {
     try {
       const body = await postWebhook(webhook, message, signal, MAX_ANSWER_BYTES);
+      tracing?.deliveries.delivered(bic, "webhook", [entry]);
       const fault = body.length === 0 ? undefined : await onAnswer(institution, id, body);
       if (fault) warn(fault);
       return metrics.gateway_decision_webhooks_total.inc({
@@ -83,6 +85,7 @@ async function ask(options: RequestPushOptions, institution: number, entry: Feed
       });
     } catch (error) {
       metrics.gateway_decision_webhooks_total.inc({ bic, result: "failed" });
+      tracing?.deliveries.failed(bic, entry);
       warn(error);
       await sleep(delay, signal);
     }

@@ -4,6 +4,7 @@ import type { Logger } from "pino";
 import { sleep } from "../../lib/async/sleep.ts";
 import { deadline } from "../../lib/async/timeout-after-io.ts";
 import { encodeChunks, runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
+import { traceHeaders } from "../tracing/deliveries.ts";
 import type { FeedName } from "./block-places.ts";
 import type { ReadFeed } from "./feed.ts";
 import {
@@ -118,6 +119,7 @@ async function deliver(options: PushOptions, entry: FeedEntry): Promise<boolean>
     "x-entry-kind": entry.kind,
     "x-message-name": entry.name,
     "x-message-id": entry.messageId,
+    ...traceHeaders(entry),
   };
   // An entry that survived a restore keeps its id. A payment that is made again gets a new one.
   const chain = directory.restored && entry.height <= directory.restored.height ? directory.restored : directory;
@@ -132,10 +134,12 @@ async function deliver(options: PushOptions, entry: FeedEntry): Promise<boolean>
         AbortSignal.any([signal, deadline(Math.max(timeoutMs, delay))]),
       );
       metrics.gateway_webhooks_total.inc({ result: "delivered" });
+      options.tracing?.deliveries.delivered(bic, "webhook", [entry]);
       return true;
     } catch (err) {
       if (signal.aborted) break;
       metrics.gateway_webhooks_total.inc({ result: "failed" });
+      options.tracing?.deliveries.failed(bic, entry);
       log.warn({ institution: bic, feed: name, err }, "webhook delivery failed: later entries wait");
       await sleep(delay, signal);
     }

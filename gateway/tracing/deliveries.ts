@@ -46,6 +46,9 @@ export function withTrace<Built extends Entry>(entry: Built, all: readonly Recei
   return first ? { ...entry, trace: { traceparent: formatTraceparent(first.parent), payments } } : entry;
 }
 
+/** For a request to a webhook. */
+export const traceHeaders = ({ trace }: Entry) => trace && { traceparent: trace.traceparent };
+
 /** Entries that are remembered, so that reading or retrying them again adds no span. */
 const MAX_REMEMBERED = 20_000;
 

@@ -63,6 +63,14 @@ export declare type Document = Message<"gateway.v1.Document"> & {
    * @generated from field: bool atomic = 4;
    */
   atomic: boolean;
+
+  /**
+   * The W3C trace context to continue. Default, also for a malformed one: the call's metadata `traceparent`. It has no
+   * effect on idempotency.
+   *
+   * @generated from field: string traceparent = 5;
+   */
+  traceparent: string;
 };
 
 /**
@@ -267,6 +275,13 @@ export declare type FeedEntry = Message<"gateway.v1.FeedEntry"> & {
    * @generated from field: string cycle = 11;
    */
   cycle: string;
+
+  /**
+   * For a traced delivery or request: the W3C trace context from which the receiver can continue.
+   *
+   * @generated from field: string traceparent = 12;
+   */
+  traceparent: string;
 };
 
 /**
@@ -336,7 +351,7 @@ export enum Outcome {
   REPORTED = 3,
 
   /**
-   * The id, or a reference in a pacs.028, is invalid.
+   * The id is invalid.
    *
    * @generated from enum value: OUTCOME_INVALID = 4;
    */

@@ -62,7 +62,7 @@ test("only a file's first payments are traced, and it is cut where an untraced c
   const large = new Array(2).fill({ after: longestRemittance });
   const file = fileOf([...large, ...new Array(1_500).fill({})]);
   const answer = post(file, sampled());
-  await expect.poll(() => it.swarm.submissions, { timeout: 20_000 }).toHaveLength(1);
+  await expect.poll(() => it.swarm.submissions).toHaveLength(1);
   await it.settle();
   expect((await answer).status).toBe(202);
   await it.settle();

@@ -46,9 +46,6 @@ export function withTrace<Built extends Entry>(entry: Built, all: readonly Recei
   return first ? { ...entry, trace: { traceparent: formatTraceparent(first.parent), payments } } : entry;
 }
 
-/** For a request to a webhook. */
-export const traceHeaders = ({ trace }: Entry) => trace && { traceparent: trace.traceparent };
-
 /** Entries that are remembered, so that reading or retrying them again adds no span. */
 const MAX_REMEMBERED = 20_000;
 
@@ -64,7 +61,7 @@ export class DeliverySpans {
     this.mayTrace = createTraceLimit("delivery", metrics);
   }
 
-  /** Notes entries that were written to the bank's connection, or that its webhook has acknowledged. */
+  /** Notes entries that were written to the bank's connection. */
   delivered(bic: string, transport: Transport, entries: readonly Entry[]): void {
     for (const entry of entries) {
       const id = entry.kind === "request" && pendingIdIn(entry.messageId);
@@ -73,9 +70,10 @@ export class DeliverySpans {
     }
   }
 
-  /** Notes that the bank's webhook has not acknowledged an entry. */
-  failed(bic: string, entry: Entry): void {
-    this.write(bic, "webhook", entry, "failed");
+  /** Notes an attempt at the bank's webhook. */
+  posted(bic: string, entry: Entry, result: "answered" | "failed"): void {
+    if (result === "answered") this.delivered(bic, "webhook", [entry]);
+    else this.write(bic, "webhook", entry, "failed");
   }
 
   private write(bic: string, transport: Transport, entry: Entry, outcome: "delivered" | "failed"): void {

@@ -49,9 +49,9 @@ test("a feed that is read again, and a webhook that keeps failing, add no spans"
   const { deliveries, ended } = startTracing();
   for (let round = 0; round < 10; round++) {
     deliveries.delivered("R", "page", [entryOf("A", 1)]);
-    deliveries.failed("R", entryOf("A", 1));
+    deliveries.posted("R", entryOf("A", 1), "failed");
   }
-  deliveries.delivered("R", "webhook", [entryOf("A", 1)]);
+  deliveries.posted("R", entryOf("A", 1), "answered");
   expect(ended().map(({ attributes }) => attributes["outcome"])).toEqual(["delivered", "failed", "delivered"]);
 });
 

@@ -114,7 +114,7 @@ scenario("a file under its bank's own signature is traced payment by payment, in
   await expectTrace(file, [
     ...settlement,
     ...[file.uetr, second].map((uetr) => delivery(uetr, { transport: "stream" })),
-    span("gateway.payment", { "payment.uetr": refused, "payment.status": "RJCT", "payment.reason": "AC03" }),
+    span("gateway.payment", { "payment.uetr": refused, "payment.status": "RJCT", "payment.reason": "AC01" }),
   ]);
 });
 

@@ -1,6 +1,7 @@
 /** What the spans of several stages say about a payment. */
 import type { Attributes } from "@opentelemetry/api";
 import { isRejection, receiptOf } from "../../protocol/ledger/payments/receipt-codes.ts";
+import { REFUSED } from "../chain/message-outcome.ts";
 import { reasonOf } from "../chain/receipt-reason-codes.ts";
 import { normalizeUuid } from "../iso20022/uetr.ts";
 
@@ -18,5 +19,6 @@ export interface Booked {
 export const bookingAttributes = ({ height, code, reasonCode }: Booked): Attributes => ({
   "block.height": height,
   "payment.outcome": receiptOf(code)?.name ?? "unknown",
-  "payment.reason": isRejection(code) ? reasonOf(code, reasonCode).code : undefined,
+  // The ledger does not know why a gateway refused a payment: `gateway.payment` has that reason.
+  "payment.reason": isRejection(code) && code !== REFUSED ? reasonOf(code, reasonCode).code : undefined,
 });

@@ -23,7 +23,7 @@ import { createFeedReader } from "./delivery/feed.ts";
 import { Webhooks } from "./delivery/webhooks/service.ts";
 import { createRulebook } from "./iso20022/rulebook.ts";
 import { asOffLedger, closeFile } from "./netting/books.ts";
-import { withNettingFeed } from "./netting/feed.ts";
+import { pushesNettingFeed, withNettingFeed } from "./netting/feed.ts";
 import { Netting } from "./netting/netting.ts";
 import type { GatewayConfig } from "./runtime/config.ts";
 import { loadVerifier, signingDeadline } from "./runtime/header-certificates.ts";
@@ -172,6 +172,7 @@ function assembleGateway(
   const sentEntries = submission.resubmitter.entries;
   const feedSources = { scopeOf, recent, store, offLedger, metrics, institutions, sentEntries };
   const readFeed = withNettingFeed(createFeedReader(feedSources, signal), netting, feedSources);
+  const offLedgerFeeds = pushesNettingFeed(config) ? (["netting"] as const) : [];
   const whenReady = async (task: (running: Running) => Promise<unknown>): Promise<void> => {
     while (watch.newest === undefined && !signal.aborted) await sleep(10, signal);
     if (!signal.aborted) await task(gateway);
@@ -190,7 +191,7 @@ function assembleGateway(
     decider,
     sentEntries,
     readFeed,
-    webhooks: new Webhooks({ ...shared, readFeed, tracing }),
+    webhooks: new Webhooks({ ...shared, readFeed, tracing, offLedgerFeeds }),
     proveOffLedger: (bic, uetr, fromEpoch) => netting.of(bic).prove({ uetr, fromEpoch }),
     notReady: () => {
       if (directory() === undefined)

@@ -3906,7 +3906,7 @@ spec:
                             - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
                               message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
                         samplePercent:
-                          description: "Share of payments that are traced, percent. Default: `1`."
+                          description: "Share of files without a `traceparent` that are traced, percent. Default: `1`."
                           type: integer
                           format: int32
                           minimum: 0

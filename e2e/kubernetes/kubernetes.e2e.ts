@@ -83,7 +83,7 @@ describe("production", () => {
     const needsChaosMesh = own && tasks.some(({ name, mode }) => name.startsWith("chaos:") && mode === "run");
     if (needsChaosMesh)
       for (const name of ["chaos-controller-manager", "chaos-daemon", "chaos-mesh-crds"] as const) install(name);
-    if (own) install("prometheus");
+    if (own) for (const name of ["prometheus", "otlp-receiver"] as const) install(name);
     const bank = await openBank(suite, terminalOf(suite));
     console.log(`the chart is installed, with helm test: ${await installChart(suite)}`);
     await (own ? applyDefaultDeny(suite, own.host) : openValidatorsToHosts(suite));

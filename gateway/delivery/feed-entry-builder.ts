@@ -21,6 +21,7 @@ import type { StatusReport } from "../iso20022/writers/pacs002-status.ts";
 import type { FileRecord } from "../store/file-record.ts";
 import { EMPTY_RECORD } from "../submission/rebuild-file-from-chain.ts";
 import { buildExcerptReport, buildResolutionReport, buildStatusReport } from "../submission/status-report-builder.ts";
+import { type EntryTrace, withTrace } from "../tracing/deliveries.ts";
 import type { Booking, ChainPosition } from "./block-places.ts";
 import { deliveryId } from "./delivery-id.ts";
 import { cutEntries, deliveredBytes, type Range, reportedBytes } from "./entry-size.ts";
@@ -41,6 +42,7 @@ export interface FeedEntry extends Omit<ChainPosition, "time"> {
   readonly settled: string;
   readonly deadline?: string;
   readonly cycle?: string | undefined;
+  readonly trace?: EntryTrace;
   readonly uetrs: readonly string[];
   /** Pieces of whole elements, which are generated as they are read, once. */
   readonly xml: Iterable<string>;
@@ -126,7 +128,8 @@ export function buildDeliveries(
     const last = bookings[range[1] - 1]!;
     const messageId = deliveryId(last.place, bank.institution, sizes, range);
     const output = writeDelivery({ messageId, time: last.time, payments }, bank.to);
-    return finished(buildEntry(output, uetrsOf(payments), last.place.outcome.institution, last, bank.directory));
+    const entry = buildEntry(output, uetrsOf(payments), last.place.outcome.institution, last, bank.directory);
+    return finished(withTrace(entry, payments));
   });
 }
 

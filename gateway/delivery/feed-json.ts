@@ -7,7 +7,21 @@ import type { FeedEntry } from "./feed-entry-builder.ts";
 export function* serializeEntry(chain: Directory, entry: FeedEntry): Generator<string> {
   const { kind, height, position, name, messageId, from, settled, deadline, cycle, uetrs, xml } = entry;
   const cursor = formatCursor(chain, resumeAfter(entry));
-  const fields = { cursor, kind, height, position, name, messageId, from, settled, deadline, cycle, uetrs };
+  const traceparent = entry.trace?.traceparent;
+  const fields = {
+    cursor,
+    kind,
+    height,
+    position,
+    name,
+    messageId,
+    from,
+    settled,
+    deadline,
+    cycle,
+    traceparent,
+    uetrs,
+  };
   yield `${JSON.stringify(fields).slice(0, -1)},"xml":"`;
   for (const piece of xml) yield JSON.stringify(piece).slice(1, -1);
   yield '"}';

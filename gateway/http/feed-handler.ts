@@ -33,6 +33,7 @@ interface Reading {
   readonly response: ServerResponse;
   /** Ends the events when it fires. */
   readonly stalled: NodeJS.Timeout;
+  readonly onWritten: (entries: readonly FeedEntry[]) => void;
 }
 
 /**
@@ -57,7 +58,12 @@ export async function serveFeed(
   stopping.addEventListener("abort", stopWaiting);
   onResponseClosed(response, () => ended.abort());
   const events = readCallerFeed(exchange, { name, from, signal: ended.signal, stopWaiting: waited.signal });
-  const reading = { chain, events, response, stalled };
+  function onWritten(entries: readonly FeedEntry[]): void {
+    const { gateway, caller } = exchange;
+    if (!response.destroyed)
+      gateway.tracing?.deliveries.delivered(caller.institution.bic, follow ? "stream" : "page", entries);
+  }
+  const reading = { chain, events, response, stalled, onWritten };
   try {
     return await (follow ? writeStream(reading) : writePage(reading, limit));
   } finally {
@@ -68,7 +74,7 @@ export async function serveFeed(
 }
 
 /** A page is written as its entries are read, and `next` comes last, so it can end after any entry. */
-async function writePage({ chain, events, response, stalled }: Reading, limit: number) {
+async function writePage({ chain, events, response, stalled, onWritten }: Reading, limit: number) {
   let count = 0;
   let length = 0;
   let next: Resume = { cursor: 0n };
@@ -94,8 +100,10 @@ async function writePage({ chain, events, response, stalled }: Reading, limit: n
   for await (const event of events) {
     isCurrent = event.kind === "progress" && event.isCurrent;
     if (event.kind === "entries") {
+      const before = count;
       begin();
       await writeChunks(response, await runCooperatively(encodeChunks(serialize(event.entries))));
+      onWritten(event.entries.slice(0, count - before));
       stalled.refresh();
     } else if (event.kind === "progress") next = event;
     // A reader that has got entries meets the obstacle again when it continues.
@@ -115,7 +123,7 @@ const STREAM_HEADERS = {
   "x-accel-buffering": "no",
 };
 
-async function writeStream({ chain, events, response, stalled }: Reading) {
+async function writeStream({ chain, events, response, stalled, onWritten }: Reading) {
   let heartbeat: NodeJS.Timeout | undefined;
   function begin(): void {
     if (response.headersSent) return;
@@ -137,6 +145,7 @@ async function writeStream({ chain, events, response, stalled }: Reading) {
       if (event.kind === "entries") {
         begin();
         await writeChunks(response, await runCooperatively(encodeChunks(serialize(event.entries))));
+        onWritten(event.entries);
       } else if (event.kind === "progress") {
         if (event.isCurrent) begin();
       } else if (!response.headersSent) return obstacleResponse(chain, event);

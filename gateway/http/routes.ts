@@ -18,6 +18,7 @@ import type { Logger } from "pino";
 import { z } from "zod";
 import { checkHostAndOrigin } from "../../lib/net/host-origin-check.ts";
 import { probeRoutes } from "../../lib/service/probes.ts";
+import { parseTraceparent } from "../../lib/tracing/traceparent.ts";
 import {
   authenticateCaller,
   authenticateOfficer,
@@ -170,6 +171,7 @@ function addInstitutionRoutes(scope: FastifyInstance, context: ApiContext, stopp
       atomic: raw.headers["x-atomicity"] === "message",
       xml: wantsXml(raw),
       waitMs: 1000 * (query.wait ?? 0),
+      traceContext: gateway.tracing && parseTraceparent(raw.headers["traceparent"]),
     };
     return serve(reply, (exchange) => handleFileUpload(exchange, raw, options));
   });

@@ -169,6 +169,7 @@ export const feedEntry = z
     settled: time.describe("Time of the block"),
     deadline: time.optional().describe("When a request times out"),
     cycle: progress.cycle,
+    traceparent: text("W3C Trace Context of a traced delivery or request, from which you can continue").optional(),
     uetrs: z.array(z.string()),
     xml: z.string(),
   })

@@ -4,10 +4,13 @@ import { beforeAll, expect, test, vi } from "vitest";
 import { foundChain } from "../../../devnet/sites/consortium.ts";
 import { bankManifest, banks } from "../../../devnet/sites/manifests.ts";
 import { outcomesIn, writeDecision, writeInstant } from "../../../gateway/testing/instant-fixtures.ts";
+import { newTrace } from "../../../gateway/testing/traces.ts";
 import { findFreePort } from "../../../lib/testing/free-port.ts";
 import type { Bank } from "../../../testkit/bank.ts";
 import { useCleanup, useLogDirectory } from "../../../testkit/scenario.ts";
+import { startCollector } from "../../../testkit/servers/otlp.ts";
 import { launchSwarm, type Swarm } from "../../../testkit/swarm.ts";
+import { eventually } from "../../../testkit/wait.ts";
 import { startDecidingBank } from "./start-deciding-bank.ts";
 
 vi.setConfig({ testTimeout: 120_000 });
@@ -15,6 +18,9 @@ const directory = useLogDirectory("two-sites-");
 const defer = useCleanup();
 const inEurope = banks[0]!.bic;
 const inAmerica = banks[2]!.bic;
+const collector = await startCollector();
+defer(collector[Symbol.asyncDispose]);
+const monitoring = { tracing: { endpoint: collector.url } };
 let frankfurt: Bank;
 let newYork: Bank;
 
@@ -25,7 +31,11 @@ beforeAll(async () => {
   const sites: Swarm[] = [];
   // With four sites, each gateway needs another site's validator for every quorum.
   for (const [at, gateway] of [{}, { replicas: 0 }, { institutions }, { replicas: 0 }].entries()) {
-    const site = await launchSwarm(bankManifest(at), { gateway }, { directory: join(directory, String(at)) });
+    const site = await launchSwarm(
+      bankManifest(at),
+      { gateway, monitoring },
+      { directory: join(directory, String(at)) },
+    );
     defer(site.close);
     sites.push(site);
   }
@@ -53,6 +63,20 @@ test.each([
     expect([outcomesIn(xml), xml.includes(">E-7<")]).toEqual([outcome, true]);
   }
   if (outcome === "ACSC") expect((await newYork.entry("feed", uetr)).xml).toContain("Erika Mustermann");
+});
+
+test("another site continues a payment's trace through request, decision and delivery", async () => {
+  const uetr = `a${randomUUID().slice(1)}`;
+  const { traceId, traceparent } = newTrace();
+  const body = writeInstant({ messageId: uetr.slice(4), payments: [{ uetr, creditorAgent: inAmerica }] });
+  await frankfurt.send("/iso20022", { body, headers: { traceparent } });
+  await newYork.entry("feed", uetr);
+  await eventually(() => {
+    const named = (name: string) => collector.spans.find((span) => span.traceId === traceId && span.name === name);
+    const child = { parentSpanId: named("gateway.file")!.spanId, attributes: { "bank.bic": inAmerica } };
+    for (const name of ["gateway.request", "gateway.decision", "gateway.delivery"])
+      expect(named(name)).toMatchObject(child);
+  });
 });
 
 test("a bank finds and decides a hold through other sites' validators", async () => {

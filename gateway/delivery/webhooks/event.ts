@@ -69,6 +69,7 @@ async function messageOf({ chain, feed, entry }: Attempt, entryPath?: string): P
     "x-message-name": name,
     "x-message-id": messageId,
     ...(deadline && { "x-deadline": deadline }),
+    ...(entry.trace && { traceparent: entry.trace.traceparent }),
   };
   return { id, headers, body: await runCooperatively(encodeChunks(serialize())) };
 }

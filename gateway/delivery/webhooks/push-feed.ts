@@ -19,7 +19,7 @@ import { createSlots } from "./slots.ts";
 
 export type PushedFeed = Exclude<FeedName, "reports" | "requests">;
 
-export interface PushOptions extends Pick<FeedSources, "scopeOf" | "recent" | "metrics"> {
+export interface PushOptions extends Pick<FeedSources, "scopeOf" | "recent" | "metrics" | "tracing"> {
   readonly readFeed: ReadFeed;
   readonly receiver: Receiver;
   readonly name: PushedFeed;
@@ -215,6 +215,7 @@ class Pusher {
     }).finally(() => this.open.delete(request));
     if (result.kind === "answered") metrics.gateway_webhooks_total.inc({ result: "delivered" });
     else if (!request.signal.aborted) fail(result.reason, result.cause);
+    if (!request.signal.aborted) this.options.tracing?.deliveries.posted(receiver.bic, entry, result.kind);
     return result.kind === "answered";
   }
 

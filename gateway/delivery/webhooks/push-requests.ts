@@ -11,7 +11,7 @@ import { postEntry, type Receiver, sizeOf, type WrittenEntry, writeOut } from ".
 import type { WebhookError } from "./records.ts";
 import { createSlots, type WithSlot } from "./slots.ts";
 
-export interface RequestPushOptions extends Pick<FeedSources, "scopeOf" | "recent" | "metrics"> {
+export interface RequestPushOptions extends Pick<FeedSources, "scopeOf" | "recent" | "metrics" | "tracing"> {
   readonly readFeed: ReadFeed;
   readonly receiver: Receiver;
   /** Requests that wait for the bank's response. One sender gets at most half of them. */
@@ -112,6 +112,7 @@ async function ask(options: RequestPushOptions, request: Request): Promise<void>
     try {
       const result = await withSlot(entry.sender, async () => (isOpen() ? postEntry(receiver, attempt) : undefined));
       if (result === undefined) return;
+      options.tracing?.deliveries.posted(receiver.bic, entry, result.kind);
       if (result.kind === "failed") {
         report("failed", result.reason, result.cause);
         continue;

@@ -12,7 +12,7 @@ import { type PushedFeed, pushFeed, recordKey } from "./push-feed.ts";
 import { pushRequests, type RequestPushOptions } from "./push-requests.ts";
 import { hasEpoch, RecordFile, type WebhookError, type WebhookRecord } from "./records.ts";
 
-interface WebhookOptions extends Pick<FeedSources, "scopeOf" | "recent" | "metrics"> {
+interface WebhookOptions extends Pick<FeedSources, "scopeOf" | "recent" | "metrics" | "tracing"> {
   readonly config: GatewayConfig;
   readonly readFeed: ReadFeed;
   /** Pushed beside those of the chain. */

@@ -82,11 +82,12 @@ export declare type SubmitRequest = Message<"validator.v1.SubmitRequest"> & {
   private: Uint8Array;
 
   /**
-   * W3C traceparent of the caller; empty if none.
+   * A W3C traceparent for each trace with payments in the message: at most 1,000, separated by spaces. It is no repeated
+   * field, of which a request of this size could hold millions.
    *
-   * @generated from field: string traceparent = 3;
+   * @generated from field: string traceparents = 3;
    */
-  traceparent: string;
+  traceparents: string;
 };
 
 /**

@@ -108,6 +108,8 @@ function processMetrics(): Registry {
   if (ofProcess) return ofProcess;
   ofProcess = new Registry();
   collectDefaultMetrics({ register: ofProcess, eventLoopMonitoringPrecision: loopSampleMs });
+  // These gauges are named like counters, which promtool refuses. Each is the sum of the gauge without the suffix.
+  for (const kind of ["handles", "requests", "resources"]) ofProcess.removeSingleMetric(`nodejs_active_${kind}_total`);
   return ofProcess;
 }
 

@@ -256,7 +256,7 @@ export function isOnLostNode({ status }: StoredObject): boolean {
 /** Address of a pod's named port, `host:port`; undefined while the pod has no IP address. */
 export function portAddress(
   object: StoredObject,
-  port: "p2p" | "rpc" | "metrics" | "clients" | "grpc",
+  port: "p2p" | "rpc" | "metrics" | "health" | "clients" | "grpc",
 ): string | undefined {
   const ip = textAt(object["status"], "podIP");
   const container = mainContainer(object);

@@ -116,7 +116,10 @@ export class Pod {
   }
 
   async #probe(path: string): Promise<string> {
-    const url = `http://127.0.0.1:${this.port("metrics")}${path}`;
+    const pod = this.host.observer.pod(this.name);
+    // An archiver's port has another name.
+    const port = this.port(pod && portAddress(pod, "health") ? "health" : "metrics");
+    const url = `http://127.0.0.1:${port}${path}`;
     const response = await fetch(url, { signal: AbortSignal.timeout(30_000) }).catch((cause) => {
       throw new Error(`${this.name} does not answer ${path}`, { cause });
     });

@@ -33,6 +33,7 @@ test("nothing in a sender's payload adds an element to the receiver's statement,
 });
 
 const entry = { reference: "1", amount: 1n, date: 2027_01_08, uetr: undefined, agents: undefined };
+const account = { iban: undefined, id: "1", owner: "QSWADEFFXXX" };
 
 test("a return's entry has its reason", () => {
   const parties = "<RtrRsnInf><Orgtr><Nm>Example Bank</Nm></Orgtr><Rsn><Cd>AC04</Cd></Rsn></RtrRsnInf>";
@@ -42,6 +43,16 @@ test("a return's entry has its reason", () => {
   );
 });
 
+// mx-message 3.1.4 refuses it otherwise.
+test.each([
+  ["camt.052", "RptPgntn"],
+  ["camt.053", "StmtPgntn"],
+] as const)("a %s says that it is the only page", (name, pagination) => {
+  const day = { date: entry.date, from: 0, to: 0, opening: 0n, closing: 0n };
+  const [head] = writeStatementFrame({ name, id: "1", time: 0, account, currency: currencyOf("EUR")!, day });
+  expect(head).toContain(`</Id><${pagination}><PgNb>1</PgNb><LastPgInd>true</LastPgInd></${pagination}>`);
+});
+
 // miso20022 reads `1500.0` as 150 dollars.
 test.each([
   ["USD", 150_000n, "1500.00"],
@@ -49,7 +60,6 @@ test.each([
   ["KWD", 1_500_000n, "1500.000"],
 ])("every writer gives an amount in %s all decimals of its currency", (code, amount, expected) => {
   const currency = currencyOf(code)!;
-  const account = { iban: undefined, id: "1", owner: "QSWADEFFXXX" };
   const day = { date: entry.date, from: 0, to: 0, opening: amount, closing: -amount };
   const xml =
     amountXml("IntrBkSttlmAmt", { amount, currency }) +

@@ -70,6 +70,8 @@ export function writeStatementFrame({ name, id, time, account, currency, day }: 
   const head = [
     `<?xml version="1.0" encoding="UTF-8"?>\n<Document xmlns="urn:iso:std:iso:20022:tech:xsd:${name}.001.08">`,
     `<${root}><GrpHdr><MsgId>${id}</MsgId>${created}</GrpHdr>\n<${body}><Id>${id}</Id>`,
+    // Optional in ISO 20022, but readers made for Swift's CBPR+ require it.
+    day && element(`${body}Pgntn`, "<PgNb>1</PgNb><LastPgInd>true</LastPgInd>"),
     day && element("ElctrncSeqNb", String(day.date)),
     created,
     day && element("FrToDt", element("FrDtTm", formatTime(day.from)) + element("ToDtTm", formatTime(day.to))),

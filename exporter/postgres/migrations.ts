@@ -113,20 +113,29 @@ from account_statement where height > 0 and debit + credit > 0 group by 1, 2, 3,
 /** Version n is the result of the first n scripts. A released script never changes. */
 const migrations = [tables + views];
 
+const findSchema = "select 1 from pg_namespace where nspname = $1";
+const findVersions = "select 1 from pg_tables where schemaname = $1 and tablename = 'export_migrations'";
+const createVersions = `create table if not exists export_migrations
+  (version integer primary key, applied_at timestamptz not null default now())`;
+
 /** Runs in a transaction whose search path is `schema`. Rejects with `SinkRefusedError` if the schema is newer. */
 export async function migrate(database: Database, schema: string): Promise<void> {
+  // Any role can hold an advisory lock, so a start with nothing to migrate must not wait for one.
+  if ((await readVersion(database, schema)) === migrations.length) return;
   await database.query("select pg_advisory_xact_lock(hashtext($1))", [`validator-swarm ${schema}`]);
-  // "if not exists" would need the right to create, even if there is nothing to do.
-  const lacks = async (from: string) => (await database.query(`select 1 from ${from}`, [schema])).rows.length === 0;
-  if (await lacks("pg_namespace where nspname = $1")) await database.exec(`create schema "${schema}"`);
-  if (await lacks("pg_tables where schemaname = $1 and tablename = 'export_migrations'"))
-    await database.exec(
-      "create table export_migrations (version integer primary key, applied_at timestamptz not null default now())",
-    );
-  const { rows } = await database.query<{ max: number | null }>("select max(version) from export_migrations");
-  const version = rows[0]?.max ?? 0;
+  // "if not exists" would need the right to create schemas, even if there is nothing to do.
+  if ((await database.query(findSchema, [schema])).rows.length === 0) await database.exec(`create schema "${schema}"`);
+  const version = await readVersion(database, schema);
   if (version > migrations.length)
     throw new SinkRefusedError(`schema ${schema} has version ${version}; this release knows ${migrations.length}`);
+  if (version === 0) await database.exec(createVersions);
   for (const [i, script] of migrations.entries())
     if (i >= version) await database.exec(`${script}; insert into export_migrations values (${i + 1})`);
+}
+
+/** Returns 0 for a schema that is missing or empty. */
+async function readVersion(database: Database, schema: string): Promise<number> {
+  if ((await database.query(findVersions, [schema])).rows.length === 0) return 0;
+  const { rows } = await database.query<{ max: number | null }>("select max(version) from export_migrations");
+  return rows[0]?.max ?? 0;
 }

@@ -27,6 +27,8 @@ log.cleaner.backoff.ms=500
 log.cleaner.dedupe.buffer.size=4194304
 num.partitions=6
 auto.create.topics.enable=false
+group.initial.rebalance.delay.ms=0
+offsets.topic.num.partitions=1
 offsets.topic.replication.factor=1
 transaction.state.log.num.partitions=2
 transaction.state.log.replication.factor=1
@@ -105,7 +107,7 @@ export async function startKafka(directory: string, port: number) {
       if (access === "mTLS") return { topic, brokers: [address(2)], tls: true, secretFolder: mtlsSecret };
       return { topic, brokers: [address(3)], tls: true, sasl: access, secretFolder: saslSecret };
     },
-    read: (topic: string, isolation?: "read_uncommitted") => readTopic(jvm, address(0), topic, isolation),
+    read: (topic: string, isolation?: "read_uncommitted" | "default") => readTopic(jvm, address(0), topic, isolation),
     books: (topic: string) => addUp(readTopic(jvm, address(0), topic)),
     kill: () => kill(),
     async start() {

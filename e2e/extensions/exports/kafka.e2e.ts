@@ -12,9 +12,10 @@ import { FencedError, type Sink, SinkRefusedError } from "../../../exporter/sink
 import { makeAuthority } from "../../../lib/testing/certificates.ts";
 import { settleFirstCycle } from "../../../protocol/ledger/testing/netting.ts";
 import { createSignedChain, restorePoint, type SignedChain } from "../../../protocol/ledger/testing/signed-chain.ts";
-import { useCleanup, useLogDirectory } from "../../../testkit/scenario.ts";
+import { lazy, useCleanup, useLogDirectory } from "../../../testkit/scenario.ts";
 import { reservePorts } from "../../../testkit/swarm/ports.ts";
 import { eventually } from "../../../testkit/wait.ts";
+import { consumers, readIds } from "./kafka/consumers.ts";
 import { type Kafka, startKafka } from "./kafka-harness.ts";
 import { writeFolder } from "./server-process.ts";
 import { balancesOf, catchUp, nextCommit, pay, reopen } from "./sink-driver.ts";
@@ -130,7 +131,9 @@ test("a second exporter fences the first, which stays fenced", async () => {
   await expectBooks("fenced", chain, 30);
 });
 
-test("a transaction abandoned after its cursor was written leaves nothing", async () => {
+/** Writes a block twice, first in a transaction that is aborted, and then one more. Returns the ids that Java reads. */
+const abandonTransaction = lazy(async () => {
+  await kafka.admin.createTopics({ topics: ["abandoned"], partitions: 1 });
   const [chain, sink] = [createSignedChain(), sinkOf(kafka.settings("abandoned"))];
   pay(chain, 10);
   await sink.open();
@@ -138,8 +141,36 @@ test("a transaction abandoned after its cursor was written leaves nothing", asyn
   await expect(sink.commit(nextCommit(undefined, chain))).rejects.toThrow();
   expect(await reopen(sink)).toBeUndefined();
   await catchUp(sink, chain);
-  await expectBooks("abandoned", chain, 10);
-  expect(await countOf("abandoned", "read_uncommitted")).toBe(2 * (10 + balancesOf(chain).length));
+  pay(chain, 1);
+  await catchUp(sink, chain);
+  // A transaction's end reaches its partitions only after the commit has returned.
+  await eventually(() => expectBooks("abandoned", chain, 11));
+  const committed = await Array.fromAsync(kafka.read("abandoned"), ({ record }) => record.id);
+  return { committed, withAborted: [...committed.slice(0, -1), ...committed] };
+});
+
+test("a transaction abandoned after its cursor was written leaves nothing, except under Java's default", async () => {
+  const { withAborted } = await abandonTransaction();
+  expect(await Array.fromAsync(kafka.read("abandoned", "default"), ({ record }) => record.id)).toEqual(withAborted);
+});
+
+test.for([
+  ["the console consumer", "withAborted", "committed"],
+  ["confluent-kafka", "committed", "committed"],
+  ["kafka-python", "withAborted", "committed"],
+  ["aiokafka", "withAborted", "committed"],
+  ["franz-go", "withAborted", "committed"],
+  ["sarama", "withAborted", "committed"],
+  ["kafka-go", "withAborted", "withAborted"],
+  ["KafkaJS", "committed", "committed"],
+  ["@platformatic/kafka", "committed", "committed"],
+] as const)("%s reads `%s` by default, and `%s` with its setting", async ([client, byDefault, withSetting]) => {
+  const ids = await abandonTransaction();
+  const [broker = ""] = kafka.settings("abandoned", "plaintext").brokers;
+  const read = (mode: "default" | "committed") =>
+    readIds(consumers[client](broker, "abandoned", mode), ids.committed.at(-1)!);
+  expect.soft(await read("default")).toEqual(ids[byDefault]);
+  expect.soft(await read("committed")).toEqual(ids[withSetting]);
 });
 
 test("the cursor survives compaction and the expiry of all bookings", async () => {

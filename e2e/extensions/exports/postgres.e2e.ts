@@ -1,6 +1,11 @@
 /** The life of a SwarmExport, with Secrets as CloudNativePG writes them, and `swarm sql`. */
+import { randomUUID } from "node:crypto";
 import { beforeAll, expect } from "vitest";
 import { createHome } from "../../../cli/testing/run-cli-process.ts";
+import { contentOf } from "../../../gateway/iso20022/writers/statement.ts";
+import { newId, writeReturn } from "../../../gateway/testing/follow-up-documents.ts";
+import { writeFile } from "../../../gateway/testing/pacs008-fixtures.ts";
+import { utcDayOf } from "../../../lib/utc-day.ts";
 import { secrets, swarmExports } from "../../../operator/kube/kinds.ts";
 import { scenario, step, useCleanup, useSwarm } from "../../../testkit/scenario.ts";
 import { type PostgresServer, startPostgres } from "../../../testkit/servers/postgres.ts";
@@ -71,6 +76,43 @@ scenario("a kill between the bookings and the cursor leaves neither", async () =
   expect(await booked()).toEqual([{ count: 0, max }]);
   await exporter().release();
   await eventually(async () => expect(await booked()).toEqual([{ count: 100, max: max + 100 }]));
+});
+
+/** Returns a date that is today somewhere on Earth, but not in UTC. */
+function dateElsewhere(): string {
+  const now = new Date();
+  return utcDayOf(now.setUTCDate(now.getUTCDate() + (now.getUTCHours() >= 11 ? 1 : -1)));
+}
+
+scenario("the journal joins statement and feeds, for a payment that names another day and for its return", async () => {
+  await exporting();
+  const [payer, payee] = [swarm.bank(frankfurt), swarm.bank(stockholm)];
+  const payment = { uetr: randomUUID(), amount: "777.00", date: dateElsewhere() };
+  const file = writeFile({ messageId: newId(), creationTime: new Date().toISOString(), payments: [payment] });
+  expect((await payer.post(file, "?wait=30")).body).toContain("ACSC");
+  expect((await payee.post(writeReturn({ uetr: payment.uetr, amount: "7.00" }), "?wait=30")).body).toContain("ACSC");
+
+  const entries = await eventually(async () => {
+    const { body } = await payee.send("/accounts/EUR/report");
+    const found = body.split("<Ntry>").filter((entry) => entry.includes(payment.uetr));
+    expect(found).toHaveLength(2);
+    return found;
+  });
+  const [paid, returned] = entries.map((entry) => ({
+    reference: contentOf(entry, "AcctSvcrRef").slice(0, -1),
+    day: contentOf(contentOf(entry, "BookgDt"), "Dt"),
+  }));
+  expect(paid?.day).not.toBe(payment.date);
+  const [paidKey] = (await payee.feed("feed")).at(-1)!.uetrs;
+  const [returnKey] = (await payer.feed("feed")).at(-1)!.uetrs;
+  const journal = `select height || '-' || index as reference, value_date::text as day, amount, payment_key, original_key
+    from swarm.journal where uetr = '${payment.uetr}' order by number`;
+  await eventually(async () =>
+    expect(await postgres.query(journal)).toEqual([
+      { ...paid, amount: "777.00", payment_key: paidKey, original_key: null },
+      { ...returned, amount: "7.00", payment_key: returnKey, original_key: paidKey },
+    ]),
+  );
 });
 
 scenario("the status follows a crash of the database, and has no password", async () => {

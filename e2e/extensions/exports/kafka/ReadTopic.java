@@ -2,17 +2,19 @@ import java.io.BufferedOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.Map;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.internals.BuiltInPartitioner;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringDeserializer;
 
-/** Prints each record's partition, the one that Java's producer picks, key and value. Arguments: BROKER TOPIC ISOLATION. */
+/** Prints each record's partition, the one that Java's producer picks, key and value. Arguments: BROKER TOPIC ISOLATION|default. */
 public class ReadTopic {
   public static void main(String[] args) {
-    Map<String, Object> config = Map.of(
-        "bootstrap.servers", args[0], "isolation.level", args[2], "max.poll.records", 10_000, "fetch.max.wait.ms", 50);
+    var config = new HashMap<String, Object>(
+        Map.of("bootstrap.servers", args[0], "max.poll.records", 10_000, "fetch.max.wait.ms", 50));
+    if (!args[2].equals("default")) config.put("isolation.level", args[2]);
     try (var consumer = new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer());
         var out = new PrintStream(new BufferedOutputStream(System.out, 1 << 16))) {
       var partitions = consumer.partitionsFor(args[1]).stream().map(p -> new TopicPartition(args[1], p.partition())).toList();

@@ -131,7 +131,7 @@ test("a second exporter fences the first, which stays fenced", async () => {
   await expectBooks("fenced", chain, 30);
 });
 
-/** Writes a block twice, first in a transaction that is aborted, and then one more. Returns the ids that Java reads. */
+/** Writes a block in a transaction that is aborted, again, and then the next. Returns the ids that a client may read. */
 const abandonTransaction = lazy(async () => {
   await kafka.admin.createTopics({ topics: ["abandoned"], partitions: 1 });
   const [chain, sink] = [createSignedChain(), sinkOf(kafka.settings("abandoned"))];
@@ -146,7 +146,12 @@ const abandonTransaction = lazy(async () => {
   // A transaction's end reaches its partitions only after the commit has returned.
   await eventually(() => expectBooks("abandoned", chain, 11));
   const committed = await Array.fromAsync(kafka.read("abandoned"), ({ record }) => record.id);
-  return { committed, withAborted: [...committed.slice(0, -1), ...committed] };
+  const repeated = committed.slice(0, -1);
+  return {
+    committed,
+    withAborted: [...repeated, ...committed],
+    wholeLog: [...repeated, "marker", ...repeated, "marker", committed.at(-1)],
+  };
 });
 
 test("a transaction abandoned after its cursor was written leaves nothing, except under Java's default", async () => {
@@ -161,7 +166,7 @@ test.for([
   ["aiokafka", "withAborted", "committed"],
   ["franz-go", "withAborted", "committed"],
   ["sarama", "withAborted", "committed"],
-  ["kafka-go", "withAborted", "withAborted"],
+  ["kafka-go", "wholeLog", "wholeLog"],
   ["KafkaJS", "committed", "committed"],
   ["@platformatic/kafka", "committed", "committed"],
 ] as const)("%s reads `%s` by default, and `%s` with its setting", async ([client, byDefault, withSetting]) => {

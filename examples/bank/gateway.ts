@@ -1,6 +1,7 @@
 /** The connection to a gateway. `api.d.ts` is generated from its OpenAPI document, and types every call. */
 import { setTimeout as sleep } from "node:timers/promises";
 import createClient from "openapi-fetch";
+import { SaxesParser } from "saxes";
 import { Agent, fetch } from "undici";
 import type { components, paths } from "./api.d.ts";
 
@@ -27,6 +28,8 @@ export function connect({ url, bic, tls, log, signal }: Connection) {
         const response = await fetch(request.url, { ...init, dispatcher, signal });
         const { status, headers } = response;
         const body = await response.text();
+        // A proxy may pass on half a response without an error.
+        if (headers.get("content-type")?.includes("json")) JSON.parse(body);
         if (![429, 502, 503, 504].includes(status))
           return new Response(body || null, { status, headers: [...headers] });
         log(`retrying: ${body.trim()}`);
@@ -76,8 +79,13 @@ export function connect({ url, bic, tls, log, signal }: Connection) {
   }
 
   /** Returns the camt.053 of the last closed business day, or the camt.052 of the open one. */
-  const statement = async (kind: "statement" | "report", currency: string) =>
-    resultOf(await api.GET(`/accounts/{currency}/${kind}`, { params: { path: { currency } }, parseAs: "text" }));
+  async function statement(kind: "statement" | "report", currency: string): Promise<string> {
+    const params = { path: { currency } };
+    const xml = resultOf(await api.GET(`/accounts/{currency}/${kind}`, { params, parseAs: "text" }));
+    // Throws for half a document.
+    new SaxesParser().write(xml).close();
+    return xml;
+  }
 
   return { bic, log, send, follow, statement };
 }

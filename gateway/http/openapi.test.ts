@@ -46,8 +46,12 @@ test("every response has one schema, and all successes of an operation the same"
   expect(nodes.filter((node) => "anyOf" in node || "oneOf" in node)).toEqual([]);
 });
 
-test("XML is bytes", () => {
-  const bodies = operations.flatMap(({ requestBody = {}, responses }) => [requestBody, ...Object.values(responses)]);
+test("XML is sent as text, the only body that all clients pass whole", () => {
+  expect(operations.flatMap(({ requestBody = {} }) => schemasOf(requestBody))).toEqual([{ type: "string" }]);
+});
+
+test("XML is fetched as bytes", () => {
+  const bodies = operations.flatMap(({ responses }) => Object.values(responses));
   const documents = bodies.flatMap(({ content }) => content?.["application/xml"]?.schema ?? []);
   expect(new Set(documents.map(({ type, format }) => `${type} ${format}`))).toEqual(new Set(["string binary"]));
 });

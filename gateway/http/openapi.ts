@@ -73,7 +73,8 @@ export const OPENAPI_OPTIONS: FastifyDynamicSwaggerOptions = {
     for (const [status, response] of Object.entries(schema.response as Responses))
       response.headers = (route.schema.response as Responses)[status]?.headers;
     // A streamed body has no schema in its route, where Fastify would validate it.
-    return { url, schema: schema.consumes ? { ...schema, body: { type: "string", format: "binary" } } : schema };
+    // It is not `binary`: Java's `native` client would then take a file, and send that file's path.
+    return { url, schema: schema.consumes ? { ...schema, body: { type: "string" } } : schema };
   },
   transformObject(source) {
     const document = jsonSchemaTransformObject(source);

@@ -1,4 +1,4 @@
-/** The sample bank and its guide, against `npm start`. */
+/** The sample banks and their guide, against `npm start`. */
 import { spawn } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { once } from "node:events";
@@ -11,19 +11,28 @@ import { bookDeliveries, decideRequests, openBooks, readCredits } from "../../..
 import { connect } from "../../../examples/bank/gateway.ts";
 import { instantPayment } from "../../../examples/bank/messages.ts";
 import { runProcess } from "../../../lib/testing/run-process.ts";
+import { paymentFile } from "../../../testkit/bank/payments.ts";
 import { runDocCommands } from "../../../testkit/docs/command-runner.ts";
 import { startDevnetProcess } from "../../../testkit/docs/devnet-process.ts";
-import { lazy, useLogDirectory } from "../../../testkit/scenario.ts";
+import { lazy, scenario, useLogDirectory } from "../../../testkit/scenario.ts";
 import { reservePorts } from "../../../testkit/swarm/ports.ts";
 import { eventually } from "../../../testkit/wait.ts";
 import { apiTypesHeader } from "../../../tools/gateway-api-types.ts";
+import { install } from "../../../testkit/programs.ts";
+import { startNginx } from "../../../testkit/servers/nginx.ts";
+import { newYork } from "../../../testkit/swarm/manifests.ts";
+import { type Command, openApiText } from "../generated/builds.ts";
+import { payDuringLargeFile } from "../large-file.ts";
+import { runOnce, samples } from "./builds.ts";
 
+install("nginx");
 const { base: portBase } = await reservePorts();
 const url = `http://127.0.0.1:${portBase}`;
 const root = join(import.meta.dirname, "../../..");
 const directory = useLogDirectory("sample-bank-");
 const env = { ...process.env, SWARM_DIR: directory, PORT_BASE: String(portBase), GATEWAY: url, BOOKS: directory };
 const terminal = { directory: root, env, names: "integration/connect-a-bank.md#set-up" };
+const terminalOf = (command: Command) => ({ ...terminal, env: { ...env, bank: command.join(" ") } });
 const start = ["devnet/start.ts", "--port-base", String(portBase)];
 const read = (file: string) => readFileSync(join(directory, file), "utf8");
 
@@ -33,6 +42,14 @@ function connectAs(bic: string) {
   return connect({ url, bic, log: () => {}, signal: finished.signal });
 }
 
+/** Runs Stockholm's bank until the test ends. All languages keep the same books, and continue from each other's. */
+function serve([program, ...args]: Command, gateway = url) {
+  const bank = spawn(program, [...args, creditor.bic, "serve"], { cwd: root, env: { ...env, GATEWAY: gateway } });
+  onTestFinished(() => void bank.kill());
+  return bank;
+}
+const openCreditorBooks = () => openBooks(join(directory, `${creditor.bic}.sqlite`));
+
 /** Returns the function that stops it. */
 const firstStart = lazy(async () => {
   const devnet = await startDevnetProcess(directory, portBase);
@@ -40,17 +57,25 @@ const firstStart = lazy(async () => {
   return devnet.stop;
 });
 
+test("the guide generates a client in Go", async () => {
+  const folder = await runOnce("go", (terminal) => runDocCommands("integration/connect-a-bank.md#go", terminal));
+  expect(readFileSync(join(folder, "api.go"), "utf8")).toContain("SubmitFileWithBodyWithResponse");
+});
+
 describe("the quickstart", () => {
   beforeAll(() => firstStart());
 
-  test("serves the document from which the sample's types were generated", async () => {
+  test("serves the document from which the samples' clients were generated", async () => {
     await runDocCommands("integration/connect-a-bank.md#set-up", terminal);
     await runDocCommands("integration/connect-a-bank.md#generate-a-client", terminal);
+    expect(read("openapi.json")).toBe(openApiText);
+    await runDocCommands("integration/connect-a-bank.md#typescript", terminal);
     const committed = readFileSync(join(root, "examples/bank/api.d.ts"), "utf8");
     expect(committed).toBe(apiTypesHeader(read("openapi.json")) + read("api.d.ts"));
   });
 
-  test("runs the guide, and the debtor's bank books the return", async ({ onTestFailed }) => {
+  test.for(samples)("runs the guide in %s, and the debtor books the return", async ([, command], { onTestFailed }) => {
+    const terminal = terminalOf(command);
     await runDocCommands("integration/connect-a-bank.md#send-an-instant-payment", terminal);
     onTestFailed(() => void process.kill(Number(read("stockholm.pid"))));
     await runDocCommands("integration/connect-a-bank.md#decide-on-payments-to-you", terminal);
@@ -75,6 +100,12 @@ describe("the quickstart", () => {
     expect(await Promise.all(sent)).toMatchObject(sent.map(() => ({ status: "ACSC" })));
   });
 
+  test.for(samples)("the bank in %s books each payment once, though it is killed five times", ([, command]) => killWhileBooking(command));
+
+  for (const [language, command] of samples)
+    scenario(`the bank in ${language} decides in time behind nginx while it books 8,000 payments`, () => bookLargeFile(command));
+
+  // Last, because later payments of New York would queue behind this one.
   test("`swarm submit` waits through a hold but not for funds, and `swarm balance` shows the queue", async () => {
     const swarm = (...args: string[]) => runProcess(process.execPath, ["cli/main.ts", ...args], { cwd: root, env });
     const submit = (xml: string) => {
@@ -90,33 +121,53 @@ describe("the quickstart", () => {
     expect((await swarm("balance", from.bic)).stdout).toMatch(/^EUR +\S+ +0\.00 +99,000,000\.00 /m);
   });
 
-  test("the bank books each settled payment once, though it is killed five times while it books", killWhileBooking);
 });
 
-async function killWhileBooking(): Promise<void> {
+async function bookLargeFile(command: Command): Promise<string> {
+  await using proxy = await startNginx(url);
+  using books = openCreditorBooks();
   const { send } = connectAs(debtor.bic);
-  const serve = () => spawn(process.execPath, ["examples/bank/main.ts", creditor.bic, "serve"], { cwd: root, env });
+  const bank = serve(command, proxy.url);
+  // A first booking shows that the bank has started. This payment needs no decision.
+  await Promise.all([once(bank.stderr, "data"), send(paymentFile(debtor.bic, creditor.bic).xml)]);
+  const headers = { "content-type": "application/xml", "x-institution": newYork };
+  const start = books.prepare("SELECT max(number) AS number FROM entries").get()!["number"]!;
+  const booked = books.prepare("SELECT value ->> 'uetr' AS uetr FROM entries, json_each(payments) WHERE number > ?");
+  return await payDuringLargeFile({
+    sendFile: (body) => fetch(`${url}/iso20022`, { method: "POST", headers, body }),
+    async payInstantly() {
+      const uetr = randomUUID();
+      const { status, reason } = await send(instantPayment(uetr, debtor, creditor, "1.00"));
+      return { uetr, outcome: reason?.code ?? status };
+    },
+    delivered: () => booked.all(start).map(({ uetr }) => String(uetr)),
+  });
+}
+
+async function killWhileBooking(command: Command): Promise<void> {
+  const { send } = connectAs(debtor.bic);
+  const sent = new Set<string>();
   const settled: string[] = [];
   let kills = 0;
   const payers = Array.from({ length: 8 }, async () => {
     while (kills < 5 || settled.length < 50) {
       const uetr = randomUUID();
+      sent.add(uetr);
       if ((await send(instantPayment(uetr, debtor, creditor, "0.07"))).status === "ACSC") settled.push(uetr);
     }
   });
   for (; kills < 5; kills++) {
-    const bank = serve();
+    const bank = serve(command);
     const before = settled.length;
     const ended = once(bank, "exit");
     for await (const line of createInterface(bank.stderr))
       if (line.startsWith("booked") && settled.length > before) bank.kill("SIGKILL");
     expect(await ended).toEqual([null, "SIGKILL"]);
   }
-  const bank = serve();
-  onTestFinished(() => void bank.kill());
+  serve(command);
   await Promise.all(payers);
-  using books = openBooks(join(directory, `${creditor.bic}.sqlite`));
-  const booked = () => readCredits(books).flatMap(({ uetr, amount }) => (amount === "0.07" ? uetr : []));
+  using books = openCreditorBooks();
+  const booked = () => readCredits(books).flatMap(({ uetr }) => (sent.has(uetr) ? uetr : []));
   await eventually(() => expect(booked().sort()).toEqual(settled.sort()));
 }
 
@@ -145,8 +196,10 @@ test("the guide's banks pay over mutual TLS, each at its own site", async () => 
     if (isReady) break;
   }
   expect(isReady).toBe(true);
-  await runDocCommands("integration/connect-a-bank.md#use-mutual-tls", terminal);
-  expect(read("stockholm.log")).toMatch(/^booked pacs\.008/m);
+  for (const [language, command] of samples) {
+    await runDocCommands("integration/connect-a-bank.md#use-mutual-tls", terminalOf(command));
+    expect(read("stockholm.log"), language).toMatch(/^booked pacs\.008/m);
+  }
   // The console reads other sites' accounts too.
   let events = "";
   const { body } = await fetch(`http://127.0.0.1:${portBase + 1}/events`, { signal: AbortSignal.timeout(60_000) });
@@ -154,5 +207,5 @@ test("the guide's banks pay over mutual TLS, each at its own site", async () => 
     events += chunk;
     if (/"accounts".*\n/.test(events)) break;
   }
-  expect(events).toContain(`{"bic":"${creditor.bic}","currency":"EUR","name":"","balance":"100000025.00"`);
+  expect(events).toContain(`{"bic":"${creditor.bic}","currency":"EUR","name":"","balance":"100000075.00"`);
 });

@@ -1,0 +1,102 @@
+/** The sample banks against responses that a real gateway does not give on demand. */
+import { randomUUID } from "node:crypto";
+import { mkdtempSync } from "node:fs";
+import { createServer, type ServerResponse } from "node:http";
+import { join } from "node:path";
+import { text } from "node:stream/consumers";
+import { describe, expect, onTestFinished, test } from "vitest";
+import { creditor, debtor } from "../../../devnet/view/send-instant-payments.ts";
+import { instantPayment } from "../../../examples/bank/messages.ts";
+import { listenLocally } from "../../../lib/testing/free-port.ts";
+import { runProcess } from "../../../lib/testing/run-process.ts";
+import { repository } from "../../../testkit/programs/source.ts";
+import { useLogDirectory } from "../../../testkit/scenario.ts";
+import type { Command } from "../generated/builds.ts";
+import { samples } from "./builds.ts";
+
+type Answer = (response: ServerResponse) => unknown;
+
+const directory = useLogDirectory("bad-responses-");
+const uetr = randomUUID();
+const time = new Date().toISOString();
+const payment = instantPayment(uetr, debtor, creditor, "1.00");
+const pay = ["pay", "1.00", debtor.bic, debtor.iban, "</Nm> & Co"];
+
+function answer(status: number, type: string, body: string): Answer {
+  return (response) => response.writeHead(status, { "content-type": type }).end(body);
+}
+const json = (status: number, value: object) => answer(status, "application/json", JSON.stringify(value));
+const report = (status: string) => json(200, { status, time, reasons: [], payments: [{ status }] });
+const gap = json(410, { status: 410, detail: "the blocks are gone", from: "9" });
+
+function page(xml: string, kind = "pacs.008"): Answer {
+  const place = { cursor: "1", height: 1, position: 0, settled: time };
+  const entry = { ...place, kind, name: "pacs.008.001.08", messageId: "M", from: debtor.bic, uetrs: [uetr], xml };
+  return json(200, { entries: [entry], next: "2" });
+}
+
+/** Starts a gateway that gives these answers in turn, and then reports a gap. Its feed `requests` stays silent. */
+async function script([program, ...args]: Command, ...answers: Answer[]) {
+  const requests: { from: string | null; body: string }[] = [];
+  const server = createServer(async (request, response) => {
+    const { pathname, searchParams } = new URL(request.url ?? "", "http://gateway");
+    if (pathname.endsWith("/requests")) return;
+    requests.push({ from: searchParams.get("from"), body: await text(request) });
+    (answers.shift() ?? gap)(response);
+  });
+  onTestFinished(() => server.close().closeAllConnections());
+  const GATEWAY = `http://127.0.0.1:${await listenLocally(server)}`;
+  const env = { ...process.env, GATEWAY, BOOKS: mkdtempSync(join(directory, "books-")) };
+  const run = (...words: string[]) =>
+    runProcess(program, [...args, creditor.bic, ...words], { cwd: repository, env, timeout: 120_000 });
+  return { requests, run };
+}
+
+describe.each(samples)("the bank in %s", (_language, command) => {
+  test("resends the same bytes until it has an outcome", async () => {
+    const unknowns: Answer[] = [
+      (response) => response.destroy(),
+      answer(502, "text/html", "<html>Bad Gateway</html>"),
+      answer(503, "text/html", "<html>Unavailable</html>"),
+      answer(200, "application/json", '{"status":'),
+      report("ACSP"),
+    ];
+    const { requests, run } = await script(command, ...unknowns, report("ACSC"));
+    expect(await run(...pay)).toMatchObject({ code: 0, stdout: expect.stringMatching(/^\S{36} ACSC\n$/) });
+    expect(requests).toEqual(Array(unknowns.length + 1).fill(requests[0]));
+    expect(requests[0]?.body.match(/<\/Nm>| & /g)).toEqual(["</Nm>", "</Nm>"]);
+  });
+
+  test("prints why its file was refused", async () => {
+    const reasons = [{ code: "FF01", message: "invalid" }];
+    const { run } = await script(command, json(422, { status: "RJCT", time, reasons, payments: [] }));
+    expect((await run(...pay)).stdout).toMatch(/ RJCT FF01 invalid\n$/);
+  });
+
+  test("books nothing from supplementary data, stops at a gap, and resumes from its books", async () => {
+    const forged = `<SplmtryData><Envlp>${payment.replace(">1.00<", ">999.00<")}</Envlp></SplmtryData>`;
+    const xml = `<Batch><Envelope>${payment.replace("</CdtTrfTxInf>", `${forged}$&`)}</Envelope></Batch>`;
+    const cutOff = ["", '{"entries":['].map((body) => answer(200, "application/json", body));
+    const { requests, run } = await script(command, ...cutOff, page(xml));
+    expect(await run("serve")).toMatchObject({ code: 1, stderr: expect.stringContaining("the blocks are gone") });
+    await run("serve");
+    expect(requests.map(({ from }) => from)).toEqual(["0", "0", "0", "2", "1"]);
+    expect((await run("credits")).stdout).toBe(`${uetr} pacs.008.001.08 ${debtor.bic} 1.00 EUR\n`);
+  });
+
+  test.each([
+    ["an erased entry", page("", "erased"), /no longer kept/],
+    ["an entity", page(`<!DOCTYPE Document [<!ENTITY a "9">]>${payment.replace(">1.00<", ">&a;<")}`), /entity|DOCTYPE|DTD/],
+  ])("stops at %s", async (_what, entry, reason) => {
+    const { requests, run } = await script(command, entry);
+    expect(await run("serve")).toMatchObject({ code: 1, stderr: expect.stringMatching(reason) });
+    expect(requests).toHaveLength(1);
+  });
+
+  test("prints a whole statement, and never half of one", async () => {
+    const whole = "<Document><Nm>Åsa 𠮷田</Nm></Document>";
+    const { run } = await script(command, ...[whole, "<Document>"].map((xml) => answer(200, "application/xml", xml)));
+    expect((await run("statement", "EUR")).stdout.trim()).toBe(whole);
+    expect(await run("statement", "EUR")).toMatchObject({ code: 1, stdout: "" });
+  });
+});

@@ -120,9 +120,15 @@ export const programs = {
   chromium: { origin: "chromium.org", source: debian("/usr/bin/chromium", "chromium") },
   "grafana-panels": { origin: "grafana.com", source: npmLockFile("e2e/kubernetes/monitoring/grafana", "@grafana/ui") },
   grpcurl: { origin: "github.com/fullstorydev/grpcurl", source: condaForge("grpcurl", "1.9.3", "bin/grpcurl") },
-  "openapi-generator": { origin: "openapi-generator.tech", source: maven("org.openapitools:openapi-generator-cli:7.27.0") },
+  "openapi-generator": {
+    origin: "openapi-generator.tech",
+    source: maven("org.openapitools:openapi-generator-cli:7.27.0"),
+  },
   "python-client-libraries": { origin: "pypi.org", source: pipRequirements("examples/bank-python/requirements.txt") },
-  "oapi-codegen": { origin: "github.com/oapi-codegen", source: goInstall("github.com/oapi-codegen/oapi-codegen/v2/cmd/oapi-codegen", "v2.9.0") },
+  "oapi-codegen": {
+    origin: "github.com/oapi-codegen",
+    source: goInstall("github.com/oapi-codegen/oapi-codegen/v2/cmd/oapi-codegen", "v2.9.0"),
+  },
   xmllint: { origin: "gitlab.gnome.org/GNOME/libxml2", source: debian("/usr/bin/xmllint", "libxml2-utils") },
   aqbanking: { origin: "aquamaniac.de", source: debian("/usr/bin/aqbanking-cli", "aqbanking-tools") },
   prowide: { origin: "prowidesoftware.com", source: maven("com.prowidesoftware:pw-iso20022:SRU2025-10.3.4") },

@@ -18,7 +18,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        suite: [unit, integration, models, payments, faults, sites, retention, extensions, kubernetes, docs]
+        suite: [unit, integration, models, payments, clients, faults, sites, retention, extensions, kubernetes, docs]
     runs-on: ubuntu-24.04
     timeout-minutes: ${{ inputs.long && 360 || 120 }}
     steps:

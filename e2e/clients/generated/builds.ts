@@ -40,7 +40,10 @@ function buildJava(library: "okhttp-gson" | "native", ...jvmOptions: readonly st
   const inputs = [install("openapi-generator"), readSources(...sources)];
   const folder = buildFromDocument(`client-${library}`, inputs, (cwd) => {
     generate(cwd, "-g", "java", "--library", library);
-    runTool("mvn", ["--batch-mode", copyDependencies, "-DincludeScope=compile"], { cwd, env: { MAVEN_OPTS: quickJvm } });
+    runTool("mvn", ["--batch-mode", copyDependencies, "-DincludeScope=compile"], {
+      cwd,
+      env: { MAVEN_OPTS: quickJvm },
+    });
     const options = [`-J${quickJvm}`, "-parameters", "-encoding", "UTF-8", "-cp", libraries, "-d", "classes"];
     runTool("javac", [...options, ...globSync("src/main/**/*.java", { cwd }), ...sources], { cwd });
   });
@@ -48,7 +51,9 @@ function buildJava(library: "okhttp-gson" | "native", ...jvmOptions: readonly st
 }
 
 function buildPython(): Command {
-  const folder = buildFromDocument("client-python", install("openapi-generator"), (cwd) => generate(cwd, "-g", "python"));
+  const folder = buildFromDocument("client-python", install("openapi-generator"), (cwd) =>
+    generate(cwd, "-g", "python"),
+  );
   return ["env", `PYTHONPATH=${folder}`, install("python-client-libraries"), here("python/driver.py")];
 }
 

@@ -1,7 +1,4 @@
 /** Unpatched clients of openapi-generator and oapi-codegen against a real swarm, directly and behind nginx. */
-import { once } from "node:events";
-import { get } from "node:http";
-import { createInterface } from "node:readline";
 import { describe, expect, test } from "vitest";
 import { outcomesIn, writeDecision, writeInstant } from "../../../gateway/testing/instant-fixtures.ts";
 import type { FeedEntry } from "../../../testkit/bank/connection.ts";
@@ -125,16 +122,19 @@ async function runBankingDay(swarm: Swarm, payer: ClientBank, payee: ClientBank)
 test("a stream of requests passes nginx's buffers in time for a decision", async () => {
   const swarm = await shared();
   await using proxy = await startBankProxy(swarm, stockholm);
-  const request = get(`${proxy.url}/institutions/${stockholm}/requests?follow=true`);
   async function acceptFirst(): Promise<unknown> {
-    const [stream] = await once(request, "response");
-    for await (const line of createInterface(stream))
+    const { body } = await fetch(`${proxy.url}/institutions/${stockholm}/requests?follow=true`);
+    let text = "";
+    for await (const chunk of body!.pipeThrough(new TextDecoderStream())) {
+      text += chunk;
+      const [line] = /.+\n/.exec(text) ?? [];
       if (line) return swarm.bank(stockholm).post(writeDecision({ messageId: JSON.parse(line).messageId }));
+    }
     throw new Error("the stream has ended");
   }
   async function pay(): Promise<void> {
     const { body } = await swarm.bank(frankfurt).post(order({}, writeInstant).body, "?wait=30");
     expect(outcomesIn(body)).toBe("ACSC");
   }
-  await Promise.all([acceptFirst(), pay()]).finally(() => request.destroy());
+  await Promise.all([acceptFirst(), pay()]);
 });

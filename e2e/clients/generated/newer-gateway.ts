@@ -22,7 +22,11 @@ export async function startNewerGateway(bank: Bank) {
   const server = createServer(async (request, response) => {
     const { url = "", method = "GET", headers } = request;
     const sent = await text(request);
-    const answer = await bank.send(url, { method, headers: { accept: headers.accept ?? "*/*" }, ...(sent && { body: sent }) });
+    const answer = await bank.send(url, {
+      method,
+      headers: { accept: headers.accept ?? "*/*" },
+      ...(sent && { body: sent }),
+    });
     const type = answer.headers["content-type"];
     response.writeHead(answer.status, type ? { "content-type": type } : {});
     if (type?.includes("json")) {

@@ -1,7 +1,7 @@
 /** A call of every operation, and one for each kind of error. */
 import { randomUUID } from "node:crypto";
 import { expect } from "vitest";
-import { frankfurt, singapore, stockholm } from "../../../testkit/swarm/manifests.ts";
+import { frankfurt, newYork, singapore, stockholm } from "../../../testkit/swarm/manifests.ts";
 import type { Swarm } from "../../../testkit/swarm.ts";
 import type { Parameters } from "./driver.ts";
 import { order } from "./swarm.ts";
@@ -10,27 +10,30 @@ import { order } from "./swarm.ts";
 type Row = readonly [caller: string, operation: string, parameters: Parameters, status: number];
 
 async function holdForReview(swarm: Swarm) {
-  const { body, uetr, messageId } = order({ debtorAgent: singapore });
+  const { body, uetr, messageId } = order({ debtorAgent: singapore, creditorAgent: newYork });
   expect((await swarm.bank(singapore).post(body, "?wait=30")).body).toContain("PDNG");
   const { payments } = await swarm.bank(singapore).get(`/payments/${uetr}`);
   return { id: payments[0].pendingId as string, messageId };
 }
 
-/** The rows build on each other. */
+/** The rows build on each other. Payments that nobody awaits go to New York, whose feed no scenario counts. */
 export async function prepareCalls(swarm: Swarm): Promise<readonly Row[]> {
   const [released, rejected] = await Promise.all([holdForReview(swarm), holdForReview(swarm)]);
   const { body, uetr, messageId } = order();
   return [
     [frankfurt, "submitFile", { body, wait: 30 }, 200],
-    [frankfurt, "submitFile", { body: order().body }, 202],
+    [frankfurt, "submitFile", { body: order({ creditorAgent: newYork }).body }, 202],
     [frankfurt, "getFileStatus", { messageId }, 200],
     [frankfurt, "getPaymentStatus", { uetr }, 200],
     [stockholm, "getPaymentStatus", { uetr }, 200],
+    [frankfurt, "getFileStatusDocument", { messageId }, 200],
+    [frankfurt, "getPaymentStatusDocument", { uetr }, 200],
     [frankfurt, "findPayments", { reference: uetr, amount: "100.00", direction: "sent" }, 200],
     [singapore, "listPendingPayments", {}, 200],
     [stockholm, "readFeed", { bic: stockholm, limit: 3 }, 200],
     [frankfurt, "readReports", { bic: frankfurt, limit: 3 }, 200],
     [stockholm, "readRequests", { bic: stockholm }, 200],
+    [stockholm, "readNetting", { bic: stockholm }, 200],
     [stockholm, "listAccounts", {}, 200],
     [stockholm, "getStatement", { currency: "USD" }, 200],
     [stockholm, "getIntradayReport", { currency: "USD" }, 200],
@@ -49,14 +52,13 @@ export async function prepareCalls(swarm: Swarm): Promise<readonly Row[]> {
     [stockholm, "getOpenApi", {}, 200],
 
     [frankfurt, "submitFile", { body: order({ creditorIban: "SE0050000000058398257466" }).body }, 422],
-    [frankfurt, "submitFile", { body: "<Letter/>" }, 422],
+    [frankfurt, "submitFile", { body: "<Letter/>" }, 400],
     [frankfurt, "getPaymentStatus", { uetr: randomUUID() }, 404],
     [stockholm, "readFeed", { bic: stockholm, from: "no cursor" }, 400],
     [stockholm, "readFeed", { bic: frankfurt }, 403],
     [stockholm, "readFeed", { bic: stockholm, from: "00000000-1" }, 410],
     [stockholm, "getStatement", { currency: "EUR", date: "2999-01-01" }, 409],
-    // This swarm has no netting. The feed has the type of the others, and a proof that of `getOpenApi`.
-    [stockholm, "readNetting", { bic: stockholm }, 404],
+    // This swarm has no netting. A proof is a map, like the result of `getOpenApi`.
     [frankfurt, "getNettedProof", { uetr }, 404],
   ];
 }

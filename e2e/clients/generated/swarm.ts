@@ -23,7 +23,11 @@ const screening = { url: `http://127.0.0.1:${await findFreePort()}/`, onOutage: 
 export function order(payment: TestPayment = {}, write = writeFile) {
   const uetr = randomUUID();
   const messageId = uetr.replaceAll("-", "");
-  const header = { messageId, creationTime: new Date().toISOString(), instructingAgent: payment.debtorAgent ?? frankfurt };
+  const header = {
+    messageId,
+    creationTime: new Date().toISOString(),
+    instructingAgent: payment.debtorAgent ?? frankfurt,
+  };
   return { uetr, messageId, body: write({ ...header, payments: [{ uetr, debtorName, ...payment }] }) };
 }
 

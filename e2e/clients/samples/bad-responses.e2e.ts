@@ -86,7 +86,11 @@ describe.each(samples)("the bank in %s", (_language, command) => {
 
   test.each([
     ["an erased entry", page("", "erased"), /no longer kept/],
-    ["an entity", page(`<!DOCTYPE Document [<!ENTITY a "9">]>${payment.replace(">1.00<", ">&a;<")}`), /entity|DOCTYPE|DTD/],
+    [
+      "an entity",
+      page(`<!DOCTYPE Document [<!ENTITY a "9">]>${payment.replace(">1.00<", ">&a;<")}`),
+      /entity|DOCTYPE|DTD/,
+    ],
   ])("stops at %s", async (_what, entry, reason) => {
     const { requests, run } = await script(command, entry);
     expect(await run("serve")).toMatchObject({ code: 1, stderr: expect.stringMatching(reason) });

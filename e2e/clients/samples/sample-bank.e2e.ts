@@ -14,13 +14,13 @@ import { runProcess } from "../../../lib/testing/run-process.ts";
 import { paymentFile } from "../../../testkit/bank/payments.ts";
 import { runDocCommands } from "../../../testkit/docs/command-runner.ts";
 import { startDevnetProcess } from "../../../testkit/docs/devnet-process.ts";
+import { install } from "../../../testkit/programs.ts";
 import { lazy, scenario, useLogDirectory } from "../../../testkit/scenario.ts";
+import { startNginx } from "../../../testkit/servers/nginx.ts";
+import { newYork } from "../../../testkit/swarm/manifests.ts";
 import { reservePorts } from "../../../testkit/swarm/ports.ts";
 import { eventually } from "../../../testkit/wait.ts";
 import { apiTypesHeader } from "../../../tools/gateway-api-types.ts";
-import { install } from "../../../testkit/programs.ts";
-import { startNginx } from "../../../testkit/servers/nginx.ts";
-import { newYork } from "../../../testkit/swarm/manifests.ts";
 import { type Command, openApiText } from "../generated/builds.ts";
 import { payDuringLargeFile } from "../large-file.ts";
 import { runOnce, samples } from "./builds.ts";
@@ -100,10 +100,14 @@ describe("the quickstart", () => {
     expect(await Promise.all(sent)).toMatchObject(sent.map(() => ({ status: "ACSC" })));
   });
 
-  test.for(samples)("the bank in %s books each payment once, though it is killed five times", ([, command]) => killWhileBooking(command));
+  test.for(samples)("the bank in %s books each payment once, though it is killed five times", ([, command]) =>
+    killWhileBooking(command),
+  );
 
   for (const [language, command] of samples)
-    scenario(`the bank in ${language} decides in time behind nginx while it books 8,000 payments`, () => bookLargeFile(command));
+    scenario(`the bank in ${language} decides in time behind nginx while it books 8,000 payments`, () =>
+      bookLargeFile(command),
+    );
 
   // Last, because later payments of New York would queue behind this one.
   test("`swarm submit` waits through a hold but not for funds, and `swarm balance` shows the queue", async () => {
@@ -120,7 +124,6 @@ describe("the quickstart", () => {
     expect(await submit(pay())).toMatchObject({ code: 5, stdout: expect.stringContaining("waits for funds until") });
     expect((await swarm("balance", from.bic)).stdout).toMatch(/^EUR +\S+ +0\.00 +99,000,000\.00 /m);
   });
-
 });
 
 async function bookLargeFile(command: Command): Promise<string> {

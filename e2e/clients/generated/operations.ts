@@ -49,6 +49,7 @@ export async function prepareCalls(swarm: Swarm): Promise<readonly Row[]> {
     [stockholm, "getLiveness", {}, 200],
     [stockholm, "getReadiness", {}, 200],
     [stockholm, "getMetrics", {}, 200],
+    [stockholm, "getReference", {}, 200],
     [stockholm, "getOpenApi", {}, 200],
 
     [frankfurt, "submitFile", { body: order({ creditorIban: "SE0050000000058398257466" }).body }, 422],

@@ -3,7 +3,7 @@ import { randomUUID } from "node:crypto";
 import { join } from "node:path";
 import { expect } from "vitest";
 import { saveCredentials } from "../../../devnet/sites/site.ts";
-import { type TestPayment, writeFile } from "../../../gateway/testing/pacs008-fixtures.ts";
+import { type TestFile, type TestPayment, writeFile } from "../../../gateway/testing/pacs008-fixtures.ts";
 import { findFreePort } from "../../../lib/testing/free-port.ts";
 import { dateAt } from "../../../protocol/ledger/executed-keys/duplicate-window.ts";
 import { lazy, useSwarm } from "../../../testkit/scenario.ts";
@@ -20,7 +20,7 @@ export const officerSubject = "CN=officer";
 const screening = { url: `http://127.0.0.1:${await findFreePort()}/`, onOutage: "Hold", desk: [officerSubject] };
 
 /** Writes a file of one payment with new identifiers, by default from Frankfurt to Stockholm. */
-export function order(payment: TestPayment = {}, write = writeFile) {
+export function order(payment: TestPayment = {}, write: (file: TestFile) => string = writeFile) {
   const uetr = randomUUID();
   const messageId = uetr.replaceAll("-", "");
   const header = {

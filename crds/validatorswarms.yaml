@@ -3140,6 +3140,12 @@ spec:
                                   minLength: 1
                                   maxLength: 256
                                 x-kubernetes-list-type: atomic
+                          maxEntryBytes:
+                            description: "Largest feed entry and webhook body that the institution takes, in bytes of JSON. A single larger payment is whole in a feed, and a webhook is told where to fetch it. Default: 100000."
+                            type: integer
+                            format: int32
+                            minimum: 16000
+                            maximum: 3145728
                           webhook:
                             description: Pushes the institution's feeds, signed with `<BIC>.webhook` from the Secret `<swarm>-institutions`. Needs the objects in manifests/webhooks.yaml.
                             type: object
@@ -3158,6 +3164,12 @@ spec:
                                 x-kubernetes-validations:
                                   - rule: self.matches('^https?:\\/\\/[^\\s#@]+$')
                                     message: Must be an http or https URL without credentials.
+                              maxOpenRequests:
+                                description: "Most requests of one gateway that wait for a response from `requestsUrl`. One sender gets at most half. Default: 256."
+                                type: integer
+                                format: int32
+                                minimum: 2
+                                maximum: 4096
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - bic

@@ -6,20 +6,29 @@ import { formatResume, type Resume, resumeAfter } from "./feed-cursor.ts";
 import { createFeedMemory, createPageReader, type FeedSources } from "./feed-page.ts";
 import { type FeedEvent, type Lane, LaneReader } from "./lanes.ts";
 
-/**
- * Yields what follows a cursor, until a gap or until the signal aborts. It waits for sources that do not answer.
- * `delayMs` returns how long after their block requests are read. Those that have ended by then cost nothing.
- */
+interface ReadOptions {
+  /** Returns how long after their block requests are read. Those that have ended by then cost nothing. */
+  readonly delayMs?: () => number;
+  /** True if the reader itself keeps one sender's burst from delaying the others. */
+  readonly queuesBySender?: boolean;
+  /** Reads only this institution's entries, from a cursor without lanes. */
+  readonly sender?: number;
+}
+
+/** Yields what follows a cursor, until a gap or until the signal aborts. It waits for sources that do not answer. */
 export type ReadFeed = (
   institution: number,
   name: FeedName,
   after: Resume,
   signal: AbortSignal,
-  delayMs?: () => number,
+  options?: ReadOptions,
 ) => AsyncGenerator<FeedEvent>;
 
 /** How long a lane goes on after its reader has left, ms, and how many of one bank do. */
 const PARKED = { ms: 30_000, lanes: 32 };
+
+/** Requests of one sender that another's may have to follow. A burst is written twice, so usual loads stay below it. */
+const REQUESTS_PER_TURN = 256;
 
 /** Reads the feeds that the chain has. `stopped` ends the lanes that have no reader. */
 export function createFeedReader(sources: FeedSources, stopped: AbortSignal): ReadFeed {
@@ -54,14 +63,16 @@ export function createFeedReader(sources: FeedSources, stopped: AbortSignal): Re
     for (const key of parked.keys()) take(key)?.close();
   });
 
-  return (institution, name, after, signal, delayMs) => {
-    const feed = `${institution}/${name}`;
+  return (institution, name, after, signal, { delayMs, queuesBySender, sender: only } = {}) => {
+    const feed = `${institution}/${name}/${only ?? "all"}`;
+    const readPage = createPageReader({ ...shared, institution, name, delayMs });
     let resume = after;
     const reader = new LaneReader(
       {
         recent,
-        readPage: createPageReader({ ...shared, institution, name, delayMs }),
+        readPage: only === undefined ? readPage : (request) => readPage({ ...request, senders: only }),
         isUrgent: name === "requests",
+        turnLength: name === "requests" && !queuesBySender ? REQUESTS_PER_TURN : undefined,
         onEntries(entries) {
           resume = resumeAfter(entries.at(-1)!);
           for (const [kind, { length }] of Map.groupBy(entries, (entry) => entry.kind))

@@ -127,10 +127,20 @@ const gatewayInstitution = z.strictObject({
   screening: screening
     .optional()
     .meta({ description: "Asks the institution's sanctions screening about each payment before it is signed." }),
+  maxEntryBytes: integer(16_000, 3 * 2 ** 20)
+    .optional()
+    .meta({
+      description:
+        "Largest feed entry and webhook body that the institution takes, in bytes of JSON. A single larger payment is whole in a feed, and a webhook is told where to fetch it. Default: 100000.",
+    }),
   webhook: z
     .strictObject({
       url: webhookUrl("URL to which each settled payment and each report is posted."),
       requestsUrl: webhookUrl("URL to which each held instant payment is posted, and which responds with a pacs.002."),
+      maxOpenRequests: integer(2, 4_096).optional().meta({
+        description:
+          "Most requests of one gateway that wait for a response from `requestsUrl`. One sender gets at most half. Default: 256.",
+      }),
     })
     .optional()
     .meta({

@@ -50,9 +50,11 @@ test("XML is sent as text, the only body that all clients pass whole", () => {
   expect(operations.flatMap(({ requestBody = {} }) => schemasOf(requestBody))).toEqual([{ type: "string" }]);
 });
 
-test("XML is fetched as bytes", () => {
+test("XML and HTML are fetched as bytes, because clients read only JSON and plain text", () => {
   const bodies = operations.flatMap(({ responses }) => Object.values(responses));
-  const documents = bodies.flatMap(({ content }) => content?.["application/xml"]?.schema ?? []);
+  const documents = bodies.flatMap(
+    ({ content }) => (content?.["application/xml"] ?? content?.["text/html"])?.schema ?? [],
+  );
   expect(new Set(documents.map(({ type, format }) => `${type} ${format}`))).toEqual(new Set(["string binary"]));
 });
 

@@ -472,5 +472,5 @@ export const getOpenApi = describePublic("getOpenApi", "This document", {
 });
 
 export const getReference = describePublic("getReference", "This document, for a browser", {
-  200: describeResponse("One page", { "text/html": z.string() }),
+  200: describeResponse("One page", { "text/html": z.string().meta({ format: "binary" }) }),
 });

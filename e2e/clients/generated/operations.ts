@@ -1,6 +1,7 @@
 /** A call of every operation, and one for each kind of error. */
 import { randomUUID } from "node:crypto";
 import { expect } from "vitest";
+import type { FeedEntry } from "../../../testkit/bank/connection.ts";
 import { frankfurt, newYork, singapore, stockholm } from "../../../testkit/swarm/manifests.ts";
 import type { Swarm } from "../../../testkit/swarm.ts";
 import type { Parameters } from "./driver.ts";
@@ -14,6 +15,14 @@ async function holdForReview(swarm: Swarm) {
   expect((await swarm.bank(singapore).post(body, "?wait=30")).body).toContain("PDNG");
   const { payments } = await swarm.bank(singapore).get(`/payments/${uetr}`);
   return { id: payments[0].pendingId as string, messageId };
+}
+
+/** Returns what a webhook's `entryPath` would say of a single payment to Stockholm. */
+async function locateEntry(swarm: Swarm): Promise<Parameters> {
+  const { entries } = await swarm.bank(stockholm).get(`/institutions/${stockholm}/feed?limit=5`);
+  const { cursor, messageId }: FeedEntry = entries.find(({ uetrs }: FeedEntry) => uetrs.length === 1);
+  const from = cursor.replace(/\d+$/, (place) => String(Number(place) - 1));
+  return { bic: stockholm, messageId, feed: "feed", from };
 }
 
 /** The rows build on each other. Payments that nobody awaits go to New York, whose feed no scenario counts. */
@@ -34,6 +43,9 @@ export async function prepareCalls(swarm: Swarm): Promise<readonly Row[]> {
     [frankfurt, "readReports", { bic: frankfurt, limit: 3 }, 200],
     [stockholm, "readRequests", { bic: stockholm }, 200],
     [stockholm, "readNetting", { bic: stockholm }, 200],
+    [stockholm, "getEntry", await locateEntry(swarm), 200],
+    [singapore, "getWebhook", { bic: singapore }, 200],
+    [singapore, "replayWebhook", { bic: singapore, feed: "reports", from: "0" }, 202],
     [stockholm, "listAccounts", {}, 200],
     [stockholm, "getStatement", { currency: "USD" }, 200],
     [stockholm, "getIntradayReport", { currency: "USD" }, 200],

@@ -41,7 +41,7 @@ export const suites: readonly Suite[] = [
   integration,
   endToEnd("models", 10, "simulator, planner's model checker, mutants, TLA+ and Coq"),
   endToEnd("payments", 14, "schemes, resends, webhooks, schemas, other banks' clients"),
-  endToEnd("clients", 12, "generated clients, the sample banks, a bank's proxy"),
+  endToEnd("clients", 8, "generated clients, the sample banks, a bank's proxy"),
   endToEnd("faults", 18, "crashes, lost volumes, chaos, rollouts, attacks"),
   endToEnd("sites", 10, "several banks, each with its own cluster"),
   endToEnd("retention", 12, "an old chain, the audit trail, object stores"),

@@ -46,9 +46,15 @@ test("every response has one schema, and all successes of an operation the same"
   expect(JSON.stringify([api.paths, api.components])).not.toMatch(/"(any|one)Of"/);
 });
 
-test("XML is bytes", () => {
-  const bodies = operations.flatMap(({ requestBody = {}, responses }) => [requestBody, ...Object.values(responses)]);
-  const documents = bodies.flatMap(({ content }) => content?.["application/xml"]?.schema ?? []);
+test("XML is sent as text, the only body that all clients pass whole", () => {
+  expect(operations.flatMap(({ requestBody = {} }) => schemasOf(requestBody))).toEqual([{ type: "string" }]);
+});
+
+test("XML and HTML are fetched as bytes, because clients read only JSON and plain text", () => {
+  const bodies = operations.flatMap(({ responses }) => Object.values(responses));
+  const documents = bodies.flatMap(
+    ({ content }) => (content?.["application/xml"] ?? content?.["text/html"])?.schema ?? [],
+  );
   expect(new Set(documents.map(({ type, format }) => `${type} ${format}`))).toEqual(new Set(["string binary"]));
 });
 

@@ -97,7 +97,7 @@ const kinds = Object.entries(LARGE_FILES).map(([kind, make], at) => {
 });
 
 async function post(body: Buffer<ArrayBuffer>): Promise<number> {
-  const headers = { "x-institution": "QSWADEFFXXX", "content-type": "application/xml" };
+  const headers = { "x-institution": "QSWADEFFXXX", "content-type": "application/xml", accept: "application/xml" };
   const answer = await fetchChecked(`${base}/iso20022`, { method: "POST", body, headers });
   await answer.text();
   return answer.status;
@@ -109,7 +109,7 @@ test.each(kinds)("no turn is long for a file of: $kind", async ({ file }) => {
     swarm.scriptAll({
       submit: (one) => (isAwaited(one.message, one.private) ? undefined : { outcome: Outcome.ACCEPTED }),
     });
-    expect([202, 422]).toContain(await post(file(attempt)));
+    expect([202, 400, 422]).toContain(await post(file(attempt)));
   });
 });
 

@@ -24,35 +24,44 @@ export interface Attempt {
   readonly chain: Directory;
   readonly feed: PublicFeed;
   readonly entry: WrittenEntry;
-  /** Number of earlier attempts. */
-  readonly failures: number;
+  /** Shared by all attempts at the entry, which update it. */
+  readonly refusals: Refusals;
   readonly signal: AbortSignal;
   /** Is told why the receiver has refused the XML, before the entry goes without it. */
   readonly onRefusal: (reason: string) => void;
 }
 
-/** Firewalls refuse content with these. Other faults have them too, so the whole entry is first tried again. */
-const FIREWALL = { statuses: [403, 406], failures: 2 };
+/**
+ * Firewalls refuse content with these, but a wrong secret gets them too. So an entry goes without its XML only at this
+ * refusal in a row, and not at later ones: a receiver that has refused both forms does not mind the content.
+ */
+const FIREWALL = { statuses: [403, 406], refusal: 3 };
+/** How often in a row an entry has got one of these statuses. */
+export type Refusals = { count: number };
 const MAX_DECISION_BYTES = 64 * 1024;
 
 /** Posts the entry. If it is too large, or its content is refused, it goes with `entryPath` in place of its XML. */
-export async function postEntry(receiver: Receiver, attempt: Attempt): Promise<PostResult> {
-  const { chain, feed, entry, failures, signal } = attempt;
+export async function postEntry(receiver: Receiver, attempt: Attempt): Promise<PostResult & { entryPath?: string }> {
+  const { chain, feed, entry, refusals, signal } = attempt;
   const post = (message: WebhookMessage) =>
     postWebhook(receiver, message, signal, feed === "requests" ? MAX_DECISION_BYTES : 0);
   const whole = await messageOf(attempt);
   if (whole.body.reduce((sum, { length }) => sum + length, 0) <= receiver.maxEntryBytes) {
     const result = await post(whole);
-    if (result.kind === "answered" || !refusesContent(result.status, failures)) return result;
+    if (result.kind === "answered") return result;
+    refusals.count = mayBeFirewall(result) ? refusals.count + 1 : 0;
+    if (result.status !== 413 && refusals.count !== FIREWALL.refusal) return result;
     attempt.onRefusal(result.reason);
   }
   const from = formatCursor(chain, { cursor: cursorBefore(entry) });
   const entryPath = `/institutions/${receiver.bic}/entries/${entry.messageId}?feed=${feed}&from=${from}`;
-  return post(await messageOf({ ...attempt, entry: { ...entry, xml: [] } }, entryPath));
+  const result = await post(await messageOf({ ...attempt, entry: { ...entry, xml: [] } }, entryPath));
+  if (!mayBeFirewall(result)) refusals.count = 0;
+  return { ...result, entryPath };
 }
 
-const refusesContent = (status: number | undefined, failures: number): boolean =>
-  status === 413 || (FIREWALL.statuses.includes(status ?? 0) && failures >= FIREWALL.failures);
+const mayBeFirewall = (result: PostResult): boolean =>
+  result.kind === "failed" && FIREWALL.statuses.includes(result.status ?? 0);
 
 async function messageOf({ chain, feed, entry }: Attempt, entryPath?: string): Promise<WebhookMessage> {
   const { kind, name, messageId, deadline, height, settled } = entry;

@@ -13,7 +13,7 @@ import { formatCursor, type Gone, heightAfter, lastCursorOfBlock, oldestOf, pars
 import type { FeedEntry } from "../feed-entry-builder.ts";
 import type { FeedSources } from "../feed-page.ts";
 import { Backlog, type SenderQueue } from "./backlog.ts";
-import { postEntry, type Receiver, type WrittenEntry } from "./event.ts";
+import { postEntry, type Receiver, type Refusals, type WrittenEntry } from "./event.ts";
 import type { Records, WebhookError, WebhookRecord } from "./records.ts";
 import { createSlots } from "./slots.ts";
 
@@ -179,13 +179,14 @@ class Pusher {
       this.noteSkipped(`the content of a message in block ${entry.height} is no longer kept`);
       return true;
     }
-    if (await this.withSlot("first", () => this.attempt(entry, 0))) return true;
+    const refusals = { count: 0 };
+    if (await this.withSlot("first", () => this.attempt(entry, 0, refusals))) return true;
     this.failing += 1;
     try {
       for (let failures = 1; !this.signal.aborted; failures++) {
         this.publish();
         await sleep(backoffDelayMs(BACKOFF, failures), this.signal);
-        if (await this.withSlot("retry", () => this.attempt(entry, failures))) return true;
+        if (await this.withSlot("retry", () => this.attempt(entry, failures, refusals))) return true;
       }
       return false;
     } finally {
@@ -193,7 +194,7 @@ class Pusher {
     }
   }
 
-  private async attempt(entry: WrittenEntry, failures: number): Promise<boolean> {
+  private async attempt(entry: WrittenEntry, failures: number, refusals: Refusals): Promise<boolean> {
     if (this.signal.aborted) return false;
     const { receiver, name, scopeOf, metrics } = this.options;
     const { directory: chain, timeoutMs } = scopeOf(0);
@@ -209,12 +210,13 @@ class Pusher {
       chain,
       feed: name === "chain-reports" || name === "local-reports" ? "reports" : name,
       entry: { ...entry, resume: this.backlog.resumeWith(entry) },
-      failures,
+      refusals,
       signal: AbortSignal.any([request.signal, timeout]),
       onRefusal: fail,
     }).finally(() => this.open.delete(request));
     if (result.kind === "answered") metrics.gateway_webhooks_total.inc({ result: "delivered" });
     else if (!request.signal.aborted) fail(result.reason, result.cause);
+    if (result.kind === "answered" && result.entryPath) this.noteWithoutXml(entry, result.entryPath);
     if (!request.signal.aborted) this.options.tracing?.deliveries.posted(receiver.bic, entry, result.kind);
     return result.kind === "answered";
   }
@@ -237,6 +239,14 @@ class Pusher {
     this.lastError = { time: new Date().toISOString(), reason: `skipped: ${reason}` };
     metrics.gateway_webhooks_total.inc({ result: "skipped" });
     log.error({ institution: receiver.bic, feed, reason }, "entries were gone before the webhook acknowledged them");
+  }
+
+  /** A receiver that ignores `entryPath` has lost these payments, and the gateway cannot tell. */
+  private noteWithoutXml({ from, messageId }: FeedEntry, entryPath: string): void {
+    const { receiver, name: feed, log } = this.options;
+    const reason = "an entry was acknowledged without its XML, which the bank must get from its entryPath";
+    this.lastError = { time: new Date().toISOString(), reason, from, messageId };
+    log.warn({ institution: receiver.bic, feed, from, entryPath }, reason);
   }
 
   private noteError(reason: string, entry?: FeedEntry, err?: unknown): void {

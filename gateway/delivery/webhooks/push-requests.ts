@@ -107,8 +107,9 @@ async function ask(options: RequestPushOptions, request: Request): Promise<void>
   const { institution, entry, withSlot, report, signal } = request;
   const isOpen = () => !signal.aborted && !recent.resolutionOf(pendingIdIn(entry.messageId)!);
   const onRefusal = (reason: string) => report("failed", reason);
+  const refusals = { count: 0 };
   for (let failures = 0; isOpen(); await sleep(backoffDelayMs(BACKOFF, ++failures), signal)) {
-    const attempt = { chain: scopeOf(0).directory, feed: "requests", entry, failures, signal, onRefusal } as const;
+    const attempt = { chain: scopeOf(0).directory, feed: "requests", entry, refusals, signal, onRefusal } as const;
     try {
       const result = await withSlot(entry.sender, async () => (isOpen() ? postEntry(receiver, attempt) : undefined));
       if (result === undefined) return;

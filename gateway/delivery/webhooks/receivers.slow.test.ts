@@ -79,6 +79,26 @@ test.for([
   }
 });
 
+test.for([
+  ["follows other faults", [500, 500, 403]],
+  ["is not about its content", [403, 403, 403, 403, 403]],
+] as const)("a payment keeps its XML after a 403 that %s", async ([, statuses]) => {
+  let calls = 0;
+  const { taken } = await receive(() => statuses[calls++] ?? 204);
+  await pay(honest);
+  await expect.poll(() => taken, patiently).toHaveLength(1);
+  expect(taken.map(({ data }) => data)).toEqual(await it.feedOf(payee));
+});
+
+test("the status names an entry that was acknowledged without its XML", async () => {
+  const { taken } = await receive(() => 204);
+  await pay(hostile, 1, { after: longestRemittance });
+  await until(() => taken.length === 1);
+  const lastError = { reason: expect.stringContaining("without its XML"), messageId: taken[0]!.data.messageId };
+  await expect.poll(feedStatus, patiently).toMatchObject({ state: "current" });
+  expect(await feedStatus()).toMatchObject({ lastError });
+});
+
 test("a sender whose entries are refused delays only itself, also beyond its queue and across a restart", async () => {
   let refused: string = hostile;
   const bank = await receive(({ data }) => (data.from === refused ? 422 : 204), { maxEntryBytes: 2 ** 20 });

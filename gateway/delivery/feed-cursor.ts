@@ -78,6 +78,14 @@ export function withoutLanes(text: string): string {
   return `${prefix}-${oldestOf(resumeAt(cursor, behind))}`;
 }
 
+/** True if a cursor is further than another one for any sender. Both have the form of a cursor. */
+export function isAheadOf(text: string, otherText: string): boolean {
+  const [one, other] = [splitCursor(text), splitCursor(otherText)];
+  const [lanes, otherLanes] = [new Map(one.behind), new Map(other.behind)];
+  const isAhead = (sender: number) => (lanes.get(sender) ?? one.cursor) > (otherLanes.get(sender) ?? other.cursor);
+  return one.cursor > other.cursor || otherLanes.keys().some(isAhead);
+}
+
 /** Why a feed cannot continue from a cursor, and where it can. */
 export interface Gone extends Resume {
   readonly kind: "gone";

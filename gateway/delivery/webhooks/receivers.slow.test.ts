@@ -171,6 +171,23 @@ test("a replay repeats entries under their ids, and takes only the bank's own re
   await expect.poll(() => taken.map(summarize), patiently).toEqual(rest.map(summarize));
 });
 
+test("after a replay that skips a sender's entry, the status has the cursor that brings it back", async () => {
+  let refused: string = hostile;
+  const bank = await receive(({ data }) => (data.from === refused ? 422 : 204));
+  const stuck = await pay(hostile);
+  await pay(honest);
+  await until(() => bank.taken.length === 1);
+  expect(await replay(`from=${bank.taken[0]!.data.cursor}`)).toBe(202);
+  expect((await feedStatus()).lastError.reason).toBe("HTTP 422");
+  expect(await replay(`from=${(await it.feedOf(payee)).at(-1)!.cursor}`)).toBe(202);
+  await expect.poll(feedStatus, patiently).toMatchObject({ state: "current" });
+  const { reason } = (await feedStatus()).lastError;
+  expect(reason).toContain("may have skipped");
+  refused = "";
+  expect(await replay(`from=${reason.split(" ").at(-1)}`)).toBe(202);
+  await expect.poll(bank.uetrs, patiently).toContain(stuck[0]);
+});
+
 test("the status of a webhook that is down has the reason, and nothing of its URL", async () => {
   (await receive(() => 204)).close();
   await pay(honest);

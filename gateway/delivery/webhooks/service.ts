@@ -6,6 +6,7 @@ import { type GatewayConfig, outsideZoneError } from "../../runtime/config.ts";
 import { runAsInstitution } from "../../runtime/fair-cpu-scheduler.ts";
 import { createLeaseClient } from "../../runtime/lease-client.ts";
 import type { ReadFeed } from "../feed.ts";
+import { isAheadOf, withoutLanes } from "../feed-cursor.ts";
 import type { FeedSources } from "../feed-page.ts";
 import { WebhookLease } from "./lease.ts";
 import { type PushedFeed, pushFeed, recordKey } from "./push-feed.ts";
@@ -92,7 +93,9 @@ export class Webhooks {
     const key = recordKey(bic, name);
     const before = this.shared.records.get(key);
     const epoch = Math.max(Date.now(), (before?.epoch ?? 0) + 1);
-    const record = { cursor, epoch, revision: 0, lastError: before?.lastError };
+    const skip = before && isAheadOf(cursor, before.cursor) ? describeSkip(before) : undefined;
+    if (skip) log.warn({ institution: bic, feed: name }, skip.reason);
+    const record = { cursor, epoch, revision: 0, lastError: skip ?? before?.lastError };
     this.shared.records.set(key, record);
     log.info({ institution: bic, feed: name, cursor, before: before?.cursor }, "a webhook is replayed");
     const end = performance.now() + REPLAY_MS.timeout;
@@ -137,6 +140,12 @@ function banksOf(config: GatewayConfig) {
   );
   return new Map(banks.map((bank) => [bank.bic, bank]));
 }
+
+/** The record may be some seconds old, so the entries may have been acknowledged after all. */
+const describeSkip = ({ cursor }: WebhookRecord): WebhookError => ({
+  time: new Date().toISOString(),
+  reason: `a replay may have skipped entries: to get them, replay from ${withoutLanes(cursor)}`,
+});
 
 function describeFeed(name: PushedFeed, record: WebhookRecord | undefined, hasSender: boolean) {
   const known = {

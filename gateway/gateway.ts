@@ -191,7 +191,7 @@ function assembleGateway(
     decider,
     sentEntries,
     readFeed,
-    webhooks: new Webhooks({ ...shared, readFeed, tracing, offLedgerFeeds }),
+    webhooks: new Webhooks({ ...shared, readFeed, tracing, offLedgerFeeds, seesChain: () => watch.isReachable }),
     proveOffLedger: (bic, uetr, fromEpoch) => netting.of(bic).prove({ uetr, fromEpoch }),
     notReady: () => {
       if (directory() === undefined)

@@ -21,6 +21,8 @@ export type PushedFeed = Exclude<FeedName, "reports" | "requests">;
 
 export interface PushOptions extends Pick<FeedSources, "scopeOf" | "recent" | "metrics" | "tracing"> {
   readonly readFeed: ReadFeed;
+  /** False while too few validators answer, so that there may be blocks that this gateway lacks. */
+  readonly seesChain: () => boolean;
   readonly receiver: Receiver;
   readonly name: PushedFeed;
   readonly records: Records;
@@ -266,7 +268,9 @@ class Pusher {
     const { entries, since } = this.backlog.measure();
     const firstDue = Math.max(entries > 0 ? 0 : this.currentAt, heightAfter(oldestOf(resume)));
     const status = { entries, blocks: Math.max(0, recent.height + 1 - firstDue), since, isFailing: this.failing > 0 };
-    const record = { ...before, cursor: formatCursor(scopeOf(0).directory, resume), status, lastError: this.lastError };
+    const isKnown = entries > 0 || this.options.seesChain();
+    const cursor = formatCursor(scopeOf(0).directory, resume);
+    const record = { ...before, cursor, status: isKnown ? status : undefined, lastError: this.lastError };
     if (!isDeepStrictEqual(record, before)) records.set(key, { ...record, revision: before.revision + 1 });
     const labels = { bic: receiver.bic, feed: name };
     metrics.gateway_webhook_lag_blocks.set(labels, status.blocks);

@@ -198,3 +198,12 @@ test("the status of a webhook that is down has the reason, and nothing of its UR
     .toMatchObject({ feeds: [{ lastError: error }, {}, {}], lastRequestError: error });
   expect(JSON.stringify(await status())).not.toMatch(/hunter2|127\.0/);
 });
+
+test("a sender that reaches no validator does not call its webhook current", async () => {
+  await receive(() => 204);
+  await expect.poll(feedStatus, patiently).toMatchObject({ state: "current" });
+  it.swarm.scriptAll({ getDirectory: () => Promise.reject(new Error("cut off")) });
+  await expect.poll(feedStatus, patiently).toMatchObject({ state: "unknown" });
+  it.swarm.scripts.clear();
+  await expect.poll(feedStatus, patiently).toMatchObject({ state: "current" });
+});

@@ -27,7 +27,7 @@ const recordSchema = z.object({
   epoch: z.int(),
   /** Orders the records of one epoch. */
   revision: z.int(),
-  /** Absent until the sender has taken up the cursor. */
+  /** Absent until the sender has taken up the cursor, and while it cannot tell whether entries wait. */
   status: z.object({ entries: z.int(), blocks: z.int(), since: time.optional(), isFailing: z.boolean() }).optional(),
   lastError: webhookError.optional(),
 });

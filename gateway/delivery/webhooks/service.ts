@@ -9,13 +9,14 @@ import type { ReadFeed } from "../feed.ts";
 import { isAheadOf, withoutLanes } from "../feed-cursor.ts";
 import type { FeedSources } from "../feed-page.ts";
 import { WebhookLease } from "./lease.ts";
-import { type PushedFeed, pushFeed, recordKey } from "./push-feed.ts";
+import { type PushedFeed, type PushOptions, pushFeed, recordKey } from "./push-feed.ts";
 import { pushRequests, type RequestPushOptions } from "./push-requests.ts";
 import { hasEpoch, RecordFile, type WebhookError, type WebhookRecord } from "./records.ts";
 
 interface WebhookOptions extends Pick<FeedSources, "scopeOf" | "recent" | "metrics" | "tracing"> {
   readonly config: GatewayConfig;
   readonly readFeed: ReadFeed;
+  readonly seesChain: PushOptions["seesChain"];
   /** Pushed beside those of the chain. */
   readonly offLedgerFeeds: readonly PushedFeed[];
   readonly log: Logger;

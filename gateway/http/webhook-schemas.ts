@@ -77,7 +77,8 @@ export const WEBHOOK_EVENT = {
     timestamp: { type: "string", format: "date-time", description: "Time of the entry's block" },
     entryPath: {
       type: "string",
-      description: "If present, `data.xml` was too large or was refused, and is empty. GET this path at a gateway",
+      description:
+        "If present, `data.xml` was too large or was refused, and is empty. GET this path at a gateway. Then respond with `x-entry-fetched: true`",
     },
     data: { $ref: "#/components/schemas/FeedEntry" },
   },

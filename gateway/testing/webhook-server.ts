@@ -1,5 +1,5 @@
 /** A bank's webhook. */
-import { createServer, type IncomingHttpHeaders } from "node:http";
+import { createServer, type IncomingHttpHeaders, type ServerResponse } from "node:http";
 import { text } from "node:stream/consumers";
 import { listenLocally } from "../../lib/testing/free-port.ts";
 import type { FeedEntry } from "../../testkit/bank/connection.ts";
@@ -14,14 +14,17 @@ export interface WebhookCall {
 }
 
 /** A status code, or the body of a 200. */
-export type WebhookAnswer = (call: WebhookCall) => number | string | Promise<number | string>;
+export type WebhookAnswer = (
+  call: WebhookCall,
+  response: Pick<ServerResponse, "setHeader">,
+) => number | string | Promise<number | string>;
 
 export async function startWebhookServer(answer: WebhookAnswer) {
   const server = createServer(async (request, response) => {
     // Tests kill gateways in the middle of a request.
     const body = await text(request).catch(() => undefined);
     if (body === undefined) return;
-    const result = await answer({ ...JSON.parse(body), headers: request.headers, body });
+    const result = await answer({ ...JSON.parse(body), headers: request.headers, body }, response);
     if (typeof result === "string") response.end(result);
     else response.writeHead(result).end();
   });

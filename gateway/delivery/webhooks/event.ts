@@ -31,17 +31,18 @@ export interface Attempt {
   readonly onRefusal: (reason: string) => void;
 }
 
-/**
- * Firewalls refuse content with these, but a wrong secret gets them too. So an entry goes without its XML only at this
- * refusal in a row, and not at later ones: a receiver that has refused both forms does not mind the content.
- */
+/** Firewalls refuse content with these, but a wrong secret gets them too. So the XML is left out from this refusal on. */
 const FIREWALL = { statuses: [403, 406], refusal: 3 };
 /** How often in a row an entry has got one of these statuses. */
 export type Refusals = { count: number };
+const NOT_FETCHED: PostResult = {
+  kind: "failed",
+  reason: "the XML was too large or refused: get it from entryPath, then respond with x-entry-fetched: true",
+};
 const MAX_DECISION_BYTES = 64 * 1024;
 
 /** Posts the entry. If it is too large, or its content is refused, it goes with `entryPath` in place of its XML. */
-export async function postEntry(receiver: Receiver, attempt: Attempt): Promise<PostResult & { entryPath?: string }> {
+export async function postEntry(receiver: Receiver, attempt: Attempt): Promise<PostResult> {
   const { chain, feed, entry, refusals, signal } = attempt;
   const post = (message: WebhookMessage) =>
     postWebhook(receiver, message, signal, feed === "requests" ? MAX_DECISION_BYTES : 0);
@@ -50,14 +51,14 @@ export async function postEntry(receiver: Receiver, attempt: Attempt): Promise<P
     const result = await post(whole);
     if (result.kind === "answered") return result;
     refusals.count = mayBeFirewall(result) ? refusals.count + 1 : 0;
-    if (result.status !== 413 && refusals.count !== FIREWALL.refusal) return result;
+    if (result.status !== 413 && refusals.count < FIREWALL.refusal) return result;
     attempt.onRefusal(result.reason);
   }
   const from = formatCursor(chain, { cursor: cursorBefore(entry) });
   const entryPath = `/institutions/${receiver.bic}/entries/${entry.messageId}?feed=${feed}&from=${from}`;
   const result = await post(await messageOf({ ...attempt, entry: { ...entry, xml: [] } }, entryPath));
-  if (!mayBeFirewall(result)) refusals.count = 0;
-  return { ...result, entryPath };
+  // A receiver that ignores `entryPath` would acknowledge payments that it has never seen.
+  return result.kind === "answered" && result.headers.get("x-entry-fetched") !== "true" ? NOT_FETCHED : result;
 }
 
 const mayBeFirewall = (result: PostResult): boolean =>

@@ -16,7 +16,7 @@ const recordAt = (place: number, epoch = -1) => ({ cursor: `0123abcd-${place}`, 
 function createCluster() {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
-  const cluster = { lease: { metadata: {} } as Lease, cutOff: "", events: [] as string[], start };
+  const cluster = { lease: { metadata: {} } as Lease, cutOff: "", blind: "", events: [] as string[], start };
   function start(name: string, records: Records = new Map()) {
     async function read() {
       if (cluster.cutOff === name) throw new Error("cut off");
@@ -33,7 +33,14 @@ function createCluster() {
       cluster.events.push(`${name} stops`);
     }
     const stop = new AbortController();
-    const lease = new WebhookLease({ client: { name, read, write }, records, metrics, log: pino({ level: "silent" }) });
+    const seesChain = () => cluster.blind !== name;
+    const lease = new WebhookLease({
+      client: { name, read, write },
+      records,
+      seesChain,
+      metrics,
+      log: pino({ level: "silent" }),
+    });
     void lease.run(send, stop.signal, sleep);
     return { records, lease, stop };
   }
@@ -80,6 +87,13 @@ test.for(LOSSES)("a sender that is cut off from a Lease that is %s stops before 
   b.stop.abort();
   await pass(1);
   expect(cluster.lease.spec?.holderIdentity).toBe("");
+});
+
+test("a sender that reaches no validator hands over to a gateway that does", async () => {
+  const { cluster } = await startTwo();
+  cluster.blind = "a";
+  await pass(30);
+  expect(cluster.events).toEqual(["a stops", "b starts at 7"]);
 });
 
 test("a sender that has started without a cursor takes the one that another gateway kept", async () => {

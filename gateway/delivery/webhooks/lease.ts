@@ -19,6 +19,8 @@ interface LeaseOptions {
   readonly client: LeaseClient;
   /** They are merged with those of the Lease, in place. */
   readonly records: Records;
+  /** While it is false, the Lease is left to gateways that can read the feeds. */
+  readonly seesChain: () => boolean;
   readonly metrics: Pick<Metrics, "gateway_webhook_sender">;
   readonly log: Logger;
 }
@@ -48,13 +50,16 @@ export class WebhookLease {
 
   /** Competes for the Lease until the signal aborts, and sends while this process holds it. */
   async run(send: (until: AbortSignal) => Promise<unknown>, signal: AbortSignal, wait = sleep): Promise<void> {
-    const { client, metrics, log } = this.options;
+    const { client, seesChain, metrics, log } = this.options;
     const renew = async (until: AbortSignal) => {
-      for (; !until.aborted; await wait(LEASE_TIMES.interval, until)) await this.exchange(this.identity);
+      for (; !until.aborted; await wait(LEASE_TIMES.interval, until)) {
+        if (seesChain()) await this.exchange(this.identity);
+        else this.term?.lost.abort();
+      }
     };
     for (; !signal.aborted; await wait(LEASE_TIMES.interval, signal)) {
       metrics.gateway_webhook_sender.set({ lease: client.name }, 0);
-      await this.exchange(this.identity);
+      await this.exchange(seesChain() ? this.identity : "");
       if (this.term === undefined) continue;
       const { lost } = this.term;
       const until = AbortSignal.any([signal, lost.signal]);

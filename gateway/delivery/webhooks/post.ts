@@ -34,7 +34,7 @@ export function* signWebhook(
 
 /** `reason` is shown to the bank, and has nothing of the URL, the secret or the response's body. `cause` is for the log. */
 export type PostResult =
-  | { readonly kind: "answered"; readonly body: Buffer }
+  | { readonly kind: "answered"; readonly headers: Headers; readonly body: Buffer }
   | { readonly kind: "failed"; readonly reason: string; readonly status?: number; readonly cause?: unknown };
 
 /**
@@ -96,5 +96,5 @@ async function send(
     if (size > maxBytes) return { kind: "failed", reason: `the response has more than ${maxBytes} bytes` };
     chunks.push(chunk);
   }
-  return { kind: "answered", body: Buffer.concat(chunks) };
+  return { kind: "answered", headers: response.headers, body: Buffer.concat(chunks) };
 }

@@ -218,7 +218,6 @@ class Pusher {
     }).finally(() => this.open.delete(request));
     if (result.kind === "answered") metrics.gateway_webhooks_total.inc({ result: "delivered" });
     else if (!request.signal.aborted) fail(result.reason, result.cause);
-    if (result.kind === "answered" && result.entryPath) this.noteWithoutXml(entry, result.entryPath);
     if (!request.signal.aborted) this.options.tracing?.deliveries.posted(receiver.bic, entry, result.kind);
     return result.kind === "answered";
   }
@@ -241,14 +240,6 @@ class Pusher {
     this.lastError = { time: new Date().toISOString(), reason: `skipped: ${reason}` };
     metrics.gateway_webhooks_total.inc({ result: "skipped" });
     log.error({ institution: receiver.bic, feed, reason }, "entries were gone before the webhook acknowledged them");
-  }
-
-  /** A receiver that ignores `entryPath` has lost these payments, and the gateway cannot tell. */
-  private noteWithoutXml({ from, messageId }: FeedEntry, entryPath: string): void {
-    const { receiver, name: feed, log } = this.options;
-    const reason = "an entry was acknowledged without its XML, which the bank must get from its entryPath";
-    this.lastError = { time: new Date().toISOString(), reason, from, messageId };
-    log.warn({ institution: receiver.bic, feed, from, entryPath }, reason);
   }
 
   private noteError(reason: string, entry?: FeedEntry, err?: unknown): void {

@@ -27,8 +27,8 @@ async function pay(bic: string, count = 1, { after = "", write = writeFile as ty
 /** Gives the payee a webhook. `taken` has the requests that it has answered with 204. */
 async function receive(answer: WebhookAnswer, settings = {}) {
   const taken: WebhookCall[] = [];
-  const server = await startWebhookServer(async (call) => {
-    const status = await answer(call);
+  const server = await startWebhookServer(async (call, response) => {
+    const status = await answer(call, response);
     if (status === 204) taken.push(call);
     return status;
   });
@@ -56,7 +56,12 @@ test("a file of 2,000 payments comes in requests of at most 100 kB, which have t
   expect(bank.taken.map(({ data }) => data)).toEqual(await it.feedOf(payee));
 });
 
-const refusing = (code: number) => (call: WebhookCall) => (call.data.xml === "" ? 204 : code);
+const refusing =
+  (code: number): WebhookAnswer =>
+  ({ entryPath }, response) => {
+    response.setHeader("x-entry-fetched", "true");
+    return entryPath ? 204 : code;
+  };
 
 test.for([
   ["is larger than a request", longestRemittance, refusing(500)],
@@ -81,22 +86,24 @@ test.for([
 
 test.for([
   ["follows other faults", [500, 500, 403]],
-  ["is not about its content", [403, 403, 403, 403, 403]],
+  ["is not about its content", [403, 403, 403]],
 ] as const)("a payment keeps its XML after a 403 that %s", async ([, statuses]) => {
   let calls = 0;
   const { taken } = await receive(() => statuses[calls++] ?? 204);
   await pay(honest);
-  await expect.poll(() => taken, patiently).toHaveLength(1);
-  expect(taken.map(({ data }) => data)).toEqual(await it.feedOf(payee));
+  await expect.poll(() => [taken.at(-1)?.data], patiently).toEqual(await it.feedOf(payee));
 });
 
-test("the status names an entry that was acknowledged without its XML", async () => {
-  const { taken } = await receive(() => 204);
+test("a receiver that ignores entryPath is told so, and loses no payment", async () => {
+  const bank = await receive(() => 204);
   await pay(hostile, 1, { after: longestRemittance });
-  await until(() => taken.length === 1);
-  const lastError = { reason: expect.stringContaining("without its XML"), messageId: taken[0]!.data.messageId };
-  await expect.poll(feedStatus, patiently).toMatchObject({ state: "current" });
-  expect(await feedStatus()).toMatchObject({ lastError });
+  const [other] = await pay(honest);
+  await expect.poll(bank.uetrs, patiently).toContain(other);
+  const lastError = { reason: expect.stringContaining("x-entry-fetched"), from: hostile };
+  await expect.poll(feedStatus, patiently).toMatchObject({ state: "failing", backlog: { entries: 1 }, lastError });
+  await bank.restart({ maxEntryBytes: 2 ** 20 });
+  const [whole] = await it.feedOf(payee, "?wait=10");
+  await until(() => bank.taken.some(({ data }) => data.xml === whole!.xml));
 });
 
 test("a sender whose entries are refused delays only itself, also beyond its queue and across a restart", async () => {

@@ -40,14 +40,14 @@ export class Webhooks {
   private readonly requestErrors = new Map<string, WebhookError>();
 
   constructor(options: WebhookOptions) {
-    const { config, metrics, log } = options;
+    const { config, seesChain, metrics, log } = options;
     const client = config.webhookLease && createLeaseClient(config.webhookLease);
     this.options = options;
     this.banks = banksOf(config);
     this.sharedFeeds = ["feed", "chain-reports", ...options.offLedgerFeeds];
     this.shared = new RecordFile(join(config.dataDir, "webhook-cursors.json"));
     this.local = new RecordFile(join(config.dataDir, "local-webhook-cursors.json"));
-    this.lease = client && new WebhookLease({ client, records: this.shared.records, metrics, log });
+    this.lease = client && new WebhookLease({ client, records: this.shared.records, seesChain, metrics, log });
   }
 
   /** Runs until the gateway stops. A webhook without a cursor gets the entries after `startHeight`. */

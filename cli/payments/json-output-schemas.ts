@@ -85,8 +85,8 @@ export const balanceResultSchema = z.object({
         held: text("Part of the balance that is reserved for instant payments that await a decision."),
         queued: text("Sum of the payments that wait for funds."),
         available: text("Amount that the bank can still pay: balance plus debit cap, minus what is held."),
-        paymentLimit: text("Largest single payment; null: no limit.").nullable(),
-        dayLimit: text("Maximum that the bank may pay in one business day; null: no limit.").nullable(),
+        paymentLimit: text("Largest single payment; null: no limit.").nullable().default(null),
+        dayLimit: text("Maximum that the bank may pay in one business day; null: no limit.").nullable().default(null),
         paidToday: text("Amount paid, held or queued on that business day."),
       }),
     )

@@ -25,8 +25,8 @@ async function verify(args: readonly string[], stopAt = "none") {
 }
 
 test("an interrupted run fails, and the next one continues it", async () => {
-  expect(await verify([], "models")).toEqual({ code: 1, resumed: [], last: "2 passed, 8 failed" });
-  expect(await verify([])).toEqual({ code: 0, resumed: ["unit", "integration"], last: "10 passed, 0 failed" });
+  expect(await verify([], "models")).toEqual({ code: 1, resumed: [], last: "2 passed, 9 failed" });
+  expect(await verify([])).toEqual({ code: 0, resumed: ["unit", "integration"], last: "11 passed, 0 failed" });
 });
 
 test("a result counts only for a whole suite, at the same size, on the same sources", async () => {

@@ -80,8 +80,10 @@ export function withoutLanes(text: string): string {
 
 /** True if a cursor is further than another one for any sender. Both have the form of a cursor. */
 export function isAheadOf(text: string, otherText: string): boolean {
-  const [one, other] = [splitCursor(text), splitCursor(otherText)];
-  const [lanes, otherLanes] = [new Map(one.behind), new Map(other.behind)];
+  const one = splitCursor(text);
+  const other = splitCursor(otherText);
+  const lanes = new Map(one.behind);
+  const otherLanes = new Map(other.behind);
   const isAhead = (sender: number) => (lanes.get(sender) ?? one.cursor) > (otherLanes.get(sender) ?? other.cursor);
   return one.cursor > other.cursor || otherLanes.keys().some(isAhead);
 }

@@ -3,7 +3,7 @@
  * report can have 200,000 payments, and must be processed in time slices and with backpressure.
  */
 
-import type { RequestListener } from "node:http";
+import type { IncomingMessage, RequestListener } from "node:http";
 import swagger from "@fastify/swagger";
 import {
   type FastifyError,
@@ -103,12 +103,11 @@ async function createApp(
     if (allow) return send(reply, { ...problem(405, "the method is not allowed here"), headers: { allow } });
     return send(reply, URL.canParse(url, "http://gateway") ? NOT_FOUND : INVALID_PATH);
   });
-  if (gateway.config.allowInsecureInstitutionHeader)
-    app.addHook("onRequest", ({ raw }, reply, done) => {
-      const refusal = certificateOf(raw.socket) === undefined && checkHostAndOrigin(raw);
-      if (refusal) send(reply, problem(403, refusal));
-      else done();
-    });
+  app.addHook("onRequest", ({ raw }, reply, done) => {
+    const refusal = refuseWebPage(context, raw);
+    if (refusal) send(reply, problem(403, refusal));
+    else done();
+  });
 
   await app.register(swagger, OPENAPI_OPTIONS);
   const probes = probeRoutes(gatewayProbes(gateway));
@@ -126,18 +125,27 @@ async function createApp(
     reference ??= renderReference(app.swagger());
     return send(reply, await reference);
   });
+  const serve: Serve = (reply, handle) => void runHandler(context, reply, handle);
   await app.register(async (scope) => {
     authenticateInstitutions(scope, context);
-    addInstitutionRoutes(scope, context, stopping);
-    addWebhookRoutes(scope, context);
+    addInstitutionRoutes(scope, context, serve, stopping);
+    addWebhookRoutes(scope, serve);
   });
-  await app.register(async (scope) => addDeskRoutes(scope, context));
+  await app.register(async (scope) => addDeskRoutes(scope, context, serve));
   await app.ready();
   return app;
 }
 
+/** A browser would present a bank's or an officer's certificate for any page that posts here. Returns the reason. */
+function refuseWebPage({ gateway }: ApiContext, request: IncomingMessage): string | undefined {
+  if (request.headers.origin !== undefined) return "web pages cannot call the gateway";
+  const needsNoCredentials = gateway.config.allowInsecureInstitutionHeader && !certificateOf(request.socket);
+  return needsNoCredentials ? checkHostAndOrigin(request) : undefined;
+}
+
 /** Returns the response, or undefined if it has streamed one itself. */
 type Handler = (exchange: Exchange) => Promise<HttpResponse | undefined>;
+type Serve = (reply: FastifyReply, handle: Handler) => void;
 
 /** Every route of this scope authenticates its caller before its parameters are validated. */
 function authenticateInstitutions(scope: FastifyInstance, { gateway }: ApiContext): void {
@@ -161,10 +169,13 @@ function authenticateInstitutions(scope: FastifyInstance, { gateway }: ApiContex
   });
 }
 
-function addInstitutionRoutes(scope: FastifyInstance, context: ApiContext, stopping: () => AbortSignal): void {
+function addInstitutionRoutes(
+  scope: FastifyInstance,
+  { gateway }: ApiContext,
+  serve: Serve,
+  stopping: () => AbortSignal,
+): void {
   const app = scope.withTypeProvider<ZodTypeProvider>();
-  const { gateway } = context;
-  const serve = (reply: FastifyReply, handle: Handler) => void runHandler(context, reply, handle);
   app.post("/iso20022", { schema: schemas.submitFile }, ({ query, raw }, reply) => {
     const options = {
       isDryRun: query["dry-run"] ?? false,
@@ -224,23 +235,19 @@ function addInstitutionRoutes(scope: FastifyInstance, context: ApiContext, stopp
     );
 }
 
-function addWebhookRoutes(scope: FastifyInstance, context: ApiContext): void {
+function addWebhookRoutes(scope: FastifyInstance, serve: Serve): void {
   const app = scope.withTypeProvider<ZodTypeProvider>();
-  const serve = (reply: FastifyReply, handle: Handler) => void runHandler(context, reply, handle);
   app.get("/institutions/:bic/webhook", { schema: webhook.getWebhook }, (_, reply) => serve(reply, getWebhookStatus));
-  app.post("/institutions/:bic/webhook/replay", { schema: webhook.replayWebhook }, ({ query, headers }, reply) => {
-    // A browser would present the bank's certificate for any page that posts here.
-    if (headers.origin !== undefined) return send(reply, problem(403, "web pages cannot replay a webhook"));
-    return serve(reply, (exchange) => replayWebhook(exchange, query));
-  });
+  app.post("/institutions/:bic/webhook/replay", { schema: webhook.replayWebhook }, ({ query }, reply) =>
+    serve(reply, (exchange) => replayWebhook(exchange, query)),
+  );
   app.get("/institutions/:bic/entries/:messageId", { schema: webhook.getEntry }, ({ params, query }, reply) =>
     serve(reply, (exchange) => getEntry(exchange, params.messageId, query)),
   );
 }
 
-function addDeskRoutes(scope: FastifyInstance, context: ApiContext): void {
+function addDeskRoutes(scope: FastifyInstance, context: ApiContext, serve: Serve): void {
   const app = scope.withTypeProvider<ZodTypeProvider>();
-  const serve = (reply: FastifyReply, handle: Handler) => void runHandler(context, reply, handle);
   scope.decorateRequest("caller", null);
   scope.addHook("onRoute", refuseUnknownParameters);
   scope.addHook("onRequest", (request, reply, done) => {
@@ -248,8 +255,6 @@ function addDeskRoutes(scope: FastifyInstance, context: ApiContext): void {
     const caller = authenticateOfficer(context.gateway, certificateOf(socket), headers["x-institution"]);
     if (caller === EXPIRED) reply.raw.setHeader("connection", "close");
     if (caller.kind === "refused") return send(reply, refusalResponse(caller));
-    // An officer's browser would present the certificate for any page that posts here.
-    if (headers.origin !== undefined) return send(reply, problem(403, "web pages cannot act for a desk"));
     request.setDecorator("caller", caller);
     done();
   });

@@ -66,6 +66,11 @@ test("a client with a certificate may use any host name", async () => {
   expect(await post(await issueCertificate(root, "CN=QSWADEFFXXX"), { host: "pay.example" })).toBe(202);
 });
 
+test("a web page cannot pay with the certificate that its browser holds", async () => {
+  const origin = "https://evil.example";
+  expect(await post(await issueCertificate(root, "CN=QSWADEFFXXX"), { origin })).toBe(403);
+});
+
 test("the registered certificate authenticates its institution", async () => {
   expect(await post(await issueCertificate(root, "CN=QSWADEFFXXX"))).toBe(202);
 });

@@ -6,7 +6,7 @@ import { formatCursor, heightAfter, oldestOf, parseCursor } from "../delivery/fe
 import { serializeEntry } from "../delivery/feed-json.ts";
 import type { FeedEvent } from "../delivery/lanes.ts";
 import { encodeChunks, runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
-import { type HttpResponse, jsonResponse, problem, retryLater } from "../runtime/http-responses.ts";
+import { type HttpResponse, jsonResponse, problem, refusalResponse, retryLater } from "../runtime/http-responses.ts";
 import { obstacleResponse } from "./feed-handler.ts";
 
 interface FeedPlace<Feed = PublicFeed> {
@@ -59,7 +59,7 @@ async function answerFromFeed(
   { feed: name, from }: FeedPlace,
   answer: (event: Exclude<FeedEvent, { kind: "gone" }>) => Promise<HttpResponse | undefined>,
 ): Promise<HttpResponse> {
-  if (!exchange.takeStream()) return retryLater(429, 1000, TOO_MANY_STREAMS.reason);
+  if (!exchange.takeStream()) return refusalResponse(TOO_MANY_STREAMS);
   const { directory, timeoutMs } = exchange.gateway.scopeOf(exchange.caller.index);
   const signal = AbortSignal.timeout(timeoutMs);
   for await (const event of readCallerFeed(exchange, { name, from, signal, stopWaiting: signal })) {

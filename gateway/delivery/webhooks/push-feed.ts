@@ -38,8 +38,11 @@ const TICK_MS = 1_000;
 const GAP_DEADLINE_MS = 600_000;
 /** Time that open requests get when sending stops, so that a rollout repeats no entry. */
 const GRACE_MS = 2_000;
-/** First attempts and retries each get at most half of them, so that entries that hang delay no others. */
-const MAX_OPEN_REQUESTS = 16;
+/**
+ * Keeps a backlog of many senders from reaching the receiver at once. First attempts and retries each get at most half
+ * of the slots. A request that hangs gives its slot up and stays open, which each sender can do with only one.
+ */
+const SLOTS = { count: 16, maxHoldMs: 250 };
 
 export const recordKey = (bic: string, name: PushedFeed): string => `${bic}/${name}`;
 
@@ -70,7 +73,7 @@ class Pusher {
   private readonly backlog: Backlog;
   private readonly replaced = new AbortController();
   private readonly signal: AbortSignal;
-  private readonly withSlot = createSlots<"first" | "retry">(MAX_OPEN_REQUESTS);
+  private readonly withSlot = createSlots<"first" | "retry">(SLOTS.count, SLOTS.maxHoldMs);
   private readonly senders = new Set<Promise<void>>();
   private readonly open = new Set<AbortController>();
   /** Number of entries whose last attempt has failed. */

@@ -11,7 +11,8 @@ interface Share {
   readonly waiting: (() => void)[];
 }
 
-export function createSlots<Party>(capacity: number): WithSlot<Party> {
+/** With `maxHoldMs`, work that takes longer goes on without its slot. */
+export function createSlots<Party>(capacity: number, maxHoldMs?: number): WithSlot<Party> {
   const shares = new Map<Party, Share>();
   let free = capacity;
 
@@ -30,6 +31,15 @@ export function createSlots<Party>(capacity: number): WithSlot<Party> {
     }
   }
 
+  function release(party: Party, share: Share): void {
+    share.held -= 1;
+    free += 1;
+    // Among equals, the party that was just served comes last.
+    shares.delete(party);
+    if (share.held + share.waiting.length > 0) shares.set(party, share);
+    grant();
+  }
+
   return async (party, work) => {
     const share = shares.get(party) ?? { held: 0, waiting: [] };
     const turn = Promise.withResolvers<void>();
@@ -37,15 +47,14 @@ export function createSlots<Party>(capacity: number): WithSlot<Party> {
     share.waiting.push(turn.resolve);
     grant();
     await turn.promise;
+    const hold = Promise.withResolvers<void>();
+    const timer = maxHoldMs === undefined ? undefined : setTimeout(hold.resolve, maxHoldMs);
+    void hold.promise.then(() => release(party, share));
     try {
       return await work();
     } finally {
-      share.held -= 1;
-      free += 1;
-      // Among equals, the party that was just served comes last.
-      shares.delete(party);
-      if (share.held + share.waiting.length > 0) shares.set(party, share);
-      grant();
+      clearTimeout(timer);
+      hold.resolve();
     }
   };
 }

@@ -51,4 +51,6 @@ test("a webhook's cursor with a lane continues with just the entries that it lac
   }
   expect(await entriesAfter({ cursor: 4n, behind: [[1, 1n]] })).toEqual(["3: 4.1-3", "5: 5", "6: 6"]);
   expect(await entriesAfter({ cursor: 2n }, { sender: 2 })).toEqual(["4: 4", "6: 6"]);
+  const atEnd = await read(0, "netting", { cursor: 9n, behind: [[1, 6n]] }, new AbortController().signal).next();
+  expect(atEnd.value).toEqual({ kind: "progress", cursor: 9n, isCurrent: true });
 });

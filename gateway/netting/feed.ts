@@ -72,7 +72,10 @@ async function* readNettingFeed(
       const written = await runCooperatively(toFeedEntry(entry, scope, to));
       yield { kind: "entries" as const, entries: [{ ...written, resume: resumeFrom(cursor) }] };
     }
-    yield { kind: "progress", ...resumeFrom(cursor), isCurrent: page?.entries.length === 0 } as const;
+    const isCurrent = page?.entries.length === 0;
+    // At the feed's end no lane is behind, also if the cursor names no entry.
+    if (isCurrent) lanes.clear();
+    yield { kind: "progress", ...resumeFrom(cursor), isCurrent } as const;
     if (!page?.entries.length) await sleep(POLL_MS, signal);
   }
 }

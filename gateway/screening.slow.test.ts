@@ -262,6 +262,23 @@ test("the desk sees the original's parties of a held return, and no verdict that
   expect((await readHold()).screening).toBeUndefined();
 });
 
+test("a query for a decision that is on its way into a block waits for it", async () => {
+  await start(answering("hold"));
+  await send(writeFile());
+  await it.settle();
+  const [{ pendingId }] = (await (await it.get("/desk/holds")).json()).holds;
+  const before = it.swarm.submissions.length;
+  const deciding = fetch(`${it.base}/desk/holds/${pendingId}/release`, { method: "POST", headers: asSender });
+  await until(() => it.swarm.submissions.length > before);
+  let lookups = 0;
+  it.swarm.scriptAll({ getMessage: (_, next) => next().finally(() => lookups++) });
+  const asking = it.get(`/desk/holds/${pendingId}/decision`);
+  await until(() => lookups > 100);
+  await it.settle();
+  expect(await (await asking).json()).toMatchObject({ action: "release" });
+  expect((await deciding).status).toBe(200);
+});
+
 test("a suspension ends a held payment, so that the desk has nothing to reject", async () => {
   await start(answering("hold"));
   await send(writeFile());

@@ -14,16 +14,21 @@ export const readAccounts = (scope: LookupScope) =>
   readUntilAgreed(scope, ({ getAccounts }, options) => getAccounts({ institution: scope.institution }, options));
 
 /** Repeats a query until F + 1 voting power has returned the same reply; undefined after three seconds. */
-export async function readUntilAgreed<Reply>(
+export function readUntilAgreed<Reply>(
   { validators, directory }: LookupScope,
   ask: (client: Validator["client"], options: { readonly timeoutMs: number }) => Promise<Reply>,
 ): Promise<Reply | undefined> {
   const tally: ReplyTally = new Map();
+  const query = (client: Validator["client"]) => ask(client, { timeoutMs: QUERY_TIMEOUT_MS });
+  return readUntilKnown(() => quorumRead(validators, directory, query, identityOfReply, tally));
+}
+
+/** Repeats a read that a block on its way leaves undefined; undefined after three seconds. */
+export async function readUntilKnown<Answer>(read: () => Promise<Answer | undefined>): Promise<Answer | undefined> {
   const began = performance.now();
   while (performance.now() - began < READ_DEADLINE_MS) {
-    const query = (client: Validator["client"]) => ask(client, { timeoutMs: QUERY_TIMEOUT_MS });
-    const agreed = await quorumRead(validators, directory, query, identityOfReply, tally);
-    if (agreed !== undefined) return agreed;
+    const answer = await read();
+    if (answer !== undefined) return answer;
     await setTimeout(RETRY_DELAY_MS);
   }
   return undefined;

@@ -8,6 +8,7 @@ import { checkPageToken } from "../api/cursor-height.ts";
 import type { Exchange } from "../api/exchange.ts";
 import { searchScopeFor } from "../api/handler-context.ts";
 import { TOO_MANY_UNREAD } from "../api/status-query-handlers.ts";
+import { readUntilKnown } from "../chain/account-lookup.ts";
 import { UNDER_REVIEW } from "../chain/message-outcome.ts";
 import { readPendingPage } from "../chain/pending-lookup.ts";
 import { formatTime } from "../iso20022/field-validation.ts";
@@ -104,13 +105,19 @@ export async function decideHold(
     );
     if (result !== "decided") return result === "unknown" ? UNKNOWN : problem(409, result.refusal);
   }
-  return getDecision(exchange, id, action);
+  return awaitDecision(exchange, id, action);
 }
 
-/** `wanted`: the action that the caller has asked for. */
-export async function getDecision({ gateway, caller }: Exchange, id: string, wanted?: string): Promise<HttpResponse> {
+export const getDecision = async (exchange: Exchange, id: string): Promise<HttpResponse> =>
+  exchange.takeStream() ? awaitDecision(exchange, id) : TOO_MANY_UNREAD;
+
+/** Waits briefly for a decision that is on its way into a block. `wanted`: the action that the caller has asked for. */
+const awaitDecision = async (exchange: Exchange, id: string, wanted?: string): Promise<HttpResponse> =>
+  (await readUntilKnown(() => describeDecision(exchange, id, wanted))) ?? UNKNOWN;
+
+async function describeDecision({ gateway, caller }: Exchange, id: string, wanted: string | undefined) {
   const decision = await readReviewDecision(gateway.scopeOf(caller.index), id);
-  if (decision === "unknown") return UNKNOWN;
+  if (decision === "unknown") return undefined;
   if (decision === "forgotten") return problem(410, "it was decided in a block that is no longer kept");
   if (decision === "none")
     return problem(
@@ -122,7 +129,7 @@ export async function getDecision({ gateway, caller }: Exchange, id: string, wan
   const state = await gateway.decider.find(caller.index, id);
   const code = state?.kind === "resolved" ? state.code : state?.payment?.reason;
   // These validators are behind the decision's block.
-  if (state?.kind !== "unknown" && (code === undefined || code === UNDER_REVIEW)) return UNKNOWN;
+  if (state?.kind !== "unknown" && (code === undefined || code === UNDER_REVIEW)) return undefined;
   return jsonResponse({ pendingId: id, ...decision, outcome: receiptOf(code ?? -1)?.name });
 }
 

@@ -25,7 +25,7 @@ import {
   writeRecallAnswer,
   writeReturn,
 } from "../../testing/follow-up-documents.ts";
-import { harness, serveGateway, until } from "../../testing/harness.ts";
+import { harness, serveGateway, statusesIn, until } from "../../testing/harness.ts";
 import { writeDecision, writeHeld } from "../../testing/instant-fixtures.ts";
 import { type TestPayment, uetrAt, writeFile, writeHeader } from "../../testing/pacs008-fixtures.ts";
 
@@ -104,6 +104,17 @@ async function ageSixDays(inBetween?: () => Promise<unknown>) {
 }
 
 describe("a return", () => {
+  test("is answered with ACTC, and only after its block if its original is found", async () => {
+    await begin({ allowUnknownOriginals: true });
+    const answerTo = async (original: Original) =>
+      statusesIn(
+        await it.post(writeReturn({ ...original, amount: "1.00" }, { time: now }), { "x-institution": payee }),
+      );
+    expect([await answerTo(first), it.gateway.store.hasOpen()]).toEqual(["ACTC", false]);
+    it.swarm.settlesAwaited = false;
+    expect([await answerTo({ uetr: uetrAt(9) }), it.gateway.store.hasOpen()]).toEqual(["ACTC", true]);
+  });
+
   test("adds up with the others, in one file too, and at a gateway that saw none of them", async () => {
     await begin();
     expect(await sendBack({ ...first, amount: "600.00" })).toBe("ACSC");

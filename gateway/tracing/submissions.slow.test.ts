@@ -6,7 +6,7 @@ import { recordSpans } from "../../lib/testing/recorded-spans.ts";
 import { decodePrivatePayload } from "../../protocol/codec/private-payload.ts";
 import { failWith } from "../../testkit/virtual-time/lying-proxy.ts";
 import { MAX_TRACED_PAYMENTS, readPrivateFields } from "../iso20022/private-fields.ts";
-import { asSender, harness } from "../testing/harness.ts";
+import { asSender, harness, statusesIn } from "../testing/harness.ts";
 import { longestRemittance, type TestPayment, uetrAt, writeFile } from "../testing/pacs008-fixtures.ts";
 import { newTrace } from "../testing/traces.ts";
 
@@ -72,6 +72,18 @@ test("only a file's first payments are traced, and it is cut where an untraced c
   await it.restart({ dataDir: join(it.folder, "other") });
   expect((await post(file)).status).toBe(202);
   expect(await it.statusOf()).toMatchObject({ status: "ACSC" });
+});
+
+test("payments beyond the traced ones get their own answers, and no span speaks of them", async () => {
+  const traced = new Array(MAX_TRACED_PAYMENTS).fill({});
+  const [refused, paid] = [uetrAt(MAX_TRACED_PAYMENTS + 1), uetrAt(MAX_TRACED_PAYMENTS + 2)];
+  const answer = await post(fileOf([...traced, { currency: "SEK" }, {}]), sampled());
+  expect(await statusesIn(answer)).toMatch(/^(ACTC )+AM03 ACTC$/);
+  expect((await it.statusOf()).payments.slice(-2)).toMatchObject([{ status: "RJCT" }, { status: "ACSC" }]);
+  expect((await it.feedOf("QSWDSESSXXX")).flatMap(({ uetrs }) => uetrs).at(-1)).toBe(paid);
+  const spans = JSON.stringify(recorded.ended().map(({ attributes }) => attributes));
+  expect(spans).toContain(uetrAt(MAX_TRACED_PAYMENTS));
+  expect(spans).not.toMatch(new RegExp(`${refused}|${paid}|RJCT|AM03`));
 });
 
 test.each([

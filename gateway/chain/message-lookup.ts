@@ -4,6 +4,7 @@ import { identityOfReply, oncePerValidator, quorumRead } from "../../client/quor
 import type { Validator } from "../../client/validator-pool.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { readRecord } from "../../protocol/codec/payment-message.ts";
+import type { PrivateItem } from "../../protocol/codec/private-payload.ts";
 import { isReceived } from "../../protocol/ledger/payments/receipt-codes.ts";
 import {
   type GetMessageResponse,
@@ -81,6 +82,10 @@ interface Copy extends Pick<MessageSummary, "fingerprint"> {
   /** Of its whole file, yyyymmdd. */
   readonly lastDate: number | undefined;
 }
+
+/** Returns the fingerprint in a message's first private item, or "". */
+export const fingerprintIn = (first: PrivateItem | undefined) =>
+  (first && readPrivateFields(first.content)?.fingerprint) ?? "";
 
 export async function findPriorSubmission(
   scope: LookupScope,

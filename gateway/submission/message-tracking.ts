@@ -11,10 +11,10 @@ import {
   recordLength,
   withSignature,
 } from "../../protocol/codec/payment-message.ts";
-import { decodePrivatePayload, type PrivateItem, privateLeaf } from "../../protocol/codec/private-payload.ts";
+import { decodePrivatePayload, privateLeaf } from "../../protocol/codec/private-payload.ts";
 import type { Digest } from "../../protocol/consensus/types.ts";
 import { sha256 } from "../../protocol/crypto/hash.ts";
-import { findPriorSubmission, type PriorSubmission } from "../chain/message-lookup.ts";
+import { findPriorSubmission, fingerprintIn, type PriorSubmission } from "../chain/message-lookup.ts";
 import type { Directory } from "../chain/participant-directory.ts";
 import {
   type EntryMessage,
@@ -25,7 +25,6 @@ import {
 } from "../chain/signed-message-builder.ts";
 import type { SubmitOptions, SubmitResult } from "../chain/validator-client.ts";
 import type { Payment } from "../iso20022/pacs008/validation.ts";
-import { readPrivateFields } from "../iso20022/private-fields.ts";
 import type { Task } from "../runtime/tasks.ts";
 import { orUnknown } from "../store/database.ts";
 import { type FileRecord, paymentsOf } from "../store/file-record.ts";
@@ -54,9 +53,6 @@ export const hintsAtExecution = (outcome: SubmitResult, appliedHeight: number): 
 
 /** What identifies a message and its payments on the chain. */
 type MessageIdentity = Pick<SignedMessage, "key" | "fingerprint">;
-
-const fingerprintIn = (first: PrivateItem | undefined) =>
-  (first && readPrivateFields(first.content)?.fingerprint) ?? "";
 
 type Adoption = Exclude<PriorSubmission, { kind: "settled" }> | { readonly kind: "settled" };
 

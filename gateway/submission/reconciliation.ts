@@ -15,18 +15,22 @@ import {
   archiveScope,
   compareExecuted,
   type FoundSettlement,
+  fingerprintIn,
   identityOfSettlement,
   type LookupScope,
   mayOutliveId,
   type PriorSubmission,
   readMessageOutcome,
+  type SettledOutcome,
 } from "../chain/message-lookup.ts";
 import { HELD, isAllRejected, isRefusal, NO_RECEIPT } from "../chain/message-outcome.ts";
 import type { Directory } from "../chain/participant-directory.ts";
-import { PENDING_HEIGHT, readExecutedHeights } from "../chain/payment-lookup.ts";
+import { PENDING_HEIGHT, readExecutedHeights, readPayment } from "../chain/payment-lookup.ts";
 import { readPendingStates } from "../chain/pending-lookup.ts";
+import { fetchMessage } from "../chain/private-payload-fetcher.ts";
 import type { RecentBlocks } from "../chain/recent-blocks.ts";
 import type { Archive } from "../chain/validator-client.ts";
+import type { PaymentKeys } from "../iso20022/payment-keys.ts";
 import { REASONS } from "../iso20022/reason-codes.ts";
 import { type FilePart, type FileState, partOf, paymentsOf, stateOf } from "../store/file-record.ts";
 import type { AdoptedOutcome, Store } from "../store/idempotency-store.ts";
@@ -191,13 +195,13 @@ export async function reconcileMessage(
   const scope = { validators, archives, directory, institution: part.institution, timeoutMs, recent };
   const known = await readSettlementUpTo(scope, part, block.height);
   if (known === undefined) return "no-quorum";
+  const time = Number(block.time);
+  if (known === "unsettled") return adoptForgotten(scope, store, part, time);
   const found = await completeFromArchive(scope, part, known);
-  if (found === "unsettled") return "unsettled";
   if (found.height > block.height) {
     store.apply(part, { ...stateOf(part), kind: "pending", until: Number(found.height) });
     return "settled-later";
   }
-  const time = Number(block.time);
   const outcome = await resolveOutcome(scope, part, found);
   if (outcome === "no-quorum") return outcome;
   if (part.part === 0 && isRejectedForId(outcome)) {
@@ -221,15 +225,35 @@ const isRejectedForId = (outcome: AdoptedOutcome | Displaced): boolean =>
     ? outcome.kind === "refused"
     : outcome.reasons.includes(REPEATED_MESSAGE) || (outcome.reasons.includes(NO_RECEIPT) && isAllRejected(outcome));
 
-/** Asks the archive about a message that validators have pruned, or may have forgotten while the gateway was down. */
-async function completeFromArchive(scope: LookupScope, part: FilePart, known: FoundSettlement | "unsettled") {
-  const archive = archiveScope(scope);
-  if (!archive || (known === "unsettled" ? stateOf(part).kind !== "indeterminate" : known.outcome)) return known;
-  const found = await readMessageOutcome(archive, Buffer.from(part.key, "hex"));
-  return found && (known === "unsettled" ? toHex(found.outcome.message) === part.hash : found.height === known.height)
-    ? found
-    : known;
+/** Asks the archive for the outcome of a message whose block validators have pruned. */
+async function completeFromArchive(scope: LookupScope, { key }: FilePart, known: FoundSettlement) {
+  const archive = !known.outcome && archiveScope(scope);
+  const found = archive && (await readMessageOutcome(archive, Buffer.from(key, "hex")));
+  return found && found.height === known.height ? found : known;
 }
+
+/** Asks the archive about a message that validators may have forgotten while the gateway was down. */
+async function adoptForgotten(scope: LookupScope, store: Store, part: FilePart, time: number) {
+  const archive = stateOf(part).kind === "indeterminate" && archiveScope(scope);
+  const found = archive && (await readMessageOutcome(archive, Buffer.from(part.key, "hex")));
+  const outcome = found && (await readArchivedCopy(scope, part, found));
+  if (!found || !outcome) return "unsettled";
+  store.adoptOutcome(part, Number(found.height), time, outcome);
+  return "matched";
+}
+
+/** Returns the outcome if it is that of this message or of a copy, whose bytes differ if either is traced. */
+async function readArchivedCopy(scope: LookupScope, part: FilePart, found: SettledOutcome) {
+  if (toHex(found.outcome.message) === part.hash) return { reasons: found.outcome.reasons };
+  const prior = await compareExecuted(scope, found, copyOf(part));
+  if (prior.kind !== "settled") return undefined;
+  // Ids and references may be used again after the duplicate window, so a copy must have one of the dates.
+  const { lastDate, payments } = part.file;
+  const isOfDate = prior.lastDate === lastDate || payments.some(({ valueDate }) => valueDate === prior.lastDate);
+  return isOfDate ? adoptedFrom(prior) : undefined;
+}
+
+const copyOf = ({ fingerprint = "", file }: FilePart) => ({ fingerprint, lastDate: file.lastDate });
 
 /** Seeks the outcomes of a file's first indeterminate messages again. Returns false if that is not possible yet. */
 export async function reconcileIndeterminate(
@@ -274,47 +298,67 @@ async function resolveOutcome(
 ): Promise<AdoptedOutcome | Displaced | "no-quorum"> {
   const hash = outcome ? toHex(outcome.message) : part.hash;
   if (outcome && hash === part.hash) return { reasons: outcome.reasons };
-  const copy = { fingerprint: part.fingerprint ?? "", lastDate: part.file.lastDate };
-  const prior = outcome && (await compareExecuted(scope, { height, outcome }, copy));
+  const prior = outcome && (await compareExecuted(scope, { height, outcome }, copyOf(part)));
   if (prior?.kind === "settled") return adoptedFrom(prior);
   if (prior && prior.kind !== "forgotten") return endedBy(prior, part);
   // Without its content, a first part does not show where the file was cut.
   const ended = endedBy({ kind: "forgotten" }, part);
   if (ended.kind === "lapsed" || (outcome && isRefusal(outcome))) return ended;
-  const reasons = await readReasonsPerPayment({ ...scope, archives: [] }, { ...part, hash }, height);
-  return reasons === "no-quorum" ? reasons : { reasons, adopted: hash };
+  return readOutcomePerPayment({ ...scope, archives: [] }, { ...part, hash }, height);
 }
 
 /** Looks up each payment individually: validators may retain its settled status for longer than its block. */
-async function readReasonsPerPayment(
+async function readOutcomePerPayment(
   scope: LookupScope & { readonly recent: RecentBlocks },
-  { file: record, part, hash }: FilePart,
+  part: FilePart,
   height: bigint,
-): Promise<Uint8Array | "no-quorum"> {
-  const payments = paymentsOf(record, part);
+): Promise<AdoptedOutcome | "no-quorum"> {
+  const payments = paymentsOf(part.file, part.part);
   // Another file used the id before this one came. Equal UETRs do not show that it had these amounts and creditors.
-  const isOtherFile = height <= (record.receivedAfter ?? 0);
+  const isOtherFile = height <= (part.file.receivedAfter ?? 0);
   const heights = await readExecutedHeights(
     scope,
     payments.map(({ uetr, reference }) => (isOtherFile ? { uetr, reference } : { uetr })),
     (_, executed, { settledHeight }) => (settledHeight < height ? undefined : executed),
   );
   if (heights === undefined) return "no-quorum";
-  if (isOtherFile)
-    return Uint8Array.from(heights, (paid) =>
+  if (isOtherFile) {
+    const reasons = Uint8Array.from(heights, (paid) =>
       receiptCode(paid === PENDING_HEIGHT ? "duplicate-pending" : paid > 0 ? "duplicate-payment" : "repeated-message"),
     );
+    return { reasons, adopted: part.hash };
+  }
   // A UETR that the message has twice settled once.
   const paid = new Set(payments.flatMap(({ uetr }, at) => (heights[at] === Number(height) ? [uetr] : [])));
   const reasons = Uint8Array.from(payments, ({ uetr }) => (paid.delete(uetr) ? 0 : NO_RECEIPT));
   const unpaid = [...reasons.keys().filter((at) => reasons[at] !== 0)];
+  // Those that wait, or have settled since, are the likeliest to have been pending.
+  const likeliest = unpaid.toSorted((a, b) => Number(heights[a] === 0) - Number(heights[b] === 0));
+  const witnesses = likeliest.slice(0, LOOKUP_CONCURRENCY).map((at) => payments[at]!);
+  const adopted = await findExecutedHash(scope, part, height, witnesses);
+  if (adopted === undefined) return "no-quorum";
   const states = await readPendingStates(
     scope,
-    unpaid.map((at) => toHex(pendingId(Buffer.from(hash, "hex"), at))),
+    unpaid.map((at) => toHex(pendingId(Buffer.from(adopted, "hex"), at))),
   );
   if (states.includes(undefined)) return "no-quorum";
   // What an ended payment waited for is not known. Any pending receipt makes reports look up its resolution.
   for (const [i, state] of states.entries())
     if (state?.kind !== "unknown") reasons[unpaid[i]!] = state?.payment?.reason ?? HELD;
-  return reasons;
+  return { reasons, adopted };
+}
+
+/**
+ * Returns the hash from which the ids of a message's pending payments derive: that of the copy that one of these payments
+ * names as its origin, or else the message's own. Undefined without a quorum.
+ */
+async function findExecutedHash(scope: LookupScope, part: FilePart, height: bigint, payments: readonly PaymentKeys[]) {
+  const found = await Promise.all(payments.map((keys) => readPayment(scope, "sent", keys, Number(height))));
+  if (found.includes("no-quorum")) return undefined;
+  const origin = found
+    .map((one) => (typeof one === "object" ? one.pending : undefined))
+    .find((pending) => pending?.height === height && toHex(pending.messageKey) === part.key);
+  if (origin === undefined) return part.hash;
+  const opened = await fetchMessage(scope.validators, origin, height, scope.timeoutMs);
+  return fingerprintIn(opened?.items?.[0]) === part.fingerprint ? toHex(origin.message) : part.hash;
 }

@@ -10,6 +10,7 @@ import type { Height, Input } from "../../protocol/consensus/types.ts";
 import type { GenesisDocument, RestorePoint } from "../../protocol/ledger/genesis.ts";
 import type { ActionDocument } from "../../protocol/ledger/governance/transaction.ts";
 import { createStateReceiver, type StatePart } from "../../validator/driver/catch-up/restored-state-receiver.ts";
+import { longWaitMs } from "../../validator/driver/execution/needed-payloads.ts";
 import type { DriverContext } from "../../validator/driver/options.ts";
 import type { SettledBlock, ValidatorServices } from "../../validator/driver/service-interfaces.ts";
 import { signerNamed } from "../../validator/driver/testing/payment-messages.ts";
@@ -128,6 +129,14 @@ export class SteppedValidator {
     const added = new Set(this.#withheld).difference(earlier);
     if (added.size > 0) await this.addBlock(0, added);
     return result;
+  }
+
+  /** Lets the time pass in which a validator copies the payloads of waiting payments out of their blocks. Adds no block. */
+  retainPayloads(): Promise<void> {
+    return this.#oneAtATime(async () => {
+      this.#context.feed({ kind: "disk", healthy: false });
+      await this.#swarm.world.runFor(longWaitMs);
+    });
   }
 
   /** Submits a decision, which the next block executes after its payments. */

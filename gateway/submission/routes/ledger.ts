@@ -111,6 +111,8 @@ export function* submitPart(
   return yield* wait(followAnswer(attempt, file, at, answer));
 }
 
+const NO_OUTCOME_YET = unavailable("another gateway has submitted this message id, and its outcome is not known yet");
+
 /** Acts on a refusal, or on a hint that something has used the message's id. */
 async function followAnswer(attempt: SubmissionAttempt, file: RecordedFile, at: number, answer: SubmitResult) {
   const { options, client, directory } = attempt;
@@ -119,8 +121,9 @@ async function followAnswer(attempt: SubmissionAttempt, file: RecordedFile, at: 
   const validators = validatorsFor(options, client, directory);
   const prior = await adoptIfExecuted(attempt, validators, message, answer, signed.prepared.record !== undefined);
   if (prior === undefined) return answer.kind === "refused" ? followValidators(attempt, answer, at) : undefined;
+  // A validator refuses a copy with other bytes, such as a traced one, while the first waits. Its block decides both.
   if (prior.kind === "unknown")
-    return unavailable("another gateway has submitted this message id, and its outcome is not known yet");
+    return (await awaitBlocks(options, () => state.parts[at]?.kind !== "pending")) ? undefined : NO_OUTCOME_YET;
   if (prior.kind === "settled") return undefined;
   const isUndated = at === 0 && prior.kind === "forgotten";
   const outlives =

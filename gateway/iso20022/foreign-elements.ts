@@ -3,7 +3,7 @@
  * included, since they may be signed. Namespace declarations of surrounding elements are added where needed.
  */
 import { escapeCharacter } from "./escape.ts";
-import type { Attribute, Tag } from "./tokenizers/tag.ts";
+import { type Attribute, declaredPrefix, type Tag } from "./tokenizers/tag.ts";
 import type { XmlBuffer } from "./xml-buffer.ts";
 
 /** A namespace declaration in scope, with the depth of its element. */
@@ -18,9 +18,30 @@ export interface ForeignElement {
   open(tag: Tag, attributes: readonly Attribute[]): void;
   text(text: string): void;
   close(): void;
-  /** Finishes the element after its last tag was closed. */
-  end(): void;
+  /** Finishes the element after its last tag was closed. Returns false unless all its tags are portable. */
+  end(): boolean;
 }
+
+/** Valid in the fourth edition of XML 1.0 too, which expat and Java read. Java refuses more than 1,000 characters. */
+const PORTABLE_NAME = /^[\w.:\-À-ÖØ-öø-ÿ]{1,255}$/;
+/** The characters of RFC 3986: Python's ElementTree refuses a brace. */
+const PORTABLE_URI = /^[\w.~:/?#[\]@!$&'()*+,;=%-]{0,255}$/;
+/** With namespace declarations. Java 24 refuses more than 200. */
+const MAX_ATTRIBUTES = 128;
+
+export const NOT_PORTABLE = `a name is not Latin-1, a namespace is no URI, either is longer than 255 characters, or an element has more than ${MAX_ATTRIBUTES} attributes`;
+
+const isPortableBinding = (prefix: string, uri: string): boolean =>
+  PORTABLE_URI.test(uri) && (prefix === "" || (uri !== "" && PORTABLE_NAME.test(`xmlns:${prefix}`)));
+
+function isPortableAttribute(attribute: Attribute): boolean {
+  const prefix = declaredPrefix(attribute);
+  return prefix === undefined ? PORTABLE_NAME.test(attribute.name) : isPortableBinding(prefix, attribute.value);
+}
+
+/** True if all common XML parsers read the tag. With another one, a sender could stop the receiver's feed reader. */
+export const isPortableTag = (name: string, attributes: readonly Attribute[]): boolean =>
+  PORTABLE_NAME.test(name) && attributes.length <= MAX_ATTRIBUTES && attributes.every(isPortableAttribute);
 
 /** Namespace of `xsi:type`, whose value also uses a prefix. */
 export const XSI = "http://www.w3.org/2001/XMLSchema-instance";
@@ -35,6 +56,8 @@ export function createForeignElement(
   const needed = new Map<string, string>();
   const endTags: string[] = [];
   let declare: ((piece: string) => void) | undefined;
+  let isPortable = true;
+  let firstAttributes: number | undefined;
   const need = (prefix: string): void => {
     if (prefix === "xml") return;
     const binding = bindings.findLast((one) => one.prefix === prefix);
@@ -45,6 +68,8 @@ export function createForeignElement(
 
   return {
     open(tag, attributes) {
+      isPortable &&= isPortableTag(tag.name, attributes);
+      firstAttributes ??= attributes.length;
       need(tag.prefix);
       kept.push(`<${tag.name}`);
       // The declarations that the first tag needs are known only at its end.
@@ -64,6 +89,8 @@ export function createForeignElement(
         ([prefix, uri]) => ` xmlns${prefix === "" ? "" : ":"}${prefix}="${escapeAttribute(uri)}"`,
       );
       declare?.(declarations.join(""));
+      const hasRoom = firstAttributes! + needed.size <= MAX_ATTRIBUTES;
+      return isPortable && hasRoom && needed.entries().every(([prefix, uri]) => isPortableBinding(prefix, uri));
     },
   };
 }

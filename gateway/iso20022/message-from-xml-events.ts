@@ -6,7 +6,7 @@ import { ChildOrderChecker } from "./element-order-checker.ts";
 import { escapeXml } from "./escape.ts";
 import type { Part } from "./field-mapping.ts";
 import { agentName, isCountry, normalizeBic } from "./field-validation.ts";
-import { type Binding, createForeignElement, type ForeignElement, XSI } from "./foreign-elements.ts";
+import { type Binding, createForeignElement, type ForeignElement, NOT_PORTABLE, XSI } from "./foreign-elements.ts";
 import { isIban } from "./iban.ts";
 import { isoNamespaceOf } from "./market-profiles.ts";
 import { type MessageType, messageTypeOf } from "./message-table.ts";
@@ -409,7 +409,7 @@ export class Reader {
     foreign.close();
     if (depth <= this.boundDepth) this.unbind(depth);
     if (depth !== this.foreignDepth) return;
-    foreign.end();
+    if (!foreign.end()) this.addFinding("CH16", depth - 1, NOT_PORTABLE);
     this.foreign = undefined;
   }
 

@@ -6,6 +6,7 @@ import { SaxesParser } from "saxes";
 import type { RecordType } from "../../protocol/codec/record-types.ts";
 import { codeUnitsOf, GREATER_THAN, isAt, LESS_THAN, SLASH } from "./code-units.ts";
 import { NOT_XML } from "./escape.ts";
+import { isPortableTag } from "./foreign-elements.ts";
 import { ORDER_TYPES, orderTypeOf } from "./message-table.ts";
 import { namespaceOf, type Version, versionOf } from "./pacs008/types.ts";
 import { type PrivateFields, readPrivateFields } from "./private-fields.ts";
@@ -118,7 +119,8 @@ function isFragmentWithSupplement(xml: string, parent: Element, part: string): b
   if (/<[!?]/.test(xml)) return false;
   const open: Element[] = [];
   const sax = new SaxesParser({ xmlns: true, position: false });
-  sax.on("opentag", ({ name, uri }) => {
+  sax.on("opentag", ({ name, uri, attributes }) => {
+    if (!isPortableTag(name, Object.values(attributes))) sax.fail("other parsers may refuse the tag");
     const inner = open.at(-1);
     if (inner === undefined) return void open.push(parent);
     const child = inner.content.isOpen

@@ -1,7 +1,9 @@
 /** Reading pacs.008 in every version and spelling, and refusing everything else. */
 import { expect, test } from "vitest";
 import { uetrAt, writeFile, writeHeader } from "../../testing/pacs008-fixtures.ts";
+import { XSI } from "../foreign-elements.ts";
 import type { ParseLimits, ParseResult } from "../message-from-xml-events.ts";
+import { readReceivedFields } from "../received-fields.ts";
 import { createCreditTransferParser, parseCreditTransfer } from "./parser.ts";
 
 function parse(document: string | Uint8Array, limits?: ParseLimits): ParseResult {
@@ -106,6 +108,35 @@ test("supplementary data is kept as it came, with the declarations from around i
   const declared =
     '<o:Own xmlns:o="urn:o" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xmlns:t="urn:t" a="v&quot;"';
   expect(payment!.parties).toContain(own.replace('<o:Own a="v&quot;"', declared));
+});
+
+const attributes = (count: number) => Array.from({ length: count }, (_, at) => `a${at}=""`).join(" ");
+
+test.each([
+  ["a name of 255 letters of Latin-1", `<${"ö".repeat(255)} xmlns="urn:x"/>`, true],
+  ["128 attributes", `<a xmlns="urn:x" ${attributes(127)}/>`, true],
+  ["a longer name", `<${"a".repeat(256)} xmlns="urn:x"/>`, false],
+  ["a name that only XML 1.0's fifth edition has", '<a xmlns="urn:x"><\u{10400}/></a>', false],
+  ["such an attribute", '<a xmlns="urn:x" \u{10400}=""/>', false],
+  ["a namespace that is no URI", '<a xmlns="urn:x}y"/>', false],
+  ["more attributes", `<a xmlns="urn:x" ${attributes(128)}/>`, false],
+])("supplementary data with %s is accepted and delivered, or neither", (_, own, isPortable) => {
+  const supplement = `<SplmtryData><Envlp>${own}</Envlp></SplmtryData>`;
+  const [payment] = parsed(writeFile({ payments: [{ after: supplement }] })).transactions;
+  expect(payment!.findings).toMatchObject(isPortable ? [] : [{ code: "CH16" }]);
+  // A sender that signs its own messages passes no gateway.
+  const fields = { version: "pacs.008.001.08", messageId: "M", paymentType: "", terms: "", parties: supplement };
+  expect(readReceivedFields(Buffer.from(JSON.stringify(fields))) !== undefined).toBe(isPortable);
+});
+
+test.each([
+  ["a namespace that is no URI", "<o:a/>", 'xmlns:o="urn:x}y"'],
+  ["the 129th attribute", `<o:a ${attributes(128)}/>`, 'xmlns:o="urn:o"'],
+  ["a prefix that is not declared", '<a xsi:type="t:Money"/>', `xmlns:xsi="${XSI}"`],
+])("supplementary data is rejected if it needs %s from around it", (_, own, outer) => {
+  const after = `<SplmtryData><Envlp>${own}</Envlp></SplmtryData>`;
+  const file = writeFile({ payments: [{ after }] }).replace("<Document ", `<Document ${outer} `);
+  expect(parsed(file).transactions[0]!.findings).toMatchObject([{ code: "CH16" }]);
 });
 
 const bomb = `<!DOCTYPE x [<!ENTITY a "aaaaaaaaaa">${Array.from({ length: 20 }, (_, at) => `<!ENTITY a${at} "&a;&a;&a;&a;&a;">`).join("")}]>`;

@@ -19,10 +19,10 @@ export interface SenderQueue {
   seen: bigint;
   readonly entries: WrittenEntry[];
   bytes: number;
-  /** Entries after `acknowledged`, whether loaded or not. */
+  /** Entries after `acknowledged`, whether loaded or not. It is too low for a queue that was a lane. */
   count: number;
-  /** None of them has settled before this time, RFC 3339. */
-  since: string;
+  /** None of them has settled before this time, RFC 3339; undefined until one has been read. */
+  since: string | undefined;
 }
 
 export class Backlog {
@@ -39,7 +39,7 @@ export class Backlog {
   /** Adds the feed's next entry. Returns its sender's queue if that is new. */
   add(entry: FeedEntry): SenderQueue | undefined {
     const known = this.queues.get(entry.sender);
-    const queue = known ?? emptyQueueBefore(entry);
+    const queue = known ?? emptyQueue(entry.sender, cursorBefore(entry), entry.settled);
     const hasAll = queue.loaded === queue.seen;
     this.queues.set(entry.sender, queue);
     this.read = resumeAfter(entry);
@@ -47,6 +47,20 @@ export class Backlog {
     queue.count += 1;
     if (hasAll) this.load(queue, entry);
     return known ? undefined : queue;
+  }
+
+  /** Leaves the senders that are behind to their queues, so that reading goes on without them. Returns the new queues. */
+  queueLanes(): readonly SenderQueue[] {
+    const { cursor, behind = [] } = this.read;
+    const added = behind.filter(([sender]) => !this.queues.has(sender)).map(([sender, at]) => emptyQueue(sender, at));
+    for (const queue of added) this.queues.set(queue.sender, queue);
+    for (const [sender] of behind) {
+      const queue = this.queues.get(sender)!;
+      queue.seen = cursor;
+      queue.count += 1;
+    }
+    this.read = { cursor };
+    return added;
   }
 
   /** Takes the sender's entry that follows `loaded`, if there is room. Returns whether the queue wants the next too. */
@@ -57,6 +71,7 @@ export class Backlog {
     const written = writeOut(entry);
     queue.entries.push(written);
     queue.bytes += sizeOf(written);
+    queue.count = Math.max(queue.count, queue.entries.length);
     return this.passTo(queue, cursorOf(entry));
   }
 
@@ -106,8 +121,6 @@ export class Backlog {
   }
 }
 
-function emptyQueueBefore(entry: FeedEntry): SenderQueue {
-  const { sender, settled: since } = entry;
-  const at = cursorBefore(entry);
+function emptyQueue(sender: number, at: bigint, since?: string): SenderQueue {
   return { sender, acknowledged: at, loaded: at, seen: at, entries: [], bytes: 0, count: 0, since };
 }

@@ -122,7 +122,12 @@ class Pusher {
     const { backlog } = this;
     for await (const event of readFeed(this.institution, name, backlog.read, this.signal)) {
       if (event.kind === "progress" && event.isCurrent && !event.behind) this.currentAt = recent.height + 1;
-      if (event.kind === "gone" && !this.skipsGap(backlog, oldestOf(backlog.read), event)) break;
+      if (event.kind === "gone" && backlog.read.behind) {
+        // The gap may be in one sender's lane, and its queue waits there alone.
+        for (const queue of backlog.queueLanes()) this.startDraining(queue);
+        break;
+      }
+      if (event.kind === "gone" && !this.skipsGap(backlog, backlog.read.cursor, event)) break;
       if (event.kind === "entries") await runCooperatively(this.enqueue(event.entries));
       else backlog.read = event;
       this.publish();
@@ -133,14 +138,14 @@ class Pusher {
   private *enqueue(entries: readonly FeedEntry[]): Generator<void, void> {
     for (const entry of entries) {
       const queue = this.backlog.add(entry);
-      if (queue) {
-        const sending: Promise<void> = this.repeat(() => this.drain(queue)).then(
-          () => void this.senders.delete(sending),
-        );
-        this.senders.add(sending);
-      }
+      if (queue) this.startDraining(queue);
       yield;
     }
+  }
+
+  private startDraining(queue: SenderQueue): void {
+    const sending: Promise<void> = this.repeat(() => this.drain(queue)).then(() => void this.senders.delete(sending));
+    this.senders.add(sending);
   }
 
   /** Returns false if the sender still has entries. */

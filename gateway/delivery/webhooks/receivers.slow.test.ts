@@ -127,6 +127,20 @@ test("a sender whose entries are refused delays only itself, also beyond its que
   expect(bank.uetrs()).toEqual([...passed, ...stuck.sort((a, b) => inOrder.indexOf(a) - inOrder.indexOf(b))]);
 });
 
+test("a refused entry whose block is pruned delays only its sender, also after a restart", async () => {
+  const bank = await receive(({ data }) => (data.from === hostile ? 422 : 204));
+  await pay(hostile);
+  const passed = await pay(honest);
+  await until(() => bank.taken.length === 1);
+  it.swarm.validator.keptFrom = it.swarm.height;
+  await bank.restart();
+  await expect.poll(async () => (await feedStatus()).lastError.reason, patiently).toContain("no longer kept");
+  passed.push(...(await pay(honest)));
+  await expect.poll(bank.uetrs, patiently).toEqual(passed);
+  await expect.poll(feedStatus, patiently).toMatchObject({ state: "behind", backlog: { entries: 1 } });
+  expect((await feedStatus()).cursor).toContain(".");
+});
+
 test("a payment overtakes a file that comes payment by payment, and its cursor misses none of that", async () => {
   const bank = await receive(({ data }) => (data.from === hostile ? never : 204), { profile: "T2" });
   const bulk = await pay(hostile, 50);

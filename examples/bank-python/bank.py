@@ -10,19 +10,32 @@ import logging
 import os
 import sqlite3
 import sys
+from collections import defaultdict
 from multiprocessing.pool import ThreadPool
+from pathlib import Path
 from uuid import uuid4
 
 from gateway import Gateway
 from messages import Incoming, Party, decision, instant_payment, payment_return, read_payments
 from openapi_client import ApiException
 
+BOOKS = os.getenv("BOOKS", ".")
 CLOSED_ACCOUNT = "SE3550000000054910000003"
 
 
 def check_payment(payment: Incoming) -> str:
     """Returns ACCP or a reason code. A real bank looks up the account and screens the payment here."""
     return "AC04" if payment.iban == CLOSED_ACCOUNT else "ACCP"
+
+
+def read_or_set_aside(entry) -> list[Incoming]:
+    """Leaves an entry that cannot be read to a person, in a file, so that its sender stops no other's payments."""
+    try:
+        return list(read_payments(entry))
+    except Exception as error:
+        Path(BOOKS, f"unread-{entry.height}-{entry.position}.xml").write_text(entry.xml, "utf-8")
+        logging.error("set aside %s from %s, block %s: %r", entry.name, entry.var_from, entry.height, error)
+        return []
 
 
 def decide_requests(gateway: Gateway):
@@ -33,14 +46,15 @@ def decide_requests(gateway: Gateway):
         except Exception as error:
             logging.info("could not decide %s: %s", payment.uetr, error)
 
-    deciders = ThreadPool(64)  # An answer takes a block, and the deadlines of the other requests are running.
+    # An answer takes a block, and other deadlines are running. A pool for each sender: a burst delays only itself.
+    deciders = defaultdict(lambda: ThreadPool(64))
     for entry in gateway.follow(gateway.feeds.read_requests, "0"):
-        deciders.map_async(decide, read_payments(entry))
+        deciders[entry.var_from].map_async(decide, read_or_set_aside(entry))
 
 
 def open_books(bic: str) -> sqlite3.Connection:
     """One row holds an entry's cursor and its payments, so a crash cannot keep one without the other."""
-    books = sqlite3.connect(f"{os.getenv('BOOKS', '.')}/{bic}.sqlite", timeout=10, isolation_level=None)
+    books = sqlite3.connect(f"{BOOKS}/{bic}.sqlite", timeout=10, isolation_level=None)
     books.execute("CREATE TABLE IF NOT EXISTS entries (number INTEGER PRIMARY KEY, cursor TEXT UNIQUE, payments TEXT)")
     return books
 
@@ -50,7 +64,7 @@ def book_deliveries(gateway: Gateway):
     books = open_books(gateway.bic)
     [cursor] = books.execute("SELECT cursor FROM entries ORDER BY number DESC LIMIT 1").fetchone() or ["0"]
     for entry in gateway.follow(gateway.feeds.read_feed, cursor):
-        row = entry.cursor, json.dumps([payment._asdict() for payment in read_payments(entry)])
+        row = entry.cursor, json.dumps([payment._asdict() for payment in read_or_set_aside(entry)])
         if books.execute("INSERT INTO entries (cursor, payments) VALUES (?, ?) ON CONFLICT DO NOTHING", row).rowcount:
             logging.info("booked %s from %s, block %s", entry.name, entry.var_from, entry.height)
 

@@ -18,7 +18,7 @@ def with_retries(operation, *args, **options):
         try:
             return operation(*args, **options, _request_timeout=3 * WAIT_SECONDS)
         except api.ApiException as error:
-            if error.status not in (0, 429, 502, 503, 504):  # 0: TLS failed
+            if error.status not in (0, 429) and error.status < 500:  # 0: TLS failed
                 raise
             logging.info("retrying: %s %s", error.status, error.body or error.reason)
         except (urllib3.exceptions.HTTPError, json.JSONDecodeError, UnicodeDecodeError) as error:

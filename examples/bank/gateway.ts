@@ -30,8 +30,7 @@ export function connect({ url, bic, tls, log, signal }: Connection) {
         const body = await response.text();
         // A proxy may pass on half a response without an error.
         if (headers.get("content-type")?.includes("json")) JSON.parse(body);
-        if (![429, 502, 503, 504].includes(status))
-          return new Response(body || null, { status, headers: [...headers] });
+        if (status !== 429 && status < 500) return new Response(body || null, { status, headers: [...headers] });
         log(`retrying: ${body.trim()}`);
       } catch (error) {
         signal.throwIfAborted();

@@ -2,7 +2,7 @@
 /** The sample bank's command line (docs/integration/connect-a-bank.md). */
 import { randomUUID } from "node:crypto";
 import { readFileSync } from "node:fs";
-import { bookDeliveries, customer, decideRequests, openBooks, readCredits } from "./bank.ts";
+import { bookDeliveries, booksFolder, customer, decideRequests, openBooks, readCredits } from "./bank.ts";
 import { connect } from "./gateway.ts";
 import { instantPayment, paymentReturn } from "./messages.ts";
 
@@ -14,12 +14,12 @@ const usage = `Usage: main.ts BIC COMMAND
   statement|report CURRENCY  print the last closed business day, or the open one
 Environment: GATEWAY (URL), TLS (folder with tls.crt, tls.key and ca.crt), BOOKS (folder for BIC.sqlite)`;
 
-const { GATEWAY = "http://127.0.0.1:7400", TLS, BOOKS = "." } = process.env;
+const { GATEWAY = "http://127.0.0.1:7400", TLS } = process.env;
 const [bic = "", command = "", ...args] = process.argv.slice(2);
 const pem = (file: string) => readFileSync(`${TLS}/${file}`, "utf8");
 const tls = TLS ? { cert: pem("tls.crt"), key: pem("tls.key"), ca: pem("ca.crt") } : undefined;
 const gateway = connect({ url: GATEWAY, bic, tls, log: console.error, signal: new AbortController().signal });
-const books = () => openBooks(`${BOOKS}/${bic}.sqlite`);
+const books = () => openBooks(`${booksFolder}/${bic}.sqlite`);
 
 async function send(uetr: string, xml: string): Promise<void> {
   // Printed first, so that the status of an interrupted payment can be queried.

@@ -275,6 +275,7 @@ export const submitFile = {
   operationId: "submitFile",
   tags: ["Payments"],
   summary: "Send a payment, a decision, a return or another document",
+  description: "The body is one ISO 20022 document as XML in UTF-8, alone or with its business application header.",
   consumes: ["application/xml"],
   querystring: z.object({
     "dry-run": flag("Check the file as if it were sent, and make no payment"),

@@ -1,7 +1,7 @@
 /** The sample banks against responses that a real gateway does not give on demand. */
 import { randomUUID } from "node:crypto";
-import { mkdtempSync } from "node:fs";
-import { createServer, type ServerResponse } from "node:http";
+import { mkdtempSync, readFileSync } from "node:fs";
+import { createServer, type RequestListener, type ServerResponse } from "node:http";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { describe, expect, onTestFinished, test } from "vitest";
@@ -29,33 +29,41 @@ const json = (status: number, value: object) => answer(status, "application/json
 const report = (status: string) => json(200, { status, time, reasons: [], payments: [{ status }] });
 const gap = json(410, { status: 410, detail: "the blocks are gone", from: "9" });
 
-function page(xml: string, kind = "pacs.008"): Answer {
+function entryOf(xml: string, kind = "pacs.008") {
   const place = { cursor: "1", height: 1, position: 0, settled: time };
-  const entry = { ...place, kind, name: "pacs.008.001.08", messageId: "M", from: debtor.bic, uetrs: [uetr], xml };
-  return json(200, { entries: [entry], next: "2" });
+  return { ...place, kind, name: "pacs.008.001.08", messageId: "M", from: debtor.bic, uetrs: [uetr], xml };
 }
 
+const page = (xml: string, kind?: string): Answer => json(200, { entries: [entryOf(xml, kind)], next: "2" });
+
 /** Starts a gateway that gives these answers in turn, and then reports a gap. Its feed `requests` stays silent. */
-async function script([program, ...args]: Command, ...answers: Answer[]) {
+async function script(command: Command, ...answers: Answer[]) {
   const requests: { from: string | null; body: string }[] = [];
-  const server = createServer(async (request, response) => {
+  const bank = await serveWith(command, async (request, response) => {
     const { pathname, searchParams } = new URL(request.url ?? "", "http://gateway");
     if (pathname.endsWith("/requests")) return;
     requests.push({ from: searchParams.get("from"), body: await text(request) });
     (answers.shift() ?? gap)(response);
   });
+  return { requests, ...bank };
+}
+
+/** Starts a gateway. `run` runs the bank's program against it. */
+async function serveWith([program, ...args]: Command, listener: RequestListener) {
+  const server = createServer(listener);
   onTestFinished(() => server.close().closeAllConnections());
   const GATEWAY = `http://127.0.0.1:${await listenLocally(server)}`;
   const env = { ...process.env, GATEWAY, BOOKS: mkdtempSync(join(directory, "books-")) };
   const run = (...words: string[]) =>
     runProcess(program, [...args, creditor.bic, ...words], { cwd: repository, env, timeout: 120_000 });
-  return { requests, run };
+  return { books: env.BOOKS, run };
 }
 
 describe.each(samples)("the bank in %s", (_language, command) => {
   test("resends the same bytes until it has an outcome", async () => {
     const unknowns: Answer[] = [
       (response) => response.destroy(),
+      json(500, { status: 500, detail: "internal error" }),
       answer(502, "text/html", "<html>Bad Gateway</html>"),
       answer(503, "text/html", "<html>Unavailable</html>"),
       answer(200, "application/json", '{"status":'),
@@ -84,17 +92,31 @@ describe.each(samples)("the bank in %s", (_language, command) => {
     expect((await run("credits")).stdout).toBe(`${uetr} pacs.008.001.08 ${debtor.bic} 1.00 EUR\n`);
   });
 
-  test.each([
-    ["an erased entry", page("", "erased"), /no longer kept/],
-    [
-      "an entity",
-      page(`<!DOCTYPE Document [<!ENTITY a "9">]>${payment.replace(">1.00<", ">&a;<")}`),
-      /entity|DOCTYPE|DTD/,
-    ],
-  ])("stops at %s", async (_what, entry, reason) => {
-    const { requests, run } = await script(command, entry);
-    expect(await run("serve")).toMatchObject({ code: 1, stderr: expect.stringMatching(reason) });
+  test("stops at an erased entry", async () => {
+    const { requests, run } = await script(command, page("", "erased"));
+    expect(await run("serve")).toMatchObject({ code: 1, stderr: expect.stringContaining("no longer kept") });
     expect(requests).toHaveLength(1);
+  });
+
+  test("sets an entry with an entity aside, and books the next", async () => {
+    const unreadable = `<!DOCTYPE Document [<!ENTITY a "9">]>${payment.replace(">1.00<", ">&a;<")}`;
+    const entries = [entryOf(unreadable), { ...entryOf(payment), cursor: "2", position: 1 }];
+    const { books, run } = await script(command, json(200, { entries, next: "2" }));
+    expect((await run("serve")).stderr).toMatch(/set aside .*(entity|DOCTYPE|DTD)/);
+    expect(readFileSync(join(books, "unread-1-0.xml"), "utf8")).toBe(unreadable);
+    expect((await run("credits")).stdout).toBe(`${uetr} pacs.008.001.08 ${debtor.bic} 1.00 EUR\n`);
+  });
+
+  test("decides one sender's request while those of another's burst hang", async () => {
+    const burst = Array(200).fill({ ...entryOf(payment), from: "QSWBUS33XXX", messageId: "BURST" });
+    const pages = [json(200, { entries: [...burst, entryOf(payment)], next: "2" })];
+    const decided = Promise.withResolvers<void>();
+    const { run } = await serveWith(command, async (request, response) => {
+      if (request.url?.includes("/requests")) pages.shift()?.(response);
+      else if (request.method === "GET") await decided.promise.then(() => gap(response));
+      else if (!(await text(request)).includes("BURST")) decided.resolve();
+    });
+    expect((await run("serve")).stderr).toContain("the blocks are gone");
   });
 
   test("prints a whole statement, and never half of one", async () => {

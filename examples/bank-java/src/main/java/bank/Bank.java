@@ -2,10 +2,12 @@ package bank;
 
 import bank.Messages.*;
 import com.google.gson.Gson;
+import java.nio.file.*;
 import java.sql.*;
 import java.util.*;
 import java.util.concurrent.*;
 import org.openapitools.client.ApiException;
+import org.openapitools.client.model.FeedEntry;
 
 /** A bank that pays, decides on instant payments, and books the money that arrives. */
 public record Bank(Gateway gateway) {
@@ -19,6 +21,7 @@ public record Bank(Gateway gateway) {
       Environment: GATEWAY (URL), TLS (folder with tls.crt, tls.key and ca.crt), BOOKS (folder for BIC.sqlite)""";
   private static final Map<String, Integer> ARGUMENT_COUNTS =
       Map.of("pay", 4, "serve", 0, "credits", 0, "return", 2, "statement", 1, "report", 1);
+  private static final String BOOKS = System.getenv().getOrDefault("BOOKS", ".");
   private static final String CLOSED_ACCOUNT = "SE3550000000054910000003";
   private static final Gson JSON = new Gson();
 
@@ -27,12 +30,24 @@ public record Bank(Gateway gateway) {
     return payment.iban().equals(CLOSED_ACCOUNT) ? "AC04" : "ACCP";
   }
 
+  /** Leaves an entry that cannot be read to a person, in a file, so that its sender stops no other's payments. */
+  List<Incoming> readOrSetAside(FeedEntry entry) throws Exception {
+    try {
+      return Messages.readPayments(entry);
+    } catch (Exception error) {
+      Files.writeString(Path.of(BOOKS, "unread-" + entry.getHeight() + "-" + entry.getPosition() + ".xml"), entry.getXml());
+      System.err.println("set aside " + entry.getName() + " from " + entry.getFrom() + ", block " + entry.getHeight() + ": " + error);
+      return List.of();
+    }
+  }
+
   /** Answers requests for ever. It needs no stored cursor: 0 yields all open requests. */
   Void decideRequests() throws Exception {
-    // An answer takes a block, and the deadlines of the other requests are running.
-    var deciders = Executors.newFixedThreadPool(64);
+    // An answer takes a block, and other deadlines are running. A pool for each sender: a burst delays only itself.
+    var pools = new HashMap<String, Executor>();
     return gateway.follow("requests", "0", entry -> {
-      for (var payment : Messages.readPayments(entry)) deciders.execute(() -> decide(payment));
+      var deciders = pools.computeIfAbsent(entry.getFrom(), sender -> Executors.newFixedThreadPool(64));
+      for (var payment : readOrSetAside(entry)) deciders.execute(() -> decide(payment));
     });
   }
 
@@ -47,7 +62,7 @@ public record Bank(Gateway gateway) {
 
   /** One row holds an entry's cursor and its payments, so a crash cannot keep one without the other. */
   Connection openBooks() throws SQLException {
-    var file = System.getenv().getOrDefault("BOOKS", ".") + "/" + gateway.bic() + ".sqlite";
+    var file = BOOKS + "/" + gateway.bic() + ".sqlite";
     var books = DriverManager.getConnection("jdbc:sqlite:" + file + "?busy_timeout=10000");
     books.createStatement()
         .execute("CREATE TABLE IF NOT EXISTS entries (number INTEGER PRIMARY KEY, cursor TEXT UNIQUE, payments TEXT)");
@@ -64,7 +79,7 @@ public record Bank(Gateway gateway) {
     var insert = books.prepareStatement("INSERT INTO entries (cursor, payments) VALUES (?, ?) ON CONFLICT DO NOTHING");
     return gateway.follow("feed", cursor, entry -> {
       insert.setString(1, entry.getCursor());
-      insert.setString(2, JSON.toJson(Messages.readPayments(entry)));
+      insert.setString(2, JSON.toJson(readOrSetAside(entry)));
       if (insert.executeUpdate() > 0)
         System.err.println("booked " + entry.getName() + " from " + entry.getFrom() + ", block " + entry.getHeight());
     });

@@ -82,7 +82,7 @@ record Gateway(String bic, PaymentsApi payments, FeedsApi feeds, AccountsApi acc
         var result = operation.call();
         if (result != null) return result;
       } catch (ApiException error) {
-        if (!Set.of(0, 429, 502, 503, 504).contains(error.getCode())) throw error; // 0: no response
+        if (!Set.of(0, 429).contains(error.getCode()) && error.getCode() < 500) throw error; // 0: no response
         System.err.println("retrying: " + (error.getCode() == 0 ? error.getCause() : error.getResponseBody()));
       } catch (JsonParseException error) {
         System.err.println("retrying: " + error); // only part of a response

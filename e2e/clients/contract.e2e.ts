@@ -20,7 +20,7 @@ const desk = "CN=desk";
 const screening = { url: "http://127.0.0.1:2/", onOutage: "Hold", desk: [desk] };
 const shared = useSwarm("quickstart", { gateway: { institutions: [{ bic: newYork, screening }] } });
 
-/** Makes some payments, and returns real values for the parameters by name. */
+/** Makes some payments, and returns each caller's real values for the parameters by name. */
 const knownValues = lazy(async () => {
   const swarm = await shared();
   const bank = swarm.bank(frankfurt);
@@ -35,7 +35,7 @@ const knownValues = lazy(async () => {
   await eventually(async () => expect((await bank.send("/accounts/EUR/report")).body).toContain(received.uetrs[0]));
   const { payments } = await swarm.bank(newYork).get("/pending");
   const files = [sent, received, held, refused];
-  return {
+  const values = {
     bic: [frankfurt],
     currency: ["EUR", "USD"],
     from: ["0", cursor, `${cursor}.1-0`, `${cursor}000`, "00000000-1"],
@@ -44,6 +44,8 @@ const knownValues = lazy(async () => {
     id: payments.map(({ pendingId }: { pendingId: string }) => pendingId),
     documents: files.flatMap(({ xml, messageId }) => [xml, writeStatusRequest({ messageId })]),
   };
+  // A desk sees only its own bank's payments.
+  return { bank: values, desk: { ...values, messageId: [held.messageId], uetr: held.uetrs } };
 });
 
 const checks = [
@@ -59,12 +61,13 @@ async function fuzz(caller: "bank" | "desk"): Promise<readonly string[]> {
   const packages = install("schemathesis");
   const swarm = await shared();
   const cwd = temporaryFolder();
-  writeFileSync(join(cwd, "known.json"), JSON.stringify(await knownValues()));
+  writeFileSync(join(cwd, "known.json"), JSON.stringify((await knownValues())[caller]));
   const { ca, cert, key } = caller === "bank" ? swarm.tlsFiles : saveCredentials(cwd, await swarm.issue(desk));
   const args = [
     ...["run", `${swarm.gateway(0).url}/openapi.json`, `--checks=${checks}`, "--continue-on-failure", "--workers=3"],
     ...[`--tls-verify=${ca}`, `--request-cert=${cert}`, `--request-cert-key=${key}`, "--request-timeout=60"],
-    ...(caller === "bank" ? ["--exclude-tag=Desk", `--header=x-institution:${frankfurt}`] : ["--include-tag=Desk"]),
+    caller === "bank" ? "--exclude-tag=Desk" : "--include-tag=Desk",
+    `--header=x-institution:${caller === "bank" ? frankfurt : newYork}`,
     ...[`--seed=${seed}`, `--max-examples=${sized({ usual: 30, long: 300 })}`, "--suppress-health-check=too_slow"],
   ];
   const env = {

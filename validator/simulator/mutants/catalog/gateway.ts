@@ -84,7 +84,7 @@ export const gatewayMutants: readonly Mutant[] = [
     edits: [
       {
         file: "gateway/submission/reconciliation.ts",
-        search: "height <= (record.receivedAfter ?? 0)",
+        search: "height <= (part.file.receivedAfter ?? 0)",
         replace: "false",
       },
     ],

@@ -166,6 +166,13 @@ spec:
                         format: int32
                         minimum: 1
                         maximum: 1000000
+                      role:
+                        description: Most leaders come from the Primary while it is healthy, and then from the Secondary. The archiver and checkpoint jobs run in the Audit region. Votes and quorums do not change.
+                        type: string
+                        enum:
+                          - Primary
+                          - Secondary
+                          - Audit
                       zones:
                         description: Residency zones whose private data the region's seats may hold, such as EU. A zone's own payments wait while a third of its power does not sign, so it needs four equal regions to tolerate the loss of one. A running chain gets no further zones.
                         type: array

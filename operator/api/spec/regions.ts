@@ -37,6 +37,10 @@ export const region = z.strictObject({
   weight: integer(1, 1_000_000)
     .default(1)
     .meta({ description: "Voting power of the region. Its seats share this power, so scaling does not change it." }),
+  role: z.enum(["Primary", "Secondary", "Audit"]).optional().meta({
+    description:
+      "Most leaders come from the Primary while it is healthy, and then from the Secondary. The archiver and checkpoint jobs run in the Audit region. Votes and quorums do not change.",
+  }),
   zones: setOf(residencyZone(), 8).default([]).meta({
     description:
       "Residency zones whose private data the region's seats may hold, such as EU. A zone's own payments wait while a third of its power does not sign, so it needs four equal regions to tolerate the loss of one. A running chain gets no further zones.",

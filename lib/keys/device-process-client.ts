@@ -3,11 +3,13 @@
  * PKCS #11 module that crashes or hangs affects only that process, its libraries cannot conflict with ours, and without
  * a device nothing is loaded.
  */
+
 import { fork } from "node:child_process";
 import { createHash } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { setTimeoutAfterIo } from "../async/timeout-after-io.ts";
+import { noDebugger } from "../service/node-command.ts";
 import type { Failure } from "./device-error.ts";
 import type { DeviceReference, ObjectReference } from "./key-reference-parser.ts";
 
@@ -127,7 +129,7 @@ function startSession(): Session {
   // A module's output is dropped, because it may contain anything, even a PIN.
   const child = fork(program, [], {
     serialization: "advanced",
-    execArgv: [],
+    execArgv: process.execArgv.filter((option) => option === noDebugger),
     stdio: ["ignore", "ignore", "ignore", "ipc"],
   });
   const waiting = new Map<number, (answer: TaskResult) => void>();

@@ -312,6 +312,7 @@ spec:
           image: validator-swarm:0.1.0
           command:
             - node
+            - --disable-sigusr1
             - /app/operator.mjs
           args: []
           env:

@@ -300,6 +300,7 @@ spec:
           image: validator-swarm:0.1.0
           command:
             - node
+            - --disable-sigusr1
             - /app/operator.mjs
           args:
             - --namespace

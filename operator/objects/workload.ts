@@ -4,6 +4,7 @@
  */
 import { hash } from "node:crypto";
 import type { V1Container, V1DeploymentSpec, V1PodSpec, V1StatefulSetSpec } from "@kubernetes/client-node";
+import { commandOf } from "../../lib/service/node-command.ts";
 import { type Requests, withDefaultRequests } from "../api/capacity.ts";
 import type { PodTemplate } from "../api/spec/pod-template.ts";
 import type { KubeObject, ObjectMeta, StoredObject } from "../kube/object-types-and-accessors.ts";
@@ -157,7 +158,7 @@ function buildContainer({ component, container, template, requests, mounts }: Wo
     name,
     ...container,
     imagePullPolicy: template.imagePullPolicy,
-    command: ["node", `/app/${name}.mjs`],
+    command: commandOf(name),
     workingDir,
     resources: withDefaultRequests(template.resources, requests),
     securityContext: restrictedContainer,

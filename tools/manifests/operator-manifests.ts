@@ -1,7 +1,9 @@
 /**
  * Generates the operator's manifests, and the page that lists its permissions and options, from the tables in the code.
  */
+
 import { stringify } from "yaml";
+import { commandOf } from "../../lib/service/node-command.ts";
 import { operatorCommand } from "../../operator/cluster/command-line-options.ts";
 import {
   clusterPermissions,
@@ -161,7 +163,7 @@ function workloadObjects(namespace: string, args: readonly string[]): readonly o
               {
                 name: "operator",
                 image: imageName,
-                command: ["node", "/app/operator.mjs"],
+                command: commandOf("operator"),
                 args,
                 env: [
                   field("POD_NAME", "metadata.name"),

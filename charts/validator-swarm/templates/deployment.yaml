@@ -36,6 +36,7 @@ spec:
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           command:
             - node
+            - --disable-sigusr1
             - /app/operator.mjs
           {{- if or .Values.namespaces .Values.certificateSecret }}
           args:

@@ -17,8 +17,8 @@ spec:
         target: { type: AverageValue, averageValue: "16" }
 ---
 # Seats, within the limits of `spec.autoscaling`. Every seat votes on every block, so more seats survive more failures but
-# do not settle payments faster. Therefore scale them by a metric of your own that does not measure load, and slowly: each
-# step is a change of the validator set.
+# do not settle payments faster. A second seat only shares the work of checking and holding this site's submissions.
+# Therefore scale them slowly, on a queue that lasts: each step is a change of the validator set.
 apiVersion: autoscaling/v2
 kind: HorizontalPodAutoscaler
 metadata:
@@ -30,9 +30,9 @@ spec:
   metrics:
     - type: External
       external:
-        metric: { name: settlement_institutions_online }
-        # One seat per 60 institutions. The type Value would add seats for ever, because they do not lower this metric.
-        target: { type: AverageValue, averageValue: "60" }
+        metric: { name: ingress_queue_payments }
+        # One seat per 10,000 waiting payments. The type Value would add seats for ever, because they do not lower this metric.
+        target: { type: AverageValue, averageValue: "10000" }
   behavior:
     scaleUp: { stabilizationWindowSeconds: 3600, policies: [{ type: Pods, value: 4, periodSeconds: 1800 }] }
     scaleDown: { stabilizationWindowSeconds: 3600, policies: [{ type: Pods, value: 4, periodSeconds: 1800 }] }

@@ -22,15 +22,15 @@ const openUploads = 60;
 
 export async function testAutoscaling(context: LocalScenarioContext): Promise<string> {
   const { suite, watcher } = context;
-  // A metric of the bank's own.
-  let institutions = 480;
-  const bankExporter = createServer((_, response) => {
+  // One more series of the validators' queue depth: real load cannot hold a queue at a chosen length.
+  let queued = 80_000;
+  const queueExporter = createServer((_, response) => {
     response.setHeader("content-type", "text/plain; version=0.0.4");
-    response.end(`settlement_institutions_online ${institutions}\n`);
+    response.end(`ingress_queue_payments ${queued}\n`);
   });
-  const bankExporterPort = await listenLocally(bankExporter);
+  const queueExporterPort = await listenLocally(queueExporter);
   const [port, adapterPort] = await Promise.all([findFreePort(), findFreePort()]);
-  const prometheus = await startScraper(context, port, bankExporterPort);
+  const prometheus = await startScraper(context, port, queueExporterPort);
   let held: readonly ClientRequest[] = [];
   try {
     const scraped = await waitForAllTargets(prometheus);
@@ -43,36 +43,36 @@ export async function testAutoscaling(context: LocalScenarioContext): Promise<st
     const gateways = Math.round(performance.now() - started);
     for (const one of held) one.destroy();
 
-    institutions = 540;
+    queued = 90_000;
     const more = await watcher.waitFor("one more seat", scaleTimeoutMs, isReconciled(seats + 1));
-    institutions = 480;
+    queued = 80_000;
     const back = await watcher.waitFor("the original seat count", scaleTimeoutMs, isReconciled(seats));
     return `${scraped} pods scraped; a fourth gateway ${gateways} ms after ${openUploads} files were under way; ${seats + 1} seats after ${more} ms, ${seats} after ${back} ms`;
   } finally {
     for (const one of held) one.destroy();
     await suite.kubectl(["delete", "hpa", "--all", "-n", namespace]);
     await prometheus.close();
-    bankExporter.close();
+    queueExporter.close();
   }
 }
 
-/** Starts a Prometheus outside the cluster, with the shipped scrape configuration and the bank's own metric. */
+/** Starts a Prometheus outside the cluster, with the shipped scrape configuration and the scripted queue. */
 async function startScraper(
   { cluster: { plane } }: LocalScenarioContext,
   port: number,
   exporterPort: number,
 ): Promise<Prometheus> {
-  const bank = {
-    job_name: "bank",
+  const queue = {
+    job_name: "queue",
     static_configs: [{ targets: [`127.0.0.1:${exporterPort}`], labels: { namespace } }],
   };
-  const config = { global: { scrape_interval: "2s" }, scrape_configs: [...buildScrapeJobs(plane.kubeconfig), bank] };
+  const config = { global: { scrape_interval: "2s" }, scrape_configs: [...buildScrapeJobs(plane.kubeconfig), queue] };
   return startPrometheus({ directory: join(plane.directory, "prometheus"), port, config, rules: { groups: [] } });
 }
 
 /** Waits until all validators, gateways and operators are scraped; resolves with their number. */
 async function waitForAllTargets(prometheus: Prometheus): Promise<number> {
-  const count = async () => (await prometheus.query('count(up{job!="bank"} == 1)'))[0]?.value ?? 0;
+  const count = async () => (await prometheus.query('count(up{job!="queue"} == 1)'))[0]?.value ?? 0;
   const all = seats + 2 + 2;
   await pollUntil(`${all} pods scraped`, 30_000, async () => (await count()) >= all);
   const errors = await prometheus.scrapeErrors();

@@ -2,7 +2,9 @@
  * The naming rules of `promtool check metrics`, which the suite `extensions` runs. A scrape lacks the metrics that have
  * no series yet, so this reads the tables.
  */
+import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
+import { parse, parseAllDocuments } from "yaml";
 import { metricTable as exporter } from "../../exporter/metrics-table.ts";
 import { metricTable as gateway } from "../../gateway/runtime/metrics.ts";
 import { createTableMetrics, type MetricDefinition } from "../../lib/service/metrics.ts";
@@ -32,6 +34,17 @@ const gauge: MetricDefinition = { type: "gauge", labels: {}, help: "Help." };
 
 test.each(Object.entries({ exporter, gateway, netting, operator, validator }))("%s follows the rules", (_, table) => {
   expect(Object.entries<MetricDefinition>(table).flatMap(([name, row]) => brokenRules(name, row))).toEqual([]);
+});
+
+test("the sample autoscalers use only metrics that the swarm exports and the adapter serves, queue depth among them", () => {
+  const read = (path: string) => readFileSync(new URL(path, import.meta.url), "utf8");
+  const used = parseAllDocuments(read("../../manifests/autoscaling.yaml"))
+    .flatMap((document) => document.toJS().spec.metrics)
+    .map(({ external }) => external.metric.name);
+  const { externalRules } = parse(read("prometheus-adapter.yaml"));
+  expect(externalRules.map(({ seriesQuery }: { seriesQuery: string }) => seriesQuery)).toEqual(used);
+  expect(Object.keys({ ...gateway, ...validator })).toEqual(expect.arrayContaining(used));
+  expect(used).toContain("ingress_queue_payments");
 });
 
 test("the metrics of the process follow the rules", async () => {

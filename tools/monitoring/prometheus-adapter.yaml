@@ -1,5 +1,6 @@
 # Configuration of the Prometheus adapter, which gives Prometheus' metrics to autoscalers. With the adapter's Helm chart put
-# the rules under `rules.external`. manifests/autoscaling.yaml uses these metrics.
+# the rules under `rules.external`. manifests/autoscaling.yaml uses these metrics. Each covers a whole namespace, so give
+# a swarm with autoscalers its own.
 externalRules:
   # Files that gateways read, or that wait for acceptance by validators. Each gateway accepts 32.
   - seriesQuery: gateway_files_in_flight
@@ -7,7 +8,7 @@ externalRules:
       overrides:
         namespace: { resource: namespace }
     metricsQuery: sum(<<.Series>>{<<.LabelMatchers>>})
-  # An example of a metric of your own.
-  - seriesQuery: settlement_institutions_online
+  # Queue depth: the payments that wait for a block, at the validator that holds most.
+  - seriesQuery: ingress_queue_payments
     resources: *swarms
     metricsQuery: max(<<.Series>>{<<.LabelMatchers>>})

@@ -4251,10 +4251,10 @@ spec:
                   minimum: 0
                   maximum: 9007199254740991
                 conditions:
-                  description: "Ready: Every desired seat is voting, and a gateway accepts payments. Absent in hibernation. Reconciling: What the spec asks for does not run yet, and the operator works on it. Stalled: What the spec asks for cannot run until a person acts. Absent otherwise. GenesisMatches: Present, and false, when the chain did not start from the spec's `genesis`. ValidatorsRunning: Every seat votes, and every validator's pod runs, those of greens and canaries too. PlacementSatisfied: The current validator set satisfies `placement`. QuorumAvailable: Enough voting power is seen voting to form a quorum. RolloutHealthy: No rollout is halted or rolled back. EvictionAllowed: A seat's pod may be evicted now, for example by `kubectl drain`. ZonesAvailable: More than two thirds of each residency zone's power votes, so its payments can settle. GatewaysAvailable: A gateway accepts payments. The message says why others do not. ArchiversRunning: Every archiver's pod is ready. CheckpointFresh: The newest verified checkpoint is younger than `checkpoints.maxAgeSeconds`, and the newest run verified its checkpoint, stored the audit trails and removed old ones. CapacitySufficient: The memory and volumes of the spec carry `capacity.paymentsPerDay`. If not, the swarm still runs."
+                  description: "Ready: Every desired seat is voting, and a gateway accepts payments. Absent in hibernation. Reconciling: What the spec asks for does not run yet, and the operator works on it. Stalled: What the spec asks for cannot run until a person acts. Absent otherwise. GenesisMatches: Present, and false, when the chain did not start from the spec's `genesis`. ValidatorsRunning: Every seat votes, and every validator's pod runs, those of greens and canaries too. PlacementSatisfied: The current validator set satisfies `placement`. QuorumAvailable: Enough voting power is seen voting to form a quorum. RolloutHealthy: No rollout is halted or rolled back. EvictionAllowed: A seat's pod may be evicted now, for example by `kubectl drain`. ZonesAvailable: More than two thirds of each residency zone's power votes, so its payments can settle. GatewaysAvailable: A gateway accepts payments. The message says why others do not. ArchiversRunning: Every archiver's pod is ready. AuditSealed: Present, and false, when `audit.auditorKey` is missing or that of a sample. CheckpointFresh: The newest verified checkpoint is younger than `checkpoints.maxAgeSeconds`, and the newest run verified its checkpoint, stored the audit trails and removed old ones. CapacitySufficient: The memory and volumes of the spec carry `capacity.paymentsPerDay`. If not, the swarm still runs."
                   type: array
                   default: []
-                  maxItems: 14
+                  maxItems: 15
                   items:
                     type: object
                     required:
@@ -4281,6 +4281,7 @@ spec:
                           - ZonesAvailable
                           - GatewaysAvailable
                           - ArchiversRunning
+                          - AuditSealed
                           - CheckpointFresh
                           - CapacitySufficient
                       status:

@@ -210,6 +210,16 @@ test("every container requests CPU and memory, and is restricted", () => {
   for (const pod of allPods()) expectRequestsAndRestrictions(pod);
 });
 
+test("no signal opens a debugger in any pod", () => {
+  for (const pod of allPods())
+    expect(arrayAt(mainContainer(pod), "command"), titleOf(pod)).toContain("--disable-sigusr1");
+});
+
+test("the status of a cluster warns that no auditor's key is set", () => {
+  const warning = expect.objectContaining({ type: "AuditSealed", status: "False", reason: "NoAuditorKey" });
+  expect(arrayAt(list(validatorSwarms)[0]!["status"], "conditions")).toContainEqual(warning);
+});
+
 test("the operator calls validators, not the proxies before them", () => {
   for (const pod of validatorPods()) expect(arrayAt(pod["spec"], "containers")).toMatchObject([proxy, {}]);
   expect([...addresses].filter(Boolean)).toEqual(["127.0.0.1:7101"]);

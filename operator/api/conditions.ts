@@ -16,6 +16,7 @@ export const swarmConditions = {
   ZonesAvailable: "More than two thirds of each residency zone's power votes, so its payments can settle.",
   GatewaysAvailable: "A gateway accepts payments. The message says why others do not.",
   ArchiversRunning: "Every archiver's pod is ready.",
+  AuditSealed: "Present, and false, when `audit.auditorKey` is missing or that of a sample.",
   CheckpointFresh:
     "The newest verified checkpoint is younger than `checkpoints.maxAgeSeconds`, and the newest run verified its checkpoint, stored the audit trails and removed old ones.",
   CapacitySufficient:

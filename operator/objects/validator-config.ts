@@ -6,6 +6,7 @@
 import { hash } from "node:crypto";
 import { tryParseJson } from "../../lib/json.ts";
 import { parameterTable } from "../../protocol/consensus/parameters.ts";
+import { auditorKeyOf } from "../api/auditor-key.ts";
 import { parseStored } from "../api/common.ts";
 import { region as regionSchema } from "../api/spec/regions.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
@@ -123,8 +124,9 @@ function validatorConfig(
   };
 }
 
-function auditOf({ audit }: ValidatorSwarmSpec, platform: Platform) {
-  const auditorKey = audit?.auditorKey ?? platform.auditorKey;
+function auditOf(spec: ValidatorSwarmSpec, platform: Platform) {
+  const { audit } = spec;
+  const auditorKey = auditorKeyOf(spec, platform.auditorKey);
   if (!audit && auditorKey === undefined) return {};
   return { audit: { auditorKey, ...(audit && { bytes: audit.gigabytes * 1e9 }) } };
 }

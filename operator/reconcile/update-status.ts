@@ -19,6 +19,7 @@ import { volumesInUse } from "../objects/volume.ts";
 import type { Action } from "../plan/actions.ts";
 import { toStatus } from "../plan/api-conversion.ts";
 import { summarizeArchive } from "../plan/archive.ts";
+import { withAuditWarning } from "../plan/audit-status.ts";
 import { withCapacity } from "../plan/capacity-status.ts";
 import { explanationOf } from "../plan/explain.ts";
 import { summarizeDialErrors } from "../plan/unreachable-peers.ts";
@@ -57,9 +58,11 @@ export async function updateStatus(
   const lastRefused = refusals.of(run.key);
   const volumes = volumesInUse(observed.claims, observed.swarm.spec);
   const sized = withCapacity(next, { spec: observed.swarm.spec, volumes, reports: snapshot.reports, before, now });
+  const platformKey = options.platform.auditorKey;
+  const warned = withAuditWarning(sized, { spec: observed.swarm.spec, platformKey, before, now });
   const archive = observed.swarm.spec.archive && { archive: summarizeArchive(snapshot.reports) };
   const saved = withCheckpoints(
-    { ...sized, ...archive, ...summarizeDialErrors(snapshot.reports) },
+    { ...warned, ...archive, ...summarizeDialErrors(snapshot.reports) },
     observed.checkpoints,
   );
   const whole = withRestoreObstacle(saved, before, observed.restoreInput, options.warningOf);

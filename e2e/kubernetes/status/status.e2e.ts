@@ -5,6 +5,7 @@
 import { join } from "node:path";
 import { expect } from "vitest";
 import { parseAllDocuments } from "yaml";
+import { trailPublicKey } from "../../../lib/keys/trail-key.ts";
 import { progressIn } from "../../../operator/api/progress.ts";
 import type { ValidatorSwarmStatus } from "../../../operator/api/status.ts";
 import { systemClock } from "../../../operator/kube/clock.ts";
@@ -58,7 +59,9 @@ const cluster = lazy(async () => {
   const trial = documents.find(({ kind }) => kind === "ValidatorSwarm");
   for (const secret of documents.filter((each) => each !== trial))
     await kubectl(["create", "-f", "-"], JSON.stringify(secret));
-  const release = (change: object, seconds: number) => helm({ ...trial, spec: { ...trial.spec, ...change } }, seconds);
+  // Without an auditor, the status has a warning.
+  const spec = { ...trial.spec, audit: { auditorKey: (await trailPublicKey(new Uint8Array(32))).trim() } };
+  const release = (change: object, seconds: number) => helm({ ...trial, spec: { ...spec, ...change } }, seconds);
   return { ...prepared, release };
 });
 

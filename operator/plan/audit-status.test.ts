@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { statusSchema } from "../api/status.ts";
+import { status as statusSchema } from "../api/status.ts";
 import { readSample, readSites } from "../api/testing/samples.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { cardInputOf } from "../sites/testing/cards.ts";

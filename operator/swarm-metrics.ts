@@ -14,6 +14,7 @@ import { rolloutMetricNames, updateRolloutMetrics } from "./rollout-metrics.ts";
 const swarmMetricNames = [
   "operator_swarm_power",
   "operator_seat_power",
+  "operator_seat_corrupt",
   "operator_site_power",
   "operator_site_protocol_version",
   ...extensionMetricNames,
@@ -38,7 +39,7 @@ const secondsOf = (time: string) => Date.parse(time) / 1_000;
 export function updateSwarmMetrics(
   metrics: Metrics,
   objects: ObjectCache | undefined,
-  { forkCheck, reports }: Pick<Validators, "forkCheck" | "reports">,
+  { forkCheck, reports, corruptSeats }: Pick<Validators, "forkCheck" | "reports" | "corruptSeats">,
 ): void {
   for (const name of swarmMetricNames) metrics.clear(name);
   if (objects) updateExtensionMetrics(metrics, objects);
@@ -56,6 +57,7 @@ export function updateSwarmMetrics(
       if (!inactive) updateZoneMetrics(metrics, swarm, reports(swarm), read.status.seats);
     }
     if (forkedAt !== undefined) metrics.set("operator_swarm_forked_height", { swarm }, forkedAt);
+    for (const seat of corruptSeats?.(swarm) ?? []) metrics.set("operator_seat_corrupt", { swarm, seat }, 1);
     const written = (objects?.childrenOf(swarmCheckpoints, swarm) ?? []).flatMap(verifiedAt);
     if (written.length > 0) metrics.set("operator_checkpoint_timestamp_seconds", { swarm }, Math.max(...written));
   }

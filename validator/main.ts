@@ -37,6 +37,7 @@ import { peerName } from "./network/libp2p-peer-id.ts";
 import { defaultNetworkLimits } from "./network/limits.ts";
 import { createNetwork } from "./network/peer-network.ts";
 import type { GenesisResult, Host } from "./rpc/host-process-interface.ts";
+import { createCorruptionReport } from "./rpc/monitoring/corruption-report.ts";
 import {
   createObservation,
   type Observation,
@@ -55,6 +56,7 @@ import { lockVolume } from "./rpc/volume-lock.ts";
 import { suspectMarker } from "./storage/executed-keys/file-tracker.ts";
 import { createNodeDisk } from "./storage/file-system-disk.ts";
 import { type Identity, openIdentity } from "./storage/identity-key-store.ts";
+import { scheduleScrubbing } from "./storage/scrubber.ts";
 import type { StorageFault } from "./storage/storage-errors.ts";
 import { openStore } from "./storage/store.ts";
 import type { Store } from "./storage/types.ts";
@@ -98,7 +100,9 @@ async function run(config: ValidatorConfig, log: Log, closers: Closer[], runtime
   const { identity } = opening;
   /** Why this identity signs nothing any more. The process keeps running to report it, so that it gets replaced. */
   let retired = "";
+  const corruption = createCorruptionReport(log, metrics);
   const retire = (fault: StorageFault): void => {
+    if (fault.kind === "corrupt") corruption.report(fault);
     const { exit } = reportVolumeFault(log, fault);
     if (exit !== exitCodes.volume) throw new ExitError(exit, fault.message);
     retired = fault.message;
@@ -145,6 +149,7 @@ async function run(config: ValidatorConfig, log: Log, closers: Closer[], runtime
       paymentsPerDay: config.paymentsPerDay,
       memoryBytes: Math.min(totalmem(), process.constrainedMemory() || totalmem()),
       trail: trail.optionsFor(chain),
+      onCorrupt: corruption.report,
     });
     if (opened.kind === "fault") return retire(opened.fault);
     const { restored, members } = chain.genesis;
@@ -216,6 +221,7 @@ async function run(config: ValidatorConfig, log: Log, closers: Closer[], runtime
     region: config.region,
     identity: publicIdentity(signers, config),
     retired: () => retired,
+    isStorageCorrupt: corruption.isFound,
     services: () => services,
     started: started.promise,
     note: trail.note,
@@ -316,6 +322,8 @@ async function startChain(options: StartChainOptions): Promise<ValidatorServices
   observeCapacity(options.metrics, store.keys, config.paymentsPerDay);
   const clock = createSystemClock();
   closers.push(watchVolume(store, clock, volumeCheckMs, (fault) => runtime.crash(reportVolumeFault(log, fault))));
+  const unreadable = ({ path, message }: StorageFault) => log("scrub-failed", { file: path, error: message });
+  closers.push(scheduleScrubbing(store.scrub, clock, { unreadable, fatal: runtime.crash }));
   const network = await createNetwork({
     peerKeySeed: options.peerSeed,
     listen: config.p2p.listen,

@@ -363,6 +363,7 @@ const lossReason = () =>
     "retired",
     "quarantined",
     "replaced",
+    "corrupt",
     "rolled-back",
   ]);
 

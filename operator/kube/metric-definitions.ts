@@ -108,6 +108,12 @@ export const metricTable = {
     unit: "power",
     help: "Voting power of each seat, and whether a quorum of validators reports that it votes. No series while the swarm hibernates.",
   },
+  operator_seat_corrupt: {
+    type: "gauge",
+    labels: { swarm: "open", seat: "open" },
+    unit: "",
+    help: "1 for five minutes after a validator of the seat reported a corrupt volume, even if it is replaced by then.",
+  },
   operator_site_power: {
     type: "gauge",
     labels: { swarm: "open", site: "open", voting: ["yes", "partly", "no", "unknown"] },

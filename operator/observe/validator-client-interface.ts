@@ -93,5 +93,7 @@ export interface Validators {
   /** What other sites have proven; undefined if there are none, or a validator here follows the chain. */
   readonly remote?: (swarm: ObjectKey) => RemoteView | undefined;
   readonly forkCheck: (swarm: ObjectKey) => ForkCheck;
+  /** Seats with an identity that has reported a corrupt volume in the last minutes. */
+  readonly corruptSeats?: (swarm: ObjectKey) => readonly string[];
   readonly forget: (swarm: ObjectKey) => void;
 }

@@ -9,6 +9,7 @@ import { createForkWatch, type ForkWatch } from "../fork/periodic-fork-check.ts"
 import { type Clock, systemClock } from "../kube/clock.ts";
 import type { ObjectKey } from "../kube/object-types-and-accessors.ts";
 import { directoryOf } from "../sites/directory.ts";
+import { type CorruptSeats, createCorruptSeats } from "./corrupt-seats.ts";
 import { createGovernanceClient, type GovernanceClient } from "./governance-client.ts";
 import type { Credentials, ReportTarget } from "./reports/connection.ts";
 import { seatsOfOthers } from "./reports/other-sites.ts";
@@ -47,6 +48,7 @@ interface SwarmClients {
   readonly governor: GovernanceClient;
   readonly sampler: Sampler;
   readonly forks: ForkWatch;
+  readonly corrupt: CorruptSeats;
   /** Time when each validator last accepted its genesis, by identity, ms since the Unix epoch. */
   readonly provided: Map<string, number>;
 }
@@ -82,15 +84,18 @@ export function createValidatorClients(options: ValidatorClientsOptions): Valida
     const governor = createGovernanceClient(nameOf(swarm), hybridSigner(key.seed, key.secondSeed), collector, clock);
     const sampler = createSampler(clock, () => onChange(swarm));
     const forks = createForkWatch(clock, nameOf(swarm), collector.lightClient);
-    const followed = { key: key.publicKey, collector, governor, sampler, forks, provided: new Map<string, number>() };
+    const corrupt = createCorruptSeats(() => clock.wall());
+    const provided = new Map<string, number>();
+    const followed = { key: key.publicKey, collector, governor, sampler, forks, corrupt, provided };
     swarms.set(swarm, followed);
     return followed;
   }
 
   return {
     follow(swarm, subscription) {
-      const { collector, governor, sampler, forks } = getOrCreateClients(swarm, subscription);
+      const { collector, governor, sampler, forks, corrupt } = getOrCreateClients(swarm, subscription);
       const { genesis, targets, transaction, watch } = subscription;
+      corrupt.note(targets, collector.reports());
       if (genesis) collector.setGenesis(Buffer.from(genesis).toString("utf8"), subscription.anchor);
       collector.setTargets(targets.map((target) => reportTarget(target, credentials !== undefined)));
       collector.setDirectory(subscription.directory);
@@ -104,6 +109,7 @@ export function createValidatorClients(options: ValidatorClientsOptions): Valida
     directory: (swarm) => provenDirectory(swarms.get(swarm)?.collector),
     remote: (swarm) => swarms.get(swarm)?.collector.remote(),
     forkCheck: (swarm) => swarms.get(swarm)?.forks.result() ?? {},
+    corruptSeats: (swarm) => swarms.get(swarm)?.corrupt.recent() ?? [],
     reports: (swarm) => reportsOf(swarms.get(swarm)),
     lastError: (swarm, identity) => lastErrorOf(swarms.get(swarm)?.collector, identity),
     async provideGenesis(swarm, identity, document) {

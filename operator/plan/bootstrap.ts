@@ -97,6 +97,8 @@ export function describeLoss({ id, holder }: Seat): string {
       return `The node of ${holder.name} does not answer.`;
     case "unscheduled":
       return `No node can run ${holder.name} and mount its volume.`;
+    case "corrupt":
+      return `${holder.name} found damage on its volume.`;
     case "replaced":
     case "rolled-back":
       return `${holder.name} is to be replaced.`;

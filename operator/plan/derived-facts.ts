@@ -153,6 +153,7 @@ function collectIdentities(
         lossOf(volume, pod, report, snapshot, recorded) ??
         (isAwaited && pod?.state === "unscheduled" ? "unscheduled" : undefined) ??
         lastingLoss(name, report, inSet, memory) ??
+        (report?.storageCorrupt ? "corrupt" : undefined) ??
         (desired.replaced.includes(name) || isMisplaced ? "replaced" : undefined);
       const member = chain?.current.members.find(({ blsKey }) => blsKey === keys?.blsKey);
       const votes = member !== undefined && chain?.voting.get(member.id) === "yes";
@@ -175,8 +176,12 @@ function collectIdentities(
 /** Whether the chain has convicted the seat of equivocation. */
 export const isConvicted = ({ member }: Seat): boolean => member !== undefined && hasEquivocated(member);
 
-/** Whether the identity is not waited for any more. One that is merely to be replaced serves until then. */
-export const isGivenUp = ({ loss }: Identity): boolean => loss?.due === true && loss.reason !== "replaced";
+/** Whether an identity with this loss serves until its successor has the seat. */
+export const servesUntilReplaced = (loss: Loss | undefined): boolean =>
+  loss?.reason === "replaced" || loss?.reason === "corrupt";
+
+/** Whether the identity is not waited for any more. */
+export const isGivenUp = ({ loss }: Identity): boolean => loss?.due === true && !servesUntilReplaced(loss);
 
 /**
  * Marks greens of a rollout that goes back as lost: those whose blue is gone or barred, so that a new identity takes
@@ -243,6 +248,7 @@ function lastingLoss(
   const lasts =
     reason === "retired" ||
     reason === "keys-differ" ||
+    reason === "corrupt" ||
     (reason === "quarantined" && !report) ||
     // A transaction that was already on its way seated the identity after all.
     (reason === "rolled-back" && !inSet);
@@ -318,7 +324,7 @@ function describeSeat(
  */
 function limitToOneReplacement(seats: readonly Seat[]): readonly Seat[] {
   const orphans = seats.filter((seat) => seat.orphaned && !isConvicted(seat));
-  const lost = orphans.filter(({ holder }) => holder?.loss?.reason !== "replaced");
+  const lost = orphans.filter(({ holder }) => !servesUntilReplaced(holder?.loss));
   const open = lost.length > 0 ? lost : orphans;
   const first = open.find(({ candidate }) => candidate) ?? open[0];
   return seats.map((seat) =>

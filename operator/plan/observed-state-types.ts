@@ -211,6 +211,8 @@ export interface Report {
   readonly dialErrors?: readonly { readonly seat: string; readonly address: string; readonly reason: DialFailure }[];
   /** True while its chain of seals does not reach the current validator set, but still can. */
   readonly awaitsSeal?: boolean;
+  /** True once it has found damage on its volume. */
+  readonly storageCorrupt?: boolean;
   /** How block time and its clock disagree; absent if they do not. */
   readonly dateProblem?: DateProblem;
   /** What archivers have reported to it (`ArchiveState` in validator.proto); absent if there are none. */
@@ -333,6 +335,8 @@ export type LossReason =
   | "retired"
   | "quarantined"
   | "replaced"
+  /** It found damage on its volume, and votes until a successor has its seat. */
+  | "corrupt"
   /** A green of a rollout that went back: its release may have corrupted its state. */
   | "rolled-back";
 

@@ -11,7 +11,15 @@ import { describeRollout, type RolloutStatus } from "./blue-green/status.ts";
 import { type Chain, provesKey } from "./chain-state.ts";
 import { conditionOf } from "./checkpoints/status.ts";
 import { gatewaysObstacle, validatorsObstacle } from "./component-progress.ts";
-import { type Facts, type Identity, isConvicted, isKept, type Seat, unknownZones } from "./derived-facts.ts";
+import {
+  type Facts,
+  type Identity,
+  isConvicted,
+  isKept,
+  type Seat,
+  servesUntilReplaced,
+  unknownZones,
+} from "./derived-facts.ts";
 import { evictionsOf } from "./disruption/budgets.ts";
 import { refusalOf } from "./disruption/lock.ts";
 import { type Turn, turnOf } from "./disruption/turns.ts";
@@ -251,7 +259,7 @@ function validatorsCondition(facts: Facts): ConditionValue {
   const obstacle = validatorsObstacle(facts);
   const down = seats.filter(
     ({ member, holder }) =>
-      member && (chain?.voting.get(member.id) === "no" || (holder?.loss && holder.loss.reason !== "replaced")),
+      member && (chain?.voting.get(member.id) === "no" || (holder?.loss && !servesUntilReplaced(holder.loss))),
   );
   if (chain && down.length > 0) {
     const power = down.reduce((sum, { member }) => sum + (member?.power ?? 0), 0);

@@ -292,6 +292,17 @@ or ${of("storage_available_bytes")} < 1.5 * ${of("storage_reserve_bytes")})`,
       "The operator has not replaced it yet. Until then the swarm can lose {{ $value }} less voting power than planned.",
   },
   {
+    alert: "ValidatorStorageCorrupt",
+    severity: "warning",
+    // The pod may be replaced between two scrapes, so the operator reports it too. The window outlasts the repair.
+    expr: `max by (swarm, seat) (max_over_time(${of("storage_corrupt")}[30m])) > 0
+or
+max by (swarm, seat) (max_over_time(${of("operator_seat_corrupt")}[30m])) > 0`,
+    forMinutes: 0,
+    summary: `{{ $labels.seat }} of ${swarm} found damage on its volume`,
+    description: "It served none of the damaged bytes. The operator gives the seat a new identity and a new volume.",
+  },
+  {
     alert: "BankNearShare",
     severity: "warning",
     expr: `max by (swarm, bic, resource) (${of("ledger_share_used_ratio")}) > 0.8`,

@@ -3,8 +3,9 @@ import { crc32 } from "node:zlib";
 import { encodeCertificate } from "../../protocol/codec/certificate.ts";
 import { digest, type Height, height } from "../../protocol/consensus/types.ts";
 import type { Disk, DiskFile } from "./disk-interface.ts";
-import { replaceFile, withFile } from "./file-helpers.ts";
+import { placeSeed, replaceFile, withFile } from "./file-helpers.ts";
 import { readBlock, readCertificate, writeBlock } from "./log/record-codec.ts";
+import { StorageFaultError } from "./storage-errors.ts";
 import type { Checkpoint } from "./types.ts";
 
 const magic = Buffer.from("VSCHKPT1");
@@ -57,28 +58,27 @@ export async function writeCheckpoint(
   header.writeUInt32LE(sections.length, 48);
   header.writeUInt32LE(crc32(header.subarray(0, 60)), 60);
   const chunks: Uint8Array[] = [header];
+  let offset = headerBytes;
   for (const section of sections) {
     const head = Buffer.alloc(8);
     head.writeUInt32LE(section.length, 0);
-    head.writeUInt32LE(crc32(section, crc32(head.subarray(0, 4))), 4);
+    head.writeUInt32LE(sectionChecksum(head, section, checkpoint.height, offset), 4);
     chunks.push(head, section);
+    offset += head.length + section.length;
   }
   await replaceFile(disk, checkpointPath(directory, checkpoint.height), chunks);
 }
 
 export function readCheckpoint(disk: Disk, directory: string, at: Height): Promise<CheckpointRead> {
   return withFile(disk, checkpointPath(directory, at), async (file) => {
-    const header = Buffer.from(await file.read(0, headerBytes));
-    const good = header.length === headerBytes && header.subarray(0, 8).equals(magic);
-    if (!good || crc32(header.subarray(0, 60)) !== header.readUInt32LE(60)) return { kind: "damaged", offset: 0 };
-    const count = header.readUInt32LE(48);
-    if (count < 3 || count > maxSections) return { kind: "damaged", offset: 48 };
+    const header = decodeHeader(await file.read(0, headerBytes), at);
+    if (!header) return { kind: "damaged", offset: 0 };
     const sections: Uint8Array[] = [];
     const offsets: number[] = [];
     const size = await file.size();
     let offset = headerBytes;
-    for (let i = 0; i < count; i++) {
-      const section = await readSection(file, size, offset);
+    for (let i = 0; i < header.sections; i++) {
+      const section = await readSection(file, at, size, offset);
       if (!section) return { kind: "damaged", offset };
       sections.push(section);
       offsets.push(offset);
@@ -88,8 +88,8 @@ export function readCheckpoint(disk: Disk, directory: string, at: Height): Promi
     const block = blockBytes!.length > 0 ? readBlock(blockBytes!) : undefined;
     const finalization = certificateBytes!.length > 0 ? readCertificate(certificateBytes!) : undefined;
     const checkpoint: Checkpoint = {
-      height: height(Number(header.readBigUInt64LE(8))),
-      root: digest(header.toString("hex", 16, 48)),
+      height: at,
+      root: header.root,
       proof: block && finalization ? { block, finalization } : undefined,
       parts,
     };
@@ -99,12 +99,43 @@ export function readCheckpoint(disk: Disk, directory: string, at: Height): Promi
 
 /** Reads the part of the state at this offset; undefined if it is damaged. */
 export function readPart(disk: Disk, directory: string, at: Height, offset: number): Promise<Uint8Array | undefined> {
-  return withFile(disk, checkpointPath(directory, at), async (file) => readSection(file, await file.size(), offset));
+  return withFile(disk, checkpointPath(directory, at), async (file) =>
+    readSection(file, at, await file.size(), offset),
+  );
 }
 
-async function readSection(file: DiskFile, size: number, offset: number): Promise<Uint8Array | undefined> {
+/** Reads one section after the other, and yields its size. Rejects with `StorageFaultError` if one is damaged. */
+export async function* verifyCheckpoint(file: DiskFile, at: Height): AsyncGenerator<number> {
+  const header = decodeHeader(await file.read(0, headerBytes), at);
+  if (!header) throw corruptCheckpoint(file.path, 0);
+  const size = await file.size();
+  for (let i = 0, offset = headerBytes; i < header.sections; i++) {
+    const section = await readSection(file, at, size, offset);
+    if (!section) throw corruptCheckpoint(file.path, offset);
+    offset += 8 + section.length;
+    yield section.length;
+  }
+}
+
+export const corruptCheckpoint = (path: string, offset: number): StorageFaultError =>
+  new StorageFaultError({ kind: "corrupt", path, offset, message: "the checkpoint does not match its checksums" });
+
+/** Returns undefined if the header is damaged, or that of another height. */
+function decodeHeader(bytes: Uint8Array, at: Height) {
+  const header = Buffer.from(bytes);
+  const good = header.length === headerBytes && header.subarray(0, 8).equals(magic);
+  if (!good || crc32(header.subarray(0, 60)) !== header.readUInt32LE(60)) return undefined;
+  const sections = header.readUInt32LE(48);
+  if (header.readBigUInt64LE(8) !== BigInt(at) || sections < 3 || sections > maxSections) return undefined;
+  return { root: digest(header.toString("hex", 16, 48)), sections };
+}
+
+const sectionChecksum = (head: Buffer, section: Uint8Array, at: Height, offset: number): number =>
+  crc32(section, crc32(head.subarray(0, 4), placeSeed(at, offset)));
+
+async function readSection(file: DiskFile, at: Height, size: number, offset: number): Promise<Uint8Array | undefined> {
   const head = Buffer.from(await file.read(offset, 8));
   if (head.length < 8 || offset + 8 + head.readUInt32LE(0) > size) return undefined;
   const section = await file.read(offset + 8, head.readUInt32LE(0));
-  return crc32(section, crc32(head.subarray(0, 4))) === head.readUInt32LE(4) ? section : undefined;
+  return sectionChecksum(head, section, at, offset) === head.readUInt32LE(4) ? section : undefined;
 }

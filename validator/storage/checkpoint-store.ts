@@ -4,14 +4,25 @@
  */
 import { createMutex } from "../../lib/async/mutex.ts";
 import type { Height } from "../../protocol/consensus/types.ts";
-import { checkpointPath, listCheckpoints, readCheckpoint, readPart, writeCheckpoint } from "./checkpoint-files.ts";
+import {
+  checkpointPath,
+  corruptCheckpoint,
+  listCheckpoints,
+  readCheckpoint,
+  readPart,
+  verifyCheckpoint,
+  writeCheckpoint,
+} from "./checkpoint-files.ts";
 import type { Disk } from "./disk-interface.ts";
 import type { DurableExecutedKeys } from "./executed-keys/executed-keys.ts";
 import type { Log } from "./log/segmented-log.ts";
-import { asStorageFault, StorageFaultError } from "./storage-errors.ts";
+import type { ScrubList } from "./scrubber.ts";
+import { asStorageFault, type StorageFault, StorageFaultError } from "./storage-errors.ts";
 import type { Checkpoint, HeldCheckpoint } from "./types.ts";
 
 export type CheckpointStore = Awaited<ReturnType<typeof openCheckpoints>>;
+
+type OnCorrupt = (fault: StorageFault) => void;
 
 /** The newest one, and the one before because peers may still be reading it. The newest proven one stays as well. */
 const maxRetained = 2;
@@ -22,6 +33,7 @@ export async function openCheckpoints(
   directory: string,
   keys: DurableExecutedKeys,
   log: Pick<Log, "checkpoint" | "requireCheckpoint">,
+  onCorrupt: OnCorrupt,
 ) {
   const restored = await restoreNewest(disk, directory, keys);
   let newest = restored.newest?.height ?? 0;
@@ -32,6 +44,8 @@ export async function openCheckpoints(
     throw new StorageFaultError({ kind: "missing", path, offset: undefined, message: "the newest checkpoint is gone" });
   }
   await keys.sweep();
+  /** Heights of the checkpoints that must be on the volume. */
+  const stored = new Set(await listCheckpoints(disk, directory));
   /** Heights of checkpoints being read, once for each reader. */
   const held: Height[] = [];
   /** Checkpoints on the volume that were opened for a reader. */
@@ -45,9 +59,12 @@ export async function openCheckpoints(
       const again = before.includes(checkpoint.height)
         ? await readCheckpoint(disk, directory, checkpoint.height)
         : undefined;
+      if (again?.kind === "damaged")
+        onCorrupt(corruptCheckpoint(checkpointPath(directory, checkpoint.height), again.offset).fault);
       const manifest = again?.kind === "ok" ? again.stored.keys : await keys.checkpoint(checkpoint.height);
       opened.delete(checkpoint.height);
       await writeCheckpoint(disk, directory, { checkpoint, keys: manifest });
+      stored.add(checkpoint.height);
       if (checkpoint.height > newest) {
         await log.requireCheckpoint(checkpoint.height);
         newest = checkpoint.height;
@@ -56,6 +73,7 @@ export async function openCheckpoints(
       for (const old of (await listCheckpoints(disk, directory)).slice(0, -maxRetained)) {
         if (old === newestProven || held.includes(old)) continue;
         opened.delete(old);
+        stored.delete(old);
         await disk.remove(checkpointPath(directory, old));
         await keys.release(old);
       }
@@ -67,7 +85,7 @@ export async function openCheckpoints(
   /** Holds the newest checkpoint that a final header proves, or the one of this height if proven. */
   async function hold(at = newestProven): Promise<HeldCheckpoint | undefined> {
     if (at === undefined || !(await listCheckpoints(disk, directory)).includes(at)) return undefined;
-    const found = opened.get(at) ?? (await openParts(disk, directory, at));
+    const found = opened.get(at) ?? (await openParts(disk, directory, at, onCorrupt));
     opened.set(at, found);
     const { proof, root, state } = found;
     const exported = keys.export(at);
@@ -77,7 +95,15 @@ export async function openCheckpoints(
     return { checkpoint: { height: at, root, proof }, state, keys: exported, release };
   }
 
+  const scrubList: ScrubList = () =>
+    [...stored].reverse().map((at) => ({
+      path: checkpointPath(directory, at),
+      isNeeded: () => stored.has(at),
+      verify: (file) => verifyCheckpoint(file, at),
+    }));
+
   return {
+    scrubList,
     /** The newest checkpoint at the start. */
     recovered: restored.newest,
     /** Lowest height needed here or by a peer that takes a checkpoint. */
@@ -110,22 +136,23 @@ async function restoreNewest(disk: Disk, directory: string, keys: DurableExecute
   return { newest, proven };
 }
 
-async function readOrThrow(disk: Disk, directory: string, at: Height) {
+async function readOrThrow(disk: Disk, directory: string, at: Height, onCorrupt?: OnCorrupt) {
   const found = await readCheckpoint(disk, directory, at);
-  return found.kind === "ok" ? found.stored : throwCorrupt(directory, at, found.offset);
+  return found.kind === "ok" ? found.stored : throwCorrupt(directory, at, found.offset, onCorrupt);
 }
 
 /** Reads the whole file once. A peer asks for one part after the other, and each is then read by itself. */
-async function openParts(disk: Disk, directory: string, at: Height) {
-  const { checkpoint, offsets } = await readOrThrow(disk, directory, at);
+async function openParts(disk: Disk, directory: string, at: Height, onCorrupt: OnCorrupt) {
+  const { checkpoint, offsets } = await readOrThrow(disk, directory, at, onCorrupt);
   const part = async (index: number) => {
     const partOffset = offsets[index] as number;
-    return (await readPart(disk, directory, at, partOffset)) ?? throwCorrupt(directory, at, partOffset);
+    return (await readPart(disk, directory, at, partOffset)) ?? throwCorrupt(directory, at, partOffset, onCorrupt);
   };
   return { root: checkpoint.root, proof: checkpoint.proof, state: { parts: offsets.length, part } };
 }
 
-function throwCorrupt(directory: string, at: Height, offset: number): never {
-  const message = "the checkpoint does not match its checksums";
-  throw new StorageFaultError({ kind: "corrupt", path: checkpointPath(directory, at), offset, message });
+function throwCorrupt(directory: string, at: Height, offset: number, onCorrupt?: OnCorrupt): never {
+  const error = corruptCheckpoint(checkpointPath(directory, at), offset);
+  onCorrupt?.(error.fault);
+  throw error;
 }

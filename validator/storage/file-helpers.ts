@@ -45,6 +45,12 @@ export async function replaceFile(
   await disk.syncDirectory(path.slice(0, path.lastIndexOf("/")));
 }
 
+/**
+ * Returns the seed of a checksum from a number of its file and a position in it. With it, valid bytes that were written
+ * to the wrong place count as damage.
+ */
+export const placeSeed = (file: number, position: number): number => (Math.imul(file, 0x9e3779b1) ^ position) >>> 0;
+
 /** Replaces a file durably with a CRC-32 and the content. */
 export function writeChecksummed(disk: Disk, path: string, content: Uint8Array): Promise<void> {
   const checksum = Buffer.alloc(4);

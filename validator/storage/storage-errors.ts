@@ -31,5 +31,9 @@ export function asStorageFault(error: unknown, path: string): StorageFaultError 
   );
 }
 
+/** Returns the fault if the error says that stored bytes have changed. */
+export const corruptionOf = (error: unknown): StorageFault | undefined =>
+  error instanceof StorageFaultError && error.fault.kind === "corrupt" ? error.fault : undefined;
+
 /** Returns a rejection handler that throws disk errors as storage faults. */
 export const rethrowAsFault = (path: string) => (error: unknown) => Promise.reject(asStorageFault(error, path));

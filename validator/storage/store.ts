@@ -35,7 +35,14 @@ import {
 import { segmentPath } from "./log/scan.ts";
 import { type Log, openLog } from "./log/segmented-log.ts";
 import { openVault } from "./private-payload-encryption.ts";
-import { asStorageFault, rethrowAsFault, type StorageFault, StorageFaultError } from "./storage-errors.ts";
+import { createScrubber, type Scrubber } from "./scrubber.ts";
+import {
+  asStorageFault,
+  corruptionOf,
+  rethrowAsFault,
+  type StorageFault,
+  StorageFaultError,
+} from "./storage-errors.ts";
 import type { Store } from "./types.ts";
 import { reserveBytes } from "./volume-reserve.ts";
 
@@ -99,10 +106,11 @@ async function open(disk: Disk, directory: string, options: StoreOptions): Promi
       isArchived: () => Number.isFinite(archive.height),
     }));
   const contents = createLogIndex();
+  const { onCorrupt = () => {} } = options;
   const opening = await openLog(
     disk,
     logDirectory,
-    { segmentBytes, minFreeBytes, random, markerPath, reclaimSpace: history.reclaimSpace },
+    { segmentBytes, minFreeBytes, random, markerPath, reclaimSpace: history.reclaimSpace, onCorrupt },
     (record, segment) => {
       const decoded = decodeRecord(record.kind, record.payload);
       if (decoded === undefined) {
@@ -120,7 +128,7 @@ async function open(disk: Disk, directory: string, options: StoreOptions): Promi
   if (await disk.exists(`${directory}/identity/bls.key`)) await markVoting(disk, directory);
 
   const keys = await openExecutedKeys(disk, `${directory}/keys`, { ...options, random });
-  const checkpoints = await openCheckpoints(disk, `${directory}/checkpoints`, keys, opening.log);
+  const checkpoints = await openCheckpoints(disk, `${directory}/checkpoints`, keys, opening.log, onCorrupt);
   const handovers = await openHandovers(disk, `${directory}/handovers`);
   // The process ended between saving a peer's checkpoint and calling its block final (`checkpoint-sync.ts`).
   const late = checkpoints.recovered && contents.lateFinal(checkpoints.recovered.height);
@@ -134,6 +142,11 @@ async function open(disk: Disk, directory: string, options: StoreOptions): Promi
     history,
     keys,
     handovers,
+    scrubber: createScrubber(
+      disk,
+      [opening.log.scrubList, checkpoints.scrubList, keys.scrubList],
+      opening.log.reportDamage,
+    ),
     seals: createSealFiles(disk, directory),
     markOutdated: (reason) => markOutdated(disk, directory, reason),
     vault: vault.vault,
@@ -153,6 +166,7 @@ interface Parts {
   readonly history: History;
   readonly keys: DurableExecutedKeys;
   readonly handovers: Handovers;
+  readonly scrubber: Scrubber;
   readonly seals: SealFiles;
   readonly markOutdated: Store["retire"];
   readonly vault: Vault;
@@ -208,8 +222,14 @@ function createStore(parts: Parts): Store {
     // Blocks from the newest checkpoint on are needed, because a restart executes them again.
     const below = Math.min(belowHeight, checkpoints.lowestNeeded);
     await trail?.publish().catch(rethrowAsFault(directory));
-    await archiveSettledBlocks(log, contents, history, below);
-    await compactLog(log, contents, below, parts.grace, waiting);
+    try {
+      await archiveSettledBlocks(log, contents, history, below);
+      await compactLog(log, contents, below, parts.grace, waiting);
+    } catch (error) {
+      // The log has reported it. It grows until the seat has a successor, and votes need not stop for that.
+      if (corruptionOf(error)) return;
+      throw error;
+    }
     if (parts.archive.dropUpTo <= cleanUpTo) return;
     // A quiet chain may take days to fill the segment with erased payloads.
     log.endSegment();
@@ -236,6 +256,8 @@ function createStore(parts: Parts): Store {
     },
     probe: () => log.probe(),
     checkVolume: () => log.check(),
+    // A volume that is gone as a whole is not corrupt.
+    scrub: async (pause) => (log.check() ? [] : parts.scrubber.round(pause)),
     keep: (entry) => {
       const { records, onDurable } = pendingWrites.prepare([entry]);
       if (records.length > 0) log.buffer(records, onDurable);
@@ -302,7 +324,7 @@ function createStore(parts: Parts): Store {
     holdCheckpoint: checkpoints.hold,
     prune: (belowHeight, waiting = []) => pruneMutex(() => prune(belowHeight, waiting)),
     close: async () => {
-      await Promise.allSettled([checkpoints.idle(), pruneMutex(async () => {})]);
+      await Promise.allSettled([checkpoints.idle(), pruneMutex(async () => {}), parts.scrubber.close()]);
       bufferAuditEntries();
       if (trail)
         await log

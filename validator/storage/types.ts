@@ -10,6 +10,7 @@ import type { ArchiveProgress, ArchiveReport } from "./history/archive-progress.
 import type { History } from "./history/block-store.ts";
 import type { RetainedPayloads } from "./history/retained-payload-store.ts";
 import type { SealFiles } from "./history/seal-files.ts";
+import type { Scrubber } from "./scrubber.ts";
 import type { StorageFault } from "./storage-errors.ts";
 
 /** One durable record. Own ballots are stored unsigned, because BLS and ed25519 signatures are deterministic. */
@@ -97,6 +98,8 @@ export interface Store {
    * enough to call each second.
    */
   checkVolume(): StorageFault | undefined;
+  /** Verifies the next part of the log, the checkpoints and the executed keys. Damage goes to `onCorrupt`. */
+  readonly scrub: Scrubber["round"];
   /** Appends without waiting. Durable with the next `persist`. */
   keep(entry: Entry): void;
   hasBatch(digest: Digest): boolean;

@@ -203,6 +203,21 @@ tests:
           - { exp_labels: { swarm: b/q, seat: ann, severity: critical }, exp_annotations: { summary: "ann of b/q tried to contradict its own signatures, and was stopped", description: &refused "No wrong signature left the validator. Its release has a bug, or its volume was restored from an old copy.", runbook_url: "/d/swarm-runbooks?viewPanel=464529&section=signaturerefused" } }
           - { exp_labels: { swarm: b/q, seat: bob, severity: critical }, exp_annotations: { summary: "bob of b/q tried to contradict its own signatures, and was stopped", description: *refused, runbook_url: "/d/swarm-runbooks?viewPanel=464529&section=signaturerefused" } }
 
+  - name: two validators find damage, and one is replaced before it is scraped
+    interval: 30s
+    input_series:
+      - { series: 'storage_corrupt{swarm="b/q",seat="ann"}', values: 0x9 1 stale }
+      - { series: 'storage_corrupt{swarm="b/q",seat="bob"}', values: 0x90 }
+      - { series: 'operator_seat_corrupt{swarm="b/q",seat="bob"}', values: _x10 1x9 stale }
+    alert_rule_test:
+      - { alertname: ValidatorStorageCorrupt, eval_time: 4m30s }
+      - alertname: ValidatorStorageCorrupt
+        eval_time: 20m
+        exp_alerts:
+          - { exp_labels: { swarm: b/q, seat: ann, severity: warning }, exp_annotations: { summary: "ann of b/q found damage on its volume", description: &damaged "It served none of the damaged bytes. The operator gives the seat a new identity and a new volume.", runbook_url: "/d/swarm-runbooks?viewPanel=556033&section=validatorstoragecorrupt" } }
+          - { exp_labels: { swarm: b/q, seat: bob, severity: warning }, exp_annotations: { summary: "bob of b/q found damage on its volume", description: *damaged, runbook_url: "/d/swarm-runbooks?viewPanel=556033&section=validatorstoragecorrupt" } }
+      - { alertname: ValidatorStorageCorrupt, eval_time: 45m }
+
   - name: the operator reaches no validator, and payments settle
     interval: 30s
     input_series:

@@ -15,7 +15,7 @@ import type { Claim, Report } from "../../plan/observed-state-types.ts";
 
 /** A validator's unproven statements about itself. */
 export interface ClaimedStatus
-  extends Pick<Report, "archive" | "awaitsSeal" | "dateProblem" | "dialErrors" | "stallMs"> {
+  extends Pick<Report, "archive" | "awaitsSeal" | "dateProblem" | "dialErrors" | "stallMs" | "storageCorrupt"> {
   readonly role: Report["role"];
   readonly voting: boolean;
   readonly epoch: number;
@@ -63,6 +63,7 @@ export function readStatus(status: GetStatusResponse): ClaimedStatus {
   return {
     ...(dialErrors.length > 0 && { dialErrors }),
     ...(status.awaitsSeal && { awaitsSeal: true }),
+    ...(status.storageCorrupt && { storageCorrupt: true }),
     ...(status.stallMs > 0 && { stallMs: status.stallMs }),
     ...(dateProblem && { dateProblem }),
     role,

@@ -77,6 +77,7 @@ export function digestOf(report: Report | undefined): string {
     report.paymentsPerDay,
     archived,
     report.awaitsSeal,
+    report.storageCorrupt,
     report.dateProblem,
     report.dialErrors,
     report.stallMs && (report.stallMs >= severeStallMs ? "severe" : "stalled"),

@@ -35,8 +35,14 @@ export function greenSeats({ seats }: Facts, rollout: GreenRollout): readonly Gr
   });
 }
 
-/** Losses that no release can cause. */
-const infrastructureLosses: readonly LossReason[] = ["volume-gone", "node-unreachable", "unscheduled", "replaced"];
+/** Losses that are not blamed on the release. */
+const infrastructureLosses: readonly LossReason[] = [
+  "volume-gone",
+  "node-unreachable",
+  "unscheduled",
+  "replaced",
+  "corrupt",
+];
 
 /** Whether a green is down for a reason other than its release: its node, its volume or a user's command. */
 const isExcused = ({ desired }: Facts, green: Identity | undefined): boolean =>

@@ -263,6 +263,17 @@ groups:
           summary: "{{ $labels.seat }} of {{ $labels.swarm }} does not vote"
           description: The operator has not replaced it yet. Until then the swarm can lose {{ $value }} less voting power than planned.
           runbook_url: /d/swarm-runbooks?viewPanel=470245&section=swarmseatmissing
+      - alert: ValidatorStorageCorrupt
+        expr: |-
+          max by (swarm, seat) (max_over_time(storage_corrupt[30m])) > 0
+          or
+          max by (swarm, seat) (max_over_time(operator_seat_corrupt[30m])) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.seat }} of {{ $labels.swarm }} found damage on its volume"
+          description: It served none of the damaged bytes. The operator gives the seat a new identity and a new volume.
+          runbook_url: /d/swarm-runbooks?viewPanel=556033&section=validatorstoragecorrupt
       - alert: BankNearShare
         expr: max by (swarm, bic, resource) (ledger_share_used_ratio) > 0.8
         for: 1m

@@ -37,6 +37,7 @@ import {
   type SimProcess,
 } from "../../simulator/ports/sim-host.ts";
 import { createSimNetwork, type SimNetwork, type SimNetworkPort } from "../../simulator/ports/sim-network.ts";
+import type { StorageFault } from "../../storage/storage-errors.ts";
 import { openStore } from "../../storage/store.ts";
 import type { Store } from "../../storage/types.ts";
 import { type Driver, startDriver } from "../driver.ts";
@@ -142,6 +143,8 @@ interface Node {
   readonly failures: unknown[];
   /** Why the node's keys sign nothing any more; "" while they may. */
   retired: string;
+  /** The damage that its running store has found last. */
+  damage: StorageFault | undefined;
 }
 
 export interface Swarm {
@@ -244,6 +247,7 @@ export function createSwarm(options: SwarmOptions): Swarm {
       events: [],
       failures: [],
       retired: "",
+      damage: undefined,
     };
   });
   // A seat's next identity is the learner of the same number. Whichever runs answers at the seat's address.
@@ -288,6 +292,9 @@ export function createSwarm(options: SwarmOptions): Swarm {
       // Small tables for hundreds of small worlds: a real one has 17 MiB.
       keysInMemory: 1 << 12,
       trail: options.trails ? trailOptions(chain, index, signersOf(index).peer, node.clock) : undefined,
+      onCorrupt: (fault) => {
+        node.damage = fault;
+      },
     });
     if (opening.kind === "fault")
       throw new Error(`${opening.fault.kind} ${opening.fault.path}: ${opening.fault.message}`);

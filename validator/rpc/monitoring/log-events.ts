@@ -66,6 +66,16 @@ export const logEvents = {
     fields: ["fault", "path", "offset", "error"],
     help: "The volume's records cannot be trusted, so this identity never signs again. The process keeps running to report itself as retired, or exits with code 3 if its keys are gone. Give the seat new keys; it joins as a learner.",
   },
+  "storage-corrupt": {
+    level: "error",
+    fields: ["file", "offset", "error"],
+    help: "Bytes on the volume have changed, or a file is gone (offset -1). They are never served. The operator gives the seat a new identity; do not restart this one.",
+  },
+  "scrub-failed": {
+    level: "warn",
+    fields: ["file", "error"],
+    help: "A file could not be read to verify its checksums. The next pass tries again. If it lasts, replace the seat.",
+  },
   "certificate-renewed": { level: "info", fields: [], help: "New connections use the renewed certificate." },
   "certificate-unusable": {
     level: "warn",

@@ -164,6 +164,13 @@ export const metricTable = {
     owner: "storage",
     help: "1 if other members have signatures of this validator that its volume does not know. The volume was restored from an old copy, and the validator signs nothing any more.",
   },
+  storage_corrupt: {
+    type: "gauge",
+    labels: {},
+    unit: "",
+    owner: "storage",
+    help: "1 once this process has found damage in its log, a checkpoint or its executed keys.",
+  },
   ledger_unsupported_protocol_height: {
     type: "gauge",
     labels: {},

@@ -154,13 +154,14 @@ function createStatusReader({ host, release, settlementLatency }: AdminOptions):
   const residentMemory = createMemoryReader();
   return () => {
     const services = host.services();
-    const software = {
+    const ofProcess = {
       release,
       residentMemoryBytes: BigInt(residentMemory()),
       protocolVersions: [...ruleBook.keys()],
+      storageCorrupt: host.isStorageCorrupt(),
     };
-    if (!services) return { seat: host.seat, region: host.region, ...statusWithoutChain(host), ...software };
-    return { ...statusMessage(services.status(), settlementLatency()), ...software };
+    if (!services) return { seat: host.seat, region: host.region, ...statusWithoutChain(host), ...ofProcess };
+    return { ...statusMessage(services.status(), settlementLatency()), ...ofProcess };
   };
 }
 
@@ -216,8 +217,8 @@ type StatusMessage = ReturnType<typeof statusMessage>;
 function isSignificantChange(before: StatusMessage, now: StatusMessage, heightStep: number): boolean {
   if (heightStep === 0) return true;
   const moved = Number(now.finalizedHeight ?? 0) - Number(before.finalizedHeight ?? 0);
-  const fingerprint = ({ role, voting, epoch, notReady, liveMembers }: StatusMessage) =>
-    [role, voting, epoch, notReady, ...(liveMembers ?? [])].join();
+  const fingerprint = ({ role, voting, epoch, notReady, storageCorrupt, liveMembers }: StatusMessage) =>
+    [role, voting, epoch, notReady, storageCorrupt, ...(liveMembers ?? [])].join();
   return moved >= heightStep || fingerprint(before) !== fingerprint(now);
 }
 

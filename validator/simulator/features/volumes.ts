@@ -1,12 +1,13 @@
 /**
  * One bank and its delegate flood with every kind of record, and volumes are small. The others must still pay. Then the
  * bank gets a share that the volumes cannot hold and fills them through a member with more room, and governance must
- * still be able to suspend it.
+ * still be able to suspend it. All the while the volumes are scrubbed, and no correct one may seem damaged.
  */
 import { dateAt, dayMs } from "../../../protocol/ledger/executed-keys/duplicate-window.ts";
 import type { SubmitResult } from "../../driver/service-interfaces.ts";
 import type { MessageOptions } from "../../driver/testing/payment-messages.ts";
 import { pendingAccountOf, trueTime } from "../../driver/testing/swarm.ts";
+import type { Store } from "../../storage/types.ts";
 import { bicOf, troubledBanks } from "../parties.ts";
 import { idOf } from "../simulated-banks.ts";
 import type { HostileWorld } from "../world.ts";
@@ -21,6 +22,8 @@ const roomBytes = 400 << 10;
 const maxFiles = 40;
 /** Members measure their volumes this often, in which time no real one could fill its reserve. */
 const fileIntervalMs = 1_000;
+/** Long enough for files to be pruned or merged while they are scrubbed. */
+const scrubPauseMs = 1_000;
 
 export const volumes: Feature = {
   name: "volumes",
@@ -32,6 +35,7 @@ export const volumes: Feature = {
   create(dice) {
     const bank = dice.pick(troubledBanks);
     const bic = bicOf(bank);
+    const scrubber = createScrubbing();
     let wereFull = false;
     return {
       async prepare({ council, until }) {
@@ -39,6 +43,7 @@ export const volumes: Feature = {
         await until(() => motion.outcome !== "open");
       },
       round(world, round) {
+        scrubber.keepScrubbing(world);
         const record = { institution: bank, ...drawKind(world, bank) };
         const entries = Array.from({ length: 40 }, (_, i) => ({ ...record, id: `flood ${round} ${i}` }));
         if (dice.chance(0.3)) world.submitBundle(world.anyMember(), entries);
@@ -66,6 +71,31 @@ export const volumes: Feature = {
     };
   },
 };
+
+function createScrubbing() {
+  const scrubbed = new WeakSet<Store>();
+
+  async function scrubWhileUp(world: HostileWorld, index: number, store: Store): Promise<void> {
+    const node = world.swarm.nodes[index]!;
+    // The clock stops with the process, and this loop with it.
+    const { clock } = node;
+    const pause = () => new Promise<void>((resolve) => clock.after(scrubPauseMs, resolve));
+    while (!node.damage) await store.scrub(pause).then(pause);
+    world.report("volume", `${index} takes ${node.damage.path} for damaged: ${node.damage.message}`);
+  }
+
+  return {
+    /** Begins to scrub the volumes of correct processes that have started since the last call. */
+    keepScrubbing(world: HostileWorld): void {
+      for (const index of world.correct) {
+        const { store, failures } = world.swarm.nodes[index]!;
+        if (!store || scrubbed.has(store)) continue;
+        scrubbed.add(store);
+        scrubWhileUp(world, index, store).catch((error: unknown) => failures.push(error));
+      }
+    },
+  };
+}
 
 function shrinkVolumes({ swarm }: HostileWorld): void {
   for (const { disk, store } of swarm.nodes) {

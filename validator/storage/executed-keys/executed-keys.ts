@@ -11,7 +11,14 @@ import { dayMs, duplicateWindowDays } from "../../../protocol/ledger/executed-ke
 import { tagOf } from "../../../protocol/ledger/executed-keys/layout.ts";
 import type { ExecutedKeys } from "../../../protocol/ledger/types.ts";
 import type { Disk } from "../disk-interface.ts";
-import { asStorageFault, rethrowAsFault, StorageFaultError } from "../storage-errors.ts";
+import type { ScrubList } from "../scrubber.ts";
+import {
+  asStorageFault,
+  corruptionOf,
+  rethrowAsFault,
+  type StorageFault,
+  StorageFaultError,
+} from "../storage-errors.ts";
 import { exportKeys, type KeyExport } from "./export.ts";
 import {
   appendFiles,
@@ -19,6 +26,7 @@ import {
   countKeysOf,
   createFileSet,
   dropUpTo,
+  listForScrubbing,
   mergeFiles,
   replaceAbove,
   syncFiles,
@@ -65,6 +73,8 @@ export interface DurableExecutedKeys extends ExecutedKeys {
   export(height: number): KeyExport | undefined;
   /** Holds a peer's keys until they are verified. */
   readonly staged: StagedKeys;
+  /** Lists the complete files that lookups or retained checkpoints use. A peer's staged keys can be fetched again. */
+  readonly scrubList: ScrubList;
   close(): Promise<void>;
 }
 
@@ -76,6 +86,8 @@ export interface ExecutedKeysOptions {
   readonly paymentsPerDay?: number | undefined;
   /** The process's memory limit, bytes. A declared rate that does not fit it gets a smaller table. */
   readonly memoryBytes?: number | undefined;
+  /** Called whenever damage is found after the opening, also if a call fails with it. */
+  readonly onCorrupt?: ((fault: StorageFault) => void) | undefined;
 }
 
 /** Capacity of the smallest table in units of `keysInMemory`: by default 7.3 million keys, in 17 MiB. */
@@ -110,11 +122,23 @@ export async function openExecutedKeys(
   const mutex = createMutex();
   const serially = <T>(work: () => Promise<T>): Promise<T> => mutex(work).catch(rethrowAsFault(directory));
 
-  const find = (keys: Uint32Array, at: number) =>
-    findInTable(table, keys, at, forgotten) ?? findInRuns(own, keys, at, forgotten);
+  /** Reports the error if it is damage, and returns it. */
+  function reported(error: unknown): unknown {
+    const fault = corruptionOf(error);
+    if (fault) options.onCorrupt?.(fault);
+    return error;
+  }
+
+  function find(keys: Uint32Array, at: number) {
+    try {
+      return findInTable(table, keys, at, forgotten) ?? findInRuns(own, keys, at, forgotten);
+    } catch (error) {
+      throw reported(error);
+    }
+  }
 
   /** What fails now is merged later: otherwise a damaged file would hold up execution for ever. */
-  const merge = () => mergeFiles(own, limit).catch((error: unknown) => void asStorageFault(error, directory));
+  const merge = () => mergeFiles(own, limit).catch((error: unknown) => void asStorageFault(reported(error), directory));
 
   async function checkpoint(height: number): Promise<Uint8Array> {
     await appendTable(own, table);
@@ -205,8 +229,9 @@ export async function openExecutedKeys(
     sweep: () => serially(files.sweep),
     export: (height) => {
       const manifest = files.pinned.get(height);
-      return manifest && exportKeys(disk, files.path, manifest);
+      return manifest && exportKeys(disk, files.path, manifest, reported);
     },
+    scrubList: () => listForScrubbing(own),
     staged: {
       begin: (range) => {
         ({ window } = range);

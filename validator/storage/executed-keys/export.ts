@@ -18,8 +18,13 @@ export interface KeyExport {
   parts(): AsyncIterable<Uint8Array>;
 }
 
-/** The manifest's files must stay while the export is read. */
-export function exportKeys(disk: Disk, path: (number: number) => string, manifest: KeyManifest): KeyExport {
+/** The manifest's files must stay while the export is read. `onError` sees each failure of a read. */
+export function exportKeys(
+  disk: Disk,
+  path: (number: number) => string,
+  manifest: KeyManifest,
+  onError: (error: unknown) => void,
+): KeyExport {
   const { segments, forgotten, height } = manifest;
 
   async function read({ above, skip }: KeyCursor, upTo: number): Promise<Uint8Array> {
@@ -28,14 +33,19 @@ export function exportKeys(disk: Disk, path: (number: number) => string, manifes
     let passed = 0;
     for (const row of segments) {
       if (row.ceiling <= above || row.minHeight > upTo || passed >= skip + keysPerPart) continue;
-      await withFile(disk, path(row.number), async (file) => {
-        const start = await countUpTo(file, row, above);
-        const end = await countUpTo(file, row, upTo);
-        const from = start + Math.max(0, skip - passed);
-        const to = Math.min(end, start + skip + keysPerPart - passed);
-        if (from < to) found.push(bytesOf(await readRows(file, entrySection(row.count), from, to)));
-        passed += end - start;
-      });
+      try {
+        await withFile(disk, path(row.number), async (file) => {
+          const start = await countUpTo(file, row, above);
+          const end = await countUpTo(file, row, upTo);
+          const from = start + Math.max(0, skip - passed);
+          const to = Math.min(end, start + skip + keysPerPart - passed);
+          if (from < to) found.push(bytesOf(await readRows(file, entrySection(row.count), from, to)));
+          passed += end - start;
+        });
+      } catch (error) {
+        onError(error);
+        throw error;
+      }
     }
     return concat(...found);
   }

@@ -3,11 +3,12 @@
  * durable. Calls on one set must not overlap. All reject with `DiskError` and `StorageFaultError`.
  */
 import { fullHeight, heightWord } from "../../../protocol/ledger/executed-keys/layout.ts";
+import type { ScrubbedFile } from "../scrubber.ts";
 import type { KeyFiles, NewKeyFile } from "./file-tracker.ts";
 import { dropOldest, type KeyTable } from "./hash-table.ts";
 import type { SegmentRow } from "./manifest.ts";
 import { mergeSegments, pickSimilar } from "./merge.ts";
-import { chunkRows, entrySection, entryWords, indexSection, indexWords, scanRows } from "./pages.ts";
+import { chunkRows, entrySection, entryWords, indexSection, indexWords, scanRows, verifyPages } from "./pages.ts";
 import { addToTable } from "./run-table.ts";
 import { dropEmptyRuns, type KeyRuns, type Run, reserveRun, smallFileKeys } from "./runs.ts";
 import { type IndexSummary, type KeySegment, summarizeIndex, writeSegment } from "./segment.ts";
@@ -39,6 +40,23 @@ export const segmentsOf = ({ all }: KeyFileSet): readonly KeySegment[] => all.fl
 export const countKeys = (rows: readonly SegmentRow[]): number => rows.reduce((sum, { count }) => sum + count, 0);
 /** Builds no list of the files, because each submission and block asks. */
 export const countKeysOf = ({ all }: KeyFileSet): number => all.reduce((sum, run) => sum + countKeys(run.segments), 0);
+
+/** Returns the set's files and those of retained checkpoints, newest first. A merge's output comes once it is whole. */
+export function listForScrubbing(set: KeyFileSet): readonly ScrubbedFile[] {
+  const { path, pinned } = set.files;
+  const needed = (): readonly SegmentRow[] => [
+    ...segmentsOf(set),
+    ...[...pinned].flatMap(([height, { segments }]) => (height === "staged" ? [] : segments)),
+  ];
+  const counts = new Map(needed().map(({ number, count }) => [number, count]));
+  return [...counts]
+    .sort(([a], [b]) => b - a)
+    .map(([number, count]) => ({
+      path: path(number),
+      isNeeded: () => needed().some((row) => row.number === number),
+      verify: (file) => verifyPages(file, count),
+    }));
+}
 
 /** Reads a file's index into the table, and adds the file to the open run. */
 async function attach(set: KeyFileSet, segment: Omit<KeySegment, keyof IndexSummary>, wanted: number): Promise<void> {

@@ -1,6 +1,6 @@
 /** Numbers the files of executed keys, and removes each once it is neither open nor named by a retained manifest. */
 import type { Disk, DiskFile } from "../disk-interface.ts";
-import { StorageFaultError } from "../storage-errors.ts";
+import { corruptionOf, StorageFaultError } from "../storage-errors.ts";
 import type { KeyManifest, SegmentRow } from "./manifest.ts";
 import { endPage, indexSection, pageBytes } from "./pages.ts";
 
@@ -18,8 +18,8 @@ const markerOf = (path: string) => `${path}.suspect`;
  * of keys and names the fault, instead of failing at the same lookup again.
  */
 export function suspectMarker(error: unknown): string | undefined {
-  const fault = error instanceof StorageFaultError ? error.fault : undefined;
-  return fault?.kind === "corrupt" && fault.path.endsWith(".keys") ? markerOf(fault.path) : undefined;
+  const fault = corruptionOf(error);
+  return fault?.path.endsWith(".keys") ? markerOf(fault.path) : undefined;
 }
 
 export async function openKeyFiles(disk: Disk, directory: string) {

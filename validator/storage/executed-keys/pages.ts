@@ -4,6 +4,8 @@
  */
 import { crc32 } from "node:zlib";
 import type { DiskFile } from "../disk-interface.ts";
+import { placeSeed } from "../file-helpers.ts";
+import { sliceBytes } from "../scrubber.ts";
 import { StorageFaultError } from "../storage-errors.ts";
 
 export const pageBytes = 4096;
@@ -36,7 +38,11 @@ export function wordsOf(bytes: Uint8Array): Uint32Array {
   return new Uint32Array(aligned.buffer, aligned.byteOffset, aligned.length >>> 2);
 }
 
-const checksum = (words: Uint32Array, at: number, page: number) => crc32(words.subarray(at, at + pageWords - 1), page);
+/** A file is named by its number, and never renamed. */
+function checksum(words: Uint32Array, at: number, page: number, path: string): number {
+  const number = Number.parseInt(path.slice(path.lastIndexOf("/") + 1), 10);
+  return crc32(words.subarray(at, at + pageWords - 1), placeSeed(number, page));
+}
 
 /** Returns a function that appends the section's next rows to the file. All are written once it has got the last. */
 export function createSectionWriter(file: DiskFile, { firstPage, width, pageRows, count }: Section) {
@@ -53,7 +59,7 @@ export function createSectionWriter(file: DiskFile, { firstPage, width, pageRows
       written += some.length / width;
       if (written % pageRows !== 0 && written < count) return;
       pages.fill(0, at + used * width + some.length, at + pageWords);
-      pages[at + pageWords - 1] = checksum(pages, at, page++);
+      pages[at + pageWords - 1] = checksum(pages, at, page++, file.path);
       at += pageWords;
       if (at < pages.length && written < count) continue;
       await file.append([bytesOf(pages.subarray(0, at))]);
@@ -63,9 +69,21 @@ export function createSectionWriter(file: DiskFile, { firstPage, width, pageRows
 }
 
 function checkPage(words: Uint32Array, at: number, page: number, { path }: DiskFile): void {
-  if (words.length >= at + pageWords && words[at + pageWords - 1] === checksum(words, at, page)) return;
+  if (words.length >= at + pageWords && words[at + pageWords - 1] === checksum(words, at, page, path)) return;
   const message = "a page of executed keys is cut or does not match its checksum";
   throw new StorageFaultError({ kind: "corrupt", path, offset: page * pageBytes, message });
+}
+
+/** Verifies all pages of a file of `count` keys, and yields the size of each slice. Rejects like `readRows`. */
+export async function* verifyPages(file: DiskFile, count: number): AsyncGenerator<number> {
+  const end = endPage(indexSection(count));
+  const slicePages = sliceBytes / pageBytes;
+  for (let first = 0; first < end; first += slicePages) {
+    const pages = Math.min(slicePages, end - first);
+    const words = wordsOf(await file.read(first * pageBytes, pages * pageBytes));
+    for (let i = 0; i < pages; i++) checkPage(words, i * pageWords, first + i, file);
+    yield pages * pageBytes;
+  }
 }
 
 /** Returns the rows [from, to). Rejects with `DiskError` and `StorageFaultError`. */

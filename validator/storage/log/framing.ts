@@ -6,6 +6,7 @@
  * group from a flipped byte.
  */
 import { crc32 } from "node:zlib";
+import { placeSeed } from "../file-helpers.ts";
 
 export const sectorBytes = 512;
 export const segmentHeaderBytes = 64;
@@ -108,7 +109,7 @@ export function encodeGroup(
     const head = copied.subarray(to, to + recordHeaderBytes);
     head.writeUInt32LE(length, 0);
     head[8] = record.kind;
-    head.writeUInt32LE(recordChecksum(head, record.payload, segment.salt), 4);
+    head.writeUInt32LE(recordChecksum(head, record.payload, placeSeed(segment.salt, at)), 4);
     to += recordHeaderBytes;
     offsets.push(at);
     at += recordHeaderBytes;
@@ -158,7 +159,7 @@ export function scanGroups(source: Uint8Array, header: SegmentHeader, visit: (re
   let at = segmentHeaderBytes;
   let sequence = header.sequence;
   while (at < bytes.length) {
-    const group = readGroup(bytes, at, header.salt, sequence);
+    const group = readGroup(bytes, 0, at, header.salt, sequence);
     if (group.kind === "bad") {
       if (group.torn && !hasLaterGroup(bytes, at + 8, header.salt, sequence))
         return { kind: "torn", length: at, sequence };
@@ -171,14 +172,39 @@ export function scanGroups(source: Uint8Array, header: SegmentHeader, visit: (re
   return { kind: "whole", length: at, sequence };
 }
 
+export type GroupCheck =
+  /** Where the first group that was not verified begins, its number, and how many bytes it needs at least. */
+  | { readonly kind: "good"; readonly offset: number; readonly sequence: number; readonly nextGroupBytes: number }
+  | { readonly kind: "damaged"; readonly offset: number; readonly message: string };
+
+/** Verifies the whole groups in a slice of a segment. It begins at the offset `base`, with the group `first`. */
+export function checkGroups(slice: Uint8Array, base: number, salt: number, first: number): GroupCheck {
+  const bytes = view(slice);
+  for (let at = 0, sequence = first; ; sequence++) {
+    const group = readGroup(bytes, base, at, salt, sequence);
+    if (group.kind === "good") at = group.end;
+    else if (group.needs === undefined) return { kind: "damaged", offset: base + group.offset, message: group.message };
+    else return { kind: "good", offset: base + at, sequence, nextGroupBytes: group.needs };
+  }
+}
+
 type Group =
   | { readonly kind: "good"; readonly records: readonly ScannedRecord[]; readonly end: number }
-  | { readonly kind: "bad"; readonly torn: boolean; readonly offset: number; readonly message: string };
+  | {
+      readonly kind: "bad";
+      readonly torn: boolean;
+      readonly offset: number;
+      readonly message: string;
+      /** If the bytes end within the group: how many it needs at least. */
+      readonly needs?: number;
+    };
 
-function readGroup(bytes: Buffer, start: number, salt: number, sequence: number): Group {
+/** `base`: the offset of the bytes in their segment. Other offsets count from there. */
+function readGroup(bytes: Buffer, base: number, start: number, salt: number, sequence: number): Group {
   const body = start + groupHeaderBytes;
   const bad = (offset: number, torn: boolean, message: string): Group => ({ kind: "bad", torn, offset, message });
-  if (body > bytes.length) return bad(start, true, "the group's header is cut");
+  const cut = (needs: number, message: string): Group => ({ kind: "bad", torn: true, offset: start, message, needs });
+  if (body > bytes.length) return cut(groupHeaderBytes, "the group's header is cut");
   if (crc32(bytes.subarray(start, start + 28), salt) !== bytes.readUInt32LE(start + 28)) {
     return bad(start, countLostSectors(bytes, start, body) > 0, "the group's header does not match its checksum");
   }
@@ -189,7 +215,7 @@ function readGroup(bytes: Buffer, start: number, salt: number, sequence: number)
   if (!bytes.subarray(start, start + 8).equals(groupMagic) || Number(bytes.readBigUInt64LE(start + 16)) !== sequence) {
     return bad(start, false, `this is not group ${sequence}`);
   }
-  if (end > bytes.length) return bad(start, true, "the group is cut");
+  if (end > bytes.length) return cut(end - start, "the group is cut");
 
   const torn = () => countLostSectors(bytes, start, end) > expectedZeros;
   const records: ScannedRecord[] = [];
@@ -200,11 +226,13 @@ function readGroup(bytes: Buffer, start: number, salt: number, sequence: number)
     if (at + recordHeaderBytes + size > body + length) return bad(at, torn(), "a record is longer than its group");
     const payload = bytes.subarray(at + recordHeaderBytes, at + recordHeaderBytes + size);
     const head = bytes.subarray(at, at + recordHeaderBytes);
-    if (recordChecksum(head, [payload], salt) !== head.readUInt32LE(4)) {
+    if (recordChecksum(head, [payload], placeSeed(salt, base + at)) !== head.readUInt32LE(4)) {
       return bad(at, torn(), "a record does not match its checksum");
     }
+    const next = at + recordSpan(size);
+    if (!isZero(bytes, at + recordHeaderBytes + size, next)) return bad(at, torn(), "a record's padding is not zero");
     records.push({ kind: head[8] ?? 0, offset: at, payload });
-    at += recordHeaderBytes + aligned(size);
+    at = next;
   }
   if (at !== body + length || !bytes.subarray(body + length, end).equals(groupTrailer)) {
     return bad(body + length, torn(), "the group's end is not where it should be");
@@ -212,17 +240,17 @@ function readGroup(bytes: Buffer, start: number, salt: number, sequence: number)
   return { kind: "good", records, end };
 }
 
-/** Checks one record that was read again at run time, given its header and payload as in the file. */
-export function checkRecord(source: Uint8Array, salt: number, kind: number): Uint8Array | undefined {
+/** Checks one record that was read again at run time, given its header and payload as at `offset` of the file. */
+export function checkRecord(source: Uint8Array, offset: number, salt: number, kind: number): Uint8Array | undefined {
   if (source.length < recordHeaderBytes) return undefined;
   const bytes = view(source);
   const payload = bytes.subarray(recordHeaderBytes, recordHeaderBytes + bytes.readUInt32LE(0));
   if (payload.length !== bytes.readUInt32LE(0) || bytes[8] !== kind) return undefined;
-  return recordChecksum(bytes, [payload], salt) === bytes.readUInt32LE(4) ? payload : undefined;
+  return recordChecksum(bytes, [payload], placeSeed(salt, offset)) === bytes.readUInt32LE(4) ? payload : undefined;
 }
 
-function recordChecksum(head: Buffer, payload: readonly Uint8Array[], salt: number): number {
-  let sum = crc32(head.subarray(8, 16), crc32(head.subarray(0, 4), salt));
+function recordChecksum(head: Buffer, payload: readonly Uint8Array[], seed: number): number {
+  let sum = crc32(head.subarray(8, 16), crc32(head.subarray(0, 4), seed));
   for (const piece of payload) sum = crc32(piece, sum);
   return sum;
 }

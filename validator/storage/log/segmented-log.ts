@@ -3,10 +3,12 @@
  * oldest end. `framing.ts` defines the bytes, `record-codec.ts` the meaning of records.
  */
 import type { Disk } from "../disk-interface.ts";
+import type { ScrubList } from "../scrubber.ts";
 import { asStorageFault, type StorageFault, type StorageFaultError } from "../storage-errors.ts";
 import { type Record, recordBytes, type ScannedRecord } from "./framing.ts";
 import { closeSegment, readAll } from "./reads.ts";
 import { type ScannedLog, scanLog } from "./scan.ts";
+import { scrubbedSegment } from "./verify.ts";
 import { createLogWriter, type Location, type LogOptions } from "./writer.ts";
 
 export interface Log {
@@ -36,6 +38,12 @@ export interface Log {
   readonly checkpoint: number;
   /** Makes later openings demand a checkpoint of at least this height. */
   requireCheckpoint(height: number): Promise<void>;
+  readonly scrubList: ScrubList;
+  /**
+   * Passes damage anywhere on the volume on to `onCorrupt`. If it is in the newest segment, a new one records that segment's length first.
+   * Otherwise the next start could take the damage for a torn write, and forget a ballot that was signed.
+   */
+  reportDamage(fault: StorageFault): Promise<void>;
   probe(): Promise<boolean>;
   check(): StorageFault | undefined;
   close(): Promise<void>;
@@ -104,7 +112,7 @@ function createLog(
   state: ScannedLog,
 ): Log & { begin(): Promise<void> } {
   const { segments, boot } = state;
-  const { roll, endSegment, write, check, mark } = createLogWriter(disk, directory, options, state);
+  const { roll, endSegment, abandonSegment, write, check, mark } = createLogWriter(disk, directory, options, state);
   let queue: Pending[] = [];
   let bufferedBytes = 0;
   let draining: Promise<void> | undefined;
@@ -166,6 +174,17 @@ function createLog(
     await new Promise<void>((resolve, reject) => enqueue(pendingOf(records, durable, { resolve, reject })));
   }
 
+  async function reportDamage(fault: StorageFault): Promise<void> {
+    if (!closed && fault.path === segments.get(state.newest)?.path) {
+      abandonSegment();
+      // After a failure the next commit begins the segment.
+      await new Promise<void>((resolve) => enqueue(pendingOf([], () => {}, { resolve, reject: () => resolve() })));
+    }
+    options.onCorrupt(fault);
+  }
+
+  const source = { disk, segments, reportDamage };
+
   return {
     boot,
     get lowest() {
@@ -183,8 +202,10 @@ function createLog(
     endSegment,
     commit,
     buffer: (records, durable) => enqueue(pendingOf(records, durable, undefined)),
-    read: async (location, kind) => (await readAll(disk, segments, [{ location, kind }]))[0]!,
-    readAll: (records) => readAll(disk, segments, records),
+    read: async (location, kind) => (await readAll(source, [{ location, kind }]))[0]!,
+    readAll: (records) => readAll(source, records),
+    scrubList: () => [...segments.values()].reverse().map(scrubbedSegment),
+    reportDamage,
     segmentLength: (segment) => segments.get(segment)?.length ?? 0,
     dropBelow: async (number) => {
       const lowest = Math.min(number, state.newest);

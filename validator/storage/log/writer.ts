@@ -34,6 +34,8 @@ export interface LogOptions {
   readonly random: (bytes: number) => Uint8Array;
   /** Deletes what is less important than the log until `free` bytes are free. Returns how many are. */
   readonly reclaimSpace: (free: number) => Promise<number>;
+  /** Called with the damage that a read or the scrubber finds. */
+  readonly onCorrupt: (fault: StorageFault) => void;
 }
 
 interface OpenSegment {
@@ -48,8 +50,10 @@ export function createLogWriter(disk: Disk, directory: string, options: LogOptio
   let tailDirty = false;
   /** A segment that the boot marker may already name although switching to it failed. The next write must go there. */
   let prepared: OpenSegment | undefined;
-  /** True after a failed sync. Nothing more is written to that file, because its pages cannot be trusted. */
+  /** True after a failed sync, or damage. Nothing more is written to that file, because its pages cannot be trusted. */
   let untrusted = false;
+  /** True if the next write must begin a segment even without records. */
+  let isAbandoning = false;
   /** Number of a segment that takes no further groups although it has room. */
   let ended = -1;
   const markerMutex = createMutex();
@@ -76,16 +80,18 @@ export function createLogWriter(disk: Disk, directory: string, options: LogOptio
     prepared = undefined;
     tailDirty = false;
     untrusted = false;
+    isAbandoning = false;
   }
 
   async function write(records: readonly Record[]): Promise<readonly Location[]> {
-    if (records.length === 0) return [];
+    if (records.length === 0 && !isAbandoning) return [];
     const lost = checkInPlace(head);
     if (lost) throw new StorageFaultError(lost);
     const bytes = records.reduce((sum, record) => sum + recordBytes(record), 0);
     const length = head?.segment.length ?? 0;
     const full = length > segmentHeaderBytes && length + bytes > options.segmentBytes;
     if (head === undefined || full || ended === state.newest || untrusted || prepared !== undefined) await roll();
+    if (records.length === 0) return [];
     try {
       return await writeGroup(records);
     } catch (error) {
@@ -126,7 +132,12 @@ export function createLogWriter(disk: Disk, directory: string, options: LogOptio
     ended = state.newest;
   }
 
-  return { roll, endSegment, write, check: () => checkInPlace(head), mark };
+  function abandonSegment(): void {
+    untrusted = true;
+    isAbandoning = true;
+  }
+
+  return { roll, endSegment, abandonSegment, write, check: () => checkInPlace(head), mark };
 }
 
 function createHeader(state: ScannedLog, options: LogOptions, number: number): SegmentHeader {

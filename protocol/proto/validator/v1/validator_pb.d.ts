@@ -3129,6 +3129,13 @@ export declare type GetStatusResponse = Message<"validator.v1.GetStatusResponse"
    * @generated from field: bool awaits_seal = 42;
    */
   awaitsSeal: boolean;
+
+  /**
+   * True once it has found damage on its volume. It votes while it can, and its seat needs a new identity.
+   *
+   * @generated from field: bool storage_corrupt = 45;
+   */
+  storageCorrupt: boolean;
 };
 
 /**

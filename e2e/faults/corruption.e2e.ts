@@ -1,0 +1,137 @@
+/** Bytes change under running validators: no answer is wrong, an alert names the seat, and it returns by itself. */
+import { execFileSync } from "node:child_process";
+import { closeSync, fstatSync, openSync, readdirSync, readSync, writeFileSync, writeSync } from "node:fs";
+import { join } from "node:path";
+import { ConnectError } from "@connectrpc/connect";
+import { describe, expect } from "vitest";
+import { findUnsettled, type Load } from "../../cli/live/load/load-generator.ts";
+import { startStopwatch } from "../../lib/testing/cpu-speed-clock.ts";
+import { GetMessageResponse_State as State } from "../../protocol/proto/validator/v1/validator_pb.js";
+import { underLoad } from "../../testkit/faults/load.ts";
+import { install } from "../../testkit/programs.ts";
+import { scenario, useSwarm } from "../../testkit/scenario.ts";
+import { waitUntilReconciled } from "../../testkit/swarm/changes.ts";
+import type { Validator } from "../../testkit/swarm/pods.ts";
+import type { Swarm } from "../../testkit/swarm.ts";
+import { eventually } from "../../testkit/wait.ts";
+import { maxRecoveryMs, validatorsOnly } from "./bounds.ts";
+
+/** Files of executed keys come with the first checkpoint. */
+const spec = { ...validatorsOnly, consensus: { checkpointInterval: 100 } };
+const load = { intervalMs: 200, paymentsPerMessage: 20, settleMs: 30_000 };
+/** In scaled time. */
+const maxDetectionMs = 30_000;
+const rulesFile = join(import.meta.dirname, "../../tools/monitoring/prometheus/rules.yaml");
+
+type Folder = "log" | "checkpoints" | "keys";
+
+/** Flips a bit in every page of every file in the folder, in place. */
+function damage(folder: string): void {
+  for (const name of readdirSync(folder).filter((each) => /\.(log|checkpoint|keys)$/.test(each))) {
+    const file = openSync(join(folder, name), "r+");
+    const byte = Buffer.alloc(1);
+    for (let offset = 200, { size } = fstatSync(file); offset < size; offset += 4_096) {
+      readSync(file, byte, 0, 1, offset);
+      writeSync(file, Buffer.of(byte[0]! ^ 1), 0, 1, offset);
+    }
+    closeSync(file);
+  }
+}
+
+const eventsOf = (swarm: Swarm, identity: string, event: string) =>
+  swarm
+    .pod(identity)
+    .logs()
+    .filter((line) => line.includes(`"event":"${event}"`))
+    .map((line) => JSON.parse(line));
+
+/** Returns what a validator says about each message: its state and height, or undefined if the call fails. */
+function ask({ settlement }: Pick<Validator, "settlement">, { payer }: Load, keys: readonly Uint8Array[]) {
+  const answers = keys.map((messageKey) =>
+    settlement.getMessage({ institution: payer.institution, messageKey }, { timeoutMs: 5_000 }).then(
+      ({ state, height }) => `${State[state]} ${height}`,
+      (error: unknown) => (error instanceof ConnectError ? undefined : Promise.reject(error)),
+    ),
+  );
+  return Promise.all(answers);
+}
+
+/** Damages a volume, waits until its validator says so, and asks it again. Returns figures. */
+async function corrupt(swarm: Swarm, victim: Validator, folder: Folder, running: Load): Promise<string> {
+  const { name, settlement } = victim;
+  const keys = [...running.acknowledged.values()].slice(0, 16);
+  const link = swarm.view.links.find(({ seat }) => seat === victim.seat)!;
+  await eventually(async () => expect(await findUnsettled(link, running.payer, keys)).toEqual([]));
+  const before = await ask({ settlement }, running, keys);
+  expect(eventsOf(swarm, name, "storage-corrupt")).toEqual([]);
+
+  const watch = startStopwatch();
+  damage(join(victim.volume(), folder));
+  const event = { file: expect.stringContaining(`/${folder}/`), offset: expect.any(Number) };
+  await eventually(() => expect(eventsOf(swarm, name, "storage-corrupt")[0]).toMatchObject(event), maxDetectionMs);
+  const foundMs = Math.round(watch().scaledMs);
+
+  const after = await ask({ settlement }, running, keys);
+  expect(after.map((answer, i) => answer ?? before[i])).toEqual(before);
+  // A validator that executed these again would get another state root.
+  const sign = await running.series.signerFor(swarm);
+  await Promise.allSettled(keys.map((_, n) => settlement.submit({ message: sign(n).bytes }, { timeoutMs: 5_000 })));
+  return `found after ${foundMs} ms, ${after.filter((answer) => !answer).length} of ${keys.length} answers refused`;
+}
+
+/** Evaluates the shipped rules on one scrape of the operator, as if the replaced pods had never been scraped. */
+async function expectAlerts(swarm: Swarm, seats: readonly string[]): Promise<void> {
+  const { text } = await swarm.cluster.metrics.scrape();
+  const series = text.match(/^operator_seat_\w+\{.*\} \S+$/gm) ?? [];
+  const test = {
+    input_series: series.map((line) => ({ series: line.split(" ")[0], values: line.split(" ")[1] })),
+    promql_expr_test: seats.map((seat) => ({
+      expr: `count(ALERTS{alertname="ValidatorStorageCorrupt",alertstate="firing",seat="${seat}"})`,
+      eval_time: "10m",
+      exp_samples: [{ labels: "{}", value: 1 }],
+    })),
+  };
+  const file = join(swarm.site.directory, "alerts.test.json");
+  writeFileSync(file, JSON.stringify({ rule_files: [rulesFile], tests: [test] }));
+  execFileSync(install("promtool"), ["test", "rules", file]);
+}
+
+/** `underLoad` checks that every payment settles, and that all seats end with the same state root. */
+async function corruptUnderLoad(swarm: Swarm, seats: readonly number[], folder: Folder): Promise<string> {
+  const victims = seats.map((seat) => swarm.validator(seat));
+  const identities = victims.map(({ name }) => name);
+  const powers = () => swarm.view.seats.map(({ power }) => power);
+  const before = powers();
+  const figures: string[] = [];
+  const { summary } = await underLoad(swarm, load, async (running) => {
+    const hasCheckpoint = (victim: Validator) => readdirSync(join(victim.volume(), "checkpoints")).length > 0;
+    await eventually(() => expect(victims.every(hasCheckpoint) && running.acknowledged.size >= 16).toBe(true), 90_000);
+    const watch = startStopwatch();
+    figures.push(...(await Promise.all(victims.map((victim) => corrupt(swarm, victim, folder, running)))));
+    const areReplaced = () => victims.every(({ name }) => !identities.includes(name));
+    await swarm.waitForStatus("the identities are replaced", areReplaced, victims.length * maxRecoveryMs);
+    await waitUntilReconciled(swarm, maxRecoveryMs);
+    figures.push(`back after ${Math.round(watch().scaledMs)} ms`);
+  });
+  expect(powers()).toEqual(before);
+  for (const { name } of swarm.validators()) expect(eventsOf(swarm, name, "storage-corrupt"), name).toEqual([]);
+  expect(
+    [...swarm.logs().values()].flat().filter((line) => /"event":"(equivocation|signing-refused)"/.test(line)),
+  ).toEqual([]);
+  await expectAlerts(
+    swarm,
+    victims.map(({ seat }) => seat),
+  );
+  return [...figures, summary].join("; ");
+}
+
+describe("four seats", () => {
+  const shared = useSwarm("quickstart", spec);
+  for (const [seat, folder] of (["log", "checkpoints", "keys"] as const).entries())
+    scenario(`bytes change in a validator's ${folder}`, async () => corruptUnderLoad(await shared(), [seat], folder));
+});
+
+describe("three seats that tolerate one crash", () => {
+  const shared = useSwarm("three-regions", spec);
+  scenario("two logs are damaged at once", async () => corruptUnderLoad(await shared(), [0, 1], "log"));
+});

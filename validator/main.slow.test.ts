@@ -300,6 +300,17 @@ describe("four seats", async () => {
     expect(await seat.kill()).toBe(0);
   });
 
+  test("a validator that starts with a damaged log is retired, and exposes that for an alert", async () => {
+    const folder = join(directory, names[3], "log");
+    const file = join(folder, readdirSync(folder)[0]!);
+    writeFileSync(file, readFileSync(file).fill(0xff, 20, 24));
+    const seat = start(3);
+    expect(await seat.logged("storage-corrupt")).toMatchObject({ file, offset: 0 });
+    expect(await at(3).admin.getStatus({})).toMatchObject({ role: "retired", storageCorrupt: true });
+    await expect.poll(() => text(3, "/metrics")).toMatch(/^storage_corrupt\{.*\} 1$/m);
+    expect(await seat.kill()).toBe(0);
+  }, 30_000);
+
   test("a validator without its signing record is retired: it signs nothing and reports its identity", async () => {
     rmSync(join(directory, names[0], "log"), { recursive: true });
     const seat = start(0);

@@ -279,6 +279,17 @@ test("a round reads a bounded amount, the next goes on, and a large log does not
   expect(found.map(({ path }) => path)).toContain(oldest[0]);
 });
 
+test("damage is found in a slice that was good in an earlier pass", async () => {
+  const { disk, store, found } = await start({ segmentBytes: 4 << 20 });
+  for (let at = 1; at <= 6; at++) await addBlock(store, at, sliceBytes / 2);
+  await store.scrub(noPause);
+  expect(found).toEqual([]);
+  const [path] = filesIn(disk, "log")[0]!;
+  disk.flip(path, sliceBytes, 1);
+  await store.scrub(noPause);
+  expect(found).toMatchObject([{ path }]);
+});
+
 test("a disk that fails to read is not corrupt, and not healthy either", async () => {
   let fails = false;
   const failing = (disk: Disk): Disk => ({

@@ -22,6 +22,8 @@ const load = { intervalMs: 200, paymentsPerMessage: 20, settleMs: 30_000 };
 /** In scaled time. */
 const maxDetectionMs = 30_000;
 const rulesFile = join(import.meta.dirname, "../../tools/monitoring/prometheus/rules.yaml");
+// Before any swarm runs: a first installation blocks this process, and with it the operator.
+const promtool = install("promtool");
 
 type Folder = "log" | "checkpoints" | "keys";
 
@@ -62,6 +64,7 @@ async function corrupt(swarm: Swarm, victim: Validator, folder: Folder, running:
   const keys = [...running.acknowledged.values()].slice(0, 16);
   const link = swarm.view.links.find(({ seat }) => seat === victim.seat)!;
   await eventually(async () => expect(await findUnsettled(link, running.payer, keys)).toEqual([]));
+  const sign = await running.series.signerFor(swarm);
   const before = await ask({ settlement }, running, keys);
   expect(eventsOf(swarm, name, "storage-corrupt")).toEqual([]);
 
@@ -74,7 +77,6 @@ async function corrupt(swarm: Swarm, victim: Validator, folder: Folder, running:
   const after = await ask({ settlement }, running, keys);
   expect(after.map((answer, i) => answer ?? before[i])).toEqual(before);
   // A validator that executed these again would get another state root.
-  const sign = await running.series.signerFor(swarm);
   await Promise.allSettled(keys.map((_, n) => settlement.submit({ message: sign(n).bytes }, { timeoutMs: 5_000 })));
   return `found after ${foundMs} ms, ${after.filter((answer) => !answer).length} of ${keys.length} answers refused`;
 }
@@ -93,7 +95,7 @@ async function expectAlerts(swarm: Swarm, seats: readonly string[]): Promise<voi
   };
   const file = join(swarm.site.directory, "alerts.test.json");
   writeFileSync(file, JSON.stringify({ rule_files: [rulesFile], tests: [test] }));
-  execFileSync(install("promtool"), ["test", "rules", file]);
+  execFileSync(promtool, ["test", "rules", file]);
 }
 
 /** `underLoad` checks that every payment settles, and that all seats end with the same state root. */
@@ -132,6 +134,12 @@ describe("four seats", () => {
 });
 
 describe("three seats that tolerate one crash", () => {
-  const shared = useSwarm("three-regions", spec);
+  const shared = useSwarm("quickstart", {
+    ...spec,
+    replicas: 3,
+    faultModel: "Crash",
+    regions: [{ name: "eu-west" }, { name: "us-east" }, { name: "ap-south" }],
+    consensus: { ...spec.consensus, coverage: null },
+  });
   scenario("two logs are damaged at once", async () => corruptUnderLoad(await shared(), [0, 1], "log"));
 });

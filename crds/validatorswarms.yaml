@@ -4062,6 +4062,15 @@ spec:
                   message: replicas is outside autoscaling.minSeats and maxSeats. Change one of them.
                   messageExpression: "'%d is outside autoscaling.minSeats = %d and maxSeats = %d. Change one of them.'.format([self.replicas, self.autoscaling.minSeats, self.autoscaling.maxSeats])"
                   fieldPath: .replicas
+                - rule: size(self.regions.filter(r, has(r.role) && r.role == 'Primary')) <= 1 && size(self.regions.filter(r, has(r.role) && r.role == 'Secondary')) <= 1 && size(self.regions.filter(r, has(r.role) && r.role == 'Audit')) <= 1
+                  message: Two regions have the same role. Give each role to one region at most.
+                  fieldPath: .regions
+                - rule: size(self.regions.filter(r, has(r.role) && r.role == 'Secondary')) == 0 || size(self.regions.filter(r, has(r.role) && r.role == 'Primary')) > 0
+                  message: A Secondary takes over from a Primary. Give another region that role.
+                  fieldPath: .regions
+                - rule: "!has(self.site) || size(self.regions.filter(r, has(r.role) && r.role == 'Primary')) == 0"
+                  message: One of several sites cannot name the Primary. Remove the role, and propose set-members with roles.
+                  fieldPath: .regions
                 - rule: "self.genesis.governance.threshold <= (size(self.genesis.governance.keys) > 1 ? size(self.genesis.governance.keys) : 1)"
                   message: The threshold is higher than the number of keys. Lower it or add keys.
                   messageExpression: "'The threshold of %d is higher than the number of keys (%d). Lower it or add keys.'.format([self.genesis.governance.threshold, size(self.genesis.governance.keys)])"
@@ -4587,6 +4596,32 @@ spec:
                         minimum: 0
                         maximum: 9007199254740991
                   x-kubernetes-list-type: atomic
+                roles:
+                  description: The regions' roles. Unset before genesis, and if no region has one.
+                  type: object
+                  required:
+                    - regionLoss
+                  properties:
+                    primary:
+                      description: The chain's primary region.
+                      type: string
+                      maxLength: 63
+                    secondary:
+                      description: The chain's secondary region.
+                      type: string
+                      maxLength: 63
+                    audit:
+                      description: Region of the archiver and checkpoint jobs.
+                      type: string
+                      maxLength: 63
+                    leading:
+                      description: Region that leads most views now. Unset if none does.
+                      type: string
+                      maxLength: 63
+                    regionLoss:
+                      description: Which regions the swarm can lose, in a sentence.
+                      type: string
+                      maxLength: 8192
                 disruptionLock:
                   description: The disruption lock, which the operator must hold to disrupt a validator. Unset while it is free.
                   type: object

@@ -129,6 +129,13 @@ const power = z.object({
   fault: count("F: maximum voting power that may fail."),
   faultBudgetLeft: count("Voting power that may still fail, or be taken down, without stopping the swarm."),
 });
+const roles = z.object({
+  primary: text("The chain's primary region.").optional(),
+  secondary: text("The chain's secondary region.").optional(),
+  audit: text("Region of the archiver and checkpoint jobs.").optional(),
+  leading: text("Region that leads most views now; absent if none does.").optional(),
+  regionLoss: text("Which regions the swarm can lose, in a sentence."),
+});
 const disruptionLock = z.object({
   id: text("Identifies the disruption."),
   purpose: text("`restart`, `membership` or `parameters`."),
@@ -252,6 +259,7 @@ const swarm = z.object({
     .meta({ description: "The current disruption lock; null while it is free." }),
   membershipChange: membershipChange.nullable().meta({ description: "The current change of the validator set." }),
   sites: z.array(site).meta({ description: "Sites of the chain." }),
+  roles: roles.optional().meta({ description: "The regions' roles; absent if no region has one." }),
   archive: archiveStateSchema,
   extensions: z
     .array(extension)
@@ -496,6 +504,7 @@ export const outputSchemas = {
 export const statusParts = {
   site,
   power,
+  roles,
   disruptionLock,
   membershipChange,
   rollout,

@@ -27,6 +27,7 @@ function swarmLines(swarm: SwarmReport): readonly string[] {
           `power   ${power.available} of ${power.total} votes available, F = ${power.fault}, spare votes: ${power.faultBudgetLeft}`,
         ]
       : []),
+    ...roleLines(swarm),
     ...heavySiteLines(swarm),
     ...activityLines(swarm),
     ...siteLines(swarm.sites),
@@ -131,6 +132,17 @@ const findingColours: Readonly<Record<string, (text: string) => string>> = {
   Worse: red,
   Unclear: dim,
 };
+
+function roleLines({ roles }: SwarmReport): readonly string[] {
+  if (!roles) return [];
+  const { primary, leading, regionLoss } = roles;
+  const named = (["primary", "secondary", "audit"] as const).flatMap((role) =>
+    roles[role] ? `${role} ${roles[role]}` : [],
+  );
+  const colour = leading === primary ? green : yellow;
+  const lead = primary ? `; ${colour(`${leading ?? "no region"} leads`)}` : "";
+  return [`roles   ${named.join(", ")}${lead}`, `        ${regionLoss}`];
+}
 
 function heavySiteLines({ sites, power }: SwarmReport): readonly string[] {
   return sites

@@ -61,6 +61,7 @@ const statusPart = z.object({
     .array(z.object({ name: z.string(), power: count }))
     .optional()
     .catch(undefined),
+  roles: statusParts.roles.optional().catch(undefined),
   disruptionLock: statusParts.disruptionLock.nullable().catch(null),
   membershipChange: statusParts.membershipChange.nullable().catch(null),
   rollout: statusParts.rollout.nullable().catch(null),

@@ -32,7 +32,7 @@ const layouts = readdirSync(manifests).flatMap((file) => {
   if (!genesis) return [];
   const regions = [...new Set(genesis.members.map(({ region }) => region))];
   const { faultModel, requiredRegions = Object.fromEntries(regions.map((region) => [region, 1])) } = genesis;
-  return [{ file, desired: { faultModel, requiredRegions }, seats: genesis.members, regions }];
+  return [{ file, desired: { faultModel, requiredRegions, roles: genesis.roles }, seats: genesis.members, regions }];
 });
 
 /** The regions that a sample's zone cannot lose, as its comments and docs/operations/operator.md say. */
@@ -67,6 +67,7 @@ test.each(losses)("$file settles within 3 s when $region $failure, at $roundTrip
     zones: seats.map(({ zones }) => zones),
     faultModel: desired.faultModel,
     requiredRegions: desired.requiredRegions,
+    roles: desired.roles,
   });
   for (const [i, from] of swarm.nodes.entries())
     for (const [j, to] of swarm.nodes.entries())

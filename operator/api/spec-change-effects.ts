@@ -41,6 +41,7 @@ const rows: readonly Row[] = [
   ["replicas", "chain-governed", membership],
   ["regions[].name", "chain-governed", membership],
   ["regions[].weight", "chain-governed", membership],
+  ["regions[].role", "chain-governed", "Primary and Secondary are chain state. Audit moves the archiver."],
   ["regions[].zones", "chain-governed", "Residency is part of the validator set."],
   ["regions[].nodeSelector", "live", nextPods],
   ["regions[].affinity", "live", nextPods],

@@ -461,6 +461,16 @@ export const status = z.strictObject({
     .max(1_024)
     .optional()
     .meta({ description: "Regions that settlement waits for. Unset before genesis." }),
+  roles: z
+    .strictObject({
+      primary: name().optional().meta({ description: "The chain's primary region." }),
+      secondary: name().optional().meta({ description: "The chain's secondary region." }),
+      audit: name().optional().meta({ description: "Region of the archiver and checkpoint jobs." }),
+      leading: name().optional().meta({ description: "Region that leads most views now. Unset if none does." }),
+      regionLoss: anyText(8_192).meta({ description: "Which regions the swarm can lose, in a sentence." }),
+    })
+    .optional()
+    .meta({ description: "The regions' roles. Unset before genesis, and if no region has one." }),
   disruptionLock: disruptionLock.optional().meta({
     description: "The disruption lock, which the operator must hold to disrupt a validator. Unset while it is free.",
   }),

@@ -6,6 +6,7 @@ import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { configMaps, deployments, networkPolicies, persistentVolumeClaims, services } from "../kube/kinds.ts";
 import type { Kind, KubeObject, StoredObject } from "../kube/object-types-and-accessors.ts";
 import { buildManifest } from "../kube/typed-manifest-builder.ts";
+import { auditPlacements } from "./audit-placement.ts";
 import { buildStoreVolume, destinationConfig } from "./checkpoint-job-pod.ts";
 import { ownedMetadata } from "./metadata.ts";
 import { claimMount, configMount, mountPath, secretMount, tlsFilesOf } from "./mounts.ts";
@@ -200,14 +201,17 @@ function configOf(input: ArchiverInput, instance: Instance, platform: Platform) 
   };
 }
 
-/** A zone's archiver may run in any of the zone's regions, and nowhere else. The template selects the main one's nodes. */
+/**
+ * A zone's archiver may run in any of the zone's regions, and nowhere else. The template selects the main one's nodes.
+ * Each runs in the audit region if it may.
+ */
 function placedTemplate({ spec, archive }: ArchiverInput, zone: string): Pick<Workload, "template" | "placements"> {
-  if (zone === "") return { template: archive.podTemplate };
+  if (zone === "") return { template: archive.podTemplate, placements: auditPlacements(spec) };
   const regions = regionsOf(spec, zone);
   const affinity = affinityToAnyOf(regions.map(({ name }) => nodeSelectorOf(spec, name)));
   return {
     template: { ...archive.podTemplate, nodeSelector: {}, affinity },
-    placements: regions.map(({ tolerations }) => ({ tolerations })),
+    placements: [...regions.map(({ tolerations }) => ({ tolerations })), ...auditPlacements(spec, zone)],
   };
 }
 

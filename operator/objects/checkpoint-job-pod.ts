@@ -19,6 +19,7 @@ import {
 } from "../kube/object-types-and-accessors.ts";
 import { buildManifest } from "../kube/typed-manifest-builder.ts";
 import type { IdentityLabels } from "../plan/observed-state-types.ts";
+import { auditPlacements } from "./audit-placement.ts";
 import { mainContainerStatus } from "./containers.ts";
 import { annotated, askedClassRecord, ownedMetadata, unownedMetadata } from "./metadata.ts";
 import {
@@ -171,6 +172,8 @@ function runPod(input: RunInput, platform: Platform): KubeObject {
     name,
     labels,
     template: templateOf(spec),
+    // A restore must not depend on a region that the disaster may have taken.
+    placements: command === "restore" ? [] : auditPlacements(spec),
     access: spec,
     container: {
       image: spec.image ?? platform.image,

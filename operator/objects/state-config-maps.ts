@@ -3,6 +3,7 @@
  * revisions. Genesis and lock are read through schemas; a corrupt one is reported and stops reconciliation of that
  * swarm.
  */
+import { rolesSchema } from "../../protocol/ledger/genesis.ts";
 import { z } from "zod";
 import { tryParseJson } from "../../lib/json.ts";
 import { initialChainState } from "../../protocol/ledger/chain-state.ts";
@@ -54,6 +55,7 @@ const body = z.discriminatedUnion("kind", [
       )
       .max(maxMembers),
     requiredRegions: z.record(text(), count()),
+    roles: rolesSchema.nullable().optional(),
   }),
   z.strictObject({
     kind: z.literal("rotate-seat"),

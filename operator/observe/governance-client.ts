@@ -210,8 +210,9 @@ function actionOf(
       const unproven = members.find(({ proofOfPossession }) => proofOfPossession === "");
       if (unproven) return refuse("not-possible", `${unproven.id} brings a new key without a proof of possession.`);
       const requiredRegions = soleSite(sites, set) && { ...body.requiredRegions };
+      const roles = soleSite(sites, set) && body.roles;
       const held = seatDocuments(set).filter((seat) => seat.site === site.name);
-      return { kind: "set-seats", site: site.name, ...diffSeats(held, members), requiredRegions };
+      return { kind: "set-seats", site: site.name, ...diffSeats(held, members), requiredRegions, roles };
     }
     case "rotate-seat": {
       const { seat, currentKey, keys, keepAs } = body;

@@ -9,6 +9,7 @@ import type { GreenRollout } from "./blue-green/rollout-state.ts";
 import type { RolloutStatus } from "./blue-green/status.ts";
 import type { Desired } from "./desired-state.ts";
 import type { DisruptionLock, PlannerState, Snapshot } from "./observed-state-types.ts";
+import { chainRolesOf } from "./roles.ts";
 import type { CanaryStatus } from "./rollout/canary.ts";
 import { canaryOf, placingsOf, resourcesOf, revisionOf } from "./rollout/revision.ts";
 import type { SwarmStatus } from "./status.ts";
@@ -45,6 +46,8 @@ export function desiredOf(name: string, spec: ValidatorSwarmSpec, known: SpecCon
     joins: site !== undefined || spec.restoreFrom !== undefined,
     parameters: Object.fromEntries(governed.map((parameter) => [parameter, spec.consensus[parameter]])),
     requiredRegions: required ?? Object.fromEntries(regions.map((region) => [region, 1])),
+    roles: chainRolesOf(spec),
+    auditRegion: spec.regions.find(({ role }) => role === "Audit")?.name,
     protocolVersion: spec.protocolVersion,
     podRevision: revisionOf(spec),
     resources: resourcesOf(spec),
@@ -138,6 +141,7 @@ export function toStatus(status: SwarmStatus, snapshot: Snapshot, selector: stri
     ...(snapshot.genesis ? { power: { total, available, fault, faultBudgetLeft: power.budgetLeft } } : {}),
     seats: toApi<ApiStatus["seats"]>(seats.map(({ seat, ...rest }) => ({ name: seat, ...rest }))),
     ...(snapshot.genesis && { sites: [...status.sites], requiredRegions: [...status.requiredRegions] }),
+    ...(status.roles && { roles: status.roles }),
     ...(status.storageMove && { storageMove: status.storageMove }),
     ...(status.keyApproval && { keyApproval: status.keyApproval }),
     ...(status.turn && { turn: { sites: [...status.turn.sites], nextAt: formatTime(status.turn.nextAt) } }),

@@ -1,6 +1,7 @@
 /**
  * The planner's form of a spec: every default is filled in, but the seats' shares of power are still to be computed.
  */
+import type { Roles } from "../../protocol/ledger/membership/region-roles.ts";
 import type { FaultModel } from "../../protocol/consensus/types.ts";
 import type { Analysis } from "../analysis/measurement-window-types.ts";
 
@@ -84,6 +85,8 @@ export interface Desired {
   /** Governed parameters that the spec names. */
   readonly parameters: Readonly<Record<string, number | string>>;
   readonly requiredRegions: Readonly<Record<string, number>>;
+  readonly roles?: Roles | undefined;
+  readonly auditRegion?: string | undefined;
   /** Version of the rules of state transition. */
   readonly protocolVersion: number;
   /** Digest of everything that a validator's process is started with. */

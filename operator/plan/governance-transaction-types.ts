@@ -2,6 +2,7 @@
  * Transactions that the planner requests. The executor turns each into a governance transaction and signs it as the
  * site's operator.
  */
+import type { Roles } from "../../protocol/ledger/membership/region-roles.ts";
 import type { SiteProfile } from "../../protocol/ledger/sites/site.ts";
 
 /** The public half of an identity, in lower-case hexadecimal: 48, 32, 129 (with the seal key) and 64 bytes. */
@@ -31,6 +32,8 @@ export type TransactionBody =
       readonly kind: "set-members";
       readonly members: readonly MemberChange[];
       readonly requiredRegions: Readonly<Record<string, number>>;
+      /** Absent: as before. null: none. */
+      readonly roles?: Roles | null | undefined;
     }
   | {
       readonly kind: "rotate-seat";

@@ -4,6 +4,7 @@
  * it, and the planner acts only on verified claims.
  */
 
+import type { Roles } from "../../protocol/ledger/membership/region-roles.ts";
 import type { DialFailure } from "../../lib/net/dial-failures.ts";
 import type { DateProblem, FaultModel } from "../../protocol/consensus/types.ts";
 import type { Site, SiteProfile } from "../../protocol/ledger/sites/site.ts";
@@ -149,6 +150,9 @@ export interface ValidatorSet {
   readonly parameters: Readonly<Record<string, number | string>>;
   /** Minimum power that must sign from each region before a block settles. */
   readonly requiredRegions: Readonly<Record<string, number>>;
+  readonly roles?: Roles | undefined;
+  /** Region whose seats lead most views in this epoch; absent if there is none. */
+  readonly leadingRegion?: string | undefined;
   /** Regions that settlement does not wait for now. */
   readonly degradedRegions: readonly string[];
   /** Version of the protocol in force, and the one granted for a later height. Absent while it is not proven. */

@@ -22,14 +22,14 @@ export function isGoverned({ name, site }: Desired, chain: Chain | undefined): b
 export function grantedState(spec: Desired, chain: Chain | undefined): Desired {
   if (!isGoverned(spec, chain)) return spec;
   if (!chain) return { ...spec, surviveRegionLoss: false };
-  const { parameters, requiredRegions, faultModel = spec.faultModel } = chain.current;
+  const { parameters, requiredRegions, roles, faultModel = spec.faultModel } = chain.current;
   const site = ownSite(spec, chain);
   const grants = site?.regions.filter(({ weight }) => weight > 0) ?? spec.regions;
   const holders = chain.current.members.map((member) => (member.managed ? spec.name : member.site));
   const maxSeats = site ? seatAllowance(chain.current.sites ?? [], holders, site) : spec.replicas;
   const regions = spec.regions.flatMap(({ name }) => grants.find((region) => region.name === name) ?? []);
   const replicas = Math.min(spec.replicas, maxSeats, ...regions.map(({ weight }, i) => weight * regions.length + i));
-  return { ...spec, surviveRegionLoss: false, faultModel, parameters, requiredRegions, regions, replicas };
+  return { ...spec, surviveRegionLoss: false, faultModel, parameters, requiredRegions, roles, regions, replicas };
 }
 
 /** `candidate`: it has the chain's genesis, but is not known to be admitted. */
@@ -87,13 +87,14 @@ const describeRecord = (record: Readonly<Record<string, unknown>>) =>
 export function findUngranted(spec: Desired, chain: Chain, { genesis }: Snapshot): readonly string[] {
   const site = ownSite(spec, chain);
   if (!site || !isGoverned(spec, chain)) return [];
-  const { parameters, requiredRegions } = chain.current;
+  const { parameters, requiredRegions, roles } = chain.current;
   const isRequiring = Object.keys(spec.requiredRegions).length > 0;
   const fields: (readonly [field: string, wanted: unknown, actual: unknown])[] = [
     ["site.chainName", spec.site?.chainName, genesis?.chainName],
     ["site.owner", spec.site?.owner, site.owner ?? "none"],
     ["replicas", spec.replicas, grantedState(spec, chain).replicas],
     ["regions", describeRegions(spec.regions), describeRegions(site.regions)],
+    ["regions[].role", spec.roles && describeRecord({ ...spec.roles }), describeRecord({ ...roles })],
     ...Object.entries(spec.parameters).map(([name, value]) => [`consensus.${name}`, value, parameters[name]] as const),
     [
       "consensus.coverage.requiredRegions",

@@ -2,6 +2,7 @@
  * Computes the status: every condition in every reconcile, each with an actionable message, and the planner's state.
  */
 
+import { describeRoles } from "./roles.ts";
 import { coversResidency } from "../../protocol/consensus/voting-power.ts";
 import { hasReadyCondition, hibernatingReason, progressAsConditions, worstOf } from "../api/progress.ts";
 import { describeRollbackWindow } from "./blue-green/plan.ts";
@@ -53,6 +54,7 @@ export interface SwarmStatus {
   readonly keyApproval: ReturnType<typeof describeKeyApproval>;
   readonly storageMove: StorageMove | undefined;
   readonly requiredRegions: readonly { readonly name: string; readonly power: number }[];
+  readonly roles: ReturnType<typeof describeRoles>;
   /** What the disruption lock is held for; "" when it is free. */
   readonly disruption: string;
   /** Undefined with a single site. */
@@ -87,6 +89,7 @@ export function computeStatus(facts: Facts, decisions: readonly Decision[], now:
     keyApproval: describeKeyApproval(facts),
     storageMove: describeStorageMove(facts),
     requiredRegions: Object.entries(chain?.current.requiredRegions ?? {}).map(([name, power]) => ({ name, power })),
+    roles: describeRoles(facts.desired, chain),
     disruption: snapshot.lock?.id ?? "",
     turn,
     conditions: computeConditions(facts, decisions, rollouts, now),

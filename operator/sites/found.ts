@@ -87,6 +87,7 @@ export function found(
     faultModel: terms.faultModel,
     members,
     requiredRegions: coverage.requiredRegions,
+    roles: terms.roles,
     parameters,
     protocolVersion: terms.protocolVersion,
     governance: { threshold, keys, sites },

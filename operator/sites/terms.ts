@@ -2,11 +2,13 @@
 import { parse } from "yaml";
 import { z } from "zod";
 import { parameterTable } from "../../protocol/consensus/parameters.ts";
+import type { Roles } from "../../protocol/ledger/membership/region-roles.ts";
 import { genesis } from "../api/spec/genesis.ts";
 import { site } from "../api/spec/site.ts";
 import { spec, type ValidatorSwarmSpec } from "../api/spec/spec.ts";
 import { issueToProblems } from "../api/validation-errors.ts";
 import { type Invalid, invalid } from "../genesis-document.ts";
+import { chainRolesOf } from "../plan/roles.ts";
 
 const { threshold, keys } = genesis.shape.governance.unwrap().shape;
 
@@ -23,7 +25,8 @@ const termsSchema = z.strictObject({
   requireNeutralKey: z.boolean().default(true),
 });
 
-export type Terms = z.output<typeof termsSchema>;
+/** Only a single cluster begins with roles. Several sites leave them to governance. */
+export type Terms = z.output<typeof termsSchema> & { readonly roles?: Roles | undefined };
 
 /** Parses the YAML of a terms file. */
 export function parseTerms(text: string): { readonly kind: "ok"; readonly terms: Terms } | Invalid {
@@ -50,7 +53,7 @@ export function parseTerms(text: string): { readonly kind: "ok"; readonly terms:
 /** The terms of a single cluster. Admission has checked its placement. */
 export function termsOf(
   chainName: string,
-  { faultModel, protocolVersion, consensus, genesis, capacity }: ValidatorSwarmSpec,
+  { faultModel, protocolVersion, consensus, genesis, capacity, regions }: ValidatorSwarmSpec,
 ): Terms {
   const { institutions: _, delegate: __, keyApproval: ___, ...shared } = genesis;
   return {
@@ -58,6 +61,7 @@ export function termsOf(
     faultModel,
     protocolVersion,
     consensus,
+    roles: chainRolesOf({ regions }),
     ...shared,
     paymentsPerDay: capacity.paymentsPerDay,
     surviveRegionLoss: false,

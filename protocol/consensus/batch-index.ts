@@ -1,6 +1,7 @@
 /** The index of batches: which are held here and may be proposed, and which a block still needs. */
 import { ancestry, batchesOf, batchHeightsOf, countPayments, maxBlockPayments } from "./block-tree.ts";
 import { interleaveRoundRobin } from "./fair-interleaving.ts";
+import { isPreferred } from "./leader-election.ts";
 import { type Draft, ignoreInput, maxIndexedBatches, type PayloadEntry, roundOf, type State } from "./state.ts";
 import type { BatchReference, Block, Digest, Height, Input, SeatIndex } from "./types.ts";
 import { powerOf } from "./voting-power.ts";
@@ -48,10 +49,18 @@ function onBatchHeld(draft: Draft, batch: BatchReference, creator: SeatIndex | u
   const maker = creator === undefined ? (proposer ?? "") : memberId(state, creator);
   if (!ensureCapacity(draft, maker, proposer !== undefined)) return ignoreInput(draft, "payload-index-full");
   const holders = new Set([state.self, creator].filter((seat) => seat !== undefined));
-  const readyAt = time.monotonic + (isLargeBatch(batch) ? largeBatchTimeoutMs : state.config.parameters.hintTimeout);
-  setEntry(draft, withReadiness(state, { batch, maker, holders, readyAt, dueAt: readyAt }, time.monotonic));
+  const dueAt = time.monotonic + (isLargeBatch(batch) ? largeBatchTimeoutMs : state.config.parameters.hintTimeout);
+  const readyAt = travelsWithProposal(state, batch, creator) ? time.monotonic : dueAt;
+  setEntry(draft, withReadiness(state, { batch, maker, holders, readyAt, dueAt }, time.monotonic));
   if (batch.zone !== "") draft.effects.push({ kind: "certify-batch", batch });
 }
+
+/**
+ * A small batch from the leading region is already on the way that the proposal will take. Waiting for hints would cost
+ * that region's banks the round trip that its role is to save them.
+ */
+const travelsWithProposal = ({ config, self }: State, batch: BatchReference, creator: SeatIndex | undefined): boolean =>
+  isPreferred(config, self) && isPreferred(config, creator) && !isLargeBatch(batch);
 
 /** Makes a zone's batch proposable. No leader is to blame for the time that the zone took. */
 function onBatchCertified(draft: Draft, input: Extract<Input, { kind: "batch-certified" }>): void {

@@ -19,14 +19,35 @@ export function electLeader(config: EpochConfig, view: View): SeatIndex {
   return seat;
 }
 
+/**
+ * With preferred seats, one of them leads this many views in a row, and any other seat the view after. A fixed pattern
+ * bounds how long they can keep a payment out, and has each of their turns judged by a leader that is not one of them.
+ */
+export const longTurnViews = 7;
+const cycleViews = longTurnViews + 1;
+
+const positionOf = ({ drawn = 0 }: EpochConfig, view: number): number => drawn + view;
+
+export const isPreferred = ({ preferred }: EpochConfig, seat: SeatIndex | undefined): boolean =>
+  seat !== undefined && preferred?.includes(seat) === true;
+
+/** Returns the number of turns that begin after view `from`, up to view `to`. Without roles each view is a turn. */
+export function turnsBetween(config: EpochConfig, from: number, to: number): number {
+  if (!config.preferred) return to - from;
+  const turnOf = (position: number) => Math.floor(position / cycleViews) + Math.floor((position + 1) / cycleViews);
+  return turnOf(positionOf(config, to)) - turnOf(positionOf(config, from));
+}
+
 function drawLeader(config: EpochConfig, view: View): SeatIndex {
+  const position = positionOf(config, view);
+  const isLong = config.preferred !== undefined && position % cycleViews < longTurnViews;
   const seed = new Uint8Array(40);
   seed.set(hexToBytes(config.beacon), 0);
-  new DataView(seed.buffer).setBigUint64(32, BigInt((config.drawn ?? 0) + view), true);
+  new DataView(seed.buffer).setBigUint64(32, BigInt(isLong ? position - (position % cycleViews) : position), true);
   const drawn = new DataView(sha256(seed).buffer);
   // 48 bits over a total weight below 2^33: the bias of the remainder is under one in 30,000.
   const point = drawn.getUint32(0, true) * 0x10000 + drawn.getUint16(4, true);
-  const weights = leaderWeights(config);
+  const weights = config.preferred ? weightsByRole(config, isLong) : leaderWeights(config);
   let rest = point % weights.reduce((sum, weight) => sum + weight, 0);
   for (const [index, weight] of weights.entries()) {
     rest -= weight;
@@ -43,4 +64,10 @@ function leaderWeights({ members, convicted, demoted }: EpochConfig): readonly n
   const factor = (seat: number) => (!demoted || demoted.includes(seatIndex(seat)) ? 1 : demotionFactor);
   const weights = members.map(({ power }, seat) => (convicted?.includes(seatIndex(seat)) ? 0 : power) * factor(seat));
   return weights.some((weight) => weight > 0) ? weights : members.map(({ power }) => power);
+}
+
+/** Returns each seat's share of the long or the short turns. Demoted seats keep their short ones, to recover by. */
+function weightsByRole(config: EpochConfig, isLong: boolean): readonly number[] {
+  const isDrawn = (seat: SeatIndex) => isPreferred(config, seat) === isLong && !config.convicted?.includes(seat);
+  return config.members.map(({ power }, seat) => (isDrawn(seatIndex(seat)) ? power : 0));
 }

@@ -4,6 +4,7 @@
  * With aggregators a member receives few votes, and the signers of finalizations count instead.
  */
 import { usesAggregators } from "./aggregation/aggregators.ts";
+import { turnsBetween } from "./leader-election.ts";
 import { livenessWindowViews, tickMs } from "./parameters.ts";
 import { type Draft, roundOf, type State } from "./state.ts";
 import type { Certificate, SeatIndex, Verified, View, Vote } from "./types.ts";
@@ -98,7 +99,7 @@ export function recordActivity(draft: Draft, from: SeatIndex, view: View): void 
  * this ever more rarely, and timeouts still grow as long as a slow network needs.
  */
 function resetTimeoutOnRejoin({ state, time }: Draft, lastCurrentAt: number): void {
-  const doubled = state.view - Math.max(state.finalized.view, state.pacedFrom) > 2;
+  const doubled = turnsBetween(state.config, Math.max(state.finalized.view, state.pacedFrom), state.view) > 2;
   if (!doubled || time.monotonic - lastCurrentAt < 0.75 * (time.monotonic - state.finalAt)) return;
   state.pacedFrom = state.view;
   state.enteredAt = time.monotonic;

@@ -2,6 +2,7 @@
  * Caps timeouts by how long turns take now (internals/consensus.md, Pacemaker). A leader can hold its block, and every
  * deadline in it, for a whole timeout, and timeouts that a slow period has stretched shrink only after many payments.
  */
+import { turnsBetween } from "./leader-election.ts";
 import { roundOf, type State } from "./state.ts";
 import { type SeatIndex, view as toView } from "./types.ts";
 import { powerOf } from "./voting-power.ts";
@@ -11,7 +12,7 @@ const minCapMs = 1_000;
 const turnsPerTimeout = 4;
 const comparedTurns = 8;
 /** In a large set, leaders with more than F power would take too long to fail. */
-const maxCappedViews = 6;
+const maxCappedTurns = 6;
 
 /** Returns the timeout, or less if other leaders' turns show that a correct one does not need it. In ms. */
 export function capTimeout(state: State, timeout: number): number {
@@ -22,7 +23,7 @@ export function capTimeout(state: State, timeout: number): number {
 
 /** Returns whether a correct leader has probably failed since the last final block. */
 function mayBeTooShort(state: State): boolean {
-  if (state.view - state.finalized.view > maxCappedViews) return true;
+  if (turnsBetween(state.config, state.finalized.view, state.view) > maxCappedTurns) return true;
   const failed = new Set<SeatIndex>();
   for (let view = state.finalized.view + 1; view < state.view; view++) {
     const { leader, giveUp, nullification } = roundOf(state, toView(view));

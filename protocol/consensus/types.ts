@@ -120,6 +120,8 @@ export interface EpochConfig {
   readonly convicted?: readonly SeatIndex[];
   /** Seats with a poor reputation as leaders, at most F power. They lead few views. Absent if there are none. */
   readonly demoted?: readonly SeatIndex[];
+  /** Seats that lead most views for their region's role. Each has power, and so has another that may lead. */
+  readonly preferred?: readonly SeatIndex[];
   /** Seeds `leader(epoch, view)`. */
   readonly beacon: Digest;
   /** Number of views in earlier epochs whose leaders were drawn from the same beacon; absent if none. */
@@ -406,7 +408,7 @@ export type Broadcast =
 export type Route = readonly SeatIndex[] | "gossip";
 
 /** Reasons for a nullify vote. */
-export type NullifyReason = "timeout" | "invalid-proposal" | "leader-equivocated" | "leader-silent" | "leader-gone";
+export type NullifyReason = "timeout" | "invalid-proposal" | "leader-equivocated" | "leader-silent" | "leader-gone" | "turn-failed";
 
 /** Every effect that the core can ask for. The driver performs them in order and decides nothing itself. */
 export type Effect =

@@ -6,6 +6,7 @@ import { dueSince } from "./batch-index.ts";
 import { ancestry, justifiedParent, type Parent } from "./block-tree.ts";
 import { selectGovernance } from "./governance/selection.ts";
 import { mayIdleUntil } from "./idling.ts";
+import { turnsBetween } from "./leader-election.ts";
 import { isLeaderSilent } from "./member-activity.ts";
 import { viewTimeout } from "./pacemaker.ts";
 import { mayPaceUntil } from "./pacing.ts";
@@ -17,7 +18,7 @@ import { powerOf } from "./voting-power.ts";
 import { abandonView } from "./voting-rules.ts";
 
 /**
- * Returns the current view's timeout in milliseconds. It doubles with each view since the last finalization, nullified
+ * Returns the current view's timeout in milliseconds. It doubles with each turn since the last finalization, nullified
  * or not, and begins anew when a member comes back. Once members with more than F power have given up on the view or
  * are gone, it cannot become final, and the timeout is only that of a first view. A member that has voted for
  * its block has nothing left to wait for.
@@ -29,7 +30,8 @@ export function currentTimeout(state: State): number {
   const { nullify } = votes;
   const isLost = nullify.size > 0 && powerOf(config, state.gone.union(nullify)) > totals.fault;
   if (isLost && own.notarize !== undefined) return minTimeout;
-  const timeout = viewTimeout(pacemaker, config, self, isLost ? 0 : view - Math.max(finalized.view, pacedFrom));
+  const sinceFinal = turnsBetween(config, Math.max(finalized.view, pacedFrom), view);
+  const timeout = viewTimeout(pacemaker, config, self, isLost ? 0 : sinceFinal);
   // A distant leader hears of the view later, and its block comes later. It could feign that, so this has a limit.
   const distance = pacemaker.roundTrips.get(roundOf(state, view).leader)?.mean ?? 0;
   return Math.min(maxTimeout, capTimeout(state, timeout) + Math.min(distance, 2 * minTimeout)) + allowanceMs(state);
@@ -87,6 +89,11 @@ function computeViewDeadline(draft: Draft): number {
   return idle + currentTimeout(state);
 }
 
+/** A nullified view ends a turn of several, so that a failed leader costs one timeout however many views it has. */
+function hasTurnFailed({ config, view, rounds }: State): boolean {
+  return turnsBetween(config, view - 1, view) === 0 && rounds.get(toView(view - 1))?.nullification !== undefined;
+}
+
 /** Keeps the view timer at the view's deadline. Gives up at once on a leader known to be silent or gone. */
 export function updateViewTimers(draft: Draft): void {
   const { state, time, effects } = draft;
@@ -97,6 +104,7 @@ export function updateViewTimers(draft: Draft): void {
     else if (isLeaderSilent(state, time.monotonic, currentTimeout(state)))
       abandonView(draft, state.view, "leader-silent");
   }
+  if (hasTurnFailed(state) && maySign(state)) abandonView(draft, state.view, "turn-failed");
   if (round.giveUp === undefined) {
     const next = computeViewDeadline(draft);
     // The deadline moves only when the view waits for something else. A proposal in time does not postpone it.

@@ -22,6 +22,7 @@ import { checkCounts, checkInvariants } from "./invariants.ts";
 import { dropExpiredLiabilities } from "./membership/accountability.ts";
 import { advanceBeacon, mixReveal } from "./membership/leader-election-beacon.ts";
 import { applyStandings, demotedIn, isDemotionDue, scoreTurn } from "./membership/leader-reputation.ts";
+import { applyAttendance, isLeadChangeDue, preferredSeats, recordAttendance } from "./membership/region-roles.ts";
 import { pruneFormerKeys, slashOffenders } from "./membership/validator-set-changes.ts";
 import { nextBlockDue } from "./next-block.ts";
 import { openPayments, type Payments } from "./payments/message-execution.ts";
@@ -187,7 +188,9 @@ export function openLedger(
     const { resolutions, counters } = finishPayments(requireCurrent(), state, time);
     const context = { chainId, chainName, accounts, rules, crypto, header, before: state.set };
     const reputation = scoreTurn(state.reputation, config, header);
-    const { governance, next } = governBlock({ ...state, ...counters, reputation }, body, context, table);
+    const attendance = recordAttendance(state.attendance, config, header);
+    const scored = { ...state, ...counters, reputation, ...(attendance && { attendance }) };
+    const { governance, next } = governBlock(scored, body, context, table);
     state = next;
     const sources = [...payments.sources, ...chainSources({ resolutions, closings })];
     const receipts = receiptsRoot(receiptLeaves(sources, governance, header));
@@ -279,7 +282,8 @@ function recordExecuted(
   position: Position,
 ): Ledger["executed"] {
   const { height, time, anchor } = position;
-  const closesEpoch = isDemotionDue(state, height - anchor.height, time);
+  const blocks = height - anchor.height;
+  const closesEpoch = isDemotionDue(state, blocks, time) || isLeadChangeDue(state, blocks);
   return {
     height: toHeight(height),
     root: record(state, position),
@@ -351,7 +355,8 @@ function closeEpoch(state: ChainState, before: ValidatorSet, header: Block["head
   const beacon = advanceBeacon(state.beacon, header, state.set.parameters.minReveals);
   const next = pruneFormerKeys(slashOffenders(dropExpiredLiabilities(state.set, header.time), before, header));
   const scored = applyStandings({ ...state, set: { ...next, epoch: before.epoch + 1 } }, header.time);
-  return { ...state, ...scored, beacon, governance: forfeitSlashedWeight(state, next) };
+  const attended = applyAttendance({ set: scored.set, attendance: state.attendance });
+  return { ...state, ...scored, ...attended, beacon, governance: forfeitSlashedWeight(state, next) };
 }
 
 function addReceiptsRoot(keys: ExecutedKeys, root: Uint8Array, height: number): void {
@@ -371,6 +376,7 @@ function buildEpochConfig(state: ChainState, anchor: EpochConfig["anchor"]): Epo
   const convicted = members.flatMap(({ id }, seat) => (offenders.includes(id) ? [seatIndex(seat)] : []));
   const demotedIds = demotedIn(state.set);
   const demoted = members.flatMap(({ id }, seat) => (demotedIds.has(id) ? [seatIndex(seat)] : []));
+  const preferred = preferredSeats(state.set).map((member) => seatIndex(members.indexOf(member)));
   const { current: beacon, drawn } = state.beacon;
   const peerVotes = members.length <= maxPeerVoters;
   return {
@@ -382,6 +388,7 @@ function buildEpochConfig(state: ChainState, anchor: EpochConfig["anchor"]): Epo
     parameters,
     ...(convicted.length > 0 && { convicted }),
     ...(demoted.length > 0 && { demoted }),
+    ...(preferred.length > 0 && { preferred }),
     ...(peerVotes && { peerVotes }),
     beacon,
     ...(drawn > 0 && { drawn }),

@@ -8,6 +8,7 @@ import type { Memory } from "./governance/memory.ts";
 import type { Governance } from "./governance/transaction.ts";
 import { type BeaconState, firstBeacon } from "./membership/leader-election-beacon.ts";
 import { initialReputation, type Reputation, type Standing } from "./membership/leader-reputation.ts";
+import type { Attendance, Roles } from "./membership/region-roles.ts";
 import type { Calendar } from "./payments/business-days.ts";
 import type { SecondReference } from "./payments/second-reference.ts";
 import { initialShareTerms, type ShareTerms } from "./shares/allocation.ts";
@@ -82,6 +83,10 @@ export interface ValidatorSet {
   readonly offenders: readonly string[];
   /** Leader reputation when the epoch began. Absent if every seat had the full score. */
   readonly standings?: readonly Standing[] | undefined;
+  /** The regions that lead most views. Absent: none. */
+  readonly roles?: Roles | undefined;
+  /** Seats of those regions that were missing their turns when the epoch began. Absent if there were none. */
+  readonly absent?: readonly string[] | undefined;
   /** Processes without a vote that may connect to the members. */
   readonly learners: readonly Learner[];
   /** Sites' names by seat name. Only the governance set acts for a seat without a site. */
@@ -128,6 +133,8 @@ export interface ChainState extends Sections {
   readonly coverage: CoverageState;
   readonly beacon: BeaconState;
   readonly reputation: Reputation;
+  /** Absent until a preferred seat misses a turn. */
+  readonly attendance?: Attendance | undefined;
   /** Money put in minus money taken out, in minor units, by currency. */
   readonly issued: Readonly<Record<string, number>>;
   /** Payments settled since genesis. */
@@ -189,6 +196,7 @@ export function initialChainState(genesis: Genesis, chainId: Digest): ChainState
       possession: genesis.members.map((member) => member.proofOfPossession),
       faultModel: genesis.faultModel,
       requiredRegions: genesis.requiredRegions ?? Object.fromEntries(members.map((member) => [member.region, 1])),
+      ...(genesis.roles && { roles: genesis.roles }),
       parameters: genesis.parameters,
       epoch: 0,
       siteOf: sitesBySeat(genesis.members),

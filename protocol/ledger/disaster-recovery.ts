@@ -97,6 +97,7 @@ export function restoredState(
     coverage: first.coverage,
     beacon: first.beacon,
     reputation: first.reputation,
+    ...(state.attendance && { attendance: undefined }),
     queueRounds: first.queueRounds,
     ...restoredSections(state),
     restoredTime: state.restoredTime ?? content.time,

@@ -176,6 +176,11 @@ const governanceSchema = z.strictObject({
   sites: z.array(siteSchema).max(maxSites).optional(),
 });
 
+/** The regions that lead most views (`region-roles.ts`). */
+export const rolesSchema = z
+  .strictObject({ primary: name, secondary: name.optional() })
+  .refine(({ primary, secondary }) => primary !== secondary, "must name two different regions");
+
 export const genesisSchema = z
   .strictObject({
     chainName: name,
@@ -187,6 +192,7 @@ export const genesisSchema = z
     learners: z.array(learnerSchema).max(maxLearners).optional(),
     /** Minimum power that must sign from each region; regions not named are not required. Absent: every region, 1. */
     requiredRegions: z.record(name, z.int().min(1)).optional(),
+    roles: rolesSchema.optional(),
     parameters: parametersSchema(true).prefault({}),
     governance: governanceSchema,
     /** Protocol version that the chain begins with. */

@@ -2,6 +2,7 @@
 import type { ChainState } from "./chain-state.ts";
 import { extensionRules } from "./extensions/rules.ts";
 import { demotedIn } from "./membership/leader-reputation.ts";
+import { absentIn, isLeadChangeDue } from "./membership/region-roles.ts";
 import { openDaysAt } from "./payments/open-days.ts";
 import type { PendingTable } from "./pending/table.ts";
 
@@ -18,8 +19,9 @@ export function nextBlockDue(state: ChainState, table: PendingTable, time: numbe
 }
 
 /** Learners shadow blocks, regions and leaders recover by them, and new rules and offenders' powers wait for a height. */
-function countsBlocks({ set, coverage, reputation, governance: { protocol } }: ChainState): boolean {
+function countsBlocks({ set, coverage, reputation, attendance, governance: { protocol } }: ChainState): boolean {
   if (set.learners.length > 0 || coverage.degraded.length > 0 || protocol.approved || protocol.next) return true;
   if (set.members.some(({ id, power }) => power > 0 && set.offenders.includes(id))) return true;
+  if (absentIn(attendance).length > 0 || isLeadChangeDue({ set, attendance }, Number.POSITIVE_INFINITY)) return true;
   return demotedIn(set).size > 0 || demotedIn(reputation).size > 0;
 }

@@ -130,6 +130,8 @@ test("the root commits to every kind of state that execution reads or writes", (
   const other = digest("ab".repeat(32));
   const changes: Readonly<Record<string, SnapshotContent>> = {
     balance: account({ balance: first.balance + 1 }),
+    roles: inSet({ roles: { primary: "eu-west" } }),
+    attendance: inState({ attendance: { missed: [], heldUntil: 1, holdMs: 1 } }),
     currency: account({ currency: 36 }),
     owner: account({ institution: 1 }),
     "debit cap": account({ debitCap: 1 }),

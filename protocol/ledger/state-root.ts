@@ -199,6 +199,7 @@ export function stateTree(
         hashOf(state.set),
         sharesDigests(state),
         memoryDigest(state.memory),
+        state.attendance ? hashOf(state.attendance) : new Uint8Array(0),
       ),
     ),
   };

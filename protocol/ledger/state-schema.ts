@@ -19,11 +19,13 @@ import {
   maxRetiredKeys,
   memberSchema,
   parametersSchema,
+  rolesSchema,
 } from "./genesis.ts";
 import { memorySchema } from "./governance/memory.ts";
 import { maxDecisions } from "./governance/proposals.ts";
 import { proposalSchema } from "./governance/transaction.ts";
 import { maxScore } from "./membership/leader-reputation.ts";
+import { maxMissedTurns } from "./membership/region-roles.ts";
 import { maxLearners, maxLearnersOfSeat, maxMembers } from "./membership/seat-limits.ts";
 import { calendarSchema } from "./payments/business-days.ts";
 import { protocolSchema } from "./protocol-version.ts";
@@ -66,6 +68,8 @@ const validatorSet = z
     parameters: parametersSchema(false),
     epoch: count,
     standings: standings.optional(),
+    roles: rolesSchema.optional(),
+    absent: z.array(id).max(maxMembers).optional(),
     offenders: z.array(id).max(maxMembers),
     learners: z.array(learnerSchema).max(maxLearners + (maxMembers + maxSites * maxMembers) * maxLearnersOfSeat),
     siteOf: z.record(id, id),
@@ -148,6 +152,13 @@ const chainState = z.strictObject({
     drawn: count,
   }),
   reputation: z.strictObject({ standings, changedAt: count }),
+  attendance: z
+    .strictObject({
+      missed: z.array(z.strictObject({ id, turns: count.max(maxMissedTurns) })).max(maxMembers),
+      heldUntil: count,
+      holdMs: count,
+    })
+    .optional(),
   issued: z.record(
     z.string().refine((alpha) => currencyOf(alpha) !== undefined),
     z.int(),

@@ -45,7 +45,7 @@ export function probabilityOf(feature: Feature, options: ScenarioOptions): numbe
 }
 
 /** One for each feature, chosen so that every pair spreads well (`scenario-generator.test.ts`). */
-const primes = [1039, 3, 2, 13, 17, 101, 5, 7, 61, 29, 181, 191, 307, 47, 11, 83, 823, 953, 71, 521, 1973];
+const primes = [1039, 19, 3, 2, 13, 17, 101, 5, 7, 61, 29, 181, 191, 307, 47, 11, 83, 823, 953, 71, 521, 1973];
 
 /**
  * Returns a point in [0, 1) of a Kronecker sequence. Its dimensions are independent in the long run, and with good primes
@@ -56,7 +56,9 @@ const pointOf = (seed: number, dimension: number) => (seed * Math.sqrt(primes[di
 export function drawScenario(seed: number, options: ScenarioOptions = {}): Scenario {
   const drawn = features.filter((feature, i) => pointOf(seed, i) < probabilityOf(feature, options));
   let scenario = drawn.includes(aggregators) ? drawLargeSwarm(seed, options) : drawSwarm(seed, options);
-  for (const { name, shape } of drawn) scenario = { ...scenario, ...shape?.(scenario, diceFor(seed, `shape ${name}`)) };
+  const fixed = options.strategies && { faulty: scenario.faulty };
+  for (const { name, shape } of drawn)
+    scenario = { ...scenario, ...shape?.(scenario, diceFor(seed, `shape ${name}`)), ...fixed };
   return { ...scenario, features: drawn.map(({ name }) => name) };
 }
 

@@ -1,5 +1,6 @@
 /** What is fixed about a world before anything runs. */
 import type { FaultModel } from "../../protocol/consensus/types.ts";
+import type { Roles } from "../../protocol/ledger/membership/region-roles.ts";
 import type { RuleBook } from "../../protocol/ledger/rules-by-version.ts";
 import type { SimClockOptions } from "./ports/sim-clock.ts";
 import type { Strategy } from "./strategies/strategy.ts";
@@ -16,6 +17,7 @@ export interface Scenario {
   readonly faulty: ReadonlyMap<number, Strategy>;
   /** Region of each member. */
   readonly regions: readonly string[];
+  readonly roles?: Roles;
   /** Members of the residency zone at the chain's beginning; empty if there is no zone. */
   readonly zone: readonly number[];
   /** True if each process of a twin reaches only its own side, false if both reach everyone. */
@@ -59,6 +61,7 @@ export function describeScenario(scenario: Scenario): string {
     `powers ${powers.join(" ")}`,
     faultModel === "Crash" && "majorities decide",
     `faulty: ${mix.join(", ") || "none"}`,
+    scenario.roles && `primary ${scenario.roles.primary}`,
     zone.length > 0 && `zone of ${zone.join(" ")}`,
     newcomer !== undefined && `a learner comes ${aged ? "late, " : ""}in round ${newcomer}`,
     words.join(", "),

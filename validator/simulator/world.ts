@@ -91,6 +91,7 @@ function chainOptions(scenario: Scenario, keys: Keyring, generation: number): Sw
     trails,
     segmentBytes,
     regions,
+    roles: scenario.roles,
     seals,
     members: powers.length,
     firstKey: 100 * generation,

@@ -132,6 +132,7 @@ const anyEdits = fc.record({
   "spec.exposure.announce": fc
     .uniqueArray(fc.constantFrom(0, 1, 2, 3), { maxLength: 4 })
     .map((all) => all.map((i) => ({ seat: `seat-${i}`, host: "seat.example.org" }))),
+  "spec.regions.0.role": optional(fc.constantFrom("Primary", "Secondary", "Audit")),
   "spec.regions.0.tolerations": tolerations,
   "spec.podTemplate.env": fc.uniqueArray(
     fc.record(

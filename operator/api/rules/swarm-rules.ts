@@ -6,6 +6,7 @@ import { accountKey } from "../spec/genesis.ts";
 import type { ValidatorSwarmSpec } from "../spec/spec.ts";
 import type { Problem } from "../validation-errors.ts";
 import { placementRules } from "./placement-rules.ts";
+import { roleRules } from "./role-rules.ts";
 import type { ChangeRule, Rule } from "./rule.ts";
 import { isSeatName, seatPrefix } from "./seat-name-format.ts";
 import {
@@ -18,7 +19,7 @@ import {
 type Spec = ValidatorSwarmSpec;
 
 /** Rules about the spec, checked at admission. */
-export const specRules: readonly Rule<Spec>[] = [...placementRules, ...settingRules];
+export const specRules: readonly Rule<Spec>[] = [...placementRules, ...roleRules, ...settingRules];
 
 interface NamedSwarm {
   readonly metadata: { readonly name: string };

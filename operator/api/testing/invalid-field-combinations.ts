@@ -42,6 +42,24 @@ export const invalidRules: readonly InvalidSpec[] = [
     message: `The names ${"a".repeat(40)} and europe-west have more than 50 characters together. Shorten one of them.`,
   },
   {
+    name: "two primaries",
+    set: { "spec.regions.0.role": "Primary", "spec.regions.1.role": "Primary" },
+    field: "spec.regions",
+    message: "Two regions have the same role. Give each role to one region at most.",
+  },
+  {
+    name: "a secondary without a primary",
+    set: { "spec.regions.0.role": "Secondary" },
+    field: "spec.regions",
+    message: "A Secondary takes over from a Primary. Give another region that role.",
+  },
+  {
+    name: "a site that names itself primary",
+    set: { "spec.site": site, ...reachable, "spec.regions.0.role": "Primary" },
+    field: "spec.regions",
+    message: "One of several sites cannot name the Primary. Remove the role, and propose set-members with roles.",
+  },
+  {
     name: "fewer seats than regions",
     set: { "spec.replicas": 3 },
     field: "spec.replicas",

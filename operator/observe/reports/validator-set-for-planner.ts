@@ -1,5 +1,6 @@
 /** Converts a proven validator set for the planner. */
 import type { ProvableState } from "../../../protocol/ledger/chain-state.ts";
+import { preferredSeats } from "../../../protocol/ledger/membership/region-roles.ts";
 import type { TrustedSet } from "../../../protocol/ledger/membership/validator-set-handover.ts";
 import { checkDeclared } from "../../../protocol/ledger/protocol-version.ts";
 import type { CertifiedSets, ValidatorSet } from "../../plan/observed-state-types.ts";
@@ -60,6 +61,7 @@ export function plannerSetOf({ set, coverage, governance }: ProvenState, own: st
     sites,
     parameters: { ...parameters },
     requiredRegions,
+    ...(set.roles && { roles: set.roles, leadingRegion: preferredSeats(set)[0]?.region }),
     degradedRegions: coverage.degraded,
     protocol: protocol && {
       version: protocol.version,

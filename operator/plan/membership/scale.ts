@@ -1,6 +1,6 @@
 /**
- * Plans scale, weights, residency zones and required regions: the next set on the way to the layout, in steps of at
- * most F power.
+ * Plans scale, weights, residency zones, required regions and roles: the next set on the way to the layout, in steps
+ * of at most F power.
  */
 
 import { type Chain, convictedIn } from "../chain-state.ts";
@@ -9,6 +9,7 @@ import { type Desired, splitPower } from "../desired-state.ts";
 import type { MemberChange, TransactionBody } from "../governance-transaction-types.ts";
 import type { SetMember } from "../observed-state-types.ts";
 import { regionPower } from "../placement.ts";
+import { sameRoles } from "../roles.ts";
 import { suggestIntermediateSpec } from "../rollout/intermediate-spec.ts";
 import { waitForSeal } from "../seals.ts";
 import { isGoverned, ownSite } from "../sites.ts";
@@ -37,7 +38,10 @@ export function planScale(facts: Facts): readonly Decision[] {
   const goal = goalOf(facts, chain, ready);
   const changes = diffPowers(chain.current.members, goal);
   const regions = requiredNow(desired, chain, goal);
-  const rules = sameRecord(regions, chain.current.requiredRegions) && haveZones(chain.current.members, goal);
+  const rules =
+    sameRecord(regions, chain.current.requiredRegions) &&
+    haveZones(chain.current.members, goal) &&
+    sameRoles(desired.roles, chain.current.roles);
   if (changes.length === 0 && joining.length === 0 && rules) return [];
   if (busy) return [busy];
   // Admissions come first: they move no power, and the learners catch up during the other steps.
@@ -118,6 +122,13 @@ const zonesIn = (goal: readonly SetMember[], { id, zones }: SetMember): readonly
 const haveZones = (members: readonly SetMember[], goal: readonly SetMember[]): boolean =>
   members.every((member) => `${member.zones.toSorted()}` === `${zonesIn(goal, member).toSorted()}`);
 
+const coverageChange = {
+  what: "required regions and zones",
+  reason: "CoverageChanged",
+  message: "Settlement is to wait for other regions or residency zones.",
+} as const;
+const rolesChange = { what: "roles", reason: "RolesChanged", message: "The regions are to have other roles." } as const;
+
 function setMembers(
   { desired, seats }: Facts,
   chain: Chain,
@@ -132,17 +143,18 @@ function setMembers(
     const seat: Seat | undefined = seats.find((each) => each.id === id);
     return [ready.get(id)?.name, seat?.holder?.name].filter((name) => name !== undefined);
   });
+  const rules = sameRoles(desired.roles, chain.current.roles) ? coverageChange : rolesChange;
   return membershipClaim({
     topic: "Membership",
     epoch: chain.epoch,
-    what: text === "" ? "required regions and zones" : text,
+    what: text === "" ? rules.what : text,
     seats: moved.map(({ id }) => id),
     identities,
     power: movedPower(members, next),
     body: setMembersBody(desired, chain, next, ready),
-    reason: changes.length === 0 ? "CoverageChanged" : "SeatsChanged",
+    reason: changes.length === 0 ? rules.reason : "SeatsChanged",
     message:
-      text === "" ? "Settlement is to wait for other regions or residency zones." : `Power in the next set: ${text}.`,
+      text === "" ? rules.message : `Power in the next set: ${text}.`,
   });
 }
 
@@ -168,6 +180,7 @@ export function setMembersBody(
       }),
     ),
     requiredRegions: requiredNow(desired, chain, next),
+    ...(!sameRoles(desired.roles, chain.current.roles) && { roles: desired.roles ?? null }),
   };
 }
 

@@ -17,6 +17,11 @@ const accountOf = ({ institution, name }: { readonly institution: string; readon
 
 const countSeats = ({ members, remove }: SeatChanges) => `add or change ${members.length}, remove ${remove.length}`;
 
+function describeRoles({ roles }: Pick<Extract<Action, { kind: "set-members" }>, "roles">): string {
+  if (roles === undefined) return "";
+  return roles ? `; primary ${roles.primary}, secondary ${roles.secondary ?? "none"}` : "; no region has a role";
+}
+
 function summarizeShare({ bic, share }: Extract<Action, { kind: "set-share" }>): string {
   const whose = bic ? `the share of ${bic}` : "the default share";
   const limits = Object.entries(share).map(([name, limit]) => `${name} ${limit}`);
@@ -64,11 +69,11 @@ export function summarizeAction(action: Action): string {
     case "set-share":
       return summarizeShare(action);
     case "set-members":
-      return `Change the validator set: ${countSeats(action)}`;
+      return `Change the validator set: ${countSeats(action)}${describeRoles(action)}`;
     case "rotate-seat":
       return `Replace the keys of seat ${action.seat}`;
     case "set-seats":
-      return `Change the seats of site ${action.site}: ${countSeats(action)}`;
+      return `Change the seats of site ${action.site}: ${countSeats(action)}${describeRoles(action)}`;
     case "set-site-profile":
       return `Replace the addresses and certificate authorities of site ${action.site}`;
     case "set-site-operator":

@@ -29,7 +29,7 @@ import {
   institutionSchema,
   learnerSchema,
   maxGovernanceKeys,
-  memberSchema,
+  memberSchema, rolesSchema,
   parseCanonicalJson,
   partySchema,
 } from "../genesis.ts";
@@ -49,6 +49,8 @@ const site = siteSchema.shape.name;
 const { blsKey, peerKey, peerProof } = memberSchema.shape;
 const learnerFields = { seat, learner: memberSchema.shape.id };
 const requiredRegions = z.record(memberSchema.shape.region, z.int().min(1)).optional();
+/** Absent: as before. null: none. */
+const roles = rolesSchema.nullable().optional();
 /** The governance set's next threshold. Absent: see `resizeGovernance`. */
 const threshold = z.int().min(1).optional();
 /** Permits a change after which the keys that vote now are no quorum (`live-quorum.ts`). */
@@ -139,6 +141,7 @@ export const actionSchema = z.discriminatedUnion("kind", [
     kind: z.literal("set-members"),
     ...seatChangesSchema.shape,
     requiredRegions,
+    roles,
     withoutLiveQuorum,
   }),
   z.strictObject({
@@ -159,6 +162,7 @@ export const actionSchema = z.discriminatedUnion("kind", [
     site,
     ...seatChangesSchema.shape,
     requiredRegions,
+    roles,
     withoutLiveQuorum,
   }),
   z.strictObject({ kind: z.literal("set-site-profile"), site, profile: siteProfileSchema }),

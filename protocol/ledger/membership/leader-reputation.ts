@@ -1,5 +1,5 @@
 /** Scores leaders by the reports in final headers, and selects those to demote (internals/leader-reputation.md). */
-import { electLeader } from "../../consensus/leader-election.ts";
+import { electLeader, isPreferred } from "../../consensus/leader-election.ts";
 import { type EpochConfig, type Header, view } from "../../consensus/types.ts";
 import { computeThresholds } from "../../consensus/voting-power.ts";
 import { powerOfSeat, type SitedSeats, successorOf } from "./succession.ts";
@@ -12,7 +12,7 @@ const goodScore = 80;
 /** Minimum block time between two changes that end an epoch. Each epoch adds a handover that members keep. */
 export const minChangeIntervalMs = 300_000;
 /** Minimum length of an epoch that a change ends, so that it does not follow a change of members at once. */
-const minEpochBlocks = 32;
+export const minEpochBlocks = 32;
 
 /** A seat whose score is below `maxScore`. */
 export interface Standing {
@@ -53,6 +53,8 @@ export function scoreTurn(reputation: Reputation, config: EpochConfig, header: H
   const isMissed = header.parentView < header.view - 1;
   const delayFault = header.turnDelay > reputationMargin ? "slow" : undefined;
   const fault = isMissed ? "missed" : delayFault;
+  // Preferred seats write all reports on the others. By blaming them they could prevent their own demotion.
+  if (fault && isPreferred(config, header.proposer)) return reputation;
   const reason = fault ?? known?.reason;
   if (reason === undefined) return reputation;
   const score = Math.max(0, (known?.score ?? maxScore) + (fault ? -step : step));

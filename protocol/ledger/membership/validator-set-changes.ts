@@ -81,6 +81,7 @@ export function setMembers(
     members,
     possession: seats.map((member) => known.get(member.blsKey)?.proof ?? member.proofOfPossession),
     requiredRegions: action.requiredRegions ?? set.requiredRegions,
+    ...(action.roles !== undefined && { roles: action.roles ?? undefined }),
     siteOf: sitesBySeat(seats),
     usedKeys: [...set.usedKeys, ...fresh.flatMap((member) => [member.blsKey, member.peerKey])],
     // New keys end a conviction. One of several sites may not ask for that (`sites/limits.ts`).

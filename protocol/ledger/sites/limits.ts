@@ -90,10 +90,11 @@ function checkWithinGrant(
   set: ValidatorSet,
   site: Site,
   members: readonly Member[],
-  { requiredRegions }: ActionOf<"set-seats">,
+  { requiredRegions, roles }: ActionOf<"set-seats">,
 ): string {
   if (requiredRegions && canonicalJson(requiredRegions) !== canonicalJson(set.requiredRegions))
     return "only the governance set changes the required regions";
+  if (roles !== undefined) return "only the governance set changes the regions' roles";
   const held = seatsOfSite(set, site.name);
   for (const [region, seats] of Map.groupBy([...held, ...members], (seat) => seat.region)) {
     const { weight = 0, zones = seats[0]?.zones ?? [] } = site.regions.find(({ name }) => name === region) ?? {};

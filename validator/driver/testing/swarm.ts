@@ -118,6 +118,7 @@ export interface SwarmOptions {
   readonly regions?: readonly string[];
   /** Power that settlement requires, by region; absent: some of each. */
   readonly requiredRegions?: Readonly<Record<string, number>>;
+  readonly roles?: GenesisDocument["roles"];
   /** Each seat's site. */
   readonly sites?: (seat: number) => SiteKeys;
   /** Number of institutions, up to five; absent: four. */
@@ -469,6 +470,7 @@ function genesisOf(options: SwarmOptions, keys: Keys, start: number): GenesisDoc
     chainName: "test",
     ...(options.faultModel ? { faultModel: options.faultModel } : {}),
     ...(options.requiredRegions ? { requiredRegions: options.requiredRegions } : {}),
+    ...(options.roles && { roles: options.roles }),
     time: start,
     learners: learners.map(({ peer }, i) => ({ id: `learner-${i}`, peerKey: bytesToHex(peer.publicKey) })),
     ...inSites(

@@ -13,6 +13,7 @@ import { owners } from "./owners.ts";
 import { pending } from "./pending.ts";
 import { proposals } from "./proposals.ts";
 import { restore } from "./restore.ts";
+import { roles } from "./roles.ts";
 import { seals } from "./seals.ts";
 import { secondKeys } from "./second-keys.ts";
 import { suspension } from "./suspension.ts";
@@ -24,6 +25,7 @@ import { zones } from "./zones.ts";
 /** In the order in which they shape a scenario and take their steps. */
 export const features: readonly Feature[] = [
   aggregators,
+  roles,
   seals,
   secondKeys,
   proposals,

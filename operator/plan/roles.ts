@@ -1,0 +1,42 @@
+/** The regions' roles: what the spec asks of the chain, and what the status says of them. */
+import { isDeepStrictEqual } from "node:util";
+import type { Roles } from "../../protocol/ledger/membership/region-roles.ts";
+import type { ValidatorSwarmSpec } from "../api/spec/spec.ts";
+import type { Chain } from "./chain-state.ts";
+import type { Desired } from "./desired-state.ts";
+import { regionPowers } from "./placement.ts";
+import type { ApiStatus } from "./status-form.ts";
+
+/** Returns the roles that are chain state; undefined without a primary. Audit only places pods. */
+export function chainRolesOf({ regions }: Pick<ValidatorSwarmSpec, "regions">): Roles | undefined {
+  const primary = regions.find(({ role }) => role === "Primary")?.name;
+  const secondary = regions.find(({ role }) => role === "Secondary")?.name;
+  return primary === undefined ? undefined : { primary, ...(secondary !== undefined && { secondary }) };
+}
+
+export const sameRoles = (a: Roles | undefined, b: Roles | undefined): boolean =>
+  isDeepStrictEqual([a?.primary, a?.secondary], [b?.primary, b?.secondary]);
+
+/** Returns `status.roles`; undefined before genesis, and if no region has a role. */
+export function describeRoles({ auditRegion, faultModel }: Desired, chain: Chain | undefined): ApiStatus["roles"] {
+  if (!chain || !(chain.current.roles ?? auditRegion)) return undefined;
+  const { roles, leadingRegion } = chain.current;
+  return {
+    ...roles,
+    ...(auditRegion !== undefined && { audit: auditRegion }),
+    ...(leadingRegion !== undefined && { leading: leadingRegion }),
+    regionLoss: describeRegionLoss(chain, faultModel),
+  };
+}
+
+function describeRegionLoss({ current, fault }: Chain, faultModel: Desired["faultModel"]): string {
+  const regions = regionPowers(current.members).filter(([, held]) => held > 0);
+  const needed = regions.filter(([, held]) => held > fault).map(([name]) => name);
+  if (needed.length === 0)
+    return faultModel === "Crash"
+      ? "Survives the loss of any one region, but no validator that lies: that needs the Byzantine model and four regions."
+      : "Survives the loss of any one region.";
+  const remedy =
+    faultModel === "Crash" ? "Crash model needs three regions" : "Byzantine model needs four regions";
+  return `Stops if it loses ${needed.join(" or ")}. To survive any one, the ${remedy} of equal weight.`;
+}

@@ -10,6 +10,7 @@ import { type Context, type FigureName, type Options, parseOptions, usage } from
 import { measureScale } from "./scale/figure.ts";
 import { measureStart } from "./start/figure.ts";
 import { measureWan } from "./wan/figure.ts";
+import { measureRoles } from "./wan/roles-figure.ts";
 
 const figures: Readonly<Record<FigureName, (context: Context) => Promise<void>>> = {
   documents: measureDocuments,
@@ -19,6 +20,7 @@ const figures: Readonly<Record<FigureName, (context: Context) => Promise<void>>>
   files: (context) => measureLedgers(context, "files"),
   alone: (context) => measureLedgers(context, "alone"),
   wan: measureWan,
+  roles: measureRoles,
   age: compareAges,
   scale: measureScale,
   operator: measureOperator,

@@ -38,6 +38,9 @@ wan
   The ledger in four regions, and with a member that misbehaves. 3 runs of 10 s after 8 s.
   --honest          leaves out the members that misbehave
 
+roles
+  A bank in the primary of three regions, against the same regions without roles. 3 runs of 10 s after 8 s.
+
 age
   A new chain against an old one: rate, restart, join and memory. 3 runs of 5 s after 2 s.
   --age TIME        such as 30m, 6h or 1d, at most 5d (default 1h)
@@ -79,6 +82,7 @@ const figureName = z.enum([
   "files",
   "alone",
   "wan",
+  "roles",
   "age",
   "scale",
   "operator",
@@ -126,6 +130,7 @@ const settings: Readonly<Record<FigureName, Settings>> = {
   files: saturation,
   alone: { seconds: 10, warmup: 20, takes: ["peer", "profile"] },
   wan: { seconds: 10, warmup: 8, takes: ["honest", "profile"] },
+  roles: { seconds: 10, warmup: 8, takes: ["profile"] },
   age: { seconds: 5, warmup: 2, takes: ["age", "rate", "soak"] },
   scale: { seconds: 0, warmup: 0, takes: ["write"] },
   operator: { seconds: 60, warmup: 0, takes: ["swarms"] },

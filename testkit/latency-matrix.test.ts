@@ -29,3 +29,11 @@ test("no leader is nearer to finality than its own quorum, and settlement waits 
   }
   expect(meanFloor(all).settled).toBeGreaterThan(meanFloor(all).final);
 });
+
+test("three members and a client beside the leader, by hand", () => {
+  // eu-north and us-east have two notarize votes with the proposal, at 20 and 34. The last finalize vote reaches
+  // eu-west at 34 + 34 = 68, and us-east at 20 + 56 = 76, whose report arrives at 110, as does that of eu-north.
+  const three = ["eu-west", "eu-north", "us-east"] as const;
+  const observers = { regions: three, count: 2, client: "eu-west" } as const;
+  expect(floorOf("eu-west", observers, { regions: three, quorum: 2 }).settled).toBe(110);
+});

@@ -41,18 +41,28 @@ export interface LatencyFloor {
 export interface Observers {
   readonly regions: readonly Region[];
   readonly count: number;
+  /** Where the client is. Absent: reports take no time. */
+  readonly client?: Region;
 }
 
-/** Calculates the floor for four equal members with a quorum of three. */
-export function floorOf(leader: Region, observers: Observers): LatencyFloor {
-  const quorum = 3;
+/** Equal members, one in each region. */
+interface Members {
+  readonly regions: readonly Region[];
+  readonly quorum: number;
+}
+
+const fourMembers: Members = { regions, quorum: 3 };
+
+export function floorOf(leader: Region, observers: Observers, { regions, quorum } = fourMembers): LatencyFloor {
   const nth = (values: readonly number[], n: number) => values.toSorted((a, b) => a - b)[n - 1] ?? Number.NaN;
   // A member votes when it has the proposal, and finalizes when it has a quorum's notarize votes, including its own.
   const proposed = new Map(regions.map((region) => [region, oneWayDelayMs(leader, region)]));
   const arrivalTimes = (sent: ReadonlyMap<Region, number>, region: Region) =>
     regions.map((from) => (sent.get(from) ?? 0) + oneWayDelayMs(from, region));
   const notarized = new Map(regions.map((region) => [region, nth(arrivalTimes(proposed, region), quorum)]));
-  const nthVoteTimes = (n: number) => observers.regions.map((region) => nth(arrivalTimes(notarized, region), n));
+  const toClient = (region: Region) => oneWayDelayMs(region, observers.client ?? region);
+  const nthVoteTimes = (n: number) =>
+    observers.regions.map((region) => nth(arrivalTimes(notarized, region), n) + toClient(region));
   return {
     final: nth(nthVoteTimes(quorum), observers.count),
     settled: nth(nthVoteTimes(regions.length), observers.count),

@@ -22,6 +22,8 @@ export interface SwarmTarget extends Workload {
   readonly system: "validator-swarm";
   /** URLs of the validators' services, in the order of the seats. */
   readonly urls: readonly string[];
+  /** Only so many of them, from the first, get messages; absent: all. */
+  readonly submitTo?: number;
   /** Absent for validators without TLS. */
   readonly tls?: TlsPems;
   /** Height of the chain's first block; absent: 1. */

@@ -67,7 +67,7 @@ interface InFlightEntry extends InFlightMessage {
 const popCount = (set: number): number => (set === 0 ? 0 : (set & 1) + popCount(set >>> 1));
 
 export function createEngine({ target, watch, finality, onRefused }: EngineOptions): Engine {
-  const submitters = target.urls.map((url) => createSubmitter(url, target.tls));
+  const submitters = target.urls.slice(0, target.submitTo).map((url) => createSubmitter(url, target.tls));
   const flights = new PagedMap<InFlightEntry>();
   const finalTimes = new Map<number, number>();
   let finalHeight = 0;

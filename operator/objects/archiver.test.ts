@@ -8,6 +8,7 @@ import { readSample } from "../api/testing/samples.ts";
 import { clusterPlatform } from "../cluster/platform.ts";
 import { type KubeObject, textAt } from "../kube/object-types-and-accessors.ts";
 import { archiveEndpoints, archiverCertificates, archiverObjects, zonesWithoutStore } from "./archiver.ts";
+import { runObjects } from "./checkpoint-job-pod.ts";
 
 const spec = specSchema.parse(parse(readSample("production")).spec);
 const swarm = storedSwarm("production", "bank");
@@ -31,6 +32,24 @@ test("a zone's archiver runs in the zone, and each archiver has only its own cre
     { url: "https://main.production-archive.bank.svc:7101" },
     { url: "https://eu-zone.production-archive.bank.svc:7101", zone: "EU" },
   ]);
+});
+
+test.each([
+  ["inside", true],
+  ["outside", false],
+])("archivers and checkpoints run in an audit region %s the zone, unless their data may not", (_, isInZone) => {
+  const audit = spec.regions.find(({ zones }) => zones.includes("EU") === isInZone)!;
+  const regions = spec.regions.map((each) => (each === audit ? { ...each, role: "Audit" as const } : each));
+  const audited = { ...spec, regions };
+  const input = { swarm, spec: audited, archive: spec.archive!, genesis: "{}", anchor: "", identities: [] };
+  const [main, zone] = archiverObjects(input, platform).filter(({ object }) => object.kind === "Deployment");
+  const placed = { spec: { nodeSelector: audit.nodeSelector } };
+  expect(main?.object).toMatchObject({ spec: { template: placed } });
+  const inZone = isInZone ? placed : { spec: { nodeSelector: expect.not.objectContaining(audit.nodeSelector) } };
+  expect(zone?.object).toMatchObject({ spec: { template: inZone } });
+  const { destination } = spec.checkpoints!;
+  const run = { swarm, owner: swarm, name: "run", labels: {}, destination, claim: "", settings: {}, validators: [] };
+  expect(runObjects({ ...run, spec: audited, command: "take" }, platform).at(-1)?.object).toMatchObject(placed);
 });
 
 test("the archiver accepts the configurations", () => {

@@ -3,11 +3,11 @@
  * revisions. Genesis and lock are read through schemas; a corrupt one is reported and stops reconciliation of that
  * swarm.
  */
-import { rolesSchema } from "../../protocol/ledger/genesis.ts";
+
 import { z } from "zod";
 import { tryParseJson } from "../../lib/json.ts";
 import { initialChainState } from "../../protocol/ledger/chain-state.ts";
-import { parseGenesis } from "../../protocol/ledger/genesis.ts";
+import { parseGenesis, rolesSchema } from "../../protocol/ledger/genesis.ts";
 import { maxIdentities, maxMembers } from "../../protocol/ledger/membership/seat-limits.ts";
 import { siteProfileSchema } from "../../protocol/ledger/sites/site.ts";
 import { parseStored } from "../api/common.ts";

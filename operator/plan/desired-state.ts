@@ -1,8 +1,9 @@
 /**
  * The planner's form of a spec: every default is filled in, but the seats' shares of power are still to be computed.
  */
-import type { Roles } from "../../protocol/ledger/membership/region-roles.ts";
+
 import type { FaultModel } from "../../protocol/consensus/types.ts";
+import type { Roles } from "../../protocol/ledger/membership/region-roles.ts";
 import type { Analysis } from "../analysis/measurement-window-types.ts";
 
 /** A window begins at each moment of the schedule. */

@@ -4,9 +4,9 @@
  * it, and the planner acts only on verified claims.
  */
 
-import type { Roles } from "../../protocol/ledger/membership/region-roles.ts";
 import type { DialFailure } from "../../lib/net/dial-failures.ts";
 import type { DateProblem, FaultModel } from "../../protocol/consensus/types.ts";
+import type { Roles } from "../../protocol/ledger/membership/region-roles.ts";
 import type { Site, SiteProfile } from "../../protocol/ledger/sites/site.ts";
 import type { Window } from "../analysis/measurement-window-types.ts";
 import type { Progress } from "../api/progress.ts";

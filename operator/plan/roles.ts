@@ -17,8 +17,10 @@ export function chainRolesOf({ regions }: Pick<ValidatorSwarmSpec, "regions">): 
 export const sameRoles = (a: Roles | undefined, b: Roles | undefined): boolean =>
   isDeepStrictEqual([a?.primary, a?.secondary], [b?.primary, b?.secondary]);
 
+type RolesStatus = ApiStatus["roles"];
+
 /** Returns `status.roles`; undefined before genesis, and if no region has a role. */
-export function describeRoles({ auditRegion, faultModel }: Desired, chain: Chain | undefined): ApiStatus["roles"] {
+export function describeRoles({ auditRegion, faultModel }: Desired, chain: Chain | undefined): RolesStatus | undefined {
   if (!chain || !(chain.current.roles ?? auditRegion)) return undefined;
   const { roles, leadingRegion } = chain.current;
   return {
@@ -36,7 +38,6 @@ function describeRegionLoss({ current, fault }: Chain, faultModel: Desired["faul
     return faultModel === "Crash"
       ? "Survives the loss of any one region, but no validator that lies: that needs the Byzantine model and four regions."
       : "Survives the loss of any one region.";
-  const remedy =
-    faultModel === "Crash" ? "Crash model needs three regions" : "Byzantine model needs four regions";
+  const remedy = faultModel === "Crash" ? "Crash model needs three regions" : "Byzantine model needs four regions";
   return `Stops if it loses ${needed.join(" or ")}. To survive any one, the ${remedy} of equal weight.`;
 }

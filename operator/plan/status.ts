@@ -2,7 +2,6 @@
  * Computes the status: every condition in every reconcile, each with an actionable message, and the planner's state.
  */
 
-import { describeRoles } from "./roles.ts";
 import { coversResidency } from "../../protocol/consensus/voting-power.ts";
 import { hasReadyCondition, hibernatingReason, progressAsConditions, worstOf } from "../api/progress.ts";
 import { describeRollbackWindow } from "./blue-green/plan.ts";
@@ -22,6 +21,7 @@ import { describeKeyApproval } from "./membership/key-approval.ts";
 import { waitForOtherSites } from "./membership/repair.ts";
 import type { Condition, PlannerState, SeatMemory } from "./observed-state-types.ts";
 import { byZone, faultPower, powerOf, regionPowers } from "./placement.ts";
+import { describeRoles } from "./roles.ts";
 import { type CanaryStatus, describeCanary, nextTrial, outcomeReason, trialOf } from "./rollout/canary.ts";
 import { findRollingHalt } from "./rollout/rolling-status.ts";
 import { describeSites, describeStanding, type SiteStatus } from "./sites.ts";

@@ -166,10 +166,11 @@ interface Document {
   readonly members: readonly Omit<SetMember, "managed">[];
   readonly parameters: Readonly<Record<string, number | string>>;
   readonly requiredRegions?: Readonly<Record<string, number>>;
+  readonly roles?: ValidatorSet["roles"];
   readonly protocolVersion?: number;
 }
 
-function genesisSet({ members, parameters, requiredRegions = {}, protocolVersion = 1 }: Document): ValidatorSet {
+function genesisSet({ members, parameters, requiredRegions = {}, roles, protocolVersion = 1 }: Document): ValidatorSet {
   return {
     epoch: 0,
     members: members.map(({ id, power, region, zones, blsKey, peerKey }) => {
@@ -178,6 +179,7 @@ function genesisSet({ members, parameters, requiredRegions = {}, protocolVersion
     learners: [],
     parameters,
     requiredRegions,
+    ...(roles && { roles }),
     degradedRegions: [],
     protocol: { version: protocolVersion },
   };

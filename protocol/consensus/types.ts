@@ -408,7 +408,13 @@ export type Broadcast =
 export type Route = readonly SeatIndex[] | "gossip";
 
 /** Reasons for a nullify vote. */
-export type NullifyReason = "timeout" | "invalid-proposal" | "leader-equivocated" | "leader-silent" | "leader-gone" | "turn-failed";
+export type NullifyReason =
+  | "timeout"
+  | "invalid-proposal"
+  | "leader-equivocated"
+  | "leader-silent"
+  | "leader-gone"
+  | "turn-failed";
 
 /** Every effect that the core can ask for. The driver performs them in order and decides nothing itself. */
 export type Effect =

@@ -31,6 +31,7 @@ const written = withEdits(quickstart, {
   "spec.authority": { keySecretName: "key" },
   "spec.genesis.keyApproval": { owner: site.owner },
   "spec.site": site,
+  "spec.regions.0.role": "Audit",
   "spec.regions.0.affinity": { nodeAffinity: {} },
   "spec.regions.0.nodeSelector": { disk: "ssd" },
   "spec.regions.0.tolerations": [{ key: "k", value: "v", effect: "NoExecute", tolerationSeconds: 1 }],

@@ -153,8 +153,7 @@ function setMembers(
     power: movedPower(members, next),
     body: setMembersBody(desired, chain, next, ready),
     reason: changes.length === 0 ? rules.reason : "SeatsChanged",
-    message:
-      text === "" ? rules.message : `Power in the next set: ${text}.`,
+    message: text === "" ? rules.message : `Power in the next set: ${text}.`,
   });
 }
 

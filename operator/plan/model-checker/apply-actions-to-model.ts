@@ -93,6 +93,7 @@ function foundChain(spec: ModelSpec, own: readonly MemberChange[]): ModelChain {
     ...(sites.length > 0 && { sites: [siteOf(name, regions), ...sites] }),
     parameters,
     requiredRegions,
+    ...(spec.roles && { roles: spec.roles }),
     degradedRegions: [],
     protocol: { version: spec.protocolVersion },
   };
@@ -250,7 +251,8 @@ export function setAfter(current: ValidatorSet, body: TransactionBody): Validato
           ...(current.members.some(({ blsKey, offender }) => offender && blsKey === keys.blsKey) && { offender: true }),
         }),
       );
-      return withoutSeatedLearners({ ...next, members, requiredRegions: body.requiredRegions });
+      const roles = body.roles !== undefined && { roles: body.roles ?? undefined };
+      return withoutSeatedLearners({ ...next, ...roles, members, requiredRegions: body.requiredRegions });
     }
     case "rotate-seat": {
       const former = current.members.find(({ id }) => id === body.seat);

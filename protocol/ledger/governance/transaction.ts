@@ -29,9 +29,10 @@ import {
   institutionSchema,
   learnerSchema,
   maxGovernanceKeys,
-  memberSchema, rolesSchema,
+  memberSchema,
   parseCanonicalJson,
   partySchema,
+  rolesSchema,
 } from "../genesis.ts";
 import { seatChangesSchema } from "../membership/seat-changes.ts";
 import { maxMembers } from "../membership/seat-limits.ts";

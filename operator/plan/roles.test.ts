@@ -12,7 +12,8 @@ const roles = { primary: "r0", secondary: "r1" };
 function planned(spec: Desired, onChain?: Desired["roles"]) {
   const scenario = scenarioOf(spec);
   const world = copyWorld(runningWorld(scenario));
-  const chain = { ...world.chain!, current: { ...world.chain!.current, roles: onChain } };
+  const set = { ...world.chain!.current, roles: onChain };
+  const chain = { ...world.chain!, genesis: set, current: set };
   const { actions, status } = plan(spec, observe({ ...world, chain }, scenario), now);
   const asked = actions.flatMap((action) => (action.kind === "acquire-lock" ? [action.claim.transaction?.body] : []));
   return { asked, status: status.roles };

@@ -1,5 +1,4 @@
 /** The regions' roles: what the spec asks of the chain, and what the status says of them. */
-import { isDeepStrictEqual } from "node:util";
 import type { Roles } from "../../protocol/ledger/membership/region-roles.ts";
 import type { ValidatorSwarmSpec } from "../api/spec/spec.ts";
 import type { Chain } from "./chain-state.ts";
@@ -15,7 +14,7 @@ export function chainRolesOf({ regions }: Pick<ValidatorSwarmSpec, "regions">): 
 }
 
 export const sameRoles = (a: Roles | undefined, b: Roles | undefined): boolean =>
-  isDeepStrictEqual([a?.primary, a?.secondary], [b?.primary, b?.secondary]);
+  a?.primary === b?.primary && a?.secondary === b?.secondary;
 
 type RolesStatus = ApiStatus["roles"];
 

@@ -296,9 +296,9 @@ export const mutants: readonly Mutant[] = [
     edits: [
       {
         file: "protocol/consensus/view-timers.ts",
-        search: "view - Math.max(finalized.view, pacedFrom)",
+        search: "Math.max(finalized.view, pacedFrom)",
         replace:
-          "view - Math.max(finalized.view, ...[...state.rounds.values()].filter((round) => round.nullification).map((round) => round.view))",
+          "Math.max(finalized.view, ...[...state.rounds.values()].filter((round) => round.nullification).map((round) => round.view))",
       },
     ],
     scenario: "high-latency",

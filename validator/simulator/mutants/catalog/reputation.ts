@@ -11,6 +11,30 @@ export const reputationMutants: readonly Mutant[] = [
     test: { file: "protocol/ledger/membership/leader-reputation.test.ts", title: "one view in 97" },
   },
   {
+    name: "primary blames the others",
+    breaks: "Roles: a primary prevents its demotion by false reports",
+    edits: [
+      {
+        file: "protocol/ledger/membership/leader-reputation.ts",
+        search: "fault && isPreferred(config, header.proposer)",
+        replace: "false",
+      },
+    ],
+    test: { file: "protocol/ledger/membership/region-roles.test.ts", title: "blames all others" },
+  },
+  {
+    name: "failed turn goes on",
+    breaks: "Roles: a mute primary costs a timeout in each of its views",
+    edits: [{ file: "protocol/consensus/view-timers.ts", search: "hasTurnFailed(state) &&", replace: "false &&" }],
+    test: { file: "validator/driver/region-roles.slow.test.ts", title: "one timeout a turn" },
+  },
+  {
+    name: "long turn judged by its last view",
+    breaks: "Roles: a primary is slow in the views that no other leader reports on",
+    edits: [{ file: "protocol/consensus/turn-timing.ts", search: "meanOfLongTurn(turn, recent) :", replace: "turn :" }],
+    test: { file: "validator/driver/region-roles.slow.test.ts", title: "prompt only in the view" },
+  },
+  {
     name: "demotion beyond F",
     breaks: "Leaders: any power is demoted",
     edits: [

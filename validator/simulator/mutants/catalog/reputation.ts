@@ -12,7 +12,7 @@ export const reputationMutants: readonly Mutant[] = [
   },
   {
     name: "primary blames the others",
-    breaks: "Roles: a primary prevents its demotion by false reports",
+    breaks: "Leaders: a primary prevents its demotion by false reports",
     edits: [
       {
         file: "protocol/ledger/membership/leader-reputation.ts",
@@ -24,13 +24,19 @@ export const reputationMutants: readonly Mutant[] = [
   },
   {
     name: "failed turn goes on",
-    breaks: "Roles: a mute primary costs a timeout in each of its views",
-    edits: [{ file: "protocol/consensus/view-timers.ts", search: "hasTurnFailed(state) &&", replace: "false &&" }],
+    breaks: "Leaders: a mute primary costs a timeout in each of its views",
+    edits: [
+      {
+        file: "protocol/consensus/voting-rules.ts",
+        search: "turnsBetween(config, view - 1, view) === 0",
+        replace: "false",
+      },
+    ],
     test: { file: "validator/driver/region-roles.slow.test.ts", title: "one timeout a turn" },
   },
   {
     name: "long turn judged by its last view",
-    breaks: "Roles: a primary is slow in the views that no other leader reports on",
+    breaks: "Leaders: a primary is slow in the views that no other leader reports on",
     edits: [{ file: "protocol/consensus/turn-timing.ts", search: "meanOfLongTurn(turn, recent) :", replace: "turn :" }],
     test: { file: "validator/driver/region-roles.slow.test.ts", title: "prompt only in the view" },
   },

@@ -1,20 +1,35 @@
 /** The sample with three regions loses each in turn under load, and its roles change while it runs. */
 import { expect } from "vitest";
 import { findUnsettled } from "../../cli/live/load/load-generator.ts";
+import { textAt } from "../../operator/kube/object-types-and-accessors.ts";
 import { underLoad, waitForBlocks } from "../../testkit/faults/load.ts";
 import { scenario, useSwarm } from "../../testkit/scenario.ts";
 import { waitUntilReconciled } from "../../testkit/swarm/changes.ts";
 import { commandLine } from "../../testkit/swarm/command-line.ts";
 import { shareLedBy } from "../../testkit/swarm/leaders.ts";
-import type { Swarm } from "../../testkit/swarm.ts";
+import type { Pod } from "../../testkit/swarm/pods.ts";
+import { type Swarm, startSwarm } from "../../testkit/swarm.ts";
 import { eventually } from "../../testkit/wait.ts";
 import { validatorsOnly } from "./bounds.ts";
 
 const load = { intervalMs: 100, paymentsPerMessage: 20, settleMs: 30_000 };
 const maxCommitGapMs = 5_000;
 
-const shared = useSwarm("three-regions", validatorsOnly);
 const seatIn = (swarm: Swarm, region: string) => swarm.validator(`three-regions--${region}-0`);
+const nodeOf = ({ observer }: Swarm, { name }: Pod) => textAt(observer.pod(name)?.["spec"], "nodeName");
+
+scenario("a bank pays through the other gateways while the primary region is lost with its own", async () => {
+  await using swarm = await startSwarm("three-regions");
+  expect(swarm.pods("archiver").map((pod) => nodeOf(swarm, pod))).toEqual([expect.stringContaining("dublin")]);
+  const payments = swarm.bank("QSWADEFFXXX").pay("QSWADEFF001", { count: 60, intervalMs: 100 });
+  await payments.accepted(10);
+  await Promise.all([seatIn(swarm, "frankfurt").hold(), swarm.gateway(0).hold()]);
+  await payments.accepted();
+  expect(swarm.bank("QSWADEFFXXX").failovers).toBeGreaterThan(0);
+  await payments.expectSettledOnce();
+});
+
+const shared = useSwarm("three-regions", validatorsOnly);
 
 /** Waits until the status names the region, and checks that it then leads most blocks. */
 async function expectLedBy(swarm: Swarm, region: string): Promise<void> {
@@ -61,9 +76,6 @@ for (const [lost, leading] of [
 scenario("three regions swap primary and secondary under load", async () => {
   const swarm = await shared();
   const { run } = commandLine(swarm.cluster);
-  expect(swarm.observer.pod(swarm.pods("archiver")[0]!.name)).toMatchObject({
-    spec: { nodeName: expect.stringContaining("dublin") },
-  });
   const giveRoles = (frankfurt: string, paris: string) =>
     swarm.patchSpec({
       regions: [

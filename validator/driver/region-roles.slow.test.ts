@@ -68,7 +68,7 @@ async function payUntilLedBy(swarm: Swarm, at: number, seat: number, limitMs: nu
     waits.push(longestMs);
     if (shares[seat]! >= 0.8) return Math.max(...waits);
   }
-  throw new Error(`seat ${seat} does not lead after ${limitMs} ms`);
+  return expect.fail(`seat ${seat} does not lead after ${limitMs} ms`);
 }
 
 test("the lead passes to the secondary when the primary vanishes, returns, and passes again at once", async () => {

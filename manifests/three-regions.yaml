@@ -1,6 +1,6 @@
 # Three regions of one institution, each with a role (docs/operations/operator.md#three-regions-with-roles).
 # It survives the loss of any one region, but no validator that lies: the Byzantine model needs a fourth region.
-# The fault model cannot be changed later. Replace names and keys with your own.
+# The fault model cannot be changed later. In a cluster, give each institution its own public `key`.
 apiVersion: validatorswarm.io/v1alpha1
 kind: ValidatorSwarm
 metadata:
@@ -40,8 +40,8 @@ spec:
 
   genesis:
     institutions:
-      - { bic: QSWADEFFXXX, name: Treasury, key: "9cb49c718c949abb972e8c9101756182c2adbc1d25986b257615c5c3de378df0" }
-      - { bic: QSWADEFF001, name: Payments factory, key: "395857a97b419457570af01d702960f916cf0a4dc331e5c29659bae9ad7ab8d9" }
+      - { bic: QSWADEFFXXX, name: Treasury }
+      - { bic: QSWADEFF001, name: Payments factory }
     accounts:
       - { institution: QSWADEFFXXX, currency: EUR, balance: "1000000000.00" }
       - { institution: QSWADEFF001, currency: EUR, balance: "0.00", debitCap: "250000000.00" }

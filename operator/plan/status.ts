@@ -29,6 +29,7 @@ import { describeKeyApproval } from "./membership/key-approval.ts";
 import { waitForOtherSites } from "./membership/repair.ts";
 import type { Condition, PlannerState, SeatMemory } from "./observed-state-types.ts";
 import { byZone, faultPower, powerOf, regionPowers } from "./placement.ts";
+import { describeRoles } from "./roles.ts";
 import { type CanaryStatus, describeCanary, nextTrial, outcomeReason, trialOf } from "./rollout/canary.ts";
 import { findRollingHalt } from "./rollout/rolling-status.ts";
 import { describeSites, describeStanding, type SiteStatus } from "./sites.ts";
@@ -61,6 +62,7 @@ export interface SwarmStatus {
   readonly keyApproval: ReturnType<typeof describeKeyApproval>;
   readonly storageMove: StorageMove | undefined;
   readonly requiredRegions: readonly { readonly name: string; readonly power: number }[];
+  readonly roles: ReturnType<typeof describeRoles>;
   /** What the disruption lock is held for; "" when it is free. */
   readonly disruption: string;
   /** Undefined with a single site. */
@@ -95,6 +97,7 @@ export function computeStatus(facts: Facts, decisions: readonly Decision[], now:
     keyApproval: describeKeyApproval(facts),
     storageMove: describeStorageMove(facts),
     requiredRegions: Object.entries(chain?.current.requiredRegions ?? {}).map(([name, power]) => ({ name, power })),
+    roles: describeRoles(facts.desired, chain),
     disruption: snapshot.lock?.id ?? "",
     turn,
     conditions: computeConditions(facts, decisions, rollouts, now),

@@ -32,6 +32,7 @@ import {
   memberSchema,
   parseCanonicalJson,
   partySchema,
+  rolesSchema,
 } from "../genesis.ts";
 import { seatChangesSchema } from "../membership/seat-changes.ts";
 import { maxMembers } from "../membership/seat-limits.ts";
@@ -49,6 +50,8 @@ const site = siteSchema.shape.name;
 const { blsKey, peerKey, peerProof } = memberSchema.shape;
 const learnerFields = { seat, learner: memberSchema.shape.id };
 const requiredRegions = z.record(memberSchema.shape.region, z.int().min(1)).optional();
+/** Absent: as before. null: none. */
+const roles = rolesSchema.nullable().optional();
 /** The governance set's next threshold. Absent: see `resizeGovernance`. */
 const threshold = z.int().min(1).optional();
 /** Permits a change after which the keys that vote now are no quorum (`live-quorum.ts`). */
@@ -139,6 +142,7 @@ export const actionSchema = z.discriminatedUnion("kind", [
     kind: z.literal("set-members"),
     ...seatChangesSchema.shape,
     requiredRegions,
+    roles,
     withoutLiveQuorum,
   }),
   z.strictObject({
@@ -159,6 +163,7 @@ export const actionSchema = z.discriminatedUnion("kind", [
     site,
     ...seatChangesSchema.shape,
     requiredRegions,
+    roles,
     withoutLiveQuorum,
   }),
   z.strictObject({ kind: z.literal("set-site-profile"), site, profile: siteProfileSchema }),

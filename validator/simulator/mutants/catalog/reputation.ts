@@ -11,6 +11,36 @@ export const reputationMutants: readonly Mutant[] = [
     test: { file: "protocol/ledger/membership/leader-reputation.test.ts", title: "one view in 97" },
   },
   {
+    name: "primary blames the others",
+    breaks: "Leaders: a primary prevents its demotion by false reports",
+    edits: [
+      {
+        file: "protocol/ledger/membership/leader-reputation.ts",
+        search: "fault && isPreferred(config, header.proposer)",
+        replace: "false",
+      },
+    ],
+    test: { file: "protocol/ledger/membership/region-roles.test.ts", title: "blames all others" },
+  },
+  {
+    name: "failed turn goes on",
+    breaks: "Leaders: a mute primary costs a timeout in each of its views",
+    edits: [
+      {
+        file: "protocol/consensus/voting-rules.ts",
+        search: "turnsBetween(config, view - 1, view) === 0",
+        replace: "false",
+      },
+    ],
+    test: { file: "validator/driver/region-roles.slow.test.ts", title: "one timeout a turn" },
+  },
+  {
+    name: "long turn judged by its last view",
+    breaks: "Leaders: a primary is slow in the views that no other leader reports on",
+    edits: [{ file: "protocol/consensus/turn-timing.ts", search: "meanOfLongTurn(turn, recent) :", replace: "turn :" }],
+    test: { file: "validator/driver/region-roles.slow.test.ts", title: "prompt only in the view" },
+  },
+  {
     name: "demotion beyond F",
     breaks: "Leaders: any power is demoted",
     edits: [

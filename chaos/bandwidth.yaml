@@ -1,11 +1,12 @@
-# A region's outgoing bandwidth drops to 256 KiB a second in total.
+# A region's outgoing bandwidth drops to 8 KiB a second, which the runner's own payments fill.
 apiVersion: chaos-mesh.org/v1alpha1
 kind: NetworkChaos
 metadata:
   name: bandwidth
   annotations:
     validatorswarm.io/hypothesis: >-
-      Payments travel in separate batches, so votes still pass through a link that is full of them.
+      A region whose links are full is no worse than a lost one: the others do not wait for it, and it catches up.
+    validatorswarm.io/symptom: round-trip +200ms
     validatorswarm.io/commit-gap: 5s
     validatorswarm.io/settlement-gap: 30s
     validatorswarm.io/recovery: 90s
@@ -21,5 +22,5 @@ spec:
       labelSelectors: { app.kubernetes.io/instance: quickstart, app.kubernetes.io/component: validator }
       expressionSelectors:
         - { key: validatorswarm.io/region, operator: NotIn, values: [us-east] }
-  bandwidth: { rate: 256kbps, limit: 1048576, buffer: 65536 }
+  bandwidth: { rate: 8kbps, limit: 65536, buffer: 4096 }
   duration: 20s

@@ -7,6 +7,7 @@ metadata:
     validatorswarm.io/hypothesis: >-
       Blocks contain times from validators' clocks. A validator whose clock jumped ahead goes on by the time from before,
       and no block has a time that a quorum does not accept.
+    validatorswarm.io/symptom: clock-step
     validatorswarm.io/commit-gap: 5s
     validatorswarm.io/settlement-gap: 30s
     validatorswarm.io/recovery: 90s

@@ -6,6 +6,7 @@ metadata:
   annotations:
     validatorswarm.io/hypothesis: >-
       Everything is durable before it is sent: a process may end at any instruction without contradicting its votes.
+    validatorswarm.io/symptom: restarts +1
     validatorswarm.io/commit-gap: 5s
     validatorswarm.io/settlement-gap: 30s
     validatorswarm.io/recovery: 90s

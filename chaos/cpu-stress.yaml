@@ -6,6 +6,7 @@ metadata:
   annotations:
     validatorswarm.io/hypothesis: >-
       A slow leader delays only its own views, and safety is not affected; the others do not wait for the slowest.
+    validatorswarm.io/symptom: cpu +300m
     validatorswarm.io/commit-gap: 5s
     validatorswarm.io/settlement-gap: 30s
     validatorswarm.io/recovery: 90s
@@ -16,4 +17,5 @@ spec:
   mode: all
   selector:
     labelSelectors: { app.kubernetes.io/instance: quickstart, validatorswarm.io/region: eu-west }
-  duration: 30s
+  # The metrics API may report only once a minute.
+  duration: 90s

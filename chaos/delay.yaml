@@ -7,6 +7,7 @@ metadata:
     validatorswarm.io/hypothesis: >-
       The nearest quorum determines the pace of commits, the farthest region that of settlement. Timeouts adapt to the
       distance, and no region is degraded.
+    validatorswarm.io/symptom: round-trip +150ms
     validatorswarm.io/commit-gap: 5s
     validatorswarm.io/settlement-gap: 30s
     validatorswarm.io/recovery: 90s

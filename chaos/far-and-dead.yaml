@@ -6,6 +6,7 @@ metadata:
   annotations:
     validatorswarm.io/hypothesis: >-
       While one region is dead, every quorum needs the far one: commits slow down to its pace, and nothing stops.
+    validatorswarm.io/symptom: round-trip +100ms, restarts +1
     validatorswarm.io/commit-gap: 5s
     validatorswarm.io/settlement-gap: 30s
     validatorswarm.io/recovery: 90s

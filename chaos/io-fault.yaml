@@ -7,6 +7,7 @@ metadata:
     validatorswarm.io/hypothesis: >-
       A validator signs nothing that it cannot make durable. It stops voting, reports that, and continues by itself when
       its volume works again.
+    validatorswarm.io/symptom: disk-fault
     validatorswarm.io/commit-gap: 5s
     validatorswarm.io/settlement-gap: 30s
     validatorswarm.io/recovery: 90s

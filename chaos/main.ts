@@ -51,7 +51,7 @@ async function runOnDevnet(names: readonly string[], options: ChaosOptions & Out
   const unsupported = read.experiments.flatMap(validateForDevnet);
   if (unsupported.length > 0) return refuse("Not supported on the devnet:", ...unsupported);
   const signal = stopSignal();
-  const opened = await openDevnet(options.swarm, (line) => printProgress(output, line), signal);
+  const opened = await openDevnet(read.experiments, options.swarm, (line) => printProgress(output, line), signal);
   if (opened.kind === "failed") return output.fail(opened.code, opened.reason);
   const code = await runAll(read.experiments, opened.subject, options, output, signal);
   const kept = await opened.subject.close(code !== exitCodes.ok);

@@ -7,6 +7,7 @@ metadata:
     validatorswarm.io/hypothesis: >-
       A member that can only receive is no worse than a lost one: no view waits for it longer than its timeout, and the
       messages that it could not send do no harm later.
+    validatorswarm.io/symptom: peer-unreachable
     validatorswarm.io/commit-gap: 5s
     validatorswarm.io/settlement-gap: 30s
     validatorswarm.io/recovery: 90s

@@ -6,6 +6,7 @@ metadata:
   annotations:
     validatorswarm.io/hypothesis: >-
       Members that reach both sides forward votes and batches: commits continue, and no region is degraded permanently.
+    validatorswarm.io/symptom: peer-unreachable
     validatorswarm.io/commit-gap: 5s
     validatorswarm.io/settlement-gap: 30s
     validatorswarm.io/recovery: 90s

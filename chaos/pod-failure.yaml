@@ -7,6 +7,7 @@ metadata:
     validatorswarm.io/hypothesis: >-
       A region that does not come back is degraded by a quorum's proof, and settlement continues without it until it is
       back.
+    validatorswarm.io/symptom: peer-disconnected or peer-unreachable
     validatorswarm.io/commit-gap: 5s
     validatorswarm.io/settlement-gap: 30s
     validatorswarm.io/recovery: 90s

@@ -7,6 +7,7 @@ metadata:
     validatorswarm.io/hypothesis: >-
       A seat returns with its old identity: everything that it signed is on its volume, and no acknowledged payment was
       only there.
+    validatorswarm.io/symptom: restarts +1
     validatorswarm.io/commit-gap: 5s
     validatorswarm.io/settlement-gap: 30s
     validatorswarm.io/recovery: 90s

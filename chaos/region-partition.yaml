@@ -7,6 +7,7 @@ metadata:
     validatorswarm.io/hypothesis: >-
       Any region may be lost. The other three continue to commit. Settlement waits for the lost region until a quorum
       degrades it, and requires it again once it is back.
+    validatorswarm.io/symptom: region-degraded
     validatorswarm.io/commit-gap: 5s
     validatorswarm.io/settlement-gap: 30s
     validatorswarm.io/recovery: 90s

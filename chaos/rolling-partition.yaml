@@ -6,6 +6,7 @@ metadata:
   annotations:
     validatorswarm.io/hypothesis: >-
       Every loss is survived like the first: a region that is back is required again before the next one is cut off.
+    validatorswarm.io/symptom: region-degraded
     validatorswarm.io/commit-gap: 5s
     validatorswarm.io/settlement-gap: 30s
     validatorswarm.io/recovery: 90s

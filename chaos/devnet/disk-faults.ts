@@ -19,14 +19,17 @@ import {
 } from "./fault-types.ts";
 import { runInProcess } from "./inspector-code-injection.ts";
 import { processOf } from "./pod-faults.ts";
+import { corruptVolume, validateCorruption } from "./volume-corruption.ts";
 
 const supportedFields = ["action", "errno", "percent", "methods", "volumePath", "containerNames", ...commonFields];
 const methods = ["read", "write"];
 
-export const validateDiskFault: ValidateFault = ({ spec }) => {
+export const validateDiskFault: ValidateFault = (fault) => {
+  const { spec } = fault;
   const action = textAt(spec, "action");
+  if (action === "mistake") return validateCorruption(fault);
   return [
-    ...(action === "fault" ? [] : [`volumes of one machine know no ${action}, but fault`]),
+    ...(action === "fault" ? [] : [`volumes of one machine know no ${action}, but fault and mistake`]),
     ...methodsOf(spec)
       .filter((method) => !methods.includes(method))
       .map((method) => `${method} cannot fail on one machine, but ${methods.join(" and ")}`),
@@ -37,15 +40,20 @@ export const validateDiskFault: ValidateFault = ({ spec }) => {
 export function createDiskInjector(devnet: Devnet): Inject {
   const layout = kubeletLayout(devnet.directory);
   return async ({ spec, ms = 0 }, { pods }) => {
-    const errno = numberAt(spec, "errno") ?? 0;
-    const code = getSystemErrorName(-errno);
     const volume = textAt(spec, "volumePath");
-    const chances = (numberAt(spec, "percent") ?? 100) / 100;
-    const broken = { methods: methodsOf(spec), errno, code, chances, ms };
     const victims = pods.map((pod) => ({
       identity: processOf(devnet, pod),
       directory: realpathSync(podPath(layout, devnet.namespace, pod.metadata.name, volume)),
     }));
+    if (textAt(spec, "action") === "mistake") {
+      const counts = await Promise.all(victims.map(({ directory }) => corruptVolume(directory, spec)));
+      const where = textAt(spec, "path") || volume;
+      return { description: `changed ${counts.join(", ")} bytes in ${where} of ${namesOf(pods)}`, end: async () => {} };
+    }
+    const errno = numberAt(spec, "errno") ?? 0;
+    const code = getSystemErrorName(-errno);
+    const chances = (numberAt(spec, "percent") ?? 100) / 100;
+    const broken = { methods: methodsOf(spec), errno, code, chances, ms };
     await Promise.all(
       victims.map(({ identity, directory }) => runInProcess(identity.pid, breakVolume, { ...broken, directory })),
     );
@@ -77,28 +85,49 @@ export interface DiskFault {
   readonly ms: number;
 }
 
-/** Replaces the functions that read and write by file descriptor, with a callback and synchronous. */
+/**
+ * Replaces the functions that read and write by file descriptor, with a callback and synchronous, and those of
+ * `fs/promises` that read or write a whole file or open one for reading.
+ */
 export function breakVolume({ directory, methods, errno, code, chances, ms }: DiskFault): void {
-  type Call = (descriptor: number, ...rest: unknown[]) => unknown;
-  const fs = process.getBuiltinModule("node:fs") as unknown as Record<string, Call> & {
-    readlinkSync: (path: string) => string;
-  };
-  const globals = globalThis as unknown as { realCalls?: Record<string, Call> };
-  const names = ["read", "readv", "readSync", "readvSync", "write", "writev", "writeSync", "writevSync"];
-  globals.realCalls ??= Object.fromEntries(names.map((name) => [name, fs[name]!]));
+  type Calls = Record<string, (file: unknown, ...rest: unknown[]) => unknown>;
+  const { existsSync, readlinkSync, realpathSync } = process.getBuiltinModule("node:fs");
+  const { dirname } = process.getBuiltinModule("node:path");
+  const { syncBuiltinESMExports } = process.getBuiltinModule("node:module");
+  const fs = process.getBuiltinModule("node:fs") as unknown as Calls;
+  const promises = process.getBuiltinModule("node:fs/promises") as unknown as Calls;
+  const globals = globalThis as unknown as { realCalls?: { fs: Calls; promises: Calls } };
+  const byDescriptor = ["read", "readv", "readSync", "readvSync", "write", "writev", "writeSync", "writevSync"];
+  const byPath = { open: "read", readFile: "read", writeFile: "write" };
+  const pick = (calls: Calls, names: string[]) => Object.fromEntries(names.map((name) => [name, calls[name]!]));
+  globals.realCalls ??= { fs: pick(fs, byDescriptor), promises: pick(promises, Object.keys(byPath)) };
   const real = globals.realCalls;
-  const heal = () => void Object.assign(fs, real);
+  const heal = () => {
+    Object.assign(fs, real.fs);
+    Object.assign(promises, real.promises);
+    syncBuiltinESMExports();
+  };
   heal();
   if (directory === "") return;
-  for (const name of names.filter((each) => methods.some((method) => each.startsWith(method)))) {
+  const fails = (file: string) => file.startsWith(`${directory}/`) && Math.random() < chances;
+  const errorOf = (name: string) =>
+    Object.assign(new Error(`${code}: ${name}`), { code, errno: -errno, syscall: name });
+  for (const name of byDescriptor.filter((each) => methods.some((method) => each.startsWith(method)))) {
     fs[name] = (descriptor, ...rest) => {
-      const file = fs.readlinkSync(`/proc/self/fd/${descriptor}`);
-      if (!file.startsWith(`${directory}/`) || Math.random() >= chances) return real[name]!(descriptor, ...rest);
-      const error = Object.assign(new Error(`${code}: ${name}`), { code, errno: -errno, syscall: name });
+      if (!fails(readlinkSync(`/proc/self/fd/${descriptor}`))) return real.fs[name]!(descriptor, ...rest);
       const callback = rest.at(-1);
-      if (typeof callback !== "function") throw error;
-      return setImmediate(callback as (error: Error) => void, error);
+      if (typeof callback !== "function") throw errorOf(name);
+      return setImmediate(callback as (error: Error) => void, errorOf(name));
     };
   }
+  for (const [name] of Object.entries(byPath).filter(([, method]) => methods.includes(method))) {
+    promises[name] = (path, ...rest) => {
+      const folder = typeof path === "string" ? dirname(path) : "";
+      const applies = existsSync(folder) && (name !== "open" || (rest[0] ?? "r") === "r");
+      if (applies && fails(`${realpathSync(folder)}/`)) return Promise.reject(errorOf(name));
+      return real.promises[name]!(path, ...rest);
+    };
+  }
+  syncBuiltinESMExports();
   setTimeout(heal, ms + 5_000).unref();
 }

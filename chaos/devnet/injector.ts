@@ -74,10 +74,15 @@ function validateSelection(fault: Fault, cluster: ClusterSnapshot): readonly str
   const { pods, targets } = selectFaultPods(fault, cluster, () => 0);
   if (pods.length === 0 || (kind === "NetworkChaos" && targets.length === 0))
     return [`${kind} ${name}: it selects no pod.`];
-  const nonValidator = [...pods, ...targets].find(({ metadata }) => metadata.labels?.[componentLabel] !== "validator");
-  return kind === "PodChaos" || nonValidator === undefined
-    ? []
-    : [`${kind} ${name}: on the devnet it applies only to validators, not ${nonValidator.metadata.name}.`];
+  if (kind === "PodChaos") return [];
+  const components = kind === "IOChaos" ? ["validator", "archiver"] : ["validator"];
+  const other = [...pods, ...targets].find(
+    ({ metadata }) => !components.includes(metadata.labels?.[componentLabel] ?? ""),
+  );
+  if (other === undefined) return [];
+  return [
+    `${kind} ${name}: on the devnet it applies only to ${components.join("s and ")}s, not ${other.metadata.name}.`,
+  ];
 }
 
 function selectFaultPods({ kind, spec }: Fault, cluster: ClusterSnapshot, random: () => number): SelectedPods {

@@ -19,14 +19,18 @@ function problemsWith(search: string, replacement: string): readonly string[] {
 }
 
 describe("the manifests", () => {
-  test.each(files)("%s is valid for Chaos Mesh, is named like its file, and has a hypothesis and bounds", (file) => {
-    const read = readExperiments([join(directory, file)]);
-    if (read.kind === "invalid") throw new Error(read.problems.join("\n"));
-    const [experiment, ...others] = read.experiments;
-    expect(others).toEqual([]);
-    expect(`${experiment?.name}.yaml`).toBe(file);
-    expect(experiment?.bounds.commitGap).toBeGreaterThan(0);
-  });
+  test.each(files)(
+    "%s is valid for Chaos Mesh, is named like its file, and has a hypothesis, a symptom and bounds",
+    (file) => {
+      const read = readExperiments([join(directory, file)]);
+      if (read.kind === "invalid") throw new Error(read.problems.join("\n"));
+      const [experiment, ...others] = read.experiments;
+      expect(others).toEqual([]);
+      expect(`${experiment?.name}.yaml`).toBe(file);
+      expect(experiment?.bounds.commitGap).toBeGreaterThan(0);
+      expect(experiment?.symptom).toBeDefined();
+    },
+  );
 });
 
 test("rejects an unknown field that the API server would silently drop", () => {
@@ -37,6 +41,11 @@ test("rejects an unknown field that the API server would silently drop", () => {
 
 test("validates values against Chaos Mesh's CRDs", () => {
   expect(problemsWith("action: partition", "action: cut")[0]).toMatch(/^spec\.action: Must be netem or delay or /);
+});
+
+test("rejects a symptom that it cannot read, but not a missing one", () => {
+  expect(problemsWith("symptom: region-degraded", "symptom: round-trip")[0]).toMatch(/symptom: Must name log events/);
+  expect(problemsWith("validatorswarm.io/symptom: region-degraded", "")).toEqual([]);
 });
 
 test("rejects an experiment without a hypothesis or a bound", () => {

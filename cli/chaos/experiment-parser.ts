@@ -11,6 +11,7 @@ import { tryReadFile } from "../client/read-file.ts";
 import { parseDuration } from "./duration.ts";
 import schemas from "./schemas.json" with { type: "json" };
 import { readShippedExperiments } from "./shipped-experiments.ts";
+import { parseSymptom, type Symptom, symptomSyntax } from "./symptoms/declaration.ts";
 
 /** Limits of the hypothesis, in milliseconds. Safety is always required in addition. */
 export interface Bounds {
@@ -28,6 +29,8 @@ export interface Experiment {
   readonly name: string;
   readonly hypothesis: string;
   readonly bounds: Bounds;
+  /** Without one, the hypothesis can fail, but not hold. */
+  readonly symptom: Symptom | undefined;
   readonly spec: JsonRecord;
 }
 
@@ -44,11 +47,18 @@ const duration = z.string().transform((text, context) => {
   context.addIssue({ code: "custom", message: "must be a duration such as 3s" });
   return z.NEVER;
 });
+const declaredSymptom = z.string().transform((text, context) => {
+  const parsed = parseSymptom(text);
+  if (parsed) return parsed;
+  context.addIssue({ code: "custom", message: `must name ${symptomSyntax}` });
+  return z.NEVER;
+});
 const annotations = z.looseObject({
   [annotationKey("hypothesis")]: z.string().min(1),
   [annotationKey("commit-gap")]: duration,
   [annotationKey("settlement-gap")]: duration,
   [annotationKey("recovery")]: duration,
+  [annotationKey("symptom")]: declaredSymptom.optional(),
 });
 const envelope = z.strictObject({
   apiVersion: z.literal("chaos-mesh.org/v1alpha1"),
@@ -99,7 +109,8 @@ function readObject(file: string, value: unknown): readonly (Experiment | string
     recovery: annotationValues[annotationKey("recovery")],
   } as Bounds;
   const hypothesis = String(annotationValues[annotationKey("hypothesis")]).trim();
-  return [{ file, kind, name: metadata.name, hypothesis, bounds, spec }];
+  const symptom = annotationValues[annotationKey("symptom")] as Symptom | undefined;
+  return [{ file, kind, name: metadata.name, hypothesis, bounds, symptom, spec }];
 }
 
 const specSchema = (kind: Experiment["kind"]): z.ZodType =>

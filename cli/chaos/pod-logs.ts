@@ -1,43 +1,51 @@
-/** Reads the logs of a swarm's validators. */
+/** Reads the logs of a swarm's pods. */
+import type { StreamItem } from "../../operator/kube/api-client.ts";
 import { pods } from "../../operator/kube/kinds.ts";
-import { pathOf } from "../../operator/kube/object-types-and-accessors.ts";
-import { containerOfComponent } from "../../operator/objects/names.ts";
+import { pathOf, type StoredObject } from "../../operator/kube/object-types-and-accessors.ts";
+import { mainContainerName } from "../../operator/objects/containers.ts";
 import type { TargetSwarm } from "./target-swarm.ts";
 
 const requestTimeoutMs = 60_000;
+/** A healthy pod may log nothing for a whole experiment. */
+const followIdleMs = 3_600_000;
 
 /** Returns the lines of the pod's whole log that match. Rejects if it cannot be read. */
 export async function readLogLines(
-  { api, namespace }: TargetSwarm,
-  pod: string,
+  subject: TargetSwarm,
+  pod: StoredObject,
   pattern: RegExp,
 ): Promise<readonly string[]> {
   const { signal } = new AbortController();
-  const path = pathOf(pods, namespace, pod, "log");
-  // A service mesh may have added containers.
-  const query = { container: containerOfComponent.validator };
-  const timeouts = { deadlineMs: requestTimeoutMs, idleMs: requestTimeoutMs };
-  const answer = await api.stream({ method: "GET", path, query, signal, ...timeouts });
-  if (answer.kind === "failed") throw new Error(`the log of ${pod} cannot be read: ${answer.failure.message}`);
   const found: string[] = [];
-  for await (const item of answer.items) {
-    // The rest of the log may hold the evidence.
-    if (item.kind === "failed") throw new Error(`the log of ${pod} breaks off: ${item.failure.message}`);
-    if (item.kind === "line" && pattern.test(item.text)) found.push(item.text);
-  }
+  for await (const line of await openLog(subject, pod, {}, requestTimeoutMs, signal))
+    if (pattern.test(line)) found.push(line);
   return found;
 }
 
-/** A log line with which a validator reports a fault: its time, and its event. */
-const symptom = /"time":(\d+),.*"event":"(peer-disconnected|peer-unreachable|region-degraded|disk-fault|clock-step)"/;
+/** Returns the lines that the pod's container logs from now on. Rejects, or throws later, if they cannot be read. */
+export const followLog = (subject: TargetSwarm, pod: StoredObject, signal: AbortSignal) =>
+  openLog(subject, pod, { follow: true, tailLines: 0 }, followIdleMs, signal);
 
-/** Returns the events with which validators have reported a fault, sorted. `since`: ms since the Unix epoch. */
-export async function readSymptoms(subject: TargetSwarm, since: number): Promise<readonly string[]> {
-  const events = new Set<string>();
-  for (const pod of subject.pods())
-    for (const line of await readLogLines(subject, pod, symptom)) {
-      const [, time, event = ""] = symptom.exec(line) ?? [];
-      if (Number(time) >= since) events.add(event);
-    }
-  return [...events].sort();
+async function openLog(
+  { api, namespace }: TargetSwarm,
+  pod: StoredObject,
+  range: { readonly follow?: boolean; readonly tailLines?: number },
+  idleMs: number,
+  signal: AbortSignal,
+): Promise<AsyncIterable<string>> {
+  const { name } = pod.metadata;
+  const path = pathOf(pods, namespace, name, "log");
+  // A service mesh may have added containers.
+  const query = { container: mainContainerName(pod), ...range };
+  const answer = await api.stream({ method: "GET", path, query, signal, deadlineMs: requestTimeoutMs, idleMs });
+  if (answer.kind === "failed") throw new Error(`the log of ${name} cannot be read: ${answer.failure.message}`);
+  return linesOf(name, answer.items);
+}
+
+async function* linesOf(pod: string, items: AsyncIterable<StreamItem>): AsyncGenerator<string> {
+  for await (const item of items) {
+    // The rest of the log may hold the evidence.
+    if (item.kind === "failed") throw new Error(`the log of ${pod} breaks off: ${item.failure.message}`);
+    if (item.kind === "line") yield item.text;
+  }
 }

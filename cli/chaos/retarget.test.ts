@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { type Experiment, readExperiments } from "./experiment-parser.ts";
-import { describeMismatch, regionsOf, retarget } from "./retarget.ts";
+import { describeMismatch, regionsByRole, regionsOf, retarget } from "./retarget.ts";
 import { readShippedExperiments } from "./shipped-experiments.ts";
 
 function shipped(name: string): Experiment {
@@ -35,6 +35,15 @@ test("a region that the swarm lacks is answered with flags, or with experiments 
   expect(mismatchOf(retarget(shipped("region-partition"), toTrial), "here")).toMatch(
     /has only the region here.* need no regions: pod-kill\.$/,
   );
+});
+
+test("a role stands for the one region that has it", () => {
+  const targetsIn = (...roles: (string | undefined)[]) => {
+    const regions = regionsByRole(roles.map((role, i) => ({ name: `site-${i}`, role })));
+    return regionsOf(retarget(shipped("primary-loss"), { ...toTrial, regions }));
+  };
+  expect(targetsIn("Audit", undefined, "Primary")).toEqual(["site-2"]);
+  expect(targetsIn("Primary", "Primary")).toEqual(["Primary"]);
 });
 
 test("an unknown name is answered with the shipped ones", () => {

@@ -1,4 +1,5 @@
 /** Points an experiment's selectors at the swarm and the regions that the user means. */
+import { region as regionSchema } from "../../operator/api/spec/regions.ts";
 import { isRecord, type JsonRecord } from "../../operator/kube/object-types-and-accessors.ts";
 import { regionLabel } from "../../operator/objects/names.ts";
 import { instanceLabel } from "../cluster/pods.ts";
@@ -6,6 +7,17 @@ import type { Experiment } from "./experiment-parser.ts";
 
 /** The swarm that the shipped experiments, and copies of them, name. */
 const sampleSwarm = "quickstart";
+
+/** In a selector, a role stands for the region that has it. Names of regions have no capitals. */
+export const isRole = (name: string): boolean => regionSchema.shape.role.safeParse(name).success;
+
+/** Returns the names of regions by role, for each role that exactly one region has. */
+export function regionsByRole(
+  regions: readonly { readonly name: string; readonly role?: string | undefined }[],
+): ReadonlyMap<string, string> {
+  const isUnique = (role: string) => regions.filter((each) => each.role === role).length === 1;
+  return new Map(regions.flatMap(({ name, role }) => (role !== undefined && isUnique(role) ? [[role, name]] : [])));
+}
 
 export interface Retargeting {
   readonly swarm: string;
@@ -48,6 +60,9 @@ export function describeMismatch(
   const named = regionsOf(experiment);
   const missing = named.filter((region) => !regions.includes(region));
   if (missing.length === 0) return "";
+  const role = missing.find(isRole);
+  if (role !== undefined)
+    return `${experiment.name} needs exactly one region of swarm ${swarm} with the role ${role}. Set spec.regions[].role, or choose with --region ${role}=REGION`;
   const free = regions.filter((region) => !named.includes(region));
   const fact = `${experiment.name} names ${missing.length === 1 ? "region" : "regions"} ${missing.join(", ")}`;
   if (regions.length === 1)

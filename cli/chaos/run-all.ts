@@ -6,13 +6,22 @@ import type { Output } from "../output/output.ts";
 import { type Experiment, readExperiments } from "./experiment-parser.ts";
 import type { ChaosOptions } from "./options.ts";
 import { formatResultJson, formatResultLines } from "./result.ts";
-import { describeMismatch, regionsOf, retarget } from "./retarget.ts";
+import { describeMismatch, regionsByRole, regionsOf, retarget } from "./retarget.ts";
 import { runExperiment } from "./run.ts";
 import { readShippedExperiments } from "./shipped-experiments.ts";
 import type { TargetSwarm } from "./target-swarm.ts";
 
 export const printProgress = (output: Output, line: string): void =>
   output.error(`${new Date().toISOString().slice(11, 19)}  ${line}`);
+
+/** The first that applies to any experiment is the exit code, so nothing hides a hypothesis that failed. */
+const codeOfOutcome = {
+  failed: exitCodes.failed,
+  "not-steady": exitCodes.refused,
+  "not-injected": exitCodes.usage,
+  inconclusive: exitCodes.inconclusive,
+  held: exitCodes.ok,
+} as const;
 
 export async function runAll(
   written: readonly Experiment[],
@@ -22,14 +31,15 @@ export async function runAll(
   signal: AbortSignal,
 ): Promise<ExitCode> {
   const { swarm, injector } = subject;
-  const target = { swarm, isNamed: options.swarm !== undefined, regions: options.region ?? new Map() };
+  const regions = new Map([...regionsByRole(subject.view.swarm.spec.regions), ...(options.region ?? [])]);
+  const target = { swarm, isNamed: options.swarm !== undefined, regions };
   const experiments = written.map((each) => retarget(each, target));
   const progress = (line: string) => printProgress(output, line);
   try {
     const refusals = await findRefusals(experiments, subject);
     if (refusals.length > 0)
       return output.fail(exitCodes.usage, [`Nothing was injected in ${injector.name}:`, ...refusals].join("\n  "));
-    let worst: ExitCode = exitCodes.ok;
+    const codes = new Set<ExitCode>();
     for (const experiment of experiments) {
       progress(
         `${experiment.name} ${options.dryRun ? "would disturb" : "disturbs"} swarm ${swarm} in ${injector.name}`,
@@ -37,13 +47,11 @@ export async function runAll(
       if (options.dryRun) continue;
       const result = await runExperiment(experiment, subject, progress, signal);
       for (const line of output.json ? [formatResultJson(result)] : formatResultLines(result)) output.line(line);
-      if (result.kind === "not-steady") return exitCodes.refused;
-      if (result.kind === "done" && !result.held) worst = exitCodes.failed;
-      // It must not hide a hypothesis that failed.
-      if (result.kind === "not-injected" && worst === exitCodes.ok) worst = exitCodes.usage;
+      codes.add(codeOfOutcome[result.kind === "done" ? result.verdict : result.kind]);
+      if (result.kind === "not-steady") break;
       if (signal.aborted) return exitCodes.failed;
     }
-    return worst;
+    return Object.values(codeOfOutcome).find((code) => codes.has(code)) ?? exitCodes.ok;
   } catch (error) {
     return output.fail(exitCodes.failed, `The experiment has no result: ${messageOf(error)}`);
   }

@@ -1,5 +1,5 @@
 /**
- * The steady state of a swarm: every seat votes, every region is required, and blocks become final and settled under
+ * The steady state of a swarm: every seat votes, every region is required, the archive works, and blocks become final and settled under
  * load.
  */
 import type { LiveSwarm } from "../live/observer.ts";
@@ -16,6 +16,7 @@ export function unhealthyReason({ swarm, state }: Pick<LiveSwarm, "swarm" | "sta
     if (!reachable || !status) return `${seat.name} does not answer: ${problem}`;
     if (status.notReady !== "") return `${seat.name}: ${status.notReady}`;
     if (status.degradedRegions.length > 0) return `${status.degradedRegions.join(", ")} degraded`;
+    if (status.archiveProblem) return `the archive: ${status.archiveProblem}`;
   }
   return "";
 }

@@ -1,10 +1,10 @@
 /** The swarm of an experiment: its API, its validators, and keys to pay with. */
 import type { ApiClient } from "../../operator/kube/api-client.ts";
 import { pods, secrets } from "../../operator/kube/kinds.ts";
+import type { StoredObject } from "../../operator/kube/object-types-and-accessors.ts";
 import { institutionKeys } from "../../operator/objects/names.ts";
 import { type Failed, failed } from "../cluster/api-error-messages.ts";
 import { findSwarm } from "../cluster/find-swarm-endpoints.ts";
-import { componentLabel } from "../cluster/pods.ts";
 import type { Right } from "../cluster/rights.ts";
 import type { ClusterAccess } from "../cluster/select-api-server.ts";
 import { attachToSwarm } from "../live/attach.ts";
@@ -19,8 +19,8 @@ export interface TargetSwarm extends LoadTarget {
   readonly namespace: string;
   readonly swarm: string;
   readonly injector: FaultInjector;
-  /** Names of the validators' pods. */
-  readonly pods: () => readonly string[];
+  /** The pods that the swarm has now. */
+  readonly pods: () => readonly StoredObject[];
   /** Closes the swarm. When `failed`, keeps logs for the analysis and resolves with their location. */
   readonly close: (failed: boolean) => Promise<string>;
 }
@@ -54,14 +54,13 @@ export async function openRunningSwarm(
     return failed(exitCodes.unreachable, `No validator of ${swarm} answers.${problems.join("")}`);
   }
   const { api, namespace } = cluster;
-  const isValidator = (pod: string) => observer.pod(pod)?.metadata.labels?.[componentLabel] === "validator";
   const subject: TargetSwarm = {
     api,
     namespace,
     swarm,
     view,
     injector: injectorFor(swarm),
-    pods: () => observer.pods().filter(isValidator),
+    pods: () => observer.pods().flatMap((pod) => observer.pod(pod) ?? []),
     seeds: () => readInstitutionSeeds(api, namespace, swarm),
     close: () => observer.close().then(() => ""),
   };

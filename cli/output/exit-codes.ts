@@ -9,6 +9,7 @@ export const exitCodes = {
   refused: 4,
   timeout: 5,
   unreachable: 6,
+  inconclusive: 7,
 } as const;
 export type ExitCode = (typeof exitCodes)[keyof typeof exitCodes];
 
@@ -30,4 +31,5 @@ export const exitMeanings: readonly (readonly [ExitCode, string])[] = [
     exitCodes.unreachable,
     "the API server, the gateway or the validators do not answer, or too few do for a comparison",
   ],
+  [exitCodes.inconclusive, "inconclusive: a chaos experiment did not show its symptom, or could not read a log"],
 ];

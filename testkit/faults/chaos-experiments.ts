@@ -1,5 +1,4 @@
-/** Judges the `chaos/` experiments in suites: bounds scale with the host's speed, and each fault must leave a trace. */
-import assert from "node:assert/strict";
+/** Judges the `chaos/` experiments in suites: bounds scale with the host's speed. */
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
@@ -37,20 +36,4 @@ export function findExceededBounds(
   return (["commitGap", "settlementGap", "recovery"] as const)
     .filter((name) => measurements[name] > (bounds[name] / boundMultiplier) * slowdown)
     .map((name) => `${name} ${measurements[name]} ms on a machine ${slowdown.toFixed(1)} times slower`);
-}
-
-const lostPeer = /peer-disconnected|peer-unreachable/;
-/** What validators must log during an experiment. A hypothesis also holds if the fault never reached them. */
-const expected: Readonly<Record<string, RegExp>> = {
-  "pod-kill": lostPeer,
-  "container-kill": lostPeer,
-  "pod-failure": lostPeer,
-  "region-partition": /region-degraded/,
-  "io-fault": /disk-fault/,
-  "clock-skew": /clock-step/,
-};
-
-/** Throws unless a result of `npm run chaos -- --output json` shows the symptom of its experiment. */
-export function assertSymptoms({ name, symptoms }: { name: string; symptoms: readonly string[] }): void {
-  assert(expected[name]?.test(symptoms.join()), `${name}: expected ${expected[name]}, validators logged [${symptoms}]`);
 }

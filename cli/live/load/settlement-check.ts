@@ -7,6 +7,8 @@ import type { LoadTarget, Payer } from "./payer.ts";
 
 /** Number of simultaneous requests for messages. */
 const lookupConcurrency = 16;
+/** Time after which the next validator is asked, ms: one that has replaced another lacks the earlier blocks. */
+const turnMs = 5_000;
 
 /** The state of a message at each validator. */
 async function describeMessageStates(
@@ -35,9 +37,10 @@ export async function assertAllSettled(
   const open = [...acknowledged].filter(([key]) => !seen.has(key));
   let missing: readonly Uint8Array[] = open.map(([, key]) => key);
   let failures = 0;
-  for (const until = scaledNow() + settleTimeoutMs; missing.length > 0; ) {
+  const began = scaledNow();
+  for (const until = began + settleTimeoutMs; missing.length > 0; ) {
     const { links } = devnet.view;
-    const link = links[failures % links.length];
+    const link = links[(failures + Math.floor((scaledNow() - began) / turnMs)) % links.length];
     if (!link) throw new Error("there is no validator");
     const slices = Array.from({ length: lookupConcurrency }, (_, i) =>
       missing.filter((__, n) => n % lookupConcurrency === i),

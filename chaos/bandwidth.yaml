@@ -1,4 +1,4 @@
-# A region's outgoing bandwidth drops to 8 KiB a second, which the runner's own payments fill.
+# A region's outgoing bandwidth drops to 1 KiB a second, less than the runner's light load needs.
 apiVersion: chaos-mesh.org/v1alpha1
 kind: NetworkChaos
 metadata:
@@ -6,7 +6,7 @@ metadata:
   annotations:
     validatorswarm.io/hypothesis: >-
       A region whose links are full is no worse than a lost one: the others do not wait for it, and it catches up.
-    validatorswarm.io/symptom: round-trip +200ms
+    validatorswarm.io/symptom: round-trip +200ms or peer-unreachable
     validatorswarm.io/commit-gap: 5s
     validatorswarm.io/settlement-gap: 30s
     validatorswarm.io/recovery: 90s
@@ -22,5 +22,5 @@ spec:
       labelSelectors: { app.kubernetes.io/instance: quickstart, app.kubernetes.io/component: validator }
       expressionSelectors:
         - { key: validatorswarm.io/region, operator: NotIn, values: [us-east] }
-  bandwidth: { rate: 8kbps, limit: 65536, buffer: 4096 }
+  bandwidth: { rate: 1kbps, limit: 65536, buffer: 4096 }
   duration: 20s

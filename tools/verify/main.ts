@@ -42,7 +42,8 @@ async function run(suite: Suite): Promise<Result> {
   writeFileSync(log, "");
   const onLine = (line: string) => {
     appendFileSync(log, `${line}\n`);
-    if (/^(passed|FAILED| ?[✓×]) /.test(line)) logProgress(`  ${line.trim()}`);
+    // A test that skips itself gives its reason in brackets.
+    if (/^(passed|FAILED| ?[✓×]) |^ ?↓ .*ms \[.+\]$/.test(line)) logProgress(`  ${line.trim()}`);
   };
   const slowdown = 1 / measureSpeed(200);
   // The limit only ends a suite that hangs. It allows for slow hosts, and for a first build of third-party programs.

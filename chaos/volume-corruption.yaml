@@ -5,8 +5,8 @@ metadata:
   name: volume-corruption
   annotations:
     validatorswarm.io/hypothesis: >-
-      The validator finds the damage by itself and stops signing. The others go on, and its seat returns with their
-      state root.
+      The validator finds the damage by itself. Payments go on, and a successor takes its seat with the others' state
+      root.
     validatorswarm.io/symptom: storage-corrupt
     validatorswarm.io/commit-gap: 5s
     validatorswarm.io/settlement-gap: 30s

@@ -28,6 +28,14 @@ test("a swarm is healthy when every seat is reachable and ready, and no region i
   expect(unhealthyReason(view)).toBe("ann does not answer: reset");
 });
 
+test("a corrupt volume and a failing archive are unhealthy, although every seat votes", () => {
+  const view = swarmOfTwo();
+  view.state.recordStatus("ann", { ...healthy, storageCorrupt: true });
+  expect(unhealthyReason(view)).toBe("ann: its volume is corrupt");
+  view.state.recordStatus("ann", { ...healthy, archiveProblem: "EIO" });
+  expect(unhealthyReason(view)).toBe("the archive: EIO");
+});
+
 test("recovery from a delayed effect is measured from the end of the fault", async () => {
   const view = swarmOfTwo();
   const recovery = awaitSteadyState(view, 60_000, signal);

@@ -1,6 +1,6 @@
 /**
- * The steady state of a swarm: every seat votes, every region is required, the archive works, and blocks become final and settled under
- * load.
+ * The steady state of a swarm: every seat votes, every region is required, the archive works, and blocks become final
+ * and settled under load.
  */
 import type { LiveSwarm } from "../live/observer.ts";
 
@@ -15,6 +15,8 @@ export function unhealthyReason({ swarm, state }: Pick<LiveSwarm, "swarm" | "sta
   for (const { seat, reachable, status, problem } of seats) {
     if (!reachable || !status) return `${seat.name} does not answer: ${problem}`;
     if (status.notReady !== "") return `${seat.name}: ${status.notReady}`;
+    // It still votes, until a successor has its seat.
+    if (status.storageCorrupt) return `${seat.name}: its volume is corrupt`;
     if (status.degradedRegions.length > 0) return `${status.degradedRegions.join(", ")} degraded`;
     if (status.archiveProblem) return `the archive: ${status.archiveProblem}`;
   }

@@ -20,6 +20,7 @@ export function toSeatStatus(response: GetStatusResponse) {
     queuedPayments: response.queuedPayments,
     settledPayments: Number(response.settledPayments),
     degradedRegions: response.degradedRegions,
+    storageCorrupt: response.storageCorrupt,
     archiveProblem: response.archive?.problem ?? "",
     peers: response.peers.map(({ seat, region, connected, rttMs }) => ({ seat, region, connected, rttMs })),
     leader: response.leader,

@@ -2387,6 +2387,7 @@ spec:
                 storage:
                   description: Volumes of the validators.
                   type: object
+                  default: {}
                   properties:
                     size:
                       description: "Size of each validator's volume. Existing ones grow, but do not shrink. Default: what `capacity` needs, at least 20Gi."
@@ -2408,6 +2409,13 @@ spec:
                       enum:
                         - Retain
                         - Delete
+                    wrappingKeySecretName:
+                      description: "Secret of your own with the key that wraps the keys on validators' volumes. `wrapping.key`: 64 hexadecimal digits, or the ARN of an ed25519 key in AWS KMS. `wrapping.key.previous`: the former key, during a rotation. Default: `<swarm>-wrapping-key`, which the operator generates for a new swarm and never deletes."
+                      type: string
+                      maxLength: 253
+                      x-kubernetes-validations:
+                        - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
+                          message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
                 podTemplate:
                   description: Pods of the validators. Their placement adds to that of `regions` and `placement`.
                   type: object
@@ -4235,6 +4243,10 @@ spec:
                   message: "This cannot change: members connect to each other on this port, and could not while it changes. Set it back, or start a new swarm."
                   reason: FieldValueForbidden
                   fieldPath: .exposure.port
+                - rule: "(has(self.storage) && has(self.storage.wrappingKeySecretName) ? self.storage.wrappingKeySecretName : '') == (has(oldSelf.storage) && has(oldSelf.storage.wrappingKeySecretName) ? oldSelf.storage.wrappingKeySecretName : '')"
+                  message: "This cannot change: the volumes need the key in this Secret. Set it back, and rotate the key inside the Secret."
+                  reason: FieldValueForbidden
+                  fieldPath: .storage.wrappingKeySecretName
                 - rule: self.protocolVersion >= oldSelf.protocolVersion
                   message: The protocol version can only grow. Set it to the old value or a higher one.
                   reason: FieldValueForbidden
@@ -4251,10 +4263,10 @@ spec:
                   minimum: 0
                   maximum: 9007199254740991
                 conditions:
-                  description: "Ready: Every desired seat is voting, and a gateway accepts payments. Absent in hibernation. Reconciling: What the spec asks for does not run yet, and the operator works on it. Stalled: What the spec asks for cannot run until a person acts. Absent otherwise. GenesisMatches: Present, and false, when the chain did not start from the spec's `genesis`. ValidatorsRunning: Every seat votes, and every validator's pod runs, those of greens and canaries too. PlacementSatisfied: The current validator set satisfies `placement`. QuorumAvailable: Enough voting power is seen voting to form a quorum. RolloutHealthy: No rollout is halted or rolled back. EvictionAllowed: A seat's pod may be evicted now, for example by `kubectl drain`. ZonesAvailable: More than two thirds of each residency zone's power votes, so its payments can settle. GatewaysAvailable: A gateway accepts payments. The message says why others do not. ArchiversRunning: Every archiver's pod is ready. CheckpointFresh: The newest verified checkpoint is younger than `checkpoints.maxAgeSeconds`, and the newest run verified its checkpoint, stored the audit trails and removed old ones. CapacitySufficient: The memory and volumes of the spec carry `capacity.paymentsPerDay`. If not, the swarm still runs."
+                  description: "Ready: Every desired seat is voting, and a gateway accepts payments. Absent in hibernation. Reconciling: What the spec asks for does not run yet, and the operator works on it. Stalled: What the spec asks for cannot run until a person acts. Absent otherwise. GenesisMatches: Present, and false, when the chain did not start from the spec's `genesis`. ValidatorsRunning: Every seat votes, and every validator's pod runs, those of greens and canaries too. PlacementSatisfied: The current validator set satisfies `placement`. QuorumAvailable: Enough voting power is seen voting to form a quorum. RolloutHealthy: No rollout is halted or rolled back. EvictionAllowed: A seat's pod may be evicted now, for example by `kubectl drain`. ZonesAvailable: More than two thirds of each residency zone's power votes, so its payments can settle. GatewaysAvailable: A gateway accepts payments. The message says why others do not. ArchiversRunning: Every archiver's pod is ready. CheckpointFresh: The newest verified checkpoint is younger than `checkpoints.maxAgeSeconds`, and the newest run verified its checkpoint, stored the audit trails and removed old ones. WrappingKeyAvailable: The Secret has the key that opens the validators' volumes. With the reason `Rotated`, no volume needs the previous key. CapacitySufficient: The memory and volumes of the spec carry `capacity.paymentsPerDay`. If not, the swarm still runs."
                   type: array
                   default: []
-                  maxItems: 14
+                  maxItems: 15
                   items:
                     type: object
                     required:
@@ -4282,6 +4294,7 @@ spec:
                           - GatewaysAvailable
                           - ArchiversRunning
                           - CheckpointFresh
+                          - WrappingKeyAvailable
                           - CapacitySufficient
                       status:
                         description: Whether the condition holds.

@@ -2,6 +2,7 @@
 
 import { randomUUID } from "node:crypto";
 import { userInfo } from "node:os";
+import { createWrappingKeys } from "../operator/apply/wrapping-key-secret.ts";
 import { createCertificates } from "../operator/certificates/swarm-certificates.ts";
 import { type OperatorOptions, startOperator } from "../operator/controller.ts";
 import type { ApiClient } from "../operator/kube/api-client.ts";
@@ -89,6 +90,7 @@ export async function startDevnetOperator(options: DevnetOperatorOptions): Promi
     },
     validators,
     ...(certificates && { certificates }),
+    wrappingKeys: createWrappingKeys({ api, clock, signal: stop.signal }),
     keys: createDevelopmentKeys(api, stop.signal),
     ...(onAction ? { onAction } : {}),
   });

@@ -6,6 +6,7 @@ import { runService, type Service } from "../lib/service/run.ts";
 import { followTls } from "../lib/service/tls-files.ts";
 import packageJson from "../package.json" with { type: "json" };
 import { createClusterKeys } from "./apply/read-key-secrets.ts";
+import { createWrappingKeys } from "./apply/wrapping-key-secret.ts";
 import { createCertificates } from "./certificates/swarm-certificates.ts";
 import { type OperatorSettings, parseOptions } from "./cluster/command-line-options.ts";
 import { waitForCurrentCrds, waitForOutdatedCrds } from "./cluster/crd-check.ts";
@@ -82,6 +83,7 @@ async function run(settings: OperatorSettings, { log, signal, crash }: Service):
     validators,
     keys: createClusterKeys(api, signal),
     certificates,
+    wrappingKeys: createWrappingKeys({ api, clock, signal }),
     onAction: events.action,
     onProblem: events.problem,
     onObservation: events.observation,

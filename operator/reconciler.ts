@@ -57,7 +57,7 @@ export function createReconciler(options: ReconcileOptions): (run: Run) => Promi
     if (observed.kind === "unclear") return giveUp(await reportBlocked(context, observed.finding));
     const prepared = await ensurePrerequisites(context, observed, keys);
     if (prepared.kind !== "prepared") return giveUp(prepared);
-    const updated = await updateStatus(context, observed);
+    const updated = await updateStatus(context, observed, prepared.wrappingKey);
     if (updated.kind !== "updated") return giveUp(updated);
     const { turn } = observed.planned.status;
     void watchTurn(run, turn);
@@ -71,6 +71,7 @@ export function createReconciler(options: ReconcileOptions): (run: Run) => Promi
     writes.forget(key);
     keys.forget(key);
     certificates?.forget(key);
+    options.wrappingKeys?.forget(key);
     refusals.record(key, []);
     appliedGenerations.delete(key);
     return { kind: "done" };

@@ -116,6 +116,10 @@ const configSchema = z.strictObject({
   dataDir: path.meta({
     description: "Folder on the seat's volume. The seat's keys are created here and never leave it.",
   }),
+  wrappingKeyFile: path.optional().meta({
+    description:
+      "File outside the volume with the key that wraps the volume's keys: 64 hexadecimal digits, or a reference to a key in a device. To rotate it, keep the old one as `FILE.previous` until `volume-keys-wrapped` is logged. Default: 64 zeros, so that a copy of the volume can sign.",
+  }),
   p2p: z.strictObject({
     listen: z
       .array(multiaddress)
@@ -257,6 +261,11 @@ const ownExits = {
   moved: {
     code: 7,
     meaning: "The process has fetched a checkpoint of a later epoch. Start it again: it continues from there.",
+  },
+  locked: {
+    code: 10,
+    meaning:
+      "The wrapping key is missing, wrong or unreachable. The volume is sound and unchanged. Start again with the key.",
   },
 } as const;
 

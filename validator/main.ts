@@ -4,6 +4,7 @@
  * durable.
  */
 
+import { randomBytes } from "node:crypto";
 import { statSync, writeFileSync } from "node:fs";
 import { totalmem } from "node:os";
 import { setFlagsFromString } from "node:v8";
@@ -60,6 +61,7 @@ import { openStore } from "./storage/store.ts";
 import type { Store } from "./storage/types.ts";
 import { checkVolumeFormat } from "./storage/volume-format.ts";
 import { watchVolume } from "./storage/volume-loss-detector.ts";
+import { openVolumeWrapping, reportLocked } from "./volume-wrapping.ts";
 
 /** Parts that a program embedding this one may replace. */
 export interface Composition {
@@ -93,7 +95,11 @@ async function run(config: ValidatorConfig, log: Log, closers: Closer[], runtime
   closers.push(telemetry.close);
 
   const disk = await claimVolume(dataDir, log);
-  const opening = await openIdentity(disk, dataDir);
+  const wrapping = await openVolumeWrapping(disk, config, log);
+  const following = new AbortController();
+  wrapping.follow(following.signal).catch(runtime.crash);
+  closers.push(() => following.abort());
+  const opening = await openIdentity(disk, dataDir, randomBytes, wrapping.keys());
   if (opening.kind === "fault") throw reportVolumeFault(log, opening.fault);
   const { identity } = opening;
   /** Why this identity signs nothing any more. The process keeps running to report it, so that it gets replaced. */
@@ -145,6 +151,7 @@ async function run(config: ValidatorConfig, log: Log, closers: Closer[], runtime
       paymentsPerDay: config.paymentsPerDay,
       memoryBytes: Math.min(totalmem(), process.constrainedMemory() || totalmem()),
       trail: trail.optionsFor(chain),
+      wrapping: wrapping.keys(),
     });
     if (opened.kind === "fault") return retire(opened.fault);
     const { restored, members } = chain.genesis;
@@ -216,6 +223,7 @@ async function run(config: ValidatorConfig, log: Log, closers: Closer[], runtime
     region: config.region,
     identity: publicIdentity(signers, config),
     retired: () => retired,
+    wrappingKeyId: wrapping.keyId,
     services: () => services,
     started: started.promise,
     note: trail.note,
@@ -403,8 +411,9 @@ async function startServers(
   return { rpcPort: rpc.port, metricsPort: health.port };
 }
 
-/** Returns the exit for a storage fault: restartable after a full or failing disk, otherwise permanent. */
+/** Returns the exit for a storage fault: restartable without its key or after a full or failing disk, otherwise permanent. */
 function reportVolumeFault(log: Log, fault: StorageFault): ExitError {
+  if (fault.kind === "locked") return reportLocked(log, fault.message);
   log("volume-fault", { fault: fault.kind, path: fault.path, offset: fault.offset ?? -1, error: fault.message });
   const isTransient = fault.kind === "no-space" || fault.kind === "input-output";
   return new ExitError(isTransient ? exitCodes.crashed : exitCodes.volume, fault.message);

@@ -4,6 +4,7 @@ import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { sha256 } from "@noble/hashes/sha2.js";
 import type { Logger } from "pino";
+import { deriveSecret } from "../../lib/keys/derived-secret.ts";
 import { type KeyReference, parseReference } from "../../lib/keys/key-reference-parser.ts";
 import type { Keyring } from "../../lib/keys/keyring.ts";
 import type { Signer } from "../../lib/keys/signer.ts";
@@ -127,10 +128,11 @@ export async function watchOptionalKeyFile(
     if (opened.kind === "failed") return opened.reason;
     const same = ({ signer }: InstitutionKey) => bytesEqual(signer.publicKey, opened.signer.publicKey);
     if (keys[0] && same(keys[0])) return "";
-    const salts = await saltsOf(reference, opened.signer);
-    if (salts.kind === "failed") return salts.reason;
+    // Salts follow from the institution's key, so that all its gateways build the same messages for a file.
+    const derived = await deriveSecret(reference, opened.signer, saltsBytes);
+    if (derived.kind === "failed") return derived.reason;
     if (keys.length > 0) log.info({ file }, "an institution signs with another key");
-    const newest = { signer: withHealthTracking(opened.signer), salts: salts.salts };
+    const newest = { signer: withHealthTracking(opened.signer), salts: deriveSalts(derived.secret) };
     keys = [newest, ...keys.filter((key) => !same(key))].slice(0, KEPT_KEYS);
     return "";
   };
@@ -154,25 +156,4 @@ export async function watchOptionalKeyFile(
       clearTimeout(timer);
     },
   };
-}
-
-type SaltsResult =
-  | { readonly kind: "ok"; readonly salts: Salts }
-  | { readonly kind: "failed"; readonly reason: string };
-
-/**
- * Derives salts from the institution's key, so that all its gateways build the same messages for a file. A device with
- * non-deterministic signatures is refused, because a retried file would yield different messages.
- */
-async function saltsOf(reference: KeyReference, { sign }: Signer): Promise<SaltsResult> {
-  if (reference.kind === "seed") return { kind: "ok", salts: deriveSalts(reference.seed) };
-  const signed = await sign(saltsBytes);
-  const again = await sign(saltsBytes);
-  if (signed.kind === "failed") return signed;
-  if (again.kind === "failed") return again;
-  // A second signature is randomized.
-  const secret = signed.signature.subarray(0, 64);
-  return bytesEqual(secret, again.signature.subarray(0, 64))
-    ? { kind: "ok", salts: deriveSalts(secret) }
-    : { kind: "failed", reason: "the device gives the same bytes another signature each time, against RFC 8032" };
 }

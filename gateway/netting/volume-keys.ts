@@ -1,12 +1,13 @@
 /**
  * The keys of the customer data on a writer's volume. Each key of the bank yields a seed. Earlier seeds must outlast a
- * rotation, so they are on the volume, encrypted under the present one.
+ * rotation, so they are on the volume, wrapped under the present one.
  */
 import { createHmac, randomBytes } from "node:crypto";
 import { createVault, openWithAny, type Vault } from "../../lib/keys/vault.ts";
+import { unwrapSecret, wrappingKeyOfSeed, wrapSecret } from "../../lib/keys/wrapping.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 
-/** A list of seeds, encrypted under one of them. */
+/** A list of seeds, wrapped under one of them. */
 export interface WrappedSeeds {
   /** Base64. */
   readonly sealed: string;
@@ -34,7 +35,7 @@ export interface VolumeKeys {
 export const MISSING_KEY =
   "the details of earlier netted payments need the bank's previous key: put it beside the key file, with the suffix .previous";
 
-const CONTEXT = toHex(Buffer.from("seeds"));
+const PURPOSE = "netting-seeds";
 const SEED_BYTES = 32;
 
 const vaultOf = (seed: Uint8Array) =>
@@ -48,13 +49,13 @@ export function unwrapSeeds(stored: readonly WrappedSeeds[], { present, earlier 
   // The loop also visits the seeds that it adds.
   for (const seed of known)
     for (const each of locked) {
-      const list = vaultOf(seed).open(CONTEXT, Buffer.from(each.sealed, "base64"));
+      const list = unwrapSecret([wrappingKeyOfSeed(seed)], PURPOSE, Buffer.from(each.sealed, "base64"));
       if (!list) continue;
       locked.delete(each);
       for (let at = 0; at < list.length; at += SEED_BYTES) known.push(list.subarray(at, at + SEED_BYTES));
     }
   const seeds = distinct(known);
-  const wrap = (seed: Uint8Array) => Buffer.from(vaultOf(seed).seal(CONTEXT, Buffer.concat(seeds))).toString("base64");
+  const wrap = (seed: Uint8Array) => Buffer.from(wrapSecret(wrappingKeyOfSeed(seed), PURPOSE, Buffer.concat(seeds))).toString("base64");
   const kept = Array.from(locked, (each) => ({ lockedAt: now, ...each }));
   return {
     seeds,

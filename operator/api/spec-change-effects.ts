@@ -77,6 +77,7 @@ const rows: readonly Row[] = [
   ["storage.size", "live", "Volumes grow in place. A size that was not reached can be withdrawn."],
   ["storage.storageClassName", "live", "Seats move one at a time, each to a new identity."],
   ["storage.retainPolicy", "live", operatorOnly],
+  ["storage.wrappingKeySecretName", "immutable", "The volumes need its key. Rotate the key inside the Secret."],
   ["inheritedMetadata", "live", "Existing objects get it too; pods other than the validators' are replaced."],
   ["podTemplate.resources", "live", resized],
   ["podTemplate.nodeSelector", "live", nextPods],

@@ -8,6 +8,7 @@ export type Mount =
   | "data"
   | "config"
   | "keys"
+  | "wrapping-key"
   | "tls"
   | "server-tls"
   | "client-ca"
@@ -79,6 +80,19 @@ export function screeningMount(bic: string, secretName: string) {
   const name = screeningMountOf(bic);
   return {
     volumes: [{ name, secret: { secretName, optional: true, items: filesOf.tls.map((key) => ({ key, path: key })) } }],
+    volumeMounts: [{ name, mountPath: mountPath(name), readOnly: true }],
+  };
+}
+
+/** Keys of the Secret with the wrapping key. */
+export const wrappingKeyFiles = { current: "wrapping.key", previous: "wrapping.key.previous" } as const;
+
+/** The Secret is optional, because the previous key is mostly absent. A validator without its key says so itself. */
+export function wrappingKeyMount(secretName: string) {
+  const name = "wrapping-key";
+  const items = Object.values(wrappingKeyFiles).map((key) => ({ key, path: key }));
+  return {
+    volumes: [{ name, secret: { secretName, optional: true, items } }],
     volumeMounts: [{ name, mountPath: mountPath(name), readOnly: true }],
   };
 }

@@ -16,7 +16,7 @@ import type { IdentityLabels, Pod } from "../plan/observed-state-types.ts";
 import { placingsOf, resourcesOf } from "../plan/rollout/revision.ts";
 import { mainContainer, mainContainerStatus } from "./containers.ts";
 import { livenessProbe } from "./liveness-probe.ts";
-import { claimMount, configMount, mountPath, secretMount } from "./mounts.ts";
+import { claimMount, configMount, mountPath, secretMount, wrappingKeyMount } from "./mounts.ts";
 import {
   identityFinalizer,
   identityLabels,
@@ -29,6 +29,7 @@ import {
   restartAnnotation,
   restartOf,
   revisionAnnotation,
+  wrappingKeySecret,
 } from "./names.ts";
 import type { Placement } from "./placement.ts";
 import type { Platform } from "./platform-interface.ts";
@@ -101,6 +102,7 @@ export function podObject(
       claimMount("data", identity.name),
       configMount(identity.name),
       secretMount("tls", platform.tlsSecret(name)),
+      wrappingKeyMount(spec.storage.wrappingKeySecretName ?? wrappingKeySecret(name)),
     ],
     placements: placementsOf(spec, place),
     pod: { hostname: identity.name, subdomain: peersService(name), restartPolicy: "Always" },

@@ -1,6 +1,8 @@
 /** Says whether pods run, are starting or cannot run, in the words of the kubelet, the scheduler or the API server. */
 import { current, failed, inProgress, notFailed, type Progress, patienceMs, worstOf } from "../api/progress.ts";
 import { arrayAt, isRecord, numberAt, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
+import { lockedExitCode } from "../plan/locked-volumes.ts";
+import { mainContainerStatus } from "./containers.ts";
 import { isOnLostNode, isReady } from "./pod.ts";
 
 /** The newest Warning Event about an object. */
@@ -139,16 +141,25 @@ function containerObstacle(pod: StoredObject, container: unknown, now: number): 
     return quote(subject, wordsOf(waiting), age >= patienceMs.refusal);
   }
   if (reason !== "CrashLoopBackOff" && textAt(waiting, "message") !== "") return quote(title, wordsOf(waiting), false);
-  // A crash loop goes through all three states, and must look the same in each.
-  const end = stateOf(container, "state", "terminated") ?? stateOf(container, "lastState", "terminated");
-  const running = stateOf(container, "state", "running");
-  if (!end || (running && ageOf(running, "startedAt", now) >= recoveredMs)) return undefined;
+  const end = recentEnd(container, now);
+  if (!end) return undefined;
   const message = `${textAt(end, "reason")}, exit code ${numberAt(end, "exitCode")}. ${textAt(end, "message")}`;
   // The kubelet counts restarts over the pod's whole life.
   const ranMs = ageOf(end, "startedAt", now) - ageOf(end, "finishedAt", now);
   const isLoop = (numberAt(container, "restartCount") ?? 0) >= crashLoopRestarts && ranMs < maxLoopRunMs;
   return quote(`${title} ended`, { reason: isLoop ? "CrashLoopBackOff" : "ContainerEnded", message }, isLoop);
 }
+
+/** A crash loop goes through all three states, and must look the same in each. */
+function recentEnd(container: unknown, now: number): unknown {
+  const running = stateOf(container, "state", "running");
+  if (running && ageOf(running, "startedAt", now) >= recoveredMs) return undefined;
+  return stateOf(container, "state", "terminated") ?? stateOf(container, "lastState", "terminated");
+}
+
+/** Whether a validator's process has ended for want of its wrapping key, and has not recovered since. */
+export const endsLocked = (pod: StoredObject, now: number): boolean =>
+  !isReady(pod) && numberAt(recentEnd(mainContainerStatus(pod), now), "exitCode") === lockedExitCode;
 
 type Words = Pick<Warning, "reason" | "message">;
 

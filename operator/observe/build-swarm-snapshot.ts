@@ -38,9 +38,10 @@ import { outOfServiceAmong, readNode } from "../objects/node.ts";
 import { portAddress, readPod } from "../objects/pod.ts";
 import { readGenesis, readLock, readRevision, retainedImage, swarmFormat } from "../objects/state-config-maps.ts";
 import { readVolume } from "../objects/volume.ts";
-import { podProgress, type Surroundings, workloadProgress } from "../objects/workload-progress.ts";
+import { endsLocked, podProgress, type Surroundings, workloadProgress } from "../objects/workload-progress.ts";
 import { desiredOf, memoryOf } from "../plan/api-conversion.ts";
 import type { Desired } from "../plan/desired-state.ts";
+import { lockedProgress } from "../plan/locked-volumes.ts";
 import type { Pod, Report, Samples, Snapshot } from "../plan/observed-state-types.ts";
 import { imagesOfRevisions, revisionAliases } from "../plan/rollout/revision.ts";
 import type { Directory } from "../sites/directory.ts";
@@ -187,6 +188,7 @@ function readValidatorPod(
   around: Surroundings,
 ): Pod | undefined {
   const pod = readPod(object, outOfService);
+  if (pod && endsLocked(object, around.now)) return { ...pod, endsLocked: true, progress: lockedProgress(pod.name) };
   return pod && { ...pod, progress: podProgress(object, around) };
 }
 

@@ -61,6 +61,8 @@ export interface Pod extends IdentityLabels {
   readonly restarts: number;
   /** The last end of its container; absent when it has never ended. */
   readonly lastEnd?: ContainerEnd | undefined;
+  /** True if that end is recent, and was for want of the wrapping key. */
+  readonly endsLocked?: boolean;
 }
 
 export interface ContainerEnd {
@@ -199,6 +201,8 @@ export interface Report {
   readonly duplicateWindowDays?: number;
   /** The capacity that it says the chain declares. */
   readonly paymentsPerDay?: number;
+  /** Id of the key that it says wraps the keys on its volume. */
+  readonly wrappingKeyId?: string;
   /** Protocol versions that its software says it knows. */
   readonly protocolVersions?: readonly number[];
   /** Ids of the members whose votes it saw in its last views. */

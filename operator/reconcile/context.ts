@@ -6,6 +6,7 @@ import type { ActionResult } from "../apply/perform-action.ts";
 import type { Keys } from "../apply/read-key-secrets.ts";
 import type { Refusals } from "../apply/rejected-request-tracker.ts";
 import type { Finding, StatusWrite, StatusWriter } from "../apply/status-writer.ts";
+import type { WrappingKeys } from "../apply/wrapping-key-secret.ts";
 import type { Certificates } from "../certificates/swarm-certificates.ts";
 import type { Clock } from "../kube/clock.ts";
 import type { Run } from "../kube/controller-runtime.ts";
@@ -24,6 +25,8 @@ export interface ReconcileOptions {
   readonly keys: Keys;
   /** Present on platforms with certificates that the operator issues. */
   readonly certificates?: Certificates | undefined;
+  /** Absent where validators are models, which have no keys to wrap. */
+  readonly wrappingKeys?: WrappingKeys;
   readonly warningOf?: WarningLookup;
   /** Receives every action with its result, for the log. */
   readonly onAction?: (swarm: ObjectKey, action: Action, result: ActionResult) => void;

@@ -1,4 +1,4 @@
-/** Prerequisites of a reconcile's writes: the operator's key, certificates and the revision record. */
+/** Prerequisites of a reconcile's writes: the operator's key, certificates, the wrapping key and the revision record. */
 import { patienceMs } from "../api/progress.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { sameJson } from "../apply/compare.ts";
@@ -9,6 +9,7 @@ import type { Finding } from "../apply/status-writer.ts";
 import type { ObjectKey, StoredObject } from "../kube/object-types-and-accessors.ts";
 import type { RunResult } from "../kube/work-queue.ts";
 import type { SampleWatch } from "../observe/validator-client-interface.ts";
+import type { WrappingKeySecret } from "../plan/wrapping-key-status.ts";
 import type { SamplingRequest } from "../plan/rollout/canary.ts";
 import { applyContextOf, type ReconcileContext, reportBlocked, retryAfter } from "./context.ts";
 import type { ObservedState } from "./observe-and-plan.ts";
@@ -27,6 +28,8 @@ export interface Prerequisites {
   readonly recorded: EnsureResult;
   /** Whether the certificates are up to date. */
   readonly certified: EnsureResult;
+  /** Undefined if it is not looked at. */
+  readonly wrappingKey: WrappingKeySecret | undefined;
 }
 
 export interface OperatorKeys {
@@ -73,6 +76,9 @@ export async function ensurePrerequisites(
     deleting || !options.certificates ? ensured : await options.certificates.ensure(object, spec, writer);
   if (certified.kind === "failed" && !observed.genesis) return retryAfter(certified);
   if (certified.kind === "refused") missing.push({ reason: "CertificateMissing", message: certified.message });
+  const wrappingKey = deleting ? undefined : await options.wrappingKeys?.ensure(object, spec, observed.snapshot, writer);
+  if (wrappingKey?.kind === "unknown" && !observed.genesis) return { kind: "retry" };
+  if (wrappingKey?.kind === "missing") missing.push({ reason: "WrappingKeyMissing", message: wrappingKey.message });
   // A running swarm has certificates that serve until they expire, and its pods come back without a signature.
   if (missing[0] && !observed.genesis) return awaitSecret(context, missing[0]);
   // An operator that has just started has planned without its authority, which belongs on the card.
@@ -82,7 +88,7 @@ export async function ensurePrerequisites(
   const unreachable = deleting ? undefined : diagnoseUnreachable(context, observed);
   if (unreachable) missing.push(unreachable);
   const recorded = deleting ? ensured : await recordRevision(applyContextOf(context, spec));
-  return { kind: "prepared", operatorKey, missing, recorded, certified };
+  return { kind: "prepared", operatorKey, missing, recorded, certified, wrappingKey };
 }
 
 /**

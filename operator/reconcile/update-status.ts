@@ -22,6 +22,7 @@ import { summarizeArchive } from "../plan/archive.ts";
 import { withCapacity } from "../plan/capacity-status.ts";
 import { explanationOf } from "../plan/explain.ts";
 import { summarizeDialErrors } from "../plan/unreachable-peers.ts";
+import { type WrappingKeySecret, withWrappingKey } from "../plan/wrapping-key-status.ts";
 import { trackWaking } from "./confirm-date.ts";
 import { type ReconcileContext, retryAfter } from "./context.ts";
 import { reconcileGovernance } from "./governance-status.ts";
@@ -42,6 +43,7 @@ export interface StatusUpdate {
 export async function updateStatus(
   context: ReconcileContext,
   observed: ObservedState,
+  wrappingKey: WrappingKeySecret | undefined,
 ): Promise<StatusUpdate | RunResult> {
   const { run, object, now, refusals, statusWriter, options } = context;
   const { snapshot, status: before, planned } = observed;
@@ -57,9 +59,10 @@ export async function updateStatus(
   const lastRefused = refusals.of(run.key);
   const volumes = volumesInUse(observed.claims, observed.swarm.spec);
   const sized = withCapacity(next, { spec: observed.swarm.spec, volumes, reports: snapshot.reports, before, now });
+  const wrapped = wrappingKey ? withWrappingKey(sized, { secret: wrappingKey, snapshot, now }) : sized;
   const archive = observed.swarm.spec.archive && { archive: summarizeArchive(snapshot.reports) };
   const saved = withCheckpoints(
-    { ...sized, ...archive, ...summarizeDialErrors(snapshot.reports) },
+    { ...wrapped, ...archive, ...summarizeDialErrors(snapshot.reports) },
     observed.checkpoints,
   );
   const whole = withRestoreObstacle(saved, before, observed.restoreInput, options.warningOf);

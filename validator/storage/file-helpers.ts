@@ -45,11 +45,11 @@ export async function replaceFile(
   await disk.syncDirectory(path.slice(0, path.lastIndexOf("/")));
 }
 
-/** Replaces a file durably with a CRC-32 and the content. */
-export function writeChecksummed(disk: Disk, path: string, content: Uint8Array): Promise<void> {
+/** Replaces a file durably with a CRC-32 and the content. `mode`: as for `replaceFile`. */
+export function writeChecksummed(disk: Disk, path: string, content: Uint8Array, mode?: number): Promise<void> {
   const checksum = Buffer.alloc(4);
   checksum.writeUInt32LE(crc32(content));
-  return replaceFile(disk, path, [checksum, content]);
+  return replaceFile(disk, path, [checksum, content], mode);
 }
 
 /** Returns the content of such a file; undefined if it is damaged. */

@@ -1,11 +1,12 @@
 /**
  * Manages the seat's secret keys. They are created at first boot on the volume that holds their votes, and never leave
- * it. No other code opens these files.
+ * it.
  */
 import { randomBytes } from "node:crypto";
+import { publicWrappingKeys, type WrappingKeys } from "../../lib/keys/wrapping.ts";
 import type { Disk } from "./disk-interface.ts";
 import { readFile, replaceFile } from "./file-helpers.ts";
-import { loadSecret } from "./private-payload-encryption.ts";
+import { keyFiles, loadSecret } from "./key-files.ts";
 import { asStorageFault, type StorageFault } from "./storage-errors.ts";
 
 /** The secrets may be handed only to `crypto/`. */
@@ -30,13 +31,14 @@ export type IdentityOpening =
   | { readonly kind: "fault"; readonly fault: StorageFault };
 
 /**
- * Loads the keys, or creates them on a fresh volume (files 0600, created exclusively, durable). Call it before
+ * Loads the keys, or creates them on a fresh volume (files 0600, wrapped, durable). Call it before
  * `openStore`, which leaves a mark beside the keys: with the mark and without the log the keys are retired.
  */
 export async function openIdentity(
   disk: Disk,
   directory: string,
   random: (bytes: number) => Uint8Array = randomBytes,
+  wrapping: WrappingKeys = publicWrappingKeys,
 ): Promise<IdentityOpening> {
   const folder = `${directory}/identity`;
   const voted = `${folder}/voted`;
@@ -46,11 +48,12 @@ export async function openIdentity(
     const log = (await disk.list(`${directory}/log`)).length > 0;
     const orphaned = (await disk.exists(voted)) && !log;
     const mayMake = !log && !orphaned;
-    const bls = await loadSecret(disk, `${folder}/bls.key`, mayMake, () => random(32));
+    const load = (name: string) => loadSecret(disk, `${directory}/${name}`, wrapping, mayMake ? random : undefined);
+    const bls = await load(keyFiles.bls);
     if (bls.kind === "fault") return bls;
-    const peer = await loadSecret(disk, `${folder}/peer.key`, mayMake, () => random(32));
+    const peer = await load(keyFiles.peer);
     if (peer.kind === "fault") return peer;
-    const seal = await loadSecret(disk, `${folder}/seal.key`, mayMake, () => random(32));
+    const seal = await load(keyFiles.seal);
     if (seal.kind === "fault") return seal;
     const identity = { blsSecret: bls.secret, peerSecret: peer.secret, sealSecret: seal.secret, made: bls.made };
     if (orphaned) return retired(`${directory}/log`, "the keys have voted and their log is gone", identity);

@@ -2,8 +2,11 @@
 import { DiskError } from "./disk-interface.ts";
 
 export interface StorageFault {
-  /** `outdated`: the keys signed something that the log lacks, because the volume was restored from an old copy. */
-  readonly kind: "corrupt" | "missing" | "older-than-boot-marker" | "outdated" | "no-space" | "input-output";
+  /**
+   * `outdated`: the keys signed something that the log lacks, because the volume was restored from an old copy.
+   * `locked`: the volume is sound, but its keys are wrapped under a key that the caller lacks.
+   */
+  readonly kind: "corrupt" | "missing" | "older-than-boot-marker" | "outdated" | "locked" | "no-space" | "input-output";
   readonly path: string;
   /** Byte offset of the damage, if there is one. */
   readonly offset: number | undefined;

@@ -2,7 +2,8 @@
 
 import { randomBytes } from "node:crypto";
 import { createMutex } from "../../lib/async/mutex.ts";
-import type { Vault } from "../../lib/keys/vault.ts";
+import { createVault, type Vault } from "../../lib/keys/vault.ts";
+import { publicWrappingKeys, type WrappingKeys } from "../../lib/keys/wrapping.ts";
 import { encodeCertificate } from "../../protocol/codec/certificate.ts";
 import type { Block, Digest, Height } from "../../protocol/consensus/types.ts";
 import { openTrail } from "./audit-trail/open.ts";
@@ -16,6 +17,7 @@ import { type Handovers, openHandovers } from "./history/epoch-handover-store.ts
 import { openRetainedPayloads } from "./history/retained-payload-store.ts";
 import { createSealFiles, type SealFiles } from "./history/seal-files.ts";
 import { findOutdated, markOutdated, markVoting } from "./identity-key-store.ts";
+import { keyFiles, loadSecret } from "./key-files.ts";
 import { archiveSettledBlocks, compactLog } from "./log/compaction.ts";
 import { createLogIndex, type LogIndex } from "./log/log-index.ts";
 import { createPendingWrites } from "./log/pending-writes.ts";
@@ -34,7 +36,6 @@ import {
 } from "./log/record-codec.ts";
 import { segmentPath } from "./log/scan.ts";
 import { type Log, openLog } from "./log/segmented-log.ts";
-import { openVault } from "./private-payload-encryption.ts";
 import { asStorageFault, rethrowAsFault, type StorageFault, StorageFaultError } from "./storage-errors.ts";
 import type { Store } from "./types.ts";
 import { reserveBytes } from "./volume-reserve.ts";
@@ -52,6 +53,8 @@ export interface StoreOptions extends Omit<ExecutedKeysOptions, "random"> {
   readonly isArchived?: boolean | undefined;
   /** Absent if no audit trail is kept. */
   readonly trail?: Omit<TrailOptions, "random"> | undefined;
+  /** They wrap the key of private payloads. Default: a key that protects nothing. */
+  readonly wrapping?: WrappingKeys;
   /** Returns secret random bytes. The simulator draws them from its seed. Default: the system's. */
   readonly random?: (bytes: number) => Uint8Array;
 }
@@ -63,8 +66,8 @@ export type StoreOpening =
   | { readonly kind: "fault"; readonly fault: StorageFault };
 
 /**
- * Reads the whole volume and verifies its checksums, of old executed keys only those of their index. A fault means that
- * the identity of this volume must not sign again.
+ * Reads the whole volume and verifies its checksums, of old executed keys only those of their index. A fault other than
+ * `locked` means that the identity of this volume must not sign again.
  */
 export async function openStore(disk: Disk, directory: string, options: StoreOptions = {}): Promise<StoreOpening> {
   try {
@@ -85,8 +88,11 @@ async function open(disk: Disk, directory: string, options: StoreOptions): Promi
   if (outdated) throw new StorageFaultError(outdated);
 
   const fresh = !(await disk.exists(markerPath)) && (await disk.list(logDirectory)).length === 0;
-  const vault = await openVault(disk, `${directory}/vault.key`, fresh, random);
-  if (vault.kind === "fault") throw new StorageFaultError(vault.fault);
+  const { wrapping = publicWrappingKeys } = options;
+  // Beside an existing log a missing key is a fault, because everything sealed with it is lost.
+  const vaultKey = await loadSecret(disk, `${directory}/${keyFiles.vault}`, wrapping, fresh ? random : undefined);
+  if (vaultKey.kind === "fault") throw new StorageFaultError(vaultKey.fault);
+  const vault = createVault(vaultKey.secret, random);
   const minFreeBytes = options.minFreeBytes ?? 2 * segmentBytes;
 
   const archive = await openArchiveProgress(disk, `${directory}/archive.json`, options.isArchived === true);
@@ -117,7 +123,7 @@ async function open(disk: Disk, directory: string, options: StoreOptions): Promi
   );
   if (opening.kind === "fault") throw new StorageFaultError(opening.fault);
   contents.finishScan();
-  if (await disk.exists(`${directory}/identity/bls.key`)) await markVoting(disk, directory);
+  if (await disk.exists(`${directory}/${keyFiles.bls}`)) await markVoting(disk, directory);
 
   const keys = await openExecutedKeys(disk, `${directory}/keys`, { ...options, random });
   const checkpoints = await openCheckpoints(disk, `${directory}/checkpoints`, keys, opening.log);
@@ -136,8 +142,8 @@ async function open(disk: Disk, directory: string, options: StoreOptions): Promi
     handovers,
     seals: createSealFiles(disk, directory),
     markOutdated: (reason) => markOutdated(disk, directory, reason),
-    vault: vault.vault,
-    retained: await openRetainedPayloads(disk, `${directory}/retained`, vault.vault),
+    vault,
+    retained: await openRetainedPayloads(disk, `${directory}/retained`, vault),
     archive,
     trail,
     grace: options.batchGrace ?? 1024,

@@ -10,7 +10,7 @@ import type { Disk } from "./disk-interface.ts";
 import { readAt, replaceFile } from "./file-helpers.ts";
 
 /** This release reads the formats from `oldest` to `reads`. */
-export const volumeFormats = { oldest: 3, reads: 3, writes: 3 };
+export const volumeFormats = { oldest: 4, reads: 4, writes: 4 };
 
 /**
  * Returns why this release must not touch the volume, as a sentence; "" if it may. The file then names the format that

@@ -159,6 +159,9 @@ function immutableRule(field: string, cel: string, why: string, of: (spec: Spec)
   };
 }
 
+const celWrappingKeySecret = (spec: string) =>
+  `(has(${spec}.storage) && has(${spec}.storage.wrappingKeySecretName) ? ${spec}.storage.wrappingKeySecretName : '')`;
+
 /** Rules about a change of the spec, checked at admission. */
 export const changeRules: readonly ChangeRule<Spec>[] = [
   {
@@ -172,6 +175,12 @@ export const changeRules: readonly ChangeRule<Spec>[] = [
     "self.exposure.port == oldSelf.exposure.port",
     "members connect to each other on this port, and could not while it changes. Set it back, or start a new swarm.",
     ({ exposure }) => exposure.port,
+  ),
+  immutableRule(
+    "storage.wrappingKeySecretName",
+    `${celWrappingKeySecret("self")} == ${celWrappingKeySecret("oldSelf")}`,
+    "the volumes need the key in this Secret. Set it back, and rotate the key inside the Secret.",
+    ({ storage }) => storage.wrappingKeySecretName,
   ),
   {
     field: "protocolVersion",

@@ -43,6 +43,14 @@ export const invalidChanges: readonly InvalidSpec[] = [
       "This cannot change: members connect to each other on this port, and could not while it changes. Set it back, or start a new swarm.",
   },
   {
+    name: "another Secret with the wrapping key",
+    before: started,
+    set: { "spec.storage.wrappingKeySecretName": "mine" },
+    field: "spec.storage.wrappingKeySecretName",
+    message:
+      "This cannot change: the volumes need the key in this Secret. Set it back, and rotate the key inside the Secret.",
+  },
+  {
     name: "rules taken back",
     before: { "spec.protocolVersion": 2 },
     set: { "spec.protocolVersion": 1 },

@@ -15,7 +15,7 @@ import type { Claim, Report } from "../../plan/observed-state-types.ts";
 
 /** A validator's unproven statements about itself. */
 export interface ClaimedStatus
-  extends Pick<Report, "archive" | "awaitsSeal" | "dateProblem" | "dialErrors" | "stallMs"> {
+  extends Pick<Report, "archive" | "awaitsSeal" | "dateProblem" | "dialErrors" | "stallMs" | "wrappingKeyId"> {
   readonly role: Report["role"];
   readonly voting: boolean;
   readonly epoch: number;
@@ -64,6 +64,7 @@ export function readStatus(status: GetStatusResponse): ClaimedStatus {
     ...(dialErrors.length > 0 && { dialErrors }),
     ...(status.awaitsSeal && { awaitsSeal: true }),
     ...(status.stallMs > 0 && { stallMs: status.stallMs }),
+    ...(/^[0-9a-f]{16}$/.test(status.wrappingKeyId) && { wrappingKeyId: status.wrappingKeyId }),
     ...(dateProblem && { dateProblem }),
     role,
     ...(archive && {

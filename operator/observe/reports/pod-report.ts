@@ -79,6 +79,7 @@ export function digestOf(report: Report | undefined): string {
     report.awaitsSeal,
     report.dateProblem,
     report.dialErrors,
+    report.wrappingKeyId,
     report.stallMs && (report.stallMs >= severeStallMs ? "severe" : "stalled"),
   ];
   // The counters are left out, because they grow with every block.

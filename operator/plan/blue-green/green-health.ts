@@ -1,6 +1,7 @@
 /** Evaluates the green identities: what they have proven, which faults implicate their release, and for how long. */
 import type { Chain } from "../chain-state.ts";
 import { type Facts, type Identity, isGivenUp, type Seat } from "../derived-facts.ts";
+import { lockedExitCode } from "../locked-volumes.ts";
 import { heightOf } from "../membership/governed-changes.ts";
 import type { LossReason, Pod, Shadow } from "../observed-state-types.ts";
 import {
@@ -151,10 +152,10 @@ export const hasCrashed = ({ lastEnd }: Pick<Pod, "lastEnd">): boolean =>
   lastEnd !== undefined && (lastEnd.reason === "OOMKilled" || !benignExitCodes.includes(lastEnd.exitCode));
 /**
  * Exit codes that do not speak against a release: success; `moved`, of a newcomer that took a checkpoint of a later
- * epoch and continues from there once restarted (docs/reference/configuration.md); SIGKILL; SIGTERM; and the kubelet's code for
- * an unknown end.
+ * epoch and continues from there once restarted (docs/reference/configuration.md); a missing wrapping key; SIGKILL;
+ * SIGTERM; and the kubelet's code for an unknown end.
  */
-const benignExitCodes: readonly number[] = [0, 7, 137, 143, 255];
+const benignExitCodes: readonly number[] = [0, 7, lockedExitCode, 137, 143, 255];
 
 function checkCrashed({ name, pod }: Identity): Fault | undefined {
   if (!pod || !hasCrashed(pod)) return undefined;

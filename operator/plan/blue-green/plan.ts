@@ -5,6 +5,7 @@
 
 import type { Chain } from "../chain-state.ts";
 import { byName, type Facts, type Identity, isConvicted, isGivenUp } from "../derived-facts.ts";
+import { lockedReason } from "../locked-volumes.ts";
 import { seatConvicted } from "../membership/equivocator-key-replacement.ts";
 import { claimAdmission, membershipClaim, waitForCatchUp, waitIfChainBusy } from "../membership/governed-changes.ts";
 import { waitForFleetApproval } from "../membership/key-approval.ts";
@@ -14,7 +15,7 @@ import { formatTime } from "../time.ts";
 import { describeGatewayWait } from "./gateways.ts";
 import { excludedPerMillion, type GreenSeat, greenSeats, minShadowEvidence } from "./green-health.ts";
 import { type GreenRollout, greenName, isBeforePromotion, prePromotionCheckpointName } from "./rollout-state.ts";
-import { findRolloutBlocker, isPaused, isRolloutNeeded, promotionWindow, stepPassed } from "./stages.ts";
+import { findKeyWait, findRolloutBlocker, isPaused, isRolloutNeeded, promotionWindow, stepPassed } from "./stages.ts";
 import { findStall, waitForSettlement } from "./surge.ts";
 
 export function planBlueGreen(facts: Facts): readonly Decision[] {
@@ -25,6 +26,8 @@ export function planBlueGreen(facts: Facts): readonly Decision[] {
     const open = isRolloutNeeded(facts) ? findRolloutBlocker(facts, chain) : undefined;
     return open === undefined ? [] : [wait("BlueGreen", "RolloutPending", open)];
   }
+  const locked = findKeyWait(facts, rollout);
+  if (locked) return [wait("BlueGreen", lockedReason, `${locked} The rollout goes on afterwards.`)];
   const suffering = isBeforePromotion(rollout) ? waitForSettlement(facts, rollout) : undefined;
   if (suffering) return [suffering];
   switch (rollout.stage) {

@@ -7,6 +7,7 @@ import { type Chain, isNodeReachable } from "../chain-state.ts";
 import type { Facts } from "../derived-facts.ts";
 import type { RolloutCommand } from "../desired-state.ts";
 import { describeWindowWait } from "../disruption/maintenance-windows.ts";
+import { describeLocked } from "../locked-volumes.ts";
 import { waitForCatchUp } from "../membership/governed-changes.ts";
 import { waitForFleetApproval } from "../membership/key-approval.ts";
 import type { PlannerState, SeatMemory } from "../observed-state-types.ts";
@@ -54,6 +55,7 @@ export function nextRollout(facts: Facts): RolloutState {
     const next = beginsNow(facts, chain) ? beginRollout(facts) : beginInPlaceRecovery(facts, chain);
     return next ? { ...same, rollout: next } : same;
   }
+  if (findKeyWait(facts, rollout)) return { ...same, rollout: markIdle(rollout, now) };
   const died = rollout.stage === "Recovering" ? undefined : findQuorumLossFault(facts, chain, rollout);
   // The rollout may already be going back for the first of the failed greens; the new failure says that all are down.
   const recovering = { ...enterStage(rollout, "Recovering", now), failure: undefined };
@@ -71,6 +73,15 @@ export function nextRollout(facts: Facts): RolloutState {
 const isExplainedByNodeLoss = ({ memory: { failedRollout }, snapshot }: Facts): boolean =>
   failedRollout?.reason === "GreenSilent" &&
   snapshot.pods.some((pod) => pod.revision === failedRollout.revision && !isNodeReachable(pod, snapshot));
+
+/**
+ * Says in a sentence that the rollout stands still for a wrapping key; undefined if it does not. Going on or going back
+ * would each take a seat and a volume from an identity that is sound. A person can still have it go back.
+ */
+export function findKeyWait(facts: Facts, rollout: GreenRollout): string | undefined {
+  const isRevoked = activeCommand(facts, rollout) === "rollback" || facts.desired.podRevision !== rollout.to;
+  return isRollingBack(rollout) || isRevoked ? undefined : describeLocked(facts);
+}
 
 /** A stall before a pause or a sleep says nothing about the time after it. */
 const markIdle = ({ stalledSince: _, ...rollout }: GreenRollout, now: number): GreenRollout => ({
@@ -152,7 +163,10 @@ export function isRolloutNeeded(facts: Facts): boolean {
 }
 
 /** Says in a sentence why a wanted rollout does not begin yet; undefined when it can. */
-export function findRolloutBlocker({ snapshot, seats, layout }: Facts, chain: Chain): string | undefined {
+export function findRolloutBlocker(facts: Facts, chain: Chain): string | undefined {
+  const { snapshot, seats, layout } = facts;
+  const locked = describeLocked(facts);
+  if (locked) return `${locked} The rollout begins afterwards.`;
   if (snapshot.lock || chain.pending) return "The rollout begins when the current disruption has ended.";
   if (layout.kind === "refused") return layout.message;
   const open = seats.filter(({ plan, member, holder, needsIdentity }) =>

@@ -78,6 +78,21 @@ export const logEvents = {
     fields: ["error"],
     help: "The archiver could not read a validator or use its store, or found a damaged object. It retries.",
   },
+  "volume-keys-wrapped": {
+    level: "info",
+    fields: ["keyId"],
+    help: "The wrapping key with this id wraps all keys on the volume, which needs no earlier one.",
+  },
+  "volume-keys-unprotected": {
+    level: "warn",
+    fields: [],
+    help: "The configuration has no `wrappingKeyFile`, so a copy of the volume can sign and reveals customer data.",
+  },
+  "wrapping-key-unusable": {
+    level: "error",
+    fields: ["reason"],
+    help: "The wrapping key is missing, wrong or unreachable, or its rotation failed. A starting process exits with code 10. A running one goes on, but may not start again. Restore the key, and keep the volume.",
+  },
   "volume-busy": {
     level: "fatal",
     fields: ["path"],

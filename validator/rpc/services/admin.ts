@@ -158,6 +158,7 @@ function createStatusReader({ host, release, settlementLatency }: AdminOptions):
       release,
       residentMemoryBytes: BigInt(residentMemory()),
       protocolVersions: [...ruleBook.keys()],
+      wrappingKeyId: host.wrappingKeyId(),
     };
     if (!services) return { seat: host.seat, region: host.region, ...statusWithoutChain(host), ...software };
     return { ...statusMessage(services.status(), settlementLatency()), ...software };

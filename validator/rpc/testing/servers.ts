@@ -325,6 +325,7 @@ export function scriptedHost(services: ValidatorServices | undefined): Host {
     },
     answerChallenge: (challenge) => new Uint8Array(64).fill(challenge[0] ?? 0),
     retired: () => "",
+    wrappingKeyId: () => "",
     services: () => running,
     started: started.promise,
     note: () => {},

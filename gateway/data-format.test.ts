@@ -23,7 +23,7 @@ test.each([
   });
   await expect(openGateway(parsed, pino({ level: "silent" }))).rejects.toMatchObject({
     exit: { code: 8 },
-    message: expect.stringContaining(`${dataDir} has data of ${found}, and this release reads only format 6`),
+    message: expect.stringContaining(`${dataDir} has data of ${found}, and this release reads only format 7`),
   });
   expect((await readdir(dataDir, { recursive: true })).sort()).toEqual([file, "intake"].sort());
   expect(await readFile(join(dataDir, file), "utf8")).toBe(content);

@@ -56,7 +56,7 @@ export interface Gateway extends GatewayContext {
 }
 
 /** Format of the data directory. Raised with every change of its files that another release would misread. */
-const DATA_FORMAT = 6;
+const DATA_FORMAT = 7;
 /** How long a gateway with open files waits for blocks that validators may still be fetching, ms. */
 const GAP_DEADLINE_MS = 600_000;
 

@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { Code, ConnectError } from "@connectrpc/connect";
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
+import { publicWrappingKeys, wrappingKeyId } from "../lib/keys/wrapping.ts";
 import { findFreePort, listenLocally } from "../lib/testing/free-port.ts";
 import { type ProgramProcess, startProgram } from "../lib/testing/program-process.ts";
 import { sharedFolder } from "../lib/testing/temporary-folder.ts";
@@ -19,6 +20,8 @@ import { bundleInto } from "../tools/image/bundle.ts";
 import { createMessages, signerNamed } from "./driver/testing/payment-messages.ts";
 import { allInstitutions } from "./rpc/services/settlement.ts";
 import { createClients } from "./rpc/testing/servers.ts";
+import { createNodeDisk } from "./storage/file-system-disk.ts";
+import { keyFiles, loadSecret } from "./storage/key-files.ts";
 import { volumeFormats } from "./storage/volume-format.ts";
 
 const directory = sharedFolder();
@@ -120,6 +123,28 @@ describe("exit codes", () => {
     // The kernel releases the volume of a killed process.
     await first.kill("SIGKILL");
     await launch("third", standaloneConfig("shared")).logged("waiting-for-genesis");
+  });
+
+  test("10 without the right wrapping key; with it as the previous one, the same identity returns", async () => {
+    const wrappingKeyFile = join(directory, "wrapping.key");
+    const start = () => launch("wrapped", { ...standaloneConfig("wrapped"), wrappingKeyFile });
+    const [first, second] = [hash("sha256", "first"), hash("sha256", "second")];
+    expect(await start().ended).toBe(10);
+    expect(existsSync(join(directory, "wrapped", "identity"))).toBe(false);
+
+    writeFileSync(wrappingKeyFile, first);
+    const { blsKey } = await start().logged("waiting-for-genesis");
+    await killRunningSeats();
+
+    writeFileSync(wrappingKeyFile, second);
+    const locked = start();
+    expect(await locked.ended).toBe(10);
+    expect((await locked.logged("wrapping-key-unusable"))["reason"]).toContain(wrappingKeyId(first));
+
+    writeFileSync(`${wrappingKeyFile}.previous`, first);
+    const rotated = start();
+    expect(await rotated.logged("volume-keys-wrapped")).toMatchObject({ keyId: wrappingKeyId(second) });
+    expect(await rotated.logged("waiting-for-genesis")).toMatchObject({ blsKey });
   });
 
   test.each([volumeFormats.oldest - 1, volumeFormats.reads + 1])(
@@ -283,9 +308,12 @@ describe("four seats", async () => {
 
     const logs = seats.map((seat) => JSON.stringify(seat.lines) + seat.stderr()).join();
     for (const name of names)
-      for (const file of ["bls.key", "peer.key"]) {
-        const secret = readFileSync(join(directory, name, "identity", file));
-        // No 16 consecutive bytes of the key file may occur in a log, wherever the key begins in the file.
+      for (const file of Object.values(keyFiles)) {
+        const volume = join(directory, name);
+        const key = await loadSecret(createNodeDisk(volume), join(volume, file), publicWrappingKeys);
+        if (key.kind === "fault") throw new Error(key.fault.message);
+        const secret = Buffer.from(key.secret);
+        // No 16 consecutive bytes of the key may occur in a log.
         for (let at = 0; at + 16 <= secret.length; at++) {
           const part = secret.subarray(at, at + 16);
           if (part.some((byte) => byte !== 0)) expect(logs).not.toContain(part.toString("hex"));

@@ -55,7 +55,8 @@ export function unwrapSeeds(stored: readonly WrappedSeeds[], { present, earlier 
       for (let at = 0; at < list.length; at += SEED_BYTES) known.push(list.subarray(at, at + SEED_BYTES));
     }
   const seeds = distinct(known);
-  const wrap = (seed: Uint8Array) => Buffer.from(wrapSecret(wrappingKeyOfSeed(seed), PURPOSE, Buffer.concat(seeds))).toString("base64");
+  const wrap = (seed: Uint8Array) =>
+    Buffer.from(wrapSecret(wrappingKeyOfSeed(seed), PURPOSE, Buffer.concat(seeds))).toString("base64");
   const kept = Array.from(locked, (each) => ({ lockedAt: now, ...each }));
   return {
     seeds,

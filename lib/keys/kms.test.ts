@@ -1,11 +1,16 @@
 /** The real AWS client against a server that answers like KMS, because emulators have no ed25519. */
 import { createPrivateKey, createPublicKey, generateKeyPairSync, type KeyObject, sign } from "node:crypto";
+import { writeFileSync } from "node:fs";
 import { createServer, type Server } from "node:http";
+import { join } from "node:path";
 import { json } from "node:stream/consumers";
 import { afterAll, afterEach, beforeEach, expect, test } from "vitest";
 import { listenLocally } from "../testing/free-port.ts";
+import { temporaryFolder } from "../testing/temporary-folder.ts";
 import { verifyEd25519 } from "./ed25519.ts";
 import { createKeyring } from "./keyring.ts";
+import { unwrapSecret, wrapSecret } from "./wrapping.ts";
+import { createWrappingKeyReader } from "./wrapping-key-file.ts";
 
 const arn = "arn:aws:kms:eu-central-1:111122223333:key/1234abcd-12ab-34cd-56ef-1234567890ab";
 const variables = ["AWS_ENDPOINT_URL_KMS", "AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"] as const;
@@ -87,3 +92,24 @@ test("AWS errors are passed on verbatim; a wrong key type and a signature by ano
   expect(await keyring.openArgument(arn)).toMatchObject({ reason: expect.stringContaining("ECC_NIST_EDWARDS25519") });
   keyring.close();
 });
+
+test("a key in AWS KMS wraps a volume's keys, and each new process needs its permission", async () => {
+  const file = join(temporaryFolder(), "wrapping.key");
+  writeFileSync(file, `${arn}\n`);
+  const running = createWrappingKeyReader(file);
+  const first = await running();
+  if (first.kind === "failed") throw new Error(first.reason);
+  const secret = new Uint8Array(32).fill(7);
+  const wrapped = wrapSecret(first.keys[0], "bls.key", secret);
+
+  denied = true;
+  expect(await running()).toEqual(first);
+  const restarted = createWrappingKeyReader(file);
+  expect(await restarted()).toEqual({
+    kind: "failed",
+    reason: `${file}: AWS KMS answers AccessDeniedException: not yours`,
+  });
+  denied = false;
+  const again = await restarted();
+  expect(again.kind === "ok" && unwrapSecret(again.keys, "bls.key", wrapped)).toEqual(secret);
+}, 30_000);

@@ -57,7 +57,12 @@ test("of the Secrets that a spec names, pods get the keys that they need, and no
   const { validator, gateway, checkpoint } = podsOf(full);
   const tls = ["ca.crt", "tls.crt", "tls.key"];
   const own = tls.map((key) => `bank-tls/${key}`);
-  expect(seenBy(validator)).toEqual([...own, "bank-wrapping-key/wrapping.key", "bank-wrapping-key/wrapping.key.previous", "headers/headers"]);
+  expect(seenBy(validator)).toEqual([
+    ...own,
+    "bank-wrapping-key/wrapping.key",
+    "bank-wrapping-key/wrapping.key.previous",
+    "headers/headers",
+  ]);
   expect(seenBy(gateway)).toEqual([
     "bank-institutions/*",
     ...own,

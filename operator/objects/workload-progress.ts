@@ -1,8 +1,9 @@
 /** Says whether pods run, are starting or cannot run, in the words of the kubelet, the scheduler or the API server. */
 import { current, failed, inProgress, notFailed, type Progress, patienceMs, worstOf } from "../api/progress.ts";
 import { arrayAt, isRecord, numberAt, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
-import { lockedExitCode } from "../plan/locked-volumes.ts";
+import { lockedExitCode, lockedMessage, lockedReason } from "../plan/locked-volumes.ts";
 import { mainContainerStatus } from "./containers.ts";
+import { componentOf } from "./names.ts";
 import { isOnLostNode, isReady } from "./pod.ts";
 
 /** The newest Warning Event about an object. */
@@ -147,6 +148,7 @@ function containerObstacle(pod: StoredObject, container: unknown, now: number): 
   // The kubelet counts restarts over the pod's whole life.
   const ranMs = ageOf(end, "startedAt", now) - ageOf(end, "finishedAt", now);
   const isLoop = (numberAt(container, "restartCount") ?? 0) >= crashLoopRestarts && ranMs < maxLoopRunMs;
+  if (endsLocked(pod, now)) return (isLoop ? failed : inProgress)(lockedReason, lockedMessage([pod.metadata.name]));
   return quote(`${title} ended`, { reason: isLoop ? "CrashLoopBackOff" : "ContainerEnded", message }, isLoop);
 }
 
@@ -159,7 +161,9 @@ function recentEnd(container: unknown, now: number): unknown {
 
 /** Whether a validator's process has ended for want of its wrapping key, and has not recovered since. */
 export const endsLocked = (pod: StoredObject, now: number): boolean =>
-  !isReady(pod) && numberAt(recentEnd(mainContainerStatus(pod), now), "exitCode") === lockedExitCode;
+  componentOf(pod) === "validator" &&
+  !isReady(pod) &&
+  numberAt(recentEnd(mainContainerStatus(pod), now), "exitCode") === lockedExitCode;
 
 type Words = Pick<Warning, "reason" | "message">;
 

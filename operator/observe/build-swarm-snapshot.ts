@@ -41,7 +41,6 @@ import { readVolume } from "../objects/volume.ts";
 import { endsLocked, podProgress, type Surroundings, workloadProgress } from "../objects/workload-progress.ts";
 import { desiredOf, memoryOf } from "../plan/api-conversion.ts";
 import type { Desired } from "../plan/desired-state.ts";
-import { lockedProgress } from "../plan/locked-volumes.ts";
 import type { Pod, Report, Samples, Snapshot } from "../plan/observed-state-types.ts";
 import { imagesOfRevisions, revisionAliases } from "../plan/rollout/revision.ts";
 import type { Directory } from "../sites/directory.ts";
@@ -188,8 +187,7 @@ function readValidatorPod(
   around: Surroundings,
 ): Pod | undefined {
   const pod = readPod(object, outOfService);
-  if (pod && endsLocked(object, around.now)) return { ...pod, endsLocked: true, progress: lockedProgress(pod.name) };
-  return pod && { ...pod, progress: podProgress(object, around) };
+  return pod && { ...pod, endsLocked: endsLocked(object, around.now), progress: podProgress(object, around) };
 }
 
 function archiversProgress(wanted: number, workloads: readonly StoredObject[], around: Surroundings): Progress {

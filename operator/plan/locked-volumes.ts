@@ -2,7 +2,6 @@
  * Identities whose process cannot unwrap the keys on its volume. That is no loss, however long it lasts: the volume is
  * sound, and the identity votes again once the wrapping key is back.
  */
-import { failed, type Progress } from "../api/progress.ts";
 import type { Pod, Snapshot } from "./observed-state-types.ts";
 
 /** The validator's exit code for a wrapping key that is missing, wrong or unreachable. */
@@ -24,11 +23,12 @@ export function listNames(names: readonly string[]): string {
 export const lockedMessage = (names: readonly string[]) =>
   `The wrapping key of ${listNames(names)} is missing, wrong or unreachable: see wrapping-key-unusable in the log. Restore the key; no volume is replaced for this.`;
 
-export const lockedProgress = (name: string): Progress => failed(lockedReason, lockedMessage([name]));
-
 interface LockFacts {
   readonly snapshot: Snapshot;
-  readonly identities: readonly { readonly pod: Pod | undefined; readonly loss: { readonly due: boolean } | undefined }[];
+  readonly identities: readonly {
+    readonly pod: Pod | undefined;
+    readonly loss: { readonly due: boolean } | undefined;
+  }[];
 }
 
 /** Says which identities are locked and still waited for; undefined if none is. */

@@ -14,7 +14,11 @@ export type WrappingKeySecret =
 
 type Observed = Pick<Snapshot, "pods" | "volumes" | "reports" | "conditions">;
 
-const finding = (status: "True" | "False" | "Unknown", reason: string, message: string) => ({ status, reason, message });
+const finding = (status: "True" | "False" | "Unknown", reason: string, message: string) => ({
+  status,
+  reason,
+  message,
+});
 
 function judge(secret: WrappingKeySecret, snapshot: Observed) {
   if (secret.kind === "missing") return finding("False", "WrappingKeyMissing", secret.message);
@@ -33,7 +37,11 @@ function judge(secret: WrappingKeySecret, snapshot: Observed) {
   const rotated = snapshot.reports.filter(({ wrappingKeyId }) => wrappingKeyId === current);
   const waiting = snapshot.volumes.filter((volume) => rotated.every(({ identity }) => identity !== volume.name));
   if (waiting.length === 0)
-    return finding("True", "Rotated", `The key ${current} wraps every volume. Remove wrapping.key.previous from Secret ${name}.`);
+    return finding(
+      "True",
+      "Rotated",
+      `The key ${current} wraps every volume. Remove wrapping.key.previous from Secret ${name}.`,
+    );
   const names = listNames(waiting.map((volume) => volume.name));
   return finding("True", "Rotating", `Keep wrapping.key.previous until ${names} run and report the key ${current}.`);
 }

@@ -9,8 +9,8 @@ import type { Finding } from "../apply/status-writer.ts";
 import type { ObjectKey, StoredObject } from "../kube/object-types-and-accessors.ts";
 import type { RunResult } from "../kube/work-queue.ts";
 import type { SampleWatch } from "../observe/validator-client-interface.ts";
-import type { WrappingKeySecret } from "../plan/wrapping-key-status.ts";
 import type { SamplingRequest } from "../plan/rollout/canary.ts";
+import type { WrappingKeySecret } from "../plan/wrapping-key-status.ts";
 import { applyContextOf, type ReconcileContext, reportBlocked, retryAfter } from "./context.ts";
 import type { ObservedState } from "./observe-and-plan.ts";
 import { startingAnchor } from "./publish-anchor.ts";
@@ -76,7 +76,9 @@ export async function ensurePrerequisites(
     deleting || !options.certificates ? ensured : await options.certificates.ensure(object, spec, writer);
   if (certified.kind === "failed" && !observed.genesis) return retryAfter(certified);
   if (certified.kind === "refused") missing.push({ reason: "CertificateMissing", message: certified.message });
-  const wrappingKey = deleting ? undefined : await options.wrappingKeys?.ensure(object, spec, observed.snapshot, writer);
+  const wrappingKey = deleting
+    ? undefined
+    : await options.wrappingKeys?.ensure(object, spec, observed.snapshot, writer);
   if (wrappingKey?.kind === "unknown" && !observed.genesis) return { kind: "retry" };
   if (wrappingKey?.kind === "missing") missing.push({ reason: "WrappingKeyMissing", message: wrappingKey.message });
   // A running swarm has certificates that serve until they expire, and its pods come back without a signature.

@@ -24,7 +24,9 @@ import { dayMs } from "../../../protocol/ledger/executed-keys/duplicate-window.t
 import { eraBlocks } from "../../../protocol/ledger/proofs/receipt-history-tree.ts";
 import { decodeProof } from "../../../protocol/ledger/proofs/settlement-proof.ts";
 import { paymentFile } from "../../../testkit/bank/payments.ts";
+import { searchDisks } from "../../../testkit/faults/disk-search.ts";
 import { waitForBlocks } from "../../../testkit/faults/load.ts";
+import { readWrappingKeys } from "../../../testkit/faults/stolen-key.ts";
 import { scenario, step, useCleanup, useLogDirectory } from "../../../testkit/scenario.ts";
 import { isLong, sized } from "../../../testkit/size.ts";
 import { frankfurt, newYork, singapore, stockholm } from "../../../testkit/swarm/manifests.ts";
@@ -34,7 +36,6 @@ import { buildVerifier, runVerifier } from "../../../testkit/verifier/run.ts";
 import { eventually } from "../../../testkit/wait.ts";
 import { copyFiledTrails, hasWrapped } from "../trails.ts";
 import { moveClocksTo, realNow } from "./clocks.ts";
-import { searchDisks } from "./disk-search.ts";
 import { startProduction } from "./production.ts";
 
 /** The operator's certificates last 90 days. An era takes minutes, so only `--long` closes one. */
@@ -165,7 +166,7 @@ async function findIbans(payments: readonly Payment[]): Promise<string[][]> {
     return deriveSalts(Buffer.from(seeds.get(payment.from)!, "hex")).for(ALL_INSTITUTIONS, messageHash, 2);
   });
   const ibans = payments.map(({ iban }) => iban);
-  return searchDisks(directory, ibans, await Promise.all(keys));
+  return searchDisks(directory, ibans, { gateway: await Promise.all(keys), wrapping: await readWrappingKeys(swarm) });
 }
 
 async function expectErased(): Promise<void> {

@@ -7,6 +7,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { zstdDecompressSync } from "node:zlib";
+import { unwrapSecret, type WrappingKey } from "../../lib/keys/wrapping.ts";
 
 interface Cipher {
   readonly key: Uint8Array;
@@ -61,7 +62,8 @@ function expand(frame: Buffer): Buffer {
   }
 }
 
-function* readFiles(directory: string): Generator<readonly [string, Buffer]> {
+/** Yields the path and content of every file below a directory. */
+export function* readFiles(directory: string): Generator<readonly [string, Buffer]> {
   for (const entry of readdirSync(directory, { withFileTypes: true })) {
     const path = join(directory, entry.name);
     try {
@@ -74,18 +76,26 @@ function* readFiles(directory: string): Generator<readonly [string, Buffer]> {
   }
 }
 
+/** Keys that are not on the disks. */
+interface HeldKeys {
+  /** Those that gateways derive for the messages. */
+  readonly gateway: readonly Uint8Array[];
+  readonly wrapping: readonly WrappingKey[];
+}
+
 /**
- * Returns for each text the paths, relative to `root`, of the files that reveal it. `gatewayKeys` are those that
- * gateways derive for the messages; validators' and archivers' keys are found, in old versions of objects too.
+ * Returns for each text the paths, relative to `root`, of the files that reveal it. Validators' and archivers' keys are
+ * found, in old versions of objects too.
  */
-export async function searchDisks(root: string, texts: readonly string[], gatewayKeys: readonly Uint8Array[]) {
-  const ciphers = gatewayKeys.map((key): Cipher => ({ key, scope: "-gateway-", gap: 12, known: messageMagic }));
+export async function searchDisks(root: string, texts: readonly string[], held: HeldKeys) {
+  const ciphers = held.gateway.map((key): Cipher => ({ key, scope: "-gateway-", gap: 12, known: messageMagic }));
   const files: (readonly [string, Buffer])[] = [];
   for (const [path, bytes] of readFiles(root)) {
     // This process also runs the cluster.
     if (files.push([path, bytes]) % 256 === 0) await setImmediate();
+    const vaultKey = path.endsWith("/vault.key") && unwrapSecret(held.wrapping, "vault.key", bytes.subarray(4));
+    if (vaultKey) ciphers.push({ key: vaultKey, scope: `${dirname(path)}/`, gap: 28, known: onePayment });
     const key = bytes.subarray(0, 32);
-    if (path.endsWith("/vault.key")) ciphers.push({ key, scope: `${dirname(path)}/`, gap: 28, known: onePayment });
     if (bytes.length === 64 && hash("sha256", key, "buffer").equals(bytes.subarray(32)))
       ciphers.push({ key, scope: "/private/", gap: 28, known: zstdMagic });
   }

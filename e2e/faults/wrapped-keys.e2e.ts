@@ -1,0 +1,197 @@
+/** A copy of a volume is useless without the wrapping key, which can be lost for a while, and rotated. */
+import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
+import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
+import { dirname, join, relative } from "node:path";
+import { DatabaseSync } from "node:sqlite";
+import { setTimeout as sleep } from "node:timers/promises";
+import { inflateSync } from "node:zlib";
+import { expect } from "vitest";
+import { bundledPrograms } from "../../devnet/bundled-programs.ts";
+import { publicWrappingKeys, wrappingKeyId, wrappingKeyOfSeed } from "../../lib/keys/wrapping.ts";
+import { startProgram } from "../../lib/testing/program-process.ts";
+import { temporaryFolder } from "../../lib/testing/temporary-folder.ts";
+import { persistentVolumeClaims, pods, secrets, validatorSwarms } from "../../operator/kube/kinds.ts";
+import { wrappingKeySecret } from "../../operator/objects/names.ts";
+import { paymentFile } from "../../testkit/bank/payments.ts";
+import { readFiles, searchDisks } from "../../testkit/faults/disk-search.ts";
+import { readWrappingKeys } from "../../testkit/faults/stolen-key.ts";
+import { lazy, scenario, useSwarm } from "../../testkit/scenario.ts";
+import { waitUntilReconciled } from "../../testkit/swarm/changes.ts";
+import { deriveManifest, frankfurt, stockholm } from "../../testkit/swarm/manifests.ts";
+import type { Pod } from "../../testkit/swarm/pods.ts";
+import { findCondition } from "../../testkit/swarm/status.ts";
+import type { Swarm } from "../../testkit/swarm.ts";
+import { eventually } from "../../testkit/wait.ts";
+import { exitCodes } from "../../validator/config.ts";
+import { createNodeDisk } from "../../validator/storage/file-system-disk.ts";
+import { keyFiles, loadSecret } from "../../validator/storage/key-files.ts";
+
+const identityTimeoutSeconds = 30;
+const spec = { disruption: { identityTimeoutSeconds } };
+const shared = useSwarm("quickstart", spec);
+const secret = wrappingKeySecret("quickstart");
+
+const pay = (swarm: Swarm) => swarm.bank(frankfurt).pay(stockholm, { count: 20 }).expectSettledOnce();
+const volumeUids = async ({ objects }: Swarm) =>
+  (await objects.list(persistentVolumeClaims)).map(({ metadata }) => `${metadata.name} ${metadata.uid}`).sort();
+const waitForKey = (swarm: Swarm, reason: string) =>
+  swarm.waitForStatus(reason, (status) => findCondition(status, "WrappingKeyAvailable")?.reason === reason);
+const customersIn = (xml: string) => [...xml.matchAll(/<(?:Nm|IBAN)>([^<]+)/g)].map(([, text]) => text!);
+
+/** Settles payments, and has one refused for its IBAN. Returns a settled one's file, and the refused one's. */
+const paid = lazy(async () => {
+  const bank = (await shared()).bank(frankfurt);
+  const payments = bank.pay(stockholm, { count: 20 });
+  await payments.expectSettledOnce();
+  const file = paymentFile(frankfurt, stockholm);
+  const refused = file.xml.replace(/(?<=<IBAN>[A-Z]{2})\d\d/, "00");
+  await bank.post(refused);
+  await eventually(async () => expect((await bank.get(`/messages/${file.messageId}`)).body).toContain("RJCT"));
+  return { settled: payments.files[0]!, refused: { ...file, xml: refused } };
+});
+
+function copyVolume(pod: Pod): string {
+  const copy = temporaryFolder();
+  for (const [path, bytes] of readFiles(pod.volume())) {
+    const target = join(copy, relative(pod.volume(), path));
+    mkdirSync(dirname(target), { recursive: true });
+    writeFileSync(target, bytes);
+  }
+  return copy;
+}
+
+/** Returns the files that hold one of the keys, raw, hexadecimal or in base64. */
+function findKeys(copy: string, keys: readonly Uint8Array[]): string[] {
+  const forms = keys
+    .map((key) => Buffer.from(key))
+    .flatMap((key) => [key, key.toString("hex"), key.toString("base64")]);
+  return [...readFiles(copy)].filter(([, bytes]) => forms.some((form) => bytes.includes(form))).map(([path]) => path);
+}
+
+/** Returns every 32 bytes of every file that is small enough to be a key file, as wrapping keys. */
+const guessKeys = (copy: string) =>
+  [...readFiles(copy)]
+    .filter(([, bytes]) => bytes.length >= 32 && bytes.length <= 256)
+    .flatMap(([, bytes]) => Array.from({ length: bytes.length - 31 }, (_, at) => bytes.subarray(at, at + 32)))
+    .map(wrappingKeyOfSeed);
+
+scenario("a copy of a validator's volume holds no usable key, and no name or IBAN", async () => {
+  const swarm = await shared();
+  const customers = customersIn((await paid()).settled.xml);
+  expect(customers).toHaveLength(4);
+  const wrapping = await readWrappingKeys(swarm);
+  let guessed = 0;
+  for (const validator of swarm.validators()) {
+    const copy = copyVolume(validator);
+    const guesses = [...publicWrappingKeys, ...guessKeys(copy)];
+    guessed += guesses.length;
+    const keys = [wrapping[0].secret];
+    for (const name of Object.values(keyFiles)) {
+      const path = join(copy, name);
+      const read = await loadSecret(createNodeDisk(copy), path, wrapping);
+      assert(read.kind === "ok", `${name} does not open with the right key`);
+      keys.push(read.secret);
+      const tried = await loadSecret(createNodeDisk(copy), path, [guesses[0]!, ...guesses]);
+      expect(tried).toMatchObject({ fault: { kind: "locked" } });
+    }
+    expect(findKeys(copy, keys)).toEqual([]);
+    expect((await searchDisks(copy, customers, { gateway: [], wrapping: guesses })).flat()).toEqual([]);
+    // The same search finds all of them with the key.
+    for (const paths of await searchDisks(copy, customers, { gateway: [], wrapping })) expect(paths).not.toEqual([]);
+  }
+  return `4 volumes, ${guessed} guessed keys`;
+});
+
+scenario("a copy of a gateway's volume holds no key, and no name or IBAN", async () => {
+  const swarm = await shared();
+  const files = Object.values(await paid());
+  const customers = files.flatMap(({ xml }) => customersIn(xml));
+  const copy = copyVolume(swarm.gateway(0));
+  const seeds = [...(await swarm.seeds()).values()].map((text) => Buffer.from(text.trim().slice(0, 64), "hex"));
+  expect(findKeys(copy, seeds)).toEqual([]);
+  expect((await searchDisks(copy, customers, { gateway: [], wrapping: [] })).flat()).toEqual([]);
+  // Records are compressed.
+  using database = new DatabaseSync(join(copy, readdirSync(copy).find((name) => name.endsWith(".sqlite"))!));
+  const rows = database.prepare("SELECT files FROM records").all();
+  const records = rows.map((row) => inflateSync(row["files"] as Uint8Array)).join();
+  for (const { messageId } of files) expect(records).toContain(messageId);
+  expect(customers.filter((text) => records.includes(text))).toEqual([]);
+});
+
+scenario("no validator starts on a copy without the key", async () => {
+  const swarm = await shared();
+  const folder = temporaryFolder();
+  const local = { host: "127.0.0.1", port: 0 };
+  const { seat } = swarm.validator(0);
+  const config = { seat, dataDir: copyVolume(swarm.validator(0)), p2p: { listen: ["/ip4/127.0.0.1/tcp/0"] } };
+  writeFileSync(join(folder, "guess"), randomBytes(32).toString("hex"));
+  for (const wrappingKeyFile of [undefined, join(folder, "guess")]) {
+    writeFileSync(join(folder, "config"), JSON.stringify({ ...config, wrappingKeyFile, rpc: local, metrics: local }));
+    const thief = startProgram([(await bundledPrograms()).validator, "--config", join(folder, "config")]);
+    expect(await thief.ended).toBe(exitCodes.locked.code);
+  }
+});
+
+scenario("without its key a validator keeps its volume and its seat, and returns with the key", async () => {
+  const swarm = await shared();
+  const before = await volumeUids(swarm);
+  const { epoch } = swarm.status()!;
+  const { data } = await swarm.objects.get(secrets, secret);
+  const victim = swarm.validator(1);
+  await swarm.objects.delete(secrets, secret);
+  await eventually(() => expect(victim.logs().join()).toContain("wrapping-key-unusable"));
+  await victim.kill();
+  await waitForKey(swarm, "WrappingKeyMissing");
+  await swarm.waitForStatus("the seat's cause is named", (status) =>
+    findCondition(status, "ValidatorsRunning")!.message.includes(`The wrapping key of ${victim.name} is missing`),
+  );
+  await pay(swarm);
+  // Longer than any loss is waited for.
+  await sleep(1_000 * identityTimeoutSeconds + 5_000);
+  await expect(swarm.objects.get(secrets, secret)).rejects.toThrow("not found");
+
+  await swarm.objects.createSecret(secret, { "wrapping.key": randomBytes(32).toString("hex") });
+  await waitForKey(swarm, "VolumeLocked");
+  await swarm.objects.patch(secrets, secret, { data });
+  const ms = await waitForKey(swarm, "KeyPresent");
+  await waitUntilReconciled(swarm);
+  expect(await volumeUids(swarm)).toEqual(before);
+  expect(swarm.status()?.epoch).toBe(epoch);
+  return `back ${Math.round(ms)} ms after the key`;
+});
+
+scenario("the key is rotated without a restart, and a recreated swarm needs only the new one", async () => {
+  const swarm = await shared();
+  await paid();
+  const before = await volumeUids(swarm);
+  const oldKeys = await readWrappingKeys(swarm);
+  const old = await swarm.objects.read(secrets, secret, "wrapping.key");
+  const next = randomBytes(32).toString("hex");
+  const [absent, ...running] = swarm.validators();
+  const pids = running.map((each) => each.pid());
+  await absent!.hold();
+  await swarm.objects.patch(secrets, secret, {
+    data: { "wrapping.key": btoa(next), "wrapping.key.previous": btoa(old) },
+  });
+  const waiting = `Keep wrapping.key.previous until ${absent!.name} run and report the key ${wrappingKeyId(next)}.`;
+  await swarm.waitForStatus(waiting, (status) => findCondition(status, "WrappingKeyAvailable")?.message === waiting);
+  await absent!.release();
+  await waitForKey(swarm, "Rotated");
+  expect(running.map((each) => each.pid())).toEqual(pids);
+  for (const validator of swarm.validators())
+    for (const name of Object.values(keyFiles)) {
+      const read = await loadSecret(createNodeDisk(validator.volume()), join(validator.volume(), name), oldKeys);
+      expect(read).toMatchObject({ fault: { kind: "locked" } });
+    }
+  await swarm.objects.patch(secrets, secret, { data: { "wrapping.key.previous": null } });
+
+  await swarm.objects.delete(validatorSwarms, swarm.name);
+  for (const kind of [validatorSwarms, pods])
+    await eventually(async () => expect(await swarm.objects.list(kind)).toHaveLength(0));
+  await swarm.objects.create(validatorSwarms, swarm.name, deriveManifest("quickstart", spec));
+  await swarm.waitForStatus("it has pods again", () => swarm.pods("validator").length === 4);
+  await swarm.ready();
+  await pay(swarm);
+  expect(await volumeUids(swarm)).toEqual(before);
+});

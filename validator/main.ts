@@ -411,7 +411,7 @@ async function startServers(
   return { rpcPort: rpc.port, metricsPort: health.port };
 }
 
-/** Returns the exit for a storage fault: restartable without its key or after a full or failing disk, otherwise permanent. */
+/** Returns the exit for a storage fault: permanent, unless the disk is full or failing, or the volume is locked. */
 function reportVolumeFault(log: Log, fault: StorageFault): ExitError {
   if (fault.kind === "locked") return reportLocked(log, fault.message);
   log("volume-fault", { fault: fault.kind, path: fault.path, offset: fault.offset ?? -1, error: fault.message });

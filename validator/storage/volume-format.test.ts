@@ -26,7 +26,7 @@ test("a volume of format 1 is refused and left untouched", async () => {
   await checkVolumeFormat(disk, "/v", earlier);
   const before = disk.operations;
   expect(await checkVolumeFormat(disk, "/v")).toMatch(
-    /^the volume has format 1, this release reads 3 and converts nothing/,
+    /^the volume has format 1, this release reads 4 and converts nothing/,
   );
   expect(disk.operations).toBe(before);
 });

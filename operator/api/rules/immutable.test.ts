@@ -40,6 +40,7 @@ const full = withEdits(
       queue: true,
     },
     "spec.genesis.delegate.decides": true,
+    "spec.storage.wrappingKeySecretName": "wrapping",
     "spec.genesis.delegate.limits": [
       { currency: "EUR", payment: "1", day: "2" },
       { currency: "USD", payment: "1" },

@@ -86,7 +86,7 @@ export const logEvents = {
   "volume-keys-unprotected": {
     level: "warn",
     fields: [],
-    help: "The configuration has no `wrappingKeyFile`, so a copy of the volume can sign and reveals customer data.",
+    help: "The configuration has no `wrappingKeyFile`, so a copy of the volume can sign and reveals customer data. Set one, with 64 zeros as the previous key.",
   },
   "wrapping-key-unusable": {
     level: "error",

@@ -146,12 +146,12 @@ async function run(config: ValidatorConfig, log: Log, closers: Closer[], runtime
     });
     if (retired !== "") return;
     const opened = await openStore(disk, dataDir, {
+      wrapping: wrapping.keys(),
       historyBytes: config.historyBytes,
       isArchived: config.archived,
       paymentsPerDay: config.paymentsPerDay,
       memoryBytes: Math.min(totalmem(), process.constrainedMemory() || totalmem()),
       trail: trail.optionsFor(chain),
-      wrapping: wrapping.keys(),
     });
     if (opened.kind === "fault") return retire(opened.fault);
     const { restored, members } = chain.genesis;
@@ -223,11 +223,11 @@ async function run(config: ValidatorConfig, log: Log, closers: Closer[], runtime
     region: config.region,
     identity: publicIdentity(signers, config),
     retired: () => retired,
-    wrappingKeyId: wrapping.keyId,
     services: () => services,
     started: started.promise,
     note: trail.note,
     readTrail: trail.read,
+    wrappingKeyId: wrapping.keyId,
     answerChallenge: (challenge) => signChallenge(signers.peer, own.blsKey, challenge),
     phase: () => (stateReceiver ? "restoring" : document ? "starting" : "waiting"),
     provideState: async (part) => {

@@ -1,7 +1,8 @@
 import { describe, expect, test } from "vitest";
 import { patienceMs } from "../api/progress.ts";
 import type { StoredObject } from "../kube/object-types-and-accessors.ts";
-import { podProgress, type Surroundings, workloadProgress } from "./workload-progress.ts";
+import { swarmLabels } from "./names.ts";
+import { endsLocked, podProgress, type Surroundings, workloadProgress } from "./workload-progress.ts";
 
 const start = "2027-01-01T00:00:00Z";
 const after = (ms: number) => Date.parse(start) + ms;
@@ -81,6 +82,21 @@ describe("a pod", () => {
     expect(at(86_400_000, slow)).toMatchObject({ state: "InProgress", reason: "PodNotReady" });
     expect(at(86_400_000, pod({}))).toMatchObject({ state: "InProgress", reason: "PodStarting" });
   });
+});
+
+test("a validator that ends without its wrapping key is locked in each state, until it has run for a while", () => {
+  const terminated = { exitCode: 10 };
+  const validator = (state: object) => {
+    const made = pod({ containerStatuses: [{ name: "validator", state, lastState: { terminated }, restartCount: 3 }] });
+    return { ...made, metadata: { ...made.metadata, labels: swarmLabels("s", "validator") } };
+  };
+  const running = { running: { startedAt: start } };
+  for (const state of [{ waiting: { reason: "CrashLoopBackOff" } }, running, { terminated }]) {
+    expect(endsLocked(validator(state), after(0))).toBe(true);
+    const progress = podProgress(validator(state), { claims: [], now: after(0) });
+    expect(progress).toMatchObject({ state: "Failed", reason: "VolumeLocked" });
+  }
+  expect(endsLocked(validator(running), after(30_000))).toBe(false);
 });
 
 describe("a workload", () => {

@@ -59,13 +59,13 @@ export async function updateStatus(
   const lastRefused = refusals.of(run.key);
   const volumes = volumesInUse(observed.claims, observed.swarm.spec);
   const sized = withCapacity(next, { spec: observed.swarm.spec, volumes, reports: snapshot.reports, before, now });
-  const wrapped = wrappingKey ? withWrappingKey(sized, { secret: wrappingKey, snapshot, now }) : sized;
   const archive = observed.swarm.spec.archive && { archive: summarizeArchive(snapshot.reports) };
   const saved = withCheckpoints(
-    { ...wrapped, ...archive, ...summarizeDialErrors(snapshot.reports) },
+    { ...sized, ...archive, ...summarizeDialErrors(snapshot.reports) },
     observed.checkpoints,
   );
-  const whole = withRestoreObstacle(saved, before, observed.restoreInput, options.warningOf);
+  const wrapped = wrappingKey ? withWrappingKey(saved, { secret: wrappingKey, snapshot, now }) : saved;
+  const whole = withRestoreObstacle(wrapped, before, observed.restoreInput, options.warningOf);
   const unrefused = untilApplied(context, whole, before);
   // The change may be what ends the refusals.
   const isNewSpec = whole.observedGeneration !== before?.observedGeneration;

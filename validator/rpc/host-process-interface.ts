@@ -41,8 +41,6 @@ export interface Host {
   readonly answerChallenge: (challenge: Uint8Array) => Uint8Array;
   /** Returns why the volume's record cannot be trusted, so that this identity signs nothing any more; "" if it can. */
   readonly retired: () => string;
-  /** Returns the id of the key that wraps all keys on the volume; "" if that is not known. */
-  readonly wrappingKeyId: () => string;
   /** Returns undefined until the chain runs, and once the process is retired. */
   readonly services: () => ValidatorServices | undefined;
   /** Resolves when the chain runs, or when the identity proves to be retired. */
@@ -55,6 +53,8 @@ export interface Host {
   readonly note: RecordAction;
   /** Reads files of the audit trail; undefined if none is kept. */
   readonly readTrail: ReadTrail;
+  /** Returns the id of the key that wraps all keys on the volume; "" if that is not known. */
+  readonly wrappingKeyId: () => string;
   /** Returns how far a process without a running chain has come. */
   readonly phase: () => StartupPhase;
 }

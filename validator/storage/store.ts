@@ -2,8 +2,8 @@
 
 import { randomBytes } from "node:crypto";
 import { createMutex } from "../../lib/async/mutex.ts";
-import { createVault, type Vault } from "../../lib/keys/vault.ts";
-import { publicWrappingKeys, type WrappingKeys } from "../../lib/keys/wrapping.ts";
+import type { Vault } from "../../lib/keys/vault.ts";
+import type { WrappingKeys } from "../../lib/keys/wrapping.ts";
 import { encodeCertificate } from "../../protocol/codec/certificate.ts";
 import type { Block, Digest, Height } from "../../protocol/consensus/types.ts";
 import { openTrail } from "./audit-trail/open.ts";
@@ -17,7 +17,7 @@ import { type Handovers, openHandovers } from "./history/epoch-handover-store.ts
 import { openRetainedPayloads } from "./history/retained-payload-store.ts";
 import { createSealFiles, type SealFiles } from "./history/seal-files.ts";
 import { findOutdated, markOutdated, markVoting } from "./identity-key-store.ts";
-import { keyFiles, loadSecret } from "./key-files.ts";
+import { keyFiles } from "./key-files.ts";
 import { archiveSettledBlocks, compactLog } from "./log/compaction.ts";
 import { createLogIndex, type LogIndex } from "./log/log-index.ts";
 import { createPendingWrites } from "./log/pending-writes.ts";
@@ -36,6 +36,7 @@ import {
 } from "./log/record-codec.ts";
 import { segmentPath } from "./log/scan.ts";
 import { type Log, openLog } from "./log/segmented-log.ts";
+import { openVault } from "./private-payload-encryption.ts";
 import { asStorageFault, rethrowAsFault, type StorageFault, StorageFaultError } from "./storage-errors.ts";
 import type { Store } from "./types.ts";
 import { reserveBytes } from "./volume-reserve.ts";
@@ -88,11 +89,7 @@ async function open(disk: Disk, directory: string, options: StoreOptions): Promi
   if (outdated) throw new StorageFaultError(outdated);
 
   const fresh = !(await disk.exists(markerPath)) && (await disk.list(logDirectory)).length === 0;
-  const { wrapping = publicWrappingKeys } = options;
-  // Beside an existing log a missing key is a fault, because everything sealed with it is lost.
-  const vaultKey = await loadSecret(disk, `${directory}/${keyFiles.vault}`, wrapping, fresh ? random : undefined);
-  if (vaultKey.kind === "fault") throw new StorageFaultError(vaultKey.fault);
-  const vault = createVault(vaultKey.secret, random);
+  const vault = await openVault(disk, directory, { fresh, random, wrapping: options.wrapping });
   const minFreeBytes = options.minFreeBytes ?? 2 * segmentBytes;
 
   const archive = await openArchiveProgress(disk, `${directory}/archive.json`, options.isArchived === true);

@@ -325,11 +325,11 @@ export function scriptedHost(services: ValidatorServices | undefined): Host {
     },
     answerChallenge: (challenge) => new Uint8Array(64).fill(challenge[0] ?? 0),
     retired: () => "",
-    wrappingKeyId: () => "",
     services: () => running,
     started: started.promise,
     note: () => {},
     readTrail: () => undefined,
+    wrappingKeyId: () => "",
     phase: () => "waiting",
     provideState: async () => ({ kind: "refused", reason: "this validator does not wait for a state" }),
     provideGenesis: async (document) => {

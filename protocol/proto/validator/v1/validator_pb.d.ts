@@ -3110,6 +3110,13 @@ export declare type GetStatusResponse = Message<"validator.v1.GetStatusResponse"
   dateProblem: string;
 
   /**
+   * Id of the key that wraps all keys on its volume, 16 hexadecimal digits; empty if that is not known.
+   *
+   * @generated from field: string wrapping_key_id = 50;
+   */
+  wrappingKeyId: string;
+
+  /**
    * Absent if there is no archiver.
    *
    * @generated from field: validator.v1.ArchiveState archive = 40;
@@ -3129,13 +3136,6 @@ export declare type GetStatusResponse = Message<"validator.v1.GetStatusResponse"
    * @generated from field: bool awaits_seal = 42;
    */
   awaitsSeal: boolean;
-
-  /**
-   * Id of the key that wraps all keys on its volume, 16 hexadecimal digits; empty if that is not known.
-   *
-   * @generated from field: string wrapping_key_id = 50;
-   */
-  wrappingKeyId: string;
 };
 
 /**

@@ -37,7 +37,7 @@ const volumeUids = async ({ objects }: Swarm) =>
   (await objects.list(persistentVolumeClaims)).map(({ metadata }) => `${metadata.name} ${metadata.uid}`).sort();
 const waitForKey = (swarm: Swarm, reason: string) =>
   swarm.waitForStatus(reason, (status) => findCondition(status, "WrappingKeyAvailable")?.reason === reason);
-const customersIn = (xml: string) => [...xml.matchAll(/<(?:Nm|IBAN)>([^<]+)/g)].map(([, text]) => text!);
+const customersIn = (xml: string) => [...xml.matchAll(/<(?:Nm|IBAN)>([^<&]+)/g)].map(([, text]) => text!);
 
 /** Settles payments, and has one refused for its IBAN. Returns a settled one's file, and the refused one's. */
 const paid = lazy(async () => {
@@ -47,7 +47,8 @@ const paid = lazy(async () => {
   const file = paymentFile(frankfurt, stockholm);
   const refused = file.xml.replace(/(?<=<IBAN>[A-Z]{2})\d\d/, "00");
   await bank.post(refused);
-  await eventually(async () => expect((await bank.get(`/messages/${file.messageId}`)).body).toContain("RJCT"));
+  const report = { payments: [{ status: "RJCT", reason: { code: "AC01" } }] };
+  await eventually(async () => expect(await bank.get(`/messages/${file.messageId}`)).toMatchObject(report), 20_000);
   return { settled: payments.files[0]!, refused: { ...file, xml: refused } };
 });
 

@@ -95,6 +95,41 @@ function signedMessage(chainId: string, id: string, payments: number): Uint8Arra
   return messages.message({ id, payments });
 }
 
+describe("the wrapping key", () => {
+  afterEach(killRunningSeats);
+
+  test("without it the process exits with 10, and through rotations it keeps its identity", async () => {
+    const wrappingKeyFile = join(directory, "wrapping.key");
+    const start = () => launch("wrapped", { ...standaloneConfig("wrapped"), wrappingKeyFile });
+    const [first, second] = [hash("sha256", "first"), hash("sha256", "second")];
+    expect(await start().ended).toBe(10);
+    expect(existsSync(join(directory, "wrapped", "identity"))).toBe(false);
+
+    writeFileSync(wrappingKeyFile, first);
+    const { blsKey } = await start().logged("waiting-for-genesis");
+    await killRunningSeats();
+
+    writeFileSync(wrappingKeyFile, second);
+    const locked = start();
+    expect(await locked.ended).toBe(10);
+    expect((await locked.logged("wrapping-key-unusable"))["reason"]).toContain(wrappingKeyId(first));
+
+    writeFileSync(`${wrappingKeyFile}.previous`, first);
+    const rotated = start();
+    expect(await rotated.logged("volume-keys-wrapped")).toMatchObject({ keyId: wrappingKeyId(second) });
+    expect(await rotated.logged("waiting-for-genesis")).toMatchObject({ blsKey });
+
+    // A running process follows a rotation too.
+    const third = hash("sha256", "third");
+    writeFileSync(`${wrappingKeyFile}.previous`, second);
+    writeFileSync(wrappingKeyFile, third);
+    expect(await rotated.logged("volume-keys-wrapped", 1)).toMatchObject({ keyId: wrappingKeyId(third) });
+    await killRunningSeats();
+    rmSync(`${wrappingKeyFile}.previous`);
+    expect(await start().logged("waiting-for-genesis")).toMatchObject({ blsKey });
+  }, 60_000);
+});
+
 describe("exit codes", () => {
   afterEach(killRunningSeats);
 
@@ -123,28 +158,6 @@ describe("exit codes", () => {
     // The kernel releases the volume of a killed process.
     await first.kill("SIGKILL");
     await launch("third", standaloneConfig("shared")).logged("waiting-for-genesis");
-  });
-
-  test("10 without the right wrapping key; with it as the previous one, the same identity returns", async () => {
-    const wrappingKeyFile = join(directory, "wrapping.key");
-    const start = () => launch("wrapped", { ...standaloneConfig("wrapped"), wrappingKeyFile });
-    const [first, second] = [hash("sha256", "first"), hash("sha256", "second")];
-    expect(await start().ended).toBe(10);
-    expect(existsSync(join(directory, "wrapped", "identity"))).toBe(false);
-
-    writeFileSync(wrappingKeyFile, first);
-    const { blsKey } = await start().logged("waiting-for-genesis");
-    await killRunningSeats();
-
-    writeFileSync(wrappingKeyFile, second);
-    const locked = start();
-    expect(await locked.ended).toBe(10);
-    expect((await locked.logged("wrapping-key-unusable"))["reason"]).toContain(wrappingKeyId(first));
-
-    writeFileSync(`${wrappingKeyFile}.previous`, first);
-    const rotated = start();
-    expect(await rotated.logged("volume-keys-wrapped")).toMatchObject({ keyId: wrappingKeyId(second) });
-    expect(await rotated.logged("waiting-for-genesis")).toMatchObject({ blsKey });
   });
 
   test.each([volumeFormats.oldest - 1, volumeFormats.reads + 1])(

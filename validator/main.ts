@@ -4,6 +4,7 @@
  * durable.
  */
 
+import { randomBytes } from "node:crypto";
 import { statSync, writeFileSync } from "node:fs";
 import { totalmem } from "node:os";
 import { setFlagsFromString } from "node:v8";
@@ -62,6 +63,7 @@ import { openStore } from "./storage/store.ts";
 import type { Store } from "./storage/types.ts";
 import { checkVolumeFormat } from "./storage/volume-format.ts";
 import { watchVolume } from "./storage/volume-loss-detector.ts";
+import { openVolumeWrapping, reportLocked } from "./volume-wrapping.ts";
 
 /** Parts that a program embedding this one may replace. */
 export interface Composition {
@@ -95,7 +97,11 @@ async function run(config: ValidatorConfig, log: Log, closers: Closer[], runtime
   closers.push(telemetry.close);
 
   const disk = await claimVolume(dataDir, log);
-  const opening = await openIdentity(disk, dataDir);
+  const wrapping = await openVolumeWrapping(disk, config, log);
+  const following = new AbortController();
+  wrapping.follow(following.signal).catch(runtime.crash);
+  closers.push(() => following.abort());
+  const opening = await openIdentity(disk, dataDir, randomBytes, wrapping.keys());
   if (opening.kind === "fault") throw reportVolumeFault(log, opening.fault);
   const { identity } = opening;
   /** Why this identity signs nothing any more. The process keeps running to report it, so that it gets replaced. */
@@ -144,6 +150,7 @@ async function run(config: ValidatorConfig, log: Log, closers: Closer[], runtime
     });
     if (retired !== "") return;
     const opened = await openStore(disk, dataDir, {
+      wrapping: wrapping.keys(),
       historyBytes: config.historyBytes,
       isArchived: config.archived,
       paymentsPerDay: config.paymentsPerDay,
@@ -226,6 +233,7 @@ async function run(config: ValidatorConfig, log: Log, closers: Closer[], runtime
     started: started.promise,
     note: trail.note,
     readTrail: trail.read,
+    wrappingKeyId: wrapping.keyId,
     answerChallenge: (challenge) => signChallenge(signers.peer, own.blsKey, challenge),
     phase: () => (stateReceiver ? "restoring" : document ? "starting" : "waiting"),
     provideState: async (part) => {
@@ -411,8 +419,9 @@ async function startServers(
   return { rpcPort: rpc.port, metricsPort: health.port };
 }
 
-/** Returns the exit for a storage fault: restartable after a full or failing disk, otherwise permanent. */
+/** Returns the exit for a storage fault: permanent, unless the disk is full or failing, or the volume is locked. */
 function reportVolumeFault(log: Log, fault: StorageFault): ExitError {
+  if (fault.kind === "locked") return reportLocked(log, fault.message);
   log("volume-fault", { fault: fault.kind, path: fault.path, offset: fault.offset ?? -1, error: fault.message });
   const isTransient = fault.kind === "no-space" || fault.kind === "input-output";
   return new ExitError(isTransient ? exitCodes.crashed : exitCodes.volume, fault.message);

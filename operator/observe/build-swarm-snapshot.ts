@@ -38,7 +38,7 @@ import { outOfServiceAmong, readNode } from "../objects/node.ts";
 import { portAddress, readPod } from "../objects/pod.ts";
 import { readGenesis, readLock, readRevision, retainedImage, swarmFormat } from "../objects/state-config-maps.ts";
 import { readVolume } from "../objects/volume.ts";
-import { podProgress, type Surroundings, workloadProgress } from "../objects/workload-progress.ts";
+import { endsLocked, podProgress, type Surroundings, workloadProgress } from "../objects/workload-progress.ts";
 import { desiredOf, memoryOf } from "../plan/api-conversion.ts";
 import type { Desired } from "../plan/desired-state.ts";
 import type { Pod, Report, Samples, Snapshot } from "../plan/observed-state-types.ts";
@@ -187,7 +187,7 @@ function readValidatorPod(
   around: Surroundings,
 ): Pod | undefined {
   const pod = readPod(object, outOfService);
-  return pod && { ...pod, progress: podProgress(object, around) };
+  return pod && { ...pod, endsLocked: endsLocked(object, around.now), progress: podProgress(object, around) };
 }
 
 function archiversProgress(wanted: number, workloads: readonly StoredObject[], around: Surroundings): Progress {

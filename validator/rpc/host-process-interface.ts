@@ -54,6 +54,8 @@ export interface Host {
   readonly note: RecordAction;
   /** Reads files of the audit trail; undefined if none is kept. */
   readonly readTrail: ReadTrail;
+  /** Returns the id of the key that wraps all keys on the volume; "" if that is not known. */
+  readonly wrappingKeyId: () => string;
   /** Returns how far a process without a running chain has come. */
   readonly phase: () => StartupPhase;
 }

@@ -15,7 +15,10 @@ import type { Claim, Report } from "../../plan/observed-state-types.ts";
 
 /** A validator's unproven statements about itself. */
 export interface ClaimedStatus
-  extends Pick<Report, "archive" | "awaitsSeal" | "dateProblem" | "dialErrors" | "stallMs" | "storageCorrupt"> {
+  extends Pick<
+    Report,
+    "archive" | "awaitsSeal" | "dateProblem" | "dialErrors" | "stallMs" | "storageCorrupt" | "wrappingKeyId"
+  > {
   readonly role: Report["role"];
   readonly voting: boolean;
   readonly epoch: number;
@@ -65,6 +68,7 @@ export function readStatus(status: GetStatusResponse): ClaimedStatus {
     ...(status.awaitsSeal && { awaitsSeal: true }),
     ...(status.storageCorrupt && { storageCorrupt: true }),
     ...(status.stallMs > 0 && { stallMs: status.stallMs }),
+    ...(/^[0-9a-f]{16}$/.test(status.wrappingKeyId) && { wrappingKeyId: status.wrappingKeyId }),
     ...(dateProblem && { dateProblem }),
     role,
     ...(archive && {

@@ -159,6 +159,7 @@ function createStatusReader({ host, release, settlementLatency }: AdminOptions):
       residentMemoryBytes: BigInt(residentMemory()),
       protocolVersions: [...ruleBook.keys()],
       storageCorrupt: host.isStorageCorrupt(),
+      wrappingKeyId: host.wrappingKeyId(),
     };
     if (!services) return { seat: host.seat, region: host.region, ...statusWithoutChain(host), ...ofProcess };
     return { ...statusMessage(services.status(), settlementLatency()), ...ofProcess };

@@ -330,6 +330,7 @@ export function scriptedHost(services: ValidatorServices | undefined): Host {
     started: started.promise,
     note: () => {},
     readTrail: () => undefined,
+    wrappingKeyId: () => "",
     phase: () => "waiting",
     provideState: async () => ({ kind: "refused", reason: "this validator does not wait for a state" }),
     provideGenesis: async (document) => {

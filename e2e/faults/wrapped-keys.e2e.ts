@@ -109,7 +109,8 @@ scenario("a copy of a gateway's volume holds no key, and no name or IBAN", async
   const files = Object.values(await paid());
   const customers = files.flatMap(({ xml }) => customersIn(xml));
   const copy = copyVolume(swarm.gateway(0));
-  const seeds = [...(await swarm.seeds()).values()].map((text) => Buffer.from(text.trim().slice(0, 64), "hex"));
+  const held = await swarm.seeds();
+  const seeds = [frankfurt, stockholm].map((bic) => Buffer.from(held.get(bic)!, "hex"));
   expect(findKeys(copy, seeds)).toEqual([]);
   expect((await searchDisks(copy, customers, { gateway: [], wrapping: [] })).flat()).toEqual([]);
   // Records are compressed.

@@ -36,10 +36,7 @@ async function returnAfterWindow(time: number) {
   await switchTo("data", settings, () => time);
 }
 
-describe.each([
-  ["untraced", false],
-  ["traced", true],
-])("%s copies", (_, isTraced) => {
+function createSender(isTraced: boolean) {
   async function send(file: string, query = "") {
     const { traceparent } = newTrace(isTraced ? "01" : "00");
     const response = await it.post(file, { ...asSender, traceparent }, query);
@@ -62,6 +59,15 @@ describe.each([
     const sent = new Set(it.swarm.submissions.map(({ message }) => Buffer.from(message).toString("hex")));
     expect(sent.size).toBe(isTraced ? 2 : 1);
   }
+
+  return { send, lose, overtake };
+}
+
+describe.each([
+  ["untraced", false],
+  ["traced", true],
+])("%s copies", (_, isTraced) => {
+  const { send, lose, overtake } = createSender(isTraced);
 
   test.each(["own key", "bundle"])("of a hold that race for a block are held and paid once (%s)", async (route) => {
     const signer = route === "bundle" && { delegateKeyFile: join(it.folder, "delegate") };

@@ -148,6 +148,18 @@ interface Node {
   damage: StorageFault | undefined;
 }
 
+const stoppedNode = (machine: Pick<Node, "name" | "disk" | "clock" | "port">): Node => ({
+  ...machine,
+  driver: undefined,
+  store: undefined,
+  syncDelay: 0,
+  life: 0,
+  events: [],
+  failures: [],
+  retired: "",
+  damage: undefined,
+});
+
 export interface Swarm {
   readonly world: SimWorld;
   readonly network: SimNetwork;
@@ -234,22 +246,11 @@ export function createSwarm(options: SwarmOptions): Swarm {
     if (!signers) throw new Error(`no keys ${index}`);
     return signers;
   }
-  const nodes: Node[] = [...keys.keys(), ...twins.keys()].map((_, index) => {
+  const nodes = [...keys.keys(), ...twins.keys()].map((_, index) => {
     const name = bytesToHex(signersOf(index).peer.publicKey);
-    return {
-      name,
-      disk: createSimDisk(world.random),
-      clock: createSimClock(world, options.clock?.(index)),
-      port: network.join(name, addressOf(index)),
-      driver: undefined,
-      store: undefined,
-      syncDelay: 0,
-      life: 0,
-      events: [],
-      failures: [],
-      retired: "",
-      damage: undefined,
-    };
+    const disk = createSimDisk(world.random);
+    const clock = createSimClock(world, options.clock?.(index));
+    return stoppedNode({ name, disk, clock, port: network.join(name, addressOf(index)) });
   });
   // A seat's next identity is the learner of the same number. Whichever runs answers at the seat's address.
   network.setResolver((address) => {

@@ -15,7 +15,7 @@ import { capTimeout } from "./timeout-cap.ts";
 import type { Broadcast, View } from "./types.ts";
 import { view as toView } from "./types.ts";
 import { powerOf } from "./voting-power.ts";
-import { abandonView, hasTurnFailed } from "./voting-rules.ts";
+import { abandonView } from "./voting-rules.ts";
 
 /**
  * Returns the current view's timeout in milliseconds. It doubles with each turn since the last finalization, nullified
@@ -87,6 +87,11 @@ function computeViewDeadline(draft: Draft): number {
   }
   state.busyFrom = undefined;
   return idle + currentTimeout(state);
+}
+
+/** A nullified view ends a turn of several, so that a failed leader costs one timeout however many views it has. */
+function hasTurnFailed({ config, view, rounds }: State): boolean {
+  return turnsBetween(config, view - 1, view) === 0 && rounds.get(toView(view - 1))?.nullification !== undefined;
 }
 
 /** Keeps the view timer at the view's deadline. Gives up at once on a leader known to be silent or gone. */

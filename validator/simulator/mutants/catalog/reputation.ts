@@ -27,7 +27,7 @@ export const reputationMutants: readonly Mutant[] = [
     breaks: "Leaders: a mute primary costs a timeout in each of its views",
     edits: [
       {
-        file: "protocol/consensus/voting-rules.ts",
+        file: "protocol/consensus/view-timers.ts",
         search: "turnsBetween(config, view - 1, view) === 0",
         replace: "false",
       },

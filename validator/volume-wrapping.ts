@@ -34,7 +34,7 @@ export async function openVolumeWrapping(
   if (wrappingKeyFile === undefined) log("volume-keys-unprotected", {});
   const readKeys =
     wrappingKeyFile === undefined
-      ? async () => ({ kind: "ok", keys: publicWrappingKeys, previousProblem: "" }) as const
+      ? async () => ({ kind: "ok", keys: publicWrappingKeys, problem: "" }) as const
       : createWrappingKeyReader(wrappingKeyFile);
   let keys: WrappingKeys | undefined;
   let keyId = "";
@@ -45,13 +45,13 @@ export async function openVolumeWrapping(
     if (read.kind === "failed") return read.reason;
     const result = await rewrapKeyFiles(disk, dataDir, read.keys);
     if (result.kind === "fault" && result.fault.kind === "locked")
-      return [result.fault.message, read.previousProblem].filter(Boolean).join("; ");
+      return [result.fault.message, read.problem].filter(Boolean).join("; ");
     // A full disk delays a rotation, but no start.
     keys = read.keys;
     if (result.kind === "fault") return `${result.fault.path} cannot be wrapped anew: ${result.fault.message}`;
     if (keyId !== keys[0].id) log("volume-keys-wrapped", { keyId: keys[0].id });
     keyId = keys[0].id;
-    return "";
+    return read.problem;
   }
 
   const problem = await check();

@@ -9,8 +9,8 @@ import { type WrappingKey, type WrappingKeys, wrappingKeyId } from "./wrapping.t
 type Failed = { readonly kind: "failed"; readonly reason: string };
 
 export type WrappingKeysRead =
-  /** `previousProblem`: why `FILE.previous` exists and cannot be used; otherwise "". */
-  { readonly kind: "ok"; readonly keys: WrappingKeys; readonly previousProblem: string } | Failed;
+  /** `problem`: why one of the two files cannot be used; otherwise "". */
+  { readonly kind: "ok"; readonly keys: WrappingKeys; readonly problem: string } | Failed;
 
 type KeyRead = { readonly kind: "ok"; readonly key: WrappingKey } | Failed;
 
@@ -32,9 +32,11 @@ export function createWrappingKeyReader(file: string): () => Promise<WrappingKey
     const [current, previous] = await Promise.all([read(file), read(`${file}.previous`)]);
     known = [current, previous].flatMap((each) => (each?.kind === "ok" ? [each.key] : []));
     if (!current) return { kind: "failed", reason: `${file} cannot be read` };
-    if (current.kind === "failed") return current;
-    const previousProblem = previous?.kind === "failed" ? previous.reason : "";
-    return { kind: "ok", keys: [current.key, ...known.slice(1)], previousProblem };
+    // A rotation to a key that cannot be reached yet must not lock volumes that the previous one opens.
+    if (current.kind === "failed")
+      return previous?.kind === "ok" ? { kind: "ok", keys: [previous.key], problem: current.reason } : current;
+    const problem = previous?.kind === "failed" ? previous.reason : "";
+    return { kind: "ok", keys: [current.key, ...known.slice(1)], problem };
   };
 }
 

@@ -37,9 +37,10 @@ test("the key file is read anew each time, with the previous key; no failure quo
   writeFileSync(`${file}.previous`, `${"01".repeat(32)}\n`);
   expect(await read()).toEqual({ kind: "failed", reason: `${file} cannot be read` });
   writeFileSync(file, "02".repeat(31));
-  expect(await read()).toEqual({ kind: "failed", reason: expect.not.stringContaining("0202") });
+  expect(await read()).toEqual({ kind: "ok", keys: [first], problem: expect.stringContaining(file) });
+  expect(JSON.stringify(await read())).not.toContain("0202");
   writeFileSync(file, "02".repeat(32));
-  expect(await read()).toEqual({ kind: "ok", keys: [second, first], previousProblem: "" });
+  expect(await read()).toEqual({ kind: "ok", keys: [second, first], problem: "" });
   writeFileSync(`${file}.previous`, "no key");
-  expect(await read()).toEqual({ kind: "ok", keys: [second], previousProblem: expect.stringContaining(".previous") });
+  expect(await read()).toEqual({ kind: "ok", keys: [second], problem: expect.stringContaining(".previous") });
 });

@@ -49,6 +49,11 @@ export function planReleases({ snapshot }: Facts, decisions: readonly Decision[]
 
 /** Ends all pods; volumes and seats stay. No budget applies, because the user has asked for everything to stop. */
 export function planHibernation(facts: Facts): readonly Decision[] {
+  const damaged = facts.identities.find(({ loss, pod, inSet }) => loss?.reason === "corrupt" && inSet && pod?.ready);
+  if (damaged) {
+    const message = `${damaged.name} found damage on its volume, and may not start again. Set spec.hibernate to false until its seat is replaced.`;
+    return [wait("Deletion", "StorageCorrupt", message)];
+  }
   return endPods(facts, "Hibernate", "The spec asks for hibernation: volumes and seats stay.", false);
 }
 

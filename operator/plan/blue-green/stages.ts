@@ -19,6 +19,7 @@ import {
   findUnhealthyGreens,
   type GreenSeat,
   greenSeats,
+  hasCrashed,
   minShadowEvidence,
 } from "./green-health.ts";
 import { revisionInForce } from "./revision-for-pod.ts";
@@ -76,11 +77,12 @@ const isExplainedByNodeLoss = ({ memory: { failedRollout }, snapshot }: Facts): 
 
 /**
  * Says in a sentence that the rollout stands still for a wrapping key; undefined if it does not. Going on or going back
- * would each take a seat and a volume from an identity that is sound. A person can still have it go back.
+ * would each take a seat and a volume from an identity that is sound. It still goes back on request, or for a crashed green.
  */
 export function findKeyWait(facts: Facts, rollout: GreenRollout): string | undefined {
   const isRevoked = activeCommand(facts, rollout) === "rollback" || facts.desired.podRevision !== rollout.to;
-  return isRollingBack(rollout) || isRevoked ? undefined : describeLocked(facts);
+  const hasFailed = greenSeats(facts, rollout).some(({ green }) => green?.pod && hasCrashed(green.pod));
+  return isRollingBack(rollout) || isRevoked || hasFailed ? undefined : describeLocked(facts);
 }
 
 /** A stall before a pause or a sleep says nothing about the time after it. */

@@ -33,6 +33,7 @@ export function planRollout(facts: Facts): readonly Decision[] {
     ...voters.map(
       (each) =>
         waitIfUnreachable(facts, each) ??
+        waitIfUnableToReturn(facts, each) ??
         (halted && each.voting !== "no" ? halted : (waitIfOutsideWindow(facts, each) ?? claimRestart(facts, each))),
     ),
   ];
@@ -107,6 +108,15 @@ function waitIfUnreachable(facts: Facts, { identity, pod }: Outdated): Decision 
     "NodeUnreachable",
     `${whyReplaced(facts, identity).message}, but its node ${pod.node} does not answer. It is restarted when the node is back.`,
   );
+}
+
+/** Keeps a voter running whose volume would not open again. */
+function waitIfUnableToReturn({ snapshot }: Facts, { identity, voting }: Outdated): Decision | undefined {
+  if (voting === "no") return undefined;
+  if (identity.loss?.reason === "corrupt")
+    return wait("Rollout", "StorageCorrupt", `${identity.name} found damage, and is replaced instead of restarted.`);
+  const key = snapshot.conditions.find(({ type }) => type === "WrappingKeyAvailable");
+  return key?.status === "False" ? wait("Rollout", key.reason, `No voter is restarted. ${key.message}`) : undefined;
 }
 
 /**

@@ -23,3 +23,15 @@ test("if all seats report damage once, they are replaced one at a time, and the 
     expect(votingPower(world, false)).toBeGreaterThanOrEqual(6);
   }
 });
+
+test.each([{ hibernate: true }, { podRevision: "other" }])("no damaged voter is stopped for %j", (change) => {
+  const spec = specOf([2, 2, 2, 2], 4);
+  const snapshot = observe(runningWorld(scenarioOf(spec)), scenarioOf(spec));
+  function stops(storageCorrupt: boolean): boolean {
+    const reports = snapshot.reports.map((report) => ({ ...report, storageCorrupt }));
+    return plan({ ...spec, ...change }, { ...snapshot, reports }, now).actions.some(
+      (each) => each.kind === "delete-pod" || (each.kind === "acquire-lock" && each.claim.purpose === "restart"),
+    );
+  }
+  expect([stops(false), stops(true)]).toEqual([true, false]);
+});

@@ -103,6 +103,7 @@ function moneyLines({ accounts, institutions }: Genesis): readonly string[] {
 function ruleLines({
   members,
   requiredRegions,
+  roles,
   parameters,
   protocolVersion,
   duplicateWindow,
@@ -116,6 +117,8 @@ function ruleLines({
   );
   const rules = [
     `Required regions: ${required.map((entry) => entry.join(" ")).join(", ") || "none"}`,
+    ...(roles ? [`primary region ${roles.primary}, which leads most views`] : []),
+    ...(roles?.secondary ? [`secondary region ${roles.secondary}`] : []),
     ...(restored ? [] : [`protocol version ${protocolVersion}`, `duplicate window ${duplicateWindow / dayMs} days`]),
     ...(paymentsPerDay === defaultPaymentsPerDay ? [] : [`capacity ${paymentsPerDay} payments a day`]),
     ...Object.entries(defaultShare).map(([resource, limit]) => `share of ${resource} ${limit}`),

@@ -39,6 +39,7 @@ metadata:
 spec:
   podSelector: &validators { matchLabels: { app.kubernetes.io/name: validator-swarm, app.kubernetes.io/component: validator } }
   policyTypes: [Egress]
+  # With a wrapping key in KMS, add port 443 of KMS and STS. Otherwise no validator starts again.
   egress:
     # Port of `exposure.port`.
     - ports: [{ port: 7100, protocol: TCP }]

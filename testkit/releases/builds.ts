@@ -87,8 +87,8 @@ export const laterRelease: Release = {
     },
     {
       file: "validator/storage/volume-format.ts",
-      search: "reads: 3,",
-      replace: "reads: 4,",
+      search: "reads: 4,",
+      replace: "reads: 5,",
     },
   ],
 };

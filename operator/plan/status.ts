@@ -23,6 +23,7 @@ import {
 import { evictionsOf } from "./disruption/budgets.ts";
 import { refusalOf } from "./disruption/lock.ts";
 import { type Turn, turnOf } from "./disruption/turns.ts";
+import { listNames } from "./locked-volumes.ts";
 import { adviceWithoutQuorum, isBeyondRepair } from "./lost-quorum.ts";
 import { describeConviction, seatConvicted } from "./membership/equivocator-key-replacement.ts";
 import { describeKeyApproval } from "./membership/key-approval.ts";
@@ -240,10 +241,9 @@ function readyCondition(facts: Facts, decisions: readonly Decision[]): Condition
 function genesisCondition({ snapshot, desired }: Facts): ConditionValue | undefined {
   const { differs = [] } = snapshot.genesis ?? {};
   if (desired.site || differs.length === 0) return undefined;
-  const more = differs.length > 5 ? ` and ${differs.length - 5} more` : "";
   return no(
     "GenesisMismatch",
-    `Volumes of a former swarm ${desired.name} were kept, and its chain continues. It started from other values than spec.genesis has: ${differs.slice(0, 5).join(", ")}${more}. To continue it, set the spec to the values in ConfigMap ${desired.name}-genesis. To start a new chain, set storage.retainPolicy to Delete, delete the swarm and apply it again.`,
+    `Volumes of a former swarm ${desired.name} were kept, and its chain continues. It started from other values than spec.genesis has: ${listNames(differs)}. To continue it, set the spec to the values in ConfigMap ${desired.name}-genesis. To start a new chain, set storage.retainPolicy to Delete, delete the swarm and apply it again.`,
   );
 }
 

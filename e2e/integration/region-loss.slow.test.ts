@@ -56,20 +56,7 @@ const losses = layouts.flatMap((layout) =>
     : [],
 );
 
-type Loss = (typeof losses)[number];
-
-/** Each of a lost primary's seven views takes a message delay to skip (docs/reference/known-limits.md). */
-const isFarPrimary = ({ desired, region, roundTripMs }: Loss) => desired.roles?.primary === region && roundTripMs > 100;
-const farPrimaries = losses.filter(isFarPrimary);
-const title = "when $region $failure, at $roundTripMs ms";
-
-test.each(losses.filter((loss) => !isFarPrimary(loss)))(`$file settles within 3 s ${title}`, (loss) =>
-  lose(loss, boundMs),
-);
-test.each(farPrimaries)(`$file settles within 5 s ${title}`, (loss) => lose(loss, 5_000));
-test.fails.each(farPrimaries)(`$file misses the 3 s ${title}`, (loss) => lose(loss, boundMs));
-
-async function lose(loss: Loss, limitMs: number): Promise<void> {
+test.each(losses)("$file settles within 3 s when $region $failure, at $roundTripMs ms", async (loss) => {
   const { file, desired, seats, region, failure, roundTripMs } = loss;
   const delay = [roundTripMs / 2 - 5, roundTripMs / 2 + 5] as const;
   const swarm = await startVirtualSwarm({
@@ -106,10 +93,10 @@ async function lose(loss: Loss, limitMs: number): Promise<void> {
     const zoned = { id: `zoned ${round}`, zone: 1, private: "Erika Mustermann", payments: 10 };
     if (inZone !== undefined) swarm.submit(at, swarm.message(zoned), swarm.privateOf(zoned));
     swarm.submit(at, swarm.message({ id: `instant ${round}`, institution: 2, life: 10_000 }));
-    await swarm.until(() => alive.every((i) => swarm.settled(i) === before + round * (zoneSettles ? 11 : 1)), limitMs);
+    await swarm.until(() => alive.every((i) => swarm.settled(i) === before + round * (zoneSettles ? 11 : 1)), boundMs);
   }
   expect(swarm.status(at).notReady).toBe("");
-}
+});
 
 /** Pays in one attempt, and returns the scaled milliseconds until the payment has settled. */
 async function pay(bank: Bank, { xml, messageId } = paymentFile(bank.bic, singapore)): Promise<number> {

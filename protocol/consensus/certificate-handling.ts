@@ -53,7 +53,7 @@ import type {
   VoteKind,
 } from "./types.ts";
 import { view as toView } from "./types.ts";
-import { emptyRound } from "./view-state.ts";
+import { emptyRound, isCertified, viewProvenBy } from "./view-state.ts";
 import { shouldAwaitMoreVotes, voteGraceMs } from "./vote-grace-period.ts";
 import { powerOf } from "./voting-power.ts";
 
@@ -139,7 +139,9 @@ export function applyCertificate(draft: Draft, certificate: Verified<Certificate
       break;
   }
   shareCertificate(draft, certificate, assembledHere);
-  if (view >= state.view) enterView(draft, view + 1);
+  const proven = viewProvenBy(state.config, roundOf(state, view));
+  if (proven > state.view) enterView(draft, proven);
+  while (isCertified(roundOf(state, state.view))) enterView(draft, state.view + 1);
 }
 
 /** Returns whether an aggregator's finalization has grown. Only the other members know whether they need it. */

@@ -38,6 +38,12 @@ export function turnsBetween(config: EpochConfig, from: number, to: number): num
   return turnOf(positionOf(config, to)) - turnOf(positionOf(config, from));
 }
 
+/** Returns the view in which this view's turn began. It is below 1 if that was in an earlier epoch. */
+export function firstViewOfTurn(config: EpochConfig, view: View): number {
+  const offset = positionOf(config, view) % cycleViews;
+  return config.preferred && offset < longTurnViews ? view - offset : view;
+}
+
 function drawLeader(config: EpochConfig, view: View): SeatIndex {
   const position = positionOf(config, view);
   const isLong = config.preferred !== undefined && position % cycleViews < longTurnViews;

@@ -8,7 +8,7 @@ import type { State } from "./state.ts";
 import { startEpoch } from "./state-machine-step.ts";
 import type { DurableRecord, EpochConfig, Height, SeatIndex, View } from "./types.ts";
 import { height as toHeight, view as toView } from "./types.ts";
-import { emptyRound, type Round, withOwnVote } from "./view-state.ts";
+import { emptyRound, isCertified, type Round, viewProvenBy, withOwnVote } from "./view-state.ts";
 
 /**
  * Returns a state that cannot contradict anything the record says was signed. Messages that were sent before may be
@@ -34,9 +34,9 @@ export function recover(config: EpochConfig, self: SeatIndex | undefined, record
   if (record.finalized) blocks.set(record.finalized.block.hash, record.finalized.block);
 
   const rounds = recoverRounds(config, record);
-  const reachedViews = [...rounds.values()].map((round) => (isOver(round) ? round.view + 1 : round.view));
-
-  const view = toView(reachedViews.reduce((max, each) => Math.max(max, each), finalized.view + 1));
+  const reachedViews = [...rounds.values()].map((round) => viewProvenBy(config, round));
+  let view = toView(reachedViews.reduce((max, each) => Math.max(max, each), finalized.view + 1));
+  while (rounds.has(view) && isCertified(rounds.get(view)!)) view = toView(view + 1);
   return {
     ...fresh,
     pacedFrom: view,
@@ -65,10 +65,6 @@ function recoverCoverage(
   const replaced = below > settled ? [{ height: below, payments: false }] : [];
   const known = toHeight(Math.min(settled, below));
   return addFinalBlocks({ ...initialCoverage(config, undefined), settled: known, unsettled: replaced }, unsettled);
-}
-
-function isOver(round: Round): boolean {
-  return Boolean(round.notarization ?? round.nullification ?? round.finalization);
 }
 
 function recoverRounds(config: EpochConfig, record: DurableRecord): Map<View, Round> {

@@ -1,8 +1,10 @@
 /** The state of one view: what this member knows of it and has signed in it. */
+import { firstViewOfTurn } from "./leader-election.ts";
 import type {
   Ballot,
   Certificate,
   Digest,
+  EpochConfig,
   NullifyReason,
   Proposal,
   SeatIndex,
@@ -66,6 +68,23 @@ export function emptyRound(view: View, leader: SeatIndex): Round {
     finalization: undefined,
     conflicts: new Map(),
   };
+}
+
+export function isCertified(round: Round): boolean {
+  return Boolean(round.notarization ?? round.nullification ?? round.finalization);
+}
+
+/**
+ * Returns the view that a correct member must have reached, given this round. All views before it have a certificate.
+ * Nullify votes are cast ahead from a turn's second view on, so they prove no more than that one. If members followed
+ * them further, a faulty one could lead them past views that never get a certificate, and no block would be valid again.
+ */
+export function viewProvenBy(config: EpochConfig, round: Round): number {
+  const { view, own } = round;
+  if (round.notarization ?? round.finalization) return view + 1;
+  const second = firstViewOfTurn(config, view) + 1;
+  const wasHere = own.proposed || (own.notarize ?? own.finalize) !== undefined;
+  return Math.max(wasHere ? view : 0, round.nullification ? second : Math.min(view, second));
 }
 
 /**

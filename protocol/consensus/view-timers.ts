@@ -6,7 +6,7 @@ import { dueSince } from "./batch-index.ts";
 import { ancestry, justifiedParent, type Parent } from "./block-tree.ts";
 import { selectGovernance } from "./governance/selection.ts";
 import { mayIdleUntil } from "./idling.ts";
-import { turnsBetween } from "./leader-election.ts";
+import { longTurnViews, turnsBetween } from "./leader-election.ts";
 import { isLeaderSilent } from "./member-activity.ts";
 import { viewTimeout } from "./pacemaker.ts";
 import { mayPaceUntil } from "./pacing.ts";
@@ -15,7 +15,7 @@ import { capTimeout } from "./timeout-cap.ts";
 import type { Broadcast, View } from "./types.ts";
 import { view as toView } from "./types.ts";
 import { powerOf } from "./voting-power.ts";
-import { abandonView } from "./voting-rules.ts";
+import { abandonView, hasTurnFailed } from "./voting-rules.ts";
 
 /**
  * Returns the current view's timeout in milliseconds. It doubles with each turn since the last finalization, nullified
@@ -89,11 +89,6 @@ function computeViewDeadline(draft: Draft): number {
   return idle + currentTimeout(state);
 }
 
-/** A nullified view ends a turn of several, so that a failed leader costs one timeout however many views it has. */
-function hasTurnFailed({ config, view, rounds }: State): boolean {
-  return turnsBetween(config, view - 1, view) === 0 && rounds.get(toView(view - 1))?.nullification !== undefined;
-}
-
 /** Keeps the view timer at the view's deadline. Gives up at once on a leader known to be silent or gone. */
 export function updateViewTimers(draft: Draft): void {
   const { state, time, effects } = draft;
@@ -160,7 +155,9 @@ const laterResendViews = 4;
 
 export function onResendTimer(draft: Draft): void {
   const { state, effects } = draft;
-  rebroadcastRecent(draft, state.resends === 0 ? firstResendViews : laterResendViews);
+  // A member that is behind passes the views of a failed turn one by one, and needs the certificate of each.
+  const later = state.config.preferred ? longTurnViews : laterResendViews;
+  rebroadcastRecent(draft, state.resends === 0 ? firstResendViews : later);
   state.resends = (state.resends ?? 0) + 1;
   state.fetchingViews = false;
   effects.push({ kind: "set-timer", timer: "resend", view: state.view, milliseconds: resendIntervalMs });

@@ -7,6 +7,7 @@ import { arePaymentsHeld, fetchMissingBatches, isPayloadHeld, withoutRepeated } 
 import { ancestry, validateProposal } from "./block-tree.ts";
 import { assembleIfQuorum, extendWithHeldVotes, fetchBlock, fetchViews } from "./certificate-handling.ts";
 import { judgeBlockTime } from "./clock-skew.ts";
+import { turnsBetween } from "./leader-election.ts";
 import { onActivityVerified, recordVoteActivity } from "./member-activity.ts";
 import { lateViews } from "./parameters.ts";
 import { addsCoverage } from "./regions/coverage.ts";
@@ -35,7 +36,8 @@ function castVote(draft: Draft, kind: VoteKind, view: View, block: Block | undef
 
 /** Asserts what the rules have established before a vote. The signing guard checks rules 1 and 2 a second time. */
 function assertJustified(state: State, round: Round, kind: VoteKind, block: Block | undefined): void {
-  if (kind !== "finalize") assert(round.view === state.view, "only a finalize vote is cast in a view that was left");
+  if (kind !== "finalize") assert(round.view >= state.view, "only a finalize vote is cast in a view that was left");
+  if (round.view > state.view) assert(kind === "nullify", "only a nullify vote is cast ahead of its view");
   if (kind === "nullify") return assert(round.giveUp !== undefined, "a view is given up for a reason");
   assert(block?.header.view === round.view, "a vote names a block of its view");
   if (kind === "notarize") return assert(block.header.proposer === round.leader, "only the leader's block gets a vote");
@@ -82,6 +84,21 @@ export function nullifyCurrent(draft: Draft): void {
   if (staysForConfirmation(state, round, time)) return;
   const { giveUp: reason } = round;
   if (reason !== undefined) castVote(draft, "nullify", state.view, undefined, reason);
+  if (hasTurnFailed(state) && maySign(state)) nullifyRestOfTurn(draft);
+}
+
+/** A nullified view ends a turn of several, so that a failed leader costs one timeout however many views it has. */
+export function hasTurnFailed({ config, view, rounds }: State): boolean {
+  return turnsBetween(config, view - 1, view) === 0 && rounds.get(toView(view - 1))?.nullification !== undefined;
+}
+
+/** Votes ahead, because skipping the views one after the other would take a message delay each. */
+function nullifyRestOfTurn(draft: Draft): void {
+  const { config, view: current } = draft.state;
+  for (let view = current + 1; turnsBetween(config, current, view) === 0; view++) {
+    abandonView(draft, toView(view), "turn-failed");
+    castVote(draft, "nullify", toView(view), undefined, "turn-failed");
+  }
 }
 
 /**

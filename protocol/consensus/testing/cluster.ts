@@ -51,6 +51,8 @@ export interface ClusterOptions {
   readonly zones?: readonly (readonly string[])[];
   readonly faultModel?: FaultModel;
   readonly parameters?: Partial<Parameters>;
+  /** Seats of the primary region. */
+  readonly preferred?: readonly number[];
   readonly seed: number;
   /** Probability that a message is lost. */
   readonly loss?: number;
@@ -76,6 +78,7 @@ export function testConfig(options: Omit<ClusterOptions, "seed">): EpochConfig {
     coverage: { requiredRegions: Object.fromEntries(members.map((member) => [member.region, 1])) },
     parameters: { ...defaultParameters, ...options.parameters },
     beacon: hashOf("beacon"),
+    ...(options.preferred && { preferred: options.preferred.map(seatIndex) }),
     anchor: { hash: genesis, height: height(0), time: 1_000, rootHeight: height(0), root: hashOf("root 0") },
   };
 }

@@ -27,12 +27,36 @@ export const reputationMutants: readonly Mutant[] = [
     breaks: "Leaders: a mute primary costs a timeout in each of its views",
     edits: [
       {
-        file: "protocol/consensus/view-timers.ts",
+        file: "protocol/consensus/voting-rules.ts",
         search: "turnsBetween(config, view - 1, view) === 0",
         replace: "false",
       },
     ],
     test: { file: "validator/driver/region-roles.slow.test.ts", title: "one timeout a turn" },
+  },
+  {
+    name: "votes ahead move the view",
+    breaks: "Leaders: a faulty member leads the others past views that never get a certificate",
+    edits: [
+      {
+        file: "protocol/consensus/view-state.ts",
+        search: "round.nullification ? second :",
+        replace: "round.nullification ? view + 1 :",
+      },
+    ],
+    test: { file: "protocol/consensus/failed-turn.test.ts", title: "blocks go on" },
+  },
+  {
+    name: "failed turn resent in part",
+    breaks: "Leaders: a member that missed a failed turn never reaches the others' view",
+    edits: [
+      {
+        file: "protocol/consensus/view-timers.ts",
+        search: "state.config.preferred ? longTurnViews :",
+        replace: "false ? longTurnViews :",
+      },
+    ],
+    test: { file: "protocol/consensus/failed-turn.test.ts", title: "joins the others" },
   },
   {
     name: "long turn judged by its last view",

@@ -15,6 +15,8 @@ const burstBlocks = 3;
 const countedBlocks = 16;
 /** A block's cost times this is the time between blocks, so their fixed costs take that part of a core. */
 const pacePerCost = 16;
+/** Part of that time which a primary region takes. It is named for latency, and the whole wait would hide its gain. */
+const preferredShare = 1 / 2;
 
 /** Takes the CPU time of a small block, ms. One sample may include a garbage collection, so it counts at most twice. */
 export function recordBlockCost({ state }: Draft, milliseconds: number): void {
@@ -24,7 +26,7 @@ export function recordBlockCost({ state }: Draft, milliseconds: number): void {
 
 /** Returns the longest time between two paced blocks on this member's machine, ms. */
 export const paceMs = ({ blockCost, config }: State): number =>
-  Math.min(config.parameters.maxPace, pacePerCost * blockCost);
+  Math.min(config.parameters.maxPace, pacePerCost * blockCost) * (config.preferred ? preferredShare : 1);
 
 /**
  * Returns whether the chain up to this block has used up its burst; undefined if blocks are missing here. A block with

@@ -39,6 +39,12 @@ test("a light load gets the fewer blocks the more they cost, down to the governe
   expect(await blocksAt(200)).toBeOneOf([7, 8]);
 });
 
+test("with a primary region, a light load waits half as long", async () => {
+  const roles = { regions: ["a", "b", "c", "d"], roles: { primary: "a" } };
+  const without = await payFor(await startSwarm(slowMachines), 8_000);
+  expect((await payFor(await startSwarm({ ...slowMachines, ...roles }), 8_000)) / without).toBeCloseTo(1.9, 0.5);
+});
+
 test("a leader on a slow machine loses neither turns nor points among fast ones", async () => {
   const swarm = await startSwarm({ seed: 1, clock: (node) => ({ cpu: node === 3 ? 200 : 0.05 }) });
   expect(await payFor(swarm, 5_000)).toBeLessThan(70);

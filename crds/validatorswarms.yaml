@@ -2410,7 +2410,7 @@ spec:
                         - Retain
                         - Delete
                     wrappingKeySecretName:
-                      description: "Secret of your own with the key that wraps the keys on validators' volumes. `wrapping.key`: 64 hexadecimal digits, or the ARN of an ed25519 key in AWS KMS. `wrapping.key.previous`: the former key, during a rotation. Default: `<swarm>-wrapping-key`, which the operator generates for a new swarm and never deletes."
+                      description: "Secret of your own with the key that wraps the keys on validators' and archivers' volumes. `wrapping.key`: 64 hexadecimal digits, or the ARN of an ed25519 key in AWS KMS. `wrapping.key.previous`: the former key, during a rotation. Default: `<swarm>-wrapping-key`, which the operator generates for a new swarm and never deletes."
                       type: string
                       maxLength: 253
                       x-kubernetes-validations:

@@ -29,8 +29,8 @@ spec:
       topologySpreadConstraints:
         - { maxSkew: 1, topologyKey: topology.kubernetes.io/region, whenUnsatisfiable: DoNotSchedule }
 
-  # Both run in dublin, and their volumes are lost with it. A copy of the archive's volume also reveals customers.
-  # For real payments use buckets, which outlive a region and keep the keys apart (docs/operations/archive.md).
+  # Both run in dublin, and their volumes are lost with it.
+  # For real payments use buckets, which outlive a region (docs/operations/archive.md).
   archive:
     destination:
       pvc: { size: 500Gi }

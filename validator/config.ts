@@ -198,7 +198,7 @@ const configSchema = z.strictObject({
       }),
       auditorKey: z.string().max(4_096).optional().meta({
         description:
-          "The auditor's public HPKE key (base64), with which the trail's first key is encrypted. If unset, the first key is stored beside the trail, which is only good for trials.",
+          "The auditor's public HPKE key (base64), with which the trail's first key is encrypted. If unset, the first key is wrapped beside the trail, which is only good for trials.",
       }),
     })
     .prefault({})

@@ -1,6 +1,6 @@
 /** Keeps the volume's keys wrapped under the configured key, and follows its rotation without a restart. */
 import { sleep } from "../lib/async/sleep.ts";
-import { publicWrappingKeys, type WrappingKeys } from "../lib/keys/wrapping.ts";
+import type { WrappingKeys } from "../lib/keys/wrapping.ts";
 import { createWrappingKeyReader } from "../lib/keys/wrapping-key-file.ts";
 import { ExitError } from "../lib/service/exit.ts";
 import { exitCodes, type ValidatorConfig } from "./config.ts";
@@ -32,10 +32,7 @@ export async function openVolumeWrapping(
   log: Log,
 ): Promise<VolumeWrapping> {
   if (wrappingKeyFile === undefined) log("volume-keys-unprotected", {});
-  const readKeys =
-    wrappingKeyFile === undefined
-      ? async () => ({ kind: "ok", keys: publicWrappingKeys, problem: "" }) as const
-      : createWrappingKeyReader(wrappingKeyFile);
+  const readKeys = createWrappingKeyReader(wrappingKeyFile);
   let keys: WrappingKeys | undefined;
   let keyId = "";
 

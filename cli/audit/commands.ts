@@ -41,7 +41,7 @@ export function addAuditCommands(program: Command, builder: CommandBuilder): voi
   trailCommand("verify", "Check whether audit trails are complete and unchanged, and agree with each other.")
     .option(
       "--key <file>",
-      "the auditor's trail.key; needed to check the seals of trails that were made for this auditor; repeat it for earlier keys",
+      "the auditor's trail.key, or the wrapping key for trails without an auditor; needed to check seals; repeat it for earlier keys",
       (file: string, others: readonly string[] = []) => [...others, file],
     )
     .option(...genesis)

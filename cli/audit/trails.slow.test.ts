@@ -1,7 +1,8 @@
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { sealFirstKey, trailPublicKey } from "../../lib/keys/trail-key.ts";
+import { sealFirstKey, trailPublicKey, wrapFirstKey } from "../../lib/keys/trail-key.ts";
+import { wrappingKeyOfSeed } from "../../lib/keys/wrapping.ts";
 import { type AuditRecord, createActionRecord } from "../../protocol/audit/record.ts";
 import { batchRecord, buildTrail, firstKey, signer } from "../../protocol/audit/testing/trails.ts";
 import { verifierKey } from "../../protocol/audit/trail/signed-checkpoint.ts";
@@ -160,6 +161,18 @@ describe("the keys of swarm audit verify", () => {
     expect((await home.run(["audit", "verify"])).out).toContain("seals not checked");
     writeFileSync(join(folder, "auditor.pub"), trailKey);
     expect((await home.run(["audit", "verify"])).out).toContain("sealed below 512");
+  });
+
+  test("without an auditor, only the wrapping key opens the first key", async () => {
+    const folder = write(0, recordsOf(0));
+    const seed = Buffer.alloc(32, 7);
+    const wrapped = wrapFirstKey(wrappingKeyOfSeed(seed), firstKey);
+    writeFileSync(join(folder, "first.key"), wrapped);
+    writeFileSync(join(home.path, "wrapping.key"), seed.toString("hex"));
+    expect((await home.run(["audit", "verify"])).out).toContain("seals not checked");
+    expect((await home.run(["audit", "verify", "--key", "wrapping.key"])).out).toContain("sealed below 512");
+    writeFileSync(join(folder, "first.key"), wrapped.with(20, wrapped[20]! ^ 1));
+    expect((await home.run(["audit", "verify", "--key", "wrapping.key"])).out).toContain("DAMAGED");
   });
 
   test("the auditor's key decrypts the first key; another key matches no seal", async () => {

@@ -1,7 +1,8 @@
 import { join } from "node:path";
 import { createCache } from "../../lib/cache.ts";
 import { verifyEd25519 } from "../../lib/keys/ed25519.ts";
-import { openFirstKey, parseTrailSeed } from "../../lib/keys/trail-key.ts";
+import { openFirstKey, parseTrailSeed, unwrapFirstKey } from "../../lib/keys/trail-key.ts";
+import { publicWrappingKeys, wrappedUnder, wrappingKeyOfSeed } from "../../lib/keys/wrapping.ts";
 import type { AuditRecord } from "../../protocol/audit/record.ts";
 import { extractSearchFields, type SearchFields } from "../../protocol/audit/search-fields.ts";
 import type { AnchorResult } from "../../protocol/audit/trail/anchor-check.ts";
@@ -312,16 +313,25 @@ export async function readTrails(
   return mergeTrails(await Promise.all(reading));
 }
 
-/** A trail without an auditor has its first key beside it, in plain text. */
 async function firstKeyOf(files: TrailFiles, keys: readonly Uint8Array[]): Promise<Uint8Array | undefined> {
   const sealed = files.read("first-key.sealed");
-  if (!sealed || keys.length === 0) return files.read("first.key");
+  if (!sealed || keys.length === 0) return wrappedFirstKeyOf(files, keys);
   for (const key of keys) {
     const opened = await openFirstKey(key, sealed);
     if (opened) return opened;
   }
   // A wrong key matches no seal, so the verification reports it.
   return new Uint8Array(keyLength);
+}
+
+/** A trail without an auditor has its first key beside it, under the volume's wrapping key. */
+function wrappedFirstKeyOf(files: TrailFiles, seeds: readonly Uint8Array[]): Uint8Array | undefined {
+  const wrapped = files.read("first.key");
+  if (!wrapped) return undefined;
+  const keys = [...seeds.map(wrappingKeyOfSeed), ...publicWrappingKeys];
+  // Other keys may be for the volume's other trails. The one that the file names must open it.
+  const isNamed = keys.some(({ id }) => id === wrappedUnder(wrapped));
+  return unwrapFirstKey(keys, wrapped) ?? (isNamed ? new Uint8Array(keyLength) : undefined);
 }
 
 /** Returns the key that `npm start` made, if the trail is for it. */

@@ -1,25 +1,28 @@
 /** A copy of a volume is useless without the wrapping key, which can be lost for a while, and rotated. */
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
-import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { setTimeout as sleep } from "node:timers/promises";
 import { inflateSync } from "node:zlib";
 import { expect } from "vitest";
 import { bundledPrograms } from "../../devnet/bundled-programs.ts";
-import { publicWrappingKeys, wrappingKeyId, wrappingKeyOfSeed } from "../../lib/keys/wrapping.ts";
+import { unwrapFirstKey } from "../../lib/keys/trail-key.ts";
+import { publicWrappingKeys, type WrappingKey, wrappingKeyId, wrappingKeyOfSeed } from "../../lib/keys/wrapping.ts";
 import { startProgram } from "../../lib/testing/program-process.ts";
 import { temporaryFolder } from "../../lib/testing/temporary-folder.ts";
 import { persistentVolumeClaims, pods, secrets, validatorSwarms } from "../../operator/kube/kinds.ts";
 import { wrappingKeySecret } from "../../operator/objects/names.ts";
+import { decodeHead } from "../../protocol/audit/trail/builder.ts";
+import { keyFingerprint, nextKey } from "../../protocol/audit/trail/bundle-hmac-seal.ts";
 import { paymentFile } from "../../testkit/bank/payments.ts";
-import { readFiles, searchDisks } from "../../testkit/faults/disk-search.ts";
+import { openArchiveKeys, readFiles, searchDisks } from "../../testkit/faults/disk-search.ts";
 import { readWrappingKeys } from "../../testkit/faults/stolen-key.ts";
 import { lazy, scenario, useSwarm } from "../../testkit/scenario.ts";
 import { waitUntilReconciled } from "../../testkit/swarm/changes.ts";
+import { takeCheckpoint } from "../../testkit/swarm/checkpoints.ts";
 import { deriveManifest, frankfurt, stockholm } from "../../testkit/swarm/manifests.ts";
-import type { Pod } from "../../testkit/swarm/pods.ts";
 import { findCondition } from "../../testkit/swarm/status.ts";
 import type { Swarm } from "../../testkit/swarm.ts";
 import { eventually } from "../../testkit/wait.ts";
@@ -37,6 +40,7 @@ const volumeUids = async ({ objects }: Swarm) =>
   (await objects.list(persistentVolumeClaims)).map(({ metadata }) => `${metadata.name} ${metadata.uid}`).sort();
 const waitForKey = (swarm: Swarm, reason: string) =>
   swarm.waitForStatus(reason, (status) => findCondition(status, "WrappingKeyAvailable")?.reason === reason);
+const archiverOf = (swarm: Swarm) => swarm.pods("archiver").find(({ name }) => name.includes("-main"))!;
 const customersIn = (xml: string) => [...xml.matchAll(/<(?:Nm|IBAN)>([^<&]+)/g)].map(([, text]) => text!);
 
 /** Settles payments, and has one refused for its IBAN. Returns a settled one's file, and the refused one's. */
@@ -52,10 +56,10 @@ const paid = lazy(async () => {
   return { settled: payments.files[0]!, refused: { ...file, xml: refused } };
 });
 
-function copyVolume(pod: Pod): string {
+function copyVolume(volume: string): string {
   const copy = temporaryFolder();
-  for (const [path, bytes] of readFiles(pod.volume())) {
-    const target = join(copy, relative(pod.volume(), path));
+  for (const [path, bytes] of readFiles(volume)) {
+    const target = join(copy, relative(volume, path));
     mkdirSync(dirname(target), { recursive: true });
     writeFileSync(target, bytes);
   }
@@ -77,6 +81,18 @@ const guessKeys = (copy: string) =>
     .flatMap(([, bytes]) => Array.from({ length: bytes.length - 31 }, (_, at) => bytes.subarray(at, at + 32)))
     .map(wrappingKeyOfSeed);
 
+/** Returns the keys of a volume's audit trail, from the first to the current one; none if `first.key` does not open. */
+function openTrailKeys(volume: string, wrapping: readonly WrappingKey[]): Uint8Array[] {
+  const read = (name: string) => readFileSync(join(volume, "audit/000001", name));
+  const firstKey = unwrapFirstKey(wrapping, read("first.key"));
+  if (!firstKey) return [];
+  const head = decodeHead(read("head"))!;
+  const keys = [firstKey];
+  while (keys.length <= head.trail.bundles) keys.push(nextKey(keys.at(-1)!));
+  expect(keyFingerprint(keys.at(-1)!)).toBe(head.keyFingerprint);
+  return keys;
+}
+
 scenario("a copy of a validator's volume holds no usable key, and no name or IBAN", async () => {
   const swarm = await shared();
   const customers = customersIn((await paid()).settled.xml);
@@ -84,10 +100,13 @@ scenario("a copy of a validator's volume holds no usable key, and no name or IBA
   const wrapping = await readWrappingKeys(swarm);
   let guessed = 0;
   for (const validator of swarm.validators()) {
-    const copy = copyVolume(validator);
+    const copy = copyVolume(validator.volume());
     const guesses = [...publicWrappingKeys, ...guessKeys(copy)];
     guessed += guesses.length;
-    const keys = [wrapping[0].secret];
+    const trailKeys = openTrailKeys(copy, wrapping);
+    expect(trailKeys).not.toEqual([]);
+    expect(openTrailKeys(copy, guesses)).toEqual([]);
+    const keys = [wrapping[0].secret, ...trailKeys];
     for (const name of Object.values(keyFiles)) {
       const path = join(copy, name);
       const read = await loadSecret(createNodeDisk(copy), path, wrapping);
@@ -108,7 +127,7 @@ scenario("a copy of a gateway's volume holds no key, and no name or IBAN", async
   const swarm = await shared();
   const files = Object.values(await paid());
   const customers = files.flatMap(({ xml }) => customersIn(xml));
-  const copy = copyVolume(swarm.gateway(0));
+  const copy = copyVolume(swarm.gateway(0).volume());
   const held = await swarm.seeds();
   const seeds = [frankfurt, stockholm].map((bic) => Buffer.from(held.get(bic)!, "hex"));
   expect(findKeys(copy, seeds)).toEqual([]);
@@ -121,12 +140,42 @@ scenario("a copy of a gateway's volume holds no key, and no name or IBAN", async
   expect(customers.filter((text) => records.includes(text))).toEqual([]);
 });
 
+scenario("a copy of the archive's volume holds no usable key, and no name or IBAN", async () => {
+  const swarm = await shared();
+  const customers = customersIn((await paid()).settled.xml);
+  const wrapping = await readWrappingKeys(swarm);
+  const copy = await eventually(async () => {
+    const copied = copyVolume(archiverOf(swarm).volume());
+    for (const paths of await searchDisks(copied, customers, { gateway: [], wrapping })) expect(paths).not.toEqual([]);
+    return copied;
+  }, 60_000);
+  const guesses = [...publicWrappingKeys, ...guessKeys(copy)];
+  expect((await searchDisks(copy, customers, { gateway: [], wrapping: guesses })).flat()).toEqual([]);
+  // The signing key, and at least one day's key.
+  const keys = openArchiveKeys(copy, wrapping);
+  expect(keys.length).toBeGreaterThanOrEqual(2);
+  expect(findKeys(copy, [wrapping[0].secret, ...keys])).toEqual([]);
+  expect(openArchiveKeys(copy, guesses)).toEqual([]);
+});
+
+scenario("a copy of the checkpoints' volume holds no name or IBAN, even with the key", async () => {
+  const swarm = await shared();
+  const customers = customersIn((await paid()).settled.xml);
+  await takeCheckpoint(swarm, "copied");
+  const claims = await swarm.objects.list(persistentVolumeClaims, "checkpoint");
+  const copy = copyVolume(swarm.volumeOf(claims[0]!));
+  const held = { gateway: [], wrapping: await readWrappingKeys(swarm) };
+  const [withBank, ...withCustomers] = await searchDisks(copy, [frankfurt, ...customers], held);
+  expect(withBank).not.toEqual([]);
+  expect(withCustomers.flat()).toEqual([]);
+});
+
 scenario("no validator starts on a copy without the key", async () => {
   const swarm = await shared();
   const folder = temporaryFolder();
   const local = { host: "127.0.0.1", port: 0 };
   const { seat } = swarm.validator(0);
-  const config = { seat, dataDir: copyVolume(swarm.validator(0)), p2p: { listen: ["/ip4/127.0.0.1/tcp/0"] } };
+  const config = { seat, dataDir: copyVolume(swarm.validator(0).volume()), p2p: { listen: ["/ip4/127.0.0.1/tcp/0"] } };
   writeFileSync(join(folder, "guess"), randomBytes(32).toString("hex"));
   for (const wrappingKeyFile of [undefined, join(folder, "guess")]) {
     writeFileSync(join(folder, "config"), JSON.stringify({ ...config, wrappingKeyFile, rpc: local, metrics: local }));
@@ -165,20 +214,30 @@ scenario("without its key a validator keeps its volume and its seat, and returns
 
 scenario("the key is rotated without a restart, and a recreated swarm needs only the new one", async () => {
   const swarm = await shared();
-  await paid();
+  const archive = archiverOf(swarm).volume();
+  const customers = customersIn((await paid()).settled.xml);
+  const revealed = async (wrapping: readonly WrappingKey[]) =>
+    (await searchDisks(archive, customers, { gateway: [], wrapping })).filter((paths) => paths.length > 0);
   const before = await volumeUids(swarm);
   const oldKeys = await readWrappingKeys(swarm);
   const old = await swarm.objects.read(secrets, secret, "wrapping.key");
+  await eventually(async () => expect(await revealed(oldKeys)).toHaveLength(4), 60_000);
   const next = randomBytes(32).toString("hex");
   const [absent, ...running] = swarm.validators();
   const pids = running.map((each) => each.pid());
   await absent!.hold();
+  await archiverOf(swarm).hold();
   await swarm.objects.patch(secrets, secret, {
     data: { "wrapping.key": btoa(next), "wrapping.key.previous": btoa(old) },
   });
-  const waiting = `Keep wrapping.key.previous until ${absent!.name} run and report the key ${wrappingKeyId(next)}.`;
-  await swarm.waitForStatus(waiting, (status) => findCondition(status, "WrappingKeyAvailable")?.message === waiting);
+  function waitForRotationOf(names: string) {
+    const waiting = `Keep wrapping.key.previous until ${names} run and report the key ${wrappingKeyId(next)}.`;
+    return swarm.waitForStatus(waiting, (status) => findCondition(status, "WrappingKeyAvailable")?.message === waiting);
+  }
+  await waitForRotationOf(`${absent!.name}, quickstart-archive-main`);
   await absent!.release();
+  await waitForRotationOf("quickstart-archive-main");
+  await archiverOf(swarm).release();
   await waitForKey(swarm, "Rotated");
   expect(running.map((each) => each.pid())).toEqual(pids);
   for (const validator of swarm.validators())
@@ -187,6 +246,10 @@ scenario("the key is rotated without a restart, and a recreated swarm needs only
       expect(read).toMatchObject({ fault: { kind: "locked" } });
     }
   await swarm.objects.patch(secrets, secret, { data: { "wrapping.key.previous": null } });
+  const newKeys = await readWrappingKeys(swarm);
+  expect(await revealed(oldKeys)).toEqual([]);
+  expect(await revealed(newKeys)).toHaveLength(4);
+  expect(openTrailKeys(copyVolume(absent!.volume()), oldKeys)).toEqual([]);
 
   await swarm.objects.delete(validatorSwarms, swarm.name);
   for (const kind of [validatorSwarms, pods])
@@ -196,4 +259,10 @@ scenario("the key is rotated without a restart, and a recreated swarm needs only
   await swarm.ready();
   await pay(swarm);
   expect(await volumeUids(swarm)).toEqual(before);
+  // The trails go on, and so does the archive.
+  for (const validator of swarm.validators()) {
+    expect(readdirSync(join(validator.volume(), "audit"))).not.toContain("000002");
+    expect(openTrailKeys(validator.volume(), newKeys)).not.toEqual([]);
+  }
+  await eventually(() => expect(archiverOf(swarm).logs().join()).toContain('"archived"'), 60_000);
 });

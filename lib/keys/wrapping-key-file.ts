@@ -3,7 +3,7 @@ import { readFile } from "node:fs/promises";
 import { deriveSecret } from "./derived-secret.ts";
 import { parseReference } from "./key-reference-parser.ts";
 import { createKeyring } from "./keyring.ts";
-import { type WrappingKey, type WrappingKeys, wrappingKeyId } from "./wrapping.ts";
+import { publicWrappingKeys, type WrappingKey, type WrappingKeys, wrappingKeyId } from "./wrapping.ts";
 
 /** The reason names the file, and contains no secret. Trying again later is always safe. */
 type Failed = { readonly kind: "failed"; readonly reason: string };
@@ -16,8 +16,12 @@ type KeyRead = { readonly kind: "ok"; readonly key: WrappingKey } | Failed;
 
 const label = Buffer.from("validator-swarm/v1/wrapping-key");
 
-/** Returns a function that reads the files anew. Once a device has answered, it is not asked again for the same file. */
-export function createWrappingKeyReader(file: string): () => Promise<WrappingKeysRead> {
+/**
+ * Returns a function that reads the files anew. Once a device has answered, it is not asked again for the same file.
+ * Without a file it returns the key that protects nothing.
+ */
+export function createWrappingKeyReader(file: string | undefined): () => Promise<WrappingKeysRead> {
+  if (file === undefined) return async () => ({ kind: "ok", keys: publicWrappingKeys, problem: "" });
   let known: readonly WrappingKey[] = [];
 
   async function read(path: string): Promise<KeyRead | undefined> {

@@ -30,11 +30,11 @@ async function setUp(wrappingKeySecretName?: string) {
   return {
     all,
     restart: () => keys.forget("bank/quickstart"),
-    async condition(observed: object = {}) {
+    async condition(observed: object = {}, archives: readonly { name: string; zone: string }[] = []) {
       const snapshot = { ...empty, ...observed } as unknown as Snapshot;
       const secret = await keys.ensure(swarm, named, snapshot, writer);
       const status = { observedGeneration: 1, conditions: [] } as unknown as ValidatorSwarmStatus;
-      return withWrappingKey(status, { secret, snapshot, now: 0 }).conditions[0];
+      return withWrappingKey(status, { secret, snapshot, archives, now: 0 }).conditions[0];
     },
     async create(name: string, stringData: object) {
       const value = { apiVersion: "v1", kind: "Secret", metadata: { name }, stringData };
@@ -96,6 +96,27 @@ test("a rotation is over only when every volume's validator reports the new key"
     message: expect.stringContaining("until b, c run"),
   });
   expect(await condition(volumesWith({ a: next, b: next, c: next }))).toMatchObject({ reason: "Rotated" });
+});
+
+test("a rotation also waits for each archive on a volume, on the word of most validators", async () => {
+  const { condition, create } = await setUp();
+  await create("quickstart-wrapping-key", { "wrapping.key": next, "wrapping.key.previous": old });
+  function withZoneKeys(...keys: readonly (string | undefined)[]) {
+    const { volumes, reports } = volumesWith({ a: next, b: next, c: next });
+    const idsOf = (key?: string) => ({ "": wrappingKeyId(next), ...(key && { EU: wrappingKeyId(key) }) });
+    const told = reports.map((report, i) => ({ ...report, archive: { wrappingKeyIds: idsOf(keys[i]) } }));
+    const archives = [
+      { name: "main", zone: "" },
+      { name: "eu", zone: "EU" },
+    ];
+    return condition({ volumes, reports: told }, archives);
+  }
+  const waiting = { reason: "Rotating", message: expect.stringContaining("until eu run") };
+  const lost = "03".repeat(32);
+  expect(await withZoneKeys()).toMatchObject(waiting);
+  expect(await withZoneKeys(next, old, old)).toMatchObject(waiting);
+  expect(await withZoneKeys(next, next, lost)).toMatchObject({ reason: "Rotated" });
+  expect(await withZoneKeys(next, lost, lost)).toMatchObject({ reason: "WrappingKeyWrong" });
 });
 
 test("an overwritten key is reported while the validators still run, and once one is locked", async () => {

@@ -45,7 +45,7 @@ interface Access {
   readonly signal: AbortSignal;
 }
 
-/** Secrets are not watched. One is read again after this time, or when the swarm or its validators' keys change, ms. */
+/** Secrets are not watched. One is read again after this time, or when the swarm or its volumes' keys change, ms. */
 const recheckIntervalMs = 30_000;
 const deadlineMs = 10_000;
 
@@ -67,7 +67,9 @@ export function createWrappingKeys(access: Access): WrappingKeys {
 }
 
 function stateOf({ metadata }: StoredObject, { pods, reports }: Observed): string {
-  const ids = new Set(reports.map(({ wrappingKeyId }) => wrappingKeyId));
+  const ids = new Set(
+    reports.flatMap(({ wrappingKeyId, archive }) => [wrappingKeyId, ...Object.values(archive?.wrappingKeyIds ?? {})]),
+  );
   return JSON.stringify([metadata.uid, metadata.generation, [...ids].sort(), pods.some((pod) => pod.endsLocked)]);
 }
 

@@ -7,7 +7,13 @@ import { storedSwarm } from "../api/testing/quickstart.ts";
 import { readSample } from "../api/testing/samples.ts";
 import { clusterPlatform } from "../cluster/platform.ts";
 import { type KubeObject, textAt } from "../kube/object-types-and-accessors.ts";
-import { archiveEndpoints, archiverCertificates, archiverObjects, zonesWithoutStore } from "./archiver.ts";
+import {
+  archiveEndpoints,
+  archiverCertificates,
+  archiverObjects,
+  wrappedArchives,
+  zonesWithoutStore,
+} from "./archiver.ts";
 import { runObjects } from "./checkpoint-job-pod.ts";
 
 const spec = specSchema.parse(parse(readSample("production")).spec);
@@ -75,6 +81,16 @@ test("a second destination reaches only the archiver that names it, so a zone's 
   }
   for (const kind of ["ConfigMap", "Deployment"])
     expect(JSON.stringify(objectOf(kind, "eu-zone", archive))).not.toContain("spare");
+});
+
+test("only an archiver with keys on its volume gets the wrapping key", () => {
+  const { destination } = specSchema.parse(parse(readSample("quickstart")).spec).archive!;
+  const archive = { ...spec.archive!, destination, keys: undefined };
+  for (const kind of ["ConfigMap", "Deployment"]) {
+    expect(JSON.stringify(objectOf(kind, "main", archive))).toContain("wrapping-key");
+    expect(JSON.stringify(objectOf(kind, "eu-zone", archive))).not.toContain("wrapping-key");
+  }
+  expect(wrappedArchives(swarm, { ...spec, archive })).toEqual([{ name: "production-archive-main", zone: "" }]);
 });
 
 test("a zone never falls back to the main bucket", () => {

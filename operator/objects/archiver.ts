@@ -9,7 +9,15 @@ import { buildManifest } from "../kube/typed-manifest-builder.ts";
 import { auditPlacements } from "./audit-placement.ts";
 import { buildStoreVolume, destinationConfig } from "./checkpoint-job-pod.ts";
 import { ownedMetadata } from "./metadata.ts";
-import { claimMount, configMount, mountPath, secretMount, tlsFilesOf } from "./mounts.ts";
+import {
+  claimMount,
+  configMount,
+  mountPath,
+  secretMount,
+  tlsFilesOf,
+  wrappingKeyFile,
+  wrappingKeyMount,
+} from "./mounts.ts";
 import {
   archiveName,
   archiverLabel,
@@ -20,6 +28,7 @@ import {
   operatorSubject,
   swarmLabels,
   swarmSubject,
+  wrappingKeySecret,
 } from "./names.ts";
 import { archiverNetworkPolicy } from "./network-policy.ts";
 import { affinityToAnyOf } from "./placement.ts";
@@ -76,6 +85,15 @@ export const zonesWithoutStore = (spec: ValidatorSwarmSpec): readonly string[] =
 const hostnameOf = ({ name }: Instance) => (name === "" ? "main" : `${name.toLowerCase()}-zone`);
 const nameOf = (swarm: StoredObject, instance: Instance) =>
   `${archiveName(swarm.metadata.name)}-${hostnameOf(instance)}`;
+
+/** Only such an archiver gets the wrapping key. */
+const hasKeysOnVolume = ({ keys }: Instance) => keys === undefined;
+
+/** Returns the archivers' volumes that the wrapping key opens. */
+export const wrappedArchives = (swarm: StoredObject, spec: ValidatorSwarmSpec) =>
+  instancesOf(spec)
+    .filter(hasKeysOnVolume)
+    .map((instance) => ({ name: nameOf(swarm, instance), zone: instance.name }));
 
 function addressOf({ metadata: { name, namespace = "" } }: StoredObject, instance: Instance, platform: Platform) {
   return platform.archiverAddress({ identity: hostnameOf(instance), swarm: name, namespace });
@@ -152,6 +170,7 @@ function startupConfig({ swarm, spec }: ArchiverInput, instance: Instance, platf
     ...(platform.tlsSecret(name) !== undefined && { tls: { ...tlsFilesOf("tls"), ...roles } }),
     destination,
     keys: destinationConfig({ s3: instance.keys }, "data", "key-store-keys"),
+    ...(hasKeysOnVolume(instance) && { wrappingKeyFile }),
     ...(instance.second && {
       second: {
         destination: destinationConfig(instance.second, "data", "second-store-keys"),
@@ -218,9 +237,11 @@ function placedTemplate({ spec, archive }: ArchiverInput, zone: string): Pick<Wo
 function mountsOf({ swarm, spec }: ArchiverInput, instance: Instance, tlsSecret: string | undefined) {
   const { destination, keys, second } = instance;
   const own = nameOf(swarm, instance);
+  const wrappingSecret = spec.storage.wrappingKeySecretName ?? wrappingKeySecret(swarm.metadata.name);
   return [
     configMount(own),
     ...(destination.pvc ? [claimMount("data", own)] : []),
+    ...(hasKeysOnVolume(instance) ? [wrappingKeyMount(wrappingSecret)] : []),
     secretMount("tls", tlsSecret),
     secretMount("store-keys", destination.s3?.credentialsSecret),
     secretMount("key-store-keys", keys?.credentialsSecret),

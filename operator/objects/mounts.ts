@@ -87,7 +87,10 @@ export function screeningMount(bic: string, secretName: string) {
 /** Keys of the Secret with the wrapping key. */
 export const wrappingKeyFiles = { current: "wrapping.key", previous: "wrapping.key.previous" } as const;
 
-/** The Secret is optional, because the previous key is mostly absent. A validator without its key says so itself. */
+/** `wrappingKeyFile` of a configuration. */
+export const wrappingKeyFile = `${relativePath("wrapping-key")}/${wrappingKeyFiles.current}`;
+
+/** The Secret is optional, because the previous key is mostly absent. A process without its key says so itself. */
 export function wrappingKeyMount(secretName: string) {
   const name = "wrapping-key";
   const items = Object.values(wrappingKeyFiles).map((key) => ({ key, path: key }));

@@ -14,7 +14,7 @@ import { isRecord, type KubeObject, type StoredObject, textAt } from "../kube/ob
 import { buildManifest } from "../kube/typed-manifest-builder.ts";
 import type { IdentityLabels } from "../plan/observed-state-types.ts";
 import { annotated, ownedMetadata } from "./metadata.ts";
-import { relativePath, tlsFilesOf, wrappingKeyFiles } from "./mounts.ts";
+import { relativePath, tlsFilesOf, wrappingKeyFile } from "./mounts.ts";
 import {
   archiveSubject,
   checkpointSubject,
@@ -103,7 +103,7 @@ function validatorConfig(
     site: name,
     region,
     dataDir: relativePath("data"),
-    wrappingKeyFile: `${relativePath("wrapping-key")}/${wrappingKeyFiles.current}`,
+    wrappingKeyFile,
     p2p: {
       listen: bound.map((host) => `${host}/tcp/${ports.p2p}`),
       gossip: spec.consensus.gossip,

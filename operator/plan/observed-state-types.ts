@@ -229,6 +229,8 @@ export interface Report {
     readonly time: number;
     readonly problem: string;
     readonly pending: boolean;
+    /** By zone; "" is the main archiver. */
+    readonly wrappingKeyIds?: Readonly<Record<string, string>>;
   };
   /** Outcomes of transactions whose receipts it showed under a certified root. */
   readonly outcomes: Claim<readonly TransactionOutcome[]>;

@@ -1,4 +1,4 @@
-/** Reports whether the validators' volumes would open, and how far a rotation of their wrapping key has come. */
+/** Reports whether validators' and archivers' volumes would open, and how far a rotation of their wrapping key has come. */
 import type { ValidatorSwarmStatus } from "../api/status.ts";
 import { conditionOf } from "./checkpoints/status.ts";
 import { isLocked, listNames, lockedMessage, lockedReason } from "./locked-volumes.ts";
@@ -14,28 +14,51 @@ export type WrappingKeySecret =
 
 type Observed = Pick<Snapshot, "pods" | "volumes" | "reports" | "conditions">;
 
+/** An archiver's volume with wrapped keys. `zone`: "" for the main one. */
+interface Archive {
+  readonly name: string;
+  readonly zone: string;
+}
+
+interface WrappingInput {
+  readonly secret: WrappingKeySecret;
+  readonly snapshot: Observed;
+  readonly archives: readonly Archive[];
+  readonly now: number;
+}
+
+/** Archivers report through the validators, so the key counts that most of those name. */
+function reportOfArchive({ name, zone }: Archive, { reports }: Observed) {
+  const ids = reports.map(({ archive }) => archive?.wrappingKeyIds?.[zone]);
+  const wrappingKeyId = ids.find((id) => 2 * ids.filter((other) => other === id).length > ids.length);
+  return { identity: name, wrappingKeyId };
+}
+
 const finding = (status: "True" | "False" | "Unknown", reason: string, message: string) => ({
   status,
   reason,
   message,
 });
 
-function judge(secret: WrappingKeySecret, snapshot: Observed) {
+function judge({ secret, snapshot, archives }: WrappingInput) {
   if (secret.kind === "missing") return finding("False", "WrappingKeyMissing", secret.message);
   const locked = snapshot.pods.filter((pod) => isLocked(pod, snapshot)).map(({ name }) => name);
   if (locked.length > 0) return finding("False", lockedReason, lockedMessage(locked));
   if (secret.kind === "unknown") return finding("Unknown", "SecretNotRead", secret.message);
   const { name, current, previous } = secret;
-  const strangers = snapshot.reports.filter(({ wrappingKeyId: id }) => id && id !== current && id !== previous);
+  const reports = [...snapshot.reports, ...archives.map((archive) => reportOfArchive(archive, snapshot))];
+  const strangers = reports.filter(({ wrappingKeyId: id }) => id && id !== current && id !== previous);
   if (strangers[0]) {
     const names = listNames(strangers.map(({ identity }) => identity));
     const message = `Secret ${name} lacks the key ${strangers[0].wrappingKeyId}, without which ${names} cannot start again. Put it back as wrapping.key.previous.`;
     return finding("False", "WrappingKeyWrong", message);
   }
   if (previous === undefined) return finding("True", "KeyPresent", `Secret ${name} has the key ${current}.`);
-  // A volume whose validator does not report may be wrapped under either key.
-  const rotated = snapshot.reports.filter(({ wrappingKeyId }) => wrappingKeyId === current);
-  const waiting = snapshot.volumes.filter((volume) => rotated.every(({ identity }) => identity !== volume.name));
+  // A volume whose process does not report may be wrapped under either key.
+  const rotated = reports.filter(({ wrappingKeyId }) => wrappingKeyId === current);
+  const waiting = [...snapshot.volumes, ...archives].filter((volume) =>
+    rotated.every(({ identity }) => identity !== volume.name),
+  );
   if (waiting.length === 0)
     return finding(
       "True",
@@ -47,11 +70,9 @@ function judge(secret: WrappingKeySecret, snapshot: Observed) {
 }
 
 /** Adds the condition WrappingKeyAvailable. */
-export function withWrappingKey(
-  status: ValidatorSwarmStatus,
-  { secret, snapshot, now }: { readonly secret: WrappingKeySecret; readonly snapshot: Observed; readonly now: number },
-): ValidatorSwarmStatus {
-  const value = { type: "WrappingKeyAvailable", ...judge(secret, snapshot) } as const;
+export function withWrappingKey(status: ValidatorSwarmStatus, input: WrappingInput): ValidatorSwarmStatus {
+  const { snapshot, now } = input;
+  const value = { type: "WrappingKeyAvailable", ...judge(input) } as const;
   const condition = conditionOf(snapshot.conditions, value, status.observedGeneration, now);
   return { ...status, conditions: [...status.conditions, condition] };
 }

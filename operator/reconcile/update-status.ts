@@ -12,6 +12,7 @@ import { withRestoreObstacle } from "../checkpoints/restore.ts";
 import { configMaps } from "../kube/kinds.ts";
 import { keyOf, type StoredObject } from "../kube/object-types-and-accessors.ts";
 import type { RunResult } from "../kube/work-queue.ts";
+import { wrappedArchives } from "../objects/archiver.ts";
 import { releaseOf } from "../objects/image-release.ts";
 import { swarmLabels } from "../objects/names.ts";
 import { explanationObject } from "../objects/state-config-maps.ts";
@@ -67,7 +68,8 @@ export async function updateStatus(
     { ...warned, ...archive, ...summarizeDialErrors(snapshot.reports) },
     observed.checkpoints,
   );
-  const wrapped = wrappingKey ? withWrappingKey(saved, { secret: wrappingKey, snapshot, now }) : saved;
+  const archives = wrappedArchives(object, observed.swarm.spec);
+  const wrapped = wrappingKey ? withWrappingKey(saved, { secret: wrappingKey, snapshot, archives, now }) : saved;
   const whole = withRestoreObstacle(wrapped, before, observed.restoreInput, options.warningOf);
   const unrefused = untilApplied(context, whole, before);
   // The change may be what ends the refusals.

@@ -7,7 +7,8 @@ import { readdirSync, readFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { zstdDecompressSync } from "node:zlib";
-import { unwrapSecret, type WrappingKey } from "../../lib/keys/wrapping.ts";
+import { unwrapSecret, type WrappingKey, wrappingKeyOfSeed, wrappingOverhead } from "../../lib/keys/wrapping.ts";
+import { keyRingName } from "../../validator/archive/key-ring.ts";
 
 interface Cipher {
   readonly key: Uint8Array;
@@ -76,6 +77,20 @@ export function* readFiles(directory: string): Generator<readonly [string, Buffe
   }
 }
 
+/** Returns the signing key and the data keys of an archive's volume; none unless one of these keys opens its ring. */
+export function openArchiveKeys(volume: string, wrapping: readonly WrappingKey[]): Uint8Array[] {
+  const seeds =
+    unwrapSecret(wrapping, keyRingName, readFileSync(join(volume, keyRingName)).subarray(32)) ?? new Uint8Array(0);
+  const ring = Array.from({ length: seeds.length / 32 }, (_, i) =>
+    wrappingKeyOfSeed(seeds.subarray(32 * i, 32 * i + 32)),
+  );
+  // Guessed keys might also wrap a secret directly.
+  const keys = [...ring, ...wrapping];
+  return [...readFiles(volume)].flatMap(([path, bytes]) =>
+    bytes.length === 32 + wrappingOverhead ? (unwrapSecret(keys, relative(volume, path), bytes) ?? []) : [],
+  );
+}
+
 /** Keys that are not on the disks. */
 interface HeldKeys {
   /** Those that gateways derive for the messages. */
@@ -95,9 +110,10 @@ export async function searchDisks(root: string, texts: readonly string[], held: 
     if (files.push([path, bytes]) % 256 === 0) await setImmediate();
     const vaultKey = path.endsWith("/vault.key") && unwrapSecret(held.wrapping, "vault.key", bytes.subarray(4));
     if (vaultKey) ciphers.push({ key: vaultKey, scope: `${dirname(path)}/`, gap: 28, known: onePayment });
-    const key = bytes.subarray(0, 32);
-    if (bytes.length === 64 && hash("sha256", key, "buffer").equals(bytes.subarray(32)))
-      ciphers.push({ key, scope: "/private/", gap: 28, known: zstdMagic });
+    const archiveKeys = path.endsWith(`/${keyRingName}`) ? openArchiveKeys(dirname(path), held.wrapping) : [];
+    const first = bytes.subarray(0, 32);
+    if (bytes.length === 64 && hash("sha256", first, "buffer").equals(bytes.subarray(32))) archiveKeys.push(first);
+    for (const key of archiveKeys) ciphers.push({ key, scope: "/private/", gap: 28, known: zstdMagic });
   }
   const found = texts.map((): string[] => []);
   for (const [path, bytes] of files) {

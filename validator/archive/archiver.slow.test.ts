@@ -2,6 +2,7 @@ import { globSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Code } from "@connectrpc/connect";
 import { expect, onTestFinished, test } from "vitest";
+import { wrappingKeyId } from "../../lib/keys/wrapping.ts";
 import { issueCertificate, makeAuthority } from "../../lib/testing/certificates.ts";
 import { temporaryFolder } from "../../lib/testing/temporary-folder.ts";
 import { StoreError } from "../../protocol/checkpoint/errors.ts";
@@ -17,6 +18,7 @@ import { openDirectoryStore } from "../checkpoint/directory-store.ts";
 import { createClients } from "../rpc/testing/servers.ts";
 import { createBlobReader } from "./blobs.ts";
 import { type ArchiverSettings, archiverSchema } from "./config.ts";
+import { openKeyDirectory } from "./destination.ts";
 import { archiveFolder, headKey, loadHead, openHeads } from "./head.ts";
 import { openDataKeys } from "./personal-data.ts";
 import { connectSource } from "./sources.ts";
@@ -141,7 +143,7 @@ test("a lost index stops no blocks, and is built again", async () => {
   expect(await archiver.sync()).toBe(2);
   expect(reports.at(-1)?.problem).toContain("is missing");
   await expect(archiver.client.getPayment(later)).rejects.toMatchObject({ code: Code.Unavailable });
-  const heads = openHeads(store, store);
+  const heads = openHeads(store, openKeyDirectory(folder));
   await resetIndex({ heads, unlocked: store }, chain.chainId, (await heads.load(chain.chainId))!);
   await archiver.sync();
   for (const each of [paid, later]) await expectServed(archiver, chain, each);
@@ -186,14 +188,35 @@ test.each(["its later heads", "everything"])(
   },
 );
 
+test("without its wrapping key an archiver says so and is unavailable, and it goes on with the key", async () => {
+  const wrappingKeyFile = join(temporaryFolder(), "wrapping.key");
+  const { chain, pay, start, reports } = await setUp({ wrappingKeyFile });
+  const key = "01".repeat(32);
+  writeFileSync(wrappingKeyFile, key);
+  const paid = pay("first");
+  const first = await start();
+  await first.sync();
+  await first.stop();
+  writeFileSync(wrappingKeyFile, "02".repeat(32));
+  const later = pay("second");
+  const archiver = await start();
+  await expect(archiver.sync()).rejects.toThrow("is locked");
+  const problem = expect.stringContaining("needs the wrapping key");
+  expect(reports.at(-1)).toMatchObject({ height: 0, problem, wrappingKeyId: wrappingKeyId(key) });
+  await expect(archiver.client.getPrivate(paid)).rejects.toMatchObject({ code: Code.Unavailable });
+  writeFileSync(`${wrappingKeyFile}.previous`, key);
+  await archiver.sync();
+  for (const each of [paid, later]) await expectServed(archiver, chain, each);
+});
+
 test("after the loss of its signing key, an archive is served again once it is adopted", async () => {
-  const { chain, pay, start, store } = await setUp();
+  const { chain, pay, start, store, folder } = await setUp();
   const paid = pay("first");
   await (await start()).sync();
   await store.remove("signing-key");
   const archiver = await start();
   await expect(archiver.sync()).rejects.toThrow("signing-key is missing");
-  await adoptHead({ heads: openHeads(store, store), unlocked: store }, chain);
+  await adoptHead({ heads: openHeads(store, openKeyDirectory(folder)), unlocked: store }, chain);
   await archiver.sync();
   await expectServed(archiver, chain, paid);
 });
@@ -238,11 +261,12 @@ test("an archiver that dies at any write, and two at once, leave one complete ar
       (...call) =>
         left-- > 0 ? write(...call) : Promise.reject(new StoreError("killed"));
     const unlocked = { ...store, put: dying(store.put), create: dying(store.create) };
+    const keyStore = { ...unlocked, ring: openKeyDirectory(folder).ring };
     const stores = {
       unlocked,
       blobs: createBlobReader(unlocked),
-      keys: openDataKeys(unlocked),
-      heads: openHeads(unlocked, unlocked),
+      keys: openDataKeys(keyStore),
+      heads: openHeads(unlocked, keyStore),
     };
     await extendArchive({ chain, config, ...stores, sources: [source], onProblem: expect.fail }).catch(() => deaths++);
   }

@@ -83,7 +83,8 @@ export async function startArchiver(
   const stopping = new AbortController();
   const { signal } = stopping;
   const trails = config.trails && (await openStore(config.trails, signal));
-  const destinations = (await openArchiveStores(config, signal)).map((each) => new Destination(each, () => chain, log));
+  const stores = await openArchiveStores(config, signal, log);
+  const destinations = stores.map((each) => new Destination(each, () => chain, log));
   for (const each of destinations) each.other = destinations.find((other) => other !== each);
   const serving = () => chooseForReading(destinations);
   const height = () => Math.max(...destinations.map((each) => each.height));

@@ -58,6 +58,11 @@ export const archiverSchema = z.strictObject({
   keys: destinationSchema.describe(
     "Store for the keys of personal data, and the key that signs heads. Erasure deletes from it, so it must have no lock.",
   ),
+  wrappingKeyFile: z
+    .string()
+    .min(1)
+    .optional()
+    .describe("Like a validator's: it wraps `keys` in a directory. Without it, a copy reveals customer data."),
   second: z
     .strictObject({
       destination: destinationSchema.describe("Like `destination`, and in the same residency zone."),

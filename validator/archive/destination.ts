@@ -2,6 +2,7 @@
 
 import { Code, ConnectError } from "@connectrpc/connect";
 import { createMutex } from "../../lib/async/mutex.ts";
+import { createWrappingKeyReader } from "../../lib/keys/wrapping-key-file.ts";
 import { type FollowedChain, timelessClock } from "../../protocol/crypto/followed-chain.ts";
 import { openDirectoryStore } from "../checkpoint/directory-store.ts";
 import { retryLater } from "../rpc/errors.ts";
@@ -10,8 +11,10 @@ import { ArchiveDamageError, createBlobReader } from "./blobs.ts";
 import type { ArchiverConfig } from "./config.ts";
 import { erasePersonalData, removeExpired } from "./expiry.ts";
 import { headKey, openHeads } from "./head.ts";
+import { KeyRing } from "./key-ring.ts";
 import { openDataKeys } from "./personal-data.ts";
 import { type ArchiveSnapshot, checkTrust, openSnapshot } from "./snapshot.ts";
+import type { KeyStore } from "./stored-secrets.ts";
 import { countRecentlyMissing, createSupplementer } from "./supplements.ts";
 import { extendArchive, type WriterContext } from "./writer.ts";
 
@@ -31,19 +34,32 @@ export const openStore = async (where: ArchiverConfig["destination"], signal?: A
     ? (await import("../checkpoint/object-store-factory.ts")).openDestination({ destination: where }, signal)
     : openDirectoryStore(where.directory);
 
-type Stores = Pick<WriterContext, "blobs" | "unlocked" | "keys" | "heads">;
+/** Opens a store of keys in a directory. Nothing is read or written before its first use. */
+export function openKeyDirectory(directory: string, wrappingKeyFile?: string, log: Log = () => {}): Required<KeyStore> {
+  if (wrappingKeyFile === undefined) log("volume-keys-unprotected", {});
+  const store = openDirectoryStore(directory);
+  return { ...store, ring: new KeyRing(store, createWrappingKeyReader(wrappingKeyFile), log) };
+}
+
+interface Stores extends Pick<WriterContext, "blobs" | "unlocked" | "keys" | "heads"> {
+  readonly ring: KeyRing | undefined;
+}
 
 /** Opens the stores of the first destination, and of the second if there is one. */
-export function openArchiveStores(config: ArchiverConfig, signal?: AbortSignal): Promise<Stores[]> {
+export function openArchiveStores(config: ArchiverConfig, signal?: AbortSignal, log?: Log): Promise<Stores[]> {
   async function open({ destination, keys }: Pick<ArchiverConfig, "destination" | "keys">): Promise<Stores> {
     const { s3 } = destination;
     const store = await openStore(destination, signal);
-    const keyStore = await openStore(keys, signal);
+    const keyStore: KeyStore =
+      keys.directory === undefined
+        ? await openStore(keys, signal)
+        : openKeyDirectory(keys.directory, config.wrappingKeyFile, log);
     return {
       blobs: createBlobReader(store),
       unlocked: await openStore(s3 ? { s3: { ...s3, objectLock: undefined } } : destination, signal),
       keys: openDataKeys(keyStore),
       heads: openHeads(store, keyStore),
+      ring: keyStore.ring,
     };
   }
   return Promise.all((config.second ? [config, config.second] : [config]).map(open));
@@ -165,7 +181,8 @@ export class Destination {
     const failures: unknown[] = [];
     const note = (error: unknown) => void failures.push(error);
     let hadGaps = false;
-    const isBehind = await this.refresh()
+    const isBehind = await Promise.resolve(this.stores.ring?.refresh())
+      .then(() => this.refresh())
       .then(() => {
         // A gap that this step leaves has just been tried.
         hadGaps = this.snapshot?.head.catalog.some(({ missing }) => missing > 0) ?? false;
@@ -231,6 +248,12 @@ function problemOf({ problem, other, stores, snapshot, height, isComplete, isLag
   return isLagging ? `${name} has reached block ${height} of ${other.height}` : "";
 }
 
+/** Returns "" unless one wrapping key is known to wrap all key rings. */
+function wrappingKeyIdOf(destinations: readonly Destination[]): string {
+  const ids = destinations.flatMap(({ stores }) => stores.ring?.wrappingKeyId ?? []);
+  return new Set(ids).size === 1 ? ids[0]! : "";
+}
+
 /** Returns what validators are told. They may delete a block as soon as one destination has it. */
 export function summarize(destinations: readonly Destination[]) {
   const known = destinations.flatMap(({ progress }) => progress ?? []);
@@ -247,6 +270,7 @@ export function summarize(destinations: readonly Destination[]) {
     time: highest(destinations.map(({ snapshot }) => snapshot?.head.time ?? 0)),
     missingPayloads: BigInt(chooseForReading(destinations).missingPayloads),
     signers: destinations.flatMap(({ stores }) => stores.heads.publicKey() ?? []),
+    wrappingKeyId: wrappingKeyIdOf(destinations),
     problem: destinations.map(problemOf).filter(Boolean).join("; "),
   };
 }

@@ -10,7 +10,7 @@ import type { ObjectStore } from "../checkpoint/object-store.ts";
 import { ArchiveDamageError, type BlobRef, compressBlob, expandBlob, numberPath } from "./blobs.ts";
 import type { CatalogEntry } from "./catalog.ts";
 import type { IndexRef } from "./key-index.ts";
-import { createSecret, readSecret } from "./stored-secrets.ts";
+import { createSecret, type KeyStore, readSecret } from "./stored-secrets.ts";
 
 export interface ArchiveHead {
   readonly sequence: number;
@@ -129,7 +129,7 @@ export function requireSigner(chainId: string, { sequence, signer }: SignedHead,
 export type Heads = ReturnType<typeof openHeads>;
 
 /** The archiver's own heads. Their key is in the store of keys, which the destination's credentials must not reach. */
-export function openHeads(store: ObjectStore, keyStore: ObjectStore) {
+export function openHeads(store: ObjectStore, keyStore: KeyStore) {
   let known: Ed25519Signer | undefined;
   const begun = new Set<string>();
   async function readKey(): Promise<Ed25519Signer> {

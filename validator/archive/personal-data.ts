@@ -15,15 +15,16 @@ import { mapConcurrently, type ObjectStore } from "../checkpoint/object-store.ts
 import { ArchiveDamageError, type BlobReader, compressBlob, createPack, expandBlob } from "./blobs.ts";
 import type { DecidedPayment } from "./block-contents.ts";
 import type { PrivateChunk } from "./catalog.ts";
-import { createSecret, readSecret } from "./stored-secrets.ts";
+import { dataKeysFolder } from "./key-ring.ts";
+import { createSecret, type KeyStore, readSecret } from "./stored-secrets.ts";
 
 export const dataOwner = (time: number, sender: number, { institutions }: ProvenDirectory): string =>
   `${utcDayOf(time)}/${institutions[sender]?.bic}`;
 
 export type DataKeys = ReturnType<typeof openDataKeys>;
 
-export function openDataKeys(store: ObjectStore) {
-  const keyOf = (owner: string) => `data-keys/${owner}`;
+export function openDataKeys(store: KeyStore) {
+  const keyOf = (owner: string) => `${dataKeysFolder}${owner}`;
   /** A tombstone distinguishes an erased key from a lost one, and outlasts the erasure's entry in the spec. */
   const markerOf = (owner: string) => `erased/${owner}`;
 

@@ -296,7 +296,8 @@ export interface PeerState {
   readonly dialErrors?: readonly DialError[] | undefined;
 }
 
-export interface ArchiveStatus extends Pick<ArchiveProgress, "height" | "highest" | "time" | "problem" | "signers"> {
+export interface ArchiveStatus
+  extends Pick<ArchiveProgress, "height" | "highest" | "time" | "problem" | "signers" | "wrappingKeyIds"> {
   /** True while blocks or this validator's audit trail of earlier epochs are not archived. */
   readonly pending: boolean;
 }

@@ -1,6 +1,7 @@
 /** Checks the audit trails of a run: each must be complete and anchored in the chain. */
 
 import { verifyEd25519 } from "../../lib/keys/ed25519.ts";
+import { openTrialKey } from "../../protocol/audit/testing/trails.ts";
 import { createAnchorCheck } from "../../protocol/audit/trail/anchor-check.ts";
 import { type AnchoredHead, collectAnchoredHeads, createChainReader } from "../../protocol/audit/trail/final-blocks.ts";
 import { type TrailFiles, verifyTrail } from "../../protocol/audit/trail/verification.ts";
@@ -29,7 +30,7 @@ export async function checkTrails(swarm: Swarm, nodes: readonly number[]): Promi
       found.push({ node, trail, files: { read: (path) => files.get(path) } });
   for (const each of found) {
     const { files } = each;
-    const firstKey = files.read("first.key");
+    const firstKey = openTrialKey(files.read("first.key"));
     const { damage } = verifyTrail({ files, firstKey, verifySignature: verifyEd25519, visit: chainReader.addRecord });
     if (damage) return toViolation(each, damage.message);
   }

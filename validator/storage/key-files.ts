@@ -6,6 +6,7 @@ import {
   wrappingOverhead,
   wrapSecret,
 } from "../../lib/keys/wrapping.ts";
+import { rewrapFirstKeys } from "./audit-trail/first-keys.ts";
 import type { Disk } from "./disk-interface.ts";
 import { readChecksummed, writeChecksummed } from "./file-helpers.ts";
 import { asStorageFault, type StorageFault } from "./storage-errors.ts";
@@ -82,6 +83,7 @@ export async function rewrapKeyFiles(
       if (read.kind === "ok" && read.keyId !== keys[0].id) outdated.set(path, read.secret);
     }
     for (const [path, secret] of outdated) await writeSecret(disk, path, keys, secret);
+    await rewrapFirstKeys(disk, `${directory}/audit`, keys);
     return { kind: "ok" };
   } catch (error) {
     return { kind: "fault", fault: asStorageFault(error, directory).fault };

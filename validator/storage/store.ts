@@ -3,7 +3,7 @@
 import { randomBytes } from "node:crypto";
 import { createMutex } from "../../lib/async/mutex.ts";
 import type { Vault } from "../../lib/keys/vault.ts";
-import type { WrappingKeys } from "../../lib/keys/wrapping.ts";
+import { publicWrappingKeys, type WrappingKeys } from "../../lib/keys/wrapping.ts";
 import { encodeCertificate } from "../../protocol/codec/certificate.ts";
 import type { Block, Digest, Height } from "../../protocol/consensus/types.ts";
 import { openTrail } from "./audit-trail/open.ts";
@@ -48,7 +48,7 @@ import {
 import type { Store } from "./types.ts";
 import { reserveBytes } from "./volume-reserve.ts";
 
-export interface StoreOptions extends Omit<ExecutedKeysOptions, "random"> {
+export interface StoreOptions extends Omit<ExecutedKeysOptions, "random" | "wrappingKey" | "headKey"> {
   /** Size at which a log segment is closed, bytes. Default 64 MiB. */
   readonly segmentBytes?: number;
   /** Space that must be free to begin a segment, bytes. Default twice a segment. */
@@ -61,7 +61,7 @@ export interface StoreOptions extends Omit<ExecutedKeysOptions, "random"> {
   readonly isArchived?: boolean | undefined;
   /** Absent if no audit trail is kept. */
   readonly trail?: Omit<TrailOptions, "random"> | undefined;
-  /** They wrap the key of private payloads. Default: a key that protects nothing. */
+  /** They wrap the keys of private payloads and audit trails. Default: a key that protects nothing. */
   readonly wrapping?: WrappingKeys;
   /** Returns secret random bytes. The simulator draws them from its seed. Default: the system's. */
   readonly random?: (bytes: number) => Uint8Array;
@@ -96,7 +96,8 @@ async function open(disk: Disk, directory: string, options: StoreOptions): Promi
   if (outdated) throw new StorageFaultError(outdated);
 
   const fresh = !(await disk.exists(markerPath)) && (await disk.list(logDirectory)).length === 0;
-  const vault = await openVault(disk, directory, { fresh, random, wrapping: options.wrapping });
+  const { wrapping = publicWrappingKeys } = options;
+  const { vault, headKey } = await openVault(disk, directory, { fresh, random, wrapping });
   const minFreeBytes = options.minFreeBytes ?? 2 * segmentBytes;
 
   const archive = await openArchiveProgress(disk, `${directory}/archive.json`, options.isArchived === true);
@@ -105,6 +106,8 @@ async function open(disk: Disk, directory: string, options: StoreOptions): Promi
     options.trail &&
     (await openTrail(disk, `${directory}/audit`, {
       ...options.trail,
+      wrappingKey: wrapping[0],
+      headKey,
       random,
       isArchived: () => Number.isFinite(archive.height),
     }));

@@ -48,6 +48,8 @@ const roles: readonly Report["role"][] = [
   "retired",
 ];
 const memberName = /^[A-Za-z0-9][A-Za-z0-9-]{0,62}$/;
+const keyId = /^[0-9a-f]{16}$/;
+const maxArchivers = 33;
 /** Maximum size of a validator set. */
 const maxVersions = 64;
 
@@ -68,7 +70,7 @@ export function readStatus(status: GetStatusResponse): ClaimedStatus {
     ...(status.awaitsSeal && { awaitsSeal: true }),
     ...(status.storageCorrupt && { storageCorrupt: true }),
     ...(status.stallMs > 0 && { stallMs: status.stallMs }),
-    ...(/^[0-9a-f]{16}$/.test(status.wrappingKeyId) && { wrappingKeyId: status.wrappingKeyId }),
+    ...(keyId.test(status.wrappingKeyId) && { wrappingKeyId: status.wrappingKeyId }),
     ...(dateProblem && { dateProblem }),
     role,
     ...(archive && {
@@ -77,6 +79,7 @@ export function readStatus(status: GetStatusResponse): ClaimedStatus {
         time: toSafeInteger(archive.time),
         problem: sanitizeText(archive.problem),
         pending: archive.pending,
+        wrappingKeyIds: readKeyIds(archive.wrappingKeyIds),
       },
     }),
     voting: status.voting,
@@ -91,6 +94,11 @@ export function readStatus(status: GetStatusResponse): ClaimedStatus {
     ...(days > 0 && days <= duplicateWindowDays.max && { duplicateWindowDays: days }),
     ...(status.paymentsPerDay > 0 && { paymentsPerDay: status.paymentsPerDay }),
   };
+}
+
+function readKeyIds(byZone: Readonly<Record<string, string>>): Readonly<Record<string, string>> {
+  const valid = Object.entries(byZone).filter(([zone, id]) => zone.length <= 63 && keyId.test(id));
+  return Object.fromEntries(valid.slice(0, maxArchivers).sort());
 }
 
 /** Converts a number from the wire. Values above 2^53 − 1 become -1, which no chain uses. */

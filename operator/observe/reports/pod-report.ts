@@ -81,6 +81,7 @@ export function digestOf(report: Report | undefined): string {
     report.dateProblem,
     report.dialErrors,
     report.wrappingKeyId,
+    report.archive?.wrappingKeyIds,
     report.stallMs && (report.stallMs >= severeStallMs ? "severe" : "stalled"),
   ];
   // The counters are left out, because they grow with every block.

@@ -1,6 +1,8 @@
 /** Trails for tests: files in memory, with keys of their own. */
 
 import { ed25519Signer, verifyEd25519 } from "../../../lib/keys/ed25519.ts";
+import { unwrapFirstKey, wrapFirstKey } from "../../../lib/keys/trail-key.ts";
+import { publicWrappingKeys } from "../../../lib/keys/wrapping.ts";
 import { messageHeaderLength } from "../../codec/payment-message.ts";
 import { type AuditRecord, createActionRecord, encodeRecord, parseAction } from "../record.ts";
 import { appendEntries, encodeHead, newTrail, publishTrail, type Trail, type TrailFile } from "../trail/builder.ts";
@@ -50,7 +52,7 @@ export function createTrailBuilder(
   const verifier = Buffer.from(`${verifierKey(name, by.publicKey)}\n`);
   let trail = newTrail(firstKey);
   let given = 0;
-  write({ path: "first.key", bytes: firstKey });
+  write({ path: "first.key", bytes: wrapFirstKey(publicWrappingKeys[0], firstKey) });
   write({ path: "verifier", bytes: verifier });
   return {
     add(entries) {
@@ -67,7 +69,7 @@ export function createTrailBuilder(
     },
     open() {
       const { open, checkpoint } = publishTrail(trail, name, by);
-      const head = encodeHead({ trail, given, lowest: 0, bytes: 0 });
+      const head = encodeHead({ trail, given, lowest: 0, bytes: 0 }, publicWrappingKeys[0]);
       return [...open, { path: "checkpoint", bytes: checkpoint }, { path: "head", bytes: head }];
     },
   };
@@ -102,6 +104,10 @@ export function buildTrail(
   return { files, trail: builder.trail };
 }
 
+/** Opens a `first.key` that was made without a wrapping key. A damaged one yields a key that matches no seal. */
+export const openTrialKey = (wrapped: Uint8Array | undefined): Uint8Array | undefined =>
+  wrapped && (unwrapFirstKey(publicWrappingKeys, wrapped) ?? new Uint8Array(32));
+
 /** Verifies a trail with its first key (as the auditor) or without it. Returns the verdict and the records read. */
 export function verifyFiles(
   files: Files,
@@ -110,7 +116,7 @@ export function verifyFiles(
   const records: AuditRecord[] = [];
   const verdict = verifyTrail({
     files: { read: (path) => files.get(path) },
-    firstKey: as === "auditor" ? files.get("first.key") : undefined,
+    firstKey: as === "auditor" ? openTrialKey(files.get("first.key")) : undefined,
     verifySignature: verifyEd25519,
     visit: (record) => records.push(record),
   });

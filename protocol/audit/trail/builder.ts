@@ -1,6 +1,7 @@
 /** An audit trail in progress: takes entries and returns files. Nothing here touches a disk. */
 import { hash } from "node:crypto";
-import { computeSeal, keyLength, nextKey } from "./bundle-hmac-seal.ts";
+import { unwrapSecret, type WrappingKey, wrappingOverhead, wrapSecret } from "../../../lib/keys/wrapping.ts";
+import { computeSeal, keyFingerprint, keyLength, nextKey } from "./bundle-hmac-seal.ts";
 import { countEntries, encodeEntryBundle, leafHashes } from "./entry-bundle.ts";
 import { type NoteSigner, signCheckpoint } from "./signed-checkpoint.ts";
 import { bundlePath, hashLength, leafHash, rootOf, rootOfTiles, tilePath, tileWidth } from "./tiled-merkle-tree.ts";
@@ -95,24 +96,35 @@ export interface Head {
   readonly bytes: number;
 }
 
+/** A head as anyone can read it. The fingerprint lets an auditor check the key without unwrapping it. */
+export interface StoredHead extends Omit<Head, "trail"> {
+  readonly trail: Omit<Trail, "key">;
+  readonly keyFingerprint: string;
+  readonly wrappedKey: Uint8Array;
+}
+
 const numbersLength = 40;
+const wrappedKeyAt = numbersLength + hashLength;
+const tilesAt = wrappedKeyAt + keyLength + wrappingOverhead;
+const purpose = "trail-head";
 
 /**
- * Encodes SHA-256 of the rest; full bundles, `width`, `given`, `lowest`, `bytes`, u64 each, big-endian; key; open tiles
- * from level 1 on.
+ * Encodes SHA-256 of the rest; full bundles, `width`, `given`, `lowest`, `bytes`, u64 each, big-endian; SHA-256 of
+ * the key; the wrapped key; open tiles from level 1 on.
  */
-export function encodeHead({ trail, given, lowest, bytes }: Head): Uint8Array {
+export function encodeHead({ trail, given, lowest, bytes }: Head, wrapping: WrappingKey): Uint8Array {
   const numbers = Buffer.alloc(numbersLength);
   for (const [i, value] of [trail.bundles, trail.width, given, lowest, bytes].entries())
     numbers.writeBigUInt64BE(BigInt(value), 8 * i);
-  const content = Buffer.concat([numbers, trail.key, ...trail.tiles]);
+  const fingerprint = Buffer.from(keyFingerprint(trail.key), "hex");
+  const content = Buffer.concat([numbers, fingerprint, wrapSecret(wrapping, purpose, trail.key), ...trail.tiles]);
   return Buffer.concat([hash("sha256", content, "buffer"), content]);
 }
 
 /** Returns undefined when the bytes are no head. */
-export function decodeHead(source: Uint8Array): Head | undefined {
+export function decodeHead(source: Uint8Array): StoredHead | undefined {
   const file = Buffer.from(source).subarray(hashLength);
-  let at = numbersLength + keyLength;
+  let at = tilesAt;
   if (file.length < at || !hash("sha256", file, "buffer").equals(source.subarray(0, hashLength))) return undefined;
   const number = (i: number) => Number(file.readBigUInt64BE(8 * i));
   const bundles = number(0);
@@ -127,6 +139,21 @@ export function decodeHead(source: Uint8Array): Head | undefined {
     at = end;
   }
   if (at !== file.length || width >= tileWidth - 1 || lowest > bundles) return undefined;
-  const key = file.subarray(numbersLength, numbersLength + keyLength);
-  return { trail: { bundles, key, tiles, open: [], width }, given, lowest, bytes };
+  return {
+    trail: { bundles, tiles, open: [], width },
+    given,
+    lowest,
+    bytes,
+    keyFingerprint: file.toString("hex", numbersLength, wrappedKeyAt),
+    wrappedKey: file.subarray(wrappedKeyAt, tilesAt),
+  };
+}
+
+/** Returns undefined if the head's key was not wrapped under this one. */
+export function unwrapHead(
+  { trail, given, lowest, bytes, wrappedKey }: StoredHead,
+  wrapping: WrappingKey,
+): Head | undefined {
+  const key = unwrapSecret([wrapping], purpose, wrappedKey);
+  return key && { trail: { ...trail, key }, given, lowest, bytes };
 }

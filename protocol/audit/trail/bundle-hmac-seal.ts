@@ -14,8 +14,8 @@ function hmac(key: Uint8Array, data: string | Uint8Array): Uint8Array {
   return createHmac("sha256", createSecretKey(key)).update(data).digest();
 }
 
-/** Returns the name under which a trail's first record commits to its first key: SHA-256, hexadecimal. */
-export const keyFingerprint = (firstKey: Uint8Array): string => hash("sha256", firstKey);
+/** Returns the name under which a trail's first record and its head commit to a key: SHA-256, hexadecimal. */
+export const keyFingerprint = (key: Uint8Array): string => hash("sha256", key);
 
 /** Returns the key of the next bundle. */
 export const nextKey = (key: Uint8Array): Uint8Array => hmac(key, step);

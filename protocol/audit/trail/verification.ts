@@ -4,7 +4,7 @@
  */
 
 import { type AuditRecord, timeOf } from "../record.ts";
-import { decodeHead, type Head } from "./builder.ts";
+import { decodeHead, type StoredHead } from "./builder.ts";
 import { computeSeal, keyFingerprint, nextKey } from "./bundle-hmac-seal.ts";
 import { decodeEntryBundle, leafHashes } from "./entry-bundle.ts";
 import { createReader, type Gap, readAll, type TrailRecord, type TrailViolation } from "./record-reader.ts";
@@ -52,7 +52,7 @@ interface TrailMetadata {
   readonly origin: string;
   readonly verifier: string;
   readonly checkpoint: TrailCheckpoint | undefined;
-  readonly head: Head | undefined;
+  readonly head: StoredHead | undefined;
   /** Roots of the full tiles of level 1 that the checkpoint covers. */
   readonly roots: Uint8Array;
   /** The open tile of that level. */
@@ -95,10 +95,10 @@ export function readTrailMetadata({
   const head = headFile && decodeHead(headFile);
   if (headFile && !head) return damaged("head", "the file that the trail goes on from is not what was written");
   // A volume has the head and one of the two keys. An archive has no head, and the encrypted key at most.
-  const open = files.read("first.key");
-  if (head ? !open && !files.read("first-key.sealed") : open)
+  const wrapped = files.read("first.key");
+  if (head ? !wrapped && !files.read("first-key.sealed") : wrapped)
     return damaged(head ? "first.key" : "head", "the file is gone");
-  if (head && firstKey && !equal(head.trail.key, deriveBundleKey(firstKey, head.trail.bundles)))
+  if (head && firstKey && head.keyFingerprint !== keyFingerprint(deriveBundleKey(firstKey, head.trail.bundles)))
     return damaged("head", "the first key does not lead to the key in it: one of the two is not this trail's");
   const note = text("checkpoint");
   const checkpoint = openCheckpoint(note, verifier.publicKey, verifySignature);

@@ -101,7 +101,7 @@ export const logEvents = {
   "wrapping-key-unusable": {
     level: "error",
     fields: ["reason"],
-    help: "The wrapping key is missing, wrong or unreachable, or its rotation failed. A starting process exits with code 10. A running one goes on, but may not start again. Restore the key, and keep the volume.",
+    help: "The wrapping key is missing, wrong or unreachable, or its rotation failed. A starting validator exits with code 10, and a starting archiver waits. A running process goes on, but may not start again. Restore the key, and keep the volume.",
   },
   "volume-busy": {
     level: "fatal",

@@ -63,6 +63,7 @@ export function routeArchive(
         erased,
         problem: problem.slice(0, 512),
         signers: request.signers.slice(0, 2).map((key) => key.slice(0, 64)),
+        wrappingKeyId: request.wrappingKeyId.slice(0, 16),
         missingPayloads: Number(request.missingPayloads),
       });
       return {};

@@ -1,7 +1,8 @@
 /** Opens the audit trail of a volume: the newest one goes on, or another begins. */
 
-import { sealFirstKey } from "../../../lib/keys/trail-key.ts";
-import { decodeHead, encodeHead, type Head, newTrail } from "../../../protocol/audit/trail/builder.ts";
+import { sealFirstKey, wrapFirstKey } from "../../../lib/keys/trail-key.ts";
+import type { WrappingKey } from "../../../lib/keys/wrapping.ts";
+import { decodeHead, encodeHead, type Head, newTrail, unwrapHead } from "../../../protocol/audit/trail/builder.ts";
 import { keyFingerprint, keyLength } from "../../../protocol/audit/trail/bundle-hmac-seal.ts";
 import { decodeEntryBundle } from "../../../protocol/audit/trail/entry-bundle.ts";
 import { verifierKey } from "../../../protocol/audit/trail/signed-checkpoint.ts";
@@ -21,10 +22,10 @@ export async function openTrail(disk: Disk, directory: string, options: TrailOpt
   const at = (name: string) => `${directory}/${name}`;
   const names = [...(await listTrails(disk, directory))];
   // A trail that was interrupted before it published anything is begun again in its place.
-  const isUnused = names.length > 0 && !(await hasPublished(disk, at(names.at(-1)!)));
+  const isUnused = names.length > 0 && !(await hasPublished(disk, at(names.at(-1)!), options.headKey));
   if (isUnused) names.pop();
   const last = names.at(-1);
-  const head = last === undefined ? undefined : await readTrail(disk, at(last));
+  const head = last === undefined ? undefined : await readTrail(disk, at(last), options.headKey);
   const open = async (name: string, from: Head) =>
     createTrail(disk, at(name), { ...from, ...(await readRetentionState(disk, directory, name)) }, options);
   const before = last !== undefined && head ? await open(last, head) : undefined;
@@ -41,9 +42,9 @@ export async function openTrail(disk: Disk, directory: string, options: TrailOpt
   return trail;
 }
 
-async function hasPublished(disk: Disk, folder: string): Promise<boolean> {
+async function hasPublished(disk: Disk, folder: string, headKey: WrappingKey): Promise<boolean> {
   if (await disk.exists(`${folder}/checkpoint`)) return true;
-  return ((await readTrail(disk, folder))?.given ?? 0) > 0;
+  return ((await readTrail(disk, folder, headKey))?.given ?? 0) > 0;
 }
 
 const auditorFile = "auditor.pub";
@@ -52,8 +53,8 @@ const normalized = (key: string) => `${key.trim()}\n`;
 /** Returns whether the trail was begun for this auditor. If not, another trail begins. */
 async function isForAuditor(disk: Disk, folder: string, auditorKey: string | undefined): Promise<boolean> {
   const known = await readFile(disk, `${folder}/${auditorFile}`);
-  const isOpen = await disk.exists(`${folder}/first.key`);
-  return auditorKey === undefined ? isOpen : Buffer.from(known ?? []).toString() === normalized(auditorKey);
+  const isWrapped = await disk.exists(`${folder}/first.key`);
+  return auditorKey === undefined ? isWrapped : Buffer.from(known ?? []).toString() === normalized(auditorKey);
 }
 
 async function readRetentionState(disk: Disk, directory: string, name: string): Promise<RetentionState> {
@@ -68,9 +69,10 @@ async function readRetentionState(disk: Disk, directory: string, name: string): 
 }
 
 /** Returns the trail's state when it was last published. */
-async function readTrail(disk: Disk, folder: string): Promise<Head | undefined> {
+async function readTrail(disk: Disk, folder: string, headKey: WrappingKey): Promise<Head | undefined> {
   const bytes = await readFile(disk, `${folder}/head`);
-  const head = bytes && decodeHead(bytes);
+  const stored = bytes && decodeHead(bytes);
+  const head = stored && unwrapHead(stored, headKey);
   if (!head || head.trail.width === 0) return head;
   const { bundles, width } = head.trail;
   const bundle = (await readFile(disk, `${folder}/${bundlePath(bundles, width)}`)) ?? new Uint8Array(0);
@@ -81,19 +83,20 @@ async function readTrail(disk: Disk, folder: string): Promise<Head | undefined> 
 
 /** Writes the head last. The folder counts as a trail only with a head. */
 async function beginTrail(disk: Disk, folder: string, options: TrailOptions): Promise<Head> {
-  const { auditorKey, random, origin, signer } = options;
+  const { auditorKey, random, origin, signer, wrappingKey, headKey } = options;
   await disk.makeDirectory(folder);
   await disk.syncDirectory(folder.slice(0, folder.lastIndexOf("/")));
   const key = random(keyLength);
   const head = { trail: newTrail(key), given: 0, lowest: 0, bytes: 0 };
   for (const path of ["first.key", "first-key.sealed"].map((name) => `${folder}/${name}`))
     if (await disk.exists(path)) await disk.remove(path);
-  if (auditorKey === undefined) await replaceFile(disk, `${folder}/first.key`, [key], secretFileMode);
+  if (auditorKey === undefined)
+    await replaceFile(disk, `${folder}/first.key`, [wrapFirstKey(wrappingKey, key)], secretFileMode);
   else {
     await replaceFile(disk, `${folder}/${auditorFile}`, [Buffer.from(normalized(auditorKey))]);
     await replaceFile(disk, `${folder}/first-key.sealed`, [await sealFirstKey(auditorKey, key)]);
   }
   await replaceFile(disk, `${folder}/verifier`, [Buffer.from(`${verifierKey(origin, signer.publicKey)}\n`)]);
-  await replaceFile(disk, `${folder}/head`, [encodeHead(head)], secretFileMode);
+  await replaceFile(disk, `${folder}/head`, [encodeHead(head, headKey)], secretFileMode);
   return head;
 }

@@ -3,6 +3,7 @@ import { ed25519Signer, verifyEd25519 } from "../../../lib/keys/ed25519.ts";
 import { openFirstKey, trailPublicKey } from "../../../lib/keys/trail-key.ts";
 import { createRandom } from "../../../lib/random.ts";
 import { type AuditRecord, parseAction } from "../../../protocol/audit/record.ts";
+import { openTrialKey } from "../../../protocol/audit/testing/trails.ts";
 import { verifyTrail } from "../../../protocol/audit/trail/verification.ts";
 import { epoch, view, zeroDigest } from "../../../protocol/consensus/types.ts";
 import { createSimDisk, type SimDisk } from "../../simulator/ports/sim-disk.ts";
@@ -56,7 +57,7 @@ async function readTrails(
     const key = keys[i];
     const verdict = verifyTrail({
       files: { read: at },
-      firstKey: key ? await openFirstKey(key, at("first-key.sealed")!) : at("first.key"),
+      firstKey: key ? await openFirstKey(key, at("first-key.sealed")!) : openTrialKey(at("first.key")),
       verifySignature: verifyEd25519,
       visit: (record) => {
         if (record.kind === "action") acts.push(parseAction(record)?.act ?? "");

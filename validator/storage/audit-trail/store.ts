@@ -5,6 +5,7 @@
  */
 
 import { createMutex } from "../../../lib/async/mutex.ts";
+import type { WrappingKey } from "../../../lib/keys/wrapping.ts";
 import {
   type AuditAction,
   type AuditRecord,
@@ -49,10 +50,13 @@ export interface TrailOptions {
   readonly origin: string;
   readonly signer: NoteSigner;
   /**
-   * HPKE public key (base64) to which the trail's first key is encrypted. Without one the first key stays beside the trail
-   * in the clear. Another key than before begins another trail.
+   * HPKE public key (base64) to which the trail's first key is encrypted. Without one the first key stays beside the trail,
+   * under `wrappingKey`. Another key than before begins another trail.
    */
   readonly auditorKey: string | undefined;
+  readonly wrappingKey: WrappingKey;
+  /** Wraps the key for the next seals. It must outlast rotations of `wrappingKey`. */
+  readonly headKey: WrappingKey;
   /** Largest size of the trail on the volume. The oldest bundles go first. */
   readonly bytes: number;
   /** Returns whether there is an archiver. What it lacks is then kept up to `unarchivedQuotaFactor` times `bytes`. */
@@ -152,7 +156,7 @@ export function createTrail(
   disk: Disk,
   folder: string,
   { trail, given, lowest, bytes, firstUnarchived, earlier }: Head & RetentionState,
-  { origin, signer, now, bytes: quota, isArchived }: TrailOptions,
+  { origin, signer, now, bytes: quota, isArchived, headKey }: TrailOptions,
 ): AuditTrail & { logAction(act: AuditAction): void } {
   const waiting = createPendingBuffer(now);
   const { logRecord, logAction } = waiting;
@@ -230,7 +234,7 @@ export function createTrail(
     for (const file of open) if (!published.includes(file.path)) await writeTrailFile(disk, folder, file);
     const paths = open.map(({ path }) => path);
     for (const path of foldersOf([...closed, ...paths])) await disk.syncDirectory(`${folder}/${path}`);
-    await replaceFile(disk, `${folder}/head`, [encodeHead(head)], secretFileMode);
+    await replaceFile(disk, `${folder}/head`, [encodeHead(head, headKey)], secretFileMode);
     await replaceFile(disk, `${folder}/checkpoint`, [checkpoint]);
     const former = published.filter((path) => !paths.includes(path));
     published = paths;

@@ -28,6 +28,8 @@ const reportSchema = z.object({
   signers: z.array(z.string()).optional(),
   /** Payments of the last seven days whose private payload it lacks. */
   missingPayloads: z.number().optional(),
+  /** Id of the key that wraps the keys on its volume; "" if it names none. */
+  wrappingKeyId: z.string().optional(),
 });
 export type ArchiveReport = z.infer<typeof reportSchema>;
 
@@ -44,6 +46,8 @@ export interface ArchiveProgress {
   readonly problem: string;
   readonly signers: readonly string[];
   readonly missingPayloads: number;
+  /** By zone, of the archivers that name one. */
+  readonly wrappingKeyIds: Readonly<Record<string, string>>;
   /** `time`: that of the payment's block, ms since the Unix epoch. */
   isErased(bic: string, time: number): boolean;
   /** Takes effect at once, and is durable when it resolves. Rejects with the disk's error. */
@@ -82,6 +86,9 @@ export async function openArchiveProgress(disk: Disk, path: string, isExpected: 
     get missingPayloads() {
       return reports.reduce((sum, { missingPayloads = 0 }) => sum + missingPayloads, 0);
     },
+    get wrappingKeyIds() {
+      return Object.fromEntries(reports.flatMap(({ zone, wrappingKeyId: id }) => (id ? [[zone, id]] : [])));
+    },
     isErased(bic, time) {
       const day = utcDayOf(time);
       return reports.some(({ expiredBefore, erased }) => day < expiredBefore || erased.includes(`${day}/${bic}`));
@@ -92,7 +99,7 @@ export async function openArchiveProgress(disk: Disk, path: string, isExpected: 
       const highest = Math.max(report.height, reportOf(report.zone)?.highest ?? 0);
       reports = [
         ...reports.filter(({ zone }) => zone !== report.zone),
-        { ...(known ?? report), highest, problem: report.problem },
+        { ...(known ?? report), highest, problem: report.problem, wrappingKeyId: report.wrappingKeyId },
       ];
       reports = reports.filter(({ zone }) => zones().includes(zone));
       await writes(async () => {

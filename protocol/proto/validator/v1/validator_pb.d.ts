@@ -2105,6 +2105,13 @@ export declare type ReportArchiveRequest = Message<"validator.v1.ReportArchiveRe
    * @generated from field: uint64 missing_payloads = 11;
    */
   missingPayloads: bigint;
+
+  /**
+   * Id of the key that wraps the keys on its volume; empty if they are in a bucket, or if it is unknown.
+   *
+   * @generated from field: string wrapping_key_id = 12;
+   */
+  wrappingKeyId: string;
 };
 
 /**
@@ -3259,6 +3266,13 @@ export declare type ArchiveState = Message<"validator.v1.ArchiveState"> & {
    * @generated from field: bool pending = 4;
    */
   pending: boolean;
+
+  /**
+   * `wrapping_key_id` of the archivers that have reported one, by zone.
+   *
+   * @generated from field: map<string, string> wrapping_key_ids = 5;
+   */
+  wrappingKeyIds: { [key: string]: string };
 };
 
 /**

@@ -163,7 +163,7 @@ scenario("a copy of the checkpoints' volume holds no name or IBAN, even with the
   const customers = customersIn((await paid()).settled.xml);
   await takeCheckpoint(swarm, "copied");
   const claims = await swarm.objects.list(persistentVolumeClaims, "checkpoint");
-  const copy = copyVolume(swarm.volumeOf(claims[0]!));
+  const copy = copyVolume(join(swarm.view.layout.volumes, claims[0]!.metadata.name));
   const held = { gateway: [], wrapping: await readWrappingKeys(swarm) };
   const [withBank, ...withCustomers] = await searchDisks(copy, [frankfurt, ...customers], held);
   expect(withBank).not.toEqual([]);
@@ -257,6 +257,8 @@ scenario("the key is rotated without a restart, and a recreated swarm needs only
   await swarm.objects.create(validatorSwarms, swarm.name, deriveManifest("quickstart", spec));
   await swarm.waitForStatus("it has pods again", () => swarm.pods("validator").length === 4);
   await swarm.ready();
+  const countPayloadObjects = () => [...readFiles(archive)].filter(([path]) => path.includes("/private/")).length;
+  const archivedBefore = countPayloadObjects();
   await pay(swarm);
   expect(await volumeUids(swarm)).toEqual(before);
   // The trails go on, and so does the archive.
@@ -264,5 +266,5 @@ scenario("the key is rotated without a restart, and a recreated swarm needs only
     expect(readdirSync(join(validator.volume(), "audit"))).not.toContain("000002");
     expect(openTrailKeys(validator.volume(), newKeys)).not.toEqual([]);
   }
-  await eventually(() => expect(archiverOf(swarm).logs().join()).toContain('"archived"'), 60_000);
+  await eventually(() => expect(countPayloadObjects()).toBeGreaterThan(archivedBefore), 60_000);
 });

@@ -248,7 +248,7 @@ test("missing payloads are listed, and supplied weeks and a restart later, unles
 });
 
 test("an archiver that dies at any write, and two at once, leave one complete archive", async () => {
-  const { chain, url, pay, start, store, settings, verify } = await setUp();
+  const { chain, url, pay, start, store, folder, settings, verify } = await setUp();
   const config = archiverSchema.parse(settings);
   const source = connectSource("seat", url, () => ({}));
   onTestFinished(source.close);

@@ -48,7 +48,7 @@ import {
 import type { Store } from "./types.ts";
 import { reserveBytes } from "./volume-reserve.ts";
 
-export interface StoreOptions extends Omit<ExecutedKeysOptions, "random" | "wrappingKey" | "headKey"> {
+export interface StoreOptions extends Omit<ExecutedKeysOptions, "random"> {
   /** Size at which a log segment is closed, bytes. Default 64 MiB. */
   readonly segmentBytes?: number;
   /** Space that must be free to begin a segment, bytes. Default twice a segment. */
@@ -60,7 +60,7 @@ export interface StoreOptions extends Omit<ExecutedKeysOptions, "random" | "wrap
   /** True if history and audit trail are kept for an archiver even before its first report. */
   readonly isArchived?: boolean | undefined;
   /** Absent if no audit trail is kept. */
-  readonly trail?: Omit<TrailOptions, "random"> | undefined;
+  readonly trail?: Omit<TrailOptions, "random" | "wrappingKey" | "headKey"> | undefined;
   /** They wrap the keys of private payloads and audit trails. Default: a key that protects nothing. */
   readonly wrapping?: WrappingKeys;
   /** Returns secret random bytes. The simulator draws them from its seed. Default: the system's. */

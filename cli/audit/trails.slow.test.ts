@@ -1,11 +1,12 @@
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { sealFirstKey, trailPublicKey, wrapFirstKey } from "../../lib/keys/trail-key.ts";
+import { sealFirstKey, trailPublicKey } from "../../lib/keys/trail-key.ts";
 import { wrappingKeyOfSeed } from "../../lib/keys/wrapping.ts";
 import { type AuditRecord, createActionRecord } from "../../protocol/audit/record.ts";
 import { batchRecord, buildTrail, firstKey, signer } from "../../protocol/audit/testing/trails.ts";
 import { verifierKey } from "../../protocol/audit/trail/signed-checkpoint.ts";
+import { wrapFirstKey } from "../../protocol/audit/trail/wrapped-first-key.ts";
 import { encodeGossip } from "../../protocol/codec/gossip.ts";
 import { digest, epoch, seatIndex, view } from "../../protocol/consensus/types.ts";
 import { makeAuditorKeys } from "../client/auditor-key-folder.ts";
@@ -171,7 +172,8 @@ describe("the keys of swarm audit verify", () => {
     writeFileSync(join(home.path, "wrapping.key"), seed.toString("hex"));
     expect((await home.run(["audit", "verify"])).out).toContain("seals not checked");
     expect((await home.run(["audit", "verify", "--key", "wrapping.key"])).out).toContain("sealed below 512");
-    writeFileSync(join(folder, "first.key"), wrapped.with(20, wrapped[20]! ^ 1));
+    const forged = wrapFirstKey({ ...wrappingKeyOfSeed(seed), secret: Buffer.alloc(32) }, firstKey);
+    writeFileSync(join(folder, "first.key"), forged);
     expect((await home.run(["audit", "verify", "--key", "wrapping.key"])).out).toContain("DAMAGED");
   });
 

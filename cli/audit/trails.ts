@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { createCache } from "../../lib/cache.ts";
 import { verifyEd25519 } from "../../lib/keys/ed25519.ts";
-import { openFirstKey, parseTrailSeed, unwrapFirstKey } from "../../lib/keys/trail-key.ts";
+import { openFirstKey, parseTrailSeed } from "../../lib/keys/trail-key.ts";
 import { publicWrappingKeys, wrappedUnder, wrappingKeyOfSeed } from "../../lib/keys/wrapping.ts";
 import type { AuditRecord } from "../../protocol/audit/record.ts";
 import { extractSearchFields, type SearchFields } from "../../protocol/audit/search-fields.ts";
@@ -10,6 +10,7 @@ import { keyLength } from "../../protocol/audit/trail/bundle-hmac-seal.ts";
 import { type Contradiction, createTrailCrossCheck } from "../../protocol/audit/trail/cross-check.ts";
 import { type Gap, mergeTrails, type RecordWithOrigin, readAll } from "../../protocol/audit/trail/record-reader.ts";
 import { type TrailFiles, type TrailVerdict, verifyRecords } from "../../protocol/audit/trail/verification.ts";
+import { unwrapFirstKey } from "../../protocol/audit/trail/wrapped-first-key.ts";
 import { developmentAuditorDirectory, swarmDirectory } from "../client/devnet-directory-layout.ts";
 import { tryReadFile } from "../client/read-file.ts";
 import { bold, dim, green, red, yellow } from "../client/terminal-formatting.ts";

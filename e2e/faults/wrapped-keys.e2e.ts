@@ -8,7 +8,6 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { inflateSync } from "node:zlib";
 import { expect } from "vitest";
 import { bundledPrograms } from "../../devnet/bundled-programs.ts";
-import { unwrapFirstKey } from "../../lib/keys/trail-key.ts";
 import { publicWrappingKeys, type WrappingKey, wrappingKeyId, wrappingKeyOfSeed } from "../../lib/keys/wrapping.ts";
 import { startProgram } from "../../lib/testing/program-process.ts";
 import { temporaryFolder } from "../../lib/testing/temporary-folder.ts";
@@ -16,6 +15,7 @@ import { persistentVolumeClaims, pods, secrets, validatorSwarms } from "../../op
 import { wrappingKeySecret } from "../../operator/objects/names.ts";
 import { decodeHead } from "../../protocol/audit/trail/builder.ts";
 import { keyFingerprint, nextKey } from "../../protocol/audit/trail/bundle-hmac-seal.ts";
+import { unwrapFirstKey } from "../../protocol/audit/trail/wrapped-first-key.ts";
 import { paymentFile } from "../../testkit/bank/payments.ts";
 import { openArchiveKeys, readFiles, searchDisks } from "../../testkit/faults/disk-search.ts";
 import { readWrappingKeys } from "../../testkit/faults/stolen-key.ts";

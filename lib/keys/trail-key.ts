@@ -1,6 +1,5 @@
-/** Encrypts an audit trail's first key for its auditor, or wraps it if there is none. */
+/** Encrypts an audit trail's first key for its auditor. */
 import { hpkeOpen, hpkePublicKey, hpkeSeal } from "./hpke.ts";
-import { unwrapSecret, type WrappingKey, wrapSecret } from "./wrapping.ts";
 
 const info = "validator-swarm/v1/trail-first-key";
 
@@ -19,11 +18,3 @@ export const sealFirstKey = (publicKey: string, firstKey: Uint8Array): Promise<U
 /** Returns undefined if the key was sealed for another auditor. */
 export const openFirstKey = (seed: Uint8Array, sealed: Uint8Array): Promise<Uint8Array | undefined> =>
   hpkeOpen(seed, info, sealed);
-
-/** Returns the content of `first.key`. */
-export const wrapFirstKey = (key: WrappingKey, firstKey: Uint8Array): Uint8Array =>
-  wrapSecret(key, "first.key", firstKey);
-
-/** Returns undefined if none of the keys wrapped it, or if it is damaged. */
-export const unwrapFirstKey = (keys: readonly WrappingKey[], wrapped: Uint8Array): Uint8Array | undefined =>
-  unwrapSecret(keys, "first.key", wrapped);

@@ -1,7 +1,6 @@
 /** Trails for tests: files in memory, with keys of their own. */
 
 import { ed25519Signer, verifyEd25519 } from "../../../lib/keys/ed25519.ts";
-import { unwrapFirstKey, wrapFirstKey } from "../../../lib/keys/trail-key.ts";
 import { publicWrappingKeys } from "../../../lib/keys/wrapping.ts";
 import { messageHeaderLength } from "../../codec/payment-message.ts";
 import { type AuditRecord, createActionRecord, encodeRecord, parseAction } from "../record.ts";
@@ -10,6 +9,7 @@ import { keyFingerprint } from "../trail/bundle-hmac-seal.ts";
 import { encodeEntryBundle } from "../trail/entry-bundle.ts";
 import { type NoteSigner, verifierKey } from "../trail/signed-checkpoint.ts";
 import { type TrailVerdict, verifyTrail } from "../trail/verification.ts";
+import { unwrapFirstKey, wrapFirstKey } from "../trail/wrapped-first-key.ts";
 
 export const origin = "validator-swarm/test/seat-0";
 export const signer = ed25519Signer(new Uint8Array(32).fill(1));
@@ -104,9 +104,9 @@ export function buildTrail(
   return { files, trail: builder.trail };
 }
 
-/** Opens a `first.key` that was made without a wrapping key. A damaged one yields a key that matches no seal. */
-export const openTrialKey = (wrapped: Uint8Array | undefined): Uint8Array | undefined =>
-  wrapped && (unwrapFirstKey(publicWrappingKeys, wrapped) ?? new Uint8Array(32));
+/** Opens a `first.key` that was made without a wrapping key. */
+export const openTrialKey = (file: Uint8Array | undefined): Uint8Array | undefined =>
+  unwrapFirstKey(publicWrappingKeys, file);
 
 /** Verifies a trail with its first key (as the auditor) or without it. Returns the verdict and the records read. */
 export function verifyFiles(

@@ -10,6 +10,7 @@ import { decodeEntryBundle, leafHashes } from "./entry-bundle.ts";
 import { createReader, type Gap, readAll, type TrailRecord, type TrailViolation } from "./record-reader.ts";
 import { openCheckpoint, parseVerifier, type TrailCheckpoint, type Verify } from "./signed-checkpoint.ts";
 import { bundlePath, hashLength, rootOf, rootOfTiles, tilePath, tileWidth } from "./tiled-merkle-tree.ts";
+import { isFirstKeyIntact } from "./wrapped-first-key.ts";
 
 export interface TrailFiles {
   /** Reads a file; undefined when there is none. */
@@ -98,6 +99,7 @@ export function readTrailMetadata({
   const wrapped = files.read("first.key");
   if (head ? !wrapped && !files.read("first-key.sealed") : wrapped)
     return damaged(head ? "first.key" : "head", "the file is gone");
+  if (wrapped && !isFirstKeyIntact(wrapped)) return damaged("first.key", "the file is not what was written");
   if (head && firstKey && head.keyFingerprint !== keyFingerprint(deriveBundleKey(firstKey, head.trail.bundles)))
     return damaged("head", "the first key does not lead to the key in it: one of the two is not this trail's");
   const note = text("checkpoint");

@@ -1,6 +1,7 @@
 /** Keeps the first keys of trails without an auditor wrapped under the current wrapping key. */
-import { unwrapFirstKey, wrapFirstKey } from "../../../lib/keys/trail-key.ts";
+
 import { type WrappingKeys, wrappedUnder } from "../../../lib/keys/wrapping.ts";
+import { unwrapFirstKey, wrapFirstKey } from "../../../protocol/audit/trail/wrapped-first-key.ts";
 import type { Disk } from "../disk-interface.ts";
 import { readFile, replaceFile } from "../file-helpers.ts";
 import { listTrails, secretFileMode } from "./files.ts";

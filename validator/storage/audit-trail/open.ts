@@ -1,12 +1,13 @@
 /** Opens the audit trail of a volume: the newest one goes on, or another begins. */
 
-import { sealFirstKey, wrapFirstKey } from "../../../lib/keys/trail-key.ts";
+import { sealFirstKey } from "../../../lib/keys/trail-key.ts";
 import type { WrappingKey } from "../../../lib/keys/wrapping.ts";
 import { decodeHead, encodeHead, type Head, newTrail, unwrapHead } from "../../../protocol/audit/trail/builder.ts";
 import { keyFingerprint, keyLength } from "../../../protocol/audit/trail/bundle-hmac-seal.ts";
 import { decodeEntryBundle } from "../../../protocol/audit/trail/entry-bundle.ts";
 import { verifierKey } from "../../../protocol/audit/trail/signed-checkpoint.ts";
 import { bundlePath } from "../../../protocol/audit/trail/tiled-merkle-tree.ts";
+import { wrapFirstKey } from "../../../protocol/audit/trail/wrapped-first-key.ts";
 import type { Disk } from "../disk-interface.ts";
 import { readFile, replaceFile } from "../file-helpers.ts";
 import { readArchiveCursor } from "./export.ts";

@@ -172,7 +172,7 @@ describe("the keys of swarm audit verify", () => {
     writeFileSync(join(home.path, "wrapping.key"), seed.toString("hex"));
     expect((await home.run(["audit", "verify"])).out).toContain("seals not checked");
     expect((await home.run(["audit", "verify", "--key", "wrapping.key"])).out).toContain("sealed below 512");
-    const forged = wrapFirstKey({ ...wrappingKeyOfSeed(seed), secret: Buffer.alloc(32) }, firstKey);
+    const forged = wrapFirstKey({ ...wrappingKeyOfSeed(seed), secret: Buffer.alloc(32, 9) }, firstKey);
     writeFileSync(join(folder, "first.key"), forged);
     expect((await home.run(["audit", "verify", "--key", "wrapping.key"])).out).toContain("DAMAGED");
   });

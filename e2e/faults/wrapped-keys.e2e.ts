@@ -18,6 +18,7 @@ import { keyFingerprint, nextKey } from "../../protocol/audit/trail/bundle-hmac-
 import { unwrapFirstKey } from "../../protocol/audit/trail/wrapped-first-key.ts";
 import { paymentFile } from "../../testkit/bank/payments.ts";
 import { openArchiveKeys, readFiles, searchDisks } from "../../testkit/faults/disk-search.ts";
+import { waitForBlocks } from "../../testkit/faults/load.ts";
 import { readWrappingKeys } from "../../testkit/faults/stolen-key.ts";
 import { lazy, scenario, useSwarm } from "../../testkit/scenario.ts";
 import { waitUntilReconciled } from "../../testkit/swarm/changes.ts";
@@ -31,7 +32,8 @@ import { createNodeDisk } from "../../validator/storage/file-system-disk.ts";
 import { keyFiles, loadSecret } from "../../validator/storage/key-files.ts";
 
 const identityTimeoutSeconds = 30;
-const spec = { disruption: { identityTimeoutSeconds } };
+const checkpointInterval = 20;
+const spec = { disruption: { identityTimeoutSeconds }, consensus: { checkpointInterval } };
 const shared = useSwarm("quickstart", spec);
 const secret = wrappingKeySecret("quickstart");
 
@@ -161,6 +163,8 @@ scenario("a copy of the archive's volume holds no usable key, and no name or IBA
 scenario("a copy of the checkpoints' volume holds no name or IBAN, even with the key", async () => {
   const swarm = await shared();
   const customers = customersIn((await paid()).settled.xml);
+  // The checkpoint must be later than the payments.
+  await waitForBlocks(swarm, 2 * checkpointInterval);
   await takeCheckpoint(swarm, "copied");
   const claims = await swarm.objects.list(persistentVolumeClaims, "checkpoint");
   const copy = copyVolume(join(swarm.view.layout.volumes, claims[0]!.metadata.name));

@@ -106,7 +106,7 @@ test("every changed, missing or truncated object is named, and never read as not
   const keys = (await Array.fromAsync(store.list(""), ({ key }) => key)).filter(
     (key) => key !== headKey(chain.chainId, 0) && !key.startsWith("begun/"),
   );
-  expect(keys).toHaveLength(9);
+  expect(keys).toHaveLength(10);
   for (const key of keys) {
     const file = join(folder, key);
     const bytes = readFileSync(file);

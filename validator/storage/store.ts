@@ -87,7 +87,7 @@ export async function openStore(disk: Disk, directory: string, options: StoreOpt
 
 async function open(disk: Disk, directory: string, options: StoreOptions): Promise<Store> {
   const random = options.random ?? ((bytes: number) => randomBytes(bytes));
-  const segmentBytes = options.segmentBytes ?? defaultSegmentBytes;
+  const { segmentBytes = defaultSegmentBytes, wrapping = publicWrappingKeys } = options;
   const logDirectory = `${directory}/log`;
   const markerPath = `${directory}/boot`;
   for (const folder of ["log", "checkpoints", "keys", "retained"]) await disk.makeDirectory(`${directory}/${folder}`);
@@ -96,7 +96,6 @@ async function open(disk: Disk, directory: string, options: StoreOptions): Promi
   if (outdated) throw new StorageFaultError(outdated);
 
   const fresh = !(await disk.exists(markerPath)) && (await disk.list(logDirectory)).length === 0;
-  const { wrapping = publicWrappingKeys } = options;
   const { vault, headKey } = await openVault(disk, directory, { fresh, random, wrapping });
   const minFreeBytes = options.minFreeBytes ?? 2 * segmentBytes;
 

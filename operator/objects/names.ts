@@ -221,7 +221,7 @@ export const checkpointVolume = (swarm: string) => `${swarm}-checkpoints`;
 export const checkpointTlsSecret = (swarm: string) => `${swarm}-checkpoint-tls`;
 /** Subject of that certificate. The swarm's validators give checkpoints only to it and to the operator. */
 export const checkpointSubject = (swarm: string, namespace: string) => `CN=${swarm}-checkpoint,O=${namespace}`;
-/** Secret with the key that wraps the keys on validators' volumes, unless the spec names another. */
+/** Secret with the key that wraps the keys on volumes, unless the spec names another. */
 export const wrappingKeySecret = (swarm: string) => `${swarm}-wrapping-key`;
 /** Secret with the ed25519 seeds that gateways sign with, each as `<BIC>.hex`. */
 export const institutionKeys = (swarm: string) => `${swarm}-institutions`;

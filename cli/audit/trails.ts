@@ -2,6 +2,7 @@ import { join } from "node:path";
 import { createCache } from "../../lib/cache.ts";
 import { verifyEd25519 } from "../../lib/keys/ed25519.ts";
 import { openFirstKey, parseTrailSeed } from "../../lib/keys/trail-key.ts";
+import { publicWrappingKeys, wrappedUnder, wrappingKeyOfSeed } from "../../lib/keys/wrapping.ts";
 import type { AuditRecord } from "../../protocol/audit/record.ts";
 import { extractSearchFields, type SearchFields } from "../../protocol/audit/search-fields.ts";
 import type { AnchorResult } from "../../protocol/audit/trail/anchor-check.ts";
@@ -9,6 +10,7 @@ import { keyLength } from "../../protocol/audit/trail/bundle-hmac-seal.ts";
 import { type Contradiction, createTrailCrossCheck } from "../../protocol/audit/trail/cross-check.ts";
 import { type Gap, mergeTrails, type RecordWithOrigin, readAll } from "../../protocol/audit/trail/record-reader.ts";
 import { type TrailFiles, type TrailVerdict, verifyRecords } from "../../protocol/audit/trail/verification.ts";
+import { unwrapFirstKey } from "../../protocol/audit/trail/wrapped-first-key.ts";
 import { developmentAuditorDirectory, swarmDirectory } from "../client/devnet-directory-layout.ts";
 import { tryReadFile } from "../client/read-file.ts";
 import { bold, dim, green, red, yellow } from "../client/terminal-formatting.ts";
@@ -312,16 +314,25 @@ export async function readTrails(
   return mergeTrails(await Promise.all(reading));
 }
 
-/** A trail without an auditor has its first key beside it, in plain text. */
 async function firstKeyOf(files: TrailFiles, keys: readonly Uint8Array[]): Promise<Uint8Array | undefined> {
   const sealed = files.read("first-key.sealed");
-  if (!sealed || keys.length === 0) return files.read("first.key");
+  if (!sealed || keys.length === 0) return wrappedFirstKeyOf(files, keys);
   for (const key of keys) {
     const opened = await openFirstKey(key, sealed);
     if (opened) return opened;
   }
   // A wrong key matches no seal, so the verification reports it.
   return new Uint8Array(keyLength);
+}
+
+/** A trail without an auditor has its first key beside it, under the volume's wrapping key. */
+function wrappedFirstKeyOf(files: TrailFiles, seeds: readonly Uint8Array[]): Uint8Array | undefined {
+  const wrapped = files.read("first.key");
+  if (!wrapped) return undefined;
+  const keys = [...seeds.map(wrappingKeyOfSeed), ...publicWrappingKeys];
+  // Other keys may be for the volume's other trails. The one that the file names must open it.
+  const isNamed = keys.some(({ id }) => id === wrappedUnder(wrapped));
+  return unwrapFirstKey(keys, wrapped) ?? (isNamed ? new Uint8Array(keyLength) : undefined);
 }
 
 /** Returns the key that `npm start` made, if the trail is for it. */

@@ -3,7 +3,7 @@
 import { randomBytes } from "node:crypto";
 import { createMutex } from "../../lib/async/mutex.ts";
 import type { Vault } from "../../lib/keys/vault.ts";
-import type { WrappingKeys } from "../../lib/keys/wrapping.ts";
+import { publicWrappingKeys, type WrappingKeys } from "../../lib/keys/wrapping.ts";
 import { encodeCertificate } from "../../protocol/codec/certificate.ts";
 import type { Block, Digest, Height } from "../../protocol/consensus/types.ts";
 import { openTrail } from "./audit-trail/open.ts";
@@ -60,8 +60,8 @@ export interface StoreOptions extends Omit<ExecutedKeysOptions, "random"> {
   /** True if history and audit trail are kept for an archiver even before its first report. */
   readonly isArchived?: boolean | undefined;
   /** Absent if no audit trail is kept. */
-  readonly trail?: Omit<TrailOptions, "random"> | undefined;
-  /** They wrap the key of private payloads. Default: a key that protects nothing. */
+  readonly trail?: Omit<TrailOptions, "random" | "wrappingKey" | "headKey"> | undefined;
+  /** They wrap the keys of private payloads and audit trails. Default: a key that protects nothing. */
   readonly wrapping?: WrappingKeys;
   /** Returns secret random bytes. The simulator draws them from its seed. Default: the system's. */
   readonly random?: (bytes: number) => Uint8Array;
@@ -87,7 +87,7 @@ export async function openStore(disk: Disk, directory: string, options: StoreOpt
 
 async function open(disk: Disk, directory: string, options: StoreOptions): Promise<Store> {
   const random = options.random ?? ((bytes: number) => randomBytes(bytes));
-  const segmentBytes = options.segmentBytes ?? defaultSegmentBytes;
+  const { segmentBytes = defaultSegmentBytes, wrapping = publicWrappingKeys } = options;
   const logDirectory = `${directory}/log`;
   const markerPath = `${directory}/boot`;
   for (const folder of ["log", "checkpoints", "keys", "retained"]) await disk.makeDirectory(`${directory}/${folder}`);
@@ -96,7 +96,7 @@ async function open(disk: Disk, directory: string, options: StoreOptions): Promi
   if (outdated) throw new StorageFaultError(outdated);
 
   const fresh = !(await disk.exists(markerPath)) && (await disk.list(logDirectory)).length === 0;
-  const vault = await openVault(disk, directory, { fresh, random, wrapping: options.wrapping });
+  const { vault, headKey } = await openVault(disk, directory, { fresh, random, wrapping });
   const minFreeBytes = options.minFreeBytes ?? 2 * segmentBytes;
 
   const archive = await openArchiveProgress(disk, `${directory}/archive.json`, options.isArchived === true);
@@ -105,6 +105,8 @@ async function open(disk: Disk, directory: string, options: StoreOptions): Promi
     options.trail &&
     (await openTrail(disk, `${directory}/audit`, {
       ...options.trail,
+      wrappingKey: wrapping[0],
+      headKey,
       random,
       isArchived: () => Number.isFinite(archive.height),
     }));

@@ -4,12 +4,13 @@
  */
 
 import { type AuditRecord, timeOf } from "../record.ts";
-import { decodeHead, type Head } from "./builder.ts";
+import { decodeHead, type StoredHead } from "./builder.ts";
 import { computeSeal, keyFingerprint, nextKey } from "./bundle-hmac-seal.ts";
 import { decodeEntryBundle, leafHashes } from "./entry-bundle.ts";
 import { createReader, type Gap, readAll, type TrailRecord, type TrailViolation } from "./record-reader.ts";
 import { openCheckpoint, parseVerifier, type TrailCheckpoint, type Verify } from "./signed-checkpoint.ts";
 import { bundlePath, hashLength, rootOf, rootOfTiles, tilePath, tileWidth } from "./tiled-merkle-tree.ts";
+import { isFirstKeyIntact } from "./wrapped-first-key.ts";
 
 export interface TrailFiles {
   /** Reads a file; undefined when there is none. */
@@ -52,7 +53,7 @@ interface TrailMetadata {
   readonly origin: string;
   readonly verifier: string;
   readonly checkpoint: TrailCheckpoint | undefined;
-  readonly head: Head | undefined;
+  readonly head: StoredHead | undefined;
   /** Roots of the full tiles of level 1 that the checkpoint covers. */
   readonly roots: Uint8Array;
   /** The open tile of that level. */
@@ -95,10 +96,11 @@ export function readTrailMetadata({
   const head = headFile && decodeHead(headFile);
   if (headFile && !head) return damaged("head", "the file that the trail goes on from is not what was written");
   // A volume has the head and one of the two keys. An archive has no head, and the encrypted key at most.
-  const open = files.read("first.key");
-  if (head ? !open && !files.read("first-key.sealed") : open)
+  const wrapped = files.read("first.key");
+  if (head ? !wrapped && !files.read("first-key.sealed") : wrapped)
     return damaged(head ? "first.key" : "head", "the file is gone");
-  if (head && firstKey && !equal(head.trail.key, deriveBundleKey(firstKey, head.trail.bundles)))
+  if (wrapped && !isFirstKeyIntact(wrapped)) return damaged("first.key", "the file is not what was written");
+  if (head && firstKey && head.keyFingerprint !== keyFingerprint(deriveBundleKey(firstKey, head.trail.bundles)))
     return damaged("head", "the first key does not lead to the key in it: one of the two is not this trail's");
   const note = text("checkpoint");
   const checkpoint = openCheckpoint(note, verifier.publicKey, verifySignature);

@@ -1,0 +1,24 @@
+import { expect, test } from "vitest";
+import { found } from "../../operator/sites/found.ts";
+import { openChain } from "../../operator/sites/join.ts";
+import { keyOf, sampleCards, valid } from "../../operator/sites/testing/cards.ts";
+import type { Roles } from "../../protocol/ledger/membership/region-roles.ts";
+import { describeChain } from "./describe-chain.ts";
+
+const now = 1_800_000_000_000;
+const { terms, cards } = sampleCards("consortium");
+const owned = cards.map((card) => ({ ...card, site: { ...card.site, owner: keyOf(card.site.name) } }));
+const [primary = "", secondary = ""] = new Set(cards.flatMap(({ seats }) => seats.map(({ region }) => region)));
+
+/** No card has roles, so only this text shows a founder that the genesis' author has added some. */
+function shownWith(roles: Roles | undefined): string {
+  const { bytes } = valid(found({ ...terms, roles }, owned, now));
+  return describeChain(valid(openChain({ genesis: Buffer.from(bytes).toString() }, now)));
+}
+
+test("founders see which regions the genesis of several sites lets lead", () => {
+  const leads = `; primary region ${primary}, which leads most views;`;
+  expect(shownWith({ primary })).toContain(`${leads} protocol version`);
+  expect(shownWith({ primary, secondary })).toContain(`${leads} secondary region ${secondary};`);
+  expect(shownWith(undefined)).not.toMatch(/primary|secondary/);
+});

@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
+import { type RegionRole, regionsByRole } from "../../operator/api/spec/regions.ts";
 import { type Experiment, readExperiments } from "./experiment-parser.ts";
-import { describeMismatch, regionsByRole, regionsOf, retarget } from "./retarget.ts";
+import { describeMismatch, regionsOf, retarget } from "./retarget.ts";
 import { readShippedExperiments } from "./shipped-experiments.ts";
 
 function shipped(name: string): Experiment {
@@ -38,7 +39,7 @@ test("a region that the swarm lacks is answered with flags, or with experiments 
 });
 
 test("a role stands for the one region that has it", () => {
-  const targetsIn = (...roles: (string | undefined)[]) => {
+  const targetsIn = (...roles: (RegionRole | undefined)[]) => {
     const regions = regionsByRole(roles.map((role, i) => ({ name: `site-${i}`, role })));
     return regionsOf(retarget(shipped("primary-loss"), { ...toTrial, regions }));
   };

@@ -11,14 +11,6 @@ const sampleSwarm = "quickstart";
 /** In a selector, a role stands for the region that has it. Names of regions have no capitals. */
 export const isRole = (name: string): boolean => regionSchema.shape.role.safeParse(name).success;
 
-/** Returns the names of regions by role, for each role that exactly one region has. */
-export function regionsByRole(
-  regions: readonly { readonly name: string; readonly role?: string | undefined }[],
-): ReadonlyMap<string, string> {
-  const isUnique = (role: string) => regions.filter((each) => each.role === role).length === 1;
-  return new Map(regions.flatMap(({ name, role }) => (role !== undefined && isUnique(role) ? [[role, name]] : [])));
-}
-
 export interface Retargeting {
   readonly swarm: string;
   /** Whether the user has named the swarm. Only then does it replace a name that an author has chosen. */

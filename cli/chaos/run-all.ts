@@ -1,4 +1,5 @@
 /** Runs experiments one after the other, after checking all of them, and reports each. */
+import { regionsByRole } from "../../operator/api/spec/regions.ts";
 import { messageOf } from "../../operator/kube/api-client.ts";
 import { findPayer } from "../live/load/payer.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
@@ -6,7 +7,7 @@ import type { Output } from "../output/output.ts";
 import { type Experiment, readExperiments } from "./experiment-parser.ts";
 import type { ChaosOptions } from "./options.ts";
 import { formatResultJson, formatResultLines } from "./result.ts";
-import { describeMismatch, regionsByRole, regionsOf, retarget } from "./retarget.ts";
+import { describeMismatch, regionsOf, retarget } from "./retarget.ts";
 import { runExperiment } from "./run.ts";
 import { readShippedExperiments } from "./shipped-experiments.ts";
 import type { TargetSwarm } from "./target-swarm.ts";
@@ -31,7 +32,10 @@ export async function runAll(
   signal: AbortSignal,
 ): Promise<ExitCode> {
   const { swarm, injector } = subject;
-  const regions = new Map([...regionsByRole(subject.view.swarm.spec.regions), ...(options.region ?? [])]);
+  const regions = new Map<string, string>([
+    ...regionsByRole(subject.view.swarm.spec.regions),
+    ...(options.region ?? []),
+  ]);
   const target = { swarm, isNamed: options.swarm !== undefined, regions };
   const experiments = written.map((each) => retarget(each, target));
   const progress = (line: string) => printProgress(output, line);

@@ -3,6 +3,7 @@ import { defaultParameters, parameterTable } from "../../protocol/consensus/para
 import type { Finding } from "../analysis/promote-or-abort-verdict.ts";
 import { volumeSizes } from "../api/capacity.ts";
 import { seatPrefix } from "../api/rules/seat-name-format.ts";
+import { regionsByRole } from "../api/spec/regions.ts";
 import type { ValidatorSwarmSpec } from "../api/spec/spec.ts";
 import type { ValidatorSwarmStatus } from "../api/status.ts";
 import type { GreenRollout } from "./blue-green/rollout-state.ts";
@@ -47,7 +48,7 @@ export function desiredOf(name: string, spec: ValidatorSwarmSpec, known: SpecCon
     parameters: Object.fromEntries(governed.map((parameter) => [parameter, spec.consensus[parameter]])),
     requiredRegions: required ?? Object.fromEntries(regions.map((region) => [region, 1])),
     roles: chainRolesOf(spec),
-    auditRegion: spec.regions.find(({ role }) => role === "Audit")?.name,
+    auditRegion: regionsByRole(spec.regions).get("Audit"),
     protocolVersion: spec.protocolVersion,
     podRevision: revisionOf(spec),
     resources: resourcesOf(spec),

@@ -1,5 +1,6 @@
 /** The regions' roles: what the spec asks of the chain, and what the status says of them. */
 import type { Roles } from "../../protocol/ledger/membership/region-roles.ts";
+import { regionsByRole } from "../api/spec/regions.ts";
 import type { ValidatorSwarmSpec } from "../api/spec/spec.ts";
 import type { Chain } from "./chain-state.ts";
 import type { Desired } from "./desired-state.ts";
@@ -8,8 +9,9 @@ import type { ApiStatus } from "./status-form.ts";
 
 /** Returns the roles that are chain state; undefined without a primary. Audit only places pods. */
 export function chainRolesOf({ regions }: Pick<ValidatorSwarmSpec, "regions">): Roles | undefined {
-  const primary = regions.find(({ role }) => role === "Primary")?.name;
-  const secondary = regions.find(({ role }) => role === "Secondary")?.name;
+  const byRole = regionsByRole(regions);
+  const primary = byRole.get("Primary");
+  const secondary = byRole.get("Secondary");
   return primary === undefined ? undefined : { primary, ...(secondary !== undefined && { secondary }) };
 }
 

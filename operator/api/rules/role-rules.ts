@@ -1,13 +1,13 @@
 /** Rules about `regions[].role`. */
+import type { RegionRole } from "../spec/regions.ts";
 import type { ValidatorSwarmSpec } from "../spec/spec.ts";
 import type { Rule } from "./rule.ts";
 
 type Spec = ValidatorSwarmSpec;
-type Role = NonNullable<Spec["regions"][number]["role"]>;
 
-const roles: readonly Role[] = ["Primary", "Secondary", "Audit"];
-const count = ({ regions }: Spec, role: Role) => regions.filter((region) => region.role === role).length;
-const celCount = (role: Role) => `size(self.regions.filter(r, has(r.role) && r.role == '${role}'))`;
+const roles: readonly RegionRole[] = ["Primary", "Secondary", "Audit"];
+const count = ({ regions }: Spec, role: RegionRole) => regions.filter((region) => region.role === role).length;
+const celCount = (role: RegionRole) => `size(self.regions.filter(r, has(r.role) && r.role == '${role}'))`;
 
 export const roleRules: readonly Rule<Spec>[] = [
   {

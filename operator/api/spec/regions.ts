@@ -53,6 +53,16 @@ export const region = z.strictObject({
   tolerations: tolerations().meta({ description: "Taints that the region's pods tolerate." }),
 });
 
+export type RegionRole = NonNullable<z.output<typeof region>["role"]>;
+
+/** Returns the names of regions by role, for each role that exactly one region has. */
+export function regionsByRole(
+  all: readonly Pick<z.output<typeof region>, "name" | "role">[],
+): ReadonlyMap<RegionRole, string> {
+  const isUnique = (role: RegionRole) => all.filter((each) => each.role === role).length === 1;
+  return new Map(all.flatMap(({ name, role }) => (role !== undefined && isUnique(role) ? [[role, name]] : [])));
+}
+
 /** Maximum number of entries in `spec.regions`. */
 export const maxRegions = 32;
 

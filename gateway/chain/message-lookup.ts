@@ -108,8 +108,9 @@ export async function compareExecuted(
 
 function* compare({ height, outcome }: SettledOutcome, { message, items }: MessageWithPayload, copy: Copy) {
   const fieldsAt = (at: number) => items?.[at] && readPrivateFields(items[at].content);
-  const { fingerprint: executed = "", reason, standsFor, closed } = fieldsAt(0) ?? {};
+  const { reason, standsFor, closed } = fieldsAt(0) ?? {};
   if (closed) return OFF_LEDGER_FILE;
+  const executed = fingerprintIn(items?.[0]);
   const isSameFile = isOfSameFile(executed, copy.fingerprint);
   const refusals: Record<number, StatusReason> = {};
   let lastDate = 0;

@@ -41,19 +41,20 @@ export const countKeys = (rows: readonly SegmentRow[]): number => rows.reduce((s
 /** Builds no list of the files, because each submission and block asks. */
 export const countKeysOf = ({ all }: KeyFileSet): number => all.reduce((sum, run) => sum + countKeys(run.segments), 0);
 
+/** Yields the files of each run and of each retained checkpoint, without copying them. */
+function* neededFiles({ all, files }: KeyFileSet): Generator<readonly SegmentRow[]> {
+  for (const run of all) yield run.segments;
+  for (const [height, manifest] of files.pinned) if (height !== "staged") yield manifest.segments;
+}
+
 /** Returns the set's files and those of retained checkpoints, newest first. A merge's output comes once it is whole. */
 export function listForScrubbing(set: KeyFileSet): readonly ScrubbedFile[] {
-  const { path, pinned } = set.files;
-  const needed = (): readonly SegmentRow[] => [
-    ...segmentsOf(set),
-    ...[...pinned].flatMap(([height, { segments }]) => (height === "staged" ? [] : segments)),
-  ];
-  const counts = new Map(needed().map(({ number, count }) => [number, count]));
+  const counts = new Map([...neededFiles(set)].flat().map(({ number, count }) => [number, count]));
   return [...counts]
     .sort(([a], [b]) => b - a)
     .map(([number, count]) => ({
-      path: path(number),
-      isNeeded: () => needed().some((row) => row.number === number),
+      path: set.files.path(number),
+      isNeeded: () => neededFiles(set).some((rows) => rows.some((row) => row.number === number)),
       verify: (file) => verifyPages(file, count),
     }));
 }

@@ -53,11 +53,11 @@ export function createReconciler(options: ReconcileOptions): (run: Run) => Promi
     const context = { options, run, object, now, statusWriter, onProblem, ...remembered };
 
     const giveUp = (result: RunResult) => closeTurn(run, object).then(() => endWithoutActions(run, known, result));
-    const observed = observeAndPlan(context, known.isNamespaceTerminating);
+    const observed = await observeAndPlan(context, known.isNamespaceTerminating);
     if (observed.kind === "unclear") return giveUp(await reportBlocked(context, observed.finding));
     const prepared = await ensurePrerequisites(context, observed, keys);
     if (prepared.kind !== "prepared") return giveUp(prepared);
-    const updated = await updateStatus(context, observed, prepared.wrappingKey);
+    const updated = await updateStatus(context, observed);
     if (updated.kind !== "updated") return giveUp(updated);
     const { turn } = observed.planned.status;
     void watchTurn(run, turn);

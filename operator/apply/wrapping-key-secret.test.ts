@@ -1,17 +1,16 @@
 /** The Secret over a real HTTP API, and the condition that follows from it. */
 import { expect, onTestFinished, test } from "vitest";
 import { wrappingKeyId } from "../../lib/keys/wrapping.ts";
-import type { ValidatorSwarmStatus } from "../api/status.ts";
 import { systemClock } from "../kube/clock.ts";
 import { secrets } from "../kube/kinds.ts";
 import { pathOf, textAt } from "../kube/object-types-and-accessors.ts";
 import type { Snapshot } from "../plan/observed-state-types.ts";
-import { withWrappingKey } from "../plan/wrapping-key-status.ts";
+import { judgeWrappingKey } from "../plan/wrapping-key.ts";
 import { createSwarmFixture } from "./testing/swarm-fixture.ts";
 import { createWrappingKeys } from "./wrapping-key-secret.ts";
 
 const [old, next] = ["01".repeat(32), "02".repeat(32)];
-const empty = { genesis: undefined, pods: [], volumes: [], reports: [], conditions: [] };
+const empty = { genesis: undefined, pods: [], volumes: [], reports: [] };
 
 /** Volumes by name, each with the key that its validator reports; undefined if it does not report. */
 const volumesWith = (keys: Readonly<Record<string, string | undefined>>) => ({
@@ -29,12 +28,13 @@ async function setUp(wrappingKeySecretName?: string) {
   const keys = createWrappingKeys({ api, clock: systemClock, signal: stop.signal });
   return {
     all,
+    remove: (name: string) => fixture.server.objects.remove({ resource: "/v1/secrets", namespace: "bank", name }),
     restart: () => keys.forget("bank/quickstart"),
     async condition(observed: object = {}) {
       const snapshot = { ...empty, ...observed } as unknown as Snapshot;
-      const secret = await keys.ensure(swarm, named, snapshot, writer);
-      const status = { observedGeneration: 1, conditions: [] } as unknown as ValidatorSwarmStatus;
-      return withWrappingKey(status, { secret, snapshot, now: 0 }).conditions[0];
+      const wrappingKey = await keys.ensure(swarm, named, snapshot, writer);
+      const identities = snapshot.pods.map((pod) => ({ pod, loss: undefined }));
+      return judgeWrappingKey({ snapshot: { ...snapshot, wrappingKey }, identities });
     },
     async create(name: string, stringData: object) {
       const value = { apiVersion: "v1", kind: "Secret", metadata: { name }, stringData };
@@ -52,7 +52,7 @@ async function setUp(wrappingKeySecretName?: string) {
 
 test("a new swarm gets a key once, in a Secret that outlives it", async () => {
   const { all, condition, restart } = await setUp();
-  expect(await condition()).toMatchObject({ type: "WrappingKeyAvailable", status: "True", reason: "KeyPresent" });
+  expect(await condition()).toMatchObject({ status: "True", reason: "KeyPresent" });
   const made = all();
   expect(made.map(({ metadata }) => [metadata.name, metadata.ownerReferences])).toEqual([
     ["quickstart-wrapping-key", undefined],
@@ -70,6 +70,16 @@ test.each([
   const { all, condition } = await setUp();
   expect(await condition(observed)).toMatchObject({ status: "False", reason: "WrappingKeyMissing" });
   expect(all()).toEqual([]);
+});
+
+test("the Secret is read anew before a restart, however recent the last read is", async () => {
+  const { condition, remove } = await setUp();
+  await condition();
+  remove("quickstart-wrapping-key");
+  expect(await condition({ genesis: {} })).toMatchObject({ reason: "KeyPresent" });
+  expect(await condition({ genesis: {}, lock: { purpose: "restart" } })).toMatchObject({
+    reason: "WrappingKeyMissing",
+  });
 });
 
 test("a Secret that the spec names is waited for, and may hold an ARN", async () => {

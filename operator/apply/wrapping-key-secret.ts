@@ -23,10 +23,9 @@ import type { Writer } from "../kube/writer.ts";
 import { unownedMetadata, userMetadataPatch } from "../objects/metadata.ts";
 import { wrappingKeyFiles } from "../objects/mounts.ts";
 import { swarmLabels, swarmOf, wrappingKeySecret } from "../objects/names.ts";
-import type { Snapshot } from "../plan/observed-state-types.ts";
-import type { WrappingKeySecret } from "../plan/wrapping-key-status.ts";
+import type { Snapshot, WrappingKeySecret } from "../plan/observed-state-types.ts";
 
-type Observed = Pick<Snapshot, "genesis" | "pods" | "reports" | "volumes">;
+type Observed = Pick<Snapshot, "genesis" | "lock" | "pods" | "reports" | "volumes">;
 
 export interface WrappingKeys {
   /** Reads the swarm's Secret, and generates it for a swarm that has neither volumes nor a chain. */
@@ -56,8 +55,10 @@ export function createWrappingKeys(access: Access): WrappingKeys {
       const state = stateOf(swarm, snapshot);
       const at = access.clock.monotonic();
       const last = lastReads.get(keyOf(swarm));
-      if (last?.state === state && isAtRest(last.secret, snapshot) && at - last.at < recheckIntervalMs)
-        return last.secret;
+      const isRecent = last?.state === state && at - last.at < recheckIntervalMs;
+      // A voter is stopped only under this lock, and never on the word of an earlier read.
+      const restarts = snapshot.lock?.purpose === "restart";
+      if (isRecent && isAtRest(last.secret, snapshot) && !restarts) return last.secret;
       const secret = await ensureSecret(access, swarm, spec, snapshot, writer);
       lastReads.set(keyOf(swarm), { state, at, secret });
       return secret;

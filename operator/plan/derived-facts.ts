@@ -19,6 +19,7 @@ import type {
 import { type Layout, type SeatPlan, solveLayout } from "./placement.ts";
 import { grantedState, isGoverned, type Standing, standingOf } from "./sites.ts";
 import { needsOtherVolume } from "./storage/misplaced-volumes.ts";
+import { judgeWrappingKey, type KeyFinding } from "./wrapping-key.ts";
 
 export interface Identity {
   readonly name: string;
@@ -79,6 +80,7 @@ export interface Facts {
   readonly chain: Chain | undefined;
   readonly identities: readonly Identity[];
   readonly seats: readonly Seat[];
+  readonly wrappingKey: KeyFinding | undefined;
 }
 
 export const emptyMemory: PlannerState = { seats: [], lost: [], epoch: 0, refused: undefined };
@@ -112,6 +114,7 @@ export function deriveFacts(spec: Desired, snapshot: Snapshot, now: number): Fac
     chain,
     identities,
     seats: limitToOneReplacement(seats),
+    wrappingKey: judgeWrappingKey({ snapshot, identities }),
   };
 }
 

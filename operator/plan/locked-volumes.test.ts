@@ -9,7 +9,6 @@ import { observe } from "./model-checker/world-to-snapshot.ts";
 import type { Snapshot } from "./observed-state-types.ts";
 import { type Plan, plan } from "./plan.ts";
 import { afterSpecChange, scenarioOf, traceOf } from "./testing/model.ts";
-import { formatTime } from "./time.ts";
 
 const four = specOf([2, 2, 2, 2], 4);
 const blueGreen = (podRevision: string): Desired => ({
@@ -84,18 +83,6 @@ describe.each(situations)("%s", (_, scenario, world) => {
         expect(JSON.stringify(planned.status.conditions)).not.toContain("restoreFrom");
       }
   });
-});
-
-test("no voter is restarted while the key is known to be missing", () => {
-  const seen = observe(afterSpecChange(rolling), rolling);
-  const condition = { type: "WrappingKeyAvailable", reason: "WrappingKeyMissing", message: "Restore it." } as const;
-  function restarts(status: "True" | "False"): boolean {
-    const conditions = [{ ...condition, status, observedGeneration: 1, lastTransitionTime: formatTime(now) }];
-    return plan(rolling.specs.at(-1)!, { ...seen, conditions }, now).actions.some(
-      ({ kind }) => kind === "acquire-lock",
-    );
-  }
-  expect([restarts("True"), restarts("False")]).toEqual([true, false]);
 });
 
 test("a locked blue does not keep a rollout from going back when a green crashes", () => {

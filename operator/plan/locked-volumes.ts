@@ -2,6 +2,7 @@
  * Identities whose process cannot unwrap the keys on its volume. That is no loss, however long it lasts: the volume is
  * sound, and the identity votes again once the wrapping key is back.
  */
+import { listNames } from "../../lib/list-names.ts";
 import type { Pod, Snapshot } from "./observed-state-types.ts";
 
 /** The validator's exit code for a wrapping key that is missing, wrong or unreachable. */
@@ -9,21 +10,13 @@ export const lockedExitCode = 10;
 export const lockedReason = "VolumeLocked";
 
 /** A learner is never ready, so only its report shows that it has recovered. */
-export const isLocked = (pod: Pod, { reports }: Pick<Snapshot, "reports">): boolean =>
+const isLocked = (pod: Pod, { reports }: Pick<Snapshot, "reports">): boolean =>
   pod.endsLocked === true && reports.every(({ podUid }) => podUid !== pod.uid);
-
-const maxListedNames = 5;
-
-/** Lists names in a length that fits any message. */
-export function listNames(names: readonly string[]): string {
-  const more = names.length > maxListedNames ? ` and ${names.length - maxListedNames} more` : "";
-  return `${names.slice(0, maxListedNames).join(", ")}${more}`;
-}
 
 export const lockedMessage = (names: readonly string[]) =>
   `The wrapping key of ${listNames(names)} is missing, wrong or unreachable: see wrapping-key-unusable in the log. Restore the key; no volume is replaced for this.`;
 
-interface LockFacts {
+export interface LockFacts {
   readonly snapshot: Snapshot;
   readonly identities: readonly {
     readonly pod: Pod | undefined;

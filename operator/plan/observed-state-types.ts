@@ -354,6 +354,14 @@ export type LossReason =
  */
 export type RefusedTransaction = NonNullable<OperatorState["refused"]>;
 
+/** What the Secret with the wrapping key holds. The messages are sentences with its name. */
+export type WrappingKeySecret =
+  /** `current` and `previous` are ids of keys. */
+  | { readonly kind: "present"; readonly name: string; readonly current: string; readonly previous: string | undefined }
+  | { readonly kind: "missing"; readonly message: string }
+  /** The API server did not answer. */
+  | { readonly kind: "unknown"; readonly message: string };
+
 export type ConditionType = Condition["type"];
 
 /** A condition as in the Kubernetes API. */
@@ -399,6 +407,8 @@ export interface Snapshot {
   readonly gateways?: Gateways;
   /** Absent when the spec has no archive. */
   readonly archivers?: Progress | undefined;
+  /** Absent while the swarm is being deleted, and where validators are models without keys to wrap. */
+  readonly wrappingKey?: WrappingKeySecret | undefined;
 }
 
 /** State of the gateways, read from their objects. */

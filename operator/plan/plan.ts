@@ -27,6 +27,7 @@ import { planProfile, planStanding, planUngranted } from "./site-profile.ts";
 import { computeStatus, type SwarmStatus } from "./status.ts";
 import { planStorageMove } from "./storage/move.ts";
 import { type Decision, wait } from "./sub-planner-decision-types.ts";
+import { keyObstacle } from "./wrapping-key.ts";
 
 export interface Plan {
   /** Actions in order; one that fails holds up those that depend on it (`dependence.ts`). */
@@ -118,6 +119,8 @@ function requeueDelayMs(facts: Facts, decisions: readonly Decision[]): number {
   const ends = identities.flatMap(({ loss }) =>
     loss && !loss.due ? [Math.max(1_000, loss.since + desired.identityTimeout - now)] : [],
   );
-  const pace = decisions.some(({ kind }) => kind !== "wait") ? 1_000 : decisions.length > 0 ? 10_000 : 60_000;
+  // No event says that the wrapping key is back.
+  const isWaiting = decisions.length > 0 || keyObstacle(facts) !== undefined;
+  const pace = decisions.some(({ kind }) => kind !== "wait") ? 1_000 : isWaiting ? 10_000 : 60_000;
   return Math.min(pace, samplingRequestOf(facts)?.every ?? pace, turnOf(facts)?.recheckMs ?? pace, ...ends);
 }

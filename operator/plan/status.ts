@@ -2,6 +2,7 @@
  * Computes the status: every condition in every reconcile, each with an actionable message, and the planner's state.
  */
 
+import { listNames } from "../../lib/list-names.ts";
 import { coversResidency } from "../../protocol/consensus/voting-power.ts";
 import { hasReadyCondition, hibernatingReason, progressAsConditions, worstOf } from "../api/progress.ts";
 import { describeRollbackWindow } from "./blue-green/plan.ts";
@@ -23,7 +24,6 @@ import {
 import { evictionsOf } from "./disruption/budgets.ts";
 import { refusalOf } from "./disruption/lock.ts";
 import { type Turn, turnOf } from "./disruption/turns.ts";
-import { listNames } from "./locked-volumes.ts";
 import { adviceWithoutQuorum, isBeyondRepair } from "./lost-quorum.ts";
 import { describeConviction, seatConvicted } from "./membership/equivocator-key-replacement.ts";
 import { describeKeyApproval } from "./membership/key-approval.ts";
@@ -208,6 +208,7 @@ function computeConditions(
     ZonesAvailable: zonesCondition(facts),
     GatewaysAvailable: gatewaysCondition(facts),
     ArchiversRunning: archiversCondition(facts),
+    WrappingKeyAvailable: facts.wrappingKey,
   };
   const progress = swarmProgress(facts, decisions, rollouts, findings);
   const shown = hasReadyCondition(progress) ? findings : { ...findings, Ready: undefined };

@@ -1,4 +1,4 @@
-/** Observes and plans; nothing is written yet. */
+/** Observes and plans. Nothing is written yet, except the Secret with the wrapping key. */
 
 import type { Problem } from "../api/validation-errors.ts";
 import { refusalProgress } from "../apply/rejected-request-tracker.ts";
@@ -24,10 +24,10 @@ export interface ObservedState extends Observed {
   readonly restoreInput: RestoreInput;
 }
 
-export function observeAndPlan(
+export async function observeAndPlan(
   context: ReconcileContext,
   isNamespaceTerminating: boolean,
-): ObservedState | { readonly kind: "unclear"; readonly finding: Finding } {
+): Promise<ObservedState | { readonly kind: "unclear"; readonly finding: Finding }> {
   const { options, run, object, now } = context;
   const { objects, key } = run;
   const { validators, seesNodes, warningOf } = options;
@@ -49,7 +49,7 @@ export function observeAndPlan(
     { swarm: object, spec, objects, chainId, height, held, before, refusal, warningOf },
     now,
   );
-  const snapshot = {
+  const cached = {
     ...observed.snapshot,
     isNamespaceTerminating,
     checkpoints: spec.checkpoints && checkpoints.plan.standing,
@@ -58,6 +58,11 @@ export function observeAndPlan(
     connectivity: connectivityOf(context, observed),
     isJoinRequested: joinRecord.read(object, objects) !== undefined,
   };
+  // Comes last, so that the snapshot's objects are read without a pause between them.
+  const wrappingKey = cached.swarm.deleting
+    ? undefined
+    : await options.wrappingKeys?.ensure(object, spec, cached, run.writer);
+  const snapshot = { ...cached, wrappingKey };
   const waiting = restoreTargets(snapshot.reports, snapshot.pods);
   const restoreInput = { swarm: object, spec, objects, genesis, waiting, now };
   const planned = plan(desired, snapshot, now);

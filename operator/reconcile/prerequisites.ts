@@ -10,7 +10,6 @@ import type { ObjectKey, StoredObject } from "../kube/object-types-and-accessors
 import type { RunResult } from "../kube/work-queue.ts";
 import type { SampleWatch } from "../observe/validator-client-interface.ts";
 import type { SamplingRequest } from "../plan/rollout/canary.ts";
-import type { WrappingKeySecret } from "../plan/wrapping-key-status.ts";
 import { applyContextOf, type ReconcileContext, reportBlocked, retryAfter } from "./context.ts";
 import type { ObservedState } from "./observe-and-plan.ts";
 import { startingAnchor } from "./publish-anchor.ts";
@@ -28,8 +27,6 @@ export interface Prerequisites {
   readonly recorded: EnsureResult;
   /** Whether the certificates are up to date. */
   readonly certified: EnsureResult;
-  /** Undefined if it is not looked at. */
-  readonly wrappingKey: WrappingKeySecret | undefined;
 }
 
 export interface OperatorKeys {
@@ -76,9 +73,7 @@ export async function ensurePrerequisites(
     deleting || !options.certificates ? ensured : await options.certificates.ensure(object, spec, writer);
   if (certified.kind === "failed" && !observed.genesis) return retryAfter(certified);
   if (certified.kind === "refused") missing.push({ reason: "CertificateMissing", message: certified.message });
-  const wrappingKey = deleting
-    ? undefined
-    : await options.wrappingKeys?.ensure(object, spec, observed.snapshot, writer);
+  const { wrappingKey } = observed.snapshot;
   if (wrappingKey?.kind === "unknown" && !observed.genesis) return { kind: "retry" };
   if (wrappingKey?.kind === "missing") missing.push({ reason: "WrappingKeyMissing", message: wrappingKey.message });
   // A running swarm has certificates that serve until they expire, and its pods come back without a signature.
@@ -90,7 +85,7 @@ export async function ensurePrerequisites(
   const unreachable = deleting ? undefined : diagnoseUnreachable(context, observed);
   if (unreachable) missing.push(unreachable);
   const recorded = deleting ? ensured : await recordRevision(applyContextOf(context, spec));
-  return { kind: "prepared", operatorKey, missing, recorded, certified, wrappingKey };
+  return { kind: "prepared", operatorKey, missing, recorded, certified };
 }
 
 /**

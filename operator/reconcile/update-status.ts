@@ -23,7 +23,6 @@ import { withAuditWarning } from "../plan/audit-status.ts";
 import { withCapacity } from "../plan/capacity-status.ts";
 import { explanationOf } from "../plan/explain.ts";
 import { summarizeDialErrors } from "../plan/unreachable-peers.ts";
-import { type WrappingKeySecret, withWrappingKey } from "../plan/wrapping-key-status.ts";
 import { trackWaking } from "./confirm-date.ts";
 import { type ReconcileContext, retryAfter } from "./context.ts";
 import { reconcileGovernance } from "./governance-status.ts";
@@ -44,7 +43,6 @@ export interface StatusUpdate {
 export async function updateStatus(
   context: ReconcileContext,
   observed: ObservedState,
-  wrappingKey: WrappingKeySecret | undefined,
 ): Promise<StatusUpdate | RunResult> {
   const { run, object, now, refusals, statusWriter, options } = context;
   const { snapshot, status: before, planned } = observed;
@@ -67,8 +65,7 @@ export async function updateStatus(
     { ...warned, ...archive, ...summarizeDialErrors(snapshot.reports) },
     observed.checkpoints,
   );
-  const wrapped = wrappingKey ? withWrappingKey(saved, { secret: wrappingKey, snapshot, now }) : saved;
-  const whole = withRestoreObstacle(wrapped, before, observed.restoreInput, options.warningOf);
+  const whole = withRestoreObstacle(saved, before, observed.restoreInput, options.warningOf);
   const unrefused = untilApplied(context, whole, before);
   // The change may be what ends the refusals.
   const isNewSpec = whole.observedGeneration !== before?.observedGeneration;

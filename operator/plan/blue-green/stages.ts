@@ -11,6 +11,7 @@ import { describeLocked } from "../locked-volumes.ts";
 import { waitForCatchUp } from "../membership/governed-changes.ts";
 import { waitForFleetApproval } from "../membership/key-approval.ts";
 import type { PlannerState, SeatMemory } from "../observed-state-types.ts";
+import { keyObstacle } from "../wrapping-key.ts";
 import { areAllSeatsUpdated, describeGatewayWait, gatewayFault } from "./gateways.ts";
 import {
   type Fault,
@@ -167,8 +168,8 @@ export function isRolloutNeeded(facts: Facts): boolean {
 /** Says in a sentence why a wanted rollout does not begin yet; undefined when it can. */
 export function findRolloutBlocker(facts: Facts, chain: Chain): string | undefined {
   const { snapshot, seats, layout } = facts;
-  const locked = describeLocked(facts);
-  if (locked) return `${locked} The rollout begins afterwards.`;
+  const key = keyObstacle(facts);
+  if (key) return `${key.message} The rollout begins afterwards.`;
   if (snapshot.lock || chain.pending) return "The rollout begins when the current disruption has ended.";
   if (layout.kind === "refused") return layout.message;
   const open = seats.filter(({ plan, member, holder, needsIdentity }) =>

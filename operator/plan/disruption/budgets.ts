@@ -8,6 +8,7 @@ import type { Facts } from "../derived-facts.ts";
 import type { Budget, SetMember } from "../observed-state-types.ts";
 import { byZone, powerOf, regionPower } from "../placement.ts";
 import { act, type Decision } from "../sub-planner-decision-types.ts";
+import { keyObstacle } from "../wrapping-key.ts";
 import { turnOf } from "./turns.ts";
 
 /**
@@ -50,13 +51,17 @@ export function evictionsOf(facts: Facts, chain: Chain): Evictions {
   const regions = maxByCoverage(facts, chain, free, silent) - (taken > 0 ? 1 : 0);
   const tolerated = trusted ? Math.max(0, Math.min(maxSeatsWithin(free, left), regions)) : 0;
   const turn = turnOf(facts);
-  // A seat that is down needs no turn, so that its node can be drained.
-  const down = turn ? away.filter(({ id }) => !chain.liveMembers.has(id)).length : 0;
-  const maxUnavailable = Math.max(down, turn?.obstacle ? 0 : tolerated);
+  const key = keyObstacle(facts);
+  // A seat that is down needs neither a turn nor the key, so that its node can be drained.
+  const down = away.filter(({ id }) => !chain.liveMembers.has(id)).length;
+  const allowed = key ? Math.min(down, tolerated) : tolerated;
+  const maxUnavailable = turn ? Math.max(down, turn.obstacle ? 0 : allowed) : allowed;
+  const noReturn = key && { reason: key.reason, message: `An evicted validator might not start again. ${key.message}` };
   const { reason, message: obstacle } =
-    tolerated > away.length
+    noReturn ??
+    (tolerated > away.length
       ? (turn?.obstacle ?? { reason: "", message: "" })
-      : { reason: "InsufficientSeats", message: describeObstacle(facts, chain, held, [...silent, ...away]) };
+      : { reason: "InsufficientSeats", message: describeObstacle(facts, chain, held, [...silent, ...away]) });
   return { maxUnavailable, now: Math.max(0, maxUnavailable - away.length), held, obstacle, reason };
 }
 
@@ -148,9 +153,9 @@ export function planBudgets(facts: Facts): readonly Decision[] {
   const closed = heldBudget(desired.name);
   const known = (name: string) => snapshot.budgets.find(({ budget }) => budget === name);
   // Without a quorum of reports the existing budget stays: the API server still counts readiness, but only in this site.
-  const keeps = !chain.trusted && !turnOf(facts) && known(open) !== undefined;
-  const wanted: readonly Omit<Budget, "version">[] = keeps
-    ? []
+  const kept = !chain.trusted && !turnOf(facts) ? known(open) : undefined;
+  const wanted: readonly Omit<Budget, "version">[] = kept
+    ? [closeWithoutKey(facts, kept)]
     : [
         // A protected seat whose pod is not ready has nothing to lose.
         ...(fixed.length > 0
@@ -161,7 +166,7 @@ export function planBudgets(facts: Facts): readonly Decision[] {
   const message = why === "" ? `${maxUnavailable} of ${seats.length} seats may be down at once.` : why;
   const changed = wanted.filter((budget) => !isSame(known(budget.budget), budget));
   const gone = snapshot.budgets.filter(
-    ({ budget }) => budget !== open && (budget !== closed || (!keeps && fixed.length === 0)),
+    ({ budget }) => budget !== open && (budget !== closed || (!kept && fixed.length === 0)),
   );
   return [
     ...changed.map((budget) =>
@@ -175,6 +180,13 @@ export function planBudgets(facts: Facts): readonly Decision[] {
     ),
     ...deleteBudgets(gone, `The PodDisruptionBudget ${open} limits evictions.`),
   ];
+}
+
+/** Closes a kept budget while the key is unavailable. It counts the seats here, because the known set may be old. */
+function closeWithoutKey(facts: Facts, { budget, held, minAvailable }: Budget): Omit<Budget, "version"> {
+  if (!keyObstacle(facts)) return { budget, held, minAvailable };
+  const covered = facts.seats.filter(({ id, identities }) => identities.length > 0 && !held.includes(id));
+  return { budget, held, minAvailable: Math.max(minAvailable, covered.length) };
 }
 
 const deleteBudgets = (budgets: readonly Budget[], message: string) =>

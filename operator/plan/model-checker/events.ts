@@ -9,6 +9,7 @@ import {
   copyWorld,
   editRegion,
   keysFor,
+  type ModelPod,
   type ModelRegion,
   type ModelVolume,
   missingClass,
@@ -44,6 +45,7 @@ export function possibleEvents(world: World, scenario: Scenario, bounds: Bounds)
     ...timeEvents(world),
     ...(world.faults < bounds.faults ? faultEvents(world) : []),
     ...(scenario.refuses ? refusalEvents(world, bounds) : []),
+    ...(scenario.losesKey ? keyLossEvents(world, bounds) : []),
     // Before Kubernetes 1.33 a namespace does not wait for its pods.
     ...(hasPods(world) ? namespaceEvents(world) : []),
     ...(world.changes < bounds.changes ? specChangeEvents(world, scenario) : []),
@@ -70,7 +72,8 @@ export function progressEvents(world: World, scenario: Scenario): readonly Event
     });
   for (const [r, region] of world.regions.entries()) {
     for (const [i, pod] of region.pods.entries()) {
-      if (pod.state === "unscheduled" && !pod.deleting && freeNode(region) && !isUnbound(region, pod.name)) {
+      const isScheduled = pod.state === "unscheduled" && freeNode(region) && !isUnbound(region, pod.name);
+      if (!pod.deleting && (isScheduled || mayUnlock(world, region, pod))) {
         const next = copyWorld(world);
         const breach = startPod(next, editRegion(next, r), i, scenario);
         found.push({ label: `${pod.name} starts`, kind: "progress", next, breach });
@@ -106,6 +109,18 @@ function refusalEvents(world: World, { faults }: Bounds): readonly Event[] {
     return { label: describeRefusal(refusal), kind: "fault", next: { ...world, refusal }, breach: undefined };
   });
 }
+
+/** Like a refusal, the loss of the wrapping key does not count as a fault. */
+function keyLossEvents(world: World, { faults }: Bounds): readonly Event[] {
+  if (world.keyMissing || faults === 0) return [];
+  return [
+    { label: "the wrapping key is lost", kind: "fault", next: { ...world, keyMissing: true }, breach: undefined },
+  ];
+}
+
+/** Whether the kubelet's next start of a locked pod's container succeeds. */
+const mayUnlock = ({ keyMissing }: World, region: ModelRegion, { locked, state, node }: ModelPod) =>
+  locked && !keyMissing && state === "running" && nodeOf(region, node)?.state === "up";
 
 /** Running pods whose release has a flaw, by region and position. */
 function flawedPods({ regions, chain }: World, { releases = {} }: Scenario) {
@@ -161,15 +176,21 @@ const load = (region: ModelRegion, node: string) => region.pods.filter((pod) => 
 
 function startPod(world: World, region: ModelRegion, index: number, { releases }: Scenario): string | undefined {
   const pod = region.pods[index];
-  const node = freeNode(region);
+  const node = pod?.locked ? nodeOf(region, pod.node) : freeNode(region);
   const volume = region.volumes.find(({ name }) => name === pod?.name);
   if (!pod || !node) return undefined;
+  if (pod.locked) pod.healthy = true;
+  delete pod.locked;
   pod.node = node.name;
   pod.state = "running";
   pod.started = volume !== undefined && releases?.[pod.revision] !== "never starts";
   if (!volume || !pod.started) {
     // The pod is never ready: its volume went before it could start, or its image does not exist.
     pod.healthy = false;
+    return undefined;
+  }
+  if (world.keyMissing) {
+    Object.assign(pod, { healthy: false, locked: true });
     return undefined;
   }
   let breach: string | undefined;
@@ -259,6 +280,7 @@ export function healEvents(world: World): readonly Event[] {
     if (region.mute.length > 0)
       add(`${region.name} reports again`, (next) => Object.assign(editRegion(next, r), { mute: [] }));
   }
+  if (world.keyMissing) add("the wrapping key is back", (next) => delete next.keyMissing);
   if (world.silent.length > 0) add("all institutions vote again", (next) => Object.assign(next, { silent: [] }));
   return found;
 }

@@ -3,7 +3,7 @@
 import type { Plan } from "../plan.ts";
 import { type Convergence, converge } from "./convergence-check.ts";
 import { type Bounds, type Event, possibleEvents } from "./events.ts";
-import { performPrefix } from "./operator.ts";
+import { checkEvictionWithoutKey, performPrefix } from "./operator.ts";
 import type { Scenario, World } from "./world.ts";
 import { createWorldCache, type WorldCache } from "./world-cache.ts";
 
@@ -103,6 +103,7 @@ function pathLabels(path: Path | undefined): readonly string[] {
 
 export function ruleOf(breach: string): string {
   if (breach.includes("runs twice") || breach.includes("released the pod")) return "one pod per identity";
+  if (breach.includes("wrapping key")) return "no voter stops without the key";
   if (breach.includes("second key")) return "one key per name";
   if (breach.includes("left required region")) return "settlement kept";
   if (breach.includes("overrides")) return "trials stay small";
@@ -128,7 +129,7 @@ function* successors(world: World, view: WorldCache, bounds: Bounds, reasons: Se
   const size = plan.actions.length;
   for (let count = 0; count <= size; count += 1) {
     const act = performPrefix(world, plan, count, scenario, false);
-    yield act;
+    yield count === size ? { ...act, breach: act.breach ?? checkEvictionWithoutKey(act.next) } : act;
     if (count > 0) yield applyStalePlan(act.next, act.label, plan, scenario, false);
   }
   for (const each of possibleEvents(world, scenario, bounds)) {

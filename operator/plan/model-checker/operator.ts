@@ -4,8 +4,9 @@ import { findBlocker } from "../dependence.ts";
 import type { PlannerState } from "../observed-state-types.ts";
 import { type Plan, plan } from "../plan.ts";
 import { perform } from "./apply-actions-to-model.ts";
+import { mayEvict } from "./disruption-budgets.ts";
 import { isRefused } from "./refusals.ts";
-import { externalVoters, votingPower } from "./voting.ts";
+import { externalVoters, votes, votingPower } from "./voting.ts";
 import { copyWorld, now, quorumOf, type Scenario, type World } from "./world.ts";
 import { observe } from "./world-to-snapshot.ts";
 
@@ -67,12 +68,36 @@ export function performPrefix(
       if (uncovered !== undefined && spec?.allowSettlementPause === false && !isBlindFix(world, action, scenario))
         breach ??= `${action.kind} left required region ${uncovered} without the power that settlement asks of it`;
     }
+    if (!isExcused && action.kind === "delete-pod") breach ??= checkRestartWithoutKey(world, action);
     breach ??= checkCanaryBounds(next, action, scenario) ?? checkRotation(next, action, scenario);
     if (action.kind === "submit-governance" && !again)
       breach ??= checkNextQuorum(next, action.transaction.id, scenario, lenient);
   }
   const label = `operator: ${["status", ...performed.map(({ kind, ...rest }) => `${kind} ${"identity" in rest ? rest.identity : ""}`.trim())].join(", ")}`;
   return { label, next, breach, changed: performed.length > 0 || !sameMemory(world.memory, status.memory) };
+}
+
+/** The pods in which a process votes, and that nobody has deleted. */
+const votingPods = (world: World) =>
+  world.regions.flatMap((region) =>
+    region.pods
+      .filter(
+        ({ uid, deleting }) =>
+          !deleting && region.processes.some((each) => each.podUid === uid && votes(world, region, each)),
+      )
+      .map((pod) => ({ region, pod })),
+  );
+
+/** The deletion of a pod that looks broken names its version, and is exempt. */
+function checkRestartWithoutKey(world: World, { uid, version }: Extract<Action, { kind: "delete-pod" }>) {
+  const stopped = world.keyMissing && version === undefined && votingPods(world).find(({ pod }) => pod.uid === uid);
+  return stopped ? `${stopped.pod.name} was stopped without the wrapping key` : undefined;
+}
+
+/** Checks a world in which the operator has just performed its whole plan. */
+export function checkEvictionWithoutKey(world: World): string | undefined {
+  const open = world.keyMissing && votingPods(world).find(({ region, pod }) => mayEvict(world, region, pod));
+  return open ? `${open.pod.name} may be evicted without the wrapping key` : undefined;
 }
 
 /**

@@ -80,6 +80,7 @@ export function scenariosOf(seats: number): readonly Scenario[] {
       { releases: { b: "never starts" } },
     ),
     createScenario("restart", [base, { ...base, restart: "once" }, { ...base, restart: "again" }]),
+    createScenario("a lost wrapping key", [base, { ...base, podRevision: "b" }], { losesKey: true }),
     createScenario("scale", [base, { ...base, replicas: seats + 1 }]),
     createScenario(
       "parameters and sleep",

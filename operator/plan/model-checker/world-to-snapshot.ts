@@ -46,6 +46,9 @@ export function observe(world: World, scenario: Scenario): Snapshot {
     remote,
     analysis: generateSamples(world, scenario),
     checkpoints: scenario.checkpoints ? [world.checkpoint].filter((each) => each !== undefined) : undefined,
+    wrappingKey: world.keyMissing
+      ? { kind: "missing", message: "Secret s-wrapping-key does not exist." }
+      : { kind: "present", name: "s-wrapping-key", current: "key", previous: undefined },
   };
 }
 
@@ -68,7 +71,7 @@ function observeRegion(region: ModelRegion): Objects {
   if (known) return known;
   const objects: Objects = {
     pods: region.pods.map((model): Pod => {
-      const { healthy, crashed, wedged, node, ...pod } = model;
+      const { healthy, crashed, wedged, locked, node, ...pod } = model;
       const up = nodeOf(region, node)?.state === "up";
       return {
         version: podVersion(model),
@@ -78,6 +81,7 @@ function observeRegion(region: ModelRegion): Objects {
         node: node === "" ? undefined : node,
         restarts: crashed ? 1 : 0,
         ...(crashed ? { lastEnd: { exitCode: 70, reason: "Error" } } : {}),
+        ...(locked && { endsLocked: true }),
         nodeLost: !up && node !== "",
         ready: pod.state === "running" && healthy && !wedged && up,
       };

@@ -39,6 +39,8 @@ export interface ModelPod {
   crashed: boolean;
   /** Whether it goes on voting, but answers neither its kubelet's probe nor the operator. */
   wedged: boolean;
+  /** Whether it has no process, because it was started without the wrapping key. */
+  locked?: true;
   deleting: boolean;
 }
 
@@ -127,6 +129,8 @@ export interface World {
   /** Whether its namespace is being deleted. */
   terminating?: boolean;
   refusal?: Refusal | undefined;
+  /** Whether the Secret with the wrapping key is gone: running processes go on, and no other starts. */
+  keyMissing?: true;
   memory: PlannerState | undefined;
   services: string[];
   budgets: readonly ModelBudget[];
@@ -175,6 +179,8 @@ export interface Scenario {
   readonly deletes: boolean;
   /** Whether lasting refusals are among the faults. */
   readonly refuses?: boolean;
+  /** Whether the loss of the wrapping key is among the faults. */
+  readonly losesKey?: boolean;
   /** Whether the operator serves one namespace, and so may not list nodes. */
   readonly namespaced: boolean;
   /** Flaws of releases, by revision. */

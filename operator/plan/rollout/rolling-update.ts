@@ -9,6 +9,7 @@ import { describeWindowWait } from "../disruption/maintenance-windows.ts";
 import { mayBeNamed } from "../membership/repair.ts";
 import type { Pod } from "../observed-state-types.ts";
 import { act, type Decision, wait } from "../sub-planner-decision-types.ts";
+import { keyObstacle } from "../wrapping-key.ts";
 import { describeRevisionChange } from "./canary.ts";
 
 interface Outdated {
@@ -82,6 +83,9 @@ function planLearnerRestart(facts: Facts, identity: Identity): readonly Decision
   const { lock } = facts.snapshot;
   const restarting = lock?.purpose === "restart" && lock.podUid === pod?.uid;
   if (!pod || inSet || (named && !restarting) || !isOutdated(facts, identity) || !isKept(facts, identity)) return [];
+  // It may be a seat's successor, or its way back.
+  const held = identity.report && waitForKey(facts);
+  if (held) return [held];
   const why = whyReplaced(facts, identity);
   if (!mayBeNamed(facts, identity))
     return [
@@ -111,12 +115,16 @@ function waitIfUnreachable(facts: Facts, { identity, pod }: Outdated): Decision 
 }
 
 /** Keeps a voter running whose volume would not open again. */
-function waitIfUnableToReturn({ snapshot }: Facts, { identity, voting }: Outdated): Decision | undefined {
+function waitIfUnableToReturn(facts: Facts, { identity, voting }: Outdated): Decision | undefined {
   if (voting === "no") return undefined;
   if (identity.loss?.reason === "corrupt")
     return wait("Rollout", "StorageCorrupt", `${identity.name} found damage, and is replaced instead of restarted.`);
-  const key = snapshot.conditions.find(({ type }) => type === "WrappingKeyAvailable");
-  return key?.status === "False" ? wait("Rollout", key.reason, `No voter is restarted. ${key.message}`) : undefined;
+  return waitForKey(facts);
+}
+
+function waitForKey(facts: Facts): Decision | undefined {
+  const key = keyObstacle(facts);
+  return key && wait("Rollout", key.reason, `No working validator is restarted. ${key.message}`);
 }
 
 /**

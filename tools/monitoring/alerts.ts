@@ -141,6 +141,15 @@ max by (swarm, seat) (${of("signing_record_outdated")}) > 0`,
     description: "A gateway cannot use the device with this bank's key. Other banks can still send payments.",
   },
   {
+    alert: "WrappingKeyUnavailable",
+    severity: "critical",
+    // An unread Secret closes evictions too. The reason is no label, so that a change of it does not restart the wait.
+    expr: `max by (swarm) (${of("operator_swarm_condition", { condition: "WrappingKeyAvailable", status: ["False", "Unknown"] })})`,
+    forMinutes: 5,
+    summary: `Validators of ${swarm} may not start again: their wrapping key is missing, wrong or unreachable`,
+    description: "Drains and restarts wait. The condition WrappingKeyAvailable says what to restore.",
+  },
+  {
     alert: "GatewayCertificateOverdue",
     severity: "critical",
     expr: `min by (swarm) (${of("gateway_tls_overdue_timestamp_seconds")}) < time()`,

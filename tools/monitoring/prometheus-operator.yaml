@@ -142,6 +142,15 @@ spec:
             summary: "{{ $labels.bic }} cannot send payments through {{ $labels.swarm }}"
             description: A gateway cannot use the device with this bank's key. Other banks can still send payments.
             runbook_url: /d/swarm-runbooks?viewPanel=319424&section=institutionkeyunusable
+        - alert: WrappingKeyUnavailable
+          expr: max by (swarm) (operator_swarm_condition{condition="WrappingKeyAvailable",status=~"False|Unknown"})
+          for: 5m
+          labels:
+            severity: critical
+          annotations:
+            summary: "Validators of {{ $labels.swarm }} may not start again: their wrapping key is missing, wrong or unreachable"
+            description: Drains and restarts wait. The condition WrappingKeyAvailable says what to restore.
+            runbook_url: /d/swarm-runbooks?viewPanel=371208&section=wrappingkeyunavailable
         - alert: GatewayCertificateOverdue
           expr: min by (swarm) (gateway_tls_overdue_timestamp_seconds) < time()
           for: 15m

@@ -455,6 +455,23 @@ tests:
         eval_time: 12m
         exp_alerts: [{ exp_labels: { swarm: b/q, severity: warning }, exp_annotations: { summary: Payments of b/q settle slowly, description: One payment in a hundred takes 7.5s or longer from acceptance to settlement., runbook_url: "/d/swarm-runbooks?viewPanel=861714&section=settlementslow" } }]
 
+  - name: a wrapping key is lost and then wrong, one cannot be read, one is away for a moment, and one is rotated
+    interval: 1m
+    input_series:
+      - { series: 'operator_swarm_condition{swarm="b/q",condition="WrappingKeyAvailable",status="False",reason="WrappingKeyMissing"}', values: 1x2 stale }
+      - { series: 'operator_swarm_condition{swarm="b/q",condition="WrappingKeyAvailable",status="False",reason="WrappingKeyWrong"}', values: _x3 1x6 stale }
+      - { series: 'operator_swarm_condition{swarm="b/r",condition="WrappingKeyAvailable",status="Unknown",reason="SecretNotRead"}', values: 1x9 stale }
+      - { series: 'operator_swarm_condition{swarm="b/s",condition="WrappingKeyAvailable",status="False",reason="VolumeLocked"}', values: 1x3 stale }
+      - { series: 'operator_swarm_condition{swarm="b/t",condition="WrappingKeyAvailable",status="True",reason="Rotating"}', values: 1x15 }
+    alert_rule_test:
+      - { alertname: WrappingKeyUnavailable, eval_time: 4m30s }
+      - alertname: WrappingKeyUnavailable
+        eval_time: 5m
+        exp_alerts:
+          - { exp_labels: { swarm: b/q, severity: critical }, exp_annotations: { summary: "Validators of b/q may not start again: their wrapping key is missing, wrong or unreachable", description: Drains and restarts wait. The condition WrappingKeyAvailable says what to restore., runbook_url: "/d/swarm-runbooks?viewPanel=371208&section=wrappingkeyunavailable" } }
+          - { exp_labels: { swarm: b/r, severity: critical }, exp_annotations: { summary: "Validators of b/r may not start again: their wrapping key is missing, wrong or unreachable", description: Drains and restarts wait. The condition WrappingKeyAvailable says what to restore., runbook_url: "/d/swarm-runbooks?viewPanel=371208&section=wrappingkeyunavailable" } }
+      - { alertname: WrappingKeyUnavailable, eval_time: 11m }
+
   - name: a canary was aborted, and there is no checkpoint
     interval: 1m
     input_series:

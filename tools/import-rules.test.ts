@@ -186,6 +186,7 @@ describe("pure cores", () => {
       allowed: [
         "operator/api",
         "operator/analysis",
+        "lib/list-names.ts",
         "lib/net/dial-failures.ts",
         "protocol/checkpoint/pod-termination-message.ts",
         "protocol/ledger",

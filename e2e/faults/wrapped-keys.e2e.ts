@@ -11,8 +11,14 @@ import { bundledPrograms } from "../../devnet/bundled-programs.ts";
 import { publicWrappingKeys, wrappingKeyId, wrappingKeyOfSeed } from "../../lib/keys/wrapping.ts";
 import { startProgram } from "../../lib/testing/program-process.ts";
 import { temporaryFolder } from "../../lib/testing/temporary-folder.ts";
-import { persistentVolumeClaims, pods, secrets, validatorSwarms } from "../../operator/kube/kinds.ts";
-import { wrappingKeySecret } from "../../operator/objects/names.ts";
+import {
+  persistentVolumeClaims,
+  podDisruptionBudgets,
+  pods,
+  secrets,
+  validatorSwarms,
+} from "../../operator/kube/kinds.ts";
+import { restartAnnotation, wrappingKeySecret } from "../../operator/objects/names.ts";
 import { paymentFile } from "../../testkit/bank/payments.ts";
 import { readFiles, searchDisks } from "../../testkit/faults/disk-search.ts";
 import { readWrappingKeys } from "../../testkit/faults/stolen-key.ts";
@@ -161,6 +167,35 @@ scenario("without its key a validator keeps its volume and its seat, and returns
   expect(await volumeUids(swarm)).toEqual(before);
   expect(swarm.status()?.epoch).toBe(epoch);
   return `back ${Math.round(ms)} ms after the key`;
+});
+
+scenario("without the key no validator is restarted or evicted, and with it the restart goes on", async () => {
+  const swarm = await shared();
+  await waitUntilReconciled(swarm);
+  const pids = () => swarm.validators().map((each) => each.pid());
+  const waitForBudget = (minAvailable: number) =>
+    eventually(async () =>
+      expect(await swarm.objects.get(podDisruptionBudgets, swarm.name)).toMatchObject({ spec: { minAvailable } }),
+    );
+  const before = pids();
+  await waitForBudget(3);
+  const { data } = await swarm.objects.get(secrets, secret);
+  await swarm.objects.delete(secrets, secret);
+  const annotations = { [restartAnnotation]: new Date().toISOString() };
+  await swarm.objects.patch(validatorSwarms, swarm.name, { metadata: { annotations } });
+  await swarm.waitForStatus(
+    "the restart waits",
+    (status) => findCondition(status, "RolloutHealthy")?.reason === "WrappingKeyMissing" && !status.disruptionLock,
+  );
+  await waitForBudget(4);
+  await expect(swarm.objects.evict(swarm.validator(0).name)).rejects.toThrow("disruption budget");
+  expect(pids()).toEqual(before);
+
+  await swarm.objects.create(secrets, secret, { data });
+  await waitForKey(swarm, "KeyPresent");
+  await waitUntilReconciled(swarm);
+  expect(pids().filter((pid) => before.includes(pid))).toEqual([]);
+  await waitForBudget(3);
 });
 
 scenario("the key is rotated without a restart, and a recreated swarm needs only the new one", async () => {

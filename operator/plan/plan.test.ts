@@ -44,6 +44,7 @@ describe("bootstrap", () => {
       "QuorumAvailable",
       "RolloutHealthy",
       "EvictionAllowed",
+      "WrappingKeyAvailable",
     ]);
     for (const { message, reason, lastTransitionTime } of conditions) {
       expect(message).toMatch(/^[A-Z0-9].*\.$/);

@@ -1,6 +1,6 @@
 /** The Kubernetes objects beside a swarm, as its administrator reads and writes them. */
 import type { EmbeddedCluster } from "../../devnet/embedded-cluster.ts";
-import { secrets } from "../../operator/kube/kinds.ts";
+import { pods, secrets } from "../../operator/kube/kinds.ts";
 import { type Kind, pathOf, type StoredObject, textAt } from "../../operator/kube/object-types-and-accessors.ts";
 import { type Component, componentOf } from "../../operator/objects/names.ts";
 
@@ -8,11 +8,17 @@ export type Objects = ReturnType<typeof objectsOf>;
 
 /** Every function rejects if the API server refuses it. */
 export function objectsOf({ api, namespace }: Pick<EmbeddedCluster, "api" | "namespace">) {
-  async function send(method: "GET" | "POST" | "PATCH" | "DELETE", kind: Kind, name?: string, value?: object) {
+  async function send(
+    method: "GET" | "POST" | "PATCH" | "DELETE",
+    kind: Kind,
+    name?: string,
+    value?: object,
+    subresource = "",
+  ) {
     const type = method === "PATCH" ? "application/merge-patch+json" : "application/json";
     const answer = await api("test").request({
       method,
-      path: pathOf(kind, namespace, name),
+      path: pathOf(kind, namespace, name) + subresource,
       ...(value && { body: { type, value } }),
       signal: new AbortController().signal,
       deadlineMs: 60_000,
@@ -29,6 +35,9 @@ export function objectsOf({ api, namespace }: Pick<EmbeddedCluster, "api" | "nam
     get: (kind: Kind, name: string) => send("GET", kind, name),
     patch: (kind: Kind, name: string, mergePatch: object) => send("PATCH", kind, name, mergePatch),
     delete: (kind: Kind, name: string) => send("DELETE", kind, name),
+    /** As a drain does, so disruption budgets may refuse it. */
+    evict: (name: string) =>
+      send("POST", pods, name, { apiVersion: "policy/v1", kind: "Eviction", metadata: { name } }, "/eviction"),
     async list(kind: Kind, component?: Component): Promise<StoredObject[]> {
       const items = (await send("GET", kind))["items"] as StoredObject[];
       return items.filter((object) => !component || componentOf(object) === component);

@@ -12,7 +12,6 @@ import { withRestoreObstacle } from "../checkpoints/restore.ts";
 import { configMaps } from "../kube/kinds.ts";
 import { keyOf, type StoredObject } from "../kube/object-types-and-accessors.ts";
 import type { RunResult } from "../kube/work-queue.ts";
-import { wrappedArchives } from "../objects/archiver.ts";
 import { releaseOf } from "../objects/image-release.ts";
 import { swarmLabels } from "../objects/names.ts";
 import { explanationObject } from "../objects/state-config-maps.ts";
@@ -24,7 +23,6 @@ import { withAuditWarning } from "../plan/audit-status.ts";
 import { withCapacity } from "../plan/capacity-status.ts";
 import { explanationOf } from "../plan/explain.ts";
 import { summarizeDialErrors } from "../plan/unreachable-peers.ts";
-import { type WrappingKeySecret, withWrappingKey } from "../plan/wrapping-key-status.ts";
 import { trackWaking } from "./confirm-date.ts";
 import { type ReconcileContext, retryAfter } from "./context.ts";
 import { reconcileGovernance } from "./governance-status.ts";
@@ -45,7 +43,6 @@ export interface StatusUpdate {
 export async function updateStatus(
   context: ReconcileContext,
   observed: ObservedState,
-  wrappingKey: WrappingKeySecret | undefined,
 ): Promise<StatusUpdate | RunResult> {
   const { run, object, now, refusals, statusWriter, options } = context;
   const { snapshot, status: before, planned } = observed;
@@ -68,9 +65,7 @@ export async function updateStatus(
     { ...warned, ...archive, ...summarizeDialErrors(snapshot.reports) },
     observed.checkpoints,
   );
-  const archives = wrappedArchives(object, observed.swarm.spec);
-  const wrapped = wrappingKey ? withWrappingKey(saved, { secret: wrappingKey, snapshot, archives, now }) : saved;
-  const whole = withRestoreObstacle(wrapped, before, observed.restoreInput, options.warningOf);
+  const whole = withRestoreObstacle(saved, before, observed.restoreInput, options.warningOf);
   const unrefused = untilApplied(context, whole, before);
   // The change may be what ends the refusals.
   const isNewSpec = whole.observedGeneration !== before?.observedGeneration;

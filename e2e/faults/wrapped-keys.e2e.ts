@@ -46,8 +46,12 @@ const secret = wrappingKeySecret("quickstart");
 const pay = (swarm: Swarm) => swarm.bank(frankfurt).pay(stockholm, { count: 20 }).expectSettledOnce();
 const volumeUids = async ({ objects }: Swarm) =>
   (await objects.list(persistentVolumeClaims)).map(({ metadata }) => `${metadata.name} ${metadata.uid}`).sort();
-const waitForKey = (swarm: Swarm, reason: string) =>
-  swarm.waitForStatus(reason, (status) => findCondition(status, "WrappingKeyAvailable")?.reason === reason);
+/** `reason`: undefined while nothing is to be done. */
+const waitForKey = (swarm: Swarm, reason: string | undefined) =>
+  swarm.waitForStatus(
+    reason ?? "the key is present",
+    (status) => findCondition(status, "WrappingKeyAvailable")?.reason === reason,
+  );
 const archiverOf = (swarm: Swarm) => swarm.pods("archiver").find(({ name }) => name.includes("-main"))!;
 const customersIn = (xml: string) => [...xml.matchAll(/<(?:Nm|IBAN)>([^<&]+)/g)].map(([, text]) => text!);
 
@@ -215,7 +219,7 @@ scenario("without its key a validator keeps its volume and its seat, and returns
   await swarm.objects.createSecret(secret, { "wrapping.key": randomBytes(32).toString("hex") });
   await waitForKey(swarm, "VolumeLocked");
   await swarm.objects.patch(secrets, secret, { data });
-  const ms = await waitForKey(swarm, "KeyPresent");
+  const ms = await waitForKey(swarm, undefined);
   await waitUntilReconciled(swarm);
   expect(await volumeUids(swarm)).toEqual(before);
   expect(swarm.status()?.epoch).toBe(epoch);
@@ -245,7 +249,7 @@ scenario("without the key no validator is restarted or evicted, and with it the 
   expect(pids()).toEqual(before);
 
   await swarm.objects.create(secrets, secret, { data });
-  await waitForKey(swarm, "KeyPresent");
+  await waitForKey(swarm, undefined);
   await waitUntilReconciled(swarm);
   expect(pids().filter((pid) => before.includes(pid))).toEqual([]);
   await waitForBudget(3);

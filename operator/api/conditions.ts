@@ -20,7 +20,7 @@ export const swarmConditions = {
   CheckpointFresh:
     "The newest verified checkpoint is younger than `checkpoints.maxAgeSeconds`, and the newest run verified its checkpoint, stored the audit trails and removed old ones.",
   WrappingKeyAvailable:
-    "The Secret has the key that opens validators' and archivers' volumes. With the reason `Rotated`, no volume needs the previous key.",
+    "The Secret has the key that opens validators' and archivers' volumes. Present during a rotation, and whenever that is not known to hold. With the reason `Rotated`, no volume needs the previous key.",
   CapacitySufficient:
     "The memory and volumes of the spec carry `capacity.paymentsPerDay`. If not, the swarm still runs.",
 } as const;

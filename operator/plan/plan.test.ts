@@ -44,7 +44,6 @@ describe("bootstrap", () => {
       "QuorumAvailable",
       "RolloutHealthy",
       "EvictionAllowed",
-      "WrappingKeyAvailable",
     ]);
     for (const { message, reason, lastTransitionTime } of conditions) {
       expect(message).toMatch(/^[A-Z0-9].*\.$/);

@@ -208,7 +208,7 @@ function computeConditions(
     ZonesAvailable: zonesCondition(facts),
     GatewaysAvailable: gatewaysCondition(facts),
     ArchiversRunning: archiversCondition(facts),
-    WrappingKeyAvailable: facts.wrappingKey,
+    WrappingKeyAvailable: facts.wrappingKey?.reason === "KeyPresent" ? undefined : facts.wrappingKey,
   };
   const progress = swarmProgress(facts, decisions, rollouts, findings);
   const shown = hasReadyCondition(progress) ? findings : { ...findings, Ready: undefined };

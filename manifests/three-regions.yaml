@@ -39,13 +39,22 @@ spec:
     destination:
       pvc: { size: 100Gi }
 
+  # The BICs of manifests/samples/, so that those payments settle.
   genesis:
     institutions:
       - { bic: QSWADEFFXXX, name: Treasury }
-      - { bic: QSWADEFF001, name: Payments factory }
+      - { bic: QSWBUS33XXX, name: New York subsidiary }
+      - { bic: QSWCSGSGXXX, name: Singapore subsidiary }
+      - { bic: QSWDSESSXXX, name: Stockholm subsidiary }
     accounts:
-      - { institution: QSWADEFFXXX, currency: EUR, balance: "1000000000.00" }
-      - { institution: QSWADEFF001, currency: EUR, balance: "0.00", debitCap: "250000000.00" }
+      - { institution: QSWADEFFXXX, currency: EUR, balance: "250000000.00" }
+      - { institution: QSWADEFFXXX, currency: USD, balance: "100000000.00" }
+      - { institution: QSWBUS33XXX, currency: EUR }
+      - { institution: QSWBUS33XXX, currency: USD }
+      - { institution: QSWCSGSGXXX, currency: EUR }
+      - { institution: QSWCSGSGXXX, currency: USD }
+      - { institution: QSWDSESSXXX, currency: EUR }
+      - { institution: QSWDSESSXXX, currency: USD }
 
   # Replace it with the `trail.pub` of your auditor's `swarm audit keys`. Until then the condition AuditSealed is false.
   audit:

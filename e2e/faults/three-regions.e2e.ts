@@ -21,7 +21,7 @@ const nodeOf = ({ observer }: Swarm, { name }: Pod) => textAt(observer.pod(name)
 scenario("a bank pays through the other gateways while the primary region is lost with its own", async () => {
   await using swarm = await startSwarm("three-regions");
   expect(swarm.pods("archiver").map((pod) => nodeOf(swarm, pod))).toEqual([expect.stringContaining("dublin")]);
-  const payments = swarm.bank("QSWADEFFXXX").pay("QSWADEFF001", { count: 60, intervalMs: 100 });
+  const payments = swarm.bank("QSWADEFFXXX").pay("QSWDSESSXXX", { count: 60, intervalMs: 100 });
   await payments.accepted(10);
   await Promise.all([seatIn(swarm, "frankfurt").hold(), swarm.gateway(0).hold()]);
   await payments.accepted();

@@ -16,6 +16,7 @@ import {
 import { ancestry, isCarrier, parentByHash } from "./block-tree.ts";
 import { scheduleRelay } from "./certificate-relay.ts";
 import { clockOffsetMs, trackStall } from "./clock-skew.ts";
+import { wouldEndTurn } from "./failed-turn.ts";
 import { dropGovernance } from "./governance/selection.ts";
 import { recordSigners } from "./member-activity.ts";
 import { observeView } from "./pacemaker.ts";
@@ -66,7 +67,8 @@ export function isNewCertificate(state: State, certificate: Certificate): boolea
     case "notarize":
       return certificate.view > finalized.view && round.notarization === undefined;
     case "nullify":
-      return certificate.view > finalized.view && round.nullification === undefined;
+      if (round.nullification) return false;
+      return certificate.view > finalized.view || wouldEndTurn(state, certificate.view);
     case "finalize":
       if (round.finalization === undefined) return certificate.view > finalized.view;
       if (certificate.view <= finalized.view - lateViews) return false;
@@ -95,6 +97,7 @@ export function applyCertificate(draft: Draft, certificate: Verified<Certificate
   assert(certificate.epoch === state.config.epoch, "a certificate counts only in its epoch");
   const { view, block } = certificate;
   const round = roundOf(state, view);
+  const endsTurn = certificate.kind === "nullify" && wouldEndTurn(state, view);
   effects.push({ kind: "keep-certificate", certificate });
   recordSigners(draft, certificate);
   trackStall(draft, round, certificate.kind !== "nullify");
@@ -138,7 +141,8 @@ export function applyCertificate(draft: Draft, certificate: Verified<Certificate
       extendWithHeldVotes(draft, certificate);
       break;
   }
-  shareCertificate(draft, certificate, assembledHere);
+  if (endsTurn) effects.push({ kind: "broadcast", message: { kind: "certificate", certificate } });
+  else shareCertificate(draft, certificate, assembledHere);
   const proven = viewProvenBy(state.config, roundOf(state, view));
   if (proven > state.view) enterView(draft, proven);
   while (isCertified(roundOf(state, state.view))) enterView(draft, state.view + 1);

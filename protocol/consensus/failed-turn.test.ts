@@ -76,36 +76,39 @@ test("a member that missed a failed turn joins the others in its last view", () 
   cluster.until(() => correct.every((seat) => cluster.height(seat) > before), 30_000);
 });
 
-// A known limit: the member has nullified the turn's other views, so it can sign none of their blocks.
-test("a region whose member alone is shown that the turn failed is degraded, and returns by itself", () => {
-  const cluster = createCluster({
-    powers: [1, 1, 1, 1],
-    preferred: [primary],
-    seed: 1,
-    intercept(from, to, message) {
-      const view = viewOf(message);
-      if (from === primary && to === late && (view === first || view === first + 1)) return undefined;
-      return view === first && message.kind === "vote" && (from === primary || to === primary) ? undefined : message;
-    },
-  });
-  const firstRound = (seat: number) => cluster.nodes[seat]!.state.rounds.get(toView(first));
-  const nullifiers = () => correct.filter((seat) => firstRound(seat)?.own.nullify);
-  const degraded = () => cluster.nodes[1]!.coverage.degraded;
-  function show(seat: number, kind: VoteKind, block: Digest, others: readonly number[]): void {
-    const signed = { signers: [primary, ...others].map(seatIndex), signature: new Uint8Array(0) };
-    const certificate = asVerified({ kind, epoch: cluster.config.epoch, view: toView(first), block, ...signed });
-    cluster.input(seat, { kind: "certificate", from: seatIndex(primary), certificate });
-  }
+test.each([1, 2, 3, 4])(
+  "a region whose member alone is shown that the turn failed is not degraded, seed %i",
+  (seed) => {
+    const cluster = createCluster({
+      powers: [1, 1, 1, 1],
+      preferred: [primary],
+      seed,
+      intercept(from, to, message) {
+        const view = viewOf(message);
+        if (from === primary && to === late && (view === first || view === first + 1)) return undefined;
+        return view === first && message.kind === "vote" && (from === primary || to === primary) ? undefined : message;
+      },
+    });
+    const firstRound = (seat: number) => cluster.nodes[seat]!.state.rounds.get(toView(first));
+    const nullifiers = () => correct.filter((seat) => firstRound(seat)?.own.nullify);
+    const degraded = () => cluster.nodes[1]!.coverage.degraded;
+    function show(seat: number, kind: VoteKind, block: Digest, others: readonly number[]): void {
+      const signed = { signers: [primary, ...others].map(seatIndex), signature: new Uint8Array(0) };
+      const certificate = asVerified({ kind, epoch: cluster.config.epoch, view: toView(first), block, ...signed });
+      cluster.input(seat, { kind: "certificate", from: seatIndex(primary), certificate });
+    }
 
-  // The primary completes the notarization between two members' timeouts and the third's, so it holds both certificates.
-  cluster.until(() => nullifiers().length === 2, 120_000);
-  const { hash } = firstRound(primary)!.proposal!.block;
-  for (const seat of [primary, ...correct]) show(seat, "notarize", hash, [1, 2]);
-  cluster.until(() => [1, 2].every((seat) => cluster.nodes[seat]!.state.view > first + 1), 30_000);
-  show(late, "nullify", zeroDigest, nullifiers());
+    // The primary completes the notarization between two members' timeouts and the third's, so it holds both certificates.
+    cluster.until(() => nullifiers().length === 2, 120_000);
+    const { hash } = firstRound(primary)!.proposal!.block;
+    for (const seat of [primary, ...correct]) show(seat, "notarize", hash, [1, 2]);
+    cluster.until(() => [1, 2].every((seat) => cluster.nodes[seat]!.state.view > first + 1), 30_000);
+    show(late, "nullify", zeroDigest, nullifiers());
 
-  cluster.until(() => degraded().length > 0, 30_000);
-  expect(degraded()).toEqual([`region-${late}`]);
-  cluster.until(() => degraded().length === 0, 10_000);
-  assertAgreement(cluster);
-});
+    cluster.until(() => firstRound(late)?.nullification !== undefined, 1_000);
+    const { view } = cluster.nodes[1]!.state;
+    cluster.until(() => degraded().length > 0 || cluster.nodes[1]!.state.view > view + 2 * longTurnViews, 120_000);
+    expect(degraded()).toEqual([]);
+    assertAgreement(cluster);
+  },
+);

@@ -4,6 +4,7 @@ import { usesAggregators } from "./aggregation/aggregators.ts";
 import { fallbackMs, isUnanswered, resendRecipients } from "./aggregation/vote-routing.ts";
 import { dueSince } from "./batch-index.ts";
 import { ancestry, justifiedParent, type Parent } from "./block-tree.ts";
+import { hasTurnFailed } from "./failed-turn.ts";
 import { selectGovernance } from "./governance/selection.ts";
 import { mayIdleUntil } from "./idling.ts";
 import { longTurnViews, turnsBetween } from "./leader-election.ts";
@@ -15,7 +16,7 @@ import { capTimeout } from "./timeout-cap.ts";
 import type { Broadcast, View } from "./types.ts";
 import { view as toView } from "./types.ts";
 import { powerOf } from "./voting-power.ts";
-import { abandonView, hasTurnFailed } from "./voting-rules.ts";
+import { abandonView } from "./voting-rules.ts";
 
 /**
  * Returns the current view's timeout in milliseconds. It doubles with each turn since the last finalization, nullified

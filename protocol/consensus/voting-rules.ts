@@ -7,6 +7,7 @@ import { arePaymentsHeld, fetchMissingBatches, isPayloadHeld, withoutRepeated } 
 import { ancestry, validateProposal } from "./block-tree.ts";
 import { assembleIfQuorum, extendWithHeldVotes, fetchBlock, fetchViews } from "./certificate-handling.ts";
 import { judgeBlockTime } from "./clock-skew.ts";
+import { hasTurnFailed } from "./failed-turn.ts";
 import { turnsBetween } from "./leader-election.ts";
 import { onActivityVerified, recordVoteActivity } from "./member-activity.ts";
 import { lateViews } from "./parameters.ts";
@@ -85,11 +86,6 @@ export function nullifyCurrent(draft: Draft): void {
   const { giveUp: reason } = round;
   if (reason !== undefined) castVote(draft, "nullify", state.view, undefined, reason);
   if (hasTurnFailed(state) && maySign(state)) nullifyRestOfTurn(draft);
-}
-
-/** A nullified view ends a turn of several, so that a failed leader costs one timeout however many views it has. */
-export function hasTurnFailed({ config, view, rounds }: State): boolean {
-  return turnsBetween(config, view - 1, view) === 0 && rounds.get(toView(view - 1))?.nullification !== undefined;
 }
 
 /** Votes ahead, because skipping the views one after the other would take a message delay each. */

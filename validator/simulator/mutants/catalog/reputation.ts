@@ -27,9 +27,9 @@ export const reputationMutants: readonly Mutant[] = [
     breaks: "Leaders: a mute primary costs a timeout in each of its views",
     edits: [
       {
-        file: "protocol/consensus/voting-rules.ts",
-        search: "turnsBetween(config, view - 1, view) === 0",
-        replace: "false",
+        file: "protocol/consensus/failed-turn.ts",
+        search: "?.nullification) return true",
+        replace: "?.nullification) return false",
       },
     ],
     test: { file: "validator/driver/region-roles.slow.test.ts", title: "one timeout a turn" },
@@ -45,6 +45,14 @@ export const reputationMutants: readonly Mutant[] = [
       },
     ],
     test: { file: "protocol/consensus/failed-turn.test.ts", title: "blocks go on" },
+  },
+  {
+    name: "failed turn kept quiet",
+    breaks: "Coverage: a primary shows one member that its turn failed, and gets that region degraded",
+    edits: [
+      { file: "protocol/consensus/failed-turn.ts", search: "return hasLaterViews &&", replace: "return false &&" },
+    ],
+    test: { file: "protocol/consensus/failed-turn.test.ts", title: "is not degraded" },
   },
   {
     name: "failed turn resent in part",

@@ -13,7 +13,7 @@ import { sharedFolder } from "../lib/testing/temporary-folder.ts";
 import { messageKey } from "../protocol/codec/payment-message.ts";
 import { digest } from "../protocol/consensus/types.ts";
 import { verifyChallenge } from "../protocol/crypto/peer-key-challenge.ts";
-import { canonicalJson } from "../protocol/ledger/genesis.ts";
+import { canonicalJson } from "../protocol/ledger/canonical-json.ts";
 import { SubmitResponse_Outcome as Outcome } from "../protocol/proto/validator/v1/validator_pb.js";
 import { reservePorts } from "../testkit/swarm/ports.ts";
 import { bundleInto } from "../tools/image/bundle.ts";

@@ -8,7 +8,7 @@ import { buildTrail, type Files, verifyFiles } from "../../protocol/audit/testin
 import { decodeEntryBundle, encodeEntryBundle, leafHashes } from "../../protocol/audit/trail/entry-bundle.ts";
 import { bundlePath, tileWidth } from "../../protocol/audit/trail/tiled-merkle-tree.ts";
 import { iterateRecords } from "../../protocol/audit/trail/verification.ts";
-import { canonicalJson } from "../../protocol/ledger/genesis.ts";
+import { canonicalJson } from "../../protocol/ledger/canonical-json.ts";
 import { encodeAnchor } from "../../protocol/ledger/proofs/trust-anchor.ts";
 import { createSwarm, type Swarm } from "../../validator/driver/testing/swarm.ts";
 import { anchorOf } from "../../validator/driver/testing/trust-anchor.ts";

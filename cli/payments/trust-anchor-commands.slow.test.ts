@@ -3,7 +3,7 @@
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { canonicalJson } from "../../protocol/ledger/genesis.ts";
+import { canonicalJson } from "../../protocol/ledger/canonical-json.ts";
 import { encodeAnchor, fingerprintOf } from "../../protocol/ledger/proofs/trust-anchor.ts";
 import {
   dayMs,

@@ -6,8 +6,8 @@ import { beforeAll, expect, test } from "vitest";
 import { maxFencingToken, messageHash, type PaymentMessage, readRecord } from "../../protocol/codec/payment-message.ts";
 import { seatIndex } from "../../protocol/consensus/types.ts";
 import { addAggregates } from "../../protocol/crypto/bls.ts";
+import { canonicalJson } from "../../protocol/ledger/canonical-json.ts";
 import { dayMs } from "../../protocol/ledger/executed-keys/duplicate-window.ts";
-import { canonicalJson } from "../../protocol/ledger/genesis.ts";
 import {
   parseHandoverSet,
   type TrustedSet,

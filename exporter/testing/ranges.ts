@@ -1,6 +1,6 @@
 /** True and forged answers of a source. */
 
-import { canonicalJson } from "../../protocol/ledger/genesis.ts";
+import { canonicalJson } from "../../protocol/ledger/canonical-json.ts";
 import { encodeRange } from "../../protocol/ledger/proofs/block-range-codec.ts";
 import type { SignedChain } from "../../protocol/ledger/testing/signed-chain.ts";
 import { type ExportedChain, exportedChainOf } from "../chain.ts";

@@ -2,7 +2,8 @@
 
 import { Code, ConnectError } from "@connectrpc/connect";
 import { currencyOf } from "../../protocol/ledger/accounts/currencies.ts";
-import { genesisSchema, parseCanonicalJson } from "../../protocol/ledger/genesis.ts";
+import { parseCanonicalJson } from "../../protocol/ledger/canonical-json.ts";
+import { genesisSchema } from "../../protocol/ledger/genesis.ts";
 import { type BookAccount, type Booking, bookBlock } from "../../protocol/ledger/payments/bookings.ts";
 import { businessDayAt, type Calendar } from "../../protocol/ledger/payments/business-days.ts";
 import { type BlockRange, decodeRange } from "../../protocol/ledger/proofs/block-range-codec.ts";

@@ -4,9 +4,9 @@ import { hexToBytes } from "@noble/hashes/utils.js";
 import { verifyEd25519 } from "../../lib/keys/ed25519.ts";
 import { verifySignature } from "../../lib/keys/hybrid.ts";
 import { verifyPossession } from "../../protocol/crypto/bls.ts";
+import { canonicalJson } from "../../protocol/ledger/canonical-json.ts";
 import { dayMs } from "../../protocol/ledger/executed-keys/duplicate-window.ts";
 import {
-  canonicalJson,
   encodeGenesis,
   type Genesis,
   maxGovernanceKeys,

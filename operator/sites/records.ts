@@ -1,7 +1,7 @@
 /** A site's ConfigMaps: its unsigned card, the request of `swarm join`, and the last proven sites. All are public. */
 import { z } from "zod";
 import { tryParseJson } from "../../lib/json.ts";
-import { canonicalJson } from "../../protocol/ledger/genesis.ts";
+import { canonicalJson } from "../../protocol/ledger/canonical-json.ts";
 import type { ObjectCache } from "../kube/informers.ts";
 import { configMaps } from "../kube/kinds.ts";
 import { type KubeObject, objectKey, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";

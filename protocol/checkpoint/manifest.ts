@@ -4,7 +4,7 @@
  */
 import { createHash } from "node:crypto";
 import { z } from "zod";
-import { canonicalJson, parseCanonicalJson } from "../ledger/genesis.ts";
+import { canonicalJson, parseCanonicalJson } from "../ledger/canonical-json.ts";
 import { type Failure, failed } from "./errors.ts";
 
 const format = "validator-swarm-checkpoint";

@@ -6,7 +6,16 @@
 import { sha256 } from "@noble/hashes/sha2.js";
 import { hexToBytes, utf8ToBytes } from "@noble/hashes/utils.js";
 import type { Digest } from "../consensus/types.ts";
-import { asUint8Array, bytesEqual, concat, copyWords, readU64, viewOf, writeU64 } from "./binary-reader-writer.ts";
+import {
+  asUint8Array,
+  bytesEqual,
+  concat,
+  copyWords,
+  isZero,
+  readU64,
+  viewOf,
+  writeU64,
+} from "./binary-reader-writer.ts";
 import { domain } from "./certificate.ts";
 import { type Decoded, decoded, refused } from "./decode-result.ts";
 import { flatHash } from "./flat-hash.ts";
@@ -28,6 +37,9 @@ export const creditBundle = 2;
 /** Kinds of the messages that the ledger makes for a block's receipts (`ledger/chain-receipts.ts`). No batch has them. */
 export const resolutionsKind = 3;
 export const closingsKind = 4;
+export const sweepsKind = 5;
+/** Carries a linked chain's packet after one empty record (`link-packet.ts`). */
+export const linkPacket = 6;
 /** Length of a pending payment or its resolution in bytes (`pending-payment.ts`). */
 export const resolutionLength = 192;
 /** Length of a bundle entry in bytes: the payment's record and the other fields of its message. */
@@ -41,8 +53,8 @@ const atomicFlag = 1;
 /** A fencing token has the 15 bits above that flag. */
 export const maxFencingToken = 0x7fff;
 const signedLength = 160;
-/** Offset of the number of bytes that follow the records: the rest of a hybrid signature. */
-const secondLengthOffset = 92;
+/** Offset of the number of bytes that follow the records: the rest of a hybrid signature, or a packet. */
+export const trailerLengthOffset = 92;
 const magic = utf8ToBytes("VSM1");
 const signedDomain = domain("payment-message");
 
@@ -258,31 +270,31 @@ export function buildUnsigned(fields: MessageFields, records: Uint8Array): Uint8
 export function withSignature(message: Uint8Array, signature: Uint8Array): Uint8Array {
   const signed = signature.length > 64 ? concat(message, signature.subarray(64)) : message;
   signed.set(signature.subarray(0, 64), signedLength);
-  viewOf(signed).setUint32(secondLengthOffset, signed.length - message.length, true);
+  viewOf(signed).setUint32(trailerLengthOffset, signed.length - message.length, true);
   return signed;
 }
 
 /** Returns what a hybrid signature has after its first 64 bytes; undefined for any other signature. */
-export function secondPartOf({ bytes, records }: PaymentMessage): Uint8Array | undefined {
+export function secondPartOf({ bytes, header, records }: PaymentMessage): Uint8Array | undefined {
   const end = messageHeaderLength + records.length;
-  return bytes.length > end ? bytes.subarray(end) : undefined;
+  return bytes.length > end && header.kind !== linkPacket ? bytes.subarray(end) : undefined;
 }
 
 /** Returns the length in bytes that the message header at `at` states. */
 export function messageLengthAt(view: DataView, at: number): number {
   const records = view.getUint32(at + 88, true) * strideOf(view.getUint16(at + 6, true));
-  return messageHeaderLength + records + view.getUint32(at + secondLengthOffset, true);
+  return messageHeaderLength + records + view.getUint32(at + trailerLengthOffset, true);
 }
 
 /** Returns the records or entries of a message whose layout was checked, as a view. */
 export const recordsOfMessage = (message: Uint8Array): Uint8Array =>
-  message.subarray(messageHeaderLength, message.length - viewOf(message).getUint32(secondLengthOffset, true));
+  message.subarray(messageHeaderLength, message.length - viewOf(message).getUint32(trailerLengthOffset, true));
 
 /** Returns the 32 bytes that the institution signs. The signature's own length counts as zero. */
 export function messageSignedBytes(message: Uint8Array, hash: Sha256 = pureSha256): Uint8Array {
   const signed = message.subarray(0, signedLength);
-  if (viewOf(signed).getUint32(secondLengthOffset, true) === 0) return hash(signedDomain, signed);
-  return hash(signedDomain, new Uint8Array(signed).fill(0, secondLengthOffset, secondLengthOffset + 4));
+  if (viewOf(signed).getUint32(trailerLengthOffset, true) === 0) return hash(signedDomain, signed);
+  return hash(signedDomain, new Uint8Array(signed).fill(0, trailerLengthOffset, trailerLengthOffset + 4));
 }
 
 /**
@@ -309,10 +321,19 @@ export function checkMessage(bytes: Uint8Array): Decoded<PaymentMessage> {
   const entryHashes = header.kind === creditBundle ? recordLeaves(creditBundle, records) : undefined;
   const root = entryHashes ? merkleRoot(entryHashes) : chunksRoot(recordChunks(records));
   if (!bytesEqual(root, header.recordsRoot)) return refused("message: recordsRoot does not match the records");
+  if (header.kind === linkPacket && !isCanonicalPacket(parsed.value))
+    return refused("message: its header does not fit its packet", "not-canonical");
   if (!entryHashes) return parsed;
   return hasReservedBits(records)
     ? refused("message: reserved bits set in an entry", "not-canonical")
     : decoded({ ...parsed.value, entryHashes });
+}
+
+/** Returns whether the key is the packet's hash, and all that a payment's reader could misread is empty. */
+function isCanonicalPacket({ bytes, header, records }: PaymentMessage): boolean {
+  const { messageKey, privateRoot, signature, count, zone, expiry } = header;
+  const isEmpty = [records, privateRoot, signature].every(isZero) && count === 1 && zone === 0 && expiry === 0;
+  return isEmpty && bytesEqual(messageKey, flatHash(bytes.subarray(messageHeaderLength + recordLength)));
 }
 
 /** Returns whether any bit above an entry's fencing token is set, in bytes 116 to 119. */
@@ -339,13 +360,13 @@ export function parseHeader(bytes: Uint8Array, length: number): Decoded<MessageH
   if (!bytesEqual(bytes.subarray(0, 4), magic) || view.getUint16(4, true) !== 1)
     return refused("message: magic or version");
   const kind = view.getUint16(6, true);
-  if (kind !== creditTransfer && kind !== creditBundle) return refused("message: unknown kind");
+  if (kind !== creditTransfer && kind !== creditBundle && kind !== linkPacket) return refused("message: unknown kind");
   const count = view.getUint32(88, true);
   if (count === 0 || count > (kind === creditBundle ? maxBundleEntries : maxMessagePayments))
     return refused("message: count of payments out of bounds", "too-large");
   const flags = view.getUint16(14, true);
-  const secondLength = view.getUint32(secondLengthOffset, true);
-  if (secondLength !== 0 && secondLength !== secondPartLength)
+  const secondLength = view.getUint32(trailerLengthOffset, true);
+  if (kind !== linkPacket && secondLength !== 0 && secondLength !== secondPartLength)
     return refused("message: reserved bits set", "not-canonical");
   const missing = messageLengthAt(view, 0) - length;
   if (missing !== 0)
@@ -355,7 +376,7 @@ export function parseHeader(bytes: Uint8Array, length: number): Decoded<MessageH
   const expiry = readU64(view, 80);
   if (expiry === undefined) return refused("message: expiry out of bounds");
   // Each entry of a bundle names its own institution.
-  if (kind === creditBundle && (view.getUint32(8, true) !== multipleInstitutions || flags !== 0))
+  if (kind !== creditTransfer && (view.getUint32(8, true) !== multipleInstitutions || flags !== 0))
     return refused("message: a bundle's header names an institution or flags", "not-canonical");
   const header: MessageHeader = {
     kind,

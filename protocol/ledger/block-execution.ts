@@ -2,6 +2,7 @@
 
 import { assert } from "../../lib/assert.ts";
 import { type Decoded, decoded, refused } from "../codec/decode-result.ts";
+import type { PaymentMessage } from "../codec/payment-message.ts";
 import type { Block, Digest, EpochConfig } from "../consensus/types.ts";
 import { epoch, seatIndex, height as toHeight, zeroDigest } from "../consensus/types.ts";
 import { type Accounts, createAccounts } from "./accounts/accounts.ts";
@@ -19,6 +20,10 @@ import { createGovernanceAdmission, type GovernanceAdmission } from "./governanc
 import { executeGovernance, type GovernanceContext, type LedgerCrypto } from "./governance/execution.ts";
 import { dropExpiredProposals } from "./governance/proposals.ts";
 import { checkCounts, checkInvariants } from "./invariants.ts";
+import { adoptGovernors } from "./links/adoption.ts";
+import { LinkExecution } from "./links/execution.ts";
+import type { PacketVerdict } from "./links/judgement.ts";
+import type { OutboxProof } from "./links/packet.ts";
 import { dropExpiredLiabilities } from "./membership/accountability.ts";
 import { advanceBeacon, mixReveal } from "./membership/leader-election-beacon.ts";
 import { applyStandings, demotedIn, isDemotionDue, scoreTurn } from "./membership/leader-reputation.ts";
@@ -69,6 +74,10 @@ export interface SettlementLedger extends Ledger, GovernanceAdmission, ShareQuer
   directoryProof(rootHeight: number, known: Uint8Array): DirectoryProof | undefined;
   /** Returns the accounts under the root at a recent height. Undefined for heights before the first call: ask again. */
   balancesProof(rootHeight: number): BalancesProof | undefined;
+  /** Returns a link's outbox under the root at a recent height. `held`: the directory's pages that the receiver has. */
+  outboxProof(name: string, rootHeight: number, held: readonly string[]): OutboxProof | undefined;
+  /** Returns what the next block would make of a link's packet. */
+  judgePacket(packet: PaymentMessage): PacketVerdict;
   /** Returns governance and coverage under the root at a recent height; undefined if memory no longer reaches it. */
   components(rootHeight: number): CertifiedComponents | undefined;
   /** Returns the state after a recent block; undefined if memory no longer reaches it. */
@@ -141,7 +150,8 @@ export function openLedger(
   const { history } = content;
   const keptIds = new KeptIds(content.keptIds);
   let { state, height, time, times, anchor, height: governanceHeight } = content;
-  const { record, ...recentProofs } = createRecentStates(history, accounts, table, keptIds);
+  const links = new LinkExecution(accounts, table, { verifyCertificate: () => false, ...crypto });
+  const { record, proveLink, ...recentProofs } = createRecentStates(history, accounts, table, keptIds);
   const executedNow = () => recordExecuted(record, state, table, { height, time, times, anchor });
   let executed = executedNow();
   // The anchor contains the root of its own height, which cannot be part of that root.
@@ -167,7 +177,9 @@ export function openLedger(
     const closed = closeDays(state, accounts, time, header);
     ({ state } = closed);
     const restoredHeight = restored?.height ?? 0;
-    const payments = openPayments({ header, rules, state, accounts, table, keys, keptIds, forgotten, restoredHeight });
+    const receive = (packet: PaymentMessage) => links.receive(state, packet, header.time);
+    const books = { state, accounts, table, keys, keptIds, forgotten };
+    const payments = openPayments({ ...books, header, rules, restoredHeight, receive });
     current = { block: next, rules, payments, closings: closed.closings };
     rules.takeUpAllDue(payments.context);
   }
@@ -191,8 +203,11 @@ export function openLedger(
     const attendance = recordAttendance(state.attendance, config, header);
     const scored = { ...state, ...counters, reputation, ...(attendance && { attendance }) };
     const { governance, next } = governBlock(scored, body, context, table);
-    state = next;
-    const sources = [...payments.sources, ...chainSources({ resolutions, closings })];
+    const isBusy = payments.outcomes.length + resolutions.length > 0;
+    const { state: swept, sweeps } = links.finish(next, header, { isBusy, isGoverned: governance.length > 0 });
+    state = swept;
+    const made = { resolutions, closings, sweeps };
+    const sources = [...payments.sources, ...chainSources(made)];
     const receipts = receiptsRoot(receiptLeaves(sources, governance, header));
     history.append(historyLeaf(receipts, keysDigest(sources)));
     if (sources.length + governance.length > 0) addReceiptsRoot(keys, receipts, header.height);
@@ -209,7 +224,7 @@ export function openLedger(
       config = buildEpochConfig(state, anchor);
     }
     current = undefined;
-    return { ...executed, receiptsRoot: receipts, messages: payments.outcomes, resolutions, closings, governance };
+    return { ...executed, receiptsRoot: receipts, messages: payments.outcomes, ...made, governance };
   }
 
   return {
@@ -257,6 +272,8 @@ export function openLedger(
       return config;
     },
     ...recentProofs,
+    outboxProof: (name, rootHeight, held) => proveLink(name, rootHeight, held, links.directory),
+    judgePacket: (packet) => links.judge(state, packet, time),
     snapshot: () => {
       assert(!current, "a snapshot is taken between blocks");
       const fields = Array.from({ length: accounts.count }, (_, i) => accounts.fields(i));
@@ -283,7 +300,8 @@ function recordExecuted(
 ): Ledger["executed"] {
   const { height, time, anchor } = position;
   const blocks = height - anchor.height;
-  const closesEpoch = isDemotionDue(state, blocks, time) || isLeadChangeDue(state, blocks);
+  const closesEpoch =
+    isDemotionDue(state, blocks, time) || isLeadChangeDue(state, blocks) || extensionRules.closesEpoch(state);
   return {
     height: toHeight(height),
     root: record(state, position),
@@ -342,7 +360,7 @@ function governBlock(first: ChainState, body: Block["body"], context: Governance
   });
   for (const change of body.coverage) state = { ...state, coverage: changeCoverage(state, change) ?? state.coverage };
   state = { ...state, beacon: mixReveal(state.beacon, header) };
-  if (header.closing) state = closeEpoch(state, set, header);
+  if (header.closing) state = adoptGovernors(closeEpoch(state, set, header), header.time);
   return { governance, next: dropExpiredProposals(withDeclaration(state, header, set), header) };
 }
 

@@ -8,6 +8,7 @@ import {
   recordLeaves,
   resolutionLength,
   resolutionsKind,
+  sweepsKind,
 } from "../codec/payment-message.ts";
 import { encodePending, isPartyTo, type Resolution, readResolution } from "../codec/pending-payment.ts";
 import { currencyByNumber, currencyOf } from "./accounts/currencies.ts";
@@ -22,14 +23,21 @@ export interface Closing {
   readonly nextDate: number;
   /** Every account of the currency, ascending, in minor units. Held money is part of the debtor's balance. */
   readonly balances: readonly (readonly [account: number, balance: number])[];
+  /** On a linked chain, for each of these: the sum of all its sweeps, modulo 2^64. */
+  readonly swept?: readonly bigint[];
 }
+
+/** What a block's sweeps have credited to an account in all, minor units. Negative if money has left. */
+export type Sweep = readonly [account: number, amount: number];
 
 export interface ChainReceipts {
   readonly resolutions: readonly Resolution[];
   readonly closings: readonly Closing[];
+  /** Ascending by account. */
+  readonly sweeps: readonly Sweep[];
 }
 
-export const noChainReceipts: ChainReceipts = { resolutions: [], closings: [] };
+export const noChainReceipts: ChainReceipts = { resolutions: [], closings: [], sweeps: [] };
 
 const encoded = new WeakMap<readonly Resolution[], Pick<ReceiptSource, "records" | "codes">>();
 
@@ -47,50 +55,73 @@ function encodeResolutions(resolutions: readonly Resolution[]) {
 
 function writeClosings(out: Writer, closings: readonly Closing[]): void {
   out.u16(closings.length);
-  for (const { currency, date, nextDate, balances } of closings) {
+  for (const { currency, date, nextDate, balances, swept } of closings) {
     out.u16(currencyOf(currency)?.numeric ?? 0);
     out.u32(date);
     out.u32(nextDate);
-    out.u32(balances.length);
-    for (const [account, balance] of balances) {
-      out.u32(account);
-      out.u8(balance < 0 ? 1 : 0);
-      out.u64(Math.abs(balance));
-    }
+    writeAmounts(out, balances);
+    out.u8(swept ? 1 : 0);
+    if (swept) out.bytes(new Uint8Array(BigInt64Array.from(swept).buffer));
   }
+}
+
+function writeAmounts(out: Writer, amounts: readonly Sweep[]): void {
+  out.u32(amounts.length);
+  for (const [account, amount] of amounts) {
+    out.u32(account);
+    out.u8(amount < 0 ? 1 : 0);
+    out.u64(Math.abs(amount));
+  }
+}
+
+function readAmounts(input: Reader): Sweep[] | undefined {
+  const amounts: Sweep[] = [];
+  for (let left = input.u32(); left > 0; left--) {
+    const account = input.u32();
+    const sign = input.u8();
+    const units = input.u64();
+    if (input.failed || sign > Math.min(1, units)) return undefined;
+    amounts.push([account, sign === 1 ? -units : units]);
+  }
+  return amounts;
 }
 
 const zeros = new Uint8Array(32);
 const unsigned = { institution: multipleInstitutions, zone: 0, messageKey: zeros, messageHash: zeros };
 
-/** Returns the resolutions and the closings as one message each, if there are any. */
-export function chainSources({ resolutions, closings }: ChainReceipts): ReceiptSource[] {
+/** Returns the resolutions, the closings and the sweeps as one message each, if there are any. */
+export function chainSources({ resolutions, closings, sweeps }: ChainReceipts): ReceiptSource[] {
   const sources: ReceiptSource[] = [];
   if (resolutions.length > 0) {
     const { records, codes } = encodeResolutions(resolutions);
     const recordsRoot = merkleRoot(recordLeaves(resolutionsKind, records));
     sources.push({ ...unsigned, kind: resolutionsKind, records, codes, recordsRoot });
   }
-  if (closings.length > 0) {
-    const out = createWriter();
-    const none = new Uint8Array(0);
-    writeClosings(out, closings);
-    sources.push({ ...unsigned, kind: closingsKind, records: none, codes: none, recordsRoot: flatHash(out.finish()) });
-  }
+  if (closings.length > 0) sources.push(hashedSource(closingsKind, (out) => writeClosings(out, closings)));
+  if (sweeps.length > 0) sources.push(hashedSource(sweepsKind, (out) => writeAmounts(out, sweeps)));
   return sources;
 }
 
-export function writeChainReceipts(out: Writer, { resolutions, closings }: ChainReceipts): void {
+function hashedSource(kind: number, write: (out: Writer) => void): ReceiptSource {
+  const out = createWriter();
+  const none = new Uint8Array(0);
+  write(out);
+  return { ...unsigned, kind, records: none, codes: none, recordsRoot: flatHash(out.finish()) };
+}
+
+export function writeChainReceipts(out: Writer, { resolutions, closings, sweeps }: ChainReceipts): void {
   const { records, codes } = encodeResolutions(resolutions);
   out.u32(codes.length);
   out.bytes(records);
   out.bytes(codes);
   writeClosings(out, closings);
+  writeAmounts(out, sweeps);
 }
 
 /** Returns the bytes that `writeChainReceipts` writes. */
-export const chainReceiptsLength = ({ resolutions, closings }: ChainReceipts): number =>
-  closings.reduce((sum, { balances }) => sum + 14 + 13 * balances.length, 6) +
+export const chainReceiptsLength = ({ resolutions, closings, sweeps }: ChainReceipts): number =>
+  closings.reduce((sum, { balances, swept }) => sum + 15 + (swept ? 21 : 13) * balances.length, 10) +
+  13 * sweeps.length +
   (resolutionLength + 1) * resolutions.length;
 
 /** The resolutions to decode: a number stands for those of one institution. A flood fills blocks with another's. */
@@ -119,20 +150,20 @@ export function readChainReceipts(input: Reader, wanted: WantedResolutions = "al
     if (!closing) return undefined;
     closings.push(closing);
   }
-  return input.failed ? undefined : { resolutions, closings };
+  const sweeps = readAmounts(input);
+  return input.failed || !sweeps ? undefined : { resolutions, closings, sweeps };
 }
 
 function readClosing(input: Reader): Closing | undefined {
   const currency = currencyByNumber(input.u16())?.code;
   const date = input.u32();
   const nextDate = input.u32();
-  const balances: [number, number][] = [];
-  for (let left = input.u32(); left > 0; left--) {
-    const account = input.u32();
-    const sign = input.u8();
-    const units = input.u64();
-    if (input.failed || sign > Math.min(1, units)) return undefined;
-    balances.push([account, sign === 1 ? -units : units]);
-  }
-  return currency === undefined ? undefined : { currency, date, nextDate, balances };
+  const balances = readAmounts(input);
+  const isLinked = input.u8();
+  if (!balances || currency === undefined || isLinked > 1) return undefined;
+  const closing = { currency, date, nextDate, balances };
+  if (isLinked === 0) return closing;
+  const words = input.bytes(8 * balances.length);
+  if (input.failed) return undefined;
+  return { ...closing, swept: balances.map((_, i) => viewOf(words).getBigInt64(8 * i, true)) };
 }

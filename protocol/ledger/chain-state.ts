@@ -2,10 +2,11 @@
 
 import type { z } from "zod";
 import type { CoverageChange, CoverageState, Digest, FaultModel, Member, Parameters } from "../consensus/types.ts";
-import type { Sections } from "./extensions/sections.ts";
+import { initialSections, type Sections } from "./extensions/sections.ts";
 import type { delegateSchema, Genesis } from "./genesis.ts";
 import type { Memory } from "./governance/memory.ts";
 import type { Governance } from "./governance/transaction.ts";
+import type { Home } from "./links/homes.ts";
 import { type BeaconState, firstBeacon } from "./membership/leader-election-beacon.ts";
 import { initialReputation, type Reputation, type Standing } from "./membership/leader-reputation.ts";
 import type { Attendance, Roles } from "./membership/region-roles.ts";
@@ -16,7 +17,7 @@ import { type KeyCounts, noKeyCounts } from "./shares/key-counts.ts";
 import { cardId } from "./sites/card.ts";
 import { sortSites } from "./sites/site.ts";
 
-export interface InstitutionState {
+export interface InstitutionState extends Home {
   readonly bic: string;
   readonly key: string;
   readonly certificateSubject: string;
@@ -223,6 +224,7 @@ export function initialChainState(genesis: Genesis, chainId: Digest): ChainState
     queueRounds: 0,
     shares: initialShareTerms(genesis.paymentsPerDay, genesis.defaultShare),
     keyCounts: noKeyCounts,
+    ...initialSections(genesis.partition),
   };
 }
 

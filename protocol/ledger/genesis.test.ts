@@ -1,5 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { canonicalJson, type GenesisDocument, parseCanonicalJson, parseGenesis } from "./genesis.ts";
+import { canonicalJson, parseCanonicalJson } from "./canonical-json.ts";
+import { type GenesisDocument, parseGenesis } from "./genesis.ts";
 import { checkCounts, checkInvariants } from "./invariants.ts";
 import { isRejection, receiptCode, receiptOf, receiptTable } from "./payments/receipt-codes.ts";
 import { testChain, testGenesis } from "./testing/chain.ts";

@@ -3,14 +3,16 @@
 import { sha256 } from "@noble/hashes/sha2.js";
 import { utf8ToBytes } from "@noble/hashes/utils.js";
 import { z } from "zod";
-import { bytesEqual, toHex } from "../codec/binary-reader-writer.ts";
+import { toHex } from "../codec/binary-reader-writer.ts";
 import { defaultParameters, parameterTable } from "../consensus/parameters.ts";
 import { type Digest, digest, type Parameters, power } from "../consensus/types.ts";
 import { isRotatable } from "../consensus/voting-power.ts";
 import { currencyOf } from "./accounts/currencies.ts";
 import { leiSchema } from "./accounts/lei.ts";
 import { checkSecondKeys } from "./accounts/second-keys.ts";
+import { canonicalJson, forbiddenText } from "./canonical-json.ts";
 import { dayMs, duplicateWindowDays } from "./executed-keys/duplicate-window.ts";
+import { partitionNameSchema, partitionSchema } from "./links/peer.ts";
 import { maxLearners, maxMembers } from "./membership/seat-limits.ts";
 import { secondReferences } from "./payments/second-reference.ts";
 import { protocolSchema } from "./protocol-version.ts";
@@ -128,6 +130,8 @@ export const institutionSchema = z.strictObject({
   reachableParties: z.array(partySchema).max(maxReachableParties).optional(),
   /** Absent if no delegate signs for the institution. */
   delegate: delegateSchema.optional(),
+  /** The partition in which it pays. Absent: the hub. */
+  home: partitionNameSchema.optional(),
 });
 
 export const accountSchema = z.strictObject({
@@ -221,6 +225,8 @@ export const genesisSchema = z
      * then come from that state.
      */
     restored: restorePointSchema.optional(),
+    /** Present if the chain is a partition. It begins empty, and copies banks and accounts from its hub. */
+    partition: partitionSchema.optional(),
   })
   .superRefine((genesis, context) => {
     const issue = (path: (string | number)[], message: string) => context.addIssue({ code: "custom", path, message });
@@ -286,6 +292,8 @@ export const genesisSchema = z
       issue(["restored", "settledHeight"], "is below the checkpoint's height");
     if (restored && genesis.institutions.length + genesis.accounts.length > 0)
       issue(["restored"], "brings institutions and accounts of its own: the document has none");
+    if (genesis.partition && genesis.institutions.length + genesis.accounts.length > 0)
+      issue(["partition"], "copies institutions and accounts from its hub: the document has none");
   });
 
 function checkSites(sites: readonly Site[], members: readonly z.output<typeof memberSchema>[]): readonly string[] {
@@ -313,9 +321,6 @@ export type ParsedGenesis =
   /** One sentence for each fault: the field's path and what it must be. */
   | { readonly kind: "refused"; readonly reasons: readonly string[] };
 
-/** Copying an object loses this key, so it could otherwise be added unnoticed. */
-const forbiddenText = '"__proto__"';
-
 export function parseGenesis(document: unknown): ParsedGenesis {
   const parsed = genesisSchema.safeParse(document);
   if (!parsed.success) {
@@ -337,30 +342,6 @@ export const encodeGenesis = (genesis: Genesis): Uint8Array => utf8ToBytes(canon
 /** Returns the chain's id: sha256 of `genesis.json`. */
 export function chainId(genesis: Genesis): Digest {
   return digest(toHex(sha256(encodeGenesis(genesis))));
-}
-
-/** Returns JSON with sorted keys and no spaces, so that each value has one encoding. */
-export function canonicalJson(value: unknown): string {
-  if (Array.isArray(value)) return `[${value.map(canonicalJson).join(",")}]`;
-  if (value === null || typeof value !== "object") return JSON.stringify(value);
-  const fields = Object.entries(value)
-    .filter(([, field]) => field !== undefined)
-    .sort(([a], [b]) => (a < b ? -1 : 1))
-    .map(([key, field]) => `${JSON.stringify(key)}:${canonicalJson(field)}`);
-  return `{${fields.join(",")}}`;
-}
-
-/** Parses canonical JSON in UTF-8. Returns undefined for bytes that `canonicalJson` would write differently. */
-export function parseCanonicalJson(bytes: Uint8Array): unknown {
-  try {
-    const text = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(bytes);
-    if (text.includes(forbiddenText)) return undefined;
-    const value: unknown = JSON.parse(text);
-    return bytesEqual(utf8ToBytes(canonicalJson(value)), bytes) ? value : undefined;
-  } catch {
-    // The decoder and the parser report invalid input only by throwing.
-    return undefined;
-  }
 }
 
 /** Returns the indexes of values that occurred before. */

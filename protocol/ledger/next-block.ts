@@ -15,7 +15,7 @@ export function nextBlockDue(state: ChainState, table: PendingTable, time: numbe
   const nextSeal = time - (time % sealIntervalMs) + sealIntervalMs;
   let due = Math.min(nextSeal, table.firstDeadline, openDaysAt(state.calendars, time).until);
   for (const { expiresAt } of state.governance.proposals ?? []) due = Math.min(due, expiresAt);
-  return Math.min(due, extensionRules.nextDue(state));
+  return Math.min(due, extensionRules.nextDue(state, time));
 }
 
 /** Learners shadow blocks, regions and leaders recover by them, and new rules and offenders' powers wait for a height. */

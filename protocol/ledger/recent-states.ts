@@ -7,9 +7,11 @@ import type { Digest } from "../consensus/types.ts";
 import type { Accounts } from "./accounts/accounts.ts";
 import { createAccountOwners } from "./accounts/owners.ts";
 import { createAccountUndoLog } from "./accounts/undo-log.ts";
+import { canonicalJson } from "./canonical-json.ts";
 import type { ChainState } from "./chain-state.ts";
 import type { KeptIds } from "./executed-keys/kept-ids.ts";
-import { canonicalJson } from "./genesis.ts";
+import type { LinkExecution } from "./links/execution.ts";
+import { proveOutbox } from "./links/packet.ts";
 import type { PendingTable } from "./pending/table.ts";
 import type { CertifiedComponents } from "./proofs/chain-report-verification.ts";
 import type { BalancesProof } from "./proofs/proven-balances.ts";
@@ -73,6 +75,16 @@ export function createRecentStates(history: History, accounts: Accounts, pending
   const owners = createAccountOwners(accounts);
   const undoLog = createAccountUndoLog(accounts);
   return {
+    /** `directoryOf`: finds a hub's directory by its hash. `held`: the pages that the receiver has. */
+    proveLink(name: string, rootHeight: number, held: readonly string[], directoryOf: LinkExecution["directory"]) {
+      const then = recent.get(rootHeight);
+      const links = then?.state.links;
+      const position = links?.all.findIndex((link) => link.name === name) ?? -1;
+      const directory = directoryOf(links?.all[position]?.outbox.directory);
+      if (!links || position < 0 || (!links.partition && !directory)) return undefined;
+      const component = { accounts: then.money, accountsPath: componentPath(then.tree, "accounts") };
+      return proveOutbox(links, position, component, directory, held);
+    },
     /** Computes the state's tree, keeps it, and returns its root. */
     record(state: ChainState, position: Position): Digest {
       undoLog.record(position.height);

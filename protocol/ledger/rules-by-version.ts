@@ -33,6 +33,8 @@ export type RuleBook = ReadonlyMap<number, Rules>;
 
 /** Judges keys, and updates the extensions' sections, by the resulting state, whichever action led to it. */
 const govern: Rules["govern"] = (state, accounts, action, before, crypto, block) => {
+  const excluded = extensionRules.checkAction(state, action);
+  if (excluded !== "") return refuse(excluded);
   const result = applyGovernanceAction(state, accounts, action, before, crypto, block);
   if (result.kind === "refused") return result;
   const isUnchanged = (["institutions", "governance", ...sectionNames] as const).every(
@@ -40,6 +42,8 @@ const govern: Rules["govern"] = (state, accounts, action, before, crypto, block)
   );
   const fault = isUnchanged ? "" : checkSecondKeys(result.state, block.time);
   if (fault !== "") return refuse(fault);
+  const excess = extensionRules.checkSize(result.state, accounts, result.opened?.length ?? 0);
+  if (excess !== "") return refuse(excess);
   const completed = completeSetChange(state, result.state, action, crypto.verifyEd25519, block);
   if (completed.kind === "refused") return completed;
   return { ...result, state: extensionRules.followAction(state, completed.state, accounts, block.time) };

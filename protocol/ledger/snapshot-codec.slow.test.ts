@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 import { unwrap } from "../codec/testing/unwrap.ts";
 import { digest, height } from "../consensus/types.ts";
 import { openLedger, restoreLedger } from "./block-execution.ts";
-import { canonicalJson } from "./genesis.ts";
+import { canonicalJson } from "./canonical-json.ts";
 import { createHistory } from "./proofs/receipt-history-tree.ts";
 import { decodeSnapshot, encodeSnapshot, type SnapshotContent } from "./snapshot-codec.ts";
 import { batchOf, ledgerOptionsOf, message, type TestChain, testChain } from "./testing/chain.ts";

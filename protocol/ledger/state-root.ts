@@ -16,10 +16,10 @@ import {
 } from "../codec/merkle.ts";
 import type { Anchor, CoverageState, Digest } from "../consensus/types.ts";
 import { digest, zeroDigest } from "../consensus/types.ts";
+import { canonicalJson } from "./canonical-json.ts";
 import { type ChainState, type LedgerSet, withoutFormerKeys } from "./chain-state.ts";
 import type { RetentionMarks } from "./executed-keys/duplicate-window.ts";
-import { committedValues } from "./extensions/sections.ts";
-import { canonicalJson } from "./genesis.ts";
+import { committedRoots, committedValues } from "./extensions/sections.ts";
 import { logNames, type Memory } from "./governance/memory.ts";
 
 /** The components in order. */
@@ -121,9 +121,12 @@ export function encodePosition(state: ChainState, { height, time, times, anchor 
   return out.finish();
 }
 
+/** Length of the accounts' component without the extensions' sections, bytes. */
+export const accountsHeadLength = 176;
+
 /**
  * Encodes two roots, sha256 of the labels and of the calendars, queue rounds u64, restored time u64, the kept ids' root,
- * and sha256 of each value in the extensions' sections.
+ * and sha256 of each value in the extensions' sections, and then their roots.
  */
 export function encodeAccounts(
   state: ChainState,
@@ -131,12 +134,13 @@ export function encodeAccounts(
   pendingRoot: Uint8Array,
   keptIdsRoot: Uint8Array,
 ): Uint8Array {
-  const out = createWriter(176);
+  const out = createWriter(accountsHeadLength);
   for (const part of [accountsRoot, pendingRoot, hashOf(state.accountLabels), hashOf(state.calendars)]) out.bytes(part);
   out.u64(state.queueRounds);
   out.u64(state.restoredTime ?? 0);
   out.bytes(keptIdsRoot);
   for (const value of committedValues(state)) out.bytes(hashOf(value));
+  for (const root of committedRoots(state)) out.bytes(root);
   return out.finish();
 }
 

@@ -24,6 +24,7 @@ import {
 import { memorySchema } from "./governance/memory.ts";
 import { maxDecisions } from "./governance/proposals.ts";
 import { proposalSchema } from "./governance/transaction.ts";
+import { homeSchema } from "./links/homes.ts";
 import { maxScore } from "./membership/leader-reputation.ts";
 import { maxMissedTurns } from "./membership/region-roles.ts";
 import { maxLearners, maxLearnersOfSeat, maxMembers } from "./membership/seat-limits.ts";
@@ -108,32 +109,31 @@ export const governanceState = z.strictObject({
   usedCards: z.array(digestSchema).max(maxUsedCards).optional(),
 });
 
+export const institutionStateSchema = z.strictObject({
+  bic,
+  key,
+  certificateSubject: z.string().max(256),
+  suspended: z.boolean(),
+  lei,
+  secondReference,
+  reachableParties,
+  retired: z
+    .array(z.strictObject({ key, until: count }))
+    .max(maxRetiredKeys)
+    .optional(),
+  delegate: delegateSchema.optional(),
+  delegatedAt: count.optional(),
+  selfRotated: z.literal(true).optional(),
+  notBefore: count.optional(),
+  ...homeSchema.shape,
+});
+
 const chainState = z.strictObject({
   chainId: digestSchema,
   zones: zones.unwrap(),
   expiryWindow: expiryWindow.unwrap(),
   duplicateWindow: duplicateWindow.unwrap(),
-  institutions: z
-    .array(
-      z.strictObject({
-        bic,
-        key,
-        certificateSubject: z.string().max(256),
-        suspended: z.boolean(),
-        lei,
-        secondReference,
-        reachableParties,
-        retired: z
-          .array(z.strictObject({ key, until: count }))
-          .max(maxRetiredKeys)
-          .optional(),
-        delegate: delegateSchema.optional(),
-        delegatedAt: count.optional(),
-        selfRotated: z.literal(true).optional(),
-        notBefore: count.optional(),
-      }),
-    )
-    .max(maxInstitutions),
+  institutions: z.array(institutionStateSchema).max(maxInstitutions),
   set: validatorSet.safeExtend({
     usedKeys: z.array(z.string().regex(/^([0-9a-f]{64}|[0-9a-f]{96})$/)),
     predecessors: z.record(id, z.strictObject({ blsKey, peerKey })),

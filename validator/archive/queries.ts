@@ -275,7 +275,7 @@ export async function* archivedSettlements(
   for await (const { ranges } of walkCatalog(blobs, head.catalog, isWanted))
     for (const range of ranges.filter(isWanted))
       for (const block of await snapshot.blocksOf(range))
-        if (block.height >= from && block.height < head.height && hasReceipts({ ...block, closings: [] }))
+        if (block.height >= from && block.height < head.height && hasReceipts({ ...block, closings: [], sweeps: [] }))
           yield toSettled(block);
   yield toSettled(
     (await snapshot.blockAt(head.height)) ?? {

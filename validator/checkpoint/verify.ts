@@ -17,8 +17,9 @@ import { decodeBlock } from "../../protocol/codec/block.ts";
 import { decodeCertificate } from "../../protocol/codec/certificate.ts";
 import { type Block, height as toHeight } from "../../protocol/consensus/types.ts";
 import { memberKeys } from "../../protocol/crypto/bls.ts";
+import { parseCanonicalJson } from "../../protocol/ledger/canonical-json.ts";
 import { createMemoryKeys } from "../../protocol/ledger/executed-keys/in-memory.ts";
-import { parseCanonicalJson, parseGenesis } from "../../protocol/ledger/genesis.ts";
+import { parseGenesis } from "../../protocol/ledger/genesis.ts";
 import type { TrustedSet } from "../../protocol/ledger/membership/validator-set-handover.ts";
 import {
   type CheckpointCheck,

@@ -5,6 +5,7 @@ import { computeThresholds } from "../../protocol/consensus/voting-power.ts";
 import { currencyByNumber } from "../../protocol/ledger/accounts/currencies.ts";
 import type { SettlementLedger } from "../../protocol/ledger/block-execution.ts";
 import { banksWithWriter } from "../../protocol/ledger/extensions/sections.ts";
+import { decodeTotals } from "../../protocol/ledger/links/totals.ts";
 import { businessDayAt } from "../../protocol/ledger/payments/business-days.ts";
 import { calendarOf, dayOf } from "../../protocol/ledger/payments/open-days.ts";
 import type { AccountStates, BankShare, Directory, DirectoryInstitution, Horizon } from "./service-interfaces.ts";
@@ -27,6 +28,7 @@ export interface ChainView {
   readonly time: number;
   readonly checkShare: SettlementLedger["checkShare"];
   readonly checkKeyRoom: SettlementLedger["checkKeyRoom"];
+  readonly judgePacket: SettlementLedger["judgePacket"];
   shares(): readonly BankShare[];
   horizon(): Horizon;
   directory(): Directory;
@@ -67,6 +69,8 @@ export function createChainView(
         certificateSubject,
         ...(institution.lei && { lei: institution.lei }),
         ...(institution.secondReference && { secondReference: institution.secondReference }),
+        ...(institution.home && { home: institution.home }),
+        ...(institution.moves && { moves: institution.moves, formerHomes: institution.formerHomes }),
         suspended,
         reachableParties,
         keys,
@@ -97,6 +101,7 @@ export function createChainView(
     get time() {
       return time();
     },
+    judgePacket: (packet) => ledger().judgePacket(packet),
     checkShare: (message) => ledger().checkShare(message),
     checkKeyRoom: (message, freeKeys) => ledger().checkKeyRoom(message, freeKeys),
     shares: () => ledger().state.institutions.map(({ bic }, i) => ({ bic, ...ledger().shareUse(i)! })),
@@ -129,6 +134,7 @@ function directoryOf(
       return accounts;
     },
     banksWithWriter: banksWithWriter(state),
+    links: state.links,
     calendars: state.calendars,
     zones: state.zones,
     expiryWindow: state.expiryWindow,
@@ -172,6 +178,7 @@ function accountsOf(
   time: number,
 ): AccountStates {
   const limit = (amount: number) => (Number.isFinite(amount) ? BigInt(amount) : undefined);
+  const swept = decodeTotals(state.links?.swept ?? "");
   const own = Array.from({ length: accounts.count }, (_, index) => ({ index, ...accounts.committed(index) }));
   return {
     height: executed.height,
@@ -183,6 +190,7 @@ function accountsOf(
         index,
         currency: currencyByNumber(currency)?.code ?? "",
         balance: BigInt(balance),
+        ...(state.links && { swept: swept[index] ?? 0n }),
         debitCap: BigInt(debitCap),
         paymentLimit: limit(perPaymentLimit),
         dayLimit: limit(perDayLimit),

@@ -18,6 +18,7 @@ import type {
 } from "../../protocol/consensus/types.ts";
 import type { ChainState } from "../../protocol/ledger/chain-state.ts";
 import type { Sections } from "../../protocol/ledger/extensions/sections.ts";
+import type { Home } from "../../protocol/ledger/links/homes.ts";
 import type { Standing } from "../../protocol/ledger/membership/leader-reputation.ts";
 import type { PaymentKeys } from "../../protocol/ledger/payments/keys.ts";
 import type { Arrival, PendingFilter, PendingTable } from "../../protocol/ledger/pending/table.ts";
@@ -184,7 +185,7 @@ export type PrivateResult =
   /** The message has not settled, is outside this member's zones, or was pruned; `reason` says which. */
   | { readonly kind: "none"; readonly reason: string };
 
-export interface DirectoryInstitution {
+export interface DirectoryInstitution extends Home {
   readonly index: number;
   readonly bic: string;
   /** ed25519, 32 bytes. */
@@ -234,6 +235,8 @@ export interface AccountState extends AccountLabel {
   readonly currency: string;
   /** May go down to −debitCap. */
   readonly balance: bigint;
+  /** On a linked chain: the sum of all its sweeps, modulo 2^64. */
+  readonly swept?: bigint;
   readonly debitCap: bigint;
   /** Undefined if there is no limit. */
   readonly paymentLimit: bigint | undefined;
@@ -244,6 +247,24 @@ export interface AccountState extends AccountLabel {
   readonly held: bigint;
   readonly queued: bigint;
   readonly queuedPayments: number;
+}
+
+export interface PacketQuery {
+  readonly name: string;
+  /** The epoch whose set the receiver trusts, and the pages of the directory that it has. */
+  readonly fromEpoch: number;
+  readonly heldPages: readonly string[];
+  /** The hash of an outbox that needs no packet, hexadecimal; "" for none. */
+  readonly knownOutbox: string;
+}
+
+export interface PacketResult {
+  /** The message to submit to the other chain; empty if the outbox is the known one. */
+  readonly message: Uint8Array;
+  readonly outbox: string;
+  /** Height of the state, and time of the header that proves it, ms since the Unix epoch. */
+  readonly height: number;
+  readonly time: number;
 }
 
 /** An institution's accounts after the newest executed block. */
@@ -269,6 +290,7 @@ export interface Directory {
   readonly accounts: readonly DirectoryAccount[];
   /** BICs of the banks whose gateways must check each payment with a writer. */
   readonly banksWithWriter?: readonly string[];
+  readonly links?: Sections["links"];
   readonly calendars?: ChainState["calendars"];
   readonly zones: readonly string[];
   /** Milliseconds of block time. */
@@ -500,6 +522,8 @@ export interface ValidatorServices {
   shares(): readonly BankShare[];
   /** Returns the extensions' state after the newest settled block (time in ms); undefined if memory does not reach it. */
   settledSections(): { chainId: string; sections: Sections; height: number; time: number } | undefined;
+  /** Returns a link's newest packet; undefined if no settled header proves its outbox yet. */
+  packet(query: PacketQuery): PacketResult | undefined;
   /** Returns counters without I/O. */
   status(): ValidatorStatus;
   /**

@@ -20,6 +20,7 @@ import { routeNetting } from "./netting/service.ts";
 import { type AdminOptions, routeAdmin } from "./services/admin.ts";
 import { routeArchive } from "./services/archive.ts";
 import { routeBackup } from "./services/backup.ts";
+import { routeLinks } from "./services/links.ts";
 import { maxPaymentMessageBytes, maxPrivateRequestBytes, routeSettlement } from "./services/settlement.ts";
 
 export interface RpcOptions {
@@ -90,6 +91,7 @@ export function startRpc(options: RpcOptions): Promise<RpcServer> {
         ...roles,
       });
       routeNetting(router, { services: () => requireServices(host), calls, ...roles });
+      routeLinks(router, { services: () => requireServices(host), calls, ...roles });
       routeArchive(router, { host, calls, readers: archivers }, auditAccess);
       routeBackup(router, { host, calls, readers: [...operators, ...backups] }, archivers);
       const { settlementLatency, release } = options;

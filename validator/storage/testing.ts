@@ -42,6 +42,7 @@ export function testOutcome(at: number, messages: readonly Digest[]): Uint8Array
     granted: [],
     resolutions: [],
     closings: [],
+    sweeps: [],
     messages: messages.map((hash) => ({
       institution: 0,
       messageKey: new Uint8Array(32),

@@ -18,7 +18,7 @@ import {
   view,
 } from "../../protocol/consensus/types.ts";
 import { certify } from "../../protocol/crypto/testing/members.ts";
-import { canonicalJson } from "../../protocol/ledger/genesis.ts";
+import { canonicalJson } from "../../protocol/ledger/canonical-json.ts";
 import { createSwarm } from "../../validator/driver/testing/swarm.ts";
 
 export interface LongTrails {

@@ -3,7 +3,7 @@
 import { createActionRecord } from "../../protocol/audit/record.ts";
 import type { Files } from "../../protocol/audit/testing/trails.ts";
 import { privateAccessAct } from "../../protocol/audit/zone-holders.ts";
-import { canonicalJson } from "../../protocol/ledger/genesis.ts";
+import { canonicalJson } from "../../protocol/ledger/canonical-json.ts";
 import { createSwarm, type Swarm } from "../../validator/driver/testing/swarm.ts";
 import { expectSameRoots, submitUntilAccepted } from "../driver/testing/swarm-helpers.ts";
 import { readTrails } from "../simulator/audit-trail-check.ts";

@@ -8,7 +8,7 @@ import { CursorMovedError, type Sink, SinkRefusedError } from "../../../exporter
 import { forgeries } from "../../../exporter/testing/forgeries.ts";
 import { responseOf } from "../../../exporter/testing/ranges.ts";
 import { epoch } from "../../../protocol/consensus/types.ts";
-import { canonicalJson } from "../../../protocol/ledger/genesis.ts";
+import { canonicalJson } from "../../../protocol/ledger/canonical-json.ts";
 import { encodeAnchor } from "../../../protocol/ledger/proofs/trust-anchor.ts";
 import { testGenesis } from "../../../protocol/ledger/testing/chain.ts";
 import { settleFirstCycle } from "../../../protocol/ledger/testing/netting.ts";

@@ -9,7 +9,7 @@ import { verifyEd25519 } from "../../../lib/keys/ed25519.ts";
 import { temporaryFolder } from "../../../lib/testing/temporary-folder.ts";
 import { extractSearchFields } from "../../../protocol/audit/search-fields.ts";
 import { readRecords, verifyTrail } from "../../../protocol/audit/trail/verification.ts";
-import { canonicalJson } from "../../../protocol/ledger/genesis.ts";
+import { canonicalJson } from "../../../protocol/ledger/canonical-json.ts";
 import { scenario } from "../../../testkit/scenario.ts";
 import { openDirectoryStore } from "../../../validator/checkpoint/directory-store.ts";
 import { archiveSwarmTrails } from "../../../validator/checkpoint/testing/recorded-checkpoint.ts";

@@ -8,7 +8,7 @@ import { blockWith } from "../../../protocol/codec/testing/builders.ts";
 import type { Block } from "../../../protocol/consensus/types.ts";
 import { digest, height, view } from "../../../protocol/consensus/types.ts";
 import { sha256 } from "../../../protocol/crypto/hash.ts";
-import { canonicalJson } from "../../../protocol/ledger/genesis.ts";
+import { canonicalJson } from "../../../protocol/ledger/canonical-json.ts";
 import { type FinalityDocument, finalityDocument } from "../../../protocol/ledger/proofs/finality-proof.ts";
 import type { TrustAnchor } from "../../../protocol/ledger/proofs/settlement-proof.ts";
 import { testGenesis } from "../../../protocol/ledger/testing/chain.ts";

@@ -1,6 +1,6 @@
 /** The document that an auditor signs for a UTC day (docs/reference/formats.md, Signed day). */
 import { z } from "zod";
-import { canonicalJson, parseCanonicalJson } from "../../ledger/genesis.ts";
+import { canonicalJson, parseCanonicalJson } from "../../ledger/canonical-json.ts";
 import { dailySnapshotSchema } from "./snapshot-schema.ts";
 
 const count = z.int().min(0);

@@ -2,7 +2,7 @@
 
 import { authorityOf, isEvidence } from "../../consensus/governance/transaction-header.ts";
 import { currencyByNumber } from "../../ledger/accounts/currencies.ts";
-import { canonicalJson } from "../../ledger/genesis.ts";
+import { canonicalJson } from "../../ledger/canonical-json.ts";
 import { parseTransaction } from "../../ledger/governance/transaction.ts";
 import { settledPayments } from "../../ledger/payments/bookings.ts";
 import type { RangeBlock } from "../../ledger/proofs/block-range-codec.ts";

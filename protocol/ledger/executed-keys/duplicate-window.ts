@@ -7,6 +7,8 @@
 import { eraBlocks } from "../proofs/receipt-history-tree.ts";
 
 export const dayMs = 86_400_000;
+/** How far ahead a payment may be scheduled, ms. */
+export const maxScheduleMs = 10 * dayMs;
 /** Bounds and default of the window. A date is today somewhere on Earth for 50 hours, which the minimum covers. */
 export const duplicateWindowDays = { min: 3, default: 5, max: 30 } as const;
 

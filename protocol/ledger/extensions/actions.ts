@@ -2,10 +2,12 @@
  * The table of the actions that extensions add to the ledger. An extension is a feature that the ledger knows only
  * through this folder: by its actions, its section of the state (`sections.ts`) and its rules (`rules.ts`).
  */
+
 import type { z } from "zod";
 import { checkAgentRequest, nettingActions, nettingRows } from "../../netting/actions.ts";
+import { linkActions, linkRows } from "../links/actions.ts";
 
-export const extensionActionSchemas = nettingActions;
+export const extensionActionSchemas = [...nettingActions, ...linkActions] as const;
 export type ExtensionAction = z.output<(typeof extensionActionSchemas)[number]>;
 
 interface AnyAction {
@@ -25,7 +27,9 @@ interface Row<Action> {
 
 type Kind = ExtensionAction["kind"];
 
-const table = nettingRows satisfies { [Each in Kind]: Row<Extract<ExtensionAction, { kind: Each }>> };
+const table = { ...nettingRows, ...linkRows } satisfies {
+  [Each in Kind]: Row<Extract<ExtensionAction, { kind: Each }>>;
+};
 const rows: ReadonlyMap<string, Row<ExtensionAction>> = new Map(Object.entries(table));
 
 type SignedBy<Signer> = Extract<

@@ -1,5 +1,10 @@
 /** The points at which extensions take part in executing a block, in the order of execution, and in pooling requests. */
+
 import type { ChainState } from "../chain-state.ts";
+import type { Action } from "../governance/transaction.ts";
+import { isLinkAction } from "../links/actions.ts";
+import { applyLinkAction, checkLinkedSize, checkWithLinks } from "../links/governance.ts";
+import { nextSweep } from "../links/timing.ts";
 import { followControls } from "../netting/controls.ts";
 import {
   applyNettingAction,
@@ -11,23 +16,36 @@ import {
   nextMaturity,
 } from "../netting/execution.ts";
 import type { PendingTable } from "../pending/table.ts";
+import { type ExtensionAction, isExtensionAction } from "./actions.ts";
 
 /** The checks of signatures and proofs that extensions need. */
 export type ExtensionCrypto = NettingCrypto;
+
+const exclusiveReason = "a chain cannot have both links and netting groups";
 
 export const extensionRules = {
   /** Returns the state after what is due at the block's time. Runs before its transactions, and adjusts holds itself. */
   beginBlock: matureNetting,
   /** Returns the first block time at which `beginBlock` has work that must not wait for a payment, ms. */
-  nextDue: nextMaturity,
+  nextDue: (state: ChainState, time: number): number => Math.min(nextMaturity(state), nextSweep(state.links, time)),
+  /** Returns why the sections rule out an action of any kind; "" if they do not. */
+  checkAction(state: ChainState, action: Action): string {
+    const isExclusive = isLinkAction(action) ? state.netting : isExtensionAction(action) && state.links;
+    return isExclusive ? exclusiveReason : checkWithLinks(state, action);
+  },
+  /** Returns why the state after a granted action is too large for the sections; "" if it is not. */
+  checkSize: checkLinkedSize,
   /** Executes an authorized action of an extension. */
-  apply: applyNettingAction,
+  apply: (action: ExtensionAction, context: Parameters<typeof applyNettingAction>[1]) =>
+    isLinkAction(action) ? applyLinkAction(context.state, action, context.time) : applyNettingAction(action, context),
   /** Returns the state with the effects that a granted action of any kind has on the sections. */
   followAction: followControls,
   /** Makes the accounts' holds follow a change of the sections. `before`: undefined for a table without their holds. */
   followHolds(table: PendingTable, before: ChainState | undefined, after: ChainState): void {
     holdPrefunding(table, before?.netting, after.netting);
   },
+  /** Returns whether the sections need the epoch to close. */
+  closesEpoch: ({ links }: ChainState): boolean => links?.governors !== undefined,
   /** Returns whether an institution's or agent's request was executed, or another in its place. */
   isSuperseded: isSupersededNetting,
   /** Returns the block time from which such a request may execute, or why it would be refused. */

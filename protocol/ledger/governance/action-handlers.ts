@@ -209,14 +209,17 @@ function changeKeys(state: ChainState, accounts: Accounts, action: KeyChange, no
   // Checked before any account changes.
   const weak = checkSecondKeys({ ...state, institutions: [changed] });
   if (weak !== "") return refuse(weak);
-  // What one delegate paid today does not count against the next one's limit.
-  if (changed.delegate?.key !== institution.delegate?.key)
-    for (let i = 0; i < accounts.count; i++) {
-      if (accounts.columns.institution[i] !== index) continue;
-      accounts.columns.dayDelegated[i] = 0;
-      accounts.touch(i);
-    }
+  if (changed.delegate?.key !== institution.delegate?.key) resetDelegated(accounts, index);
   return grant({ ...state, institutions: state.institutions.with(index, changed) });
+}
+
+/** What one delegate paid today does not count against the next one's limit. */
+export function resetDelegated(accounts: Accounts, institution: number): void {
+  for (let i = 0; i < accounts.count; i++) {
+    if (accounts.columns.institution[i] !== institution) continue;
+    accounts.columns.dayDelegated[i] = 0;
+    accounts.touch(i);
+  }
 }
 
 function routeParties(

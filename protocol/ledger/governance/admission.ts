@@ -10,10 +10,10 @@ import type { GovernanceTransaction } from "../../consensus/types.ts";
 import type { Accounts } from "../accounts/accounts.ts";
 import { changeInstitutionKeys, isKeyChange, isSupersededKeyChange } from "../accounts/institution-keys.ts";
 import { checkSecondKeys } from "../accounts/second-keys.ts";
+import { canonicalJson } from "../canonical-json.ts";
 import type { ChainState } from "../chain-state.ts";
 import { isAgentAction, isExtensionOrder } from "../extensions/actions.ts";
 import { extensionRules } from "../extensions/rules.ts";
-import { canonicalJson } from "../genesis.ts";
 import { checkStillAccountable, seatsLiableFor } from "../membership/accountability.ts";
 import { checkEvidence, type EvidenceCrypto, parseEvidence } from "../membership/equivocation-evidence.ts";
 import { checkLiveQuorum, waivesLiveQuorum } from "../membership/live-quorum.ts";
@@ -228,6 +228,8 @@ function earliestTime(
 ): number | string {
   const { authority, action } = transaction;
   const unauthorized = checkAuthorization(now, now.chainId, transaction, crypto.verifySignature);
+  const excluded = authority === "institution" ? extensionRules.checkAction(now, action) : "";
+  if (excluded !== "") return excluded;
   if (authority === "institution" && isKeyChange(action)) {
     const institution = now.institutions.find(({ bic }) => bic === action.bic);
     if (institution && isSupersededKeyChange(institution, action)) return supersededReason;

@@ -12,6 +12,7 @@ import { checkEvidence, parseEvidence } from "../membership/equivocation-evidenc
 import { checkLiveQuorum, liveKeysOf, waivesLiveQuorum } from "../membership/live-quorum.ts";
 import type { ProvesPossession } from "../membership/validator-set-changes.ts";
 import { type ActionResult, refuse } from "../membership/validator-set-changes.ts";
+import type { SignatureChecks } from "../membership/validator-set-handover.ts";
 import type { GovernanceReceipt } from "../proofs/receipt-tree.ts";
 import type { Rules } from "../rules-by-version.ts";
 import { checkAuthorization, checkTurn, signersOf } from "./authorization.ts";
@@ -26,6 +27,8 @@ export interface LedgerCrypto extends ExtensionCrypto {
   readonly verifySignature: LedgerCrypto["verifyEd25519"];
   readonly verifyBls: EvidenceCrypto["verifyBls"];
   readonly provesPossession: ProvesPossession;
+  /** For the headers of linked chains. Absent: no packet is taken. */
+  readonly verifyCertificate?: SignatureChecks["verifyCertificate"];
 }
 
 export interface GovernanceContext {

@@ -6,8 +6,8 @@
 import { bytesToHex, hexToBytes, utf8ToBytes } from "@noble/hashes/utils.js";
 import { hasSecondKey } from "../../codec/signature.ts";
 import type { GovernanceTransaction } from "../../consensus/types.ts";
+import { canonicalJson } from "../canonical-json.ts";
 import type { ChainState } from "../chain-state.ts";
-import { canonicalJson } from "../genesis.ts";
 import { maxProposalLifetimeMs, remember, remembers } from "./memory.ts";
 import {
   buildProposalTransaction,

@@ -20,17 +20,16 @@ import {
 import { authorities, authorityOf, governanceMagic, isUrgent } from "../../consensus/governance/transaction-header.ts";
 import { parameterTable } from "../../consensus/parameters.ts";
 import type { Digest, GovernanceTransaction } from "../../consensus/types.ts";
+import { canonicalJson, parseCanonicalJson } from "../canonical-json.ts";
 import { duplicateWindowDays } from "../executed-keys/duplicate-window.ts";
 import { type AgentAction, extensionActionSchemas } from "../extensions/actions.ts";
 import {
   accountSchema,
-  canonicalJson,
   delegateSchema,
   institutionSchema,
   learnerSchema,
   maxGovernanceKeys,
   memberSchema,
-  parseCanonicalJson,
   partySchema,
   rolesSchema,
 } from "../genesis.ts";

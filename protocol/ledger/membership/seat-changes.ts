@@ -1,7 +1,8 @@
 /** Changes of seats as differences, so that a transaction's size does not depend on the size of the set. */
 import { z } from "zod";
 import type { Member } from "../../consensus/types.ts";
-import { canonicalJson, memberSchema } from "../genesis.ts";
+import { canonicalJson } from "../canonical-json.ts";
+import { memberSchema } from "../genesis.ts";
 import { maxMembers } from "./seat-limits.ts";
 
 const { id, zones } = memberSchema.shape;

@@ -13,8 +13,9 @@ import { blockHash } from "../../codec/block.ts";
 import type { Certificate, Digest, EpochConfig, Header, Member } from "../../consensus/types.ts";
 import { epoch, height, zeroDigest } from "../../consensus/types.ts";
 import { computeThresholds } from "../../consensus/voting-power.ts";
+import { parseCanonicalJson } from "../canonical-json.ts";
 import { initialChainState, type ValidatorSet, withoutFormerKeys } from "../chain-state.ts";
-import { type Genesis, parseCanonicalJson } from "../genesis.ts";
+import type { Genesis } from "../genesis.ts";
 import type { Handover } from "../proofs/settlement-proof-codec.ts";
 import { provesComponent } from "../state-root.ts";
 import { parseValidatorSet } from "../state-schema.ts";
@@ -195,7 +196,7 @@ export function verifyHandover(checks: SignatureChecks, trusted: EpochConfig, ha
  * with another anchor, so those that do not lead on from this one are passed over. The caller checks the anchor's age.
  */
 export function verifyFromAnchor(
-  anchor: TrustAnchor,
+  anchor: Pick<TrustAnchor, "config"> & SignatureChecks,
   handovers: readonly Handover[],
   last: SignedHeader,
 ): Trusted | Refused {

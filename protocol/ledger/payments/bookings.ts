@@ -1,6 +1,7 @@
 /** Turns verified block ranges into double-entry bookings, which add up to the ledger's balances. */
 
 import { followUpCodeOf, originalKeyOf } from "../../codec/follow-up.ts";
+import { packetOf } from "../../codec/link-packet.ts";
 import {
   creditBundle,
   entryHashesOf,
@@ -12,12 +13,16 @@ import {
 import type { Origin } from "../../codec/pending-payment.ts";
 import { statedUetrOf } from "../../codec/stated-uetr.ts";
 import { isEvidence } from "../../consensus/governance/transaction-header.ts";
+import { parseCanonicalJson } from "../canonical-json.ts";
+import type { Sweep } from "../chain-receipts.ts";
 import { dateAt } from "../executed-keys/duplicate-window.ts";
-import { type Genesis, genesisSchema, parseCanonicalJson } from "../genesis.ts";
+import { type Genesis, genesisSchema } from "../genesis.ts";
 import { type Action, parseTransaction } from "../governance/transaction.ts";
+import { accountsIn } from "../links/packet.ts";
 import { type Refused, refuse } from "../membership/validator-set-handover.ts";
 import type { BlockRange, RangeBlock } from "../proofs/block-range-codec.ts";
 import type { ReceiptBlock } from "../proofs/receipt-tree.ts";
+import { receiptCode } from "./receipt-codes.ts";
 
 /** `institution`: BIC. `currency`: ISO 4217 alphabetic code. `name`: absent for the main account. */
 export type BookAccount = Readonly<Pick<Genesis["accounts"][number], "institution" | "currency" | "name" | "iban">>;
@@ -34,13 +39,13 @@ export interface Books {
 export type BusinessDates = Readonly<Record<string, number>>;
 
 /** The kinds of bookings that are no payment. */
-export const otherBookingKinds = ["opening", "fund", "withdraw", "netting"] as const;
+export const otherBookingKinds = ["opening", "fund", "withdraw", "netting", "sweep"] as const;
 
 /** One movement of money, as every statement and export shows it. Chain id, `height` and `index` identify it. */
 export interface Booking extends ReceiptBlock {
   readonly index: number;
   readonly kind: "payment" | (typeof otherBookingKinds)[number];
-  /** Account indexes. `outside`: money enters or leaves the ledger, or is a net: those of a cycle add up to zero. */
+  /** Account indexes. `outside`: money enters or leaves the ledger, or is a net or a sweep. A cycle's nets add up to zero. */
   readonly debit: number | "outside";
   readonly credit: number | "outside";
   /** Minor units. */
@@ -138,7 +143,21 @@ export function bookBlock(books: OpenBooks, block: RangeBlock): Booking[] {
     return { kind: "payment", debit, credit, amount, uetr, original, returnReason, record, origin };
   });
   const governed = executedActions(block).flatMap((action) => bookAction(books.accounts, action));
-  return completed(books, block, [...payments, ...governed]);
+  for (const { signed, codes } of block.messages)
+    if (codes[0] === packetTaken)
+      for (const [index, account] of accountsIn(packetOf(signed))) books.accounts[index] = listed(account);
+  return completed(books, block, [...payments, ...governed, ...block.sweeps.map(bookSweep)]);
+}
+
+const packetTaken = receiptCode("packet-taken");
+
+function bookSweep([account, amount]: Sweep): Movement {
+  const [debit, credit] = amount < 0 ? [account, "outside" as const] : ["outside" as const, account];
+  return { kind: "sweep", debit, credit, amount: Math.abs(amount) };
+}
+
+function listed({ institution, currency, name, iban }: BookAccount): BookAccount {
+  return { institution, currency, ...(name && { name }), ...(iban && { iban }) };
 }
 
 /** Yields the payments that moved money in the block. `zone`: as in a message's header. */
@@ -178,10 +197,8 @@ const indexOf = (accounts: readonly BookAccount[], { institution, currency, name
 
 /** `known`: the account's index if it is listed already. */
 function openAccount(accounts: BookAccount[], account: Genesis["accounts"][number], known = -1): Movement {
-  const { institution, currency, name, iban, openingBalance } = account;
-  const listed = { institution, currency, ...(name && { name }), ...(iban && { iban }) };
-  const credit = known < 0 ? accounts.push(listed) - 1 : known;
-  return { kind: "opening", debit: "outside", credit, amount: openingBalance };
+  const credit = known < 0 ? accounts.push(listed(account)) - 1 : known;
+  return { kind: "opening", debit: "outside", credit, amount: account.openingBalance };
 }
 
 function bookAction(accounts: BookAccount[], action: Action): readonly Movement[] {

@@ -50,7 +50,7 @@ test("payments of many institutions settle under one signature, and outcomes nam
     );
   }
   const { height, root, receiptsRoot, messages } = executed;
-  const kept = { height, root, receiptsRoot, messages, granted: [], resolutions: [], closings: [] };
+  const kept = { height, root, receiptsRoot, messages, granted: [], resolutions: [], closings: [], sweeps: [] };
   expect(decodeOutcome(encodeOutcome(kept))).toEqual({ kind: "ok", value: kept });
 });
 

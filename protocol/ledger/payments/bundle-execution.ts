@@ -42,6 +42,7 @@ const badSignature = receiptCode("bad-signature");
 const expired = receiptCode("expired");
 const delegateLimit = receiptCode("delegate-limit");
 const fenced = receiptCode("fenced");
+const notHome = receiptCode("not-home");
 const shareFull = receiptCode("share-full");
 const numberTaken = receiptCode("number-taken");
 const held = receiptCode("held");
@@ -85,6 +86,8 @@ export interface EntriesContext extends TransferContext {
   readonly meter: ShareMeter;
   /** By the institution's index; undefined if it has no netting writer. */
   readonly fences: readonly (Fence | undefined)[];
+  /** Returns whether this chain is the institution's home. Elsewhere it only decides on others' payments. */
+  readonly paysHere: (institution: number) => boolean;
 }
 
 const words = entryLength / 4;
@@ -202,6 +205,7 @@ function validateEntry(
   const expiry = (entry[at + expiryWord + 1] as number) * 0x1_0000_0000 + (entry[at + expiryWord] as number);
   if (expiry <= time || expiry > time + expiryWindow) return expired;
   if (isDecisionAt(entry, at)) return delegation.decides ? applied : delegateLimit;
+  if (!context.paysHere(institution)) return notHome;
   if (isFenced(fences[institution], entry[at + tokenWord] as number, time) && isCustomerTransferAt(entry, at))
     return fenced;
   const code = validatePayment(rules, institution, entry, at, false);

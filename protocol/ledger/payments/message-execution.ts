@@ -1,7 +1,9 @@
 /** Executes the payment messages of one block, each once, and collects their receipts and outcomes. */
+
 import { hexToBytes } from "@noble/hashes/utils.js";
 import { assert } from "../../../lib/assert.ts";
 import { bytesEqual, viewOf } from "../../codec/binary-reader-writer.ts";
+import { isPacket } from "../../codec/link-packet.ts";
 import {
   creditBundle,
   entryHashesOf,
@@ -18,11 +20,12 @@ import type { ChainState } from "../chain-state.ts";
 import { type BlockTime, openDates } from "../executed-keys/duplicate-window.ts";
 import type { KeptIds } from "../executed-keys/kept-ids.ts";
 import { messageKeyKind } from "../executed-keys/kinds.ts";
+import { paysOn } from "../links/homes.ts";
 import type { BlockContext } from "../pending/execution.ts";
 import type { PendingTable } from "../pending/table.ts";
 import { countUnsettled, type ReceiptSource, receiptSource } from "../proofs/receipt-tree.ts";
 import type { Rules } from "../rules-by-version.ts";
-import { type Records, recordsOf } from "../shares/demand.ts";
+import { hasOnlyDecisions, type Records, recordsOf } from "../shares/demand.ts";
 import { ShareMeter } from "../shares/meter.ts";
 import type { ExecutedKeys, Ledger, MessageOutcome } from "../types.ts";
 import { type Delegations, delegationsOf, encodeEntryOutcomes } from "./bundle-execution.ts";
@@ -51,6 +54,8 @@ export interface PaymentsOptions {
   readonly restoredHeight: number;
   /** The newest block whose keys are forgotten. */
   readonly forgotten: BlockTime;
+  /** Returns the receipt code of a link's packet. */
+  readonly receive: (packet: PaymentMessage) => number;
 }
 
 interface InstitutionTables {
@@ -105,6 +110,7 @@ function openContext(options: PaymentsOptions) {
     expiryWindow,
     delegations,
     fences,
+    paysHere: (bank: number) => paysOn(state, institutions[bank]!),
     meter,
     chainId: hexToBytes(state.chainId),
     zoneCount: state.zones.length,
@@ -124,12 +130,15 @@ function findObstacle(
   if (!institutions[institution] || zone > zoneCount) return receiptCode("unknown-institution");
   if (!authentic() || !bytesEqual(message.header.chainId, chainId)) return receiptCode("bad-signature");
   if (expiry <= time || expiry > time + expiryWindow) return receiptCode("expired");
+  if (!context.paysHere(institution) && !hasOnlyDecisions(records)) return receiptCode("not-home");
   if (records.keptDate === beyondHorizon) return receiptCode("beyond-horizon");
   if (isFenced(fences[institution], fencingToken, time) && hasCustomerTransfer(message)) return receiptCode("fenced");
   if (hasTakenNumber(context, institution, { view: viewOf(message.records), stride: recordLength }, 0, records.count))
     return receiptCode("number-taken");
   return meter.findShortage(records) ? receiptCode("share-full") : undefined;
 }
+
+const nobody = new Uint8Array(0);
 
 export function openPayments(options: PaymentsOptions): Payments {
   const { rules, state, accounts, keptIds } = options;
@@ -203,6 +212,7 @@ export function openPayments(options: PaymentsOptions): Payments {
       for (const [i, message] of messages.entries()) {
         const given = [message, hashes[i] as Uint8Array, () => authentic(i)] as const;
         if (message.header.kind === creditBundle) yield* executeBundle(...given);
+        else if (isPacket(message)) recordOutcome(message, given[1], Uint8Array.of(options.receive(message)), nobody);
         else executeMessage(...given);
         yield;
       }

@@ -1,10 +1,12 @@
 /** Applies the currencies' calendars to a block: which business days it closes, and which are open in it. */
+
 import type { PaymentRecord } from "../../codec/payment-message.ts";
 import type { Accounts } from "../accounts/accounts.ts";
 import { currencyByNumber, currencyOf } from "../accounts/currencies.ts";
 import type { Closing } from "../chain-receipts.ts";
 import type { ChainState } from "../chain-state.ts";
 import { type BlockTime, dayMs, earliestZoneMs } from "../executed-keys/duplicate-window.ts";
+import { decodeTotals } from "../links/totals.ts";
 import { businessDayAt, type Calendar, closeDay, midnightOf, opensAt, plannedDateAt } from "./business-days.ts";
 
 type Calendars = ChainState["calendars"];
@@ -90,5 +92,10 @@ export function closeDays(
   }
   const { currency, balance } = accounts.columns;
   for (let i = 0; i < accounts.count; i++) closings.get(currency[i])?.balances.push([i, balance[i] as number]);
-  return { state: { ...state, calendars }, closings: [...closings.values()] };
+  return { state: { ...state, calendars }, closings: [...closings.values()].map((each) => withSwept(each, before)) };
+}
+
+function withSwept(closing: Closing, { links }: ChainState): Closing {
+  const swept = links && decodeTotals(links.swept);
+  return swept ? { ...closing, swept: closing.balances.map(([account]) => swept[account] ?? 0n) } : closing;
 }

@@ -97,6 +97,16 @@ export const receiptTable = [
   { code: 41, name: "share-full", reason: "", help: "The bank has used up its share of the ledger for now." },
   { code: 42, name: "refused", reason: "NARR", help: "The sender's gateway refused the payment." },
   { code: 43, name: "number-taken", reason: "", help: "Another follow-up of the same payment has used this number." },
+  { code: 44, name: "not-home", reason: "", help: "The bank pays in another partition, or is moving." },
+  { code: 45, name: "bank-moved", reason: "AB04", help: "The payment still waited when its bank left the partition." },
+  { code: 46, name: "packet-taken", reason: "", help: "The link has read the packet." },
+  {
+    code: 47,
+    name: "packet-stale",
+    reason: "",
+    help: "The packet brings nothing new, or its block had no room for it.",
+  },
+  { code: 48, name: "packet-refused", reason: "", help: "The packet is forged, misaddressed or no longer trusted." },
 ] as const satisfies readonly Receipt[];
 
 export type ReceiptName = (typeof receiptTable)[number]["name"];
@@ -117,6 +127,12 @@ const fenced = receiptCode("fenced");
 const beyondHorizon = receiptCode("beyond-horizon");
 const shareFull = receiptCode("share-full");
 const numberTaken = receiptCode("number-taken");
+const notHome = receiptCode("not-home");
+const packetTaken = receiptCode("packet-taken");
+const packetRefused = receiptCode("packet-refused");
+
+/** Returns whether the code is that of a link's packet, which is no payment. */
+const isOfPacket = (code: number): boolean => code >= packetTaken && code <= packetRefused;
 
 /** Returns whether the payment waits in the ledger. A resolution in this block or a later one ends it. */
 export const isPending = (code: number): boolean => (code >= held && code <= scheduled) || code === underReview;
@@ -126,11 +142,16 @@ export const isPending = (code: number): boolean => (code >= held && code <= sch
  * This is no rejection: the same message, or another copy, may still settle.
  */
 export const isRetry = (code: number): boolean =>
-  code === shareFull || code === fenced || code === delegateLimit || code === beyondHorizon || code === numberTaken;
+  code === shareFull ||
+  code === fenced ||
+  code === delegateLimit ||
+  code === beyondHorizon ||
+  code === numberTaken ||
+  code === notHome;
 
 /** Returns whether the record was turned down. That is final if the code `consumesMessageId`. */
 export const isRejection = (code: number): boolean =>
-  code !== 0 && (code < held || code > applied) && code !== underReview && !isRetry(code);
+  code !== 0 && (code < held || code > applied) && code !== underReview && !isRetry(code) && !isOfPacket(code);
 
 /** Returns whether the creditor's bank receives the record, as money or as a notice. This uses up the record's keys. */
 export const isReceived = (code: number): boolean => code === 0 || code === delivered;
@@ -144,7 +165,8 @@ const forgeableCodes: ReadonlySet<number> = new Set([
 ]);
 
 /** Returns whether the code decides nothing. Its message adds no executed key, and has no outcome for its bank. */
-export const consumesNoKey = (code: number): boolean => code !== 0 && (forgeableCodes.has(code) || isRetry(code));
+export const consumesNoKey = (code: number): boolean =>
+  code !== 0 && (forgeableCodes.has(code) || isRetry(code) || isOfPacket(code));
 
 /**
  * Returns whether the record was judged. Its message then uses up its id, even if every record is rejected, so that no

@@ -7,7 +7,7 @@ import { assert } from "../../../lib/assert.ts";
 import { type PaymentRecord, readRecord, recordLength } from "../../codec/payment-message.ts";
 import { accountMask, recordFlag, recordTypes } from "../../codec/record-types.ts";
 import { type AccountColumns, maxBalance } from "../accounts/accounts.ts";
-import { dayMs, type OpenDates } from "../executed-keys/duplicate-window.ts";
+import { dayMs, maxScheduleMs, type OpenDates } from "../executed-keys/duplicate-window.ts";
 import type { Lane, PendingTable } from "../pending/table.ts";
 import { checkControls, countOn, noLimit, spentOn } from "./controls.ts";
 import { type OpenDays, openingOf } from "./open-days.ts";
@@ -35,9 +35,6 @@ const notAllowed = receiptCode("not-allowed");
 
 const liquidityTransfer = recordTypes.indexOf("liquidity-transfer");
 const notice = recordTypes.indexOf("notice");
-
-/** How far ahead a payment may be scheduled, ms. */
-export const maxScheduleMs = 10 * dayMs;
 
 /** How long a payment may be under review, ms. It covers the four closing days of Easter. */
 export const maxReviewMs = 7 * dayMs;

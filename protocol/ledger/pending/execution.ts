@@ -18,6 +18,7 @@ import { revocationBetween } from "../accounts/institution-keys.ts";
 import type { ChainState } from "../chain-state.ts";
 import { referenceKind, resolutionKeyKind } from "../executed-keys/kinds.ts";
 import { noticeBit } from "../executed-keys/layout.ts";
+import { homeOf } from "../links/homes.ts";
 import { businessDayAt } from "../payments/business-days.ts";
 import { checkControls, noLimit } from "../payments/controls.ts";
 import { claimsNumber } from "../payments/follow-up-numbers.ts";
@@ -42,6 +43,8 @@ export const maxDuePerBlock: Readonly<Record<Lane, number>> = { holds: 4_096, wa
 export const voided = 0;
 /** The same for a suspension, which ends the payment even if the bank is resumed first. */
 const stopped = 1;
+/** The same for a bank that has left this partition, whose money has gone with it. */
+const moved = 2;
 
 /** What the payments of one block share. */
 export interface BlockContext {
@@ -223,6 +226,7 @@ export function takeUpDue(context: BlockContext, entry: PendingEntry): void {
   if (entry.deadline === voided)
     resolve(context, entry, receiptCode(entry.height <= context.restoredHeight ? "chain-restored" : "key-revoked"));
   else if (entry.deadline === stopped) resolve(context, entry, receiptCode("suspended"));
+  else if (entry.deadline === moved) resolve(context, entry, receiptCode("bank-moved"));
   else if (entry.reason === held) resolve(context, entry, receiptCode("timed-out"));
   else if (entry.reason === scheduled) judgeAgain(context, entry);
   else {
@@ -300,5 +304,8 @@ export function followGovernance(table: PendingTable, before: ChainState, after:
     // The list includes the holds that the bank can no longer decide.
     if (institution.suspended && !was.suspended)
       for (const entry of table.list(bank)) move(entry, Math.min(entry.deadline, stopped));
+    // Holds have their money, and end within a minute.
+    if (homeOf(institution) !== homeOf(was))
+      for (const entry of table.list(bank)) if (entry.reason !== held) move(entry, Math.min(entry.deadline, moved));
   }
 }

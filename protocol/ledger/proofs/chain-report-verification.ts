@@ -9,7 +9,7 @@ import { decodeHeader } from "../../codec/block.ts";
 import { decodeCertificate } from "../../codec/certificate.ts";
 import { buildMerkleTree, merklePath, mixedRoot, rootFromPath, verifyMerklePath } from "../../codec/merkle.ts";
 import type { Certificate, CoverageState, Header } from "../../consensus/types.ts";
-import { parseCanonicalJson } from "../genesis.ts";
+import { parseCanonicalJson } from "../canonical-json.ts";
 import type { Governance } from "../governance/transaction.ts";
 import {
   finalizes,

@@ -2,8 +2,9 @@
 
 import { z } from "zod";
 import { createAccountOwners } from "../accounts/owners.ts";
+import { parseCanonicalJson } from "../canonical-json.ts";
 import type { InstitutionState } from "../chain-state.ts";
-import { maxAccounts, parseCanonicalJson } from "../genesis.ts";
+import { maxAccounts } from "../genesis.ts";
 import { institutionsDigest, institutionsLeaf } from "../state-root.ts";
 import type { Parties, PartiesProof } from "./settlement-proof-codec.ts";
 

@@ -180,7 +180,7 @@ export function verifyProof(bytes: Uint8Array, anchor: TrustAnchor, clock: Verif
 export function verifySettledHeader(
   proof: Handover & ProvenCoverage,
   handovers: readonly Handover[],
-  anchor: TrustAnchor,
+  anchor: Omit<TrustAnchor, "set" | "height">,
   clock: VerifierClock,
 ) {
   const { header, finalization } = proof;

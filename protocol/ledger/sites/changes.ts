@@ -1,7 +1,8 @@
 /** Changes sites and their seats. `limits.ts` decides which of these changes a site may ask for alone. */
 import { computeThresholds } from "../../consensus/voting-power.ts";
+import { canonicalJson } from "../canonical-json.ts";
 import type { ChainState, ValidatorSet } from "../chain-state.ts";
-import { canonicalJson, maxGovernanceKeys, maxZones } from "../genesis.ts";
+import { maxGovernanceKeys, maxZones } from "../genesis.ts";
 import type { ActionOf, Authority } from "../governance/transaction.ts";
 import { applySeatChanges, type SeatChanges, type SeatDocument, seatDocuments } from "../membership/seat-changes.ts";
 import {

@@ -4,9 +4,9 @@
  */
 import type { FaultModel } from "../../consensus/types.ts";
 import { computeThresholds } from "../../consensus/voting-power.ts";
+import { canonicalJson } from "../canonical-json.ts";
 import type { ChainState, ValidatorSet } from "../chain-state.ts";
 import { dayMs } from "../executed-keys/duplicate-window.ts";
-import { canonicalJson } from "../genesis.ts";
 import type { ActionOf } from "../governance/transaction.ts";
 import { type ActionResult, grant, refuse } from "../membership/validator-set-changes.ts";
 import { updateSite } from "./changes.ts";

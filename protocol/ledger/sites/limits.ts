@@ -2,8 +2,8 @@
 import { operatorRanges } from "../../consensus/parameters.ts";
 import type { Member, Parameters } from "../../consensus/types.ts";
 import { computeThresholds } from "../../consensus/voting-power.ts";
+import { canonicalJson } from "../canonical-json.ts";
 import type { ValidatorSet } from "../chain-state.ts";
-import { canonicalJson } from "../genesis.ts";
 import type { Action, ActionOf, SiteRole } from "../governance/transaction.ts";
 import { waivesLiveQuorum } from "../membership/live-quorum.ts";
 import { maxLearnersOfSeat, maxMembers } from "../membership/seat-limits.ts";

@@ -14,16 +14,17 @@ import { signatureChecks } from "../../crypto/set-signature-checks.ts";
 import { certify } from "../../crypto/testing/members.ts";
 import { createLedger, openLedger, type SettlementLedger } from "../block-execution.ts";
 import { createOutcomeMatcher } from "../block-outcome.ts";
+import { canonicalJson } from "../canonical-json.ts";
 import { noChainReceipts } from "../chain-receipts.ts";
 import { restoredState } from "../disaster-recovery.ts";
 import { createMemoryKeys } from "../executed-keys/in-memory.ts";
-import { canonicalJson } from "../genesis.ts";
 import type { ActionDocument } from "../governance/transaction.ts";
 import { genesisAnchor } from "../membership/validator-set-handover.ts";
 import { blockLeaf } from "../proofs/block-range.ts";
 import { type BlockRange, hasReceipts, type RangeBlock, type RangeProof } from "../proofs/block-range-codec.ts";
 import { eraEndOf } from "../proofs/receipt-history-tree.ts";
 import { decodeSnapshot, type SnapshotContent } from "../snapshot-codec.ts";
+import type { ExecutedBlock } from "../types.ts";
 import { acceptingCrypto, batchOf, decisionOf, delegating, testGenesis } from "./chain.ts";
 
 const signers = new Map<string, BlsSigner>();
@@ -66,7 +67,7 @@ export function finalizationOf(
 }
 
 /** Returns the proof of a height under a final header that names the newest root. */
-function proveHeight(ledger: SettlementLedger, at: number, time: number): RangeProof {
+export function proveHeight(ledger: SettlementLedger, at: number, time: number): RangeProof {
   const block = nextBlock(ledger, time + 1);
   const { header } = block;
   return {
@@ -93,16 +94,19 @@ export function restorePoint(ledger: SettlementLedger, name = "restored", afterM
   return [chain, state.content] as const;
 }
 
+const crypto = { ...acceptingCrypto, verifyCertificate: signatureChecks.verifyCertificate };
+
 export type SignedChain = ReturnType<typeof createSignedChain>;
 
 export function createSignedChain(
   { genesis, chainId } = testGenesis({ members: membersNamed("seat"), ...delegating() }),
   restored?: SnapshotContent,
 ) {
-  const options = { genesis, chainId, keys: createMemoryKeys(), crypto: acceptingCrypto };
+  const options = { genesis, chainId, keys: createMemoryKeys(), crypto };
   let ledger = restored ? openLedger(options, restored) : createLedger(options);
   let { time } = genesis;
   const blocks: RangeBlock[] = [];
+  let newest: ExecutedBlock;
 
   /** Executes one block, a second after the last. The messages must be of one zone. */
   function execute(
@@ -122,6 +126,7 @@ export function createSignedChain(
     ledger.begin(nextBlock(ledger, time, { batches: references, governance }, actions.length > 0));
     for (const batch of batches) runToCompletion(ledger.apply(batch, () => true));
     const done = ledger.end();
+    newest = done;
     const outcomeOf = createOutcomeMatcher(done.messages);
     const executed = messages.flatMap((signed) => {
       const outcome = outcomeOf(messageHash(signed.bytes));
@@ -131,8 +136,9 @@ export function createSignedChain(
       transaction: bytes,
       granted: done.governance[i]!.granted,
     }));
-    const { resolutions, closings } = done;
-    const block = { height: done.height, time, messages: executed, resolutions, closings, governance: transactions };
+    const { resolutions, closings, sweeps } = done;
+    const made = { resolutions, closings, sweeps };
+    const block = { height: done.height, time, messages: executed, ...made, governance: transactions };
     if (hasReceipts(block)) blocks.push(block);
     return done.height;
   }
@@ -143,6 +149,7 @@ export function createSignedChain(
     anchor: genesisAnchor(genesis, chainId, signatureChecks),
     ledger: () => ledger,
     now: () => time,
+    newest: () => newest,
     execute,
     /** Delays the next block. Unlike after `skip`, that closes the days which have ended. */
     wait(ms: number): void {

@@ -3,7 +3,8 @@
 import { verifyEd25519 } from "../../../lib/keys/ed25519.ts";
 import { verifySignature } from "../../../lib/keys/hybrid.ts";
 import type { Block, Digest, GovernanceTransaction } from "../../../protocol/consensus/types.ts";
-import { verifyBls, verifyPossession } from "../../../protocol/crypto/bls.ts";
+import { verifyBls } from "../../../protocol/crypto/bls.ts";
+import { signatureChecks } from "../../../protocol/crypto/set-signature-checks.ts";
 import { createLedger, openLedger, type SettlementLedger } from "../../../protocol/ledger/block-execution.ts";
 import type { Genesis } from "../../../protocol/ledger/genesis.ts";
 import type { LedgerCrypto } from "../../../protocol/ledger/governance/execution.ts";
@@ -30,7 +31,7 @@ const crypto: LedgerCrypto & { verifyCycleProof?: typeof verifyCycleProof } = {
   verifyEd25519,
   verifySignature,
   verifyBls,
-  provesPossession: verifyPossession,
+  ...signatureChecks,
 };
 
 /** Loads the verifier of netting proofs before the first block that may need it. Undefined if there is nothing to await. */

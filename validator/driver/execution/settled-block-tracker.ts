@@ -276,7 +276,7 @@ export function lowestQueryableHeight(store: Pick<Store, "history" | "lowestHeig
 
 /** Writes the outcomes of the block's messages to the log. They are durable with the next commit. */
 export function storeOutcome(store: Pick<Store, "keep">, executed: ExecutedBlock): BlockOutcome {
-  const { height, root, receiptsRoot, messages, resolutions, closings, governance } = executed;
+  const { height, root, receiptsRoot, messages, resolutions, closings, sweeps, governance } = executed;
   const outcome = {
     height,
     root,
@@ -284,6 +284,7 @@ export function storeOutcome(store: Pick<Store, "keep">, executed: ExecutedBlock
     messages,
     resolutions,
     closings,
+    sweeps,
     granted: governance.map(({ granted }) => granted),
   };
   store.keep({ kind: "outcome", height, bytes: encodeOutcome(outcome) });

@@ -46,8 +46,8 @@ export function createRangeQueries(
       transaction: bytes,
       granted: executed.governance[i]?.granted === true,
     }));
-    const { signed, resolutions, closings } = executed;
-    return { height: at, time: header.time, messages: signed, resolutions, closings, governance };
+    const { signed, resolutions, closings, sweeps } = executed;
+    return { height: at, time: header.time, messages: signed, resolutions, closings, sweeps, governance };
   }
 
   async function blockRange({ first, fromEpoch, knownDirectory }: RangeQuery): Promise<RangeResult | undefined> {

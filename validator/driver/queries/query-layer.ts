@@ -20,6 +20,7 @@ import { createRangeQueries } from "./block-ranges.ts";
 import { createChainReports, withKnownOutcome } from "./chain-report.ts";
 import { createBackups } from "./checkpoint-export.ts";
 import { createFinalityProver } from "./finality-proofs.ts";
+import { createPacketQuery } from "./link-packets.ts";
 import { createReceivedPaymentLookup } from "./payment-lookup-by-receiver.ts";
 import { createQueries } from "./payment-queries.ts";
 import { createPeerRequestHandler } from "./peer-requests.ts";
@@ -56,6 +57,7 @@ export function createQueryLayer(context: DriverContext, options: QueryLayerOpti
   const services: ValidatorServices = {
     ...queries,
     ...createRangeQueries(proofSources, proofs),
+    packet: createPacketQuery(ledger, proofs),
     reportArchive: store.reportArchive,
     pending: createPendingLookup({ clock, store, ledger, state, batches, index, settlement, chain: view }),
     received: createReceivedPaymentLookup({ clock, store, ledger, batches, chain: view }, queries),

@@ -5,7 +5,7 @@
  */
 
 import { BinaryReader, WireType } from "@bufbuild/protobuf/wire";
-import { creditBundle, type MessageHeader, parseHeader } from "../../../protocol/codec/payment-message.ts";
+import { creditTransfer, type MessageHeader, parseHeader } from "../../../protocol/codec/payment-message.ts";
 import { SubmitRequestSchema } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import { type Caller, mayActFor, mayOperate } from "../access/authorization.ts";
 import { queueFull } from "../errors.ts";
@@ -21,7 +21,7 @@ export function shedSubmission(
   const services = host.services();
   const header = peekHeader(first);
   // Only a bundle's entries identify its senders.
-  if (!services || !header || header.kind === creditBundle) return;
+  if (!services || !header || header.kind !== creditTransfer) return;
   // A caller must not learn how much another institution has queued.
   if (!mayOperate(caller, gateways) && !mayActFor(caller, [header.institution], services.directory())) return;
   const refusal = services.shed(header);

@@ -1,7 +1,7 @@
 /** The settlement service's calls for netting agents and members. */
 import { Code, type ConnectRouter } from "@connectrpc/connect";
 import { hexToBytes } from "@noble/hashes/utils.js";
-import { canonicalJson } from "../../../protocol/ledger/genesis.ts";
+import { canonicalJson } from "../../../protocol/ledger/canonical-json.ts";
 import { isProposal, parseTransaction } from "../../../protocol/ledger/governance/transaction.ts";
 import { isNettingAction } from "../../../protocol/netting/actions.ts";
 import type { NettingGroup } from "../../../protocol/netting/group.ts";

@@ -5,6 +5,7 @@ import { create, type MessageInitShape } from "@bufbuild/protobuf";
 import { Code, ConnectError, type ConnectRouter, type HandlerContext } from "@connectrpc/connect";
 import { isZero } from "../../../protocol/codec/binary-reader-writer.ts";
 import { referenceOfNumber } from "../../../protocol/codec/follow-up.ts";
+import { isPacket } from "../../../protocol/codec/link-packet.ts";
 import { institutionsOf } from "../../../protocol/codec/payment-bundle.ts";
 import {
   creditBundle,
@@ -121,12 +122,13 @@ const maxPrivateResponseBytes = 4 << 20;
 /** Stands for every institution in `WatchSettlements`. */
 export const allInstitutions = 0xffff_ffff;
 
-function createAccessChecks({ services, gateways, operators }: ReadOptions) {
+function createAccessChecks({ services, gateways, operators, readers }: ReadOptions) {
   const actsForAll = (context: HandlerContext): boolean => mayOperate(context.values.get(callerKey), gateways);
   const actsFor = (context: HandlerContext, institutions: readonly number[]): boolean =>
     actsForAll(context) || mayActFor(context.values.get(callerKey), institutions, services().directory());
   /** Returns whether the caller may submit the message. For a bundle it must act for the institution of every entry. */
   const maySubmit = (context: HandlerContext, { header, records }: PaymentMessage): boolean => {
+    if (isPacket({ header })) return mayOperate(context.values.get(callerKey), [...readers, ...operators]);
     if (header.kind !== creditBundle) return actsFor(context, [header.institution]);
     return actsForAll(context) || [...institutionsOf(records).values()].every((each) => actsFor(context, [each]));
   };

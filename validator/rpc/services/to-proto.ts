@@ -102,11 +102,18 @@ export function paymentStateMessage(state: PaymentState): MessageInitShape<typeo
 }
 
 export function directoryMessage(directory: Directory): MessageInitShape<typeof GetDirectoryResponseSchema> {
-  const { restored } = directory;
+  const { restored, links } = directory;
   return {
     chainId: bytesOf(directory.chainId),
-    institutions: directory.institutions.map(({ delegate, ...institution }) => ({
+    institutions: directory.institutions.map(({ delegate, home, moves = 0, formerHomes = [], ...institution }) => ({
       ...institution,
+      ...(home && { home }),
+      moves,
+      formerHomes: formerHomes.map(({ name, leftAt, height }) => ({
+        name,
+        leftAt: BigInt(leftAt),
+        height: BigInt(height),
+      })),
       reachableParties: [...institution.reachableParties],
       ...(delegate && { delegate: { ...delegate, limits: [...delegate.limits] } }),
     })),
@@ -121,6 +128,9 @@ export function directoryMessage(directory: Directory): MessageInitShape<typeof 
           height: BigInt(height),
         })),
       })),
+    partition: links?.partition ?? "",
+    partitions: links?.partition ? [] : (links?.all.map(({ name }) => name) ?? []),
+    awaitsHub: links?.awaitsHub === true,
     zones: [...directory.zones],
     nettingMembers: [...new Set(directory.banksWithWriter)],
     expiryWindow: BigInt(directory.expiryWindow),

@@ -281,6 +281,7 @@ export function scriptedServices(): Script {
         listeners.add(changed);
         return () => listeners.delete(changed);
       },
+      packet: () => undefined,
       settledSections: () => ({ chainId: "00".repeat(32), sections: {}, height: 0, time: 0 }),
       confirmDate: () => "",
       submitGovernance: async (transaction) =>

@@ -13,6 +13,149 @@ import type { Message } from "@bufbuild/protobuf";
 export declare const file_validator_v1_validator: GenFile;
 
 /**
+ * @generated from message validator.v1.GetLinksRequest
+ */
+export declare type GetLinksRequest = Message<"validator.v1.GetLinksRequest"> & {
+  /**
+   * Empty: all links.
+   *
+   * @generated from field: string name = 1;
+   */
+  name: string;
+
+  /**
+   * Otherwise the running totals are empty.
+   *
+   * @generated from field: bool with_totals = 2;
+   */
+  withTotals: boolean;
+};
+
+/**
+ * Describes the message validator.v1.GetLinksRequest.
+ * Use `create(GetLinksRequestSchema)` to create a new message.
+ */
+export declare const GetLinksRequestSchema: GenMessage<GetLinksRequest>;
+
+/**
+ * @generated from message validator.v1.GetLinksResponse
+ */
+export declare type GetLinksResponse = Message<"validator.v1.GetLinksResponse"> & {
+  /**
+   * Hexadecimal.
+   *
+   * @generated from field: string chain_id = 1;
+   */
+  chainId: string;
+
+  /**
+   * Canonical JSON (protocol/ledger/links/state.ts); empty if the chain has no links.
+   *
+   * @generated from field: string links = 2;
+   */
+  links: string;
+
+  /**
+   * The block that the response describes. `time`: ms since the Unix epoch.
+   *
+   * @generated from field: uint64 height = 3;
+   */
+  height: bigint;
+
+  /**
+   * @generated from field: uint64 time = 4;
+   */
+  time: bigint;
+
+  /**
+   * How long a relayer waits between its packets to this chain.
+   *
+   * @generated from field: uint32 relay_interval_ms = 5;
+   */
+  relayIntervalMs: number;
+};
+
+/**
+ * Describes the message validator.v1.GetLinksResponse.
+ * Use `create(GetLinksResponseSchema)` to create a new message.
+ */
+export declare const GetLinksResponseSchema: GenMessage<GetLinksResponse>;
+
+/**
+ * @generated from message validator.v1.GetPacketRequest
+ */
+export declare type GetPacketRequest = Message<"validator.v1.GetPacketRequest"> & {
+  /**
+   * @generated from field: string name = 1;
+   */
+  name: string;
+
+  /**
+   * The epoch whose set the receiver trusts.
+   *
+   * @generated from field: uint64 from_epoch = 2;
+   */
+  fromEpoch: bigint;
+
+  /**
+   * The hashes of the directory's pages that the receiver has, separated by spaces.
+   *
+   * @generated from field: string held_pages = 3;
+   */
+  heldPages: string;
+
+  /**
+   * The `outbox` of a packet that needs no repeating; empty for none.
+   *
+   * @generated from field: string known_outbox = 4;
+   */
+  knownOutbox: string;
+};
+
+/**
+ * Describes the message validator.v1.GetPacketRequest.
+ * Use `create(GetPacketRequestSchema)` to create a new message.
+ */
+export declare const GetPacketRequestSchema: GenMessage<GetPacketRequest>;
+
+/**
+ * @generated from message validator.v1.GetPacketResponse
+ */
+export declare type GetPacketResponse = Message<"validator.v1.GetPacketResponse"> & {
+  /**
+   * Empty if the outbox is the known one.
+   *
+   * @generated from field: bytes message = 1;
+   */
+  message: Uint8Array;
+
+  /**
+   * The outbox's hash, hexadecimal.
+   *
+   * @generated from field: string outbox = 2;
+   */
+  outbox: string;
+
+  /**
+   * Height of the state, and time of the header that proves it, ms since the Unix epoch.
+   *
+   * @generated from field: uint64 height = 3;
+   */
+  height: bigint;
+
+  /**
+   * @generated from field: uint64 time = 4;
+   */
+  time: bigint;
+};
+
+/**
+ * Describes the message validator.v1.GetPacketResponse.
+ * Use `create(GetPacketResponseSchema)` to create a new message.
+ */
+export declare const GetPacketResponseSchema: GenMessage<GetPacketResponse>;
+
+/**
  * @generated from message validator.v1.GetNettingRequest
  */
 export declare type GetNettingRequest = Message<"validator.v1.GetNettingRequest"> & {
@@ -1483,6 +1626,27 @@ export declare type GetDirectoryResponse = Message<"validator.v1.GetDirectoryRes
    * @generated from field: repeated string netting_members = 11;
    */
   nettingMembers: string[];
+
+  /**
+   * This chain's name if it is a partition.
+   *
+   * @generated from field: string partition = 12;
+   */
+  partition: string;
+
+  /**
+   * At a hub: the names of its partitions.
+   *
+   * @generated from field: repeated string partitions = 13;
+   */
+  partitions: string[];
+
+  /**
+   * True while a restored partition takes no payments, because it has not heard from its hub.
+   *
+   * @generated from field: bool awaits_hub = 14;
+   */
+  awaitsHub: boolean;
 };
 
 /**
@@ -1670,6 +1834,27 @@ export declare type Institution = Message<"validator.v1.Institution"> & {
    * @generated from field: optional string second_reference = 9;
    */
   secondReference?: string | undefined;
+
+  /**
+   * The partition in which it pays; absent or "hub": the hub (protocol/ledger/links/homes.ts).
+   *
+   * @generated from field: optional string home = 10;
+   */
+  home?: string | undefined;
+
+  /**
+   * Counts the steps of its moves. While the number is odd, it pays nowhere.
+   *
+   * @generated from field: uint32 moves = 11;
+   */
+  moves: number;
+
+  /**
+   * Oldest first.
+   *
+   * @generated from field: repeated validator.v1.FormerHome former_homes = 12;
+   */
+  formerHomes: FormerHome[];
 };
 
 /**
@@ -1677,6 +1862,36 @@ export declare type Institution = Message<"validator.v1.Institution"> & {
  * Use `create(InstitutionSchema)` to create a new message.
  */
 export declare const InstitutionSchema: GenMessage<Institution>;
+
+/**
+ * @generated from message validator.v1.FormerHome
+ */
+export declare type FormerHome = Message<"validator.v1.FormerHome"> & {
+  /**
+   * @generated from field: string name = 1;
+   */
+  name: string;
+
+  /**
+   * The hub's block time, ms since the Unix epoch.
+   *
+   * @generated from field: uint64 left_at = 2;
+   */
+  leftAt: bigint;
+
+  /**
+   * From this height on, that chain has all payments that the bank made there.
+   *
+   * @generated from field: uint64 height = 3;
+   */
+  height: bigint;
+};
+
+/**
+ * Describes the message validator.v1.FormerHome.
+ * Use `create(FormerHomeSchema)` to create a new message.
+ */
+export declare const FormerHomeSchema: GenMessage<FormerHome>;
 
 /**
  * @generated from message validator.v1.Delegate
@@ -1959,6 +2174,13 @@ export declare type AccountState = Message<"validator.v1.AccountState"> & {
    * @generated from field: string iban = 14;
    */
   iban: string;
+
+  /**
+   * The sum of all its sweeps, modulo 2^64. Over all linked chains, balance minus this adds up to the bank's money.
+   *
+   * @generated from field: sfixed64 swept = 15;
+   */
+  swept: bigint;
 };
 
 /**
@@ -3677,6 +3899,26 @@ export declare const SettlementService: GenService<{
     methodKind: "unary";
     input: typeof SubmitNettingRequestSchema;
     output: typeof SubmitGovernanceResponseSchema;
+  },
+  /**
+   * Returns this chain's ends of its links as of the newest settled block, to readers, gateways and operators.
+   *
+   * @generated from rpc validator.v1.SettlementService.GetLinks
+   */
+  getLinks: {
+    methodKind: "unary";
+    input: typeof GetLinksRequestSchema;
+    output: typeof GetLinksResponseSchema;
+  },
+  /**
+   * Returns a link's newest packet, which a reader gives to the other chain's Submit. UNAVAILABLE: there is none yet.
+   *
+   * @generated from rpc validator.v1.SettlementService.GetPacket
+   */
+  getPacket: {
+    methodKind: "unary";
+    input: typeof GetPacketRequestSchema;
+    output: typeof GetPacketResponseSchema;
   },
 }>;
 

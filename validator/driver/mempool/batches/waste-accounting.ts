@@ -1,11 +1,14 @@
 /** Measures the useful and wasted bytes in an executed block's batches, for their senders' quotas. */
 import type { PaymentMessage } from "../../../../protocol/codec/payment-message.ts";
 import { createOutcomeMatcher } from "../../../../protocol/ledger/block-outcome.ts";
-import { consumesNoKey } from "../../../../protocol/ledger/payments/receipt-codes.ts";
+import { consumesNoKey, receiptCode } from "../../../../protocol/ledger/payments/receipt-codes.ts";
 import type { MessageOutcome } from "../../../../protocol/ledger/types.ts";
 import { isForged } from "../message-signatures.ts";
 import type { StoredBatch } from "./cache.ts";
 import type { BatchUsage } from "./storage-quotas.ts";
+
+const packetTaken = receiptCode("packet-taken");
+const packetRefused = receiptCode("packet-refused");
 
 /** `applied`: the batches of one block, in order. `outcomes`: those of its messages. */
 export function measureBatchUsage(
@@ -21,7 +24,7 @@ export function measureBatchUsage(
       const { length } = message.bytes;
       const decided = outcome ? length * decidedFraction(message, outcome) : 0;
       usage.decided += decided;
-      usage[isForged(stored, i) ? "forged" : "repeated"] += length - decided;
+      usage[isForged(stored, i) || outcome?.codes[0] === packetRefused ? "forged" : "repeated"] += length - decided;
     }
     return usage;
   });
@@ -29,6 +32,7 @@ export function measureBatchUsage(
 
 /** Returns the fraction of a message's payments that the block decided. Only a bundle can be partly decided. */
 export function decidedFraction({ header }: PaymentMessage, { codes, entries }: MessageOutcome): number {
+  if (codes[0] === packetTaken) return 1;
   if (!entries) return codes.every(consumesNoKey) ? 0 : 1;
   return codes.reduce((sum, code) => (consumesNoKey(code) ? sum : sum + 1), 0) / header.count;
 }

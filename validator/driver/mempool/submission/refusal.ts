@@ -3,7 +3,7 @@
  * client may take it to mean that its payments are unpaid, so duplicates come first here as they do in the ledger.
  */
 import {
-  creditBundle,
+  creditTransfer,
   type PaymentMessage,
   type PaymentRecord,
   readRecord,
@@ -21,7 +21,7 @@ export function checkExecutable(
   { header, records }: PaymentMessage,
   { chain, wall, maxClockDrift }: IngressContext,
 ): Refusal | undefined {
-  if (header.kind === creditBundle) return undefined;
+  if (header.kind !== creditTransfer) return undefined;
   // Not by the wall clock: a block that is not executed here yet may have settled the message in time.
   if (header.expiry <= chain.time) return refuse("TM01", "the message has expired");
   if (header.expiry > Math.max(wall, chain.time) + chain.expiryWindow - maxClockDrift)

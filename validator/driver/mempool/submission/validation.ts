@@ -2,6 +2,7 @@
 
 import { hasSecondKey } from "../../../../lib/keys/hybrid-layout.ts";
 import { bytesEqual, detach, toHex } from "../../../../protocol/codec/binary-reader-writer.ts";
+import { isPacket, stalePacketCode } from "../../../../protocol/codec/link-packet.ts";
 import { institutionsOf } from "../../../../protocol/codec/payment-bundle.ts";
 import {
   checkMessage,
@@ -66,6 +67,7 @@ export function* validateSubmission(
   if (read.kind === "refused") return refuse("FF01", read.error.reason);
   const message = read.value;
   const { header } = message;
+  if (isPacket(message)) return validatePacket(message, privatePayload, context);
   if (toHex(header.chainId) !== context.chainId) return refuse("FF01", "the message is for another chain");
   const isBundle = header.kind === creditBundle;
   const reason = isBundle ? validateDelegate(message, context) : validateInstitution(message, context);
@@ -96,6 +98,22 @@ export function* validateSubmission(
   const part = privatePayload && { message: toHex(hash), content: privatePayload };
   const submission = { message, hash, private: part, key, sender: senderOf(message), zone, traceparents };
   return { kind: "ok", submission };
+}
+
+/** Each link is a sender, so that one cannot crowd out the others. */
+function validatePacket(message: PaymentMessage, content: Uint8Array | undefined, { chain }: IngressContext) {
+  if (content) return refuse("FF01", "a packet has no private payload");
+  const verdict = chain.judgePacket(message);
+  if (verdict.kind === "stale") return refuse(stalePacketCode, `the packet is stale: ${verdict.reason}`);
+  if (verdict.kind === "refused") return refuse("DS17", `the packet is refused: ${verdict.reason}`);
+  const unsigned = { private: undefined, key: new Uint8Array(32), zone: "", traceparents: "" };
+  const submission = {
+    ...unsigned,
+    message,
+    hash: messageHash(message.bytes, sha256),
+    sender: `link ${verdict.link.name}`,
+  };
+  return { kind: "ok", submission } as const;
 }
 
 /** Returns the `sender` of a message's submission. A delegate is one for each zone, since one zone may be stuck. */

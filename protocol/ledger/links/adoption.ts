@@ -1,0 +1,130 @@
+/** Makes a partition's banks, accounts, calendars and governors those of the hub's directory. */
+import type { Accounts } from "../accounts/accounts.ts";
+import { currencyOf } from "../accounts/currencies.ts";
+import { findInstitution } from "../accounts/lookup.ts";
+import { canonicalJson } from "../canonical-json.ts";
+import { type ChainState, type InstitutionState, labelsOf } from "../chain-state.ts";
+import { buildAccountFields, resetDelegated } from "../governance/action-handlers.ts";
+import { endProposal } from "../governance/proposals.ts";
+import { governorsDigest } from "../governance/transaction.ts";
+import { planDays } from "../payments/business-days.ts";
+import { accountRowOf, isPlanned, ownerOf, type Page } from "./directory.ts";
+import { type Links, maxLinkedAccounts, maxLinkedInstitutions } from "./state.ts";
+
+export type LinkedState = ChainState & { readonly links: Links };
+type PageOf<Kind> = Extract<Page, { kind: Kind }>;
+
+/** Returns why the pages cannot follow this state; "" if they can. Only a restored hub gives an index another meaning. */
+export function checkPages(state: ChainState, accounts: Accounts, pages: readonly Page[]): string {
+  const bics = state.institutions.map(({ bic }) => bic);
+  let { count } = accounts;
+  for (const page of pages) {
+    if (page.kind === "institutions") {
+      if (page.first > bics.length) return "the directory has a gap";
+      for (const [i, { bic }] of page.rows.entries()) {
+        bics[page.first + i] ??= bic;
+        if (bics[page.first + i] !== bic) return `the hub has ${bic} where this partition has ${bics[page.first + i]}`;
+      }
+    }
+    if (page.kind !== "accounts") continue;
+    if (page.first > count || page.rows.some((row) => !bics.includes(row.institution)))
+      return "the directory has a gap";
+    for (const [i, row] of page.rows.slice(0, Math.max(0, accounts.count - page.first)).entries()) {
+      const own = ownerOf(accountRowOf(state, accounts, page.first + i));
+      if (own !== ownerOf(row)) return `the hub has the account ${ownerOf(row)} where this partition has ${own}`;
+    }
+    count = Math.max(count, page.first + page.rows.length);
+  }
+  return bics.length > maxLinkedInstitutions || count > maxLinkedAccounts ? "the directory is too large" : "";
+}
+
+/** Adopts a page that `checkPages` has passed. `time`: the block's, ms. */
+export function adoptPage(state: LinkedState, accounts: Accounts, page: Page, time: number): LinkedState {
+  switch (page.kind) {
+    case "terms": {
+      const { expiryWindow, duplicateWindow, governors } = page;
+      const isNew = governors.keys.length > 0 && governorsDigest(governors) !== governorsDigest(state.governance);
+      const links = { ...state.links, governors: isNew ? governors : undefined };
+      return { ...state, expiryWindow, duplicateWindow, links };
+    }
+    case "institutions":
+      return adoptInstitutions(state, accounts, page);
+    case "accounts":
+      return adoptAccounts(state, accounts, page);
+    case "calendar": {
+      const own = state.calendars[page.currency] ?? [];
+      const planned = page.days.length > 0 ? planDays(own, page.days, time) : own.filter((day) => !isPlanned(day));
+      // The hub's last planned day may have closed a moment before this chain's.
+      const isEnding = page.days.length === 0 && own.filter(isPlanned).length === 1;
+      if (isEnding || typeof planned === "string") return state;
+      return { ...state, calendars: { ...state.calendars, [page.currency]: planned } };
+    }
+  }
+}
+
+function adoptInstitutions(state: LinkedState, accounts: Accounts, { first, rows }: PageOf<"institutions">) {
+  const institutions = [...state.institutions];
+  for (const [i, theirs] of rows.entries()) {
+    const own = institutions[first + i];
+    institutions[first + i] = own ? mergeInstitution(own, theirs) : theirs;
+    if (own && own.delegate?.key !== theirs.delegate?.key) resetDelegated(accounts, first + i);
+  }
+  return { ...state, institutions };
+}
+
+function mergeInstitution(own: InstitutionState, theirs: InstitutionState): InstitutionState {
+  // A restored hub must not send a bank back to a home that it has left.
+  const { home, moves, formerHomes } = (own.moves ?? 0) > (theirs.moves ?? 0) ? own : theirs;
+  // Another list of retired keys is what shows a revocation.
+  const retired =
+    canonicalJson(own.retired ?? []) === canonicalJson(theirs.retired ?? []) ? own.retired : theirs.retired;
+  return { ...theirs, home, moves, formerHomes, retired };
+}
+
+function adoptAccounts(state: LinkedState, accounts: Accounts, { first, rows }: PageOf<"accounts">): LinkedState {
+  const issued = { ...state.issued };
+  const caps = { ...state.links.caps };
+  for (const [i, row] of rows.entries()) {
+    const index = first + i;
+    const owner = findInstitution(state, row.institution);
+    const fields = buildAccountFields({ ...row, openingBalance: 0 }, owner, currencyOf(row.currency)!.numeric);
+    if (index === accounts.count) accounts.open(fields);
+    const { columns } = accounts;
+    columns.perPaymentLimit[index] = fields.perPaymentLimit;
+    columns.perDayLimit[index] = fields.perDayLimit;
+    columns.confirmInstant[index] = fields.confirmInstant ? 1 : 0;
+    columns.queue[index] = fields.queue ? 1 : 0;
+    caps[index] = fields.debitCap;
+    issued[row.currency] ??= 0;
+  }
+  const accountLabels = { ...state.accountLabels, ...labelsOf(rows, first) };
+  return { ...state, issued, accountLabels, links: { ...state.links, caps } };
+}
+
+/** Sets the debit caps that the hub wants, as far as overdrafts allow. */
+export function tightenCaps(links: Links, accounts: Accounts): Links {
+  if (!links.caps) return links;
+  const { balance, held, debitCap } = accounts.columns;
+  const left = Object.entries(links.caps).filter(([account, cap]) => {
+    const index = Number(account);
+    debitCap[index] = Math.max(cap, held[index]! - balance[index]!);
+    accounts.touch(index);
+    return debitCap[index] !== cap;
+  });
+  return { ...links, caps: left.length > 0 ? Object.fromEntries(left) : undefined };
+}
+
+/** Lets the hub's new governors take over, in a block that closes its epoch. Proposals of the former ones end. */
+export function adoptGovernors(state: ChainState, time: number): ChainState {
+  const { links } = state;
+  if (!links?.governors) return state;
+  const ended = (state.governance.proposals ?? []).reduce(
+    (next, { id }) => endProposal(next, id, "lapsed", time),
+    state,
+  );
+  return {
+    ...ended,
+    governance: { ...ended.governance, ...links.governors },
+    links: { ...links, governors: undefined },
+  };
+}

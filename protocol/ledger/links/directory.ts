@@ -1,0 +1,116 @@
+/**
+ * The directory that partitions copy from the hub: banks, accounts, calendars and governors. It is cut into pages, so
+ * that a suspension travels as one of them.
+ */
+import { z } from "zod";
+import { toHex } from "../../codec/binary-reader-writer.ts";
+import { flatHash } from "../../codec/flat-hash.ts";
+import type { Accounts } from "../accounts/accounts.ts";
+import { currencyByNumber } from "../accounts/currencies.ts";
+import { canonicalJson, parseCanonicalJson } from "../canonical-json.ts";
+import type { ChainState } from "../chain-state.ts";
+import { accountSchema, genesisSchema } from "../genesis.ts";
+import { plannedDaysSchema } from "../payments/business-days.ts";
+import { institutionStateSchema } from "../state-schema.ts";
+import { encodeJson, governorsSchema, hashSchema } from "./state.ts";
+
+const first = z.int().nonnegative();
+const { expiryWindow, duplicateWindow } = genesisSchema.shape;
+
+const pageSchema = z.discriminatedUnion("kind", [
+  z.strictObject({ kind: z.literal("terms"), expiryWindow, duplicateWindow, governors: governorsSchema }),
+  z.strictObject({ kind: z.literal("institutions"), first, rows: z.array(institutionStateSchema) }),
+  z.strictObject({ kind: z.literal("accounts"), first, rows: z.array(accountSchema) }),
+  z.strictObject({ kind: z.literal("calendar"), currency: accountSchema.shape.currency, days: plannedDaysSchema }),
+]);
+export type Page = z.output<typeof pageSchema>;
+export type AccountRow = z.output<typeof accountSchema>;
+
+export const decodePage = (bytes: Uint8Array): Page | undefined => pageSchema.safeParse(parseCanonicalJson(bytes)).data;
+
+/** Each page's hash and size in bytes, in the order in which they are adopted. */
+const indexSchema = z.array(z.tuple([hashSchema, first]));
+export type PageIndex = z.output<typeof indexSchema>;
+
+export const decodeIndex = (bytes: Uint8Array) => indexSchema.safeParse(parseCanonicalJson(bytes)).data;
+
+export const hashOf = (bytes: Uint8Array): string => toHex(flatHash(bytes));
+
+export interface Directory {
+  /** Of the encoded index. */
+  readonly hash: string;
+  readonly index: PageIndex;
+  readonly pages: ReadonlyMap<string, Uint8Array>;
+}
+
+export function accountRowOf(state: ChainState, accounts: Accounts, index: number): AccountRow {
+  const { institution, currency, debitCap, perPaymentLimit, perDayLimit, confirmInstant, queue } =
+    accounts.fields(index);
+  const finite = (limit: number) => (Number.isFinite(limit) ? limit : undefined);
+  return {
+    institution: state.institutions[institution]!.bic,
+    currency: currencyByNumber(currency)!.code,
+    ...state.accountLabels[index],
+    openingBalance: 0,
+    debitCap,
+    perPaymentLimit: finite(perPaymentLimit),
+    perDayLimit: finite(perDayLimit),
+    confirmInstant,
+    queue,
+  };
+}
+
+/** What never changes about an account. */
+export const ownerOf = ({ institution, currency, name = "" }: AccountRow): string =>
+  `${institution} ${currency} ${name}`;
+
+const rowsPerPage = 32;
+/** A page ends with the row that brings it to this size, bytes. The largest row has about three times as many. */
+const fullPageBytes = 48 * 1024;
+/** Pages in one packet, bytes. */
+const maxPagesBytes = 256 * 1024;
+
+function* paginate(kind: "institutions" | "accounts", rows: readonly object[]) {
+  let first = 0;
+  let bytes = 0;
+  for (const [i, row] of rows.entries()) {
+    bytes += canonicalJson(row).length;
+    if (bytes < fullPageBytes && (i + 1) % rowsPerPage !== 0 && i + 1 < rows.length) continue;
+    yield { kind, first, rows: rows.slice(first, i + 1) };
+    first = i + 1;
+    bytes = 0;
+  }
+}
+
+export function buildDirectory(state: ChainState, accounts: Accounts): Directory {
+  const { expiryWindow, duplicateWindow, governance } = state;
+  const governors = { threshold: governance.threshold, keys: governance.keys };
+  const rows = Array.from({ length: accounts.count }, (_, index) => accountRowOf(state, accounts, index));
+  const calendars = Object.keys(state.calendars)
+    .sort()
+    .map((currency) => ({ kind: "calendar", currency, days: state.calendars[currency]!.filter(isPlanned) }));
+  const encoded = [
+    { kind: "terms", expiryWindow, duplicateWindow, governors },
+    ...paginate("institutions", state.institutions),
+    ...paginate("accounts", rows),
+    ...calendars,
+  ].map(encodeJson);
+  const pages = new Map(encoded.map((bytes) => [hashOf(bytes), bytes]));
+  const index: PageIndex = [...pages].map(([hash, bytes]) => [hash, bytes.length]);
+  return { hash: hashOf(encodeJson(index)), index, pages };
+}
+
+export const isPlanned = ({ height }: { readonly height?: number | undefined }): boolean => height === undefined;
+
+/** Returns the pages that a packet has to carry to a partition with these: the first that it lacks, as many as fit. */
+export function pagesDue(index: PageIndex, held: readonly string[]): readonly string[] {
+  const known = new Set(held);
+  const due: string[] = [];
+  let bytes = 0;
+  for (const [hash, size] of index.filter(([each]) => !known.has(each))) {
+    bytes += size;
+    if (bytes > maxPagesBytes && due.length > 0) break;
+    due.push(hash);
+  }
+  return due;
+}

@@ -1,0 +1,173 @@
+/** The part of links in a block: packets are judged among its messages, and take effect after its last payment. */
+import type { PaymentMessage } from "../../codec/payment-message.ts";
+import type { Header } from "../../consensus/types.ts";
+import type { Accounts } from "../accounts/accounts.ts";
+import { canonicalJson } from "../canonical-json.ts";
+import type { Sweep } from "../chain-receipts.ts";
+import type { ChainState } from "../chain-state.ts";
+import { refuse, type SignatureChecks } from "../membership/validator-set-handover.ts";
+import { receiptCode } from "../payments/receipt-codes.ts";
+import { followGovernance } from "../pending/execution.ts";
+import type { PendingTable } from "../pending/table.ts";
+import { adoptPage, type LinkedState, tightenCaps } from "./adoption.ts";
+import { accountRowOf, buildDirectory, type Directory, hashOf, ownerOf } from "./directory.ts";
+import { isMoving, nameOf, recentHomeOf } from "./homes.ts";
+import { judgePacket, type PacketVerdict, stale, type TakenPacket } from "./judgement.ts";
+import { type Departures, encodeJson, type Link, type Outbox, withLink } from "./state.ts";
+import { coverDebitCaps, credit, SweepBook, sweep } from "./sweeps.ts";
+import { sweepIntervalMs } from "./timing.ts";
+import { decodeTotals, encodeTotals } from "./totals.ts";
+
+/** Packets and BLS checks together that one block pays for. Further packets are stale. */
+export const maxChecksPerBlock = 256;
+/** Directories that a header's root may still name. */
+const keptDirectories = 16;
+
+const codes = {
+  taken: receiptCode("packet-taken"),
+  stale: receiptCode("packet-stale"),
+  refused: receiptCode("packet-refused"),
+};
+
+const isLinked = (state: ChainState): state is LinkedState => state.links !== undefined;
+
+/** What a ledger keeps in memory for its links. All of it follows from the state. */
+export class LinkExecution {
+  private readonly accounts: Accounts;
+  private readonly table: PendingTable;
+  private readonly checks: SignatureChecks;
+  private readonly ownersByCount = new Map<number, string>();
+  private readonly directories = new Map<string, Directory>();
+  private published: readonly unknown[] | undefined;
+  private readonly taken = new Map<string, TakenPacket>();
+  private checksLeft = maxChecksPerBlock;
+
+  constructor(accounts: Accounts, table: PendingTable, checks: SignatureChecks) {
+    this.accounts = accounts;
+    this.table = table;
+    this.checks = checks;
+  }
+
+  /** Returns what a block of this time (ms) would make of the packet. Changes nothing. */
+  judge(state: ChainState, message: PaymentMessage, time: number, checks = this.checks): PacketVerdict {
+    if (!isLinked(state)) return refuse("this chain has no links");
+    const owners = (count: number) => this.owners(state, count);
+    return judgePacket({ state, accounts: this.accounts, owners, checks, time }, message);
+  }
+
+  /** Judges a packet of the current block, and returns its receipt code. A link takes one packet in a block. */
+  receive(state: ChainState, message: PaymentMessage, time: number): number {
+    const mayCheck = () => this.checksLeft-- > 0;
+    const { verifyCertificate, provesPossession } = this.checks;
+    const metered: SignatureChecks = {
+      verifyCertificate: (...given) => mayCheck() && verifyCertificate(...given),
+      provesPossession: (...given) => mayCheck() && provesPossession(...given),
+    };
+    const verdict = mayCheck() ? this.judge(state, message, time, metered) : stale("the block is full");
+    if (this.checksLeft < 0 || (verdict.kind === "taken" && this.taken.has(verdict.link.name))) return codes.stale;
+    if (verdict.kind === "taken") this.taken.set(verdict.link.name, verdict);
+    return codes[verdict.kind];
+  }
+
+  /** Returns a recent directory of this hub by its hash. */
+  directory = (hash: string | undefined): Directory | undefined => this.directories.get(hash ?? "");
+
+  /** Ends a block after its governance. `isBusy`: it had messages or resolutions. Returns the receipts of its sweeps. */
+  finish(first: ChainState, header: Header, { isBusy, isGoverned }: { isBusy: boolean; isGoverned: boolean }) {
+    const packets = [...this.taken.values()];
+    this.taken.clear();
+    this.checksLeft = maxChecksPerBlock;
+    if (!isLinked(first)) return { state: first, sweeps: [] };
+    let state = packets.reduce((next, packet) => this.adopt(next, packet, header.time), first);
+    const book = new SweepBook(state, this.accounts);
+    for (const packet of packets) state = this.credit(state, packet, book);
+    state = { ...state, links: tightenCaps(state.links, this.accounts) };
+    if (!state.links.partition) state = this.publishDirectory(state, isGoverned);
+    // A change of homes leaves together with the money that it sends after a bank.
+    const isUrgent = isGoverned || state.institutions !== first.institutions;
+    const isUnswept = isBusy || isUrgent || state.links.unswept;
+    if (isUnswept && (isUrgent || header.time >= state.links.sweptAt + sweepIntervalMs))
+      state = this.sweep(state, header, book);
+    else if (isUnswept && !state.links.unswept) state = { ...state, links: { ...state.links, unswept: true } };
+    const { sweeps } = book;
+    return { state: sweeps.length > 0 ? withSweeps(state, book.issued, sweeps, this.accounts.count) : state, sweeps };
+  }
+
+  private adopt(before: LinkedState, { link, directory }: TakenPacket, time: number): LinkedState {
+    if (!directory) return before;
+    const state = directory.pages.reduce((next, page) => adoptPage(next, this.accounts, page, time), before);
+    // The hub's clock may be ahead, and a key that it has revoked must count as revoked.
+    followGovernance(this.table, before, state, Math.max(time, link.time));
+    const awaitsHub = directory.isWhole ? undefined : state.links.awaitsHub;
+    return { ...state, links: { ...state.links, pages: directory.held, awaitsHub } };
+  }
+
+  private credit(state: LinkedState, { link, outbox, directory }: TakenPacket, book: SweepBook): LinkedState {
+    // The block's governance may have renewed the link, or named another chain.
+    const now = state.links.all.find(({ name }) => name === link.name)!;
+    const isSameChain = now.peer.chainId === link.peer.chainId;
+    if (!isSameChain) return state;
+    const peer = now.peer.time > link.peer.time ? now.peer : link.peer;
+    const read = { ...now, peer, height: link.height, time: link.time, departures: outbox.departures };
+    // Without the whole directory, an index may name another account than the hub means.
+    const credited = directory?.isWhole === false ? read : credit(book, this.accounts, read, outbox, !directory);
+    return { ...state, links: withLink(state.links, credited) };
+  }
+
+  private publishDirectory(state: LinkedState, isGoverned: boolean): LinkedState {
+    // Only governance changes an account's settings, which the state does not have.
+    const basis = [state.institutions, state.calendars, state.governance.keys, state.governance.threshold];
+    if (!isGoverned && this.published?.every((part, i) => part === basis[i])) return state;
+    const directory = buildDirectory(state, this.accounts);
+    this.published = basis;
+    this.directories.delete(directory.hash);
+    this.directories.set(directory.hash, directory);
+    if (this.directories.size > keptDirectories) this.directories.delete(this.directories.keys().next().value!);
+    const all = coverDebitCaps(state, this.accounts).map((link) => announce(link, { directory: directory.hash }));
+    return { ...state, links: { ...state.links, all } };
+  }
+
+  private sweep(state: LinkedState, header: Header, book: SweepBook): LinkedState {
+    const departures = findDepartures(state, this.table, header);
+    const { count } = this.accounts;
+    const report = state.links.partition && { departures, accounts: { count, owners: this.owners(state, count) } };
+    const all = sweep(book, this.accounts, state).map((link) => (report ? announce(link, report) : link));
+    return { ...state, links: { ...state.links, all, departures, sweptAt: header.time, unswept: undefined } };
+  }
+
+  /** Accounts are only added, and never change their owner. */
+  private owners(state: ChainState, count: number): string {
+    const known = this.ownersByCount.get(count);
+    if (known) return known;
+    const owners = Array.from({ length: count }, (_, index) => ownerOf(accountRowOf(state, this.accounts, index)));
+    return this.ownersByCount.set(count, hashOf(encodeJson(owners))).get(count)!;
+  }
+}
+
+/** Keeps the link's object, and so its hashes, if its outbox says this already. */
+function announce(link: Link, news: Partial<Outbox>): Link {
+  const isKnown = Object.entries(news).every(
+    ([field, value]) => canonicalJson(link.outbox[field as keyof Outbox] ?? null) === canonicalJson(value),
+  );
+  return isKnown ? link : { ...link, outbox: { ...link.outbox, ...news } };
+}
+
+/** Lists a departure for as long as a restored hub may have to finish the move again. */
+function findDepartures(state: LinkedState, table: PendingTable, { height, time }: Header): Departures {
+  const departures: Departures = {};
+  for (const [index, bank] of state.institutions.entries()) {
+    if (bank.formerHomes?.at(-1)?.name !== nameOf(state)) continue;
+    if (!isMoving(bank) && !recentHomeOf(bank, state.duplicateWindow, time)) continue;
+    if (table.sentBy(index, "holds") + table.sentBy(index, "waiting") > 0) continue;
+    const moves = isMoving(bank) ? bank.moves! : bank.moves! - 1;
+    const known = state.links.departures[index];
+    departures[index] = known?.moves === moves ? known : { moves, height };
+  }
+  return departures;
+}
+
+function withSweeps(state: LinkedState, issued: ChainState["issued"], sweeps: readonly Sweep[], accounts: number) {
+  const swept = decodeTotals(state.links.swept, accounts);
+  for (const [account, amount] of sweeps) swept[account]! += BigInt(amount);
+  return { ...state, issued, links: { ...state.links, swept: encodeTotals(swept) } };
+}

@@ -1,0 +1,120 @@
+/** Executes the actions of links, and says which other actions a linked chain refuses. */
+import type { Accounts } from "../accounts/accounts.ts";
+import { findInstitution } from "../accounts/lookup.ts";
+import type { ChainState, InstitutionState } from "../chain-state.ts";
+import type { Action } from "../governance/transaction.ts";
+import { type ActionResult, grant, refuse } from "../membership/validator-set-changes.ts";
+import type { SetHome, SetLink } from "./actions.ts";
+import { homeOf, isMoving, recentHomeOf } from "./homes.ts";
+import { hubName } from "./peer.ts";
+import {
+  findLink,
+  maxLinkedAccounts,
+  maxLinkedInstitutions,
+  maxLinkedParties,
+  maxLinks,
+  newLink,
+  noLinks,
+  withLink,
+} from "./state.ts";
+
+/** `time`: the block's, ms. */
+export const applyLinkAction = (state: ChainState, action: SetLink | SetHome, time: number): ActionResult =>
+  action.kind === "set-link" ? setLink(state, action, time) : setHome(state, action, time);
+
+/** An anchor from the future would be trusted for longer than the trusting period, ms. */
+const maxAnchorLeadMs = 300_000;
+
+function setLink(state: ChainState, { name, peer, credit }: SetLink, time: number): ActionResult {
+  const { links = noLinks } = state;
+  if (links.partition && name !== links.partition) return refuse(`this partition has only the link ${links.partition}`);
+  if (peer.chainId === state.chainId) return refuse("a chain cannot be linked to itself");
+  if (peer.time > time + maxAnchorLeadMs) return refuse("the anchor is dated in the future");
+  const other = links.all.find((link) => link.name !== name && link.peer.chainId === peer.chainId);
+  if (other) return refuse(`that chain is linked as ${other.name}`);
+  const old = findLink(links, name) ?? newLink(name, peer);
+  // A restored chain uses heights again.
+  const height = old.peer.chainId === peer.chainId ? old.height : 0;
+  const outbox = { ...old.outbox, to: peer.chainId };
+  const next = withLink(links, { ...old, peer, height, credit: { ...old.credit, ...credit }, outbox });
+  return next.all.length > maxLinks ? refuse(`a hub has at most ${maxLinks} links`) : grant({ ...state, links: next });
+}
+
+const isHome = ({ links }: ChainState, name: string) => name === hubName || findLink(links, name) !== undefined;
+
+function setHome(state: ChainState, { bics, home, moving }: SetHome, time: number): ActionResult {
+  if (!isHome(state, home)) return refuse(`there is no link ${home}`);
+  const institutions = [...state.institutions];
+  for (const bic of bics) {
+    const index = findInstitution(state, bic);
+    const bank = institutions[index];
+    if (!bank) return refuse(`${bic} is not on the chain`);
+    const moved = moving ? beginMove(state, bank, home, time) : finishMove(state, bank, index, home, time);
+    if (typeof moved === "string") return refuse(`${bic} ${moved}`);
+    institutions[index] = { ...moved, moves: (bank.moves ?? 0) + 1 };
+  }
+  return grant({ ...state, institutions });
+}
+
+function beginMove(state: ChainState, bank: InstitutionState, home: string, time: number): InstitutionState | string {
+  const from = homeOf(bank);
+  if (isMoving(bank)) return `is moving to ${from}: finish that move`;
+  if (from === home) return `pays in ${home} already`;
+  const recent = recentHomeOf(bank, state.duplicateWindow, time);
+  if (recent) return `has left ${recent.name} too recently: it may move from ${new Date(recent.until).toISOString()}`;
+  const earlier = bank.formerHomes?.filter(({ name }) => name !== home) ?? [];
+  return { ...bank, home, formerHomes: [...earlier, { name: from, leftAt: time, height: 0 }] };
+}
+
+function finishMove({ links }: ChainState, bank: InstitutionState, index: number, home: string, time: number) {
+  const { formerHomes = [] } = bank;
+  const name = formerHomes.at(-1)?.name;
+  if (!name || !isMoving(bank) || homeOf(bank) !== home) return `is not moving to ${home}`;
+  const departure = (name === hubName ? links : findLink(links, name))?.departures?.[index];
+  if (!departure || departure.moves !== bank.moves) return `may still pay in ${name}, which has not confirmed the move`;
+  return { ...bank, formerHomes: formerHomes.with(-1, { name, leftAt: time, height: departure.height }) };
+}
+
+/** What a partition copies from the hub, and the money that enters and leaves there. */
+const actionsOfHub: ReadonlySet<Action["kind"]> = new Set([
+  "add-institution",
+  "set-lei",
+  "set-second-reference",
+  "suspend-institution",
+  "resume-institution",
+  "rotate-institution",
+  "delegate-institution",
+  "route-parties",
+  "open-account",
+  "fund",
+  "withdraw",
+  "relimit",
+  "configure-account",
+  "set-calendar",
+  "set-duplicate-window",
+  "set-governance",
+  "set-home",
+]);
+
+/** Returns why links rule the action out; "" if they do not. It comes before the action changes an account. */
+export function checkWithLinks(state: ChainState, action: Action): string {
+  const added = action.kind === "admit-site" ? action.card.content.institutions : [];
+  const bringsBanks = action.kind === "admit-site" && added.length + (action.accounts?.length ?? 0) > 0;
+  if (state.links?.partition && (bringsBanks || actionsOfHub.has(action.kind)))
+    return "banks, money and governors are governed at the hub";
+  for (const { home } of action.kind === "add-institution" ? [action.institution] : added)
+    if (home && !isHome(state, home)) return `there is no link ${home}`;
+  const owner = action.kind === "withdraw" && state.institutions[findInstitution(state, action.institution)];
+  if (owner && homeOf(owner) !== hubName)
+    return `${owner.bic} has its money in ${homeOf(owner)}: it has to pay an account whose home is the hub first`;
+  return "";
+}
+
+/** Returns why a linked chain cannot have this state; "" if it can. `opened`: accounts that are about to be added. */
+export function checkLinkedSize({ links, institutions }: ChainState, accounts: Accounts, opened: number): string {
+  if (!links) return "";
+  if (institutions.length > maxLinkedInstitutions) return `a linked chain has at most ${maxLinkedInstitutions} banks`;
+  if (accounts.count + opened > maxLinkedAccounts) return `a linked chain has at most ${maxLinkedAccounts} accounts`;
+  const large = institutions.find(({ reachableParties = [] }) => reachableParties.length > maxLinkedParties);
+  return large ? `on a linked chain, ${large.bic} reaches at most ${maxLinkedParties} parties` : "";
+}

@@ -1,0 +1,83 @@
+/** Decides whether a chain takes a packet. Validators ask before they accept one, and every block asks again. */
+import { toHex } from "../../codec/binary-reader-writer.ts";
+import { packetOf } from "../../codec/link-packet.ts";
+import type { PaymentMessage } from "../../codec/payment-message.ts";
+import type { Accounts } from "../accounts/accounts.ts";
+import { type Refused, refuse, type SignatureChecks } from "../membership/validator-set-handover.ts";
+import { checkPages, type LinkedState } from "./adoption.ts";
+import { decodeIndex, decodePage, hashOf, type Page, pagesDue } from "./directory.ts";
+import { type Packet, readPacket, verifyPacket } from "./packet.ts";
+import { findLink, type Link, type Outbox } from "./state.ts";
+
+export interface TakenPacket {
+  readonly kind: "taken";
+  /** With its trust, height and time moved on. */
+  readonly link: Link;
+  readonly outbox: Outbox;
+  /** From the hub: the pages to adopt, those held afterwards, and whether that is all of them. */
+  readonly directory?: { readonly pages: readonly Page[]; readonly held: string[]; readonly isWhole: boolean };
+}
+
+/** `stale`: the packet may be genuine, but it brings nothing now. A newer one will. */
+export type PacketVerdict = TakenPacket | Refused | { readonly kind: "stale"; readonly reason: string };
+
+export interface Receiver {
+  readonly state: LinkedState;
+  readonly accounts: Accounts;
+  /** Returns the hash of whose the first so many accounts are. */
+  readonly owners: (count: number) => string;
+  readonly checks: SignatureChecks;
+  /** Block time, ms. */
+  readonly time: number;
+}
+
+export const stale = (reason: string) => ({ kind: "stale", reason }) as const;
+
+export function judgePacket(receiver: Receiver, message: PaymentMessage): PacketVerdict {
+  const { state, checks, time } = receiver;
+  const packet = readPacket(packetOf(message));
+  if (packet.kind === "refused") return packet;
+  const { outbox } = packet;
+  const { header } = packet.proof;
+  if (outbox.to !== state.chainId || toHex(message.header.chainId) !== state.chainId)
+    return refuse(`it is for chain ${outbox.to}; after a restore, set-link has to name this one`);
+  const known = findLink(state.links, outbox.name);
+  if (!known) return refuse(`there is no link ${outbox.name}`);
+  if (header.chainId !== known.peer.chainId)
+    return refuse(`it is from chain ${header.chainId}, which set-link has not named for ${known.name}`);
+  if (header.rootHeight <= known.height) return stale(`the link has taken a packet of height ${known.height}`);
+  const trusted = verifyPacket(packet, known.peer, checks, time);
+  if (trusted.kind === "refused") return trusted;
+  const link = { ...known, peer: trusted.peer, height: header.rootHeight, time: header.time };
+  const taken = { kind: "taken", link, outbox } as const;
+  return state.links.partition ? judgeDirectory(receiver, packet, taken) : judgeAccounts(receiver, packet, taken);
+}
+
+/** Totals name accounts by index, which a restored hub may have lost or given to another bank. */
+function judgeAccounts({ accounts, owners }: Receiver, { outbox, pages }: Packet, taken: TakenPacket): PacketVerdict {
+  if (pages.length > 0 || outbox.directory) return refuse("it is from a hub, and so is this chain");
+  const { count = 0, owners: theirs = owners(0) } = outbox.accounts ?? {};
+  if (count > accounts.count)
+    return refuse(
+      `the partition has ${count} accounts and the hub ${accounts.count}: open the lost ones again, in order`,
+    );
+  return theirs === owners(count) ? taken : refuse("the partition's accounts belong to other banks than the hub's");
+}
+
+/** A relayer cannot leave pages out, or it could keep a suspension away while the link looked fresh. */
+function judgeDirectory({ state, accounts }: Receiver, packet: Packet, taken: TakenPacket): PacketVerdict {
+  const index = hashOf(packet.index) === packet.outbox.directory ? decodeIndex(packet.index) : undefined;
+  if (!index) return refuse("it lacks the index of the hub's directory");
+  const { pages: before = [] } = state.links;
+  const due = pagesDue(index, before);
+  const given = new Map(packet.pages.map((bytes) => [hashOf(bytes), bytes]));
+  const known = new Set([...before, ...due]);
+  const held = index.map(([hash]) => hash).filter((hash) => known.has(hash));
+  // Books read the accounts from the packet, so it has no page that stays unadopted.
+  if (!due.every((hash) => given.has(hash)) || !given.keys().every((hash) => held.includes(hash)))
+    return stale("it has other pages of the directory than those that are due");
+  const pages = due.map((hash) => decodePage(given.get(hash)!));
+  if (!pages.every((page) => page !== undefined)) return refuse("a page of the directory is malformed");
+  const conflict = checkPages(state, accounts, pages);
+  return conflict ? refuse(conflict) : { ...taken, directory: { pages, held, isWhole: held.length === index.length } };
+}

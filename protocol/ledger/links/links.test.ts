@@ -1,0 +1,443 @@
+import { describe, expect, test } from "vitest";
+import { createRandom } from "../../../lib/random.ts";
+import { buildPacketMessage, packetOf } from "../../codec/link-packet.ts";
+import { checkMessage, type PaymentMessage } from "../../codec/payment-message.ts";
+import { idOf, readPending } from "../../codec/pending-payment.ts";
+import { unwrap } from "../../codec/testing/unwrap.ts";
+import { restoreLedger } from "../block-execution.ts";
+import { dayMs } from "../executed-keys/duplicate-window.ts";
+import { createMemoryKeys } from "../executed-keys/in-memory.ts";
+import type { ActionDocument } from "../governance/transaction.ts";
+import { bookRange } from "../payments/bookings.ts";
+import { receiptOf } from "../payments/receipt-codes.ts";
+import { verifyRange } from "../proofs/block-range.ts";
+import { encodeRange } from "../proofs/block-range-codec.ts";
+import { acceptingCrypto, message, newReference, type PaymentFields, testChain } from "../testing/chain.ts";
+import { banksAt, bicOf, LinkedChains } from "../testing/linked-chains.ts";
+import { maxChecksPerBlock } from "./execution.ts";
+import { maxLinkedParties } from "./state.ts";
+import { decodeTotals, encodeTotals, unwrapTotal } from "./totals.ts";
+
+let sent = 0;
+
+/** Bank 0 pays in p and bank 1 in q. Each has 100. */
+const twoPartitions = (homes = ["p", "q"]) => new LinkedChains(["p", "q"], banksAt(homes, 100));
+
+function pay(
+  linked: LinkedChains,
+  on: string,
+  from: number,
+  to: number,
+  amount: number,
+  more?: Partial<PaymentFields>,
+) {
+  const payment = { id: ++sent, debtor: from, creditor: to, amount, ...more };
+  const header = { institution: from, expiry: linked.now + 3_600_000 };
+  return linked.execute(on, [message(linked.chain(on), `m${sent}`, [payment], header)])[0];
+}
+
+const atHome = (linked: LinkedChains, homes = ["p", "q"]) => homes.map((home, bank) => linked.balance(home, bank));
+const rewrap = (linked: LinkedChains, to: string, packet: Uint8Array): PaymentMessage =>
+  unwrap(checkMessage(buildPacketMessage(linked.chain(to).chainId, packet)));
+const reasonFor = (linked: LinkedChains, to: string, packet: PaymentMessage) => {
+  const verdict = linked.ledger(to).judgePacket(packet);
+  return verdict.kind === "taken" ? "" : verdict.reason;
+};
+const euro = (bank: number) => ({ institution: bicOf(bank), currency: "EUR" });
+
+/** Returns the bank's money as its gateway adds it up, whatever is in transit. */
+function moneyOf(linked: LinkedChains, account: number): number {
+  const parts = [...linked.chains.keys()].map((name) => {
+    const swept = decodeTotals(linked.ledger(name).state.links!.swept)[account] ?? 0n;
+    return BigInt(linked.balance(name, account)) - swept;
+  });
+  return Number(unwrapTotal(parts.reduce((sum, part) => sum + part)));
+}
+
+describe("payments", () => {
+  test("one settles only in its sender's home, once, and its money follows the receiver", () => {
+    const linked = twoPartitions();
+    const copies = ["p", "p", "q", "hub"].map((on) => pay(linked, on, 0, 1, 30, { id: 1e9 }));
+    expect(copies).toEqual(["settled", "duplicate-payment", "not-home", "not-home"]);
+    linked.relayAll();
+    expect(atHome(linked)).toEqual([70, 130]);
+  });
+
+  test("a creditor decides on a hold in the sender's home", () => {
+    const linked = twoPartitions();
+    linked.govern("hub", { kind: "configure-account", ...euro(1), confirmInstant: true });
+    linked.relayAll();
+    expect(pay(linked, "p", 0, 1, 30, { instant: true })).toBe("held");
+    const held = readPending(linked.ledger("p").pending.entries()[0]!.bytes);
+    const id = BigInt(`0x${Buffer.from(idOf(held)).toString("hex")}`);
+    expect(pay(linked, "p", 1, 1, 30, { id, debtor: 0, type: "accept" })).toBe("applied");
+    linked.relayAll();
+    expect(atHome(linked)).toEqual([70, 130]);
+  });
+
+  test.each([1, 2, 3])("lost, repeated and late packets change no bank's money, seed %i", (seed) => {
+    const homes = ["p", "q", "hub", "p", "q"];
+    const linked = twoPartitions(homes);
+    const random = createRandom(seed);
+    const below = (limit: number) => Math.floor(random() * limit);
+    const expected = homes.map(() => 100);
+    const travelling: [string, PaymentMessage][] = [];
+    for (let step = 0; step < 60; step++) {
+      const [from, to, amount] = [below(5), below(5), 1 + below(60)];
+      if (pay(linked, homes[from]!, from, to, amount) === "settled") {
+        expected[from]! -= amount;
+        expected[to]! += amount;
+      }
+      linked.now += below(900);
+      const ends = ["hub", below(2) ? "p" : "q"];
+      const [source, target] = below(2) ? ends : ends.toReversed();
+      travelling.push([target!, linked.packet(source!, target!)]);
+      const [receiver, packet] = travelling.at(-1 - below(Math.min(6, travelling.length)))!;
+      linked.execute(receiver, [packet]);
+      expect(homes.map((_, bank) => moneyOf(linked, bank))).toEqual(expected);
+    }
+    linked.relayAll();
+    expect(atHome(linked, homes)).toEqual(expected);
+  });
+
+  test("totals that wrap around still give their difference", () => {
+    const [before, after] = decodeTotals(encodeTotals(BigInt64Array.of(2n ** 63n - 5n, 2n ** 63n + 25n)));
+    expect(unwrapTotal(after! - before!)).toBe(30n);
+  });
+
+  test("proven ranges give books with each chain's balances, which add up to the money issued", () => {
+    const linked = twoPartitions();
+    linked.govern("hub", { kind: "open-account", account: { ...euro(1), name: "second", openingBalance: 7 } });
+    pay(linked, "p", 0, 1, 30);
+    linked.relayAll();
+    let total = 0;
+    for (const [name, chain] of linked.chains) {
+      const proven = verifyRange(encodeRange(chain.range(1)), [], chain.anchor, { now: linked.now });
+      const booked = proven.kind === "proven" ? bookRange(undefined, proven.range) : proven;
+      if (booked.kind === "refused") throw new Error(booked.reason);
+      const balances = booked.books.accounts.map(() => 0);
+      for (const { debit, credit, amount } of booked.bookings) {
+        if (debit !== "outside") balances[debit]! -= amount;
+        if (credit !== "outside") balances[credit]! += amount;
+      }
+      expect(balances).toEqual([0, 1, 2].map((account) => linked.balance(name, account)));
+      total += balances.reduce((sum, balance) => sum + balance);
+    }
+    expect(total).toBe(207);
+  });
+
+  test("a snapshot of either end has its root", () => {
+    const linked = twoPartitions();
+    pay(linked, "p", 0, 1, 30);
+    for (const [name, { genesis, chainId }] of linked.chains) {
+      const options = { genesis, chainId, keys: createMemoryKeys(), crypto: acceptingCrypto };
+      const ledger = linked.ledger(name);
+      expect(restoreLedger(options, ledger.snapshot(), ledger.executed.root).kind).toBe("ok");
+    }
+  });
+});
+
+describe("hostile packets", () => {
+  function paidAndSwept() {
+    const linked = twoPartitions();
+    pay(linked, "p", 0, 1, 30);
+    linked.now += 1_000;
+    linked.execute("p");
+    return { linked, packet: linked.packet("p", "hub") };
+  }
+
+  test("no changed byte gets other money", () => {
+    const { linked, packet } = paidAndSwept();
+    const bytes = packetOf(packet);
+    const genuine = linked.ledger("hub").judgePacket(packet);
+    const verdicts = [...bytes.keys()]
+      .filter((at) => at < 600 || at % 24 === 0)
+      .map((at) => linked.ledger("hub").judgePacket(rewrap(linked, "hub", bytes.with(at, bytes[at]! ^ 1))));
+    expect(genuine.kind).toBe("taken");
+    for (const verdict of verdicts) if (verdict.kind === "taken") expect(verdict).toEqual(genuine);
+    expect(checkMessage(packet.bytes.with(-1, packet.bytes.at(-1)! ^ 1)).kind).toBe("refused");
+  });
+
+  test("one that is replayed, misaddressed or signed by others says so, and changes nothing", () => {
+    const { linked, packet } = paidAndSwept();
+    expect(linked.execute("hub", [packet, packet])).toEqual(["packet-taken", "packet-stale"]);
+    const forQ = linked.packet("hub", "q");
+    const misaddressed = rewrap(linked, "p", packetOf(forQ));
+    expect(reasonFor(linked, "hub", packet)).toMatch(/^the link has taken a packet of height/);
+    expect(reasonFor(linked, "p", misaddressed)).toMatch(/^it is for chain/);
+    linked.govern("q", {
+      kind: "set-link",
+      name: "q",
+      peer: { ...linked.peer("hub"), members: linked.peer("p").members },
+    });
+    expect(reasonFor(linked, "q", forQ)).toMatch(/^0 power of the trusted set/);
+    const before = [linked.ledger("p").state.links!.all, linked.ledger("q").state.links!.all];
+    expect([linked.execute("p", [misaddressed]), linked.execute("q", [forQ])].flat()).toEqual(
+      Array(2).fill("packet-refused"),
+    );
+    expect([linked.ledger("p").state.links!.all, linked.ledger("q").state.links!.all]).toEqual(before);
+    expect(reasonFor({ ledger: () => testChain().ledger } as never, "", packet)).toBe("this chain has no links");
+  });
+
+  test("a block checks a bounded number, and the next takes what it left", () => {
+    const { linked, packet } = paidAndSwept();
+    const junk = Array.from({ length: maxChecksPerBlock }, (_, i) => rewrap(linked, "hub", Uint8Array.of(i, i >> 8)));
+    expect(linked.execute("hub", [...junk, packet]).slice(-2)).toEqual(["packet-refused", "packet-stale"]);
+    expect(linked.execute("hub", [packet])).toEqual(["packet-taken"]);
+  });
+
+  test("a partition that invents money takes out only what it was given, and the debit caps", () => {
+    const linked = twoPartitions();
+    linked.govern("hub", { kind: "relimit", ...euro(0), debitCap: 50 });
+    linked.relayAll();
+    linked.ledger("p").accounts.columns.debitCap[0] = 1e9;
+    expect(pay(linked, "p", 0, 1, 1e9)).toBe("settled");
+    linked.relayAll();
+    expect(linked.balance("q", 1)).toBe(250);
+    expect(linked.ledger("hub").state.links!.all[0]).toMatchObject({ name: "p", withheld: true });
+  });
+
+  test("an expired link is renewed without loss", () => {
+    const { linked } = paidAndSwept();
+    linked.now += 15 * dayMs;
+    expect(linked.relay("p", "hub")).toBe("packet-refused");
+    expect(reasonFor(linked, "hub", linked.packet("p", "hub"))).toMatch(/^the trust anchor expired/);
+    for (const name of linked.partitions) linked.relink(name);
+    linked.relayAll();
+    expect(atHome(linked)).toEqual([70, 130]);
+  });
+});
+
+describe("governance", () => {
+  test("a suspension arrives with the next packet, which cannot leave it out", () => {
+    const linked = twoPartitions();
+    linked.govern("hub", { kind: "suspend-institution", bic: bicOf(1) });
+    const everyPage = JSON.parse(
+      new TextDecoder().decode(linked.ledger("hub").outboxProof("p", linked.ledger("hub").executed.height, [])!.index),
+    );
+    const withoutPages = linked.packet(
+      "hub",
+      "p",
+      everyPage.map(([hash]: [string]) => hash),
+    );
+    expect(linked.execute("p", [withoutPages])).toEqual(["packet-stale"]);
+    expect(linked.execute("p", [linked.packet("hub", "p")])).toEqual(["packet-taken"]);
+    expect(pay(linked, "p", 0, 1, 1)).toBe("suspended");
+  });
+
+  test("a revoked key ends the payments that wait in a partition, and another change does not", () => {
+    const linked = twoPartitions();
+    const rotate = (key: string, overlapSeconds: number) => {
+      linked.govern("hub", { kind: "rotate-institution", bic: bicOf(0), key: key.repeat(64), overlapSeconds });
+      linked.relayAll();
+    };
+    rotate("a", 0);
+    expect(pay(linked, "p", 0, 1, 1, { valueDate: 20_260_105 })).toBe("scheduled");
+    linked.govern("hub", { kind: "suspend-institution", bic: bicOf(1) });
+    rotate("b", 3_600);
+    expect(linked.ledger("p").pending.entries()).toHaveLength(1);
+    rotate("c", 0);
+    expect(linked.ledger("p").pending.entries()).toHaveLength(0);
+  });
+
+  test("limits, calendars, windows and governors follow the hub", () => {
+    const linked = twoPartitions();
+    const days = [1, 2].map((day) => ({ date: 20_260_100 + day, closesAt: Date.UTC(2026, 0, day, 18) }));
+    const keys = [linked.ledger("hub").state.governance.keys[0]!, "e".repeat(64)];
+    const actions: ActionDocument[] = [
+      { kind: "relimit", ...euro(0), perPaymentLimit: 10 },
+      { kind: "set-calendar", currency: "EUR", days },
+      { kind: "set-duplicate-window", days: 9 },
+      { kind: "set-governance", threshold: 1, keys },
+    ];
+    for (const action of actions) expect(linked.govern("hub", action)).toBe("");
+    for (const action of actions) expect(linked.govern("p", action)).toMatch(/governed at the hub/);
+    linked.relayAll();
+    expect(pay(linked, "p", 0, 1, 11)).toBe("payment-limit");
+    expect(linked.ledger("p").state).toMatchObject({ calendars: { EUR: days }, duplicateWindow: 9 * dayMs });
+    expect(linked.ledger("p").executed.closesEpoch).toBe(true);
+    linked.govern("p", { kind: "set-capacity", paymentsPerDay: 1_000 });
+    expect(linked.ledger("p").state.governance.keys).toEqual(keys);
+    expect(linked.ledger("p").executed.closesEpoch).toBeUndefined();
+  });
+});
+
+describe("limits", () => {
+  test("a debit cap below an overdraft tightens as that is paid off", () => {
+    const linked = twoPartitions();
+    const relimit = (debitCap: number) => {
+      linked.govern("hub", { kind: "relimit", ...euro(0), debitCap });
+      linked.relayAll();
+    };
+    relimit(50);
+    expect(pay(linked, "p", 0, 1, 140)).toBe("settled");
+    relimit(0);
+    pay(linked, "q", 1, 0, 25);
+    linked.relayAll();
+    expect(atHome(linked)).toEqual([-15, 215]);
+    expect(pay(linked, "p", 0, 1, 1)).toBe("insufficient-funds");
+  });
+
+  test("money enters at the hub, and leaves only from an account that is at home there", () => {
+    const linked = twoPartitions();
+    const amount = { ...euro(0), amount: 5 };
+    expect(linked.govern("hub", { kind: "fund", ...amount, reference: newReference() })).toBe("");
+    expect(linked.govern("hub", { kind: "withdraw", ...amount, reference: newReference() })).toMatch(
+      /has its money in p/,
+    );
+    linked.relayAll();
+    expect(atHome(linked)).toEqual([105, 100]);
+  });
+
+  test("a directory that needs several packets credits nothing before it is whole", () => {
+    const linked = new LinkedChains([], banksAt(Array(1_500).fill("p"), 100));
+    linked.add("p");
+    const balances = [1, 2].map(() => {
+      expect(linked.relay("hub", "p")).toBe("packet-taken");
+      return linked.ledger("p").state.issued["EUR"];
+    });
+    expect(balances).toEqual([0, 150_000]);
+  });
+
+  test("a bank's parties are bounded, so that its page fits a packet", () => {
+    const linked = twoPartitions();
+    const route = (first: number, length: number) => {
+      const parties = Array.from({ length }, (_, i) => `USABA/${first + i}`);
+      return linked.govern("hub", { kind: "route-parties", parties, through: bicOf(0) });
+    };
+    const half = maxLinkedParties / 2;
+    expect([route(10, half), route(10 + half, half), route(1e6, 1)]).toEqual([
+      "",
+      "",
+      expect.stringMatching(/at most/),
+    ]);
+    expect(linked.relay("hub", "p")).toBe("packet-taken");
+  });
+});
+
+describe("moves", () => {
+  const move = (home: string, moving?: true) =>
+    ({ kind: "set-home", bics: [bicOf(0)], home, moving }) satisfies ActionDocument;
+
+  test.each([
+    ["p", "q"],
+    ["p", "hub"],
+    ["hub", "q"],
+  ])("from %s to %s, a bank never pays in both, and has its money when it starts", (from, to) => {
+    const linked = twoPartitions([from, "q"]);
+    const results = () => [from, to].map((on) => pay(linked, on, 0, 1, 1));
+    expect(linked.govern("hub", move(to))).toMatch(/is not moving/);
+    expect(linked.govern("hub", move(to, true))).toBe("");
+    if (from !== "hub") expect(linked.govern("hub", move(to))).toMatch(/has not confirmed/);
+    linked.relayAll();
+    expect(results()).toEqual(["not-home", "not-home"]);
+    expect(linked.govern("hub", move(to))).toBe("");
+    if (to !== "hub") linked.relay("hub", to);
+    expect(linked.balance(to, 0)).toBe(100);
+    expect(results()).toEqual(["not-home", "settled"]);
+    expect(linked.govern("hub", move(from, true))).toMatch(/too recently/);
+  });
+
+  test("waiting payments end, and a hold keeps the move open until it has ended", () => {
+    const linked = twoPartitions();
+    linked.govern("hub", { kind: "configure-account", ...euro(1), confirmInstant: true });
+    linked.relayAll();
+    pay(linked, "p", 0, 1, 1, { valueDate: 20_260_105 });
+    pay(linked, "p", 0, 1, 30, { instant: true });
+    linked.govern("hub", move("q", true));
+    linked.relay("hub", "p");
+    linked.execute("p");
+    expect(
+      linked
+        .chain("p")
+        .newest()
+        .resolutions.map(({ code }) => receiptOf(code)?.name),
+    ).toEqual(["bank-moved"]);
+    linked.relayAll();
+    expect(linked.govern("hub", move("q"))).toMatch(/has not confirmed/);
+    linked.now += 60_000;
+    linked.relayAll();
+    expect(linked.govern("hub", move("q"))).toBe("");
+    expect(linked.balance("q", 0)).toBe(100);
+  });
+
+  test("an old home that is restored from before the move pays nothing until it has heard from the hub", () => {
+    const linked = twoPartitions();
+    const restore = linked.checkpoint("p");
+    linked.govern("hub", move("q", true));
+    linked.relayAll();
+    restore();
+    expect(pay(linked, "p", 0, 1, 1)).toBe("not-home");
+    linked.relink("p");
+    linked.relayAll();
+    expect(pay(linked, "p", 0, 1, 1)).toBe("not-home");
+    expect(linked.balance("q", 0)).toBe(100);
+  });
+
+  test("a restored hub sends no bank back, and can finish the move again", () => {
+    const linked = twoPartitions();
+    linked.govern("hub", move("q", true));
+    const restore = linked.checkpoint("hub");
+    linked.relayAll();
+    linked.govern("hub", move("q"));
+    linked.relayAll();
+    restore();
+    for (const name of linked.partitions) linked.relink(name);
+    linked.relayAll();
+    expect(pay(linked, "q", 0, 1, 1)).toBe("settled");
+    expect(linked.govern("hub", move("q"))).toBe("");
+  });
+});
+
+describe("restores", () => {
+  test("a payment that is resent after its partition's restore is credited once", () => {
+    const linked = twoPartitions();
+    const restore = linked.checkpoint("p");
+    pay(linked, "p", 0, 1, 30, { id: 1e9 });
+    linked.relayAll();
+    restore();
+    linked.relink("p");
+    linked.relayAll();
+    expect(atHome(linked)).toEqual([100, 130]);
+    expect(pay(linked, "p", 0, 1, 30, { id: 1e9 })).toBe("settled");
+    linked.relayAll();
+    expect(atHome(linked)).toEqual([70, 130]);
+  });
+
+  test("a restored hub catches up by itself, although more has crossed than it had given", () => {
+    const linked = twoPartitions();
+    const restore = linked.checkpoint("hub");
+    for (let round = 0; round < 3; round++) {
+      pay(linked, "p", 0, 1, 90);
+      pay(linked, "q", 1, 0, 88);
+      linked.relayAll();
+    }
+    restore();
+    for (const name of linked.partitions) linked.relink(name);
+    pay(linked, "p", 0, 1, 1);
+    for (let round = 0; round < 3; round++) linked.relayAll();
+    expect(atHome(linked)).toEqual([93, 107]);
+  });
+
+  test("an account that the hub has lost takes no money until it is opened again for the same bank", () => {
+    const linked = twoPartitions();
+    const restore = linked.checkpoint("hub");
+    const again = linked.checkpoint("hub");
+    const open = (bank: number) =>
+      linked.govern("hub", { kind: "open-account", account: { ...euro(bank), name: "b" } });
+    open(1);
+    linked.relayAll();
+    pay(linked, "p", 0, 2, 30);
+    restore();
+    linked.relink("p");
+    expect(reasonFor(linked, "hub", linked.packet("p", "hub"))).toMatch(/open the lost ones again/);
+    open(0);
+    expect(reasonFor(linked, "hub", linked.packet("p", "hub"))).toMatch(/belong to other banks/);
+    expect(reasonFor(linked, "p", linked.packet("hub", "p"))).toMatch(/^the hub has the account/);
+    again();
+    open(1);
+    for (const name of linked.partitions) linked.relink(name);
+    linked.relayAll();
+    expect(linked.balance("q", 2)).toBe(30);
+  });
+});

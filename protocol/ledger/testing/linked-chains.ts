@@ -1,0 +1,112 @@
+/** A hub and its partitions as ledgers with real certificates and one clock. Packets travel only when a test says so. */
+import { buildPacketMessage } from "../../codec/link-packet.ts";
+import { checkMessage, type PaymentMessage } from "../../codec/payment-message.ts";
+import { unwrap } from "../../codec/testing/unwrap.ts";
+import type { SettlementLedger } from "../block-execution.ts";
+import type { GenesisDocument } from "../genesis.ts";
+import type { ActionDocument } from "../governance/transaction.ts";
+import { encodePacket } from "../links/packet.ts";
+import { hubName, peerOf } from "../links/peer.ts";
+import { sweepIntervalMs } from "../links/timing.ts";
+import { receiptOf } from "../payments/receipt-codes.ts";
+import { testGenesis } from "./chain.ts";
+import { createSignedChain, membersNamed, proveHeight, restorePoint, type SignedChain } from "./signed-chain.ts";
+
+/** Returns the BIC of a test bank by its index, below 17,576. */
+export const bicOf = (bank: number): string =>
+  `Q${[676, 26, 1].map((unit) => String.fromCharCode(65 + (Math.floor(bank / unit) % 26))).join("")}DEFFXXX`;
+
+/** Returns banks with these homes, each with one account in EUR, whose index is the bank's. */
+export function banksAt(homes: readonly string[], openingBalance: number): Partial<GenesisDocument> {
+  const keyOf = (bank: number) => (1_000 + bank).toString(16).padStart(64, "0");
+  return {
+    institutions: homes.map((home, i) => ({ bic: bicOf(i), key: keyOf(i), ...(home !== hubName && { home }) })),
+    accounts: homes.map((_, i) => ({ institution: bicOf(i), currency: "EUR", openingBalance })),
+  };
+}
+
+export class LinkedChains {
+  readonly chains = new Map<string, SignedChain>();
+  /** Block time of the next block on any chain, ms. */
+  now: number;
+  private restores = 0;
+
+  /** Links the partitions, and relays until they have the directory and their banks' money. */
+  constructor(partitions: readonly string[], banks: Partial<GenesisDocument>) {
+    const hub = createSignedChain(testGenesis({ members: membersNamed(hubName), ...banks }));
+    this.chains.set(hubName, hub);
+    this.now = hub.now();
+    for (const name of partitions) this.add(name);
+    this.relayAll();
+  }
+
+  get partitions(): string[] {
+    return [...this.chains.keys()].filter((name) => name !== hubName);
+  }
+
+  chain = (name: string): SignedChain => this.chains.get(name)!;
+  ledger = (name: string): SettlementLedger => this.chain(name).ledger();
+  balance = (name: string, account: number): number => this.ledger(name).accounts.columns.balance[account]!;
+  peer = (name: string) => peerOf({ config: this.ledger(name).epochConfig, time: this.now });
+
+  add(name: string): void {
+    const partition = { name, hub: this.peer(hubName) };
+    const empty = { institutions: [], accounts: [], time: this.now };
+    this.chains.set(name, createSignedChain(testGenesis({ members: membersNamed(name), partition, ...empty })));
+    this.govern(hubName, { kind: "set-link", name, peer: this.peer(name) });
+  }
+
+  /** Executes a block, and returns the names of its messages' first receipts. */
+  execute(name: string, messages: readonly PaymentMessage[] = [], actions: readonly ActionDocument[] = []): string[] {
+    const chain = this.chain(name);
+    this.now += 1;
+    // The chain adds a second of its own.
+    chain.wait(this.now - chain.now() - 1_000);
+    chain.execute(messages, actions);
+    return chain.newest().messages.map(({ codes }) => receiptOf(codes[0]!)!.name);
+  }
+
+  /** Returns why the action is refused; "" if it is granted. */
+  govern(name: string, action: ActionDocument): string {
+    this.execute(name, [], [action]);
+    return this.chain(name).newest().governance[0]!.reason;
+  }
+
+  /** Returns the newest packet from one chain for another, as a relayer gets it. */
+  packet(from: string, to: string, held = this.ledger(to).state.links?.pages ?? []): PaymentMessage {
+    const ledger = this.ledger(from);
+    const { height } = ledger.executed;
+    const name = from === hubName ? to : from;
+    const given = ledger.outboxProof(name, height, held)!;
+    const packet = encodePacket(given, proveHeight(ledger, height, this.chain(from).now()), []);
+    const { peer } = ledger.state.links!.all.find((link) => link.name === name)!;
+    return unwrap(checkMessage(buildPacketMessage(peer.chainId, packet)));
+  }
+
+  /** Lets a sweep's interval pass on the sender, and delivers its packet. Returns the receipt's name. */
+  relay(from: string, to: string): string {
+    this.now += sweepIntervalMs;
+    this.execute(from);
+    return this.execute(to, [this.packet(from, to)])[0]!;
+  }
+
+  /** Relays often enough for all money to reach its home. */
+  relayAll(): void {
+    for (let round = 0; round < 2; round++) {
+      for (const name of this.partitions) this.relay(name, hubName);
+      for (const name of this.partitions) this.relay(hubName, name);
+    }
+  }
+
+  /** Takes a checkpoint. The function that it returns replaces the chain by one restored from it, not yet linked. */
+  checkpoint(name: string): () => void {
+    const point = restorePoint(this.ledger(name), `${name}-restored-${++this.restores}`);
+    return () => void this.chains.set(name, createSignedChain(...point));
+  }
+
+  /** Has both ends of a partition's link name each other's present chain. */
+  relink(name: string): void {
+    this.govern(hubName, { kind: "set-link", name, peer: this.peer(name) });
+    this.govern(name, { kind: "set-link", name, peer: this.peer(hubName) });
+  }
+}

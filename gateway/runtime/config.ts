@@ -4,6 +4,8 @@ import { z } from "zod";
 import { validatorListFields } from "../../client/validator-pool.ts";
 import { type Program, parseConfig } from "../../lib/service/config.ts";
 import { host, path, port, tlsFiles, url } from "../../lib/service/config-fields.ts";
+import { partitionNameSchema } from "../../protocol/ledger/links/peer.ts";
+import { maxLinks } from "../../protocol/ledger/links/state.ts";
 import { profileNames, schemeReleases } from "../../protocol/schemes/releases.ts";
 import { normalizeBic } from "../iso20022/field-validation.ts";
 import { SIGNATURE_FORM_NAMES } from "../iso20022/signature/forms.ts";
@@ -43,6 +45,19 @@ const screening = z.strictObject({
 
 export type ScreeningConfig = z.output<typeof screening>;
 
+/** How to reach one chain. */
+const chainFields = {
+  ...validatorListFields,
+  validators: validatorListFields.validators
+    .min(1)
+    .describe("Validators to submit to and to watch, in order of preference."),
+  archives: z
+    .array(z.strictObject({ url, zone: zone.optional().describe("The archiver's residency zone.") }))
+    .max(256)
+    .default([])
+    .describe("Archivers, for what validators no longer keep. One with a zone serves that zone's private payloads."),
+};
+
 const schema = z.strictObject({
   listen: z.strictObject({
     host: host.default("127.0.0.1"),
@@ -57,15 +72,12 @@ const schema = z.strictObject({
       .optional()
       .describe("Without it banks are served over plain HTTP."),
   }),
-  ...validatorListFields,
-  validators: validatorListFields.validators
-    .min(1)
-    .describe("Validators to submit to and to watch, in order of preference."),
-  archives: z
-    .array(z.strictObject({ url, zone: zone.optional().describe("The archiver's residency zone.") }))
-    .max(256)
+  ...chainFields,
+  partitions: z
+    .array(z.strictObject({ name: partitionNameSchema.describe("The link's name."), ...chainFields }))
+    .max(maxLinks)
     .default([])
-    .describe("Archivers, for what validators no longer keep. One with a zone serves that zone's private payloads."),
+    .describe("The partitions of the hub that `validators` are of."),
   zones: z
     .array(zone)
     .max(256)

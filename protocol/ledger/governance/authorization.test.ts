@@ -3,6 +3,7 @@ import { describe, expect, test } from "vitest";
 import { ed25519Signer } from "../../../lib/keys/ed25519.ts";
 import { verifySignature } from "../../../lib/keys/hybrid.ts";
 import type { GenesisDocument } from "../genesis.ts";
+import { peerOf } from "../links/peer.ts";
 import { ruleBook } from "../rules-by-version.ts";
 import { decisionOf, type TestChain, testChain, testGenesis } from "../testing/chain.ts";
 import { hpkeKey, nettingChain, opening } from "../testing/netting.ts";
@@ -86,6 +87,8 @@ describe("the operator of the only site", () => {
       { kind: "change-site", site: "test", owner: keyOf(operator) },
       { kind: "expel-site", site: "test" },
       { kind: "require-second-keys" },
+      { kind: "set-link", name: "p", peer: peerOf({ config: chain.ledger.epochConfig, time: 1 }) },
+      { kind: "set-home", bics: [bic], home: "hub" },
       { kind: "set-members", members: chain.genesis.members },
       { kind: "set-learners", learners: [] },
       opening(),

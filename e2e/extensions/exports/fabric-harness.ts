@@ -18,7 +18,20 @@ interface Network {
   close?(): void;
 }
 
-/** Returns the real network that the variables of docs/integration/fabric.md name; undefined without `FABRIC_PEER`. */
+/**
+ * Returns the real network that the variables below name; undefined without `FABRIC_PEER`. Nobody has tried this yet.
+ *
+ * First commit a definition under an unused name, on a channel where one organization's endorsement suffices. Its
+ * `connection.json` names this machine, with `tls_required: false`. `fabric.e2e.ts` starts the server. The steps are
+ * those of docs/integration/fabric.md.
+ *
+ * - `FABRIC_PEER`, `FABRIC_CHANNEL`, `FABRIC_MSP_ID`: as in step 4.
+ * - `FABRIC_SECRET_FOLDER`: a folder with the Secret's keys as files.
+ * - `FABRIC_PACKAGE_ID`: from step 1.
+ * - `FABRIC_CHAINCODE`: the definition's name; default `validator-swarm`.
+ * - `FABRIC_LISTEN`: the server's address; default `127.0.0.1:9999`.
+ * - `FABRIC_SERVER_NAME`: the name in the peer's certificate, if it is not its host.
+ */
 export function networkFromEnvironment(env = process.env): Network | undefined {
   if (!env["FABRIC_PEER"]) return undefined;
   const settings = fabricSchema.parse({

@@ -1,4 +1,4 @@
-/** Encodes the payload of each kind of log record (docs/internals/storage.md), with blocks and certificates canonical. */
+/** Encodes the payload of each kind of log record, with blocks and certificates canonical. */
 import { decodeBlock, encodeBlock, headerLength } from "../../../protocol/codec/block.ts";
 import { decodeCertificate, encodeCertificate, voteKindCode, voteKindOf } from "../../../protocol/codec/certificate.ts";
 import type { Ballot, Block, Certificate, Digest, Height } from "../../../protocol/consensus/types.ts";

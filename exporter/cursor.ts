@@ -171,10 +171,9 @@ export function advance(before: Cursor | undefined, response: RangeResponse, cha
   if (booked.kind === "refused") return booked;
   const { books, bookings } = booked;
   const accounts = [...(before?.accounts ?? [])];
-  for (const { kind, credit, height } of bookings) {
-    if (kind !== "opening" || credit !== accounts.length) continue;
-    const { institution, currency, name } = books.accounts[credit]!;
-    accounts.push({ institution, currency, ...(name && { name }), balance: 0, openedAt: height });
+  for (const openedAt of booked.openedAt) {
+    const { institution, currency, name } = books.accounts[accounts.length]!;
+    accounts.push({ institution, currency, ...(name && { name }), balance: 0, openedAt });
   }
   const after: Cursor = {
     chainId: chain.chainId,

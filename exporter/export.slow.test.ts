@@ -6,7 +6,9 @@ import { listenLocally } from "../lib/testing/free-port.ts";
 import { temporaryFolder } from "../lib/testing/temporary-folder.ts";
 import { codeIndexOf, referenceOfNumber } from "../protocol/codec/follow-up.ts";
 import type { BlockRange } from "../protocol/ledger/proofs/block-range-codec.ts";
-import { newReference } from "../protocol/ledger/testing/chain.ts";
+import { encodeBalances } from "../protocol/ledger/proofs/proven-balances.ts";
+import { message, newReference } from "../protocol/ledger/testing/chain.ts";
+import { banksAt, bicOf, LinkedChains } from "../protocol/ledger/testing/linked-chains.ts";
 import { settleFirstCycle } from "../protocol/ledger/testing/netting.ts";
 import { createSignedChain, restorePoint } from "../protocol/ledger/testing/signed-chain.ts";
 import { serveSwarm } from "../testkit/virtual-time/validators.ts";
@@ -21,11 +23,12 @@ import { signerNamed } from "../validator/driver/testing/payment-messages.ts";
 import { createSwarm } from "../validator/driver/testing/swarm.ts";
 import { allSettled } from "../validator/driver/testing/swarm-helpers.ts";
 import { connectSources } from "./connect-sources.ts";
+import { advance } from "./cursor.ts";
 import { createExport, maxIdleBlocks } from "./export.ts";
 import { recordsOf } from "./kafka/record.ts";
 import { createPostgresSink } from "./postgres/sink.ts";
 import { CursorMovedError, type Sink, SinkRefusedError } from "./sink.ts";
-import { exportedChain } from "./testing/ranges.ts";
+import { exportedChain, responseOf } from "./testing/ranges.ts";
 
 const database = new PGlite();
 afterAll(() => database.close());
@@ -340,4 +343,81 @@ test("without block 1, an empty sink starts only on request, from true and recen
     ["opening", (await sinkOf("late").open())?.startHeight, balances().length],
     ["customer-transfer", expect.any(Number), expect.any(Number)],
   ]);
+});
+
+function payOn(linked: LinkedChains, home: string, debtor: number, creditor: number, amount: number): void {
+  const header = { institution: debtor, expiry: linked.now + 3_600_000 };
+  const file = message(linked.chain(home), `${amount}`, [{ id: amount, debtor, creditor, amount }], header);
+  expect(linked.execute(home, [file])).toEqual(["settled"]);
+}
+
+test("the books of a hub and its partitions match their chains and add up, also across a restore", async () => {
+  const linked = new LinkedChains(["p", "q"], banksAt(["p", "q", "hub"], 100));
+  async function exportAll(): Promise<string> {
+    for (const [name, chain] of linked.chains) {
+      const served = await serveChain(chain);
+      await exportOf(sinkOf(name), [served]).catchUp();
+      const { columns, count } = chain.ledger().accounts;
+      const books = `select (credits_minor - debits_minor)::float8 from ${name}.accounts where ledger_index is not null`;
+      expect((await rows(`${books} order by ledger_index`)).flat()).toEqual([...columns.balance.subarray(0, count)]);
+    }
+    const all = [...linked.chains.keys()].map((name) => `select balance from ${name}.balances`).join(" union all ");
+    return String(await rows(`select sum(balance) from (${all})`));
+  }
+  payOn(linked, "p", 0, 1, 30);
+  payOn(linked, "hub", 2, 0, 5);
+  linked.relayAll();
+  expect(await exportAll()).toBe("3.00");
+  expect(await rows("select kind, debit_bic, credit_bic, amount from q.journal order by number")).toEqual([
+    ["sweep", "OUTSIDE", bicOf(1), "1.00"],
+    ["sweep", "OUTSIDE", bicOf(1), "0.30"],
+  ]);
+
+  const restore = linked.checkpoint("p");
+  const account = { institution: bicOf(0), currency: "EUR", name: "second", openingBalance: 7 };
+  linked.govern("hub", { kind: "open-account", account });
+  payOn(linked, "q", 1, 0, 11);
+  linked.relayAll();
+  payOn(linked, "p", 0, 2, 20);
+  // Money that has left a partition is in no chain's books until the hub takes the packet. The restore undoes this.
+  expect(await exportAll()).toBe("2.87");
+
+  restore();
+  linked.relink("p");
+  await exportOf(sinkOf("p"), [await serveChain(linked.chain("p"))]).catchUp();
+  expect((await sinkOf("p").open())?.accounts.map(({ balance }) => balance)).toEqual([75, 0, 0]);
+  linked.relayAll();
+  expect(await exportAll()).toBe("3.07");
+  expect(await rows("select account, balance from p.balances where balance > 0")).toEqual([
+    ["", "0.86"],
+    ["second", "0.07"],
+  ]);
+});
+
+test("the archive serves a partition's books from its genesis, which has no accounts", async () => {
+  const linked = new LinkedChains(["p", "q"], banksAt(["p", "q"], 100));
+  payOn(linked, "p", 0, 1, 30);
+  linked.relayAll();
+  const served = await serveChain(linked.chain("p"));
+  const archiver = await runArchiver(settingsFor(served.chain.genesis, [served.url], temporaryFolder()));
+  await archiver.sync();
+  served.faults.keptFrom = Number.POSITIVE_INFINITY;
+  await exportOf(sinkOf("archived"), [served], `http://127.0.0.1:${archiver.port}`).catchUp();
+  await expectLedgerBalances("archived", served);
+});
+
+test("a partition's books may start from balances before it has accounts, and date a currency from its first", () => {
+  const linked = new LinkedChains([], banksAt(["p"], 0));
+  linked.add("p");
+  linked.execute("p");
+  const signed = linked.chain("p");
+  const chain = { ...exportedChain(signed), startFromBalances: true };
+  const balances = encodeBalances(signed.ledger().balancesProof(1)!, signed.range(1).proof);
+  const opened = advance(undefined, { range: new Uint8Array(0), handovers: [], balances }, chain);
+  if (opened.kind === "refused") throw new Error(opened.reason);
+  linked.relayAll();
+  expect(advance(opened.after, responseOf(signed, 2), chain)).toMatchObject({
+    bookings: [],
+    after: { accounts: [{ institution: bicOf(0), balance: 0, openedAt: 3 }], dates: { EUR: 2026_01_01 } },
+  });
 });

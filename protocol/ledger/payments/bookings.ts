@@ -69,6 +69,8 @@ export interface Booked {
   readonly kind: "booked";
   readonly books: Books;
   readonly bookings: readonly Booking[];
+  /** Heights at which the new accounts were opened, in order. Those that a partition copies have no opening booking. */
+  readonly openedAt: readonly number[];
 }
 
 type Movement = Omit<Booking, "height" | "time" | "index" | "currency" | "date">;
@@ -109,10 +111,15 @@ export function bookRange(before: Books | undefined, range: BlockRange, upTo = r
   const accounts = [...(before?.accounts ?? [])];
   const dates = { ...before?.dates };
   const opening = !before && genesis ? genesis.accounts.map((account) => openAccount(accounts, account)) : [];
-  const opened = completed({ accounts, dates }, { height: 0, time: genesis?.time ?? 0 }, opening);
-  const blocks = range.blocks.filter(({ height }) => height <= upTo);
-  const bookings = [...opened, ...blocks.flatMap((block) => bookBlock({ accounts, dates }, block))];
-  return { kind: "booked", books: { chainId, height: Math.min(upTo, range.last), accounts, dates }, bookings };
+  const byBlock = [completed({ accounts, dates }, { height: 0, time: genesis?.time ?? 0 }, opening)];
+  const openedAt = opening.map(() => 0);
+  for (const block of range.blocks.filter(({ height }) => height <= upTo)) {
+    const known = accounts.length;
+    byBlock.push(bookBlock({ accounts, dates }, block));
+    for (let index = known; index < accounts.length; index++) openedAt.push(block.height);
+  }
+  const books = { chainId, height: Math.min(upTo, range.last), accounts, dates };
+  return { kind: "booked", books, bookings: byBlock.flat(), openedAt };
 }
 
 /** Books that the next block changes in place. */
@@ -143,13 +150,22 @@ export function bookBlock(books: OpenBooks, block: RangeBlock): Booking[] {
     return { kind: "payment", debit, credit, amount, uetr, original, returnReason, record, origin };
   });
   const governed = executedActions(block).flatMap((action) => bookAction(books.accounts, action));
-  for (const { signed, codes } of block.messages)
-    if (codes[0] === packetTaken)
-      for (const [index, account] of accountsIn(packetOf(signed))) books.accounts[index] = listed(account);
+  copyAccounts(books, block);
   return completed(books, block, [...payments, ...governed, ...block.sweeps.map(bookSweep)]);
 }
 
 const packetTaken = receiptCode("packet-taken");
+
+/** Enters the accounts that the hub's packets bring. A currency's first day begins with its first account. */
+function copyAccounts({ accounts, dates }: OpenBooks, { messages, time }: RangeBlock): void {
+  for (const { signed, codes } of messages) {
+    if (codes[0] !== packetTaken) continue;
+    for (const [index, account] of accountsIn(packetOf(signed))) {
+      if (index >= accounts.length) dates[account.currency] ??= dateAt(time);
+      accounts[index] = listed(account);
+    }
+  }
+}
 
 function bookSweep([account, amount]: Sweep): Movement {
   const [debit, credit] = amount < 0 ? [account, "outside" as const] : ["outside" as const, account];

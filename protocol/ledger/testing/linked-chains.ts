@@ -48,12 +48,19 @@ export class LinkedChains {
   ledger = (name: string): SettlementLedger => this.chain(name).ledger();
   balance = (name: string, account: number): number => this.ledger(name).accounts.columns.balance[account]!;
   peer = (name: string) => peerOf({ config: this.ledger(name).epochConfig, time: this.now });
+  proof = (name: string) => proveHeight(this.ledger(name), this.ledger(name).executed.height, this.chain(name).now());
 
   add(name: string): void {
+    this.govern(hubName, this.create(name));
+  }
+
+  /** Starts a partition, and returns the action with which the hub links it. */
+  create(name: string, verifyCertificate?: Parameters<typeof createSignedChain>[2]): ActionDocument {
     const partition = { name, hub: this.peer(hubName) };
     const empty = { institutions: [], accounts: [], time: this.now };
-    this.chains.set(name, createSignedChain(testGenesis({ members: membersNamed(name), partition, ...empty })));
-    this.govern(hubName, { kind: "set-link", name, peer: this.peer(name) });
+    const genesis = testGenesis({ members: membersNamed(name), partition, ...empty });
+    this.chains.set(name, createSignedChain(genesis, undefined, verifyCertificate));
+    return { kind: "set-link", name, peer: this.peer(name) };
   }
 
   /** Executes a block, and returns the names of its messages' first receipts. */
@@ -73,12 +80,17 @@ export class LinkedChains {
   }
 
   /** Returns the newest packet from one chain for another, as a relayer gets it. */
-  packet(from: string, to: string, held = this.ledger(to).state.links?.pages ?? []): PaymentMessage {
+  packet(
+    from: string,
+    to: string,
+    held = this.ledger(to).state.links?.pages ?? [],
+    proof = this.proof(from),
+  ): PaymentMessage {
     const ledger = this.ledger(from);
     const { height } = ledger.executed;
     const name = from === hubName ? to : from;
     const given = ledger.outboxProof(name, height, held)!;
-    const packet = encodePacket(given, proveHeight(ledger, height, this.chain(from).now()), []);
+    const packet = encodePacket(given, proof, []);
     const { peer } = ledger.state.links!.all.find((link) => link.name === name)!;
     return unwrap(checkMessage(buildPacketMessage(peer.chainId, packet)));
   }

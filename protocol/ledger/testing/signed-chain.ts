@@ -94,14 +94,14 @@ export function restorePoint(ledger: SettlementLedger, name = "restored", afterM
   return [chain, state.content] as const;
 }
 
-const crypto = { ...acceptingCrypto, verifyCertificate: signatureChecks.verifyCertificate };
-
 export type SignedChain = ReturnType<typeof createSignedChain>;
 
 export function createSignedChain(
   { genesis, chainId } = testGenesis({ members: membersNamed("seat"), ...delegating() }),
   restored?: SnapshotContent,
+  verifyCertificate = signatureChecks.verifyCertificate,
 ) {
+  const crypto = { ...acceptingCrypto, verifyCertificate };
   const options = { genesis, chainId, keys: createMemoryKeys(), crypto };
   let ledger = restored ? openLedger(options, restored) : createLedger(options);
   let { time } = genesis;

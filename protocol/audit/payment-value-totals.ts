@@ -5,6 +5,7 @@
 
 import { batchHeaderLength, checkBatch, maxBatchBytes } from "../codec/batch.ts";
 import { toHex, viewOf } from "../codec/binary-reader-writer.ts";
+import { isPacket } from "../codec/link-packet.ts";
 import {
   amountOf,
   creditBundle,
@@ -48,6 +49,7 @@ export function createValuation(payments: ReadonlyMap<string, readonly string[]>
   const counted = new Map<string, number>();
 
   function add(message: PaymentMessage, uetrs: Set<string>): void {
+    if (isPacket(message)) return;
     const { header, records } = message;
     const view = viewOf(records);
     const hashes = header.kind === creditBundle ? entryHashesOf(message) : messageHash(message.bytes);

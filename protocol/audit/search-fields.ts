@@ -1,7 +1,7 @@
 /** Extracts the searchable fields of audit records. */
 import { toHex } from "../codec/binary-reader-writer.ts";
 import { decodeGossip, type Gossip } from "../codec/gossip.ts";
-import { messageHeaderLength } from "../codec/payment-message.ts";
+import { linkPacket, messageHeaderLength } from "../codec/payment-message.ts";
 import { parseTransaction } from "../ledger/governance/transaction.ts";
 import { type AuditAction, type AuditRecord, parseAction } from "./record.ts";
 
@@ -80,7 +80,8 @@ function extractMessageFields(message: Gossip): SearchFields {
 
 const digestLength = 32;
 const uetrLength = 16;
-/** Offset of the number of payments in a message's header. */
+/** Offsets of the kind and of the number of payments in a message's header. */
+const kindAt = 6;
 const paymentsAt = 88;
 
 /** Parses a batch record as the driver's audit logging writes it: the digest, then each message's header and UETRs. */
@@ -89,9 +90,10 @@ function extractBatchFields(content: Buffer): SearchFields {
   let at = digestLength;
   while (at + messageHeaderLength <= content.length) {
     const count = content.readUInt32LE(at + paymentsAt);
+    const isPacket = content.readUInt16LE(at + kindAt) === linkPacket;
     at += messageHeaderLength;
     for (let i = 0; i < count && at + uetrLength <= content.length; i++, at += uetrLength)
-      payments.push(toHex(content.subarray(at, at + uetrLength)));
+      if (!isPacket) payments.push(toHex(content.subarray(at, at + uetrLength)));
   }
   return { what: "batch", batches: [toHex(content.subarray(0, digestLength))], payments };
 }

@@ -5,7 +5,7 @@ import { uuidFromBytes } from "../../../gateway/iso20022/uetr.ts";
 import { entryToMessage } from "../../../protocol/codec/payment-bundle.ts";
 import { checkMessage, entryLength, type PaymentRecord, readRecord } from "../../../protocol/codec/payment-message.ts";
 import { currencyByNumber } from "../../../protocol/ledger/accounts/currencies.ts";
-import { isPending, receiptCode, receiptOf } from "../../../protocol/ledger/payments/receipt-codes.ts";
+import { isOfPacket, isPending, receiptCode, receiptOf } from "../../../protocol/ledger/payments/receipt-codes.ts";
 import type { GetDirectoryResponse, SettledBlock } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import { hex } from "../../live/seat-status.ts";
 import type { ValidatorLink } from "../../live/validator-status-stream.ts";
@@ -36,7 +36,9 @@ export async function readPayments(block: SettledBlock, link: ValidatorLink): Pr
   activeReads++;
   try {
     const directory = await link.settlement.getDirectory({}, { timeoutMs: rpcTimeoutMs });
-    const messages = block.messages.filter(({ reasons }) => reasons[0] !== receiptCode("applied"));
+    const messages = block.messages.filter(
+      ({ reasons: [code = 0] }) => code !== receiptCode("applied") && !isOfPacket(code),
+    );
     const read = await Promise.all(
       messages.slice(0, limits.messages).map(async ({ message, reasons }) => {
         const { signed } = await link.settlement.getPrivate({ messages: [message] }, { timeoutMs: rpcTimeoutMs });

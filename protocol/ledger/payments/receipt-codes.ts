@@ -132,7 +132,7 @@ const packetTaken = receiptCode("packet-taken");
 const packetRefused = receiptCode("packet-refused");
 
 /** Returns whether the code is that of a link's packet, which is no payment. */
-const isOfPacket = (code: number): boolean => code >= packetTaken && code <= packetRefused;
+export const isOfPacket = (code: number): boolean => code >= packetTaken && code <= packetRefused;
 
 /** Returns whether the payment waits in the ledger. A resolution in this block or a later one ends it. */
 export const isPending = (code: number): boolean => (code >= held && code <= scheduled) || code === underReview;

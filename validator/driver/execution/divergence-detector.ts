@@ -2,7 +2,9 @@
  * Compares own execution with certified roots: the root computed here after a block, and the one that a final header
  * names for it. At the first difference the process stops executing, because its ledger is no longer the swarm's.
  */
+
 import type { Block, Certificate, Digest, Header, Height } from "../../../protocol/consensus/types.ts";
+import { isOfPacket } from "../../../protocol/ledger/payments/receipt-codes.ts";
 import type { ExecutedBlock } from "../../../protocol/ledger/types.ts";
 
 /** A block whose computed and certified roots differ. */
@@ -85,7 +87,7 @@ export function createDivergenceDetector(onDiverged: (mismatch: RootMismatch) =>
     },
     executed({ height, root, messages }) {
       blocks += 1;
-      for (const message of messages) payments += message.payments;
+      for (const message of messages) if (!isOfPacket(message.codes[0] ?? 0)) payments += message.payments;
       computed.set(height, { root, blocks, payments });
       evictOldest(computed);
       compare(height);

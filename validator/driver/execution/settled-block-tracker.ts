@@ -5,6 +5,7 @@
 
 import { createCache } from "../../../lib/cache.ts";
 import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
+import { isPacket } from "../../../protocol/codec/link-packet.ts";
 import { type Block, type Certificate, type Height, height as toHeight } from "../../../protocol/consensus/types.ts";
 import type { SettlementLedger } from "../../../protocol/ledger/block-execution.ts";
 import { type BlockOutcome, decodeOutcome, encodeOutcome } from "../../../protocol/ledger/block-outcome.ts";
@@ -121,6 +122,7 @@ export function createSettlement(options: SettlementOptions): Settlement {
       settledBy.delete(at);
       observe({ kind: "block-settled", height: at });
       for (const { submission, acceptedAt } of done) {
+        if (isPacket(submission.message)) continue;
         const milliseconds = clock.now().monotonic - (acceptedAt ?? clock.now().monotonic);
         observe({ kind: "message-settled", payments: submission.message.header.count, milliseconds });
       }

@@ -33,6 +33,8 @@ import {
 
 /** Number of heights whose state trees stay in memory, under 1 KiB each. A header's root lags by far less. */
 const maxRecentStates = 1_024;
+/** A hub's sweep renews the totals of every link, which take 2 MB for 200 links and 1,000 accounts. */
+export const largeHub = { fromLinks: 16, recentStates: 128 };
 
 interface RecentState {
   readonly tree: MerkleTree;
@@ -92,6 +94,7 @@ export function createRecentStates(history: History, accounts: Accounts, pending
       const tree = stateTree(state, position, sha256(money), history.root(), owners.root(state.institutions));
       recent.set(position.height, { tree, state, count: accounts.count, position, money });
       recent.delete(position.height - maxRecentStates);
+      if ((state.links?.all.length ?? 0) >= largeHub.fromLinks) recent.delete(position.height - largeHub.recentStates);
       return rootOf(tree);
     },
     stateAt: (height: number) => recent.get(height),

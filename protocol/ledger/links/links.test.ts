@@ -12,6 +12,7 @@ import { bookRange } from "../payments/bookings.ts";
 import { receiptOf } from "../payments/receipt-codes.ts";
 import { verifyRange } from "../proofs/block-range.ts";
 import { encodeRange } from "../proofs/block-range-codec.ts";
+import { largeHub } from "../recent-states.ts";
 import { acceptingCrypto, message, newReference, type PaymentFields, testChain } from "../testing/chain.ts";
 import { banksAt, bicOf, LinkedChains } from "../testing/linked-chains.ts";
 import { maxChecksPerBlock } from "./execution.ts";
@@ -124,6 +125,17 @@ describe("payments", () => {
       total += balances.reduce((sum, balance) => sum + balance);
     }
     expect(total).toBe(207);
+  });
+
+  test("a hub with many links keeps fewer of their states", () => {
+    const linked = new LinkedChains([], banksAt(["hub"], 100));
+    const actions = Array.from({ length: largeHub.fromLinks }, (_, i) => linked.create(`p${i}`));
+    linked.execute("hub", [], actions);
+    const { height } = linked.ledger("hub").executed;
+    for (let i = 1; i < largeHub.recentStates; i++) linked.execute("hub");
+    expect(linked.ledger("hub").outboxProof("p0", height, [])).toBeDefined();
+    linked.execute("hub");
+    expect(linked.ledger("hub").stateAt(height)).toBeUndefined();
   });
 
   test("a snapshot of either end has its root", () => {

@@ -4,6 +4,7 @@ import { compareAges } from "./age/compare-ages.ts";
 import { measureCost } from "./cost/figure.ts";
 import { measureDocuments } from "./documents/figure.ts";
 import { isInMemory } from "./host-info.ts";
+import { measureHub } from "./hub/figure.ts";
 import { measureLedgers } from "./ledger/figure.ts";
 import { measureOperator } from "./operator/figure.ts";
 import { type Context, type FigureName, type Options, parseOptions, usage } from "./options.ts";
@@ -24,6 +25,7 @@ const figures: Readonly<Record<FigureName, (context: Context) => Promise<void>>>
   age: compareAges,
   scale: measureScale,
   operator: measureOperator,
+  hub: measureHub,
 };
 
 const parsed = parseOptions(process.argv.slice(2));

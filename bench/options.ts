@@ -2,6 +2,7 @@
 import { resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { z } from "zod";
+import { maxLinks } from "../protocol/ledger/links/state.ts";
 import { loadNames, programs } from "./cost/counters.ts";
 import { scenarioNames } from "./documents/scenarios.ts";
 
@@ -55,13 +56,17 @@ operator
   One operator with many simulated swarms. 3 runs, each with 60 s at rest.
   --swarms N        default 300
 
+hub
+  A hub whose partitions all pay every bank, as ledgers on a virtual clock. 3 runs of 4 s after 8 s.
+  --partitions N    with five banks each, 2 to ${maxLinks} (default 200)
+
 All figures
-  --runs N          each on a new chain, except in documents, start and age
+  --runs N          each on a new chain, except in documents, start, age and hub
   --seconds S       measured time
   --warmup S        time before it
   --json FILE       writes everything that was measured
   --directory DIR   for the data (default .bench): a disk, not memory
-  --profile DIR     every pod leaves a CPU profile there (not in start, age, scale and operator)
+  --profile DIR     every pod leaves a CPU profile there (not in start, age, scale, operator and hub)
   --help`;
 
 const count = z.coerce.number().int().positive();
@@ -86,6 +91,7 @@ const figureName = z.enum([
   "age",
   "scale",
   "operator",
+  "hub",
 ]);
 export type FigureName = z.infer<typeof figureName>;
 
@@ -110,6 +116,7 @@ const schema = z.object({
   age: ageSeconds.prefault("1h"),
   soak: positive.default(0.5),
   swarms: count.default(300),
+  partitions: count.min(2).max(maxLinks).default(200),
 });
 type OptionName = keyof typeof schema.shape;
 
@@ -134,6 +141,7 @@ const settings: Readonly<Record<FigureName, Settings>> = {
   age: { seconds: 5, warmup: 2, takes: ["age", "rate", "soak"] },
   scale: { seconds: 0, warmup: 0, takes: ["write"] },
   operator: { seconds: 60, warmup: 0, takes: ["swarms"] },
+  hub: { seconds: 4, warmup: 8, takes: ["partitions"] },
 };
 
 /** Paths are absolute. `age` is in seconds, and `soak` in minutes. */

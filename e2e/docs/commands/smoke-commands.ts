@@ -19,6 +19,7 @@ npm run simulate -- --seed 42 --everything --with theft,restore --without all`,
 npm run bench -- --figure documents --scenario post,grpc --window 20 --runs 1 --seconds 0.2 --warmup 0 \\
   --json out.json --write docs/internals/benchmarks.md --profile .bench/profiles
 npm run bench -- --figure operator --swarms 2 --runs 1 --seconds 1
+npm run bench -- --figure hub --partitions 3 --runs 1
 npm run bench -- --help
 ls out.json .bench/profiles/*.cpuprofile`,
   "bench of the ledger": `

@@ -1,8 +1,10 @@
 /** Assembles one gateway from its clients, records, feeds and followers, and closes them in order. */
 
-import { statfs } from "node:fs/promises";
+import { mkdir, statfs } from "node:fs/promises";
+import { join } from "node:path";
 import type { Logger } from "pino";
 import { ALL_INSTITUTIONS, followSettlements } from "../client/block-follower.ts";
+import type { ValidatorList } from "../client/validator-pool.ts";
 import { createKeyedMutex } from "../lib/async/keyed-mutex.ts";
 import { sleep } from "../lib/async/sleep.ts";
 import { claimDirectory } from "../lib/fs/data-format-version.ts";
@@ -10,10 +12,12 @@ import { createKeyring } from "../lib/keys/keyring.ts";
 import { ExitError, exitCodes, UsageError } from "../lib/service/exit.ts";
 import type { Spans } from "../lib/tracing/exporter.ts";
 import { toHex } from "../protocol/codec/binary-reader-writer.ts";
+import { hubName } from "../protocol/ledger/links/peer.ts";
 import type { SecondReference } from "../protocol/ledger/payments/second-reference.ts";
 import { takeWebhookAnswer } from "./api/decision-handler.ts";
 import type { GatewayContext } from "./api/handler-context.ts";
 import { readSettledHeight } from "./chain/block-history.ts";
+import { Chains, isUnavailable } from "./chain/chains.ts";
 import { type Keys, watchKeyFile, watchOptionalKeyFile } from "./chain/institution-keys.ts";
 import type { Directory } from "./chain/participant-directory.ts";
 import { watchDirectory } from "./chain/participant-directory-poller.ts";
@@ -42,11 +46,12 @@ import { createPipeline } from "./submission/pipeline.ts";
 import { createResubmitter } from "./submission/resubmission.ts";
 import { createTracing } from "./tracing/tracing.ts";
 
+/** The hub's context, and the life of all chains. */
 export interface Gateway extends GatewayContext {
-  /** Replaces the gateway's validators after a membership change. */
-  readonly useValidators: Connections["use"];
+  /** Applies a changed configuration: each chain's validators, and which partitions are followed. */
+  readonly useValidators: (config: ValidatorList & Partial<Pick<GatewayConfig, "partitions">>) => void;
   /**
-   * Resolves when the validators are on a different chain than the records, after a restore. The gateway then stops
+   * Resolves when the validators of the hub or a partition are on a different chain than the records, after a restore. The gateway then stops
    * serving: it must be closed, and opens the right records next time.
    */
   readonly outdated: Promise<void>;
@@ -111,7 +116,7 @@ export async function openGateway(config: GatewayConfig, log: Logger, now = Date
       screening,
       allowUnknownOriginals,
       get secondReference(): SecondReference {
-        const directory = gateway.directory();
+        const directory = gateway.chains.directory();
         return directory?.institutions.get(directory.institution(bic) ?? -1)?.secondReference ?? "TxId";
       },
     });
@@ -125,11 +130,15 @@ export async function openGateway(config: GatewayConfig, log: Logger, now = Date
   return gateway;
 }
 
-/** A gateway with what its background tasks share. */
-interface Running extends Gateway, Pick<Connections, "archives"> {
+/** One chain, with what its background tasks share. */
+interface Running extends GatewayContext, Pick<Connections, "archives" | "use"> {
+  /** The gauges' label: "" for the hub. */
+  readonly partition: string;
+  readonly outdated: Promise<void>;
+  readonly tasks: readonly Promise<unknown>[];
+  close(): Promise<void>;
   readonly log: Logger;
   readonly now: () => number;
-  readonly signal: AbortSignal;
   readonly submitTimeoutMs: number;
   /** See `applyBlock`. */
   includedUpTo: number;
@@ -143,13 +152,74 @@ function assembleGateway(
   now: () => number,
   spans: Spans | undefined,
 ): Gateway {
-  const { submitTimeoutMs: timeoutMs } = config;
+  const running = new Map<string, Running>();
+  /** Partitions whose stores are still locked. */
+  const closing = new Map<string, Promise<unknown>>();
+  const chains = new Chains<GatewayContext>(running);
+  const outdated = Promise.withResolvers<void>();
+  const failed = Promise.withResolvers<never>();
+  // Avoids an unhandled rejection if the caller does not await it.
+  failed.promise.catch(() => undefined);
+  const common = { config, keys, chains, metrics, now, spans };
+
+  function follow(name: string, reach: Reach, hub?: Running): Running {
+    const chain = assembleChain(name, reach, { ...common, log: hub ? log.child({ partition: name }) : log }, hub);
+    running.set(name, chain);
+    void chain.outdated.then(outdated.resolve);
+    for (const task of chain.tasks) task.catch((error: unknown) => !chain.signal.aborted && failed.reject(error));
+    return chain;
+  }
+  function drop(chain: Running): void {
+    running.delete(chain.name);
+    const closed = chain.close().catch(failed.reject);
+    closing.set(
+      chain.name,
+      closed.then(() => closing.delete(chain.name)),
+    );
+  }
+  function usePartitions(partitions: GatewayConfig["partitions"]): void {
+    for (const chain of running.values())
+      if (chain !== hub && !partitions.some(({ name }) => name === chain.name)) drop(chain);
+    for (const partition of partitions)
+      if (running.has(partition.name)) running.get(partition.name)!.use(partition);
+      else if (!closing.has(partition.name)) follow(partition.name, partition, hub);
+  }
+
+  const hub = follow(hubName, config);
+  usePartitions(config.partitions);
+  return {
+    ...hub,
+    useValidators(changed) {
+      hub.use(changed);
+      if (changed.partitions) usePartitions(changed.partitions);
+    },
+    outdated: outdated.promise,
+    failed: failed.promise,
+    async close() {
+      await Promise.all([...closing.values(), ...running.values().map((chain) => chain.close())]);
+      keys.close();
+    },
+  };
+}
+
+type Reach = ValidatorList & Pick<GatewayConfig, "archives">;
+
+/** What all chains of a gateway share. */
+interface Common extends Pick<Running, "config" | "chains" | "metrics" | "log" | "now"> {
+  readonly keys: GatewayKeys;
+  readonly spans: Spans | undefined;
+}
+
+/** `hub`: present for a partition. What a gateway has only once runs with the hub: webhooks, screening and netting. */
+function assembleChain(name: string, reach: Reach, common: Common, hub: Running | undefined): Running {
+  const { config, keys, chains, metrics, log, now, spans } = common;
+  const { submitTimeoutMs: timeoutMs, validatorTls } = config;
   const { institutions } = keys;
   const store = new Store();
   const recent = new RecentBlocks();
   const chain = (): Directory | undefined => watch.newest;
-  const connections = connectValidators(config, log, metrics, chain);
-  const { validators, unlistedPower, archives, use: useValidators, close: disconnect } = connections;
+  const connections = connectValidators({ ...reach, validatorTls }, log, metrics, chain);
+  const { validators, unlistedPower, archives, use, close: disconnect } = connections;
   const stop = new AbortController();
   const { signal } = stop;
   const prepare = (found: Directory) => openStore(gateway, found);
@@ -166,9 +236,9 @@ function assembleGateway(
   });
   const offLedger = asOffLedger(netting, scopeOf);
   const tracing = spans && createTracing(spans, shared);
-  const parts = { config, validators, archives, directory, store, recent, offLedger, metrics, tracing, now, signal };
+  const parts = { ...shared, chains, validators, archives, directory, store, offLedger, tracing };
   const decider = new Decider({ scopeOf, recent, metrics, now, signal, delegate: keys.delegate });
-  const submission = createSubmission(parts, keys, decider, () => gateway.includedUpTo);
+  const submission = createSubmission(parts, keys, decider, watch.refresh, () => gateway.includedUpTo);
   const sentEntries = submission.resubmitter.entries;
   const feedSources = { scopeOf, recent, store, offLedger, metrics, institutions, sentEntries };
   const readFeed = withNettingFeed(createFeedReader(feedSources, signal), netting, feedSources);
@@ -177,21 +247,24 @@ function assembleGateway(
     while (watch.newest === undefined && !signal.aborted) await sleep(10, signal);
     if (!signal.aborted) await task(gateway);
   };
-  const tasks = [watch.running, ...[followChain, sendWebhooks, watchScreening, () => netting.run()].map(whenReady)];
+  const once = hub ? [] : [whenReady(sendWebhooks), whenReady(() => netting.run()), watchDesks(parts)];
+  const tasks = [watch.running, whenReady(followChain), ...once];
   const gateway: Running = {
     ...parts,
-    scopeOf,
-    log,
+    name,
+    partition: hub ? name : "",
+    submission,
     submitTimeoutMs: timeoutMs,
-    institutions,
-    useValidators,
+    use,
     includedUpTo: 0,
     directoryTime: () => watch.asOf,
     files: createPipeline(submission, institutions),
     decider,
     sentEntries,
     readFeed,
-    webhooks: new Webhooks({ ...shared, readFeed, tracing, offLedgerFeeds, seesChain: () => watch.isReachable }),
+    webhooks:
+      hub?.webhooks ??
+      new Webhooks({ ...shared, readFeed, tracing, offLedgerFeeds, seesChain: () => watch.isReachable }),
     proveOffLedger: (bic, uetr, fromEpoch) => netting.of(bic).prove({ uetr, fromEpoch }),
     notReady: () => {
       if (directory() === undefined)
@@ -200,12 +273,12 @@ function assembleGateway(
     },
     outdated: watch.outdated,
     withoutKey: () => [...institutions.values()].flatMap((each) => (each.keys.usable() ? [] : [each.bic])),
-    failed: firstFailure(tasks, signal),
+    tasks,
     async close() {
       stop.abort();
       await Promise.allSettled(tasks);
       disconnect();
-      keys.close();
+      metrics.gateway_settled_height.remove({ partition: gateway.partition });
       await store.close();
     },
   };
@@ -215,6 +288,7 @@ function assembleGateway(
 type SubmissionParts = Pick<
   Running,
   | "config"
+  | "chains"
   | "validators"
   | "archives"
   | "directory"
@@ -228,8 +302,14 @@ type SubmissionParts = Pick<
 >;
 
 /** Creates what signs payments and submits them until they are in a block. */
-function createSubmission(parts: SubmissionParts, keys: GatewayKeys, decider: Decider, includedUpTo: () => number) {
-  const { directory, store, metrics, tracing, now, signal } = parts;
+function createSubmission(
+  parts: SubmissionParts,
+  keys: GatewayKeys,
+  decider: Decider,
+  refreshDirectory: () => void,
+  includedUpTo: () => number,
+) {
+  const { directory, store, tracing, now } = parts;
   const { submitTimeoutMs, messageLifetimeMs } = parts.config;
   const { institutions } = keys;
   // No institution has this index, so these keys are independent of all salts.
@@ -239,27 +319,27 @@ function createSubmission(parts: SubmissionParts, keys: GatewayKeys, decider: De
       ?.keys.all()
       .map(({ salts }) => salts.for(ALL_INSTITUTIONS, hash, 2)),
   );
-  const resubmitter = createResubmitter({ directory, metrics, submitTimeoutMs, now, signal, outbox, includedUpTo });
+  const resubmitter = createResubmitter({ ...parts, refreshDirectory, submitTimeoutMs, outbox, includedUpTo });
   const bundles = createBundles({ keys: keys.delegate, directory, store, resubmitter, tracing, now });
   const locks = { withLargeMessageLock: createKeyedMutex(), withFollowUpLock: createKeyedMutex() };
   const decide = decider.decide.bind(decider);
   const scanDeeply = createDeepScanner();
-  return { ...parts, ...locks, bundles, resubmitter, decide, scanDeeply, submitTimeoutMs, messageLifetimeMs };
+  const limits = { submitTimeoutMs, messageLifetimeMs };
+  return { ...parts, ...locks, ...limits, bundles, resubmitter, decide, scanDeeply, refreshDirectory };
 }
 
-/** Rejects when one of the tasks fails before the signal aborts. */
-function firstFailure(tasks: readonly Promise<unknown>[], signal: AbortSignal): Promise<never> {
-  const failed = new Promise<never>((_, reject) => {
-    for (const task of tasks) task.catch((error: unknown) => !signal.aborted && reject(error));
-  });
-  // Avoids an unhandled rejection if the caller does not await it.
-  failed.catch(() => undefined);
-  return failed;
+function watchDesks(parts: Pick<Running, "chains" | "institutions" | "metrics" | "now" | "signal">) {
+  const { chains } = parts;
+  function scopeOf(institution: number) {
+    const home = chains.homeOf(institution);
+    return isUnavailable(home) ? undefined : home.scopeOf(institution);
+  }
+  return watchScreening({ ...parts, scopeOf, directory: () => chains.directory() });
 }
 
 /** Opens the chain's store. Returns false if that must be retried: a restart would not free a full volume. */
 async function openStore(
-  { config, scopeOf, store, recent, log, now }: Running,
+  { name, config, chains, scopeOf, store, recent, log, now }: Running,
   directory: Directory,
 ): Promise<boolean> {
   const [institution = 0] = config.institutions.flatMap(({ bic }) => directory.institution(bic) ?? []);
@@ -268,10 +348,13 @@ async function openStore(
   try {
     const refusal = await claimDataDir(config);
     if (refusal !== "") throw new Error(refusal);
-    await store.open(
-      await openTables(config.dataDir, toHex(directory.chainId).slice(0, 16), config.limits.storeBytes),
-      head,
-    );
+    if (directory.name !== name)
+      throw new Error(`the validators configured for ${name} are those of ${directory.name}`);
+    // A folder each, since a store deletes its neighbours as those of chains before a restore.
+    const folder = name === hubName ? config.dataDir : join(config.dataDir, "partitions", name);
+    await mkdir(folder, { recursive: true });
+    const id = toHex(directory.chainId).slice(0, 16);
+    await store.open(await openTables(folder, id, config.limits.storeBytes, chains.followed().length), head);
     store.failure = undefined;
   } catch (error) {
     const failure = `the store in ${config.dataDir} cannot be opened: ${error instanceof Error ? error.message : error}`;
@@ -284,17 +367,18 @@ async function openStore(
   return true;
 }
 
-async function measure({ config, institutions, metrics, store, log }: Running): Promise<void> {
+async function measure({ config, institutions, metrics, chains, log }: Running): Promise<void> {
+  const failure = chains.followed().find(({ store }) => store.failure)?.store.failure;
   for (const { bic, keys } of institutions.values()) metrics.gateway_key_usable.set({ bic }, keys.usable() ? 1 : 0);
   const [before] = (await metrics.gateway_store_writable.get()).values;
-  if (store.failure && before?.value === 1) log.error({ reason: store.failure }, "files cannot be recorded");
-  metrics.gateway_store_writable.set(store.failure ? 0 : 1);
+  if (failure && before?.value === 1) log.error({ reason: failure }, "files cannot be recorded");
+  metrics.gateway_store_writable.set(failure ? 0 : 1);
   const found = await statfs(config.dataDir).catch(() => undefined);
   if (found) metrics.gateway_volume_free_ratio.set(found.bavail / found.blocks);
 }
 
 async function followChain(gateway: Running): Promise<void> {
-  const { validators, institutions, files, store, recent, metrics, log, signal } = gateway;
+  const { validators, institutions, files, store, recent, metrics, log, signal, partition } = gateway;
   for (const bic of institutions.keys())
     for (const result of metricTable.gateway_holds_total.labels.result)
       metrics.gateway_holds_total.inc({ bic, result }, 0);
@@ -313,7 +397,7 @@ async function followChain(gateway: Running): Promise<void> {
     async onBlock(block) {
       gateway.includedUpTo = await applyBlock(options, block, missedUpTo);
     },
-    onStream: (seat, open) => metrics.gateway_validator_streams.set({ seat }, open ? 1 : 0),
+    onStream: (seat, open) => metrics.gateway_validator_streams.set({ partition, seat }, open ? 1 : 0),
     onWarning: (seat, reason) => log.warn({ seat, reason }, "settlements cannot be followed"),
     gapDeadlineMs: () => (store.hasOpen() && store.height > 0 && gateway.archives.length === 0 ? GAP_DEADLINE_MS : 0),
     awaitsBlocks: () => store.hasOpen(),

@@ -47,10 +47,12 @@ async function serve(readConfig: () => GatewayConfig, log: Logger, stopping: Pro
   const reason = await Promise.race([stopped, gateway.outdated.then(() => "outdated" as const), gateway.failed]);
   clearInterval(reloadTimer);
   const grace = AbortSignal.timeout(graceMs);
-  await drain(grace, () => awaitPendingOutcomes(gateway, grace));
+  const chains = gateway.chains.followed();
+  const flush = async () => void (await Promise.all(chains.map((chain) => awaitPendingOutcomes(chain, grace))));
+  await drain(grace, flush);
   // In-flight files have been accepted meanwhile.
-  await awaitPendingOutcomes(gateway, grace);
-  if (reason === "stopped" && gateway.files.hasOpen())
+  await flush();
+  if (reason === "stopped" && chains.some(({ files }) => files.hasOpen()))
     log.warn("accepted payments have no outcome yet: this gateway resumes them after a restart");
   await probes?.close();
   await gateway.close();

@@ -1,5 +1,7 @@
 /** Authenticates the institution that sends a request: by client certificate, or in development by a header. */
+
 import type { TLSSocket } from "node:tls";
+import { isUnavailable } from "../chain/chains.ts";
 import type { Directory } from "../chain/participant-directory.ts";
 import { normalizeBic } from "../iso20022/field-validation.ts";
 import { outsideZoneError } from "../runtime/config.ts";
@@ -48,7 +50,7 @@ export function authenticateCaller(
   certificate: ClientCertificate | undefined,
   named: unknown,
 ): Caller | Refusal {
-  const directory = gateway.directory();
+  const directory = gateway.chains.directory();
   if (directory === undefined) return refuse(503, gateway.notReady() ?? "");
   const bic = typeof named === "string" ? normalizeBic(named) : undefined;
   const refusal = checkCertificate(gateway, certificate);
@@ -69,12 +71,20 @@ export function authenticateCaller(
     // Choosing one arbitrarily could make the caller mistake one institution's data for another's.
     else return refuse(401, AMBIGUOUS_CERTIFICATE);
   }
+  if (caller && isRevokedAtHome(gateway, caller)) return refuse(503, "the chains disagree on this certificate");
   const outside = caller && outsideZoneError(gateway.config, caller.institution.zone);
   if (caller !== undefined) return outside ? refuse(403, outside) : caller;
   // 503 rather than 403: while gateways are replaced to serve a new bank, another one may have its key already.
   if (unserved !== undefined)
     return refuse(503, `this gateway does not have the key of ${unserved}; another gateway may have it`);
   return refuse(403, "this gateway does not serve this institution");
+}
+
+/** A gateway that is cut off from the hub still takes payments, and hears of a revocation from the bank's home alone. */
+function isRevokedAtHome(hub: GatewayContext, { index, certificate }: Caller): boolean {
+  if (certificate === undefined || hub.notReady() === undefined) return false;
+  const home = hub.chains.homeOf(index);
+  return !isUnavailable(home) && home.directory()?.institutions.get(index)?.certificateSubject !== certificate.subject;
 }
 
 /** A member of an institution's compliance desk. `officer`: the subject of their certificate. */
@@ -86,7 +96,7 @@ export function authenticateOfficer(
   certificate: ClientCertificate | undefined,
   named: unknown,
 ): Officer | Refusal {
-  const directory = gateway.directory();
+  const directory = gateway.chains.directory();
   if (directory === undefined) return refuse(503, gateway.notReady() ?? "");
   const refusal = checkCertificate(gateway, certificate);
   if (refusal) return refusal;

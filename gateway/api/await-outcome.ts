@@ -3,11 +3,13 @@ import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { pendingId } from "../../protocol/codec/pending-payment.ts";
 import { HELD } from "../chain/message-outcome.ts";
 import { isDone } from "../store/message-state.ts";
-import type { Exchange } from "./exchange.ts";
+import type { Caller } from "./authentication.ts";
+import type { GatewayContext } from "./handler-context.ts";
 
 /** Resolves when each payment of the file has a receipt and none is held, or after the time. Queues are not awaited. */
 export async function awaitOutcome(
-  { gateway: { store, recent }, caller }: Exchange,
+  { store, recent }: GatewayContext,
+  caller: Caller,
   messageId: string,
   timeoutMs: number,
 ) {

@@ -4,6 +4,7 @@ import { createHash, hash } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
 import type { SpanContext } from "@opentelemetry/api";
 import type { Logger } from "pino";
+import { isUnavailable } from "../chain/chains.ts";
 import { recipientOf } from "../chain/participant-directory.ts";
 import { pendingIdIn } from "../chain/pending-lookup.ts";
 import type { ParseResult } from "../iso20022/message-from-xml-events.ts";
@@ -24,9 +25,10 @@ import type { FileResult } from "../submission/submission-results.ts";
 import { awaitOutcome } from "./await-outcome.ts";
 import { answerDecisions } from "./decision-handler.ts";
 import type { Exchange } from "./exchange.ts";
+import type { GatewayContext } from "./handler-context.ts";
 import { handleStatusRequest } from "./pacs028-handler.ts";
 import { SMALL_BYTES } from "./quotas.ts";
-import { getFileStatus, runStatusQuery, TOO_MANY_UNREAD } from "./status-query-handlers.ts";
+import { runFileQuery, runStatusQuery, TOO_MANY_UNREAD } from "./status-query-handlers.ts";
 
 export interface DocumentOptions {
   readonly isDryRun: boolean;
@@ -100,7 +102,9 @@ export function* answerDocument(
     return yield* wait(answerInquiry(exchange, parsed, options));
   const { institution } = exchange.caller;
   exchange.quotas.bulk.noteActivity(institution.bic);
-  const result = yield* exchange.gateway.files.receive(institution, { parsed, digest, atomic, isDryRun, traceContext });
+  const home = exchange.gateway.chains.homeOf(exchange.caller.index);
+  if (isUnavailable(home)) return retryLater(503, 1000, home.reason);
+  const result = yield* home.files.receive(institution, { parsed, digest, atomic, isDryRun, traceContext });
   // Only now: while a file waits for validators, all that was read of it stays in memory.
   exchange.releaseBytes();
   if (size > SMALL_BYTES && (result.kind === "rejected" || result.kind === "declined"))
@@ -109,10 +113,10 @@ export function* answerDocument(
   const signedBytes = result.kind === "accepted" ? MIN_RECORD_BYTES * result.report.transactions.length : 0;
   if (signedBytes > size) exchange.quotas.bulk.charge(institution.bic, signedBytes - size);
   const outcome =
-    waitMs && result.kind === "accepted" && !isDryRun && answerWithOutcome(exchange, result, size, options);
+    waitMs && result.kind === "accepted" && !isDryRun && answerWithOutcome(exchange, home, result, size, options);
   const current = outcome && (yield* wait(outcome));
   if (current) return current;
-  const to = recipientOf(institution, exchange.gateway.directory());
+  const to = recipientOf(institution, home.directory());
   switch (result.kind) {
     case "accepted":
     case "rejected": {
@@ -135,13 +139,14 @@ export function* answerDocument(
 /** Returns the status of an accepted file after the wait that its sender has asked for; undefined if there is none. */
 async function answerWithOutcome(
   exchange: Exchange,
+  home: GatewayContext,
   { messageId, repeated }: FileResult & { readonly kind: "accepted" },
   size: number,
   { xml, waitMs = 0 }: DocumentOptions,
 ): Promise<HttpResponse | undefined> {
   // There are fewer streams than slots, so waiting payments leave the institution room for its decisions.
-  if (size <= SMALL_BYTES && exchange.takeStream()) await awaitOutcome(exchange, messageId, waitMs);
-  const current = await runStatusQuery(exchange, xml, (query) => getFileStatus(query, messageId));
+  if (size <= SMALL_BYTES && exchange.takeStream()) await awaitOutcome(home, exchange.caller, messageId, waitMs);
+  const current = await runFileQuery(exchange, xml, messageId);
   return current.status === 200 ? { ...current, messageId, repeated } : undefined;
 }
 

@@ -2,12 +2,13 @@
 
 import type { Logger } from "pino";
 import type { Validator } from "../../client/validator-pool.ts";
+import type { Chains } from "../chain/chains.ts";
 import { type Directory, recipientOf } from "../chain/participant-directory.ts";
 import type { ReadFeed } from "../delivery/feed.ts";
 import type { FeedSources } from "../delivery/feed-page.ts";
 import type { Webhooks } from "../delivery/webhooks/service.ts";
 import type { GatewayConfig } from "../runtime/config.ts";
-import type { ClientInstitution } from "../submission/attempt.ts";
+import { type ClientInstitution, otherHomesOf, type SubmissionOptions } from "../submission/attempt.ts";
 import type { Decider } from "../submission/decisions.ts";
 import type { Pipeline } from "../submission/pipeline.ts";
 import type { Quotas } from "./quotas.ts";
@@ -21,7 +22,17 @@ export interface ApiContext {
   readonly renewMs: number | undefined;
 }
 
+/**
+ * The gateway on one chain. The servers, and so `Exchange.gateway`, have the hub's; `chains` leads to the others. All
+ * share `config`, `institutions`, `metrics` and `webhooks`.
+ */
 export interface GatewayContext extends FeedSources {
+  /** `hub`, also for a swarm without links, or a partition's name. */
+  readonly name: string;
+  readonly chains: Chains<GatewayContext>;
+  /** Aborted when the gateway stops following this chain. */
+  readonly signal: AbortSignal;
+  readonly submission: SubmissionOptions;
   readonly config: GatewayConfig;
   readonly files: Pipeline;
   readonly decider: Decider;
@@ -33,7 +44,7 @@ export interface GatewayContext extends FeedSources {
   readonly directory: () => Directory | undefined;
   /** Returns the block time up to which the directory, which is polled, is complete; ms since the Unix epoch. */
   readonly directoryTime: () => number;
-  /** Returns why the gateway cannot serve now; undefined when it can. */
+  /** Returns why this chain cannot be used now; undefined when it can. */
   readonly notReady: () => string | undefined;
   /** BICs of institutions whose key cannot be used now: they get feeds and answers, but cannot send files. */
   readonly withoutKey: () => readonly string[];
@@ -46,5 +57,6 @@ export function searchScopeFor(
   const { store, recent, offLedger } = gateway;
   const scope = gateway.scopeOf(index);
   const to = recipientOf(institution, scope.directory);
-  return { ...scope, store, recent, books: offLedger.booksOf(index), to, terms: institution };
+  const otherHomes = otherHomesOf(gateway.submission, index);
+  return { ...scope, store, recent, books: offLedger.booksOf(index), otherHomes, to, terms: institution };
 }

@@ -1,7 +1,9 @@
 /** Passes on to the debtor's bank what became of a payment that was accepted without posting (ACWP). */
+
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { followUpCodeOf } from "../../protocol/codec/follow-up.ts";
 import { isReceived } from "../../protocol/ledger/payments/receipt-codes.ts";
+import { isUnavailable } from "../chain/chains.ts";
 import type { Resolved } from "../chain/recent-blocks.ts";
 import type { Decision } from "../iso20022/messages/pacs002.ts";
 import { postingNotice } from "../iso20022/messages/posting-status.ts";
@@ -49,6 +51,8 @@ export async function forwardPostingStatus(
     atomic: false,
     isDryRun: false,
   } as const;
-  const result = await runTask(gateway.files.receive(caller.institution, file));
+  const home = gateway.chains.homeOf(caller.index);
+  if (isUnavailable(home)) return undefined;
+  const result = await runTask(home.files.receive(caller.institution, file));
   return result.kind === "accepted" || undefined;
 }

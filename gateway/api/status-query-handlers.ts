@@ -6,6 +6,7 @@ import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { readRecord } from "../../protocol/codec/payment-message.ts";
 import { isPending, isRejection } from "../../protocol/ledger/payments/receipt-codes.ts";
 import { GetMessageResponse_State as State } from "../../protocol/proto/validator/v1/validator_pb.js";
+import { isUnavailable, type Unavailable } from "../chain/chains.ts";
 import { archiveScope } from "../chain/message-lookup.ts";
 import { HELD, isRefusal } from "../chain/message-outcome.ts";
 import { type AgreedPayment, readPayment } from "../chain/payment-lookup.ts";
@@ -29,7 +30,14 @@ import { matchesQuery } from "../store/file-record.ts";
 import type { Store } from "../store/idempotency-store.ts";
 import { hasLapsed } from "../store/message-state.ts";
 import type { OffLedgerBooks, OffLedgerPayments } from "../submission/attempt.ts";
-import { NO_VERDICT, overridingOutcome, reviewReport, wasSettled } from "../submission/idempotency.ts";
+import {
+  askOtherHomes,
+  type IdempotencyScope,
+  NO_VERDICT,
+  overridingOutcome,
+  reviewReport,
+  wasSettled,
+} from "../submission/idempotency.ts";
 import { type ResolvedReport, resolveReport } from "../submission/pending-status.ts";
 import { type RebuiltFile, rebuildFile, rebuildSettledMessage } from "../submission/rebuild-file-from-chain.ts";
 import { reconcileIndeterminate } from "../submission/reconciliation.ts";
@@ -42,7 +50,7 @@ import {
   PENDING_COPY,
 } from "../submission/status-report-builder.ts";
 import type { Exchange } from "./exchange.ts";
-import { searchScopeFor } from "./handler-context.ts";
+import { type GatewayContext, searchScopeFor } from "./handler-context.ts";
 import { type TimelineStep, timelineInFile, timelineOnLedger } from "./payment-timeline.ts";
 
 /** Maximum messages of a file that are looked up at validators per query. */
@@ -53,6 +61,7 @@ const QUERY_TIMEOUT_MS = 2_000;
 export interface StatusQuery extends SearchScope {
   readonly store: Store;
   readonly books: OffLedgerBooks | undefined;
+  readonly otherHomes?: IdempotencyScope["otherHomes"];
   readonly bank: KeyProfile;
   readonly xml: boolean;
   readonly reserveCapacity: ReserveCapacity;
@@ -60,12 +69,38 @@ export interface StatusQuery extends SearchScope {
   readonly attempt?: string | undefined;
 }
 
-export async function runStatusQuery(
-  { gateway, caller, reserveCapacity }: Exchange,
-  xml: boolean,
-  handle: (query: StatusQuery) => Promise<HttpResponse>,
-): Promise<HttpResponse> {
-  if (!gateway.directory()) return problem(503, "the gateway does not know the participants yet; try again");
+type Handle = (query: StatusQuery) => Promise<HttpResponse>;
+
+export const runFileQuery = (exchange: Exchange, xml: boolean, messageId: string): Promise<HttpResponse> =>
+  runStatusQuery(exchange, xml, (query) => getFileStatus(query, messageId), true);
+
+/**
+ * Asks the bank's home, then its former homes, until one knows. Unless `isOwn`, the other chains follow: a received
+ * payment has settled in its sender's home. "Not found" needs the answers of all.
+ */
+export async function runStatusQuery(exchange: Exchange, xml: boolean, handle: Handle, isOwn = false) {
+  const { chains } = exchange.gateway;
+  const { index } = exchange.caller;
+  const former = chains.formerHomesOf(index).map((one) => (isUnavailable(one) ? one : one.chain));
+  const homes = [chains.homeOf(index), ...former];
+  // A received payment must not answer for a sent one with the same UETR.
+  const others = isOwn || homes.some(isUnavailable) ? [] : [chains.all()].flat();
+  let denial: HttpResponse | undefined;
+  for (const chain of new Set<GatewayContext | Unavailable>([...homes, ...others])) {
+    const answer = isUnavailable(chain)
+      ? retryLater(503, 1000, chain.reason)
+      : await askChain(chain, exchange, xml, handle);
+    const isOpen = isUnavailable(chain) || answer === PAID_ELSEWHERE || [404, 410, 422].includes(answer.status);
+    if (!isOpen) return answer;
+    // A higher status denies less.
+    if (answer.status > (denial?.status ?? 0)) denial = answer;
+  }
+  return denial!;
+}
+
+const PAID_ELSEWHERE = retryLater(503, 1000, NO_VERDICT);
+
+async function askChain(gateway: GatewayContext, { caller, reserveCapacity }: Exchange, xml: boolean, handle: Handle) {
   const scope = searchScopeFor(gateway, caller);
   const query = { ...scope, timeoutMs: QUERY_TIMEOUT_MS, bank: caller.institution, xml, reserveCapacity };
   const answer = await handle(query);
@@ -190,6 +225,12 @@ async function getOrdinaryStatus(
   if (sent === "no-quorum") return TRY_AGAIN;
   const supersedes = sent && (!isRejection(sent.reason) || (isCopy && sent.pending));
   if (mayBeBooked && !supersedes) return TRY_AGAIN;
+  if (!supersedes && query.otherHomes?.length) {
+    const key = uetr === undefined ? { reference: wanted.reference } : { uetr };
+    const [elsewhere] = (await askOtherHomes(query, [{ ...key, since: Date.now() }])) ?? [];
+    if (elsewhere === undefined) return TRY_AGAIN;
+    if (elsewhere === "settled" || elsewhere === "pending") return PAID_ELSEWHERE;
+  }
   if (own && !supersedes) return respondAboutPayment(query, own, uetr);
   const onChain = sent && (await findOnChain(query, wanted, sent));
   if (onChain === "full") return TOO_MANY_UNREAD;

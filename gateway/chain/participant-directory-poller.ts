@@ -18,6 +18,8 @@ export interface DirectoryWatch {
   /** Resolves when the validators are on a different chain than the records. */
   readonly outdated: Promise<void>;
   readonly running: Promise<void>;
+  /** Asks again soon, because the directory seems to be stale. */
+  readonly refresh: () => void;
 }
 
 export interface DirectoryWatchOptions {
@@ -43,9 +45,11 @@ export function watchDirectory(options: DirectoryWatchOptions): DirectoryWatch {
   const outdated = Promise.withResolvers<void>();
   const none = undefined as Directory | undefined;
   const watch = { newest: none, served: none, asOf: 0, isReachable: false };
+  let stale = new AbortController();
   const run = async (): Promise<void> => {
     while (!signal.aborted) {
       const { newest } = watch;
+      stale = new AbortController();
       const time = options.chainTime();
       const agreed = await fetchDirectory(validators, timeoutMs, options.unlistedPower());
       const found = agreed && (newest || (await prepare(agreed))) ? agreed : undefined;
@@ -62,8 +66,9 @@ export function watchDirectory(options: DirectoryWatchOptions): DirectoryWatch {
       watch.isReachable = found !== undefined;
       watch.newest = watch.served = found ?? newest;
       options.onPoll();
-      await sleep(found ? POLL_INTERVAL_MS : RETRY_DELAY_MS, signal);
+      await sleep(RETRY_DELAY_MS, signal);
+      if (found) await sleep(POLL_INTERVAL_MS - RETRY_DELAY_MS, AbortSignal.any([signal, stale.signal]));
     }
   };
-  return Object.assign(watch, { outdated: outdated.promise, running: run() });
+  return Object.assign(watch, { outdated: outdated.promise, refresh: () => stale.abort(), running: run() });
 }

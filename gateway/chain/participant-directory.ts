@@ -6,6 +6,8 @@ import { believedReplies, isBelieved, statedTrust, type Trust } from "../../clie
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import type { Digest } from "../../protocol/consensus/types.ts";
 import { currencyOf } from "../../protocol/ledger/accounts/currencies.ts";
+import { type Home, paysOn } from "../../protocol/ledger/links/homes.ts";
+import { hubName } from "../../protocol/ledger/links/peer.ts";
 import { type Calendar, plannedDateAt } from "../../protocol/ledger/payments/business-days.ts";
 import { type SecondReference, secondReferences } from "../../protocol/ledger/payments/second-reference.ts";
 import {
@@ -18,7 +20,7 @@ import { normalizeBic } from "../iso20022/field-validation.ts";
 import type { KeyProfile } from "../iso20022/payment-keys.ts";
 import { profileOf } from "../iso20022/rulebook.ts";
 
-interface DirectoryInstitution {
+interface DirectoryInstitution extends Home {
   readonly index: number;
   /** Eleven letters. */
   readonly bic: string;
@@ -65,6 +67,13 @@ export interface Directory extends Participants, Trust {
   readonly zonesOf: ReadonlyMap<string, readonly string[]>;
   /** BICs of the banks that have a netting writer. */
   readonly nettingMembers: readonly string[];
+  /** `hub`, also without links, or the partition's name. */
+  readonly name: string;
+  /** At a hub: the names of its partitions. */
+  readonly partitions: readonly string[];
+  readonly isLinked: boolean;
+  /** True while a restored partition takes no payments, because it has not heard from its hub. */
+  readonly awaitsHub: boolean;
   /** The chain that this one continues, and the newest block that both have; undefined if it began empty. */
   readonly restored: { readonly chainDigest: Digest; readonly height: number } | undefined;
 }
@@ -74,6 +83,10 @@ export function missingZoneError({ zones }: Pick<Directory, "zones">, zone: stri
   if (zone === undefined || zones.includes(zone)) return undefined;
   return `the chain has no residency zone ${zone}, which the gateway's configuration names`;
 }
+
+/** True if the bank pays on another chain, or is moving. */
+export const isAway = ({ name, institutions }: Directory, institution: number): boolean =>
+  !paysOn({ links: { partition: name } }, institutions.get(institution) ?? {});
 
 const NO_DAYS: Calendar = [];
 
@@ -150,6 +163,7 @@ export function readDirectory(response: GetDirectoryResponse): Directory {
       suspended,
       reachableParties,
       delegate,
+      ...readHome(institution),
     });
     byBic.set(normal, index);
     for (const party of [...reachableParties, normal]) byParty.set(party, index);
@@ -172,6 +186,7 @@ export function readDirectory(response: GetDirectoryResponse): Directory {
     accounts,
     zones: response.zones,
     nettingMembers: response.nettingMembers,
+    ...readLinks(response),
     maxLifetime: Math.floor(0.9 * Number(response.expiryWindow)),
     duplicateWindow: Number(response.duplicateWindow),
     calendars,
@@ -195,6 +210,23 @@ export function readDirectory(response: GetDirectoryResponse): Directory {
     },
   };
 }
+
+const readHome = ({ home, moves, formerHomes }: GetDirectoryResponse["institutions"][number]): Home => ({
+  home,
+  moves,
+  formerHomes: formerHomes.map(({ name, leftAt, height }) => ({
+    name,
+    leftAt: Number(leftAt),
+    height: Number(height),
+  })),
+});
+
+const readLinks = ({ partition, partitions, awaitsHub }: GetDirectoryResponse) => ({
+  name: partition || hubName,
+  partitions,
+  isLinked: partition !== "" || partitions.length > 0,
+  awaitsHub,
+});
 
 const readCalendar = ({ currency, days }: GetDirectoryResponse["calendars"][number]): [number, Calendar] => [
   currencyOf(currency)?.numeric ?? 0,

@@ -1,4 +1,5 @@
 /** `SubmitDocuments`: takes documents as the quota allows, and returns their results in batches. */
+
 import type { ServerHttp2Stream } from "node:http2";
 import { Code, ConnectError } from "@connectrpc/connect";
 import { createCondition } from "../../lib/async/condition.ts";
@@ -23,6 +24,7 @@ import {
 } from "../api/documents.ts";
 import { Exchange } from "../api/exchange.ts";
 import { SMALL_BYTES } from "../api/quotas.ts";
+import { isUnavailable } from "../chain/chains.ts";
 import { runAsInstitution, runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import { type HttpResponse, problem } from "../runtime/http-responses.ts";
 import { runTasks, type Task, wait } from "../runtime/tasks.ts";
@@ -121,8 +123,12 @@ export class DocumentStream {
       await this.turns(exchange.caller.index, () => this.admit(documents, deadline));
       while (this.unsent.length >= MAX_UNSENT && !intake.signal.aborted) await this.changed.wait();
     };
+    const readPause = () => {
+      const home = exchange.gateway.chains.homeOf(exchange.caller.index);
+      return isUnavailable(home) ? undefined : home.files.readPause();
+    };
     try {
-      await readRequests(stream, SubmitDocumentsRequestSchema, this.call, take, exchange.gateway.files.readPause);
+      await readRequests(stream, SubmitDocumentsRequestSchema, this.call, take, readPause);
     } catch (error) {
       intake.abort(ConnectError.from(error, Code.Internal));
     }

@@ -2,12 +2,14 @@
 
 import type { Probes } from "../../lib/service/probes.ts";
 import type { GatewayContext } from "../api/handler-context.ts";
+import { isUnavailable } from "../chain/chains.ts";
 import { missingZoneError } from "../chain/participant-directory.ts";
 import { outsideZoneError } from "../runtime/config.ts";
 
 export const gatewayProbes = (gateway: GatewayContext): Probes => ({
   scrape: () => gateway.metrics.scrape(),
-  ready: () => gateway.notReady() ?? "",
+  // The banks of one chain can pay without the others.
+  ready: () => (gateway.chains.followed().some((chain) => !chain.notReady()) ? "" : (gateway.notReady() ?? "")),
   warnings: () => listWhoCannotSend(gateway),
 });
 
@@ -19,6 +21,10 @@ function listWhoCannotSend(gateway: GatewayContext): readonly string[] {
     const why = outsideZoneError(gateway.config, zone) ?? (directory && missingZoneError(directory, zone));
     return why === undefined ? [] : [`${bic} cannot send: ${why}`];
   });
-  const { failure } = gateway.store;
-  return [...(failure ? [`no institution can send: ${failure}`] : []), ...without, ...misplaced];
+  const failing = gateway.chains.followed().flatMap(({ name, store: { failure }, directory }) => {
+    return failure ? [`no institution ${directory()?.isLinked ? `of ${name} ` : ""}can send: ${failure}`] : [];
+  });
+  const all = gateway.chains.all();
+  const missing = isUnavailable(all) ? [`answers that need every partition get 503: ${all.reason}`] : [];
+  return [...failing, ...missing, ...without, ...misplaced];
 }

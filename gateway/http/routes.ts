@@ -31,7 +31,8 @@ import { answerFailure } from "../api/documents.ts";
 import { Exchange } from "../api/exchange.ts";
 import type { ApiContext } from "../api/handler-context.ts";
 import { getTransferStatus } from "../api/pacs028-handler.ts";
-import { getFileStatus, runStatusQuery } from "../api/status-query-handlers.ts";
+import { runFileQuery, runStatusQuery } from "../api/status-query-handlers.ts";
+import { isUnavailable } from "../chain/chains.ts";
 import { PUBLIC_FEEDS } from "../delivery/block-places.ts";
 import { getNettedProof } from "../netting/proof-handler.ts";
 import { runAsInstitution } from "../runtime/fair-cpu-scheduler.ts";
@@ -41,6 +42,7 @@ import {
   onResponseClosed,
   problem,
   refusalResponse,
+  retryLater,
   sendResponse,
   wantsXml,
 } from "../runtime/http-responses.ts";
@@ -131,7 +133,7 @@ async function createApp(
     addInstitutionRoutes(scope, context, serve, stopping);
     addWebhookRoutes(scope, serve);
   });
-  await app.register(async (scope) => addDeskRoutes(scope, context, serve));
+  await app.register(async (scope) => addDeskRoutes(scope, context));
   await app.ready();
   return app;
 }
@@ -187,9 +189,7 @@ function addInstitutionRoutes(
     return serve(reply, (exchange) => handleFileUpload(exchange, raw, options));
   });
   app.get("/messages/:messageId", { schema: schemas.getFile }, ({ params, raw }, reply) =>
-    serve(reply, (exchange) =>
-      runStatusQuery(exchange, wantsXml(raw), (query) => getFileStatus(query, params.messageId)),
-    ),
+    serve(reply, (exchange) => runFileQuery(exchange, wantsXml(raw), params.messageId)),
   );
   app.get("/payments/:uetr", { schema: schemas.getPayment }, ({ params, raw }, reply) =>
     serve(reply, async (exchange) =>
@@ -200,7 +200,7 @@ function addInstitutionRoutes(
     ),
   );
   app.get("/messages/:messageId/document", { schema: schemas.getFileDocument }, ({ params }, reply) =>
-    serve(reply, (exchange) => runStatusQuery(exchange, true, (query) => getFileStatus(query, params.messageId))),
+    serve(reply, (exchange) => runFileQuery(exchange, true, params.messageId)),
   );
   app.get("/payments/:uetr/document", { schema: schemas.getPaymentDocument }, ({ params }, reply) =>
     serve(reply, (exchange) => runStatusQuery(exchange, true, (query) => getTransferStatus(query, params))),
@@ -222,7 +222,7 @@ function addInstitutionRoutes(
       serve(reply, (exchange) => serveStatement(exchange, { ...params, ...query, document }, reply.raw)),
     );
   app.get("/institutions", { schema: schemas.listInstitutions }, (_, reply) =>
-    serve(reply, () => getInstitutionsResponse(gateway.directory())),
+    serve(reply, () => getInstitutionsResponse(gateway.chains.directory())),
   );
   for (const name of PUBLIC_FEEDS)
     app.get(`/institutions/:bic/${name}`, { schema: schemas.feeds[name] }, ({ query }, reply) =>
@@ -246,7 +246,13 @@ function addWebhookRoutes(scope: FastifyInstance, serve: Serve): void {
   );
 }
 
-function addDeskRoutes(scope: FastifyInstance, context: ApiContext, serve: Serve): void {
+/** A desk reviews its bank's own payments, so its handlers get the bank's home as their gateway. */
+function addDeskRoutes(scope: FastifyInstance, context: ApiContext): void {
+  const serve: Serve = (reply, handle) => {
+    const home = context.gateway.chains.homeOf(reply.request.getDecorator<Officer>("caller").index);
+    if (isUnavailable(home)) send(reply, retryLater(503, 1000, home.reason));
+    else void runHandler({ ...context, gateway: home }, reply, handle);
+  };
   const app = scope.withTypeProvider<ZodTypeProvider>();
   scope.decorateRequest("caller", null);
   scope.addHook("onRoute", refuseUnknownParameters);

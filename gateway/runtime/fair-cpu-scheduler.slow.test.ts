@@ -123,7 +123,9 @@ test("no turn is long while large files settle, are reported, delivered and aske
     const messageId = `SETTLES-${attempt}`;
     expect(await post(LARGE_FILES["payments"]!(largest, messageId))).toBe(202);
     while (swarm.validator.services.status().queuedPayments > 0) await swarm.settle();
-    await expect.poll(async () => (await get("/metrics")).text()).toContain(`gateway_settled_height ${swarm.height}\n`);
+    await expect
+      .poll(async () => (await get("/metrics")).text())
+      .toContain(`gateway_settled_height{partition=""} ${swarm.height}\n`);
     const paths = ["/institutions/QSWADEFFXXX/reports", `/messages/${messageId}`, `/payments/${uetrAt(1)}`];
     for (const path of paths) expect((await (await get(path)).text()).length).toBeGreaterThan(0);
     const delivered = await readWholeFeed(base, "QSWDSESSXXX", "feed");

@@ -105,13 +105,13 @@ export const metricTable = {
   },
   gateway_settled_height: {
     type: "gauge",
-    help: "Newest height whose outcomes are agreed on and applied",
-    labels: {},
+    help: "Newest height whose outcomes are agreed on and applied; `partition` is empty for the hub",
+    labels: { partition: "open" },
   },
   gateway_validator_streams: {
     type: "gauge",
     help: "Settlement streams open, by seat",
-    labels: { seat: "open" },
+    labels: { partition: "open", seat: "open" },
   },
   gateway_deliveries_total: {
     type: "counter",

@@ -13,7 +13,8 @@ export const DIRECTORY_OVERDUE_MS = 86_400_000;
 
 interface WatchOptions {
   readonly institutions: ReadonlyMap<string, { readonly screening?: ScreeningService | undefined }>;
-  readonly scopeOf: (institution: number) => LookupScope;
+  /** At the institution's home; undefined while that cannot be asked. */
+  readonly scopeOf: (institution: number) => LookupScope | undefined;
   readonly directory: () => Directory | undefined;
   readonly metrics: Metrics;
   readonly now: () => number;
@@ -59,8 +60,8 @@ async function screenParticipants(
 
 async function measureReviews({ scopeOf, metrics }: WatchOptions, bic: string, institution: number | undefined) {
   const { gateway_payments_under_review: reviews, gateway_review_deadline_timestamp_seconds: reviewDeadline } = metrics;
-  const page =
-    institution !== undefined && (await readPendingPage(scopeOf(institution), { institution, underReview: true }));
+  const scope = institution !== undefined && scopeOf(institution);
+  const page = scope && (await readPendingPage(scope, { institution, underReview: true }));
   if (typeof page !== "object") return reviews.remove({ bic });
   reviews.set({ bic }, page.payments.length);
   reviewDeadline.set({ bic }, Math.min(...page.payments.map(({ deadline }) => Number(deadline) / 1_000)));

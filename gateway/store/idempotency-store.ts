@@ -41,7 +41,7 @@ export interface LocalReport {
   readonly count: number;
   /** Block time, ms. */
   readonly time: number;
-  readonly state: MessageState & { readonly kind: "expired" | "refused" };
+  readonly state: MessageState & { readonly kind: "expired" | "refused" | "lapsed" };
 }
 
 export type AdoptedOutcome = Pick<MessageState & { kind: "settled" }, "reasons" | "adopted" | "refusals">;

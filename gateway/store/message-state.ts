@@ -27,8 +27,8 @@ export type MessageState =
       /** The reasons of that message's refused records, by position. */
       readonly refusals?: Readonly<Record<number, StatusReason>> | undefined;
     }
-  /** This gateway no longer follows it, and has no verdict. A resend starts anew. */
-  | { readonly kind: "lapsed" }
+  /** This gateway no longer follows it, and has no verdict. A resend starts anew. `isFenced`: its bank has left the chain. */
+  | { readonly kind: "lapsed"; readonly isFenced?: true }
   /** The ledger has executed its refusal for expiry, or its dates have closed. */
   | { readonly kind: "expired"; readonly height: number; readonly time: number }
   /** The message is past its expiry, and whether it settled before is not known any more. */
@@ -41,6 +41,7 @@ export function nextMessageState(before: MessageState, event: MessageState): Mes
 }
 
 const isLapsed = ({ kind }: MessageState): boolean => kind === "lapsed";
+export const isFenced = (state: MessageState): boolean => state.kind === "lapsed" && state.isFenced === true;
 const isPending = ({ kind }: MessageState): boolean => kind === "pending";
 
 /** True if one of the file's messages will get no verdict here, so that only the chain can answer for the file. */

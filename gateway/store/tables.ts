@@ -39,10 +39,10 @@ const TRIM = `DELETE FROM records WHERE id IN (
   before < ${USED_BYTES} - ?
 ) RETURNING id`;
 
-/** Opens a chain's database. It takes at most `maxBytes`, and half of its volume. */
-export async function openTables(dataDir: string, chain: string, maxBytes: number): Promise<Tables> {
+/** Opens a chain's database. Those of all `chains` together take at most `maxBytes`, and half of their volume. */
+export async function openTables(dataDir: string, chain: string, maxBytes: number, chains = 1): Promise<Tables> {
   const { blocks, bsize } = await statfs(dataDir);
-  const bound = Math.max(MIN_BYTES, Math.min(maxBytes, (blocks * bsize) / 2));
+  const bound = Math.max(MIN_BYTES, Math.min(maxBytes, (blocks * bsize) / 2) / chains);
   const database = await openDatabase(join(dataDir, `${chain}.sqlite`), SCHEMA, bound);
   const keptBytes = bound / 2;
   return {

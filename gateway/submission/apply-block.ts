@@ -4,6 +4,7 @@ import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { receiptCode } from "../../protocol/ledger/payments/receipt-codes.ts";
 import type { SettledBlock } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { HELD } from "../chain/message-outcome.ts";
+import { isAway } from "../chain/participant-directory.ts";
 import { hasClosed } from "../chain/settlement-date.ts";
 import type { Metrics } from "../runtime/metrics.ts";
 import { type FilePart, stateOf } from "../store/file-record.ts";
@@ -17,12 +18,14 @@ import {
 
 interface ApplyOptions extends ExpiryOptions {
   readonly metrics: Metrics;
+  /** The gauges' label: "" for the hub. */
+  readonly partition: string;
   /** Those that this gateway serves, by BIC. */
   readonly institutions: ReadonlyMap<string, unknown>;
 }
 
 /** First positions of a block's local reports. A block has fewer than 2^21 bookings, which come before. */
-const POSITIONS = { expired: 2 ** 21, conflicting: 2 ** 22, disputed: 3 * 2 ** 21 };
+const POSITIONS = { expired: 2 ** 21, conflicting: 2 ** 22, disputed: 3 * 2 ** 21, fenced: 7 * 2 ** 20 };
 
 /**
  * Returns the acceptance time up to which messages are included in blocks, ms since the Unix epoch: that of the newest
@@ -66,12 +69,32 @@ export async function applyBlock(options: ApplyOptions, block: SettledBlock, mis
     if (result.kind === "lapsed" || isAwaited) store.apply(part, result);
     else store.report(part, { height, time, position, state: result });
   });
+  await releaseFenced(options, block);
   followExpired(options, height, time, expired);
   noteEndedHolds(options, block);
   store.completeBlock(time);
   recent.publish(block);
-  metrics.gateway_settled_height.set(height);
+  metrics.gateway_settled_height.set({ partition: options.partition }, height);
   return includedUpTo || time;
+}
+
+/** Ends the messages of banks that have left this chain. It can neither pay nor reject them: their senders must resend. */
+async function releaseFenced(options: ApplyOptions, block: SettledBlock): Promise<void> {
+  const { store } = options;
+  const directory = options.directory();
+  if (!directory?.isLinked) return;
+  const [height, time] = [Number(block.height), Number(block.time)];
+  const open = store.findExpired(Number.POSITIVE_INFINITY, height);
+  const fenced = open.filter(({ institution }) => isAway(directory, institution));
+  await forEachConcurrently([...fenced.entries()], async ([at, part]) => {
+    // The directory may be ahead of this block, and the message in one between.
+    const result = await reconcileMessage(options, part, block);
+    const before = stateOf(part);
+    if (result === "no-quorum" || result === "settled-later" || before.kind !== "pending") return;
+    const state = { kind: "lapsed", isFenced: true } as const;
+    if (!part.file.answered || before.isAwaited) store.apply(part, state);
+    else store.report(part, { height, time, position: POSITIONS.fenced + at, state });
+  });
 }
 
 /** Bounds of the time between two refusals of an expired message, ms. In between, it doubles. */
@@ -86,6 +109,7 @@ function followExpired(
 ): void {
   const known = directory();
   for (const [at, part] of store.findExpired(time, height).entries()) {
+    if (known && isAway(known, part.institution)) continue;
     if (indeterminate.has(part.hash)) store.apply(part, { kind: "indeterminate" });
     else if (abandoned.has(part.hash)) store.apply(part, { kind: "lapsed" });
     else if (known && hasClosed(known, part.file.lastDate, time))

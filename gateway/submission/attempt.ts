@@ -5,8 +5,9 @@ import type { Validator } from "../../client/validator-pool.ts";
 import type { KeyedMutex } from "../../lib/async/keyed-mutex.ts";
 import { bytesEqual } from "../../protocol/codec/binary-reader-writer.ts";
 import type { Decision } from "../../protocol/codec/decision-record.ts";
+import { type Chains, isUnavailable, MOVING } from "../chain/chains.ts";
 import type { InstitutionKey, Keys } from "../chain/institution-keys.ts";
-import { type Directory, recipientOf } from "../chain/participant-directory.ts";
+import { type Directory, isAway, recipientOf } from "../chain/participant-directory.ts";
 import type { RecentBlocks, Resolved } from "../chain/recent-blocks.ts";
 import type { Archive } from "../chain/validator-client.ts";
 import type { ParseResult } from "../iso20022/message-from-xml-events.ts";
@@ -53,7 +54,17 @@ export interface ClientInstitution extends KeyProfile {
   readonly allowUnknownOriginals?: boolean | undefined;
 }
 
+/** What a submission needs of the chains besides its own. */
+interface LinkedChain {
+  readonly name: string;
+  readonly directory: () => Directory | undefined;
+  readonly notReady: () => string | undefined;
+  readonly submission: SubmissionOptions;
+}
+
 export interface SubmissionOptions {
+  readonly chains: Pick<Chains<LinkedChain>, "homeOf" | "recentHomeOf">;
+  readonly refreshDirectory: () => void;
   readonly validators: readonly Validator[];
   readonly directory: () => Directory | undefined;
   readonly archives: readonly Archive[];
@@ -173,12 +184,32 @@ export function senderOf(options: SubmissionOptions, client: ClientInstitution):
   const institution = directory?.institution(client.bic);
   if (directory === undefined) return unavailable("the chain's directory is not known yet");
   if (institution === undefined) return unavailable("the institution is not in the chain's directory yet");
-  return { options, client, directory, institution };
+  if (directory.awaitsHub) return unavailable("the institution's partition was restored, and waits for its hub");
+  if (!isAway(directory, institution)) return { options, client, directory, institution };
+  options.refreshDirectory();
+  return MOVING;
+}
+
+/** Returns where else a moved bank's payments may have settled; see `IdempotencyScope.otherHomes`. */
+export function otherHomesOf(options: SubmissionOptions, institution: number): IdempotencyScope["otherHomes"] {
+  if (!options.directory()?.institutions.get(institution)?.moves) return undefined;
+  const home = options.chains.homeOf(institution);
+  const recent = options.chains.recentHomeOf(institution, options.recent.time || options.now());
+  const homes = [isUnavailable(home) ? home : { chain: home, height: 0 }, ...(recent ? [recent] : [])];
+  return homes.flatMap((one) => {
+    if (isUnavailable(one)) return [undefined];
+    if (one.chain.submission === options) return [];
+    const { validators, archives, directory, store, submitTimeoutMs: timeoutMs } = one.chain.submission;
+    const known = { appliedHeight: Math.max(one.height, store.appliedHeight) };
+    return [{ validators, archives, directory: directory()!, institution, timeoutMs, store: known, books: undefined }];
+  });
 }
 
 export function lookupScopeOf({ options, directory, institution }: Sender): IdempotencyScope {
   const { validators, archives, store, offLedger, submitTimeoutMs: timeoutMs } = options;
-  return { validators, archives, directory, institution, timeoutMs, store, books: offLedger.booksOf(institution) };
+  const books = offLedger.booksOf(institution);
+  const otherHomes = otherHomesOf(options, institution);
+  return { validators, archives, directory, institution, timeoutMs, store, books, otherHomes };
 }
 
 export function searchScopeOf(sender: Sender): SearchScope {

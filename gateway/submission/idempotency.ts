@@ -66,6 +66,8 @@ export interface IdempotencyScope extends LookupScope {
   readonly awaitsPending?: boolean;
   /** Those of the bank's payments that the ledger does not know. Undefined to ask the ledger alone. */
   readonly books: KeyChecker | undefined;
+  /** For a bank that has moved: its present and its recent home, except this chain. Undefined: one cannot be asked. */
+  readonly otherHomes?: readonly (IdempotencyScope | undefined)[] | undefined;
 }
 
 export interface KeyChecker {
@@ -90,9 +92,25 @@ export async function wasSettled(
   scope: IdempotencyScope,
   questions: readonly Question[],
 ): Promise<readonly Verdict[] | undefined> {
+  if (scope.otherHomes?.length && questions.length > 0)
+    return askAll([{ ...scope, otherHomes: [] }, ...scope.otherHomes], questions);
   if (!scope.books) return askLedger(scope, questions);
   const [verdicts, booked] = await Promise.all([askLedger(scope, questions), scope.books.checkKeys(questions)]);
   return booked && verdicts?.map((verdict, at) => (booked[at] === "not-settled" ? verdict : booked[at]!));
+}
+
+/** Like `wasSettled`, without the scope's own chain. */
+export const askOtherHomes = ({ otherHomes = [] }: IdempotencyScope, questions: readonly Question[]) =>
+  askAll(otherHomes, questions);
+
+const STRONGEST_FIRST = ["settled", "pending", "no-longer-known"] as const;
+
+async function askAll(scopes: readonly (IdempotencyScope | undefined)[], questions: readonly Question[]) {
+  const answers = await Promise.all(scopes.map((scope) => scope && wasSettled(scope, questions)));
+  if (answers.includes(undefined)) return undefined;
+  return questions.map(
+    (_, at): Verdict => STRONGEST_FIRST.find((verdict) => answers.some((one) => one![at] === verdict)) ?? "not-settled",
+  );
 }
 
 async function askLedger(

@@ -23,6 +23,7 @@ import {
 import { predictFile } from "./dry-run.ts";
 import { acceptFollowUps, numbering, type Trace } from "./follow-ups/tracer.ts";
 import { isBundled, restoreTracking } from "./message-tracking.ts";
+import { answerFromOldHome, findAtOldHome, hasMoved, refusePaidAtOldHome } from "./moves.ts";
 import { admitFile, extractPaymentOrder, isSameFile, validateFile } from "./pre-signing-checks.ts";
 import { createExpiryQueue } from "./refusals.ts";
 import { refuseFile, refuseUnreadable } from "./refuse-file.ts";
@@ -39,7 +40,9 @@ function* acceptFile(attempt: SubmissionAttempt, trace?: Trace): Task<FileResult
   if (admitted.kind !== "admitted") return admitted;
 
   const checked = yield* validateFile(attempt, admitted.record);
-  const valid = trace && checked.kind === "prepared" ? yield* wait(trace(checked)) : checked;
+  const traced = trace && checked.kind === "prepared" ? yield* wait(trace(checked)) : checked;
+  const valid =
+    traced.kind === "prepared" && hasMoved(attempt) ? yield* wait(refusePaidAtOldHome(attempt, traced)) : traced;
   if (valid.kind !== "prepared") return valid;
   if (file.isDryRun)
     return yield* offLedgerRoute ? send(attempt, valid, offLedgerRoute) : wait(predictFile(attempt, valid));
@@ -61,6 +64,14 @@ function ledgerRouteOf(attempt: SubmissionAttempt, { checked }: PreparedFile): R
 function accept(attempt: SubmissionAttempt): Task<FileResult> {
   const { followsUp } = attempt.transfer.type;
   return followsUp ? wait(acceptFollowUps(attempt, followsUp, acceptFile)) : acceptFile(attempt);
+}
+
+/** The rejection of a file that is no dry run has to be the ledger's. */
+function* answer(attempt: SubmissionAttempt): Task<FileResult> {
+  const earlier = hasMoved(attempt) && (yield* wait(answerFromOldHome(attempt)));
+  if (earlier) return earlier;
+  const accepted = yield* accept(attempt);
+  return accepted.kind === "rejected" && !attempt.file.isDryRun ? yield* makeFinal(attempt, accepted) : accepted;
 }
 
 function* send(attempt: SubmissionAttempt, prepared: PreparedFile, route: Route): Task<FileResult> {
@@ -124,8 +135,7 @@ export function createPipeline(options: SubmissionOptions, clients: ReadonlyMap<
     const own: InFlightFile = { attempt, shared: undefined };
     inFlight.set(key, own);
     try {
-      const accepted = yield* accept(attempt);
-      const result = accepted.kind === "rejected" ? yield* makeFinal(attempt, accepted) : accepted;
+      const result = yield* answer(attempt);
       countFile(options.metrics, result, startedAt);
       own.shared?.resolve(result);
       return result;
@@ -162,7 +172,7 @@ export function createPipeline(options: SubmissionOptions, clients: ReadonlyMap<
         offLedgerRoute: options.offLedger.routeOf(transfer),
         span,
       };
-      return file.isDryRun ? accept(attempt) : within(span, answerOnce(attempt, startedAt));
+      return file.isDryRun ? answer(attempt) : within(span, answerOnce(attempt, startedAt));
     },
     readPause: options.bundles.readPause,
     refuseExpired: createExpiryQueue(options, clients),
@@ -175,7 +185,12 @@ export function createPipeline(options: SubmissionOptions, clients: ReadonlyMap<
 const within = (span: FileSpan | undefined, task: Task<FileResult>) => span?.around(task) ?? task;
 
 async function answerUnreadable(sender: Sender, { digest }: ReceivedFile, proposed: FileResult, startedAt: number) {
-  const result = proposed.kind === "rejected" ? await refuseUnreadable(sender, digest, proposed) : proposed;
+  let result = proposed;
+  if (proposed.kind === "rejected") {
+    const judge =
+      (hasMoved(sender) && (await findAtOldHome(sender, proposed.report.original.messageId ?? ""))) || sender;
+    result = "kind" in judge ? judge : await refuseUnreadable(judge, digest, proposed);
+  }
   countFile(sender.options.metrics, result, startedAt);
   return result;
 }

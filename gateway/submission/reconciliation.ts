@@ -273,9 +273,9 @@ export async function reconcileIndeterminate(
  * Quorum read of what settled up to block `last`; undefined without a quorum. A greater height means that it settled in
  * a later block: a copy of the file sent by another gateway may expire later.
  */
-function readSettlementUpTo(
+export function readSettlementUpTo(
   { validators, directory, institution, timeoutMs }: LookupScope,
-  { key }: FilePart,
+  { key }: Pick<FilePart, "key">,
   last: bigint,
 ): Promise<FoundSettlement | "unsettled" | undefined> {
   const messageKey = Buffer.from(key, "hex");

@@ -31,7 +31,9 @@ const DELIVERY_GRACE_MS = 1_000;
 
 /** Receipts of a bundle entry after which it is resubmitted under its bank's own key, or its first outcome adopted. */
 const retryUnbundledReceipts: ReadonlySet<number> = new Set(
-  (["bad-signature", "delegate-limit", "fenced", "share-full", "repeated-message"] as const).map(receiptCode),
+  (["bad-signature", "delegate-limit", "fenced", "share-full", "repeated-message", "not-home"] as const).map(
+    receiptCode,
+  ),
 );
 
 /** One payment of a bundle, as views of its bytes. */
@@ -90,6 +92,7 @@ export interface Resubmitter {
 export interface ResubmitterOptions {
   readonly outbox: Outbox;
   readonly directory: () => Directory | undefined;
+  readonly refreshDirectory?: () => void;
   /** Returns the acceptance time up to which messages are included in blocks, ms since the Unix epoch. */
   readonly includedUpTo: () => number;
   readonly metrics: Pick<Metrics, "gateway_missing_messages_total" | "gateway_signed_messages_total">;
@@ -120,6 +123,8 @@ export function createResubmitter(options: ResubmitterOptions, backoffMs = CHECK
       if (signal.aborted) return;
       const pending = contents.find((one) => one?.isPending());
       if (pending === undefined) break;
+      // A block says nothing of a message whose bank has left the chain.
+      if (options.directory()?.isLinked) options.refreshDirectory?.();
       const remaining = await retryFailedEntries(options, hash, contents, pending, atShare);
       if (remaining === "none") break;
       // The message is not missing while the chain is stalled or still includes earlier messages.

@@ -18,7 +18,7 @@ import type { RecordedReferences } from "../iso20022/payment-keys.ts";
 import { REASONS } from "../iso20022/reason-codes.ts";
 import type { Status, StatusReport, TransactionStatus } from "../iso20022/writers/pacs002-status.ts";
 import type { FilePayment, FileRecord } from "../store/file-record.ts";
-import type { MessageState } from "../store/message-state.ts";
+import { isFenced, type MessageState } from "../store/message-state.ts";
 
 /** The time that a report describes: the file's acceptance, now, or its execution as predicted by a dry run. */
 export type ReportTime = "accepted" | "now" | "dry-run";
@@ -90,6 +90,14 @@ export type Outcome = Pick<
   "status" | "reason" | "settlementDate" | "creditorStatus" | "cycle" | "pendingId" | "pending"
 >;
 
+const FENCED: Outcome = {
+  status: "PDNG",
+  reason: {
+    code: "NARR",
+    message: "not executed, as your institution has moved to another partition: send the file again, unchanged",
+  },
+};
+
 export const INDETERMINATE: Outcome = {
   status: "ACTC",
   reason: {
@@ -157,6 +165,7 @@ function outcomeInBlock(
 function outcomeOf(part: MessageState | undefined, position: number, moment: ReportTime, isOrdered = false): Outcome {
   if (part?.kind === "refused") return { status: "RJCT", reason: { code: part.code, message: part.message } };
   if (part === undefined || moment === "accepted") return { status: "ACTC", reason: undefined };
+  if (isFenced(part)) return FENCED;
   switch (part.kind) {
     case "lapsed":
     case "pending":

@@ -56,6 +56,10 @@ export interface Harness {
   expire(time: number): Promise<void>;
   /** Waits until the gateway has processed the newest block. */
   caughtUp(): Promise<void>;
+  /** Waits until the gateway has the newest block and the banks' newest homes of every chain that it follows. */
+  allCaughtUp(): Promise<void>;
+  /** Like `settle`, on the hub or a partition. */
+  settleOn(name: string): Promise<void>;
   /** Replaces the chain by a new one, and starts the gateway again with these settings. */
   startOver(options: SteppedOptions, more?: Record<string, unknown>): Promise<void>;
 }
@@ -77,8 +81,26 @@ async function awaitReady(gateway: Gateway): Promise<boolean> {
   void gateway.outdated.then(() => {
     isOutdated = true;
   });
-  await until(() => isOutdated || gateway.notReady() === undefined);
+  await until(() => isOutdated || gateway.chains.followed().every((chain) => !chain.notReady()));
   return !isOutdated;
+}
+
+/** Returns the gateway's `partitions`. */
+export const partitionsOf = ({ partitions }: SteppedSwarm) =>
+  Array.from(partitions, ([name, { validators }]) => ({ name, validators, archives: [], sites: {}, unlistedPower: 0 }));
+
+async function catchUp(gateway: Gateway, hub: SteppedSwarm): Promise<void> {
+  const movesIn = (banks: Iterable<{ readonly moves?: number | undefined }> = []) =>
+    String(Array.from(banks, (one) => one.moves ?? 0));
+  for (const { name, store, directory, submission } of gateway.chains.followed()) {
+    const swarm = hub.chain(name);
+    const moves = movesIn(swarm.validator.services.directory().institutions);
+    await until(() => {
+      const isCurrent = movesIn(directory()?.institutions.values()) === moves;
+      if (!isCurrent) submission.refreshDirectory();
+      return isCurrent && store.height === swarm.height;
+    });
+  }
 }
 
 /** Opens a gateway and serves it on a free port; throws if it cannot start. `renewMs`: see `createGatewayServers`. */
@@ -135,6 +157,7 @@ export function harness(
       const settings = {
         listen: { port: 0, grpcPort: 0 },
         validators: swarm.validators,
+        partitions: partitionsOf(swarm),
         institutions: BANKS.map((bic) => ({
           bic,
           keyFile: join(folder, bic),
@@ -178,6 +201,8 @@ export function harness(
       JSON.parse(await (await it.get(`/messages/${messageId}`, bic)).text()),
     settledHeight: () => it.gateway.store.height,
     caughtUp: () => until(() => it.settledHeight() === swarm.height),
+    allCaughtUp: () => catchUp(it.gateway, swarm),
+    settleOn: (name) => swarm.chain(name).settle().then(it.allCaughtUp),
     settle: (time) => swarm.settle(time).then(it.caughtUp),
     expire: (time) => it.settle(time).then(() => until(() => !it.gateway.store.hasOpen())),
     settleUnfunded: (time) => swarm.settleUnfunded(time).then(it.caughtUp),

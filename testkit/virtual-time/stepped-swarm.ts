@@ -14,6 +14,9 @@ import { creditTransfer, messageKey, parseMessage, readRecord } from "../../prot
 import { idOf, type PendingPayment } from "../../protocol/codec/pending-payment.ts";
 import { decodePrivatePayload } from "../../protocol/codec/private-payload.ts";
 import type { GenesisDocument } from "../../protocol/ledger/genesis.ts";
+import type { ActionDocument } from "../../protocol/ledger/governance/transaction.ts";
+import { hubName } from "../../protocol/ledger/links/peer.ts";
+import { sweepIntervalMs } from "../../protocol/ledger/links/timing.ts";
 import { newReference } from "../../protocol/ledger/testing/chain.ts";
 import { runArchiver, settingsFor } from "../../validator/archive/testing/archive-fixture.ts";
 import type { SettledBlock } from "../../validator/driver/service-interfaces.ts";
@@ -34,6 +37,8 @@ export interface SteppedOptions {
   readonly delegateDayLimit?: number;
   /** Number of further banks, without accounts. */
   readonly otherBanks?: number;
+  /** Makes the swarm a hub. By partition: the BICs of the banks that pay there. The others pay at the hub. */
+  readonly partitions?: Readonly<Record<string, readonly string[]>>;
 }
 
 const signers = BANKS.map((bic) => ed25519Signer(bankSeed(bic)));
@@ -43,14 +48,16 @@ const openingBalance = 1e12;
 /** A payment that no account covers. */
 export const unfunded = { amount: "20000000000.00" };
 
-function genesisOf({ time = Date.now(), euro, delegateDayLimit, otherBanks = 0 }: SteppedOptions) {
+function genesisOf({ time = Date.now(), euro, delegateDayLimit, otherBanks = 0, partitions = {} }: SteppedOptions) {
   const { institutions, accounts } = testDirectory();
   const limits = [{ currency: "EUR", perPaymentLimit: 100_000, perDayLimit: delegateDayLimit }];
+  const homes = new Map(Object.entries(partitions).flatMap(([home, bics]) => bics.map((bic) => [bic, { home }])));
   const banks = institutions.map(({ index, bic, certificateSubject, reachableParties }) => ({
     bic,
     key: toHex(signers[index]!.publicKey),
     certificateSubject,
     reachableParties,
+    ...homes.get(bic),
     delegate: { key: toHex(delegate.publicKey), limits },
   }));
   const others = Array.from({ length: otherBanks }, (_, at) => `${1_000 + at}DEFFXXX`);
@@ -91,10 +98,18 @@ export class SteppedSwarm {
   /** Gives a block of its own to each message that a gateway's answer waits for: a refusal, follow-up, cancellation or first part. */
   settlesAwaited = true;
   validator: SteppedValidator;
+  /** At a hub, by name. Each makes its own blocks. */
+  readonly partitions = new Map<string, SteppedSwarm>();
   readonly #proxies: Served[] = [];
 
   static async start(options: SteppedOptions = {}): Promise<SteppedSwarm> {
-    const swarm = new SteppedSwarm(await SteppedValidator.start(genesisOf(options)));
+    const swarm = await SteppedSwarm.#serve(await SteppedValidator.start(genesisOf(options)), options);
+    for (const name of Object.keys(options.partitions ?? {})) await swarm.addPartition(name);
+    return swarm;
+  }
+
+  static async #serve(validator: SteppedValidator, options: SteppedOptions): Promise<SteppedSwarm> {
+    const swarm = new SteppedSwarm(validator);
     const handlers = handlersOf(() => swarm.validator.services);
     const { members, faultPower } = testDirectory(options.seats);
     const asSwarm: Script = {
@@ -129,6 +144,54 @@ export class SteppedSwarm {
 
   get height(): number {
     return this.validator.services.horizon().height;
+  }
+
+  /** The hub's method, like the next four. Returns the chain of this name. */
+  chain(name: string): SteppedSwarm {
+    return name === hubName ? this : (this.partitions.get(name) ?? assert.fail(`no partition ${name}`));
+  }
+
+  /** Links a new partition, and gives it the directory and its banks' money. */
+  async addPartition(name: string): Promise<void> {
+    const partition = { name, hub: this.validator.peer };
+    const genesis = { time: partition.hub.time, institutions: [], accounts: [], partition };
+    const validator = await SteppedValidator.start(genesis, undefined, 1_000 * (this.partitions.size + 1));
+    this.partitions.set(name, await SteppedSwarm.#serve(validator, {}));
+    await this.govern({ kind: "set-link", name, peer: validator.peer });
+    await this.relay(hubName, name);
+  }
+
+  /** Sweeps a chain a second after its newest block, and settles its packet at the other end. Messages keep waiting. */
+  async relay(from: string, to: string): Promise<void> {
+    const [sender, receiver] = [this.chain(from), this.chain(to)];
+    const { time } = await sender.pass(Math.max(Date.now(), sender.validator.peer.time + sweepIntervalMs));
+    // Only a later header proves the outbox.
+    await sender.pass(time);
+    await receiver.pass(time);
+    const query = { name: from === hubName ? to : from, fromEpoch: 0, heldPages: [], knownOutbox: "" };
+    const { message } = sender.validator.services.packet(query) ?? assert.fail(`${from} has no packet`);
+    const { validator } = receiver;
+    const result = await validator.settleAlone(() => validator.services.submit(message, undefined, ""));
+    assert.equal(result.kind, "accepted", JSON.stringify(result));
+  }
+
+  /** Relays to the hub and back, so that all money reaches its home. */
+  async relayAll(): Promise<void> {
+    for (const name of this.partitions.keys()) await this.relay(name, hubName);
+    for (const name of this.partitions.keys()) await this.relay(hubName, name);
+  }
+
+  /** Takes a move's first step, after which the bank pays nowhere, or its second. Every chain hears of it. */
+  async move(step: "begin" | "finish", bic: string, home: string): Promise<void> {
+    await this.govern({ kind: "set-home", bics: [bic], home, ...(step === "begin" && { moving: true }) });
+    await this.relayAll();
+    await this.relayAll();
+  }
+
+  /** Adds a block with this decision alone. */
+  async govern(action: ActionDocument): Promise<void> {
+    await this.validator.govern(action);
+    await this.pass();
   }
 
   scriptAll(script: Script): void {
@@ -222,6 +285,6 @@ export class SteppedSwarm {
   }
 
   async close(): Promise<void> {
-    await Promise.all(this.#proxies.map((proxy) => proxy.close()));
+    await Promise.all([...this.#proxies, ...this.partitions.values()].map((each) => each.close()));
   }
 }

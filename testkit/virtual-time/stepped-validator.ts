@@ -2,6 +2,7 @@
  * A real validator, the only member of its chain, that makes a block only when a test asks for one. Between blocks its
  * virtual time stands still, while it takes messages and answers queries.
  */
+
 import assert from "node:assert";
 import { randomBytes } from "node:crypto";
 import { createMutex } from "../../lib/async/mutex.ts";
@@ -9,6 +10,7 @@ import { signRecovery } from "../../protocol/checkpoint/recovery-statement.ts";
 import type { Height, Input } from "../../protocol/consensus/types.ts";
 import type { GenesisDocument, RestorePoint } from "../../protocol/ledger/genesis.ts";
 import type { ActionDocument } from "../../protocol/ledger/governance/transaction.ts";
+import { type Peer, peerOf } from "../../protocol/ledger/links/peer.ts";
 import { createStateReceiver, type StatePart } from "../../validator/driver/catch-up/restored-state-receiver.ts";
 import { longWaitMs } from "../../validator/driver/execution/needed-payloads.ts";
 import type { DriverContext } from "../../validator/driver/options.ts";
@@ -42,9 +44,9 @@ export class SteppedValidator {
   #forgottenUntil = 0;
   #nonce = 0;
 
-  /** `genesis` replaces fields of the simulated swarm's. The member is in the residency zone `EU`. */
-  static async start(genesis: Partial<GenesisDocument>, backup?: Backup): Promise<SteppedValidator> {
-    const validator = new SteppedValidator(backup ? { ...genesis, restored: backup.point } : genesis);
+  /** `genesis` replaces fields of the simulated swarm's. The member is in the residency zone `EU`. Linked chains need different `keys`. */
+  static async start(genesis: Partial<GenesisDocument>, backup?: Backup, keys = 0): Promise<SteppedValidator> {
+    const validator = new SteppedValidator(backup ? { ...genesis, restored: backup.point } : genesis, keys);
     const swarm = validator.#swarm;
     // The volume is in memory. A validator drops old blocks before it is full.
     swarm.nodes[0]!.disk.capacity = 2 ** 30;
@@ -56,12 +58,12 @@ export class SteppedValidator {
     return validator;
   }
 
-  private constructor(genesis: Partial<GenesisDocument>) {
+  private constructor(genesis: Partial<GenesisDocument>, keys: number) {
     this.#swarm = createSwarm({
       seed: 1,
       members: 1,
       // A restored chain admits no key that was used before.
-      firstKey: genesis.restored?.height ?? 0,
+      firstKey: keys + (genesis.restored?.height ?? 0),
       zones: [["EU"]],
       segmentBytes: 4 << 20,
       parameters: { idleInterval, minTimeout: 60_000, maxTimeout: 60_000 },
@@ -92,6 +94,12 @@ export class SteppedValidator {
 
   get chain(): Swarm["chain"] {
     return this.#swarm.chain;
+  }
+
+  /** How another chain names this one in a link. */
+  get peer(): Peer {
+    const time = Math.max(this.services.horizon().time, this.chain.genesis.time);
+    return peerOf({ config: this.#context.ledger().epochConfig, time });
   }
 
   /**

@@ -1,5 +1,6 @@
 /** What the two routes into the ledger share: a file becomes messages, whose ids the ledger executes once. */
 
+import { MOVING } from "../../chain/chains.ts";
 import type { InstitutionKey } from "../../chain/institution-keys.ts";
 import { isMessageKnown, mayOutliveId, readSettledMessage } from "../../chain/message-lookup.ts";
 import type { Submittable, UnsignedMessage } from "../../chain/signed-message-builder.ts";
@@ -8,7 +9,7 @@ import { daysOf, parseDateTime } from "../../iso20022/field-validation.ts";
 import { isReasonCode, REASONS } from "../../iso20022/reason-codes.ts";
 import { type Task, wait } from "../../runtime/tasks.ts";
 import { type FileState, partOf } from "../../store/file-record.ts";
-import { hasLapsed, isDone } from "../../store/message-state.ts";
+import { hasLapsed, isDone, isFenced } from "../../store/message-state.ts";
 import { awaitBlocks, lookupScopeOf, type PreparedFile, type SubmissionAttempt, signingKeysOf } from "../attempt.ts";
 import { adoptIfExecuted, hintsAtExecution, validatorsFor } from "../message-tracking.ts";
 import { buildUnsignedMessages, refuseAll, reviewedResult, reviewRefusals } from "../pre-signing-checks.ts";
@@ -149,6 +150,7 @@ export function* reportOnFile(attempt: SubmissionAttempt, { signed, state }: Rec
   // A copy from another gateway may be executed first, and pay what this one refuses.
   const hasRefusals = signed.prepared.checked.refused.length > 0;
   if (hasRefusals && !(yield* wait(awaitBlocks(options, () => isDone(state.parts))))) return NOT_EXECUTED_YET;
+  if (state.parts.some(isFenced)) return MOVING;
   if (hasLapsed(state.parts)) return declineUsedId(options.now(), messageId);
   yield* wait(options.store.recordResponse(state));
   // The parts after an expired one were never submitted.

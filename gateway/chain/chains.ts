@@ -1,0 +1,109 @@
+/** The chains that one gateway follows, a hub and its partitions, and where each bank pays. */
+import { type Home, homeOf, isMoving, recentHomeOf } from "../../protocol/ledger/links/homes.ts";
+import { hubName } from "../../protocol/ledger/links/peer.ts";
+import type { Directory } from "./participant-directory.ts";
+
+/** Why an answer has to wait: a sentence for a 503 response. It is also a `FileResult`. */
+export interface Unavailable {
+  readonly kind: "unavailable";
+  readonly reason: string;
+}
+
+export const isUnavailable = (found: object): found is Unavailable => "reason" in found;
+const unavailable = (reason: string): Unavailable => ({ kind: "unavailable", reason });
+
+export const MOVING = unavailable("the institution is moving to another partition: send it again later, unchanged");
+
+interface Followed {
+  /** `hub`, also for a swarm without links, or a partition's name. */
+  readonly name: string;
+  readonly directory: () => Directory | undefined;
+  /** Returns why this chain cannot be used now; undefined when it can. */
+  readonly notReady: () => string | undefined;
+}
+
+/** `height`: from there on, the chain has all that the bank paid before it left. 0 for its present home. */
+export interface HomeChain<Chain> {
+  readonly chain: Chain;
+  readonly height: number;
+}
+
+/** A chain that is returned has a directory and an open store. Banks have the same index on all chains. */
+export class Chains<Chain extends Followed> {
+  private readonly byName: ReadonlyMap<string, Chain>;
+
+  constructor(byName: ReadonlyMap<string, Chain>) {
+    this.byName = byName;
+  }
+
+  /** Returns the configured chains, whatever their state: for probes and shutdown, never for a bank's answer. */
+  followed(): readonly Chain[] {
+    return [...this.byName.values()];
+  }
+
+  /** Returns the hub's directory or, until the hub has answered once, a partition's copy of it. */
+  directory(): Directory | undefined {
+    const ofHub = this.byName.get(hubName)?.directory();
+    return (
+      ofHub ??
+      this.followed()
+        .find((chain) => chain.directory()?.institutions.size)
+        ?.directory()
+    );
+  }
+
+  named(name: string): Chain | Unavailable {
+    const chain = this.byName.get(name);
+    if (chain === undefined) return unavailable(`this gateway does not follow the partition ${name}; another one may`);
+    // A swarm without links serves what it can without a quorum.
+    const why = chain.directory()?.isLinked === false ? undefined : chain.notReady();
+    return why === undefined ? chain : unavailable(`${name}: ${why}`);
+  }
+
+  /** Returns the hub, then every partition that the hub names, by name; never only some of them. */
+  all(): readonly Chain[] | Unavailable {
+    const partitions = this.byName.get(hubName)?.directory()?.partitions ?? [];
+    const found = [hubName, ...partitions.toSorted()].map((name) => this.named(name));
+    return found.find(isUnavailable) ?? (found as Chain[]);
+  }
+
+  /** Returns the chain on which the bank pays. */
+  homeOf(institution: number): Chain | Unavailable {
+    const bank = this.placeOf(institution);
+    return isMoving(bank) ? MOVING : this.named(homeOf(bank));
+  }
+
+  /** Returns the other chains on which the bank has paid, the latest first, each once. */
+  formerHomesOf(institution: number): readonly (HomeChain<Chain> | Unavailable)[] {
+    const bank = this.placeOf(institution);
+    const latest = (bank.formerHomes ?? []).toReversed();
+    return latest
+      .filter(({ name }, at) => name !== homeOf(bank) && latest.findIndex((one) => one.name === name) === at)
+      .map(({ name, height }) => this.at(name, height));
+  }
+
+  /** Returns the former home that may still know a copy of the bank's next file. `time`: ms since the Unix epoch. */
+  recentHomeOf(institution: number, time: number): HomeChain<Chain> | Unavailable | undefined {
+    const bank = this.placeOf(institution);
+    if (!bank.formerHomes?.length) return undefined;
+    // Each chain has a window of its own.
+    const window = Math.max(...this.followed().map((chain) => chain.directory()?.duplicateWindow ?? 0));
+    const recent = recentHomeOf(bank, window, time);
+    return recent && recent.name !== homeOf(bank) ? this.at(recent.name, recent.height) : undefined;
+  }
+
+  private at(name: string, height: number): HomeChain<Chain> | Unavailable {
+    const chain = this.named(name);
+    return isUnavailable(chain) ? chain : { chain, height };
+  }
+
+  /** Directories are polled at different times, and the hub may be down. The one that knows most moves is right. */
+  private placeOf(institution: number): Home {
+    let newest: Home | undefined;
+    for (const chain of this.byName.values()) {
+      const bank = chain.directory()?.institutions.get(institution);
+      if (bank && (bank.moves ?? 0) > (newest ? (newest.moves ?? 0) : -1)) newest = bank;
+    }
+    return newest ?? {};
+  }
+}

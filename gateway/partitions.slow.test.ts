@@ -1,0 +1,152 @@
+/** A gateway in front of a hub and two partitions: a bank pays at home, and nothing twice after a move. */
+import { join } from "node:path";
+import { describe, expect, test } from "vitest";
+import { utcDayOf } from "../lib/utc-day.ts";
+import { dayMs } from "../protocol/ledger/executed-keys/duplicate-window.ts";
+import { unfunded } from "../testkit/virtual-time/stepped-swarm.ts";
+import { asSender, harness, partitionsOf, serveGateway, statusesIn, until } from "./testing/harness.ts";
+import { uetrAt, writeFile } from "./testing/pacs008-fixtures.ts";
+
+const [payer, payee] = ["QSWADEFFXXX", "QSWDSESSXXX"];
+const it = harness({ partitions: { p1: [payer], p2: [payee] } });
+
+const summary = async (response: Response) => `${response.status} ${await statusesIn(response)}`.trim();
+const send = async (...request: Parameters<typeof it.post>) => summary(await it.post(...request));
+const ask = async (path: string, bic = payer) => summary(await it.get(path, bic, { accept: "application/xml" }));
+const submitted = (name: string) => it.swarm.chain(name).submissions.length;
+const fail = () => Promise.reject(new Error("down"));
+const other = (more = {}) =>
+  writeFile({ messageId: "FILE-2", payments: [{ uetr: uetrAt(9), transactionId: "TX-9", ...more }] });
+
+async function pay(home: string, file = writeFile()): Promise<void> {
+  expect(await send(file)).toBe("202 ACTC");
+  await it.settleOn(home);
+}
+
+async function move(to: string): Promise<void> {
+  await it.swarm.move("begin", payer, to);
+  await it.swarm.move("finish", payer, to);
+  await it.allCaughtUp();
+}
+
+test("a bank pays at its home, and both banks get the status", async () => {
+  await pay("p1");
+  expect(["hub", "p1", "p2"].map(submitted)).toEqual([0, 1, 0]);
+  expect(await ask("/messages/FILE-1")).toBe("200 ACSC");
+  expect(await ask(`/payments/${uetrAt(1)}`, payee)).toBe("200 ACSC");
+  expect(await ask(`/payments/${uetrAt(2)}`)).toBe("404");
+  expect(await (await it.get("/metrics")).text()).toContain(`{partition="p1"} ${it.swarm.chain("p1").height}\n`);
+});
+
+test("partitions come and go without a restart, and none is left out of a denial", async () => {
+  const { validators } = it.swarm;
+  const partitions = partitionsOf(it.swarm);
+  it.gateway.useValidators({ validators, partitions: partitions.slice(0, 1) });
+  await pay("p1");
+  expect(await ask(`/payments/${uetrAt(2)}`)).toBe("503");
+  await expect
+    .poll(() => {
+      it.gateway.useValidators({ validators, partitions });
+      return ask(`/payments/${uetrAt(2)}`);
+    })
+    .toBe("404");
+});
+
+test("a gateway that starts while the hub is down takes the payments of a partition", async () => {
+  const { config } = it.gateway;
+  await it.stop();
+  it.swarm.scriptAll({ getDirectory: fail });
+  const { gateway, port, close } = await serveGateway(config);
+  await until(() => "files" in gateway.chains.named("p1"));
+  const request = { method: "POST", body: writeFile(), headers: { ...asSender, "content-type": "application/xml" } };
+  expect((await fetch(`http://127.0.0.1:${port}/iso20022`, request)).status).toBe(202);
+  expect((await fetch(`http://127.0.0.1:${port}/readyz`)).status).toBe(200);
+  expect(gateway.directory()).toBeUndefined();
+  await close();
+  it.swarm.scripts.clear();
+  await it.start();
+});
+
+describe("after a move", () => {
+  test("the old home answers for its message ids and payments, also at another gateway", async () => {
+    await pay("p1");
+    await move("p2");
+    await it.restart({ dataDir: join(it.folder, "other") });
+    expect(await send(writeFile())).toBe("202 ACTC");
+    expect(await send(writeFile({ payments: [{ amount: "7.00" }] }))).toBe("422 DU01");
+    expect(submitted("p2")).toBe(0);
+    expect(await send(writeFile({ messageId: "DRY" }), asSender, "?dry-run=true")).toBe("422 DU03");
+    expect(await send(writeFile({ messageId: "UETR", payments: [{ transactionId: "NEW" }] }))).toBe("422 DU03");
+    expect(await send(writeFile({ messageId: "TXID", payments: [{ uetr: uetrAt(5) }] }))).toBe("422 DU03");
+    expect(await ask("/messages/FILE-1")).toBe("200 ACSC");
+    expect(await ask(`/payments/${uetrAt(1)}`)).toBe("200 ACSC");
+    await pay("p2", other());
+    expect(await ask("/messages/FILE-2")).toBe("200 ACSC");
+  });
+
+  test("a split file that the move has cut off is not executed again", async () => {
+    const date = utcDayOf(Date.now() + dayMs);
+    const deadline = "<SttlmTmReq><RjctTm>23:00:00Z</RjctTm></SttlmTmReq>$&";
+    const file = writeFile({ payments: [{ date }, { date }] }).replace("<ChrgBr>", deadline);
+    expect((await it.post(file)).status).toBe(202);
+    expect(submitted("p1")).toBe(2);
+    await move("p2");
+    expect(await send(file)).toBe("400 DU01");
+    expect(submitted("p2")).toBe(0);
+  });
+
+  test("a rejection stays final", async () => {
+    await pay("p1", other(unfunded));
+    await move("hub");
+    await send(other(unfunded));
+    expect(submitted("hub")).toBe(0);
+    expect(await ask("/messages/FILE-2")).toBe("200 AM04");
+  });
+
+  test("nothing is signed while the old home is silent", async () => {
+    await move("p2");
+    for (const script of [{ getMessage: fail }, { findPayments: fail }]) {
+      it.swarm.chain("p1").scriptAll(script);
+      expect(await send(writeFile())).toBe("503");
+    }
+    expect(submitted("p2")).toBe(0);
+  });
+});
+
+test("a moving bank gets the status of what it has paid", async () => {
+  await pay("p1");
+  await it.swarm.move("begin", payer, "p2");
+  await it.allCaughtUp();
+  expect(await ask("/messages/FILE-1")).toBe("200 ACSC");
+  expect(await ask("/messages/FILE-2")).toBe("503");
+});
+
+test.for(["its own key", "the delegate"])("a fenced file signed by %s is asked for again", async (signer) => {
+  if (signer === "the delegate") await it.restart({ delegateKeyFile: join(it.folder, "delegate") });
+  // The old home has fenced the bank, and the gateway does not know yet.
+  const thaw = Promise.withResolvers<never>();
+  thaw.promise.catch(() => {});
+  const chains = ["hub", "p1", "p2"].map((name) => it.swarm.chain(name));
+  for (const chain of chains) chain.scriptAll({ getDirectory: () => thaw.promise });
+  await it.swarm.move("begin", payer, "p2");
+  expect(await send(writeFile())).toBe("202 ACTC");
+  await it.swarm.chain("p1").settle();
+  for (const chain of chains) chain.scripts.clear();
+  thaw.reject(new Error("ask again"));
+  await it.allCaughtUp();
+  await it.settleOn("p1");
+  const home = it.gateway.chains.followed().find(({ name }) => name === "p1")!;
+  const [report, another] = await home.store.reportsBetween(0, 1, home.store.height);
+  expect([report?.state, another]).toEqual([{ kind: "lapsed", isFenced: true }, undefined]);
+  expect(home.files.hasOpen()).toBe(false);
+
+  const refused = await it.post(other());
+  expect([refused.status, refused.headers.get("retry-after")]).toEqual([503, "1"]);
+  expect(await refused.text()).toContain("moving");
+
+  await it.swarm.move("finish", payer, "p2");
+  await it.allCaughtUp();
+  expect(await ask("/messages/FILE-1")).toBe("503");
+  await pay("p2");
+  expect(await ask("/messages/FILE-1")).toBe("200 ACSC");
+});

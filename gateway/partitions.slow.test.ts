@@ -69,15 +69,18 @@ test("a gateway that starts while the hub is down takes the payments of a partit
 
 describe("after a move", () => {
   test("the old home answers for its message ids and payments, also at another gateway", async () => {
-    await pay("p1");
+    const file = writeFile({ payments: [{ transactionId: "TX-1" }] });
+    await pay("p1", file);
     await move("p2");
     await it.restart({ dataDir: join(it.folder, "other") });
-    expect(await send(writeFile())).toBe("202 ACTC");
+    expect(await send(file)).toBe("202 ACTC");
     expect(await send(writeFile({ payments: [{ amount: "7.00" }] }))).toBe("422 DU01");
     expect(submitted("p2")).toBe(0);
     expect(await send(writeFile({ messageId: "DRY" }), asSender, "?dry-run=true")).toBe("422 DU03");
     expect(await send(writeFile({ messageId: "UETR", payments: [{ transactionId: "NEW" }] }))).toBe("422 DU03");
-    expect(await send(writeFile({ messageId: "TXID", payments: [{ uetr: uetrAt(5) }] }))).toBe("422 DU03");
+    expect(await send(writeFile({ messageId: "TXID", payments: [{ uetr: uetrAt(5), transactionId: "TX-1" }] }))).toBe(
+      "422 DU03",
+    );
     expect(await ask("/messages/FILE-1")).toBe("200 ACSC");
     expect(await ask(`/payments/${uetrAt(1)}`)).toBe("200 ACSC");
     await pay("p2", other());

@@ -83,7 +83,8 @@ async function releaseFenced(options: ApplyOptions, block: SettledBlock): Promis
   const { store } = options;
   const directory = options.directory();
   if (!directory?.isLinked) return;
-  const [height, time] = [Number(block.height), Number(block.time)];
+  const height = Number(block.height);
+  const time = Number(block.time);
   const open = store.findExpired(Number.POSITIVE_INFINITY, height);
   const fenced = open.filter(({ institution }) => isAway(directory, institution));
   await forEachConcurrently([...fenced.entries()], async ([at, part]) => {

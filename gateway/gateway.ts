@@ -134,9 +134,10 @@ export async function openGateway(config: GatewayConfig, log: Logger, now = Date
 interface Running extends GatewayContext, Pick<Connections, "archives" | "use"> {
   /** The gauges' label: "" for the hub. */
   readonly partition: string;
-  readonly outdated: Promise<void>;
+  /** See `Gateway.outdated`. */
+  readonly replaced: Promise<void>;
   readonly tasks: readonly Promise<unknown>[];
-  close(): Promise<void>;
+  stop(): Promise<void>;
   readonly log: Logger;
   readonly now: () => number;
   readonly submitTimeoutMs: number;
@@ -165,13 +166,13 @@ function assembleGateway(
   function follow(name: string, reach: Reach, hub?: Running): Running {
     const chain = assembleChain(name, reach, { ...common, log: hub ? log.child({ partition: name }) : log }, hub);
     running.set(name, chain);
-    void chain.outdated.then(outdated.resolve);
+    void chain.replaced.then(outdated.resolve);
     for (const task of chain.tasks) task.catch((error: unknown) => !chain.signal.aborted && failed.reject(error));
     return chain;
   }
   function drop(chain: Running): void {
     running.delete(chain.name);
-    const closed = chain.close().catch(failed.reject);
+    const closed = chain.stop().catch(failed.reject);
     closing.set(
       chain.name,
       closed.then(() => closing.delete(chain.name)),
@@ -187,19 +188,18 @@ function assembleGateway(
 
   const hub = follow(hubName, config);
   usePartitions(config.partitions);
-  return {
-    ...hub,
-    useValidators(changed) {
+  return Object.assign(hub, {
+    useValidators(changed: Parameters<Gateway["useValidators"]>[0]) {
       hub.use(changed);
       if (changed.partitions) usePartitions(changed.partitions);
     },
     outdated: outdated.promise,
     failed: failed.promise,
     async close() {
-      await Promise.all([...closing.values(), ...running.values().map((chain) => chain.close())]);
+      await Promise.all([...closing.values(), ...running.values().map((chain) => chain.stop())]);
       keys.close();
     },
-  };
+  });
 }
 
 type Reach = ValidatorList & Pick<GatewayConfig, "archives">;
@@ -271,10 +271,10 @@ function assembleChain(name: string, reach: Reach, common: Common, hub: Running 
         return store.failure ?? "the gateway does not know the participants yet; try again";
       return watch.isReachable ? undefined : "too few validators answer to confirm an outcome";
     },
-    outdated: watch.outdated,
+    replaced: watch.outdated,
     withoutKey: () => [...institutions.values()].flatMap((each) => (each.keys.usable() ? [] : [each.bic])),
     tasks,
-    async close() {
+    async stop() {
       stop.abort();
       await Promise.allSettled(tasks);
       disconnect();

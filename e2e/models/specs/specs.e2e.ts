@@ -24,6 +24,8 @@ const configurations = {
   Progress: "SPECIFICATION Spec\nPROPERTY PaymentBecomesFinal\n",
   Zones: "INIT Init\nNEXT Next\nINVARIANTS HeldByItsZone OthersNeverWait\n",
   FinalAnswers: "INIT Init\nNEXT Next\nINVARIANTS RejectionIsFinal UsedIdHasAnAnswer\n",
+  Sweeps: "INIT Init\nNEXT Next\nINVARIANTS Backed Arrives\n",
+  Moves: "INIT Init\nNEXT Next\nINVARIANTS PaidOnce RejectionIsFinal OldHomeKeepsItsVerdicts\n",
   Proposals:
     "INIT Init\nNEXT Next\nINVARIANTS AnEndIsFinal AWithdrawalIsFinal AReferenceFundsOnce DueProposalsCanExecute\n",
   Convictions:
@@ -32,8 +34,8 @@ const configurations = {
     "INIT Init\nNEXT Next\nINVARIANTS NoDegradationByByzantineVotes NothingWaitsForLong RecoveredRegionIsRequired\n",
 };
 
-async function checkModel({ model, mutant = "none", world }: Check): Promise<string> {
-  const constants = world ? renderMemberConstants(world) : `CONSTANT Mutant = "${mutant}"\n`;
+async function checkModel({ model, mutant = "none", world, constants: more = "" }: Check): Promise<string> {
+  const constants = world ? renderMemberConstants(world) : `CONSTANTS Mutant = "${mutant}" ${more}\n`;
   const modules = world ? { World: renderWorldModule(world, mutant) } : {};
   const { verdict, states, depth, output } = await runTlc(model, constants + configurations[model], modules);
   const wanted = mutant === "none" ? "holds" : model === "Progress" ? "property" : "invariant";

@@ -12,13 +12,13 @@ import type { PendingTable } from "../pending/table.ts";
 import { adoptPage, type LinkedState, tightenCaps } from "./adoption.ts";
 import { accountRowOf, buildDirectory, type Directory, hashOf, ownerOf } from "./directory.ts";
 import { isMoving, nameOf, recentHomeOf } from "./homes.ts";
-import { judgePacket, type PacketVerdict, stale, type TakenPacket } from "./judgement.ts";
+import { judgePacket, type PacketVerdict, type Receiver, type TakenPacket } from "./judgement.ts";
 import { type Departures, encodeJson, type Link, type Outbox, withLink } from "./state.ts";
 import { coverDebitCaps, credit, SweepBook, sweep } from "./sweeps.ts";
 import { sweepIntervalMs } from "./timing.ts";
 import { decodeTotals, encodeTotals } from "./totals.ts";
 
-/** Packets and BLS checks together that one block pays for. Further packets are stale. */
+/** BLS checks, and packets taken or refused, that one block pays for together. Further packets are stale. */
 export const maxChecksPerBlock = 256;
 /** Directories that a header's root may still name. */
 const keptDirectories = 16;
@@ -28,6 +28,8 @@ const codes = {
   stale: receiptCode("packet-stale"),
   refused: receiptCode("packet-refused"),
 };
+
+type BlockSoFar = Pick<Receiver, "checks" | "served">;
 
 const isLinked = (state: ChainState): state is LinkedState => state.links !== undefined;
 
@@ -49,10 +51,11 @@ export class LinkExecution {
   }
 
   /** Returns what a block of this time (ms) would make of the packet. Changes nothing. */
-  judge(state: ChainState, message: PaymentMessage, time: number, checks = this.checks): PacketVerdict {
+  judge(state: ChainState, message: PaymentMessage, time: number, block?: BlockSoFar): PacketVerdict {
+    const { checks = this.checks, served = new Set() } = block ?? {};
     if (!isLinked(state)) return refuse("this chain has no links");
     const owners = (count: number) => this.owners(state, count);
-    return judgePacket({ state, accounts: this.accounts, owners, checks, time }, message);
+    return judgePacket({ state, accounts: this.accounts, owners, checks, served, time }, message);
   }
 
   /** Judges a packet of the current block, and returns its receipt code. A link takes one packet in a block. */
@@ -63,8 +66,10 @@ export class LinkExecution {
       verifyCertificate: (...given) => mayCheck() && verifyCertificate(...given),
       provesPossession: (...given) => mayCheck() && provesPossession(...given),
     };
-    const verdict = mayCheck() ? this.judge(state, message, time, metered) : stale("the block is full");
-    if (this.checksLeft < 0 || (verdict.kind === "taken" && this.taken.has(verdict.link.name))) return codes.stale;
+    if (this.checksLeft <= 0) return codes.stale;
+    const verdict = this.judge(state, message, time, { checks: metered, served: this.taken });
+    // Anyone can make copies of a genuine packet, which must not use up what the other links need.
+    if (verdict.kind === "stale" || !mayCheck()) return codes.stale;
     if (verdict.kind === "taken") this.taken.set(verdict.link.name, verdict);
     return codes[verdict.kind];
   }

@@ -34,9 +34,9 @@ function setLink(state: ChainState, { name, peer, credit }: SetLink, time: numbe
   if (other) return refuse(`that chain is linked as ${other.name}`);
   const old = findLink(links, name) ?? newLink(name, peer);
   // A restored chain uses heights again.
-  const height = old.peer.chainId === peer.chainId ? old.height : 0;
+  const { height, departures } = old.peer.chainId === peer.chainId ? old : newLink(name, peer);
   const outbox = { ...old.outbox, to: peer.chainId };
-  const next = withLink(links, { ...old, peer, height, credit: { ...old.credit, ...credit }, outbox });
+  const next = withLink(links, { ...old, peer, height, departures, credit: { ...old.credit, ...credit }, outbox });
   return next.all.length > maxLinks ? refuse(`a hub has at most ${maxLinks} links`) : grant({ ...state, links: next });
 }
 

@@ -27,6 +27,8 @@ export interface Receiver {
   /** Returns the hash of whose the first so many accounts are. */
   readonly owners: (count: number) => string;
   readonly checks: SignatureChecks;
+  /** Names the links that have taken a packet in this block. */
+  readonly served: { has(name: string): boolean };
   /** Block time, ms. */
   readonly time: number;
 }
@@ -46,6 +48,7 @@ export function judgePacket(receiver: Receiver, message: PaymentMessage): Packet
   if (header.chainId !== known.peer.chainId)
     return refuse(`it is from chain ${header.chainId}, which set-link has not named for ${known.name}`);
   if (header.rootHeight <= known.height) return stale(`the link has taken a packet of height ${known.height}`);
+  if (receiver.served.has(known.name)) return stale("the link has taken a packet in this block");
   const trusted = verifyPacket(packet, known.peer, checks, time);
   if (trusted.kind === "refused") return trusted;
   const link = { ...known, peer: trusted.peer, height: header.rootHeight, time: header.time };

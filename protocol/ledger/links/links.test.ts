@@ -15,7 +15,7 @@ import { encodeRange } from "../proofs/block-range-codec.ts";
 import { acceptingCrypto, message, newReference, type PaymentFields, testChain } from "../testing/chain.ts";
 import { banksAt, bicOf, LinkedChains } from "../testing/linked-chains.ts";
 import { maxChecksPerBlock } from "./execution.ts";
-import { maxLinkedParties } from "./state.ts";
+import { maxLinkedInstitutions, maxLinkedParties } from "./state.ts";
 import { decodeTotals, encodeTotals, unwrapTotal } from "./totals.ts";
 
 let sent = 0;
@@ -184,6 +184,30 @@ describe("hostile packets", () => {
     const junk = Array.from({ length: maxChecksPerBlock }, (_, i) => rewrap(linked, "hub", Uint8Array.of(i, i >> 8)));
     expect(linked.execute("hub", [...junk, packet]).slice(-2)).toEqual(["packet-refused", "packet-stale"]);
     expect(linked.execute("hub", [packet])).toEqual(["packet-taken"]);
+  });
+
+  test("copies of one link's packets leave a block's checks to the other links", () => {
+    const { linked, packet } = paidAndSwept();
+    const copies = Array<PaymentMessage>(maxChecksPerBlock).fill(packet);
+    for (const first of ["packet-taken", "packet-stale"]) {
+      linked.execute("q");
+      const receipts = linked.execute("hub", [...copies, linked.packet("q", "hub")]);
+      expect([receipts[0], receipts.at(-1)]).toEqual([first, "packet-taken"]);
+    }
+  });
+
+  test("a partition cannot have the hub keep more departures than there can be banks", () => {
+    const linked = twoPartitions();
+    const reasons = [maxLinkedInstitutions, maxLinkedInstitutions + 1].map((length) => {
+      const departures = Object.fromEntries(Array.from({ length }, (_, bank) => [bank, { moves: 1, height: 1 }]));
+      const { state } = linked.ledger("p");
+      const link = state.links!.all[0]!;
+      const all = [{ ...link, outbox: { ...link.outbox, departures } }];
+      Object.assign(state, { links: { ...state.links, all, unswept: undefined } });
+      linked.execute("p");
+      return reasonFor(linked, "hub", linked.packet("p", "hub"));
+    });
+    expect(reasons).toEqual(["", "it is malformed"]);
   });
 
   test("a partition that invents money takes out only what it was given, and the debit caps", () => {
@@ -372,6 +396,18 @@ describe("moves", () => {
     linked.relayAll();
     expect(pay(linked, "p", 0, 1, 1)).toBe("not-home");
     expect(linked.balance("q", 0)).toBe(100);
+  });
+
+  test("a departure counts no more once its chain is lost, because the restored one has other heights", () => {
+    const linked = twoPartitions();
+    const restore = linked.checkpoint("p");
+    linked.govern("hub", move("q", true));
+    linked.relayAll();
+    restore();
+    linked.relink("p");
+    expect(linked.govern("hub", move("q"))).toMatch(/has not confirmed/);
+    linked.relayAll();
+    expect(linked.govern("hub", move("q"))).toBe("");
   });
 
   test("a restored hub sends no bank back, and can finish the move again", () => {

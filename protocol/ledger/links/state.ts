@@ -21,7 +21,9 @@ const totals = z.string().max(4 * Math.ceil((8 * maxLinkedAccounts) / 3));
 const currency = z.string().regex(/^[A-Z]{3}$/);
 
 /** Banks that have left this chain and have nothing pending here, by index: their `moves` then, and the first such height. */
-const departures = z.record(index, z.strictObject({ moves: count, height: count }));
+const departures = z
+  .record(index, z.strictObject({ moves: count, height: count }))
+  .refine((banks) => Object.keys(banks).length <= maxLinkedInstitutions);
 export type Departures = z.output<typeof departures>;
 
 export const governorsSchema = z.strictObject({

@@ -53,6 +53,7 @@ export function createChainObserver({ genesis, chainId }: Chain, recorder: Recor
       if (!isCorrect || result.height <= tip.height) return result;
       recordGovernance(recorder, block, result);
       recordUnjudged(recorder, result);
+      if (result.sweeps?.length) recorder.record({ kind: "swept", height: result.height, sweeps: result.sweeps });
       advance(ledger, block.header.time);
       return result;
     };

@@ -1,4 +1,5 @@
 /** Counts in how many worlds each pair of features took effect together. */
+import { canMeet } from "./features/all.ts";
 
 /** A search of `minSeeds` or more fails if a pair met in fewer than `minMeetings` worlds. */
 export const minSeeds = 2_000;
@@ -26,7 +27,7 @@ export function createPairTally(names: readonly string[]) {
       return names.flatMap((one, i) =>
         names
           .slice(i + 1)
-          .filter((other) => countOf(one, other) < minMeetings)
+          .filter((other) => canMeet(one, other) && countOf(one, other) < minMeetings)
           .map((other) => `${one} and ${other} met in only ${countOf(one, other)} worlds`),
       );
     },

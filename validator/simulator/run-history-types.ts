@@ -110,6 +110,29 @@ export type Fact = { readonly at: number } & (
       readonly height: number;
       readonly members: readonly { readonly bic: string; readonly hasWriter: boolean; readonly hasNotice: boolean }[];
     }
+  /** The block moved money between these accounts and links: minor units, negative if it left. */
+  | { readonly kind: "swept"; readonly height: number; readonly sweeps: readonly (readonly [number, number])[] }
+  /** The chain is `here` among linked ones. By account: the hub's `openings`, and the credits that a restore has `undone`. */
+  | {
+      readonly kind: "linked";
+      readonly here: string;
+      readonly homes: readonly string[];
+      readonly move: { readonly bank: number; readonly to: string };
+      readonly openings: readonly bigint[];
+      readonly undone: readonly bigint[];
+    }
+  /** A linked chain settled the payment while this one was at the height. */
+  | ({ readonly kind: "paid-elsewhere"; readonly chain: string; readonly height: number } & SubmittedPayment)
+  /** No link has anything to carry. `books`: of each honest chain, the hub first. */
+  | {
+      readonly kind: "at-rest";
+      readonly height: number;
+      readonly books: readonly {
+        readonly chain: string;
+        readonly banks: readonly { readonly key: string; readonly suspended: boolean; readonly home: string }[];
+        readonly balances: readonly bigint[];
+      }[];
+    }
   /** A block had the message, and left it to be sent again. */
   | { readonly kind: "deferred"; readonly message: string; readonly code: number }
   /** A block had the message, and gave it no verdict. */

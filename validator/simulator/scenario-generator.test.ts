@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { featureNames, features, only } from "./features/all.ts";
+import { canMeet, featureNames, features, only } from "./features/all.ts";
 import { createPairTally, minMeetings, minSeeds } from "./pair-tally.ts";
 import { drawScenario } from "./scenario-generator.ts";
 
@@ -14,7 +14,7 @@ test("wherever a search starts, no two features avoid each other for long", () =
   // A drawn feature does not always take effect.
   const wanted = 1.5 * minMeetings;
   for (const [i, one] of features.entries())
-    for (const other of features.slice(0, i)) {
+    for (const other of features.slice(0, i).filter(({ name }) => canMeet(one.name, name))) {
       const met = drawn.flatMap((names, seed) => (names.includes(one.name) && names.includes(other.name) ? seed : []));
       const longestWaitFor = (count: number) => Math.max(...met.slice(count).map((seed, k) => seed - met[k]!));
       const meanWait = 1 / (one.probability * other.probability);
@@ -29,4 +29,15 @@ test("forcing one feature leaves the others as they were drawn", () => {
   const others = drawScenario(3, { without: ["restore"] }).features;
   expect(drawScenario(3, { with: ["restore"] }).features).toEqual([...others, "restore"]);
   expect(drawScenario(3, only("theft")).features).toEqual(["theft"]);
+});
+
+test("links and netting never meet, and either can be forced", () => {
+  for (const [forced, other] of [
+    ["links", "netting"],
+    ["netting", "links"],
+  ] as const)
+    for (let seed = 0; seed < 30; seed++) {
+      const drawn = drawScenario(seed, { with: [forced] }).features;
+      expect([drawn.includes(forced), drawn.includes(other)]).toEqual([true, false]);
+    }
 });

@@ -41,11 +41,12 @@ export const diceFor = (seed: number, purpose: string): Dice =>
 export function probabilityOf(feature: Feature, options: ScenarioOptions): number {
   if (feature === aggregators && options.members !== undefined) return Number(options.members > maxAllToAllMembers);
   if (options.with?.includes(feature.name) || (feature === aggregators && options.large)) return 1;
-  return options.without?.includes(feature.name) ? 0 : feature.probability;
+  const isExcluded = features.some(({ name, excludes }) => excludes === feature.name && options.with?.includes(name));
+  return isExcluded || options.without?.includes(feature.name) ? 0 : feature.probability;
 }
 
 /** One for each feature, chosen so that every pair spreads well (`scenario-generator.test.ts`). */
-const primes = [1039, 617, 3, 2, 13, 17, 101, 5, 7, 61, 29, 181, 191, 307, 47, 11, 83, 823, 953, 71, 521, 1973];
+const primes = [1039, 617, 3, 2, 13, 17, 101, 5, 7, 61, 29, 181, 191, 307, 47, 11, 83, 823, 953, 71, 521, 1973, 677];
 
 /**
  * Returns a point in [0, 1) of a Kronecker sequence. Its dimensions are independent in the long run, and with good primes
@@ -54,12 +55,18 @@ const primes = [1039, 617, 3, 2, 13, 17, 101, 5, 7, 61, 29, 181, 191, 307, 47, 1
 const pointOf = (seed: number, dimension: number) => (seed * Math.sqrt(primes[dimension]!)) % 1;
 
 export function drawScenario(seed: number, options: ScenarioOptions = {}): Scenario {
-  const drawn = features.filter((feature, i) => pointOf(seed, i) < probabilityOf(feature, options));
+  const drawn = drawFeatures(seed, options);
   let scenario = drawn.includes(aggregators) ? drawLargeSwarm(seed, options) : drawSwarm(seed, options);
+  scenario = { ...scenario, features: drawn.map(({ name }) => name) };
   const fixed = options.strategies && { faulty: scenario.faulty };
   for (const { name, shape } of drawn)
     scenario = { ...scenario, ...shape?.(scenario, diceFor(seed, `shape ${name}`)), ...fixed };
-  return { ...scenario, features: drawn.map(({ name }) => name) };
+  return scenario;
+}
+
+function drawFeatures(seed: number, options: ScenarioOptions): readonly Feature[] {
+  const drawn = features.filter((feature, i) => pointOf(seed, i) < probabilityOf(feature, options));
+  return drawn.filter(({ excludes }) => !drawn.some(({ name }) => name === excludes));
 }
 
 /** Draws a scenario without features. */

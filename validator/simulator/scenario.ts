@@ -2,6 +2,7 @@
 import type { FaultModel } from "../../protocol/consensus/types.ts";
 import type { Roles } from "../../protocol/ledger/membership/region-roles.ts";
 import type { RuleBook } from "../../protocol/ledger/rules-by-version.ts";
+import type { Layout } from "./links/other-chains.ts";
 import type { SimClockOptions } from "./ports/sim-clock.ts";
 import type { Strategy } from "./strategies/strategy.ts";
 import { zoneBlocking } from "./strategies/zone-blocking.ts";
@@ -39,6 +40,7 @@ export interface Scenario {
   readonly leaver?: number;
   /** Size of the governance set; absent: one key. */
   readonly governors?: { readonly threshold: number; readonly keys: number };
+  readonly links?: Layout;
   readonly seals?: boolean;
   readonly secondKeys?: boolean;
   /** The protocol versions that members know; absent: this release's. */
@@ -62,6 +64,7 @@ export function describeScenario(scenario: Scenario): string {
     faultModel === "Crash" && "majorities decide",
     `faulty: ${mix.join(", ") || "none"}`,
     scenario.roles && `primary ${scenario.roles.primary}`,
+    scenario.links && `chain ${scenario.links.here}, homes ${scenario.links.homes.join(" ")}`,
     zone.length > 0 && `zone of ${zone.join(" ")}`,
     newcomer !== undefined && `a learner comes ${aged ? "late, " : ""}in round ${newcomer}`,
     words.join(", "),

@@ -8,9 +8,10 @@ import { type ChainTip, createChainObserver } from "./chain-observer.ts";
 import { type Council, createCouncil } from "./council.ts";
 import { createDice, type Dice } from "./dice.ts";
 import { createDurabilityTracker } from "./durability-tracker.ts";
+import { createOtherChains, type OtherChains } from "./links/other-chains.ts";
 import { createMemberMonitor } from "./member-monitor.ts";
 import { observeNode, type Wiring, wirePort } from "./node-wiring.ts";
-import { createKeyring, type Keyring, siteOf } from "./parties.ts";
+import { banks, createKeyring, type Keyring, siteOf } from "./parties.ts";
 import { createProcesses, type Processes } from "./processes.ts";
 import { createRecorder, type Recorder } from "./run-history-recorder.ts";
 import { type Fact, type History, livenessBoundMs, type Violation } from "./run-history-types.ts";
@@ -33,6 +34,8 @@ export interface HostileWorld extends Clients, Processes {
   readonly council: Council;
   readonly records: BankRecords;
   readonly progress: Progress;
+  /** The chains that this one is linked to; undefined if there are none. They outlast its restore. */
+  readonly others: OtherChains | undefined;
   readonly correct: readonly number[];
   /** Node of the learner that starts late; undefined if there is none. It is correct. */
   readonly newcomer: number | undefined;
@@ -124,6 +127,7 @@ export function createWorld(
   const generation = from ? from.generation + 1 : 0;
   const keys = from?.keys ?? createKeyring(scenario.secondKeys === true);
   const records = from?.records ?? { submitted: new Map(), dates: new Map() };
+  const others = from?.others ?? (scenario.links && createOtherChains(scenario.links));
   const progress = createProgress(records.submitted);
   past.forEach(progress.onFact);
   const lost = new Set<number>();
@@ -148,6 +152,7 @@ export function createWorld(
     ...chainOptions(scenario, keys, generation),
     world: from?.swarm.world,
     genesis,
+    amendGenesis: from ? undefined : others?.found,
     twins: twinned,
     learners: newcomer === undefined ? 0 : 1,
     wrapContext: (context, node) => observer.wrap(context, correct.includes(node)),
@@ -226,6 +231,7 @@ export function createWorld(
     council,
     records,
     progress,
+    others,
     present,
     running,
     swarm,
@@ -269,7 +275,7 @@ export function createWorld(
       correct,
       clocks: scenario.clocks,
       departed: correct.filter((node) => !present().includes(node)),
-      openings: from?.swarm.openings ?? swarm.openings,
+      openings: openingsOf(from?.swarm ?? swarm),
       blocks: recorder.blocks,
       submitted: records.submitted,
       facts: past.length > 0 ? [...past, ...recorder.facts] : recorder.facts,
@@ -277,6 +283,10 @@ export function createWorld(
   };
   return world;
 }
+
+/** A partition gets its accounts later, and empty. */
+const openingsOf = ({ chain, openings }: Swarm) =>
+  chain.genesis.partition ? new Array<bigint>(2 * banks.length).fill(0n) : openings;
 
 async function request({ swarm, dice, running }: HostileWorld, transaction: GovernanceTransaction | undefined) {
   if (!transaction || running().length === 0) return false;

@@ -78,7 +78,10 @@ const mutantsOf = (
 ): readonly Check[] => names.map((mutant) => ({ model, what: mutant, mutant, ...(world ? { world } : {}) }));
 
 const sweepsWith = (what: string, constants: string, mutants: readonly string[]): readonly Check[] =>
-  [{ model: "Sweeps", what } as const, ...mutantsOf("Sweeps", undefined, mutants)].map((check) => ({ ...check, constants }));
+  [{ model: "Sweeps", what } as const, ...mutantsOf("Sweeps", undefined, mutants)].map((check) => ({
+    ...check,
+    constants,
+  }));
 
 export const checks: readonly Check[] = [
   { model: "Simplex", what: "two views with equivocating leaders", world: twoViews },
@@ -158,8 +161,13 @@ export const checks: readonly Check[] = [
     "former-members-certify",
     "settlement-waits-for-the-zone",
   ]),
-  ...sweepsWith("packets are lost, late and repeated", "MaxPayments = 4 MaxRestores = 0 Hostile = FALSE", ["copies-the-total"]),
-  ...sweepsWith("any one chain is restored", "MaxPayments = 2 MaxRestores = 1 Hostile = FALSE", ["amounts-instead-of-totals", "packet-names-no-receiver"]),
+  ...sweepsWith("packets are lost, late and repeated", "MaxPayments = 4 MaxRestores = 0 Hostile = FALSE", [
+    "copies-the-total",
+  ]),
+  ...sweepsWith("any one chain is restored", "MaxPayments = 2 MaxRestores = 1 Hostile = FALSE", [
+    "amounts-instead-of-totals",
+    "packet-names-no-receiver",
+  ]),
   ...sweepsWith("a partition invents money", "MaxPayments = 1 MaxRestores = 0 Hostile = TRUE", ["no-cap"]),
   { model: "Moves", what: "a bank that moves pays nothing twice, and nothing that was rejected" },
   ...mutantsOf("Moves", undefined, [

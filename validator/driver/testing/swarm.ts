@@ -100,6 +100,8 @@ export interface SwarmOptions {
   readonly wrapContext?: (context: DriverContext, node: number) => DriverContext;
   /** Replaces fields of the genesis document. */
   readonly genesis?: Partial<GenesisDocument>;
+  /** Returns the document to use, given the one that the other options make. */
+  readonly amendGenesis?: ((genesis: GenesisDocument) => GenesisDocument) | undefined;
   /** Number from which the nodes' keys are derived; absent: 0. */
   readonly firstKey?: number;
   /** Rules known to a node's release; absent: this release's. */
@@ -474,7 +476,7 @@ function genesisOf(options: SwarmOptions, keys: Keys, start: number): GenesisDoc
     openingBalance,
   }));
   const second = { name: "second", openingBalance: 1_000, confirmInstant: true, queue: true };
-  return {
+  const document: GenesisDocument = {
     chainName: "test",
     ...(options.faultModel ? { faultModel: options.faultModel } : {}),
     ...(options.requiredRegions ? { requiredRegions: options.requiredRegions } : {}),
@@ -504,4 +506,5 @@ function genesisOf(options: SwarmOptions, keys: Keys, start: number): GenesisDoc
     accounts: options.pendingAccounts ? [...main, ...main.map((each) => ({ ...each, ...second }))] : main,
     ...options.genesis,
   };
+  return options.amendGenesis?.(document) ?? document;
 }

@@ -9,6 +9,7 @@ import { checkConvictions } from "./equivocator-conviction.ts";
 import { checkPayments } from "./exactly-once-settlement.ts";
 import { checkFinalRejections } from "./final-rejections.ts";
 import { checkGovernanceCanAct } from "./governance-can-act.ts";
+import { checkLinks } from "./links.ts";
 import { checkLiveness } from "./liveness.ts";
 import { checkMemory } from "./memory.ts";
 import { checkConservation } from "./money-conservation.ts";
@@ -58,6 +59,7 @@ export function checkAll(history: History, livenessBoundMs: number): readonly Vi
     ...checkNumberedOnce(history),
     ...checkPendingPayments(history),
     ...checkConservation(history),
+    ...checkLinks(history),
     ...checkConvictions(history),
     ...checkRevokedKeys(history),
     ...checkUndoing(history),

@@ -20,3 +20,11 @@ export function listGovernedBookings(facts: readonly Fact[]): readonly Booking[]
     return [{ height, account, amount: action.kind === "fund" ? action.amount : -action.amount, isIssued: true }];
   });
 }
+
+/** Returns those, and the bookings of links. */
+export const listBookingsWithSweeps = (facts: readonly Fact[]): readonly Booking[] => [
+  ...listGovernedBookings(facts),
+  ...facts
+    .filter((fact) => fact.kind === "swept")
+    .flatMap(({ height, sweeps }) => sweeps.map(([account, amount]) => ({ height, account, amount, isIssued: true }))),
+];

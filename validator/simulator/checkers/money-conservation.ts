@@ -1,7 +1,7 @@
 /** Checks that no money appears or disappears, and that payments, funding and netting explain every balance. */
 
 import type { History, Violation } from "../run-history-types.ts";
-import { listGovernedBookings } from "./governed-money.ts";
+import { listBookingsWithSweeps } from "./governed-money.ts";
 
 /** Each member's balances follow from the openings and the payments settled up to their height. */
 export function checkConservation(history: History): readonly Violation[] {
@@ -9,7 +9,7 @@ export function checkConservation(history: History): readonly Violation[] {
   return facts.flatMap((fact) => {
     if (fact.kind !== "balances") return [];
     const { at, node, accounts } = fact;
-    const bookings = listGovernedBookings(facts).filter(({ height }) => height <= fact.height);
+    const bookings = listBookingsWithSweeps(facts).filter(({ height }) => height <= fact.height);
     const issued = sum([
       ...openings,
       ...bookings.flatMap(({ amount, isIssued }) => (isIssued ? [BigInt(amount)] : [])),

@@ -17,7 +17,10 @@ export function checkStarvation({ facts, submitted }: History, boundMs: number):
   });
 }
 
-/** A retry counts as an answer, so it needs a cause: only troubled banks flood, and only netting members have a fence. */
+/**
+ * A retry counts as an answer, so it needs a cause: only troubled banks flood, only netting members have a fence, and
+ * bank 0 is always at home.
+ */
 export function checkRetries({ facts, submitted }: History): readonly Violation[] {
   const netting = new Set(
     facts.flatMap((fact) => (fact.kind === "netting-orders" ? fact.members.map(({ bic }) => bic) : [])),
@@ -29,6 +32,7 @@ export function checkRetries({ facts, submitted }: History): readonly Violation[
     const name = receiptOf(fact.code)?.name;
     const isGroundless =
       (name === "share-full" && !troubledBanks.includes(sent.institution)) ||
+      (name === "not-home" && sent.institution === 0) ||
       (name === "fenced" && !netting.has(bicOf(sent.institution)));
     return isGroundless
       ? [{ rule: "no starvation", detail: `"${sent.id}" is ${name} without cause`, at: fact.at }]

@@ -2,7 +2,7 @@
 import { isPending, receiptCode } from "../../../protocol/ledger/payments/receipt-codes.ts";
 import { simEpochMs } from "../ports/sim-clock.ts";
 import { type History, settledBlocks, shortHash, type Violation } from "../run-history-types.ts";
-import { listGovernedBookings } from "./governed-money.ts";
+import { listBookingsWithSweeps } from "./governed-money.ts";
 
 const held = receiptCode("held");
 /** These end a hold before anything else in a block, even if its deadline has come too. */
@@ -21,7 +21,7 @@ export function checkPendingPayments({
   /** The deadline of a hold; infinite for other payments. */
   const open = new Map<string, number>();
   const free = openings.map(Number);
-  const bookings = Map.groupBy(listGovernedBookings(facts), ({ height }) => height);
+  const bookings = Map.groupBy(listBookingsWithSweeps(facts), ({ height }) => height);
   function apply(hash: string, index: number, debit: number, credit: number): void {
     const { debtor = 0, creditor = 0, amount = 0 } = submitted.get(hash)?.payments[index] ?? {};
     if (debtor === creditor) return;

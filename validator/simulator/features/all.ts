@@ -7,6 +7,7 @@ import type { Feature } from "./feature.ts";
 import { followUps } from "./follow-ups.ts";
 import { funding } from "./funding.ts";
 import { limits } from "./limits.ts";
+import { links } from "./links.ts";
 import { netting } from "./netting.ts";
 import { overload } from "./overload.ts";
 import { owners } from "./owners.ts";
@@ -46,9 +47,13 @@ export const features: readonly Feature[] = [
   days,
   overload,
   restore,
+  links,
 ];
 
 export const featureNames = features.map(({ name }) => name);
 
 /** Returns the options for a world with exactly these features. */
 export const only = (...names: readonly string[]) => ({ with: names, without: featureNames });
+
+export const canMeet = (...pair: readonly [string, string]): boolean =>
+  !features.some(({ name, excludes = "" }) => pair.includes(name) && pair.includes(excludes));

@@ -10,6 +10,8 @@ export interface Feature {
   readonly name: string;
   /** Share of the seeds that draw it. */
   readonly probability: number;
+  /** Names a feature that no chain has together with this one. That one stays, unless this one is forced. */
+  readonly excludes?: string;
   /** Returns what it needs of the scenario. */
   shape?(scenario: Scenario, dice: Dice): Partial<Scenario>;
   /** Returns its part in one run. */

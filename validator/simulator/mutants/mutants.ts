@@ -9,6 +9,7 @@ import { gatewayMutants } from "./catalog/gateway.ts";
 import { keyMutants } from "./catalog/key.ts";
 import { leaderMutants } from "./catalog/leader.ts";
 import { ledgerMutants } from "./catalog/ledger.ts";
+import { linkMutants } from "./catalog/link.ts";
 import { nettingMutants } from "./catalog/netting.ts";
 import { overloadMutants } from "./catalog/overload.ts";
 import { pacingMutants } from "./catalog/pacing.ts";
@@ -246,6 +247,7 @@ export const mutants: readonly Mutant[] = [
   ...overloadMutants,
   ...keyMutants,
   ...zoneMutants,
+  ...linkMutants,
   ...worldMutants,
   {
     name: "quarantine on a mere proposal",

@@ -17,6 +17,8 @@ export type Property =
   | "no starvation"
   | "governance can act"
   | "no stale proposal"
+  | "money arrives"
+  | "pays at home"
   | "no key ends the chain"
   | "each key has its own turn"
   | "liveness"

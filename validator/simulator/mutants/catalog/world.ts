@@ -63,4 +63,19 @@ export const worldMutants: readonly Mutant[] = [
     search: "!isWithdrawn(governance, id, key)",
     replace: "true",
   }),
+  foundBy("money arrives", "links,funding", 1, "links: each packet credits its totals again", {
+    file: "protocol/ledger/links/sweeps.ts",
+    search: "received[account]! += BigInt(amount);",
+    replace: "",
+  }),
+  foundBy("money arrives", "links,funding", 1, "links: a partition takes out what it likes", {
+    file: "protocol/ledger/links/sweeps.ts",
+    search: "Math.min(due, allowed, ",
+    replace: "Math.min(due, ",
+  }),
+  foundBy("pays at home", "links,funding", 1, "links: a bank pays on any chain", {
+    file: "protocol/ledger/links/homes.ts",
+    search: "homeOf(bank) === nameOf(chain) && ",
+    replace: "",
+  }),
 ];

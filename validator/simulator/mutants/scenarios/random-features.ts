@@ -9,6 +9,8 @@ const rules: readonly Property[] = [
   "governance can act",
   "revocation",
   "no stale proposal",
+  "money arrives",
+  "pays at home",
 ];
 
 const combinations = [
@@ -20,6 +22,7 @@ const combinations = [
   "theft,netting",
   "theft,restore",
   "proposals",
+  "links,funding",
 ];
 
 export const randomFeatures: readonly Scenario[] = combinations.map((names) => ({

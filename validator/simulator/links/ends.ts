@@ -1,0 +1,79 @@
+/** The ends of links as relayers and governors see them, whether shipped validators run them or a bare ledger. */
+import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
+import { buildPacketMessage } from "../../../protocol/codec/link-packet.ts";
+import { checkMessage } from "../../../protocol/codec/payment-message.ts";
+import { unwrap } from "../../../protocol/codec/testing/unwrap.ts";
+import type { ChainState } from "../../../protocol/ledger/chain-state.ts";
+import type { ActionDocument } from "../../../protocol/ledger/governance/transaction.ts";
+import { encodePacket } from "../../../protocol/ledger/links/packet.ts";
+import type { Peer } from "../../../protocol/ledger/links/peer.ts";
+import { peerOf } from "../../../protocol/ledger/links/peer.ts";
+import { findLink, outboxHash } from "../../../protocol/ledger/links/state.ts";
+import { trustedSetOf } from "../../../protocol/ledger/membership/validator-set-handover.ts";
+import { proveHeight } from "../../../protocol/ledger/testing/signed-chain.ts";
+import type { PacketQuery, PacketResult } from "../../driver/service-interfaces.ts";
+import { trueTime, watchProcess } from "../../driver/testing/swarm.ts";
+import type { Motion } from "../council.ts";
+import type { HostileWorld } from "../world.ts";
+
+export interface End {
+  readonly name: string;
+  state(): ChainState;
+  /** Returns its present validators. */
+  anchor(): Peer;
+  /** Returns undefined if it has none to serve now. */
+  packet(query: PacketQuery): PacketResult | undefined;
+  submit(message: Uint8Array): void;
+  /** Asks for what must be granted, unless the last request with this purpose is still open. */
+  govern(purpose: string, action: ActionDocument): void;
+}
+
+export function shippedEnd(world: HostileWorld, name: string): End {
+  const { swarm, tip, dice, running, council } = world;
+  const motions = new Map<string, Motion>();
+  return {
+    name,
+    state: () => tip.state,
+    anchor: () => peerOf(trustedSetOf(tip.state.set, { ...tip, chainId: swarm.chain.chainId })),
+    packet: (query) => (running().length > 0 ? swarm.driver(dice.pick(running())).services.packet(query) : undefined),
+    submit(message) {
+      const node = world.anyMember();
+      const alive = watchProcess(swarm, node);
+      swarm.nodes[node]?.driver?.services
+        .submit(message, undefined, "")
+        .catch((error: unknown) => alive() && swarm.nodes[node]?.failures.push(error));
+    },
+    govern(purpose, action) {
+      if (motions.get(purpose)?.outcome !== "open") motions.set(purpose, council.demand(action));
+    },
+  };
+}
+
+export function bareEnd({ swarm, others }: HostileWorld, name: string): End {
+  const { chains, peer, execute, govern } = others!;
+  const chain = chains.get(name)!;
+  const now = () => trueTime(swarm.world);
+  return {
+    name,
+    state: () => chain.ledger().state,
+    anchor: () => peer(name, now()),
+    packet({ name: link, heldPages, knownOutbox }) {
+      const isIdle = chain.ledger().executed.height === 0 || chain.now() < now() - 60_000;
+      if (isIdle || chain.ledger().state.links?.unswept) execute(name, now());
+      const ledger = chain.ledger();
+      const { height } = ledger.executed;
+      const own = findLink(ledger.state.links, link);
+      if (!own) return undefined;
+      const known = { outbox: toHex(outboxHash(own.outbox)), height, time: chain.now() };
+      if (known.outbox === knownOutbox) return { ...known, message: new Uint8Array(0) };
+      const packet = encodePacket(
+        ledger.outboxProof(link, height, heldPages)!,
+        proveHeight(ledger, height, known.time),
+        [],
+      );
+      return { ...known, message: buildPacketMessage(own.peer.chainId, packet) };
+    },
+    submit: (message) => void execute(name, now(), [unwrap(checkMessage(message))]),
+    govern: (_, action) => govern(name, now(), action),
+  };
+}

@@ -1,0 +1,20 @@
+/** Mutants of the rules of links between a hub and its partitions. `world.ts` has more. */
+import type { Mutant } from "../types.ts";
+
+const folder = "protocol/ledger/links";
+const file = `${folder}/links.test.ts`;
+
+export const linkMutants: readonly Mutant[] = [
+  {
+    name: "links: a restored partition pays at once",
+    breaks: "a bank pays only in its home",
+    edits: [{ file: `${folder}/homes.ts`, search: " && !chain.links?.awaitsHub", replace: "" }],
+    test: { file, title: "pays nothing until it has heard from the hub" },
+  },
+  {
+    name: "links: a bank departs with a hold",
+    breaks: "the old home has all verdicts when a move ends",
+    edits: [{ file: `${folder}/execution.ts`, search: 'table.sentBy(index, "holds") + ', replace: "" }],
+    test: { file, title: "a hold keeps the move open" },
+  },
+];

@@ -37,7 +37,8 @@ export function createOtherChains({ here, homes }: Layout) {
     peer,
     /** Returns the shipped validators' first genesis, given that of a swarm without links. */
     found(unlinked: GenesisDocument): GenesisDocument {
-      const { time, accounts, governance } = unlinked;
+      const { time, accounts } = unlinked;
+      const governance = { threshold: unlinked.governance.threshold, keys: unlinked.governance.keys };
       const institutions = unlinked.institutions?.map((bank, i) =>
         homes[i] === hubName ? bank : { ...bank, home: homes[i]! },
       );

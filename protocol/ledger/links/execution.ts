@@ -14,7 +14,7 @@ import { accountRowOf, buildDirectory, type Directory, hashOf, ownerOf } from ".
 import { isMoving, nameOf, recentHomeOf } from "./homes.ts";
 import { judgePacket, type PacketVerdict, type Receiver, type TakenPacket } from "./judgement.ts";
 import { type Departures, encodeJson, type Link, type Outbox, withLink } from "./state.ts";
-import { coverDebitCaps, credit, SweepBook, sweep } from "./sweeps.ts";
+import { coverDebitCaps, credit, SweepBook, sweep, takeBack } from "./sweeps.ts";
 import { sweepIntervalMs } from "./timing.ts";
 import { decodeTotals, encodeTotals } from "./totals.ts";
 
@@ -116,7 +116,8 @@ export class LinkExecution {
     const read = { ...now, peer, height: link.height, time: link.time, departures: outbox.departures };
     // Without the whole directory, an index may name another account than the hub means.
     const credited = directory?.isWhole === false ? read : credit(book, this.accounts, read, outbox, !directory);
-    return { ...state, links: withLink(state.links, credited) };
+    const squared = directory?.isWhole ? takeBack(book, this.accounts, state, credited, outbox) : credited;
+    return { ...state, links: withLink(state.links, squared) };
   }
 
   private publishDirectory(state: LinkedState, isGoverned: boolean): LinkedState {

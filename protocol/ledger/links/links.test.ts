@@ -455,6 +455,19 @@ describe("restores", () => {
     expect(atHome(linked)).toEqual([93, 107]);
   });
 
+  test("money that a lost hub has passed on is not credited again to a bank that moves", () => {
+    const linked = twoPartitions();
+    const restore = linked.checkpoint("hub");
+    pay(linked, "q", 1, 0, 30);
+    linked.relayAll();
+    restore();
+    linked.govern("hub", { kind: "set-home", bics: [bicOf(0)], home: "hub", moving: true });
+    for (const name of linked.partitions) linked.relink(name);
+    linked.relayAll();
+    expect(atHome(linked, ["hub", "q"])).toEqual([130, 70]);
+    expect(linked.ledger("hub").state.links!.all.filter(({ withheld }) => withheld)).toEqual([]);
+  });
+
   test("an account that the hub has lost takes no money until it is opened again for the same bank", () => {
     const linked = twoPartitions();
     const restore = linked.checkpoint("hub");

@@ -64,6 +64,26 @@ export function credit(book: SweepBook, accounts: Accounts, link: Link, outbox: 
   return { ...link, received: encodeTotals(received), given, withheld };
 }
 
+/**
+ * Takes back, as far as it is free, what a partition has credited beyond a restored hub's totals to banks that have left.
+ * No later sweep would make up that difference, and the hub sends the same money to their new homes.
+ */
+export function takeBack(book: SweepBook, accounts: Accounts, state: LinkedState, link: Link, outbox: Outbox): Link {
+  const { institution, balance, held } = accounts.columns;
+  const totals = decodeTotals(outbox.totals, accounts.count);
+  const received = decodeTotals(link.received, accounts.count);
+  for (let account = 0; account < accounts.count; account++) {
+    if (totals[account] === received[account]) continue;
+    if (homeOf(state.institutions[institution[account]!]!) === nameOf(state)) continue;
+    const excess = Number(unwrapTotal(received[account]! - totals[account]!));
+    const amount = Math.min(excess, balance[account]! - held[account]!);
+    if (amount <= 0) continue;
+    book.book(account, currencyAt(accounts, account), -amount);
+    received[account]! -= BigInt(amount);
+  }
+  return { ...link, received: encodeTotals(received) };
+}
+
 /** Sweeps the free money of banks that pay elsewhere towards their homes: from a partition always through the hub. */
 export function sweep(book: SweepBook, accounts: Accounts, state: LinkedState): Link[] {
   const { institution, balance, held } = accounts.columns;

@@ -12,6 +12,12 @@ export const linkMutants: readonly Mutant[] = [
     test: { file, title: "pays nothing until it has heard from the hub" },
   },
   {
+    name: "links: a bank leaves with a lost hub's money",
+    breaks: "a restore and a move create no money",
+    edits: [{ file: `${folder}/execution.ts`, search: "directory?.isWhole ? takeBack", replace: "false ? takeBack" }],
+    test: { file, title: "is not credited again to a bank that moves" },
+  },
+  {
     name: "links: a bank departs with a hold",
     breaks: "the old home has all verdicts when a move ends",
     edits: [{ file: `${folder}/execution.ts`, search: 'table.sentBy(index, "holds") + ', replace: "" }],

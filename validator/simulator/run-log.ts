@@ -123,6 +123,14 @@ function describePartyFact(
       return `proposal ${fact.nonce} revokes ${fact.keys.map(shortHash).join(" ")}`;
     case "netting-orders":
       return `netting members after block ${fact.height}: ${JSON.stringify(fact.members)}`;
+    case "linked":
+      return `the chain is ${fact.here}, and bank ${fact.move.bank} may move to ${fact.move.to}`;
+    case "swept":
+      return `block ${fact.height} sweeps ${JSON.stringify(fact.sweeps)}`;
+    case "paid-elsewhere":
+      return `account ${fact.debtor} pays ${fact.amount} to ${fact.creditor} in ${fact.chain}`;
+    case "at-rest":
+      return `links rest: ${fact.books.map(({ chain, balances }) => `${chain} holds ${balances.join(" ")}`).join("; ")}`;
     case "deferred":
       return `message ${shortHash(fact.message)} has to be sent again: ${fact.code}`;
     case "void":

@@ -137,15 +137,15 @@ describe("payments", () => {
   });
 });
 
-describe("hostile packets", () => {
-  function paidAndSwept() {
-    const linked = twoPartitions();
-    pay(linked, "p", 0, 1, 30);
-    linked.now += 1_000;
-    linked.execute("p");
-    return { linked, packet: linked.packet("p", "hub") };
-  }
+function paidAndSwept() {
+  const linked = twoPartitions();
+  pay(linked, "p", 0, 1, 30);
+  linked.now += 1_000;
+  linked.execute("p");
+  return { linked, packet: linked.packet("p", "hub") };
+}
 
+describe("hostile packets", () => {
   test("no changed byte gets other money", () => {
     const { linked, packet } = paidAndSwept();
     const bytes = packetOf(packet);
@@ -195,7 +195,9 @@ describe("hostile packets", () => {
       expect([receipts[0], receipts.at(-1)]).toEqual([first, "packet-taken"]);
     }
   });
+});
 
+describe("hostile and silent partitions", () => {
   test("a partition cannot have the hub keep more departures than there can be banks", () => {
     const linked = twoPartitions();
     const reasons = [maxLinkedInstitutions, maxLinkedInstitutions + 1].map((length) => {
@@ -339,10 +341,10 @@ describe("limits", () => {
   });
 });
 
-describe("moves", () => {
-  const move = (home: string, moving?: true) =>
-    ({ kind: "set-home", bics: [bicOf(0)], home, moving }) satisfies ActionDocument;
+const move = (home: string, moving?: true) =>
+  ({ kind: "set-home", bics: [bicOf(0)], home, moving }) satisfies ActionDocument;
 
+describe("moves", () => {
   test.each([
     ["p", "q"],
     ["p", "hub"],
@@ -384,7 +386,9 @@ describe("moves", () => {
     expect(linked.govern("hub", move("q"))).toBe("");
     expect(linked.balance("q", 0)).toBe(100);
   });
+});
 
+describe("moves and restores", () => {
   test("an old home that is restored from before the move pays nothing until it has heard from the hub", () => {
     const linked = twoPartitions();
     const restore = linked.checkpoint("p");
@@ -408,6 +412,19 @@ describe("moves", () => {
     expect(linked.govern("hub", move("q"))).toMatch(/has not confirmed/);
     linked.relayAll();
     expect(linked.govern("hub", move("q"))).toBe("");
+  });
+
+  test("money that a lost hub has passed on is not credited again to a bank that moves", () => {
+    const linked = twoPartitions();
+    const restore = linked.checkpoint("hub");
+    pay(linked, "q", 1, 0, 30);
+    linked.relayAll();
+    restore();
+    linked.govern("hub", { kind: "set-home", bics: [bicOf(0)], home: "hub", moving: true });
+    for (const name of linked.partitions) linked.relink(name);
+    linked.relayAll();
+    expect(atHome(linked, ["hub", "q"])).toEqual([130, 70]);
+    expect(linked.ledger("hub").state.links!.all.filter(({ withheld }) => withheld)).toEqual([]);
   });
 
   test("a restored hub sends no bank back, and can finish the move again", () => {
@@ -453,19 +470,6 @@ describe("restores", () => {
     pay(linked, "p", 0, 1, 1);
     for (let round = 0; round < 3; round++) linked.relayAll();
     expect(atHome(linked)).toEqual([93, 107]);
-  });
-
-  test("money that a lost hub has passed on is not credited again to a bank that moves", () => {
-    const linked = twoPartitions();
-    const restore = linked.checkpoint("hub");
-    pay(linked, "q", 1, 0, 30);
-    linked.relayAll();
-    restore();
-    linked.govern("hub", { kind: "set-home", bics: [bicOf(0)], home: "hub", moving: true });
-    for (const name of linked.partitions) linked.relink(name);
-    linked.relayAll();
-    expect(atHome(linked, ["hub", "q"])).toEqual([130, 70]);
-    expect(linked.ledger("hub").state.links!.all.filter(({ withheld }) => withheld)).toEqual([]);
   });
 
   test("an account that the hub has lost takes no money until it is opened again for the same bank", () => {

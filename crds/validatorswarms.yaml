@@ -114,7 +114,6 @@ spec:
               required:
                 - replicas
                 - regions
-                - genesis
               properties:
                 image:
                   description: Container image of the swarm's pods; on the devnet, the digest of a program bundle. If unset, a new swarm takes the operator's own image, and a running one keeps `status.image`.
@@ -262,13 +261,12 @@ spec:
                 genesis:
                   description: Institutions, accounts and governance with which the chain starts. Later changes go through governance. With `site`, list only the site's own institutions and their delegate.
                   type: object
-                  required:
-                    - institutions
+                  default: {}
                   properties:
                     institutions:
-                      description: Institutions that can pay. Governance can add more later.
+                      description: "Institutions that can pay: at least one, but none in a partition. Governance can add more later."
                       type: array
-                      minItems: 1
+                      default: []
                       maxItems: 500
                       items:
                         type: object
@@ -318,6 +316,13 @@ spec:
                             description: "Subject of the institution's client certificate at the gateways, in the form of RFC 4514: `CN=payments,O=Example Bank,C=DE`. If unset, the swarm's own certificate may act for the institution."
                             type: string
                             maxLength: 256
+                          home:
+                            description: "Alpha. Partition in which the institution pays. Governance changes it with `set-home`. Default: this swarm."
+                            type: string
+                            maxLength: 40
+                            x-kubernetes-validations:
+                              - rule: self.matches('^[a-z]([a-z0-9-]{0,38}[a-z0-9])?$')
+                                message: Must be lower-case letters, digits and dashes, start with a letter, and be at most 40 characters.
                           reachableParties:
                             description: "Agents that are paid through the institution: BICs of banks behind it, or a clearing system's code with the agent's number there, such as `USABA/021000021`. `INFSC/QSWC0*` stands for all numbers that begin with `QSWC0`. The institution's own branches need no entry. Governance can add more later."
                             type: array
@@ -554,6 +559,38 @@ spec:
                       x-kubernetes-validations:
                         - rule: self.matches('^[0-9a-f]{64}$')
                           message: Must be an ed25519 public key, 64 lower-case hexadecimal digits.
+                links:
+                  description: "Alpha. Makes the swarm a partition of a hub, from which it copies banks, accounts, governors and both windows. The operator runs the link's relayer, and the hub's governance opens it with `set-link`. Default: the swarm is no partition."
+                  type: array
+                  minItems: 1
+                  maxItems: 1
+                  items:
+                    type: object
+                    required:
+                      - name
+                      - hub
+                    properties:
+                      name:
+                        description: "Name of the partition: its banks' `home`, and the name in `set-link`."
+                        type: string
+                        maxLength: 40
+                        x-kubernetes-validations:
+                          - rule: self.matches('^[a-z]([a-z0-9-]{0,38}[a-z0-9])?$')
+                            message: Must be lower-case letters, digits and dashes, start with a letter, and be at most 40 characters.
+                      hub:
+                        description: The hub. Its certificates must come from the same authority as this swarm's.
+                        type: object
+                        required:
+                          - swarm
+                        properties:
+                          swarm:
+                            description: Name of a ValidatorSwarm in this namespace.
+                            type: string
+                            maxLength: 40
+                            x-kubernetes-validations:
+                              - rule: self.matches('^[a-z]([a-z0-9-]{0,38}[a-z0-9])?$')
+                                message: Must be lower-case letters, digits and dashes, start with a letter, and be at most 40 characters.
+                  x-kubernetes-list-type: atomic
                 consensus:
                   description: Parameters of the protocol (docs/reference/parameters.md).
                   type: object
@@ -2992,6 +3029,7 @@ spec:
                     replicas:
                       description: "Number of gateways. With a single one banks cannot submit while it is upgraded or moved. Default: `2`."
                       type: integer
+                      default: 2
                       format: int32
                       minimum: 0
                       maximum: 50
@@ -4244,10 +4282,29 @@ spec:
                 - rule: "!((has(self.tls) && has(self.tls.issuerRef)) && (has(self.tls) && has(self.tls.selfManaged)))"
                   message: issuerRef and selfManaged exclude each other. Remove one of them.
                   fieldPath: .tls
+                - rule: has(self.links) || size(self.genesis.institutions) > 0
+                  message: A chain needs an institution. Add one, or make the swarm a partition with spec.links.
+                  fieldPath: .genesis.institutions
+                - rule: "!has(self.links) || (self.links.all(l, l.name != 'hub'))"
+                  message: The name hub stands for the hub itself. Choose another.
+                  fieldPath: .links
+                - rule: "!has(self.links) || (size(self.genesis.institutions) + size(self.genesis.accounts) + size(self.genesis.governance.keys) == 0 && !has(self.genesis.delegate))"
+                  message: A partition copies institutions, accounts, delegate and governance keys from its hub. Remove them here.
+                  fieldPath: .genesis
+                - rule: "!has(self.links) || (self.gateway.replicas == 0 && !has(self.gateway.netting))"
+                  message: "The hub's gateways serve a partition, without netting. Set gateway to { replicas: 0 }."
+                  fieldPath: .gateway
+                - rule: "!has(self.links) || (!has(self.site))"
+                  message: A partition runs in its hub's cluster alone. Remove site or links.
+                  fieldPath: .site
                 - rule: has(self.archive) || !has(oldSelf.archive)
                   message: "This cannot be removed: validators keep their blocks until they are archived. Name another destination."
                   reason: FieldValueForbidden
                   fieldPath: .archive
+                - rule: has(self.links) == has(oldSelf.links) && (!has(self.links) || self.links == oldSelf.links)
+                  message: "This cannot change: a chain is a partition of one hub from its start, or never. Set it back, or start a new swarm."
+                  reason: FieldValueForbidden
+                  fieldPath: .links
                 - rule: self.exposure.port == oldSelf.exposure.port
                   message: "This cannot change: members connect to each other on this port, and could not while it changes. Set it back, or start a new swarm."
                   reason: FieldValueForbidden
@@ -4272,10 +4329,10 @@ spec:
                   minimum: 0
                   maximum: 9007199254740991
                 conditions:
-                  description: "Ready: Every desired seat is voting, and a gateway accepts payments. Absent in hibernation. Reconciling: What the spec asks for does not run yet, and the operator works on it. Stalled: What the spec asks for cannot run until a person acts. Absent otherwise. GenesisMatches: Present, and false, when the chain did not start from the spec's `genesis`. ValidatorsRunning: Every seat votes, and every validator's pod runs, those of greens and canaries too. PlacementSatisfied: The current validator set satisfies `placement`. QuorumAvailable: Enough voting power is seen voting to form a quorum. RolloutHealthy: No rollout is halted or rolled back. EvictionAllowed: A seat's pod may be evicted now, for example by `kubectl drain`. ZonesAvailable: More than two thirds of each residency zone's power votes, so its payments can settle. GatewaysAvailable: A gateway accepts payments. The message says why others do not. ArchiversRunning: Every archiver's pod is ready. AuditSealed: Present, and false, when `audit.auditorKey` is missing or that of a sample. CheckpointFresh: The newest verified checkpoint is younger than `checkpoints.maxAgeSeconds`, and the newest run verified its checkpoint, stored the audit trails and removed old ones. WrappingKeyAvailable: The Secret has the key that opens validators' and archivers' volumes. Present during a rotation, and whenever that is not known to hold. With the reason `Rotated`, no volume needs the previous key. CapacitySufficient: The memory and volumes of the spec carry `capacity.paymentsPerDay`. If not, the swarm still runs."
+                  description: "Ready: Every desired seat is voting, and a gateway accepts payments. Absent in hibernation. Reconciling: What the spec asks for does not run yet, and the operator works on it. Stalled: What the spec asks for cannot run until a person acts. Absent otherwise. GenesisMatches: Present, and false, when the chain did not start from the spec's `genesis`. ValidatorsRunning: Every seat votes, and every validator's pod runs, those of greens and canaries too. PlacementSatisfied: The current validator set satisfies `placement`. QuorumAvailable: Enough voting power is seen voting to form a quorum. RolloutHealthy: No rollout is halted or rolled back. EvictionAllowed: A seat's pod may be evicted now, for example by `kubectl drain`. ZonesAvailable: More than two thirds of each residency zone's power votes, so its payments can settle. GatewaysAvailable: A gateway accepts payments. The message says why others do not. ArchiversRunning: Every archiver's pod is ready. Linked: At a partition, packets of the last minute have arrived in both directions, and no money is withheld. At a hub, that holds for every partition. AuditSealed: Present, and false, when `audit.auditorKey` is missing or that of a sample. CheckpointFresh: The newest verified checkpoint is younger than `checkpoints.maxAgeSeconds`, and the newest run verified its checkpoint, stored the audit trails and removed old ones. WrappingKeyAvailable: The Secret has the key that opens validators' and archivers' volumes. Present during a rotation, and whenever that is not known to hold. With the reason `Rotated`, no volume needs the previous key. CapacitySufficient: The memory and volumes of the spec carry `capacity.paymentsPerDay`. If not, the swarm still runs."
                   type: array
                   default: []
-                  maxItems: 16
+                  maxItems: 17
                   items:
                     type: object
                     required:
@@ -4302,6 +4359,7 @@ spec:
                           - ZonesAvailable
                           - GatewaysAvailable
                           - ArchiversRunning
+                          - Linked
                           - AuditSealed
                           - CheckpointFresh
                           - WrappingKeyAvailable
@@ -5266,6 +5324,93 @@ spec:
                       description: The state in a sentence.
                       type: string
                       maxLength: 1024
+                link:
+                  description: A partition's link, as its relayer sees it.
+                  type: object
+                  required:
+                    - toHub
+                    - fromHub
+                  properties:
+                    toHub:
+                      description: Packets from the partition to the hub.
+                      type: object
+                      required:
+                        - state
+                        - message
+                      properties:
+                        state:
+                          description: "Stale: no packet of the last minute is known. Withheld: the receiver has not credited all that was sent."
+                          type: string
+                          enum:
+                            - Current
+                            - Withheld
+                            - Stale
+                            - Unknown
+                        ageMinutes:
+                          description: Whole minutes since the newest packet. Unset while unknown, and before the first.
+                          type: integer
+                          format: int64
+                          minimum: 0
+                          maximum: 9007199254740991
+                        message:
+                          description: Why it is not current.
+                          type: string
+                          maxLength: 1000
+                    fromHub:
+                      description: Packets from the hub to the partition.
+                      type: object
+                      required:
+                        - state
+                        - message
+                      properties:
+                        state:
+                          description: "Stale: no packet of the last minute is known. Withheld: the receiver has not credited all that was sent."
+                          type: string
+                          enum:
+                            - Current
+                            - Withheld
+                            - Stale
+                            - Unknown
+                        ageMinutes:
+                          description: Whole minutes since the newest packet. Unset while unknown, and before the first.
+                          type: integer
+                          format: int64
+                          minimum: 0
+                          maximum: 9007199254740991
+                        message:
+                          description: Why it is not current.
+                          type: string
+                          maxLength: 1000
+                partitions:
+                  description: A hub's partitions, each with its worse direction.
+                  type: array
+                  maxItems: 256
+                  items:
+                    type: object
+                    required:
+                      - name
+                      - swarm
+                      - state
+                    properties:
+                      name:
+                        description: Name of the link.
+                        type: string
+                        maxLength: 63
+                      swarm:
+                        description: Name of the partition's ValidatorSwarm.
+                        type: string
+                        maxLength: 63
+                      state:
+                        description: "Stale: no packet of the last minute is known. Withheld: the receiver has not credited all that was sent."
+                        type: string
+                        enum:
+                          - Current
+                          - Withheld
+                          - Stale
+                          - Unknown
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - name
                 unreachablePeers:
                   description: "Members that this swarm's validators cannot connect to, by address. Unset: none is reported."
                   type: array
@@ -5366,7 +5511,7 @@ spec:
               message: "This cannot change: the quorum of every signed block depends on it. Set it back, or start a new swarm."
               reason: FieldValueForbidden
               fieldPath: .spec.faultModel
-            - rule: "!(has(oldSelf.status) && has(oldSelf.status.chainId) && oldSelf.status.chainId != '' && !(has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.type == 'GenesisMatches' && c.status == 'False'))) || (self.spec.genesis == oldSelf.spec.genesis || (self.spec.genesis.governance == oldSelf.spec.genesis.governance && self.spec.genesis.expiryWindowSeconds == oldSelf.spec.genesis.expiryWindowSeconds && self.spec.genesis.duplicateWindowDays == oldSelf.spec.genesis.duplicateWindowDays && has(self.spec.genesis.delegate) == has(oldSelf.spec.genesis.delegate) && (!has(self.spec.genesis.delegate) || self.spec.genesis.delegate == oldSelf.spec.genesis.delegate) && has(self.spec.genesis.keyApproval) == has(oldSelf.spec.genesis.keyApproval) && (!has(self.spec.genesis.keyApproval) || self.spec.genesis.keyApproval == oldSelf.spec.genesis.keyApproval) && self.spec.genesis.institutions.map(i, [i.bic, has(i.name) ? i.name : '', has(i.zone) ? i.zone : '', has(i.key) ? i.key : '', has(i.lei) ? i.lei : '', has(i.secondReference) ? i.secondReference : '', has(i.certificateSubject) ? i.certificateSubject : '', has(i.certificateSubject) ? 'own' : '', has(i.reachableParties) ? i.reachableParties.join(' ') : '']) == oldSelf.spec.genesis.institutions.map(i, [i.bic, has(i.name) ? i.name : '', has(i.zone) ? i.zone : '', has(i.key) ? i.key : '', has(i.lei) ? i.lei : '', has(i.secondReference) ? i.secondReference : '', has(i.certificateSubject) ? i.certificateSubject : '', has(i.certificateSubject) ? 'own' : '', has(i.reachableParties) ? i.reachableParties.join(' ') : '']) && self.spec.genesis.accounts.map(a, [a.institution, a.currency, has(a.balance) ? a.balance : '0', has(a.debitCap) ? a.debitCap : '0', has(a.paymentLimit) ? a.paymentLimit : '', has(a.dayLimit) ? a.dayLimit : '', has(a.name) ? a.name : '', has(a.iban) ? a.iban : '', has(a.confirmInstant) && a.confirmInstant ? 'on' : '', has(a.queue) && a.queue ? 'on' : '']) == oldSelf.spec.genesis.accounts.map(a, [a.institution, a.currency, has(a.balance) ? a.balance : '0', has(a.debitCap) ? a.debitCap : '0', has(a.paymentLimit) ? a.paymentLimit : '', has(a.dayLimit) ? a.dayLimit : '', has(a.name) ? a.name : '', has(a.iban) ? a.iban : '', has(a.confirmInstant) && a.confirmInstant ? 'on' : '', has(a.queue) && a.queue ? 'on' : ''])))"
+            - rule: "!(has(oldSelf.status) && has(oldSelf.status.chainId) && oldSelf.status.chainId != '' && !(has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.type == 'GenesisMatches' && c.status == 'False'))) || (self.spec.genesis == oldSelf.spec.genesis || (self.spec.genesis.governance == oldSelf.spec.genesis.governance && self.spec.genesis.expiryWindowSeconds == oldSelf.spec.genesis.expiryWindowSeconds && self.spec.genesis.duplicateWindowDays == oldSelf.spec.genesis.duplicateWindowDays && has(self.spec.genesis.delegate) == has(oldSelf.spec.genesis.delegate) && (!has(self.spec.genesis.delegate) || self.spec.genesis.delegate == oldSelf.spec.genesis.delegate) && has(self.spec.genesis.keyApproval) == has(oldSelf.spec.genesis.keyApproval) && (!has(self.spec.genesis.keyApproval) || self.spec.genesis.keyApproval == oldSelf.spec.genesis.keyApproval) && self.spec.genesis.institutions.map(i, [i.bic, has(i.name) ? i.name : '', has(i.zone) ? i.zone : '', has(i.key) ? i.key : '', has(i.lei) ? i.lei : '', has(i.home) ? i.home : '', has(i.secondReference) ? i.secondReference : '', has(i.certificateSubject) ? i.certificateSubject : '', has(i.certificateSubject) ? 'own' : '', has(i.reachableParties) ? i.reachableParties.join(' ') : '']) == oldSelf.spec.genesis.institutions.map(i, [i.bic, has(i.name) ? i.name : '', has(i.zone) ? i.zone : '', has(i.key) ? i.key : '', has(i.lei) ? i.lei : '', has(i.home) ? i.home : '', has(i.secondReference) ? i.secondReference : '', has(i.certificateSubject) ? i.certificateSubject : '', has(i.certificateSubject) ? 'own' : '', has(i.reachableParties) ? i.reachableParties.join(' ') : '']) && self.spec.genesis.accounts.map(a, [a.institution, a.currency, has(a.balance) ? a.balance : '0', has(a.debitCap) ? a.debitCap : '0', has(a.paymentLimit) ? a.paymentLimit : '', has(a.dayLimit) ? a.dayLimit : '', has(a.name) ? a.name : '', has(a.iban) ? a.iban : '', has(a.confirmInstant) && a.confirmInstant ? 'on' : '', has(a.queue) && a.queue ? 'on' : '']) == oldSelf.spec.genesis.accounts.map(a, [a.institution, a.currency, has(a.balance) ? a.balance : '0', has(a.debitCap) ? a.debitCap : '0', has(a.paymentLimit) ? a.paymentLimit : '', has(a.dayLimit) ? a.dayLimit : '', has(a.name) ? a.name : '', has(a.iban) ? a.iban : '', has(a.confirmInstant) && a.confirmInstant ? 'on' : '', has(a.queue) && a.queue ? 'on' : ''])))"
               message: "This cannot change: the chain has started from it. Set it back and change institutions, accounts or governance keys by a governance transaction."
               reason: FieldValueForbidden
               fieldPath: .spec.genesis

@@ -3,6 +3,7 @@
 import { z } from "zod";
 import type { Program } from "../lib/service/config.ts";
 import { host, path, port, tlsFiles, url } from "../lib/service/config-fields.ts";
+import { partitionNameSchema } from "../protocol/ledger/links/peer.ts";
 import { maxIdentities } from "../protocol/ledger/membership/seat-limits.ts";
 import { exportedChainOf } from "./chain.ts";
 import { fabricSchema } from "./fabric/config.ts";
@@ -23,10 +24,17 @@ const postgresSchema = z.strictObject({
     .describe("True: TLS with a verified certificate and host name, whatever the URI says. False: no TLS."),
 });
 
+const source = z.strictObject({ name: z.string().min(1).max(253).describe("Name in logs and metrics."), url });
+
+const linkSchema = z.strictObject({
+  name: partitionNameSchema.describe("The link's name."),
+  hub: z.array(source).max(maxIdentities).describe("The hub's validators."),
+});
+
 export const exporterSchema = z
   .strictObject({
     name: z.string().min(1).max(63).describe("Name in logs and metrics."),
-    genesis: z.string().describe("Text of the genesis document."),
+    genesis: z.string().default("").describe("Text of the genesis document. Only a relayer needs none."),
     anchor: z
       .string()
       .default("")
@@ -38,9 +46,7 @@ export const exporterSchema = z
       .describe("An empty sink begins with the present balances instead of block 1."),
     sources: z
       .array(
-        z.strictObject({
-          name: z.string().min(1).max(253).describe("Name in logs and metrics."),
-          url,
+        source.extend({
           archive: z.boolean().default(false).describe("Whether it is an archiver."),
         }),
       )
@@ -55,22 +61,24 @@ export const exporterSchema = z
     postgres: postgresSchema.optional().describe("Exports to PostgreSQL."),
     kafka: kafkaSchema.optional().describe("Exports to Kafka."),
     fabric: fabricSchema.optional().describe("Exports to Hyperledger Fabric."),
+    link: linkSchema.optional().describe("Exports nothing, but relays between a hub and the partition of `sources`."),
   })
-  .refine((config) => ["postgres", "kafka", "fabric"].filter((sink) => sink in config).length === 1, {
-    error: "exactly one of postgres, kafka and fabric is required",
+  .refine((config) => ["postgres", "kafka", "fabric", "link"].filter((sink) => sink in config).length === 1, {
+    error: "exactly one of postgres, kafka, fabric and link is required",
   });
 
 export type ExporterConfig = z.output<typeof exporterSchema>;
 export type ExporterSettings = z.input<typeof exporterSchema>;
+export type LinkConfig = z.output<typeof linkSchema>;
 export type PostgresConfig = z.output<typeof postgresSchema>;
 
 export const exporterProgram: Program<ExporterConfig> = {
   name: "exporter",
   summary:
-    "Writes the chain's bookings to one of PostgreSQL, Kafka and Fabric, each exactly once. Changes to its file apply without a restart, except to `name` and `listen`.",
+    "Writes the chain's bookings to one of PostgreSQL, Kafka and Fabric, each exactly once, or relays the packets of a link. Changes to its file apply without a restart, except to `name`, `listen` and whether it relays.",
   schema: exporterSchema,
   check(config) {
-    exportedChainOf(config);
+    if (!config.link) exportedChainOf(config);
     return [];
   },
 };

@@ -1,4 +1,4 @@
-/** The exporter's process: one sink, no volume and no election. */
+/** The exporter's process: one sink or link, no volume and no election. */
 
 import type { Logger } from "pino";
 import { fromConfigFile, type Invocation } from "../lib/service/arguments.ts";
@@ -11,6 +11,8 @@ import { connectSources } from "./connect-sources.ts";
 import { createSink } from "./create-sink.ts";
 import { runExporter } from "./exporter.ts";
 import { createMonitor, type Monitor } from "./monitor.ts";
+import { createRelayMonitor } from "./relay/monitor.ts";
+import { runRelayer } from "./relay/relayer.ts";
 
 /** Exports with one configuration until the signal aborts. */
 async function exportWith(config: ExporterConfig, monitor: Monitor, log: Logger, signal: AbortSignal): Promise<void> {
@@ -23,8 +25,20 @@ async function exportWith(config: ExporterConfig, monitor: Monitor, log: Logger,
   close();
 }
 
+/** Returns the monitor and the work of an export or a relayer. */
+function modeOf({ name, link }: ExporterConfig, log: Logger) {
+  if (link) {
+    const monitor = createRelayMonitor(link.name, log);
+    const work = (config: ExporterConfig, signal: AbortSignal) =>
+      runRelayer(config, config.link ?? link, monitor, signal);
+    return { monitor, work };
+  }
+  const monitor = createMonitor(name);
+  return { monitor, work: (config: ExporterConfig, signal: AbortSignal) => exportWith(config, monitor, log, signal) };
+}
+
 async function run({ config, reload }: Invocation<ExporterConfig>, { log, signal }: Service): Promise<void> {
-  const monitor = createMonitor(config.name);
+  const { monitor, work } = modeOf(config, log);
   // Probes ignore sink and sources: a restart would not help, and an unready pod could not report their faults.
   const probes = await serveProbes(config.listen, {
     scrape: monitor.scrape,
@@ -37,14 +51,14 @@ async function run({ config, reload }: Invocation<ExporterConfig>, { log, signal
     const timer = setInterval(() => {
       if (reload(log) !== current) changed.abort();
     }, reloadMs);
-    await exportWith(current, monitor, log, AbortSignal.any([signal, changed.signal]));
+    await work(current, AbortSignal.any([signal, changed.signal]));
     clearInterval(timer);
   }
 }
 
 await runService({
   configure: fromConfigFile(exporterProgram),
-  log: ({ config }) => ({ fields: { export: config.name } }),
+  log: ({ config }) => ({ fields: config.link ? { link: config.link.name } : { export: config.name } }),
   heapGrowthPercent: 50,
   run,
 });

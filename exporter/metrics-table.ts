@@ -1,6 +1,7 @@
 /** The exporter's metrics. Each series also has the label `export`, with the export's name. */
 
 import type { MetricDefinition } from "../lib/service/metrics.ts";
+import { directions, linkStates } from "./relay/status.ts";
 
 export const metricTable = {
   swarm_exporter_height: { type: "gauge", labels: {}, help: "Height up to which the sink has all bookings." },
@@ -35,5 +36,19 @@ export const metricTable = {
     type: "counter",
     labels: { source: "open" },
     help: "Block ranges that did not verify.",
+  },
+} as const satisfies Record<string, MetricDefinition>;
+
+/** A relayer's metrics. Each series also has the label `link`, with the link's name. */
+export const relayMetricTable = {
+  swarm_link_age_seconds: {
+    type: "gauge",
+    labels: { direction: directions },
+    help: "Age of the newest packet that the receiver has taken. Absent while unknown, and before the first.",
+  },
+  swarm_link_state: {
+    type: "gauge",
+    labels: { direction: directions, state: linkStates },
+    help: "1 for the state of each direction. `/status` has the reason.",
   },
 } as const satisfies Record<string, MetricDefinition>;

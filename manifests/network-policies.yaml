@@ -118,6 +118,20 @@ spec:
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
+  name: swarm-relayers
+spec:
+  podSelector: { matchLabels: { app.kubernetes.io/name: validator-swarm, app.kubernetes.io/component: relayer } }
+  policyTypes: [Ingress, Egress]
+  ingress:
+    # Status for the operator, and metrics.
+    - ports: [{ port: 7102, protocol: TCP }]
+  egress:
+    - ports: [{ port: 7101, protocol: TCP }]
+      to: [{ podSelector: { matchLabels: { app.kubernetes.io/name: validator-swarm, app.kubernetes.io/component: validator } } }]
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
   name: swarm-netting-agents
 spec:
   podSelector: { matchLabels: { app.kubernetes.io/name: validator-swarm, app.kubernetes.io/component: netting-agent } }
@@ -142,6 +156,8 @@ spec:
       to: [{ podSelector: { matchLabels: { app.kubernetes.io/name: validator-swarm, app.kubernetes.io/component: validator } } }]
     - ports: [{ port: 7102, protocol: TCP }]
       to: [{ podSelector: { matchLabels: { app.kubernetes.io/name: validator-swarm, app.kubernetes.io/component: exporter } } }]
+    - ports: [{ port: 7102, protocol: TCP }]
+      to: [{ podSelector: { matchLabels: { app.kubernetes.io/name: validator-swarm, app.kubernetes.io/component: relayer } } }]
     # The API server, at its real port, because policies see the addresses behind Services.
     - ports: [{ port: 443, protocol: TCP }, { port: 6443, protocol: TCP }]
     # Port and namespace of `monitoring.prometheus.url`.

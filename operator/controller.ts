@@ -9,6 +9,7 @@ import { type Controller, type ControllerOptions, runController } from "./kube/c
 import type { WatchedKind } from "./kube/informers.ts";
 import { childKinds, extensionKinds, nodes, swarmCheckpoints, validatorSwarms } from "./kube/kinds.ts";
 import { keyOf, type ObjectKey, objectKey, type StoredObject } from "./kube/object-types-and-accessors.ts";
+import { hubKeyOf } from "./links/family.ts";
 import { collidingNames, managedSelector, namedSwarmOf, operatorName, swarmOf } from "./objects/names.ts";
 import { createWarningLookup } from "./observe/warning-events.ts";
 import type { ReconcileOptions } from "./reconcile/context.ts";
@@ -46,8 +47,11 @@ export function startOperator(options: OperatorOptions): Controller {
         swarms.add(keyOf(object));
         // A swarm that is refused because of this one's name can start once this one is gone.
         const affected = [name, ...collidingNames(name)].map(keyOfSwarm).filter((key) => swarms.has(key));
-        return [...affected, ...extensions.keysOfSwarm(keyOf(object))];
+        // A hub's gateways and status follow its partitions. Those look at their hub whenever they poll their relayer.
+        const hub = hubKeyOf(object);
+        return [...affected, ...(hub ? [hub] : []), ...extensions.keysOfSwarm(keyOf(object))];
       },
+      part: hubKeyOf,
     },
     ...managed,
     { kind: swarmCheckpoints, keys: (object) => [namedSwarmOf(object)], part: namedSwarmOf },

@@ -4,6 +4,7 @@ import { isDeepStrictEqual } from "node:util";
 import { currencyOf } from "../protocol/ledger/accounts/currencies.ts";
 import { dayMs } from "../protocol/ledger/executed-keys/duplicate-window.ts";
 import { accountSchema, delegateSchema, type GenesisDocument } from "../protocol/ledger/genesis.ts";
+import { homeOf } from "../protocol/ledger/links/homes.ts";
 import { minorUnits } from "./api/spec/amounts.ts";
 import type { Account } from "./api/spec/genesis.ts";
 import { accountKey } from "./api/spec/genesis.ts";
@@ -26,7 +27,7 @@ export function diffGenesis(document: Uint8Array, spec: ValidatorSwarmSpec): rea
   const original: GenesisDocument = JSON.parse(Buffer.from(document).toString("utf8"));
   // A restored chain has the accounts of its predecessor, and a site those of the terms.
   if (original.restored || spec.site) return [];
-  const { genesis, faultModel, restoreFrom } = spec;
+  const { genesis, faultModel, restoreFrom, links } = spec;
   const { threshold, keys } = genesis.governance;
   const governs = isDeepStrictEqual(keys.toSorted(), original.governance.keys.toSorted());
   const institutions = diffEntries(
@@ -36,21 +37,29 @@ export function diffGenesis(document: Uint8Array, spec: ValidatorSwarmSpec): rea
     (wanted, was) =>
       (["key", "certificateSubject", "lei", "secondReference"] as const).every(
         (field) => (wanted[field] ?? was[field]) === was[field],
-      ) && isDeepStrictEqual(wanted.reachableParties, was.reachableParties ?? []),
+      ) &&
+      homeOf(wanted) === homeOf(was) &&
+      isDeepStrictEqual(wanted.reachableParties, was.reachableParties ?? []),
   );
   const accounts = diffEntries(genesis.accounts, original.accounts, accountKey, (wanted, was) => {
     const made = convertAccount(wanted);
     return made.kind === "ok" && isDeepStrictEqual(accountSchema.safeParse(made.account).data, was);
   });
   const approver = original.governance.sites?.find(({ keyApproval }) => keyApproval)?.owner;
-  return [
+  const own = [
+    ...(links?.[0]?.name === original.partition?.name ? [] : ["links"]),
     ...(faultModel === original.faultModel ? [] : ["faultModel"]),
     ...(restoreFrom === undefined ? [] : ["restoreFrom"]),
+    ...(genesis.keyApproval?.owner === approver ? [] : ["keyApproval"]),
+  ];
+  // A partition has the rest from its hub.
+  if (original.partition) return own;
+  return [
+    ...own,
     ...institutions.map((bic) => `institution ${bic}`),
     ...accounts.map((account) => `account ${account}`),
     ...(isDelegate(genesis.delegate, original) ? [] : ["delegate"]),
     ...(threshold === original.governance.threshold && governs ? [] : ["governance"]),
-    ...(genesis.keyApproval?.owner === approver ? [] : ["keyApproval"]),
     ...(genesis.expiryWindowSeconds * 1_000 === original.expiryWindow ? [] : ["expiryWindowSeconds"]),
     ...(genesis.duplicateWindowDays * dayMs === original.duplicateWindow ? [] : ["duplicateWindowDays"]),
   ];

@@ -10,6 +10,7 @@ import { createExpectations } from "./apply/pending-write-expectations.ts";
 import { createRefusals } from "./apply/rejected-request-tracker.ts";
 import { probeNamespace, type ReleaseOptions, releaseEndedPods } from "./apply/release-ended-pods.ts";
 import { createStatusWriter } from "./apply/status-writer.ts";
+import { pollMs } from "./extensions/export-monitor.ts";
 import type { Run } from "./kube/controller-runtime.ts";
 import { validatorSwarms } from "./kube/kinds.ts";
 import type { ObjectKey } from "./kube/object-types-and-accessors.ts";
@@ -109,12 +110,13 @@ async function endWithoutActions(run: Run, known: ReleaseOptions, result: RunRes
 }
 
 /** Brings the next reconcile forward where time alone changes something. */
-function limitDelay(result: RunResult, { conditions }: ValidatorSwarmStatus, turnMs = Infinity): RunResult {
+function limitDelay(result: RunResult, { conditions, link }: ValidatorSwarmStatus, turnMs = Infinity): RunResult {
   // No event says that an obstacle has lasted long enough to be a failure.
   const progressMs = progressIn(conditions)?.state === "InProgress" ? recheckMs : Infinity;
-  if (result.kind === "again") return { ...result, afterMs: Math.min(result.afterMs, progressMs) };
+  const linkMs = link ? pollMs : Infinity;
+  if (result.kind === "again") return { ...result, afterMs: Math.min(result.afterMs, progressMs, linkMs) };
   if (result.kind !== "retry") return result;
   // A backoff must not skip the site's turns, or an action that keeps failing would block its drains.
-  const atMostMs = Math.min(turnMs, progressMs, result.atMostMs ?? Infinity);
+  const atMostMs = Math.min(turnMs, progressMs, linkMs, result.atMostMs ?? Infinity);
   return Number.isFinite(atMostMs) ? { ...result, atMostMs } : result;
 }

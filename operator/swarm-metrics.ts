@@ -1,4 +1,5 @@
 /** Metrics of each swarm, read from the statuses in the operator's stores at every scrape. */
+import { directions } from "../exporter/relay/status.ts";
 import { readStatus, type ValidatorSwarmStatus } from "./api/status.ts";
 import { readCheckpointStatus } from "./api/swarm-checkpoint.ts";
 import { extensionMetricNames, updateExtensionMetrics } from "./extensions/metrics.ts";
@@ -18,6 +19,7 @@ const swarmMetricNames = [
   "operator_site_power",
   "operator_site_protocol_version",
   ...extensionMetricNames,
+  "operator_link_state",
   "operator_open_proposals",
   "operator_proposal_expiry_timestamp_seconds",
   "operator_swarm_spare_seats",
@@ -73,7 +75,7 @@ function updateStatusMetrics(
   status: ValidatorSwarmStatus,
   inactive: boolean,
 ): void {
-  const { power, seats, conditions, canary, disruptionLock: lock } = status;
+  const { power, seats, conditions, canary, link, disruptionLock: lock } = status;
   if (power && !inactive) {
     const { total, available, fault } = power;
     metrics.set("operator_swarm_power", { swarm, state: "total" }, total);
@@ -85,6 +87,9 @@ function updateStatusMetrics(
   if (!inactive)
     for (const { type: condition, status: value, reason } of conditions)
       metrics.set("operator_swarm_condition", { swarm, condition, status: value, reason }, 1);
+  if (link && !inactive)
+    for (const direction of directions)
+      metrics.set("operator_link_state", { swarm, direction, state: link[direction].state }, 1);
   if (canary) metrics.set("operator_canary_stage", { swarm, stage: canary.stage }, 1);
   if (lock)
     metrics.set(

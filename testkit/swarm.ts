@@ -9,7 +9,7 @@ import { bundledPrograms } from "../devnet/bundled-programs.ts";
 import type { PodOverrides } from "../devnet/kubelet/pod/reconciler-dependencies.ts";
 import type { SwarmObserver } from "../devnet/live-swarm-state.ts";
 import { defaultBackoff } from "../devnet/restart-backoff.ts";
-import { type DevnetSite, type SiteOptions, saveCredentials, startSite } from "../devnet/sites/site.ts";
+import { addSwarm, type DevnetSite, type SiteOptions, saveCredentials, startSite } from "../devnet/sites/site.ts";
 import { waitUntilReady } from "../devnet/wait-for-swarm-ready.ts";
 import type { TlsPems } from "../lib/service/tls-files.ts";
 import { type ProcessResult, runProcess } from "../lib/testing/run-process.ts";
@@ -39,6 +39,8 @@ export interface SwarmOptions extends Partial<Omit<SiteOptions, "manifest" | "di
   readonly configure?: (pod: { readonly name: string; readonly program: string }, config: Config) => object;
   /** Options of Node for the pods of one program, such as `gateway`. */
   readonly nodeOptions?: Readonly<Record<string, readonly string[]>>;
+  /** Runs in that swarm's cluster, under its operator and options, and ends with it. */
+  readonly beside?: Pick<Swarm, "cluster" | "directory">;
   /** Interrupts the wait for readiness. */
   readonly signal?: AbortSignal;
 }
@@ -96,6 +98,8 @@ export interface Swarm
 
 /** Tests kill on purpose, again and again, and should not wait half a minute for it. */
 const backoff = { ...defaultBackoff, maxMs: 2_000 };
+/** What the swarms of one cluster share. */
+const hosts = new WeakMap<Swarm["cluster"], { readonly held: Set<string>; readonly resources: AsyncDisposableStack }>();
 const cliProgram = join(import.meta.dirname, "../cli/main.ts");
 
 /**
@@ -140,7 +144,7 @@ export async function launchSwarm(
   }
 
   try {
-    const directory = options.directory ?? (await ownDirectory());
+    const directory = options.beside?.directory ?? options.directory ?? (await ownDirectory());
     const swarm = await openSwarm(document, directory, options, resources);
     return { ...swarm, keepLogs, close, [Symbol.asyncDispose]: close };
   } catch (error) {
@@ -149,13 +153,20 @@ export async function launchSwarm(
   }
 }
 
-async function openSwarm(
+/** Applies the manifest in a new cluster, or in that of `options.beside`. */
+async function hostSwarm(
   manifest: SiteOptions["manifest"],
   directory: string,
   options: SwarmOptions,
   resources: AsyncDisposableStack,
 ) {
-  const { signal = new AbortController().signal } = options;
+  if (options.beside) {
+    const host = hosts.get(options.beside.cluster)!;
+    host.resources.defer(() => resources.disposeAsync());
+    const site = await addSwarm(options.beside.cluster, { manifest, portBase: 0 });
+    resources.defer(site.close);
+    return { site, held: host.held, problems: [] };
+  }
   const programs = await bundledPrograms();
   const held = new Set<string>();
   const problems: string[] = [];
@@ -171,6 +182,18 @@ async function openSwarm(
     overrides: overridePods(held, options),
   });
   resources.defer(site.close);
+  hosts.set(site.cluster, { held, resources });
+  return { site, held, problems };
+}
+
+async function openSwarm(
+  manifest: SiteOptions["manifest"],
+  directory: string,
+  options: SwarmOptions,
+  resources: AsyncDisposableStack,
+) {
+  const { signal = new AbortController().signal } = options;
+  const { site, held, problems } = await hostSwarm(manifest, directory, options, resources);
   const observer = site.observe();
   resources.defer(observer.close);
   const { name, namespace, api, cluster, issue } = site;
@@ -203,7 +226,7 @@ async function openSwarm(
     bank,
     view: observer.view,
     objects: objectsOf(cluster),
-    tlsFiles: saveCredentials(join(directory, "tls", "swarm"), tls),
+    tlsFiles: saveCredentials(join(directory, "tls", options.beside ? name : "swarm"), tls),
     seeds: () => readSeeds(api, namespace, name),
     cli(...args: readonly string[]) {
       const env = { ...process.env, SWARM_DIR: directory, KUBECONFIG: cluster.kubeconfig };

@@ -1,7 +1,7 @@
 /** Generates the reference of what all servers share, and of each one's configuration and metrics. */
 
 import { exporterProgram } from "../exporter/config.ts";
-import { metricTable as exporterMetrics } from "../exporter/metrics-table.ts";
+import { metricTable as exporterMetrics, relayMetricTable } from "../exporter/metrics-table.ts";
 import { gatewayProgram } from "../gateway/runtime/config.ts";
 import { metricTable as gatewayMetrics } from "../gateway/runtime/metrics.ts";
 import type { Program } from "../lib/service/config.ts";
@@ -90,6 +90,7 @@ export function metricsPage(): string {
     metricsDocument(),
     metricsSection("Gateway", gatewayMetrics),
     metricsSection("Exporter", exporterMetrics),
+    metricsSection("Relayer", relayMetricTable),
     metricsSection("Netting agent", agentMetrics),
   ].join("");
 }

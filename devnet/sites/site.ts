@@ -49,6 +49,8 @@ export interface SiteOptions extends Omit<EmbeddedClusterOptions, "secured"> {
   ) => { host: string; port: number; rpcPort: number };
 }
 
+type SwarmSettings = Pick<SiteOptions, "manifest" | "prepare" | "announce" | "portBase">;
+
 /** Its functions reject with a message for the user. It is also an `ApiAccess` for the functions behind commands. */
 export interface DevnetSite extends ApiAccess, Pick<EmbeddedCluster, "directory" | "failed" | "close"> {
   readonly cluster: EmbeddedCluster;
@@ -97,9 +99,15 @@ export async function startSite(options: SiteOptions): Promise<DevnetSite> {
   }
 }
 
+/** Applies one more manifest in a running cluster. Closing the result leaves the cluster and the swarm running. */
+export async function addSwarm(cluster: EmbeddedCluster, options: SwarmSettings): Promise<DevnetSite> {
+  const closing = new AbortController();
+  return { ...(await openSite(cluster, options, closing.signal)), close: async () => closing.abort() };
+}
+
 async function openSite(
   cluster: EmbeddedCluster,
-  options: SiteOptions,
+  options: SwarmSettings,
   signal: AbortSignal,
 ): Promise<Omit<DevnetSite, "close">> {
   const { directory, namespace, failed } = cluster;
@@ -170,7 +178,7 @@ async function openSite(
 
 async function applySite(
   cluster: EmbeddedCluster,
-  options: SiteOptions,
+  options: SwarmSettings,
   owner: Ed25519Signer,
   signal: AbortSignal,
 ): Promise<ValidatorSwarm> {

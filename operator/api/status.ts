@@ -1,12 +1,14 @@
 /**
  * `status` of a ValidatorSwarm. Nothing in it changes every second; tools ask the validators themselves for heights.
  */
+
 import { z } from "zod";
 import { tryParseJson } from "../../lib/json.ts";
 import { maxIdentities, maxMembers } from "../../protocol/ledger/membership/seat-limits.ts";
 import { isObject, parseStored } from "./common.ts";
 import { conditionsSchema, swarmConditions, withoutUnknownConditions } from "./conditions.ts";
 import { governance } from "./governance-status.ts";
+import { linkStatus, partitionsStatus } from "./spec/links.ts";
 import { maxCanarySeats, metric } from "./spec/rollout.ts";
 import { anyText, listMap } from "./spec/schema-field-builders.ts";
 
@@ -504,6 +506,8 @@ export const status = z.strictObject({
     })
     .optional()
     .meta({ description: "The archive, as validators see it. Unset: the spec has none." }),
+  link: linkStatus.optional().meta({ description: "A partition's link, as its relayer sees it." }),
+  partitions: partitionsStatus.optional().meta({ description: "A hub's partitions, each with its worse direction." }),
   unreachablePeers,
   lastCheckpoint: checkpoint
     .optional()

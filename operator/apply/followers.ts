@@ -28,7 +28,8 @@ export async function ensureArchivers(context: ApplyContext, chain: Chain): Prom
   };
 }
 
-async function ensureComponent(
+/** Applies these objects, and removes the component's others. */
+export async function ensureComponent(
   context: ApplyContext,
   component: Component,
   wanted: readonly { readonly kind: Kind; readonly object: KubeObject }[],

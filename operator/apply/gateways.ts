@@ -25,18 +25,26 @@ import { removeObject } from "./remove-object.ts";
 import { presentNameOf, resolveRevision } from "./revisions.ts";
 import { withRunningTemplate } from "./running-template.ts";
 
-export interface GatewayContext extends ApplyContext, Pick<GatewayInput, "validators"> {
+export interface GatewayContext extends ApplyContext, Pick<GatewayInput, "validators" | "partitions"> {
   readonly revisions: GatewayRevisions;
 }
 
 export async function ensureGateways(context: GatewayContext): Promise<EnsureResult> {
-  const { swarm, spec, validators, revisions, platform, objects, writer, writes } = context;
+  const { swarm, spec, validators, partitions, revisions, platform, objects, writer, writes } = context;
   const key = keyOf(swarm);
   const serving = resolveRevision(context, revisions.serving);
   const green = revisions.green === undefined ? undefined : resolveRevision(context, revisions.green);
   if (serving.kind === "refused") return serving;
   if (green?.kind === "refused") return green;
-  const input: GatewayInput = { swarm, spec, validators, serving, green, directory: readDirectory(swarm, objects) };
+  const input: GatewayInput = {
+    swarm,
+    spec,
+    validators,
+    partitions,
+    serving,
+    green,
+    directory: readDirectory(swarm, objects),
+  };
   const wanted = gatewayObjects(input, platform);
   const leftOut = ungranted(input).join(", ");
   const message = `Gateways do not serve ${leftOut}. Propose change-site with them among this site's institutions, or remove them from the spec.`;

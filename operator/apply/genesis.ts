@@ -1,5 +1,7 @@
 /** Chooses a swarm's genesis: its own, or the one that `swarm join` has handed over. */
+import { inheritFromHub } from "../links/family.ts";
 import { swarmSubject } from "../objects/names.ts";
+import type { Validators } from "../observe/validator-client-interface.ts";
 import type { MemberChange } from "../plan/governance-transaction-types.ts";
 import type { Snapshot } from "../plan/observed-state-types.ts";
 import { buildCard } from "../sites/card.ts";
@@ -38,10 +40,17 @@ export async function cardInputOf(context: GenesisContext, members: readonly Mem
 }
 
 /** Returns the document's bytes, or a reason. The card is built anew, because users can write its ConfigMap. */
-export async function chooseGenesis(context: GenesisContext, members: readonly MemberChange[]) {
+export async function chooseGenesis(
+  context: GenesisContext & { readonly validators: Validators },
+  members: readonly MemberChange[],
+) {
   const { swarm, spec, objects } = context;
   const input = await cardInputOf(context, members);
   if (input.kind !== "ok") return input;
+  if (spec.links?.[0] && !spec.restoreFrom) {
+    const inherited = inheritFromHub(context, spec.links[0], context.now());
+    return inherited.kind === "ok" ? foundAlone({ ...input, ...inherited, time: context.now() }) : inherited;
+  }
   if (!spec.site && !spec.restoreFrom) return foundAlone({ ...input, time: context.now() });
   const built = buildCard(input);
   if (built.kind !== "ok") return built;

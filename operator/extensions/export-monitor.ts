@@ -43,30 +43,40 @@ function summarize({ phase, reason, message, height, lagSeconds }: z.output<type
     : { progress: current("Exporting", "The sink is less than 15 minutes behind."), details: { state: "Current" } };
 }
 
-async function fetchReport(address: string, signal: AbortSignal): Promise<ExportReport> {
-  const fetched = await fetchText(`http://${address}/status`, {}, signal);
-  if (fetched.kind === "failed") return unknown(`The exporter ${fetched.reason}.`);
-  const { data } = answerSchema.safeParse(tryParseJson(fetched.text));
-  return data ? summarize(data) : unknown("The exporter's answer cannot be read.");
-}
-
 /**
- * The function takes the pods of one export. It returns the last answer and requests a new one, so that a hanging
- * exporter delays no reconcile.
+ * The function takes the pods of one Deployment of the exporter's program. It returns the last answer and requests a
+ * new one, so that a hanging pod delays no reconcile. `read`: undefined for an unreadable `/status`. `silent` gets
+ * words such as "does not answer".
  */
-export function createExportMonitor(): (pods: readonly StoredObject[]) => ExportReport {
-  const answers = new LRUCache<string, ExportReport, string>({
+export function createPodMonitor<Answer extends {}, Silence extends {}>(
+  read: (text: string) => Answer | undefined,
+  silent: (what: string) => Silence,
+): (pods: readonly StoredObject[]) => Answer | Silence {
+  const answers = new LRUCache<string, Answer | Silence, string>({
     max: 4_096,
     ttl: pollMs / 2,
     allowStale: true,
-    fetchMethod: (_uid, _stale, { context, signal }) => fetchReport(context, signal),
+    async fetchMethod(_uid, _stale, { context: address, signal }) {
+      const fetched = await fetchText(`http://${address}/status`, {}, signal);
+      if (fetched.kind === "failed") return silent(fetched.reason);
+      return read(fetched.text) ?? silent("gives an answer that cannot be read");
+    },
   });
   return (pods) => {
     const pod = pods.find((each) => isReady(each) && each.metadata.deletionTimestamp === undefined);
     const address = pod && portAddress(pod, "metrics");
-    if (!pod || address === undefined) return unknown("The exporter has not started yet.");
+    if (!pod || address === undefined) return silent("has not started yet");
     // Rejects only if the entry is evicted meanwhile.
     answers.fetch(pod.metadata.uid, { context: address }).catch(() => {});
-    return answers.peek(pod.metadata.uid) ?? unknown("The exporter has not answered yet.");
+    return answers.peek(pod.metadata.uid) ?? silent("has not answered yet");
   };
 }
+
+export const createExportMonitor = () =>
+  createPodMonitor(
+    (text) => {
+      const { data } = answerSchema.safeParse(tryParseJson(text));
+      return data ? summarize(data) : unknown("The exporter's answer cannot be read.");
+    },
+    (what) => unknown(`The exporter ${what}.`),
+  );

@@ -1,6 +1,7 @@
 /**
  * Table of all metrics of the operator. Both the prom-client objects and `docs/reference/operator-metrics.md` are made from it.
  */
+import { directions, linkStates } from "../../exporter/relay/status.ts";
 import { describeLabels, type MetricDefinition } from "../../lib/service/metrics.ts";
 
 export interface MetricRow extends MetricDefinition {
@@ -131,6 +132,12 @@ export const metricTable = {
     labels: { swarm: "open", export: "open", state: ["Current", "Behind", "Stopped", "Hibernating", "Unknown"] },
     unit: "",
     help: "1 for the state of each SwarmExport.",
+  },
+  operator_link_state: {
+    type: "gauge",
+    labels: { swarm: "open", direction: directions, state: linkStates },
+    unit: "",
+    help: "1 for the state of each direction of a partition's link.",
   },
   operator_netting_agent: {
     type: "gauge",

@@ -24,10 +24,8 @@ import {
   archiveSubject,
   archiveTlsSecret,
   configAnnotation,
-  exportSubject,
   operatorSubject,
   swarmLabels,
-  swarmSubject,
   wrappingKeySecret,
 } from "./names.ts";
 import { archiverNetworkPolicy } from "./network-policy.ts";
@@ -35,6 +33,7 @@ import { affinityToAnyOf } from "./placement.ts";
 import type { Platform } from "./platform-interface.ts";
 import { allocatorEnv, keyExchangeEnv, nodeSelectorOf } from "./pod.ts";
 import { remoteSeats, type SiteDirectory, trustBySite } from "./seat-endpoints.ts";
+import { clientSubjects } from "./validator-list.ts";
 import { buildDeployment, type Workload } from "./workload.ts";
 
 type ArchiveSpec = NonNullable<ValidatorSwarmSpec["archive"]>;
@@ -59,9 +58,11 @@ interface ArchiverInput extends FollowerInput {
 }
 
 /** Returns the zones that need an archiver: the listed ones, and those of institutions. */
-function zonesToArchive({ archive, genesis, gateway }: ValidatorSwarmSpec): string[] {
+function zonesToArchive({ archive, genesis, gateway, links, regions }: ValidatorSwarmSpec): string[] {
   const ofBanks = [...genesis.institutions, ...gateway.institutions].flatMap(({ zone }) => zone ?? []);
-  return archive ? [...new Set([...archive.zones.map(({ name }) => name), ...ofBanks])].sort() : [];
+  // A partition's spec names no banks, and one of any zone may move there.
+  const ofSeats = links ? regions.flatMap(({ zones }) => zones) : [];
+  return archive ? [...new Set([...archive.zones.map(({ name }) => name), ...ofBanks, ...ofSeats])].sort() : [];
 }
 
 const regionsOf = ({ regions }: ValidatorSwarmSpec, zone: string) =>
@@ -160,8 +161,7 @@ function startupConfig({ swarm, spec }: ArchiverInput, instance: Instance, platf
   const trails = trailBucketOf(spec, instance);
   const roles = {
     operators: [operatorSubject],
-    gateways: [swarmSubject(name, namespace)],
-    readers: [exportSubject(name, namespace), ...spec.security.readers],
+    ...clientSubjects(name, namespace, spec),
   };
   return {
     zone: instance.name,

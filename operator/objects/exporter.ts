@@ -2,6 +2,7 @@
 
 import { createHash } from "node:crypto";
 import type { SwarmExportSpec } from "../api/swarm-export.ts";
+import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import type { Extension, WantedObject } from "../extensions/extension-type.ts";
 import { configMaps, deployments } from "../kube/kinds.ts";
 import type { KubeObject } from "../kube/object-types-and-accessors.ts";
@@ -75,6 +76,18 @@ function sinkMount({ credentialsSecret, caSecret }: SwarmExportSpec) {
   };
 }
 
+/** `port`: that of its probes, metrics and status. */
+export function exporterContainer(image: string, port: number, spec: ValidatorSwarmSpec): Workload["container"] {
+  return {
+    image,
+    args: ["--config", `${mountPath("config")}/config.json`],
+    ports: [{ name: "metrics", containerPort: port }],
+    env: [...allocatorEnv, ...keyExchangeEnv(spec)],
+    readinessProbe: { httpGet: { path: "/readyz", port: "metrics" }, periodSeconds: 5, timeoutSeconds: 5 },
+    livenessProbe: livenessProbe("metrics"),
+  };
+}
+
 function exporterDeployment(input: FollowerInput, exported: Export, platform: Platform): KubeObject {
   const { swarm, spec } = input;
   const { name } = swarm.metadata;
@@ -90,14 +103,7 @@ function exporterDeployment(input: FollowerInput, exported: Export, platform: Pl
     annotations: { [configAnnotation]: createHash("sha256").update(JSON.stringify(startup)).digest("hex") },
     template: exported.spec.podTemplate,
     access: spec,
-    container: {
-      image,
-      args: ["--config", `${mountPath("config")}/config.json`],
-      ports: [{ name: "metrics", containerPort: startup.listen.port }],
-      env: [...allocatorEnv, ...keyExchangeEnv(spec)],
-      readinessProbe: { httpGet: { path: "/readyz", port: "metrics" }, periodSeconds: 5, timeoutSeconds: 5 },
-      livenessProbe: livenessProbe("metrics"),
-    },
+    container: exporterContainer(image, startup.listen.port, spec),
     requests: { cpu: "50m", memory: "256Mi" },
     mounts: [configMount(own), secretMount("tls", startup.tls && exportTlsSecret(name)), sinkMount(exported.spec)],
   };

@@ -45,6 +45,8 @@ export interface GatewayInput extends ClientInput {
   readonly serving: GatewayRelease;
   /** Release of the gateway that is being proven; undefined when there is none. */
   readonly green: GatewayRelease | undefined;
+  /** At a hub: the entries of `partitions` in the configuration. */
+  readonly partitions?: readonly unknown[] | undefined;
 }
 
 export interface GatewayRelease {
@@ -148,6 +150,7 @@ function configOf(input: GatewayInput, { ports, component }: Role, platform: Pla
     },
     ...validatorsOf(input, platform),
     archives: archiveEndpoints(swarm, spec, platform),
+    ...(input.partitions?.length ? { partitions: input.partitions } : {}),
     ...(secured ? { validatorTls: tlsFilesOf("tls") } : {}),
     institutions: institutions.map(
       ({ bic, zone, allowUnknownOriginals, profile, maxEntryBytes, signedHeaders, webhook, screening }) => ({

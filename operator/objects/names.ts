@@ -145,6 +145,7 @@ export const containerOfComponent = {
   checkpoint: "checkpoint",
   archiver: "archiver",
   exporter: "exporter",
+  relayer: "exporter",
   "netting-agent": "netting",
 } as const;
 export type Component = keyof typeof containerOfComponent;
@@ -252,6 +253,11 @@ export const extensionComponents: readonly Component[] = ["exporter", "netting-a
 /** Secret with the certificate of exporters and netting agents, which may read block ranges but no personal data. */
 export const exportTlsSecret = (swarm: string) => `${swarm}-export-tls`;
 export const exportSubject = (swarm: string, namespace: string) => `CN=${swarm}-export,O=${namespace}`;
+
+/** The Deployment and ConfigMap of a partition's relayer. */
+export const relayerName = (swarm: string) => `${swarm}-relayer`;
+/** On relayers' pods: the name of their hub. */
+export const hubLabel = qualified("hub");
 
 /** Secret with the key of the operator's authority. All operators of a namespace share it. */
 export const authoritySecret = `${operatorName}-authority`;

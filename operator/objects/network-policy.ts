@@ -7,7 +7,7 @@ import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import type { KubeObject, StoredObject } from "../kube/object-types-and-accessors.ts";
 import { buildManifest } from "../kube/typed-manifest-builder.ts";
 import { ownedMetadata } from "./metadata.ts";
-import { archiveName, extensionComponents, gatewaysLabel, operatorApp, swarmLabels } from "./names.ts";
+import { archiveName, extensionComponents, gatewaysLabel, hubLabel, operatorApp, swarmLabels } from "./names.ts";
 
 const namespaceWith = (matchLabels: Readonly<Record<string, string>>) => ({ namespaceSelector: { matchLabels } });
 const podsOf = (matchLabels: Readonly<Record<string, string>>) => ({ podSelector: { matchLabels } });
@@ -28,7 +28,8 @@ export function networkPolicyObject(
   // Other sites may call from any address, which a load balancer may also replace by a node's.
   const isOpen = spec.exposure.announce.length > 0 || spec.exposure.type !== "ClusterIP";
   const callers = [
-    ...gatewaysOf(name),
+    ...gatewaysOf(name, spec),
+    podsOf(spec.links ? swarmLabels(name, "relayer") : { [hubLabel]: name, "app.kubernetes.io/component": "relayer" }),
     podsOf(swarmLabels(name, "archiver")),
     ...extensionComponents.map((component) => podsOf(swarmLabels(name, component))),
     podsOf(swarmLabels(name, "checkpoint")),
@@ -55,24 +56,24 @@ export function networkPolicyObject(
 }
 
 /** Includes the gateways that banks run themselves. */
-function gatewaysOf(swarm: string) {
+function gatewaysOf(swarm: string, { links }: ValidatorSwarmSpec) {
   const gateways = podsOf({ "app.kubernetes.io/name": "validator-swarm", "app.kubernetes.io/component": "gateway" });
   return [
     gateways,
     { ...namespaceWith({ [gatewaysLabel]: "true" }), ...gateways },
-    podsOf(swarmLabels(swarm, "green-gateway")),
+    podsOf(swarmLabels(links?.[0]?.hub.swarm ?? swarm, "green-gateway")),
   ];
 }
 
 /** Builds the NetworkPolicy of a swarm's archivers, which admits gateways and exporters. */
-export function archiverNetworkPolicy(swarm: StoredObject, { security }: ValidatorSwarmSpec): KubeObject {
+export function archiverNetworkPolicy(swarm: StoredObject, spec: ValidatorSwarmSpec): KubeObject {
   const { name } = swarm.metadata;
   const archivers = swarmLabels(name, "archiver");
-  const ingress = security.networkPolicy
+  const ingress = spec.security.networkPolicy
     ? [
         {
           ports: [{ port: "rpc", protocol: "TCP" }],
-          from: [...gatewaysOf(name), podsOf(swarmLabels(name, "exporter"))],
+          from: [...gatewaysOf(name, spec), podsOf(swarmLabels(name, "exporter"))],
         },
       ]
     : [{}];

@@ -19,14 +19,13 @@ import {
   archiveSubject,
   checkpointSubject,
   configAnnotation,
-  exportSubject,
   identityLabels,
   operatorSubject,
   regionAnnotation,
-  swarmSubject,
 } from "./names.ts";
 import type { Platform } from "./platform-interface.ts";
 import { remoteSeats, type SiteDirectory } from "./seat-endpoints.ts";
+import { clientSubjects } from "./validator-list.ts";
 
 export interface ConfigInput {
   readonly swarm: StoredObject;
@@ -132,16 +131,15 @@ function auditOf(spec: ValidatorSwarmSpec, platform: Platform) {
   return { audit: { auditorKey, ...(audit && { bytes: audit.gigabytes * 1e9 }) } };
 }
 
-function rpcTls(swarm: string, namespace: string, { security }: ValidatorSwarmSpec) {
+function rpcTls(swarm: string, namespace: string, spec: ValidatorSwarmSpec) {
   const { ca, cert, key } = tlsFilesOf("tls");
   return {
     cert,
     key,
     ca,
     operators: [operatorSubject],
-    gateways: [swarmSubject(swarm, namespace)],
     backups: [checkpointSubject(swarm, namespace)],
     archivers: [archiveSubject(swarm, namespace)],
-    readers: [exportSubject(swarm, namespace), ...security.readers],
+    ...clientSubjects(swarm, namespace, spec),
   };
 }

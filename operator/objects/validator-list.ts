@@ -1,7 +1,9 @@
 /** The validators in the configuration of a program that calls them: a gateway or an extension. */
+
 import type { ValidatorSwarmSpec, ValidatorSwarmStatus } from "../api/validator-swarm.ts";
 import type { StoredObject } from "../kube/object-types-and-accessors.ts";
 import type { IdentityLabels } from "../plan/observed-state-types.ts";
+import { exportSubject, swarmSubject } from "./names.ts";
 import type { Platform } from "./platform-interface.ts";
 import { remoteSeats, type SiteDirectory, trustBySite } from "./seat-endpoints.ts";
 
@@ -63,3 +65,15 @@ export function identitiesOf({ seats, rollout }: ValidatorSwarmStatus) {
 /** Until reports have shown the newest epoch, seats seem to have their former holders. */
 export const showsNewestEpoch = ({ epoch, operatorState }: ValidatorSwarmStatus): boolean =>
   epoch >= (operatorState?.epoch ?? 0);
+
+/**
+ * Returns the subjects that a swarm's validators and archivers know as gateways and readers. A partition adds its
+ * hub's, so that gateways and relayers need one certificate, and a new partition restarts nothing at the hub.
+ */
+export function clientSubjects(swarm: string, namespace: string, { links = [], security }: ValidatorSwarmSpec) {
+  const swarms = [swarm, ...links.map(({ hub }) => hub.swarm)];
+  return {
+    gateways: swarms.map((name) => swarmSubject(name, namespace)),
+    readers: [...swarms.map((name) => exportSubject(name, namespace)), ...security.readers],
+  };
+}

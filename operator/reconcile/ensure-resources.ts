@@ -10,6 +10,7 @@ import { pruneRevisions, recordImage } from "../apply/revisions.ts";
 import { resizeVolumes } from "../apply/volume-lifecycle.ts";
 import { reconcileCheckpoints } from "../checkpoints/reconcile.ts";
 import { reconcileRestore } from "../checkpoints/restore.ts";
+import { ensureRelayer, gatewayPartitions } from "../links/apply.ts";
 import { identitiesOf, showsNewestEpoch } from "../objects/validator-list.ts";
 import { applyContextOf, type ReconcileContext } from "./context.ts";
 import type { ObservedState } from "./observe-and-plan.ts";
@@ -38,9 +39,10 @@ export async function ensureResources(
   refused.addResult(exposed, "ExposureRefused", "EnsureExposure");
   if (!genesis) return exposed;
   const isRecorded = unrecorded === undefined || !Object.values(observed.planned.gateways).includes(unrecorded);
+  const partitions = gatewayPartitions(context.run, shared);
   const gateways =
     (isCurrent && isRecorded) || spec.hibernate
-      ? await ensureGateways({ ...shared, validators: reachable, revisions: observed.planned.gateways })
+      ? await ensureGateways({ ...shared, validators: reachable, partitions, revisions: observed.planned.gateways })
       : ensured;
   const running = await updateRunningPods({ ...shared, snapshot, genesis });
   const volumes = await resizeVolumes({ ...shared, claims });
@@ -50,6 +52,8 @@ export async function ensureResources(
   const identities = snapshot.volumes.map(({ name }) => name).sort();
   const chain = { genesis: new TextDecoder().decode(genesis), anchor: startingAnchor(context), identities };
   const archivers = await ensureArchivers(settled, chain);
+  const relayer = isCurrent || spec.hibernate ? await ensureRelayer(context.run, shared, reachable) : ensured;
+  refused.addResult(relayer, "RelayerRefused", "EnsureRelayer");
   refused.addResult(archivers, "ArchiveRefused", "EnsureArchivers");
   refused.addResult(gateways, "GatewaysRefused", "EnsureGateways");
   refused.addResult(running, "PodsRefused", "UpdateRunningPods");
@@ -60,7 +64,7 @@ export async function ensureResources(
   refused.addResult(recorded, "RevisionNotRecorded", "RecordImage");
   const pruned = await pruneRevisions(shared, [observed.status, status]);
   return (
-    [gateways, archivers, exposed, running, checkpointed, restored, recorded, pruned, inherited].find(
+    [gateways, archivers, relayer, exposed, running, checkpointed, restored, recorded, pruned, inherited].find(
       ({ kind }) => kind === "failed",
     ) ?? volumes
   );

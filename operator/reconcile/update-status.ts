@@ -12,6 +12,7 @@ import { withRestoreObstacle } from "../checkpoints/restore.ts";
 import { configMaps } from "../kube/kinds.ts";
 import { keyOf, type StoredObject } from "../kube/object-types-and-accessors.ts";
 import type { RunResult } from "../kube/work-queue.ts";
+import { withLinks } from "../links/status.ts";
 import { releaseOf } from "../objects/image-release.ts";
 import { swarmLabels } from "../objects/names.ts";
 import { explanationObject } from "../objects/state-config-maps.ts";
@@ -60,9 +61,10 @@ export async function updateStatus(
   const sized = withCapacity(next, { spec: observed.swarm.spec, volumes, reports: snapshot.reports, before, now });
   const platformKey = options.platform.auditorKey;
   const warned = withAuditWarning(sized, { spec: observed.swarm.spec, platformKey, before, now });
+  const linked = withLinks(warned, { objects: run.objects, swarm: object, spec: observed.swarm.spec, before, now });
   const archive = observed.swarm.spec.archive && { archive: summarizeArchive(snapshot.reports) };
   const saved = withCheckpoints(
-    { ...warned, ...archive, ...summarizeDialErrors(snapshot.reports) },
+    { ...linked, ...archive, ...summarizeDialErrors(snapshot.reports) },
     observed.checkpoints,
   );
   const whole = withRestoreObstacle(saved, before, observed.restoreInput, options.warningOf);

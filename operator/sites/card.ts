@@ -2,6 +2,7 @@
 
 import { verifyEd25519 } from "../../lib/keys/ed25519.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
+import { hubName } from "../../protocol/ledger/links/peer.ts";
 import { checkPeerProof } from "../../protocol/ledger/membership/peer-proof.ts";
 import { type Card, type CardContent, cardBytes, cardContentSchema } from "../../protocol/ledger/sites/card.ts";
 import { approvalOf, defaultMaxSeats, regionsOf, type SiteProfile } from "../../protocol/ledger/sites/site.ts";
@@ -68,12 +69,14 @@ export function buildCard(input: CardInput): { readonly kind: "ok"; readonly car
         key = institutionKeys.get(bic),
         certificateSubject = swarmSubject,
         lei,
+        home = hubName,
         secondReference,
         reachableParties,
       }) => ({
         bic,
         key,
         certificateSubject,
+        ...(home !== hubName && { home }),
         ...(lei && { lei }),
         ...(secondReference && { secondReference }),
         ...(reachableParties.length > 0 && { reachableParties }),

@@ -50,9 +50,10 @@ export function foundFromCards(
 }
 
 /** Builds the genesis of a single cluster. `time`: start of the chain, ms since the Unix epoch. */
-export function foundAlone(input: CardInput & { readonly time: number }): GenesisResult {
+export function foundAlone(input: CardInput & Pick<Terms, "partition"> & { readonly time: number }): GenesisResult {
   const built = buildCard(input);
-  return built.kind === "ok" ? found(termsOf(input.name, input.spec), [built.card], input.time) : built;
+  const terms = { ...termsOf(input.name, input.spec), partition: input.partition };
+  return built.kind === "ok" ? found(terms, [built.card], input.time) : built;
 }
 
 /** Builds the genesis in its canonical bytes. With `restored`, institutions and accounts come from that checkpoint. */
@@ -93,6 +94,7 @@ export function found(
     governance: { threshold, keys, sites },
     zones: [...new Set(members.flatMap(({ zones }) => zones))].sort(),
     restored,
+    partition: terms.partition,
     ...(!restored && {
       paymentsPerDay: terms.paymentsPerDay,
       institutions: [...institutions.values()].sort((a, b) => (a.bic < b.bic ? -1 : 1)),

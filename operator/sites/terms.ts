@@ -1,7 +1,9 @@
 /** The terms on which sites found a chain: everything in a genesis that is on no card. */
+
 import { parse } from "yaml";
 import { z } from "zod";
 import { parameterTable } from "../../protocol/consensus/parameters.ts";
+import type { Partition } from "../../protocol/ledger/links/peer.ts";
 import type { Roles } from "../../protocol/ledger/membership/region-roles.ts";
 import { genesis } from "../api/spec/genesis.ts";
 import { site } from "../api/spec/site.ts";
@@ -25,8 +27,11 @@ const termsSchema = z.strictObject({
   requireNeutralKey: z.boolean().default(true),
 });
 
-/** Only a single cluster begins with roles. Several sites leave them to governance. */
-export type Terms = z.output<typeof termsSchema> & { readonly roles?: Roles | undefined };
+/** Only a single cluster begins with roles, or as a partition. Several sites leave roles to governance. */
+export type Terms = z.output<typeof termsSchema> & {
+  readonly roles?: Roles | undefined;
+  readonly partition?: Partition | undefined;
+};
 
 /** Parses the YAML of a terms file. */
 export function parseTerms(text: string): { readonly kind: "ok"; readonly terms: Terms } | Invalid {

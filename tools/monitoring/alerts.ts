@@ -463,6 +463,23 @@ or max by (swarm) (${of("storage_executed_keys")} / ${of("capacity_executed_keys
     description: "Its sink may lack recent bookings. kubectl get swarmexports -o wide says why.",
   },
   {
+    alert: "LinkStale",
+    severity: "critical",
+    // The operator's series also covers a relayer that does not run.
+    expr: `max by (swarm) (${of("operator_link_state", { state: ["Stale", "Unknown"] })}) == 1`,
+    forMinutes: 3,
+    summary: `The link of partition ${swarm} carries no packets`,
+    description: "Money between partitions waits, and suspensions may not arrive. The condition Linked says why.",
+  },
+  {
+    alert: "LinkWithholdsMoney",
+    severity: "critical",
+    expr: `max by (swarm) (${of("operator_link_state", { state: "Withheld" })}) == 1`,
+    forMinutes: 3,
+    summary: `The link of partition ${swarm} withholds money`,
+    description: "One chain has sent more than the other may credit. Banks cannot spend that part.",
+  },
+  {
     alert: "NettingAgentDown",
     severity: "critical",
     expr: `max by (swarm, group) (${of("operator_netting_agent")}) unless on (swarm, group) ${of("swarm_netting_following")} == 1`,

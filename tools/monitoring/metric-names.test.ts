@@ -5,7 +5,7 @@
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { parse, parseAllDocuments } from "yaml";
-import { metricTable as exporter } from "../../exporter/metrics-table.ts";
+import { metricTable as exporter, relayMetricTable as relayer } from "../../exporter/metrics-table.ts";
 import { metricTable as gateway } from "../../gateway/runtime/metrics.ts";
 import { createTableMetrics, type MetricDefinition } from "../../lib/service/metrics.ts";
 import { metricTable as netting } from "../../netting/metrics-table.ts";

@@ -2,7 +2,7 @@
  * Builds PromQL selectors from the tables of the programs' metrics. A renamed metric, or a removed label or value,
  * fails to compile, so that no panel or alert breaks unnoticed.
  */
-import type { metricTable as exporterTable } from "../../exporter/metrics-table.ts";
+import type { metricTable as exporterTable, relayMetricTable } from "../../exporter/metrics-table.ts";
 import type { metricTable as gatewayTable } from "../../gateway/runtime/metrics.ts";
 import type { MetricDefinition } from "../../lib/service/metrics.ts";
 import type { metricTable as nettingTable } from "../../netting/metrics-table.ts";
@@ -19,6 +19,7 @@ type Table = typeof validatorTable &
   typeof operatorTable &
   typeof nettingTable &
   typeof exporterTable &
+  typeof relayMetricTable &
   typeof gatewayTable &
   ProcessTable;
 

@@ -5,6 +5,7 @@ import { isSumRepresentable } from "../spec/amounts.ts";
 import { accountKey } from "../spec/genesis.ts";
 import type { ValidatorSwarmSpec } from "../spec/spec.ts";
 import type { Problem } from "../validation-errors.ts";
+import { linkRules } from "./link-rules.ts";
 import { placementRules } from "./placement-rules.ts";
 import { roleRules } from "./role-rules.ts";
 import type { ChangeRule, Rule } from "./rule.ts";
@@ -19,7 +20,7 @@ import {
 type Spec = ValidatorSwarmSpec;
 
 /** Rules about the spec, checked at admission. */
-export const specRules: readonly Rule<Spec>[] = [...placementRules, ...roleRules, ...settingRules];
+export const specRules: readonly Rule<Spec>[] = [...placementRules, ...roleRules, ...settingRules, ...linkRules];
 
 interface NamedSwarm {
   readonly metadata: { readonly name: string };
@@ -94,7 +95,7 @@ function celEntries(genesis: string): readonly string[] {
     optional.map(([field, absent]) => `has(${of}.${field}) ? ${of}.${field} : '${absent}'`).join(", ");
   const flag = (field: string) => `has(a.${field}) && a.${field} ? 'on' : ''`;
   return [
-    `${genesis}.institutions.map(i, [i.bic, ${entry("i", ["name", ""], ["zone", ""], ["key", ""], ["lei", ""], ["secondReference", ""], ["certificateSubject", ""])}, has(i.certificateSubject) ? 'own' : '', has(i.reachableParties) ? i.reachableParties.join(' ') : ''])`,
+    `${genesis}.institutions.map(i, [i.bic, ${entry("i", ["name", ""], ["zone", ""], ["key", ""], ["lei", ""], ["home", ""], ["secondReference", ""], ["certificateSubject", ""])}, has(i.certificateSubject) ? 'own' : '', has(i.reachableParties) ? i.reachableParties.join(' ') : ''])`,
     `${genesis}.accounts.map(a, [a.institution, a.currency, ${entry("a", ["balance", "0"], ["debitCap", "0"], ["paymentLimit", ""], ["dayLimit", ""], ["name", ""], ["iban", ""])}, ${flag("confirmInstant")}, ${flag("queue")}])`,
   ];
 }
@@ -171,6 +172,12 @@ export const changeRules: readonly ChangeRule<Spec>[] = [
     sentence: "This cannot be removed: validators keep their blocks until they are archived. Name another destination.",
     holds: (now, before) => now.archive !== undefined || before.archive === undefined,
   },
+  immutableRule(
+    "links",
+    celSame("self.links", "oldSelf.links"),
+    "a chain is a partition of one hub from its start, or never. Set it back, or start a new swarm.",
+    ({ links }) => links,
+  ),
   immutableRule(
     "exposure.port",
     "self.exposure.port == oldSelf.exposure.port",

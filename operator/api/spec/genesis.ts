@@ -13,6 +13,7 @@ import {
   listMap,
   residencyZone,
   setOf,
+  shortName,
   text,
 } from "./schema-field-builders.ts";
 
@@ -56,6 +57,10 @@ const institutionSchema = z.strictObject({
   certificateSubject: anyText(256).optional().meta({
     description:
       "Subject of the institution's client certificate at the gateways, in the form of RFC 4514: `CN=payments,O=Example Bank,C=DE`. If unset, the swarm's own certificate may act for the institution.",
+  }),
+  home: shortName().optional().meta({
+    description:
+      "Alpha. Partition in which the institution pays. Governance changes it with `set-home`. Default: this swarm.",
   }),
   reachableParties: setOf(party, 50).default([]).meta({
     description:
@@ -179,9 +184,11 @@ export const sortAccounts = (accounts: readonly Account[]) => accounts.toSorted(
 /** `spec.genesis`. The lists are limited because an object on an API server holds about a megabyte. */
 export const genesis = z.strictObject({
   institutions: listMap(institutionSchema, ["bic"], 500)
-    .min(1)
     .overwrite((all) => all.toSorted(by(({ bic }) => bic)))
-    .meta({ description: "Institutions that can pay. Governance can add more later." }),
+    .default([])
+    .meta({
+      description: "Institutions that can pay: at least one, but none in a partition. Governance can add more later.",
+    }),
   // No map: an optional name cannot be a key, because entries get no defaults from the API server.
   accounts: z
     .array(accountSchema)

@@ -7,6 +7,7 @@ import { autoscaling, disruption } from "./autoscaling-and-disruption.ts";
 import { consensus } from "./consensus.ts";
 import { audit, exposure, gateway, monitoring, tls } from "./exposure-gateway-monitoring.ts";
 import { genesis } from "./genesis.ts";
+import { links } from "./links.ts";
 import { authority } from "./operator-chain-authority.ts";
 import { inheritedMetadata, validatorPodTemplate } from "./pod-template.ts";
 import { image, imagePullSecrets, security } from "./pods.ts";
@@ -37,7 +38,7 @@ export const spec = z.strictObject({
     description: "Regions of the seats. Seats are assigned to them round robin, in this order.",
   }),
   placement: placement.meta({ description: "Failures that the layout of the seats must survive." }),
-  genesis: genesis.meta({
+  genesis: genesis.prefault({}).meta({
     description:
       "Institutions, accounts and governance with which the chain starts. Later changes go through governance. With `site`, list only the site's own institutions and their delegate.",
   }),
@@ -45,6 +46,10 @@ export const spec = z.strictObject({
   site: site.optional().meta({
     description:
       "Makes the swarm one site of a chain that several clusters share (docs/operations/sites.md). The operator publishes a card and waits for `swarm join`; weights, zones and governed parameters then need governance. Default: the swarm starts a chain of its own.",
+  }),
+  links: links.optional().meta({
+    description:
+      "Alpha. Makes the swarm a partition of a hub, from which it copies banks, accounts, governors and both windows. The operator runs the link's relayer, and the hub's governance opens it with `set-link`. Default: the swarm is no partition.",
   }),
   consensus: consensus.meta({ description: "Parameters of the protocol (docs/reference/parameters.md)." }),
   rollout: rollout.meta({ description: "How a new image or configuration reaches the seats." }),

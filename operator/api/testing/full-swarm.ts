@@ -21,7 +21,7 @@ const podTemplate = {
 const written = withEdits(quickstart, {
   "spec.image": "validator:1",
   "spec.genesis.institutions": [
-    { bic: "QSWADEFFXXX", zone: "EU", key: "ab".repeat(32), reachableParties: ["KLNBDE33XXX"] },
+    { bic: "QSWADEFFXXX", zone: "EU", home: "p1", key: "ab".repeat(32), reachableParties: ["KLNBDE33XXX"] },
   ],
   "spec.genesis.accounts": [
     { institution: "QSWADEFFXXX", currency: "EUR", iban: "DE02120300000000202051", paymentLimit: "1", dayLimit: "2" },
@@ -31,6 +31,7 @@ const written = withEdits(quickstart, {
   "spec.authority": { keySecretName: "key" },
   "spec.genesis.keyApproval": { owner: site.owner },
   "spec.site": site,
+  "spec.links": [{ name: "p1", hub: { swarm: "hub" } }],
   "spec.regions.0.role": "Audit",
   "spec.regions.0.affinity": { nodeAffinity: {} },
   "spec.regions.0.nodeSelector": { disk: "ssd" },

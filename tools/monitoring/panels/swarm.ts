@@ -193,6 +193,17 @@ export const swarm: Dashboard = {
         runbook: "ExportNotCurrent",
       },
       {
+        title: "Link age",
+        description:
+          "Age of the newest packet in each direction of a partition's link. A gap means that it was unknown.",
+        view: "lines",
+        unit: "s",
+        queries: [{ expr: `max by (direction) (${of("swarm_link_age_seconds")})`, legend: "{{direction}}" }],
+        limit: { from: 60, tone: "warning" },
+        only: { during: "a link", empty: "No relayer reports" },
+        runbook: "LinkStale",
+      },
+      {
         title: "Netting delay",
         description: "Time that each group's oldest accepted payment has waited beyond its cycle.",
         view: "lines",

@@ -447,6 +447,24 @@ groups:
           summary: Export {{ $labels.export }} of {{ $labels.swarm }} is stopped, behind or does not answer
           description: Its sink may lack recent bookings. kubectl get swarmexports -o wide says why.
           runbook_url: /d/swarm-runbooks?viewPanel=197380&section=exportnotcurrent
+      - alert: LinkStale
+        expr: max by (swarm) (operator_link_state{state=~"Stale|Unknown"}) == 1
+        for: 3m
+        labels:
+          severity: critical
+        annotations:
+          summary: The link of partition {{ $labels.swarm }} carries no packets
+          description: Money between partitions waits, and suspensions may not arrive. The condition Linked says why.
+          runbook_url: /d/swarm-runbooks?viewPanel=652984&section=linkstale
+      - alert: LinkWithholdsMoney
+        expr: max by (swarm) (operator_link_state{state="Withheld"}) == 1
+        for: 3m
+        labels:
+          severity: critical
+        annotations:
+          summary: The link of partition {{ $labels.swarm }} withholds money
+          description: One chain has sent more than the other may credit. Banks cannot spend that part.
+          runbook_url: /d/swarm-runbooks?viewPanel=52538&section=linkwithholdsmoney
       - alert: NettingAgentDown
         expr: max by (swarm, group) (operator_netting_agent) unless on (swarm, group) swarm_netting_following == 1
         for: 5m

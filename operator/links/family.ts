@@ -1,0 +1,82 @@
+/** Finds a partition's hub and a hub's partitions in the operator's caches. */
+import { trustAnchorFile } from "../../client/trusted-chain.ts";
+import { type Partition, peerOf } from "../../protocol/ledger/links/peer.ts";
+import { maxLinks } from "../../protocol/ledger/links/state.ts";
+import { checkExpiry } from "../../protocol/ledger/proofs/trust-anchor.ts";
+import { type LinkSpec, links } from "../api/spec/links.ts";
+import { readStatus } from "../api/status.ts";
+import { checkValidatorSwarm, type ValidatorSwarmSpec } from "../api/validator-swarm.ts";
+import type { ObjectCache } from "../kube/informers.ts";
+import { validatorSwarms } from "../kube/kinds.ts";
+import { keyOf, type ObjectKey, objectKey, type StoredObject } from "../kube/object-types-and-accessors.ts";
+import type { Validators } from "../observe/validator-client-interface.ts";
+
+/** Reads only the link, so that a partition stays one while the rest of its spec is invalid. */
+const linkOf = ({ spec }: StoredObject): LinkSpec | undefined => links.safeParse(Object(spec).links).data?.[0];
+
+/** Undefined for a swarm that is no partition. */
+export function hubKeyOf(swarm: StoredObject): ObjectKey | undefined {
+  const link = linkOf(swarm);
+  return link && objectKey(swarm.metadata.namespace, link.hub.swarm);
+}
+
+const seniority = ({ metadata }: StoredObject) => `${metadata.creationTimestamp} ${metadata.name}`;
+
+/** Returns the swarms by their links' names, oldest first. Of two with one name, the older has it. */
+export function partitionsOf(objects: ObjectCache, hub: ObjectKey): ReadonlyMap<string, StoredObject> {
+  const swarms = objects
+    .childrenOf(validatorSwarms, hub)
+    .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
+    .sort((a, b) => (seniority(a) < seniority(b) ? -1 : 1));
+  const byName = [...Map.groupBy(swarms, (swarm) => linkOf(swarm)!.name)];
+  return new Map(byName.slice(0, maxLinks).map(([name, [oldest]]) => [name, oldest!]));
+}
+
+export function statusOf(swarm: StoredObject) {
+  const read = readStatus(swarm["status"]);
+  return read.kind === "ok" ? read.status : undefined;
+}
+
+const obstacle = (reason: string, message: string) => ({ kind: "obstacle", reason, message }) as const;
+
+/** Returns a partition's hub, or why it cannot be linked. */
+export function findHub(objects: ObjectCache, partition: StoredObject, { name, hub: { swarm } }: LinkSpec) {
+  const key = objectKey(partition.metadata.namespace, swarm);
+  const hub = objects.get(validatorSwarms, key);
+  if (!hub || hub.metadata.deletionTimestamp !== undefined)
+    return obstacle("HubMissing", `The hub ${swarm} does not exist in this namespace. Create or restore it.`);
+  if (linkOf(hub)) return obstacle("HubIsPartition", `${swarm} is a partition, and cannot be a hub.`);
+  const holder = partitionsOf(objects, key).get(name);
+  if (!holder) return obstacle("TooManyPartitions", `The hub ${swarm} has ${maxLinks} partitions already.`);
+  if (keyOf(holder) !== keyOf(partition))
+    return obstacle("LinkNameTaken", `Swarm ${holder.metadata.name} is the partition ${name} of ${swarm}.`);
+  const status = statusOf(hub);
+  const checked = checkValidatorSwarm(hub, true);
+  if (checked.kind === "invalid" || !status?.chainId)
+    return obstacle("HubNotReady", `The hub ${swarm} has no running chain. Its conditions say why.`);
+  if (status.governance?.keys.length === 0)
+    return obstacle("HubUngoverned", `The hub ${swarm} has no governance keys, so nobody can open a link.`);
+  return { kind: "found", key, spec: checked.swarm.spec, status } as const;
+}
+
+interface FoundingContext {
+  readonly objects: ObjectCache;
+  readonly swarm: StoredObject;
+  readonly spec: ValidatorSwarmSpec;
+  readonly validators: Pick<Validators, "anchor">;
+}
+
+/** Returns a new partition's spec with the hub's governors and windows, and the hub's keys as the operator has proven them. */
+export function inheritFromHub({ objects, swarm, spec, validators }: FoundingContext, link: LinkSpec, now: number) {
+  const hub = findHub(objects, swarm, link);
+  if (hub.kind === "obstacle") return { kind: "missing", reason: hub.message } as const;
+  const { anchor } = trustAnchorFile(validators.anchor(hub.key)) ?? {};
+  const { governance, chainId } = hub.status;
+  if (!governance || anchor?.config.chainId !== chainId || checkExpiry(anchor, { now }))
+    return { kind: "missing", reason: `The hub ${link.hub.swarm} has not proven its present validators yet.` } as const;
+  const { expiryWindowSeconds, duplicateWindowDays } = hub.spec.genesis;
+  const governors = { threshold: governance.threshold, keys: governance.keys };
+  const genesis = { ...spec.genesis, expiryWindowSeconds, duplicateWindowDays, governance: governors };
+  const partition: Partition = { name: link.name, hub: peerOf(anchor) };
+  return { kind: "ok", spec: { ...spec, genesis }, partition } as const;
+}

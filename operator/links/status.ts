@@ -1,0 +1,90 @@
+/** Reports links: at a partition as its relayer sees them, and at a hub as its partitions report them. */
+
+import { type DirectionStatus, directions, relayStatusSchema, staleSeconds } from "../../exporter/relay/status.ts";
+import { tryParseJson } from "../../lib/json.ts";
+import type { LinkSpec, LinkStatus } from "../api/spec/links.ts";
+import type { Condition, ValidatorSwarmStatus } from "../api/status.ts";
+import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
+import { createPodMonitor } from "../extensions/export-monitor.ts";
+import type { ObjectCache } from "../kube/informers.ts";
+import { pods } from "../kube/kinds.ts";
+import { keyOf, type StoredObject } from "../kube/object-types-and-accessors.ts";
+import { componentOf } from "../objects/names.ts";
+import { conditionOf } from "../plan/checkpoints/status.ts";
+import { findHub, partitionsOf, statusOf } from "./family.ts";
+
+interface LinkInput {
+  readonly objects: ObjectCache;
+  readonly swarm: StoredObject;
+  readonly spec: ValidatorSwarmSpec;
+  readonly before: ValidatorSwarmStatus | undefined;
+  /** ms since the Unix epoch. */
+  readonly now: number;
+}
+
+type Finding = Pick<Condition, "status" | "reason" | "message">;
+type State = DirectionStatus["state"];
+
+const askRelayer = createPodMonitor(
+  (text) => relayStatusSchema.safeParse(tryParseJson(text)).data,
+  (what) => `The relayer ${what}.`,
+);
+
+const worstFirst = ["Stale", "Unknown", "Withheld"] as const;
+const worstOf = (states: readonly State[]): State => worstFirst.find((state) => states.includes(state)) ?? "Current";
+const stateOf = (link: LinkStatus | undefined) => (link ? worstOf([link.toHub.state, link.fromHub.state]) : "Unknown");
+
+function findingOf(state: State, problems: readonly string[]): Finding {
+  if (state === "Current") return { status: "True", reason: state, message: "Packets arrive in both directions." };
+  return { status: state === "Unknown" ? "Unknown" : "False", reason: state, message: problems.join(" ") };
+}
+
+/** Whole minutes let the status rest while packets arrive. */
+const inMinutes = ({ ageSeconds, ...rest }: DirectionStatus) => ({
+  ...rest,
+  ...(ageSeconds !== undefined && { ageMinutes: Math.floor(ageSeconds / 60) }),
+});
+
+function withoutRelayer(finding: Finding, state: State = "Unknown") {
+  const direction = { state, message: finding.message };
+  return { finding, fields: { link: { toHub: direction, fromHub: direction } } };
+}
+
+function reportPartition({ objects, swarm, spec, before, now }: LinkInput, wanted: LinkSpec) {
+  const hub = findHub(objects, swarm, wanted);
+  if (hub.kind === "obstacle") return withoutRelayer({ status: "False", reason: hub.reason, message: hub.message });
+  if (spec.hibernate)
+    return withoutRelayer({ status: "False", reason: "Hibernating", message: "The partition hibernates." });
+  const answer = askRelayer(objects.childrenOf(pods, keyOf(swarm)).filter((pod) => componentOf(pod) === "relayer"));
+  if (typeof answer === "string") {
+    const was = before?.conditions.find(({ type, status }) => type === "Linked" && status === "Unknown");
+    const isStale = was && now >= Date.parse(was.lastTransitionTime) + 1_000 * staleSeconds;
+    const finding = { status: "Unknown", reason: "RelayerUnavailable", message: answer } as const;
+    return withoutRelayer(finding, isStale ? "Stale" : "Unknown");
+  }
+  const link = { toHub: inMinutes(answer.toHub), fromHub: inMinutes(answer.fromHub) };
+  const titles = { toHub: "To the hub", fromHub: "From the hub" };
+  const problems = directions.flatMap((each) => (link[each].message ? `${titles[each]}: ${link[each].message}.` : []));
+  return { finding: findingOf(stateOf(link), problems), fields: { link } };
+}
+
+function reportHub({ objects, swarm }: LinkInput) {
+  const partitions = [...partitionsOf(objects, keyOf(swarm))].map(([name, partition]) => ({
+    name,
+    swarm: partition.metadata.name,
+    state: stateOf(statusOf(partition)?.link),
+  }));
+  if (partitions.length === 0) return undefined;
+  const problems = partitions.flatMap(({ name, state }) => (state === "Current" ? [] : `${name}: ${state}.`));
+  return { finding: findingOf(worstOf(partitions.map(({ state }) => state)), problems), fields: { partitions } };
+}
+
+/** Adds `link` or `partitions`, and the condition Linked. A swarm without links gets nothing. */
+export function withLinks(status: ValidatorSwarmStatus, input: LinkInput): ValidatorSwarmStatus {
+  const { spec, before, now } = input;
+  const report = spec.links?.[0] ? reportPartition(input, spec.links[0]) : reportHub(input);
+  if (!report) return status;
+  const finding = { type: "Linked", ...report.finding } as const;
+  const condition = conditionOf(before?.conditions ?? [], finding, status.observedGeneration, now);
+  return { ...status, ...report.fields, conditions: [...status.conditions, condition] };
+}

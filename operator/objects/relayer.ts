@@ -1,0 +1,51 @@
+/** Builds the objects of a partition's relayer: a ConfigMap and a Deployment of the exporter's program. */
+import { podTemplate } from "../api/spec/pod-template.ts";
+import type { LinkSpec } from "../api/spec/links.ts";
+import { configMaps, deployments } from "../kube/kinds.ts";
+import { buildManifest } from "../kube/typed-manifest-builder.ts";
+import { exporterContainer } from "./exporter.ts";
+import { ownedMetadata } from "./metadata.ts";
+import { configMount, secretMount, tlsFilesOf } from "./mounts.ts";
+import { exportTlsSecret, hubLabel, relayerName, swarmLabels } from "./names.ts";
+import type { Platform } from "./platform-interface.ts";
+import type { ClientInput } from "./validator-list.ts";
+import { buildDeployment, type Workload } from "./workload.ts";
+
+const defaultTemplate = podTemplate("exporter").parse({});
+
+function sourcesOf({ swarm, validators }: ClientInput, platform: Platform) {
+  const { name: own, namespace = "" } = swarm.metadata;
+  return validators.map(({ name }) => ({ name, url: platform.rpcUrl({ identity: name, swarm: own, namespace }) }));
+}
+
+/** Builds the objects in the order of writing. */
+export function relayerObjects(partition: ClientInput, link: LinkSpec, hub: ClientInput, platform: Platform) {
+  const { swarm, spec } = partition;
+  const name = relayerName(swarm.metadata.name);
+  const config = {
+    name,
+    listen: { host: platform.bindAddress, port: platform.metricsPort(name) },
+    tls: platform.tlsSecret(link.hub.swarm) === undefined ? undefined : tlsFilesOf("tls"),
+    sources: sourcesOf(partition, platform),
+    link: { name: link.name, hub: sourcesOf(hub, platform) },
+  };
+  // The pod has the hub's reader certificate, so the partition's spec chooses only where it runs, and no code.
+  const { nodeSelector, tolerations, priorityClassName, imagePullPolicy } = spec.podTemplate;
+  const workload: Workload = {
+    swarm,
+    component: "relayer",
+    name,
+    labels: { [hubLabel]: link.hub.swarm },
+    template: { ...defaultTemplate, nodeSelector, tolerations, priorityClassName, imagePullPolicy },
+    access: spec,
+    container: exporterContainer(platform.extensionsImage, config.listen.port, spec),
+    requests: { cpu: "50m", memory: "128Mi" },
+    mounts: [configMount(name), secretMount("tls", config.tls && exportTlsSecret(link.hub.swarm))],
+  };
+  const metadata = ownedMetadata(swarm, name, swarmLabels(swarm.metadata.name, "relayer"));
+  const data = { "config.json": `${JSON.stringify(config, undefined, 2)}\n` };
+  return [
+    { kind: configMaps, object: buildManifest("ConfigMap", { metadata, data }) },
+    { kind: deployments, object: buildDeployment(workload, { replicas: 1 }) },
+  ];
+}

@@ -1,0 +1,48 @@
+import { expect, test } from "vitest";
+import { configMaps } from "../operator/kube/kinds.ts";
+import { startPartitions } from "./partitions.ts";
+import { frankfurt } from "./swarm/manifests.ts";
+import type { Swarm } from "./swarm.ts";
+import { eventually } from "./wait.ts";
+
+const linked = (swarm: Swarm) => swarm.status()?.conditions.find(({ type }) => type === "Linked");
+const balance = async (swarm: Swarm) =>
+  (await swarm.validator(0).settlement.getAccounts({ institution: 0 })).accounts[0]?.balance;
+
+/** Returns when the chain first shows Frankfurt as suspended, ms. */
+const suspension = (swarm: Swarm) =>
+  eventually(async () => {
+    expect((await swarm.validator(0).settlement.getDirectory({})).institutions[0]?.suspended).toBe(true);
+    return performance.now();
+  });
+
+test("a link carries money and a suspension, and its status follows the relayer", { timeout: 400_000 }, async () => {
+  await using swarms = await startPartitions(0, { hub: { archive: null }, partition: { archive: null } });
+  const { hub } = swarms;
+  const p1 = await swarms.add("p1");
+  await eventually(() => expect(linked(p1)?.message).toMatch(/not opened yet.*not opened yet/));
+  await swarms.open("p1");
+  await eventually(async () => expect(await balance(p1)).toBe(25_000_000_000n));
+  await eventually(() => expect(hub.status()?.partitions).toEqual([{ name: "p1", swarm: "p1", state: "Current" }]));
+  const gateway = JSON.parse(await hub.objects.read(configMaps, "hub-gateway", "config.json"));
+  expect(gateway.partitions).toMatchObject([{ name: "p1", validators: p1.validators().map(({ url }) => ({ url })) }]);
+  await hub.gateway(0).restart();
+
+  const suspend = swarms.govern("hub", { kind: "suspend-institution", bic: frankfurt });
+  const [atHub, atHome] = await Promise.all([suspension(hub), suspension(p1), suspend]);
+  console.log(`the suspension took ${Math.round(atHome - atHub)} ms from the hub to the partition`);
+  await swarms.govern("hub", { kind: "resume-institution", bic: frankfurt });
+
+  await swarms.relayer("p1").hold();
+  await swarms.govern("hub", { kind: "fund", institution: frankfurt, currency: "EUR", amount: 700, reference: "a" });
+  await eventually(() => expect(linked(p1)).toMatchObject({ status: "Unknown", reason: "RelayerUnavailable" }));
+  await hub.waitForStatus("a stale link", ({ partitions }) => partitions?.[0]?.state === "Stale");
+  expect(await balance(p1)).toBe(25_000_000_000n);
+
+  await using _second = await swarms.doubleRelayer("p1");
+  await eventually(async () => expect(await balance(p1)).toBe(25_000_000_700n));
+  await swarms.relayer("p1").release();
+  await eventually(() => expect(linked(hub)?.status).toBe("True"));
+  await swarms.govern("p1", { kind: "set-link", name: "p1", peer: await swarms.peer("hub") });
+  expect([await balance(hub), await balance(p1)]).toEqual([0n, 25_000_000_700n]);
+});

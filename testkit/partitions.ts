@@ -1,0 +1,107 @@
+/** A hub with partitions, under one real operator in one cluster. */
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdtempSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { trustAnchorFile } from "../client/trusted-chain.ts";
+import { saveCredentials } from "../devnet/sites/site.ts";
+import { configMaps } from "../operator/kube/kinds.ts";
+import { anchorName, exportSubject, relayerName } from "../operator/objects/names.ts";
+import { hubName, type Peer, peerOf } from "../protocol/ledger/links/peer.ts";
+import { govern } from "./swarm/governance.ts";
+import { deriveManifest } from "./swarm/manifests.ts";
+import type { Pod } from "./swarm/pods.ts";
+import { launchSwarm, type Swarm, type SwarmOptions, startSwarm } from "./swarm.ts";
+import { eventually } from "./wait.ts";
+
+export interface PartitionsOptions extends SwarmOptions {
+  /** Merge patches of the specs in `manifests/partitions/`. The hub's banks have the homes p1 and p2. */
+  readonly hub?: object;
+  readonly partition?: object;
+}
+
+/** Chains are named as homes are: `hub`, or the partition's name. */
+export interface Partitions extends AsyncDisposable {
+  /** Its gateways serve all banks. Closing it ends everything. */
+  readonly hub: Swarm;
+  readonly chain: (name: string) => Swarm;
+  /** Resolves when the partition's chain runs. Its link is not open yet. `spec`: a further merge patch. */
+  readonly add: (name: string, spec?: object) => Promise<Swarm>;
+  /** Has the hub's governance name the partition's present chain, and waits for packets in both directions. */
+  readonly open: (name: string) => Promise<void>;
+  /** Returns what `set-link` needs to name this chain. */
+  readonly peer: (chain: string) => Promise<Peer>;
+  /** Rejects unless the change is granted. */
+  readonly govern: (chain: string, change: object | string) => Promise<void>;
+  readonly relayer: (name: string) => Pod;
+  /** Runs another process of the link's relayer, until the result is disposed. */
+  readonly doubleRelayer: (name: string) => Promise<AsyncDisposable>;
+}
+
+/** Starts the partitions p1 to p`count`, and resolves when their links are open. If it rejects, no process is left. */
+export async function startPartitions(count: number, options: PartitionsOptions = {}): Promise<Partitions> {
+  const hub = await startSwarm("partitions/hub", options.hub, options);
+  const partitions = partitionsOf(hub, options.partition ?? {});
+  try {
+    const names = Array.from({ length: count }, (_, i) => `p${i + 1}`);
+    await Promise.all(names.map((name) => partitions.add(name)));
+    for (const name of names) await partitions.open(name);
+    return partitions;
+  } catch (error) {
+    hub.keepLogs();
+    await hub.close();
+    throw error;
+  }
+}
+
+function partitionsOf(hub: Swarm, shared: object): Partitions {
+  const chains = new Map([[hubName, hub]]);
+  const chain = (name: string) => chains.get(name) ?? assert.fail(`there is no chain ${name}`);
+  const peer = (name: string) =>
+    eventually(async () => {
+      const swarm = chain(name);
+      const trusted = trustAnchorFile(await hub.objects.read(configMaps, anchorName(swarm.name), "anchor.json"));
+      assert(trusted && trusted.chainId === swarm.status()?.chainId, `${name} has published no anchor`);
+      return peerOf(trusted.anchor);
+    });
+  return {
+    hub,
+    chain,
+    peer,
+    govern: (name, change) => govern(chain(name), change),
+    relayer: (name) => chain(name).pods("relayer")[0] ?? assert.fail(`${name} has no relayer`),
+    doubleRelayer: (name) => runRelayer(hub, name),
+    async add(name, spec = {}) {
+      const manifest = deriveManifest("partitions/p1", { ...shared, links: [{ name, hub: { swarm: hub.name } }] });
+      const partition = await launchSwarm({ ...manifest, metadata: { name } }, spec, { beside: hub });
+      chains.set(name, partition);
+      await partition.ready();
+      return partition;
+    },
+    async open(name) {
+      await govern(hub, { kind: "set-link", name, peer: await peer(name) });
+      await chain(name).waitForStatus(`packets on ${name}`, ({ link }) =>
+        [link?.toHub, link?.fromHub].every((direction) => direction?.state === "Current"),
+      );
+    },
+    [Symbol.asyncDispose]: hub.close,
+  };
+}
+
+async function runRelayer(hub: Swarm, partition: string): Promise<AsyncDisposable> {
+  const folder = mkdtempSync(join(hub.directory, "relayer-"));
+  const config = JSON.parse(await hub.objects.read(configMaps, relayerName(partition), "config.json"));
+  const tls = saveCredentials(folder, await hub.issue(exportSubject(hub.name, hub.namespace)));
+  const file = join(folder, "config.json");
+  writeFileSync(file, JSON.stringify({ ...config, tls, listen: undefined }));
+  const program = join(import.meta.dirname, "../exporter/main.ts");
+  const child = spawn(process.execPath, [program, "--config", file], { stdio: "ignore" });
+  const exited = once(child, "exit");
+  return {
+    async [Symbol.asyncDispose]() {
+      assert(child.kill("SIGKILL"), "the second relayer has ended by itself");
+      await exited;
+    },
+  };
+}

@@ -4301,8 +4301,8 @@ spec:
                   message: "This cannot be removed: validators keep their blocks until they are archived. Name another destination."
                   reason: FieldValueForbidden
                   fieldPath: .archive
-                - rule: has(self.links) == has(oldSelf.links) && (!has(self.links) || self.links == oldSelf.links)
-                  message: "This cannot change: a chain is a partition of one hub from its start, or never. Set it back, or start a new swarm."
+                - rule: has(self.links) == has(oldSelf.links) && (!has(self.links) || self.links[0].name == oldSelf.links[0].name)
+                  message: "This cannot change: a chain is a partition of this name from its start, or never. Set it back, or start a new swarm."
                   reason: FieldValueForbidden
                   fieldPath: .links
                 - rule: self.exposure.port == oldSelf.exposure.port

@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { configMaps } from "../operator/kube/kinds.ts";
 import { startPartitions } from "./partitions.ts";
+import { takeCheckpoint } from "./swarm/checkpoints.ts";
 import { frankfurt } from "./swarm/manifests.ts";
 import type { Swarm } from "./swarm.ts";
 import { eventually } from "./wait.ts";
@@ -16,7 +17,7 @@ const suspension = (swarm: Swarm) =>
     return performance.now();
   });
 
-test("a link carries money and a suspension, and its status follows the relayer", { timeout: 400_000 }, async () => {
+test("a link carries money and a suspension, and its status follows the relayer", async () => {
   await using swarms = await startPartitions(0, { hub: { archive: null }, partition: { archive: null } });
   const { hub } = swarms;
   const p1 = await swarms.add("p1");
@@ -45,4 +46,30 @@ test("a link carries money and a suspension, and its status follows the relayer"
   await eventually(() => expect(linked(hub)?.status).toBe("True"));
   await swarms.govern("p1", { kind: "set-link", name: "p1", peer: await swarms.peer("hub") });
   expect([await balance(hub), await balance(p1)]).toEqual([0n, 25_000_000_700n]);
+});
+
+test("a restored partition and a restored hub are linked again", async () => {
+  const small = {
+    archive: null,
+    replicas: 1,
+    faultModel: "Crash",
+    gateway: { replicas: 0 },
+    disruption: { allowSettlementPause: true },
+  };
+  await using swarms = await startPartitions(1, { hub: small, partition: small });
+  const fund = (reference: string) =>
+    swarms.govern("hub", { kind: "fund", institution: frankfurt, currency: "EUR", amount: 1, reference });
+  await Promise.all(["hub", "p1"].map((name) => takeCheckpoint(swarms.chain(name), `of-${name}`)));
+
+  const p1 = await swarms.restore("p1", "of-p1", "p1b");
+  await swarms.open("p1");
+  await eventually(async () => expect((await p1.validator(0).settlement.getDirectory({})).awaitsHub).toBe(false));
+
+  await swarms.restore("hub", "of-hub", "hub2");
+  await eventually(() => expect(linked(p1)?.reason).toBe("HubMissing"));
+  await swarms.govern("p1", { kind: "set-link", name: "p1", peer: await swarms.peer("hub") });
+  await p1.patchSpec({ links: [{ name: "p1", hub: { swarm: "hub2" } }] });
+  await swarms.open("p1");
+  await fund("after");
+  await eventually(async () => expect(await balance(p1)).toBe(25_000_000_001n));
 });

@@ -1,4 +1,5 @@
 /** A hub with partitions, under one real operator in one cluster. */
+
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
@@ -6,10 +7,11 @@ import { mkdtempSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { trustAnchorFile } from "../client/trusted-chain.ts";
 import { saveCredentials } from "../devnet/sites/site.ts";
-import { configMaps } from "../operator/kube/kinds.ts";
+import { configMaps, validatorSwarms } from "../operator/kube/kinds.ts";
 import { anchorName, exportSubject, relayerName } from "../operator/objects/names.ts";
 import { hubName, type Peer, peerOf } from "../protocol/ledger/links/peer.ts";
-import { govern } from "./swarm/governance.ts";
+import { commandLine } from "./swarm/command-line.ts";
+import { govern, governorSeed } from "./swarm/governance.ts";
 import { deriveManifest } from "./swarm/manifests.ts";
 import type { Pod } from "./swarm/pods.ts";
 import { launchSwarm, type Swarm, type SwarmOptions, startSwarm } from "./swarm.ts";
@@ -30,6 +32,8 @@ export interface Partitions extends AsyncDisposable {
   readonly add: (name: string, spec?: object) => Promise<Swarm>;
   /** Has the hub's governance name the partition's present chain, and waits for packets in both directions. */
   readonly open: (name: string) => Promise<void>;
+  /** Restores a chain from a SwarmCheckpoint as the swarm `next`, and deletes the former swarm. Nothing is linked again. */
+  readonly restore: (chain: string, checkpoint: string, next: string) => Promise<Swarm>;
   /** Returns what `set-link` needs to name this chain. */
   readonly peer: (chain: string) => Promise<Peer>;
   /** Rejects unless the change is granted. */
@@ -71,22 +75,45 @@ function partitionsOf(hub: Swarm, shared: object): Partitions {
     peer,
     govern: (name, change) => govern(chain(name), change),
     relayer: (name) => chain(name).pods("relayer")[0] ?? assert.fail(`${name} has no relayer`),
-    doubleRelayer: (name) => runRelayer(hub, name),
+    doubleRelayer: (name) => runRelayer(chain(hubName), chain(name).name),
     async add(name, spec = {}) {
-      const manifest = deriveManifest("partitions/p1", { ...shared, links: [{ name, hub: { swarm: hub.name } }] });
+      const manifest = deriveManifest("partitions/p1", {
+        ...shared,
+        links: [{ name, hub: { swarm: chain(hubName).name } }],
+      });
       const partition = await launchSwarm({ ...manifest, metadata: { name } }, spec, { beside: hub });
       chains.set(name, partition);
       await partition.ready();
       return partition;
     },
+    async restore(name, checkpoint, next) {
+      const former = chain(name);
+      chains.set(name, await restoreBeside(former, checkpoint, next));
+      await hub.objects.delete(validatorSwarms, former.name);
+      return chain(name);
+    },
     async open(name) {
-      await govern(hub, { kind: "set-link", name, peer: await peer(name) });
+      await govern(chain(hubName), { kind: "set-link", name, peer: await peer(name) });
       await chain(name).waitForStatus(`packets on ${name}`, ({ link }) =>
         [link?.toHub, link?.fromHub].every((direction) => direction?.state === "Current"),
       );
     },
     [Symbol.asyncDispose]: hub.close,
   };
+}
+
+async function restoreBeside(former: Swarm, checkpoint: string, name: string): Promise<Swarm> {
+  const { apiVersion, kind, spec } = former.view.swarm;
+  const manifest = { apiVersion, kind, metadata: { name }, spec: { ...spec, restoreFrom: { checkpoint } } };
+  const next = await launchSwarm(manifest, {}, { beside: former });
+  const { save, run } = commandLine(former.cluster);
+  save("next.yaml", manifest);
+  save("signer.hex", governorSeed);
+  await run(`swarm found next.yaml --from ${checkpoint} > genesis.json`);
+  await run("swarm sign-recovery genesis.json --sign signer.hex > recovery.json");
+  await run(`swarm join ${name} genesis.json --recovery recovery.json --yes`);
+  await next.ready();
+  return next;
 }
 
 async function runRelayer(hub: Swarm, partition: string): Promise<AsyncDisposable> {

@@ -25,7 +25,7 @@ export interface DirectionOptions {
 }
 
 /** A packet goes this often although the outbox is the same, ms. It renews the trust, and shows that the link works. */
-export const heartbeatMs = 15_000;
+const heartbeatMs = 15_000;
 /** Time in which an accepted packet should have settled, ms. */
 const settleMs = 2_000;
 /** How often the receiver is read while nothing is due, ms. */

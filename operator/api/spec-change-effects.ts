@@ -49,7 +49,7 @@ const rows: readonly Row[] = [
   ["placement.surviveRegionLoss", "live", "The operator only checks the layout against it; no seat moves."],
   ["placement.topologyKey", "live", nextPods],
   ["genesis", "immutable", "The chain has started from it."],
-  ["links", "immutable", "A chain is a partition of one hub from its start, or never."],
+  ["links", "rolling", "Only `hub` can change, for a hub that was restored under another name."],
   ["authority.keySecretName", "live", "The operator signs with it from its next transaction on."],
   ["site", "live", "The operator publishes the site's addresses and authority on chain; no validator restarts."],
   ...parameterTable.map(

@@ -49,7 +49,10 @@ export function findHub(objects: ObjectCache, partition: StoredObject, { name, h
   const holder = partitionsOf(objects, key).get(name);
   if (!holder) return obstacle("TooManyPartitions", `The hub ${swarm} has ${maxLinks} partitions already.`);
   if (keyOf(holder) !== keyOf(partition))
-    return obstacle("LinkNameTaken", `Swarm ${holder.metadata.name} is the partition ${name} of ${swarm}.`);
+    return obstacle(
+      "LinkNameTaken",
+      `Swarm ${holder.metadata.name} is the partition ${name} of ${swarm}. Delete it if this one replaces it.`,
+    );
   const status = statusOf(hub);
   const checked = checkValidatorSwarm(hub, true);
   if (checked.kind === "invalid" || !status?.chainId)

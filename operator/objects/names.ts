@@ -256,8 +256,6 @@ export const exportSubject = (swarm: string, namespace: string) => `CN=${swarm}-
 
 /** The Deployment and ConfigMap of a partition's relayer. */
 export const relayerName = (swarm: string) => `${swarm}-relayer`;
-/** On relayers' pods: the name of their hub. */
-export const hubLabel = qualified("hub");
 
 /** Secret with the key of the operator's authority. All operators of a namespace share it. */
 export const authoritySecret = `${operatorName}-authority`;

@@ -7,7 +7,7 @@ import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import type { KubeObject, StoredObject } from "../kube/object-types-and-accessors.ts";
 import { buildManifest } from "../kube/typed-manifest-builder.ts";
 import { ownedMetadata } from "./metadata.ts";
-import { archiveName, extensionComponents, gatewaysLabel, hubLabel, operatorApp, swarmLabels } from "./names.ts";
+import { archiveName, extensionComponents, gatewaysLabel, operatorApp, swarmLabels } from "./names.ts";
 
 const namespaceWith = (matchLabels: Readonly<Record<string, string>>) => ({ namespaceSelector: { matchLabels } });
 const podsOf = (matchLabels: Readonly<Record<string, string>>) => ({ podSelector: { matchLabels } });
@@ -29,7 +29,12 @@ export function networkPolicyObject(
   const isOpen = spec.exposure.announce.length > 0 || spec.exposure.type !== "ClusterIP";
   const callers = [
     ...gatewaysOf(name, spec),
-    podsOf(spec.links ? swarmLabels(name, "relayer") : { [hubLabel]: name, "app.kubernetes.io/component": "relayer" }),
+    // A hub admits every relayer of its namespace, as it does every gateway.
+    podsOf(
+      spec.links
+        ? swarmLabels(name, "relayer")
+        : { "app.kubernetes.io/name": "validator-swarm", "app.kubernetes.io/component": "relayer" },
+    ),
     podsOf(swarmLabels(name, "archiver")),
     ...extensionComponents.map((component) => podsOf(swarmLabels(name, component))),
     podsOf(swarmLabels(name, "checkpoint")),

@@ -1,12 +1,13 @@
 /** Builds the objects of a partition's relayer: a ConfigMap and a Deployment of the exporter's program. */
-import { podTemplate } from "../api/spec/pod-template.ts";
+
 import type { LinkSpec } from "../api/spec/links.ts";
+import { podTemplate } from "../api/spec/pod-template.ts";
 import { configMaps, deployments } from "../kube/kinds.ts";
 import { buildManifest } from "../kube/typed-manifest-builder.ts";
 import { exporterContainer } from "./exporter.ts";
 import { ownedMetadata } from "./metadata.ts";
 import { configMount, secretMount, tlsFilesOf } from "./mounts.ts";
-import { exportTlsSecret, hubLabel, relayerName, swarmLabels } from "./names.ts";
+import { exportTlsSecret, relayerName, swarmLabels } from "./names.ts";
 import type { Platform } from "./platform-interface.ts";
 import type { ClientInput } from "./validator-list.ts";
 import { buildDeployment, type Workload } from "./workload.ts";
@@ -35,7 +36,6 @@ export function relayerObjects(partition: ClientInput, link: LinkSpec, hub: Clie
     swarm,
     component: "relayer",
     name,
-    labels: { [hubLabel]: link.hub.swarm },
     template: { ...defaultTemplate, nodeSelector, tolerations, priorityClassName, imagePullPolicy },
     access: spec,
     container: exporterContainer(platform.extensionsImage, config.listen.port, spec),

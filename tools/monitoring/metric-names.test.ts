@@ -32,9 +32,12 @@ function brokenRules(name: string, { type, labels, help }: MetricDefinition): st
 
 const gauge: MetricDefinition = { type: "gauge", labels: {}, help: "Help." };
 
-test.each(Object.entries({ exporter, gateway, netting, operator, validator }))("%s follows the rules", (_, table) => {
-  expect(Object.entries<MetricDefinition>(table).flatMap(([name, row]) => brokenRules(name, row))).toEqual([]);
-});
+test.each(Object.entries({ exporter, gateway, netting, operator, relayer, validator }))(
+  "%s follows the rules",
+  (_, table) => {
+    expect(Object.entries<MetricDefinition>(table).flatMap(([name, row]) => brokenRules(name, row))).toEqual([]);
+  },
+);
 
 test("the sample autoscalers use only metrics that the swarm exports and the adapter serves, queue depth among them", () => {
   const read = (path: string) => readFileSync(new URL(path, import.meta.url), "utf8");

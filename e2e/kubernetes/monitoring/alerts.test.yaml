@@ -585,6 +585,23 @@ tests:
         eval_time: 11m
         exp_alerts: [{ exp_labels: { swarm: b/q, export: books, severity: warning }, exp_annotations: { summary: "Export books of b/q is stopped, behind or does not answer", description: "Its sink may lack recent bookings. kubectl get swarmexports -o wide says why.", runbook_url: "/d/swarm-runbooks?viewPanel=197380&section=exportnotcurrent" } }]
 
+  - name: a link goes stale and then loses its relayer, another withholds money, and a third is current
+    interval: 1m
+    input_series:
+      - { series: 'operator_link_state{swarm="b/q",direction="toHub",state="Stale"}', values: 1x1 stale }
+      - { series: 'operator_link_state{swarm="b/q",direction="toHub",state="Unknown"}', values: _x2 1x10 }
+      - { series: 'operator_link_state{swarm="b/r",direction="toHub",state="Withheld"}', values: 1x10 }
+      - { series: 'operator_link_state{swarm="b/s",direction="toHub",state="Current"}', values: 1x10 }
+    alert_rule_test:
+      - { alertname: LinkStale, eval_time: 2m }
+      - alertname: LinkStale
+        eval_time: 4m
+        exp_alerts: [{ exp_labels: { swarm: b/q, severity: critical }, exp_annotations: { summary: The link of partition b/q carries no packets, description: "Money between partitions waits, and suspensions may not arrive. The condition Linked says why.", runbook_url: "/d/swarm-runbooks?viewPanel=652984&section=linkstale" } }]
+      - { alertname: LinkWithholdsMoney, eval_time: 2m }
+      - alertname: LinkWithholdsMoney
+        eval_time: 4m
+        exp_alerts: [{ exp_labels: { swarm: b/r, severity: critical }, exp_annotations: { summary: The link of partition b/r withholds money, description: "One chain has sent more than the other may credit. Banks cannot spend that part.", runbook_url: "/d/swarm-runbooks?viewPanel=52538&section=linkwithholdsmoney" } }]
+
   - name: one archive keeps lacking details, and another gets them late
     interval: 1m
     input_series:

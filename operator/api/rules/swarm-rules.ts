@@ -174,9 +174,9 @@ export const changeRules: readonly ChangeRule<Spec>[] = [
   },
   immutableRule(
     "links",
-    celSame("self.links", "oldSelf.links"),
-    "a chain is a partition of one hub from its start, or never. Set it back, or start a new swarm.",
-    ({ links }) => links,
+    "has(self.links) == has(oldSelf.links) && (!has(self.links) || self.links[0].name == oldSelf.links[0].name)",
+    "a chain is a partition of this name from its start, or never. Set it back, or start a new swarm.",
+    ({ links }) => links?.[0]?.name,
   ),
   immutableRule(
     "exposure.port",

@@ -35,6 +35,14 @@ export const invalidChanges: readonly InvalidSpec[] = [
     message: "This cannot be added or removed: the chain has started. Set it back, or start a new swarm with it.",
   },
   {
+    name: "a swarm that becomes a partition",
+    before: { "spec.gateway": { replicas: 0 } },
+    set: { "spec.links": [{ name: "p1", hub: { swarm: "hub" } }], "spec.genesis": {} },
+    field: "spec.links",
+    message:
+      "This cannot change: a chain is a partition of this name from its start, or never. Set it back, or start a new swarm.",
+  },
+  {
     name: "another port between members",
     before: { "spec.exposure.port": 7_100 },
     set: { "spec.exposure.port": 7_200 },

@@ -5,6 +5,11 @@ import type { InvalidSpec } from "./invalid-spec-types.ts";
 
 const reachable = { "spec.exposure.type": "LoadBalancer" };
 const bucket = { bucket: "checkpoints", credentialsSecret: "bucket" };
+const partition = {
+  "spec.links": [{ name: "p1", hub: { swarm: "hub" } }],
+  "spec.genesis": {},
+  "spec.gateway": { replicas: 0 },
+};
 const everyHour = "0 * * * *";
 const invalidAmountMessage =
   "The amount has more decimals than its currency (ISO 4217), or is above 9000000000000000 of the currency's smallest unit. Round or lower it.";
@@ -24,6 +29,36 @@ const fiveRegions = [1, 2, 3, 4, 5].map((i) => ({
 const nested = (levels: number): object => (levels === 0 ? {} : { a: nested(levels - 1) });
 
 export const invalidRules: readonly InvalidSpec[] = [
+  {
+    name: "no institution",
+    set: { "spec.genesis": {} },
+    field: "spec.genesis.institutions",
+    message: "A chain needs an institution. Add one, or make the swarm a partition with spec.links.",
+  },
+  {
+    name: "a partition named hub",
+    set: { ...partition, "spec.links": [{ name: "hub", hub: { swarm: "hub" } }] },
+    field: "spec.links",
+    message: "The name hub stands for the hub itself. Choose another.",
+  },
+  {
+    name: "a partition with a bank",
+    set: { ...partition, "spec.genesis": { institutions: [{ bic: "QSWADEFFXXX" }] } },
+    field: "spec.genesis",
+    message: "A partition copies institutions, accounts, delegate and governance keys from its hub. Remove them here.",
+  },
+  {
+    name: "a partition with a gateway",
+    set: { ...partition, "spec.gateway": { replicas: 1 } },
+    field: "spec.gateway",
+    message: "The hub's gateways serve a partition, without netting. Set gateway to { replicas: 0 }.",
+  },
+  {
+    name: "a partition that is a site",
+    set: { ...partition, "spec.site": site },
+    field: "spec.site",
+    message: "A partition runs in its hub's cluster alone. Remove site or links.",
+  },
   {
     name: "a name that leaves no room for seats",
     set: { "metadata.name": "a".repeat(41) },

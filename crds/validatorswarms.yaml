@@ -4302,7 +4302,7 @@ spec:
                   reason: FieldValueForbidden
                   fieldPath: .archive
                 - rule: has(self.links) == has(oldSelf.links) && (!has(self.links) || self.links[0].name == oldSelf.links[0].name)
-                  message: "This cannot change: a chain is a partition of this name from its start, or never. Set it back, or start a new swarm."
+                  message: A chain is a partition of one name from its start, or never. Set it back, or start a new swarm.
                   reason: FieldValueForbidden
                   fieldPath: .links
                 - rule: self.exposure.port == oldSelf.exposure.port

@@ -35,7 +35,7 @@ test("a link carries money and a suspension, and its status follows the relayer"
   await swarms.govern("hub", { kind: "resume-institution", bic: frankfurt });
 
   await swarms.relayer("p1").hold();
-  await swarms.govern("hub", { kind: "fund", institution: frankfurt, currency: "EUR", amount: 700, reference: "a" });
+  await swarms.govern("hub", { kind: "fund", institution: frankfurt, currency: "EUR", amount: "7.00", reference: "a" });
   await eventually(() => expect(linked(p1)).toMatchObject({ status: "Unknown", reason: "RelayerUnavailable" }));
   await hub.waitForStatus("a stale link", ({ partitions }) => partitions?.[0]?.state === "Stale");
   expect(await balance(p1)).toBe(25_000_000_000n);
@@ -58,7 +58,7 @@ test("a restored partition and a restored hub are linked again", async () => {
   };
   await using swarms = await startPartitions(1, { hub: small, partition: small });
   const fund = (reference: string) =>
-    swarms.govern("hub", { kind: "fund", institution: frankfurt, currency: "EUR", amount: 1, reference });
+    swarms.govern("hub", { kind: "fund", institution: frankfurt, currency: "EUR", amount: "0.01", reference });
   await Promise.all(["hub", "p1"].map((name) => takeCheckpoint(swarms.chain(name), `of-${name}`)));
 
   const p1 = await swarms.restore("p1", "of-p1", "p1b");

@@ -87,7 +87,7 @@ const leaves = fields.filter(
     rowOf(path)?.class !== "immutable" &&
     // A later protocol version is left out: processes rehearse it from their next start on, without a restart for it.
     path !== "protocolVersion" &&
-    !/^(canary|autoscaling|checkpoints)\b/.test(path),
+    !/^(canary|autoscaling|checkpoints|links)\b/.test(path),
 );
 
 describe("a changed value restarts exactly the affected seats", () => {
@@ -96,6 +96,11 @@ describe("a changed value restarts exactly the affected seats", () => {
     const now = changed({ [place]: another(schema, at(place)) });
     expect(differ(revised, spec, now)).toEqual(differ(startedWith, spec, now));
   });
+});
+
+test("another hub restarts a partition's seats", () => {
+  const of = (swarm: string) => changed({ links: [{ name: "p1", hub: { swarm } }] });
+  for (const measure of [revised, startedWith]) expect(differ(measure, of("a"), of("b"))).toEqual([one.seat, two.seat]);
 });
 
 test("equal quantities in different notation are not a change", () => {

@@ -151,24 +151,30 @@ const anyEdits = fc.record({
   "spec.tls": fc.record({ issuerRef: fc.constant({ name: "ca" }), selfManaged: fc.constant({}) }, { requiredKeys: [] }),
 });
 
+const linkEdits = fc.record({
+  "spec.links": optional(fc.constantFrom("p1", "hub").map((name) => [{ name, hub: { swarm: "hub" } }])),
+  "spec.genesis": fc.constantFrom({}, { institutions: [{ bic: "QSWADEFFXXX" }] }),
+  "spec.gateway": fc.constantFrom({}, { replicas: 0 }, { replicas: 0, netting: {} }),
+  "spec.site": optional(fc.constant(site)),
+});
+
 /** The API server has no rule about addresses announced for unknown seats. */
 const plannerOnly = /^spec\.exposure\.announce\./;
 
 test("the same objects are rejected with the same messages", () => {
   let refused = 0;
   const seen = new Set<string>();
-  fc.assert(
-    fc.property(anyEdits, (edits) => {
-      const object = withEdits(small, edits);
-      const result = checkValidatorSwarm(object);
-      const offline = result.kind === "ok" ? [] : result.problems.filter(({ field }) => !plannerOnly.test(field));
-      for (const { field, message } of offline) seen.add(`${field}: ${message.replaceAll(/\d+/g, "N")}`);
-      refused += offline.length > 0 ? 1 : 0;
-      expect(findViolations(schema, withDefaults(schema, object), undefined)).toEqual(offline);
-    }),
-    // Not every seed reaches every rule.
-    { numRuns: 300, seed: 1 },
-  );
+  const compare = (edits: Parameters<typeof withEdits>[1]) => {
+    const object = withEdits(small, edits);
+    const result = checkValidatorSwarm(object);
+    const offline = result.kind === "ok" ? [] : result.problems.filter(({ field }) => !plannerOnly.test(field));
+    for (const { field, message } of offline) seen.add(`${field}: ${message.replaceAll(/\d+/g, "N")}`);
+    refused += offline.length > 0 ? 1 : 0;
+    expect(findViolations(schema, withDefaults(schema, object), undefined)).toEqual(offline);
+  };
+  // Not every seed reaches every rule.
+  fc.assert(fc.property(anyEdits, compare), { numRuns: 300, seed: 1 });
+  fc.assert(fc.property(linkEdits, compare), { numRuns: 50, seed: 1 });
   expect(refused).toBeGreaterThan(100);
   // The specs break every rule except the two about names, which do not vary here.
   const broken = new Set([...seen].map((each) => each.slice(0, each.indexOf(":"))));

@@ -26,6 +26,7 @@ const full = withEdits(
         lei: "506700GE1G29325QX363",
         secondReference: "TxId",
         zone: "EU",
+        home: "p1",
         key,
         certificateSubject: "CN=a",
         reachableParties: ["KLNBDE33XXX", "KLNBDE34XXX"],

@@ -172,12 +172,13 @@ export const changeRules: readonly ChangeRule<Spec>[] = [
     sentence: "This cannot be removed: validators keep their blocks until they are archived. Name another destination.",
     holds: (now, before) => now.archive !== undefined || before.archive === undefined,
   },
-  immutableRule(
-    "links",
-    "has(self.links) == has(oldSelf.links) && (!has(self.links) || self.links[0].name == oldSelf.links[0].name)",
-    "a chain is a partition of this name from its start, or never. Set it back, or start a new swarm.",
-    ({ links }) => links?.[0]?.name,
-  ),
+  {
+    // The hub may change, because a restored one has another name. Only set-link moves the trust.
+    field: "links",
+    cel: "has(self.links) == has(oldSelf.links) && (!has(self.links) || self.links[0].name == oldSelf.links[0].name)",
+    sentence: "A chain is a partition of one name from its start, or never. Set it back, or start a new swarm.",
+    holds: (now, before) => now.links?.[0]?.name === before.links?.[0]?.name,
+  },
   immutableRule(
     "exposure.port",
     "self.exposure.port == oldSelf.exposure.port",

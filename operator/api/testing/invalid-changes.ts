@@ -37,10 +37,9 @@ export const invalidChanges: readonly InvalidSpec[] = [
   {
     name: "a swarm that becomes a partition",
     before: { "spec.gateway": { replicas: 0 } },
-    set: { "spec.links": [{ name: "p1", hub: { swarm: "hub" } }], "spec.genesis": {} },
+    set: { "spec.gateway": { replicas: 0 }, "spec.links": [{ name: "p1", hub: { swarm: "hub" } }], "spec.genesis": {} },
     field: "spec.links",
-    message:
-      "This cannot change: a chain is a partition of this name from its start, or never. Set it back, or start a new swarm.",
+    message: "A chain is a partition of one name from its start, or never. Set it back, or start a new swarm.",
   },
   {
     name: "another port between members",

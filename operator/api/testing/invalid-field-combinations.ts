@@ -55,7 +55,7 @@ export const invalidRules: readonly InvalidSpec[] = [
   },
   {
     name: "a partition that is a site",
-    set: { ...partition, "spec.site": site },
+    set: { ...partition, "spec.site": site, ...reachable },
     field: "spec.site",
     message: "A partition runs in its hub's cluster alone. Remove site or links.",
   },

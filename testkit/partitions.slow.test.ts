@@ -53,6 +53,7 @@ test("a restored partition and a restored hub are linked again", async () => {
     archive: null,
     replicas: 1,
     faultModel: "Crash",
+    consensus: { checkpointInterval: 10, idleInterval: 1_000 },
     gateway: { replicas: 0 },
     disruption: { allowSettlementPause: true },
   };

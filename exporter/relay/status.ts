@@ -19,4 +19,3 @@ const directionSchema = z.object({
 export type DirectionStatus = z.output<typeof directionSchema>;
 
 export const relayStatusSchema = z.object({ toHub: directionSchema, fromHub: directionSchema });
-export type RelayStatus = z.output<typeof relayStatusSchema>;

@@ -4291,8 +4291,8 @@ spec:
                 - rule: "!has(self.links) || (size(self.genesis.institutions) + size(self.genesis.accounts) + size(self.genesis.governance.keys) == 0 && !has(self.genesis.delegate))"
                   message: A partition copies institutions, accounts, delegate and governance keys from its hub. Remove them here.
                   fieldPath: .genesis
-                - rule: "!has(self.links) || (self.gateway.replicas == 0 && !has(self.gateway.netting))"
-                  message: "The hub's gateways serve a partition, without netting. Set gateway to { replicas: 0 }."
+                - rule: "!has(self.links) || (self.gateway.replicas == 0)"
+                  message: "The hub's gateways serve a partition. Set gateway to { replicas: 0 }."
                   fieldPath: .gateway
                 - rule: "!has(self.links) || (!has(self.site))"
                   message: A partition runs in its hub's cluster alone. Remove site or links.

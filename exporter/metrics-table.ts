@@ -1,7 +1,7 @@
 /** The exporter's metrics. Each series also has the label `export`, with the export's name. */
 
+import { directions, linkStates } from "../client/relay-status.ts";
 import type { MetricDefinition } from "../lib/service/metrics.ts";
-import { directions, linkStates } from "./relay/status.ts";
 
 export const metricTable = {
   swarm_exporter_height: { type: "gauge", labels: {}, help: "Height up to which the sink has all bookings." },

@@ -1,5 +1,5 @@
 /** Metrics of each swarm, read from the statuses in the operator's stores at every scrape. */
-import { directions } from "../exporter/relay/status.ts";
+import { directions } from "../client/relay-status.ts";
 import { readStatus, type ValidatorSwarmStatus } from "./api/status.ts";
 import { readCheckpointStatus } from "./api/swarm-checkpoint.ts";
 import { extensionMetricNames, updateExtensionMetrics } from "./extensions/metrics.ts";

@@ -1,9 +1,15 @@
 /** A relayer's status and metrics. */
 import type { Logger } from "pino";
+import {
+  type Direction,
+  type DirectionStatus,
+  directions,
+  maxMessageLength,
+  staleSeconds,
+} from "../../client/relay-status.ts";
 import { createTableMetrics } from "../../lib/service/metrics.ts";
 import type { Link } from "../../protocol/ledger/links/state.ts";
 import { relayMetricTable } from "../metrics-table.ts";
-import { type Direction, type DirectionStatus, directions, maxMessageLength, staleSeconds } from "./status.ts";
 
 /** A validator's answer counts for this long, ms. */
 const answerLifeMs = 20_000;

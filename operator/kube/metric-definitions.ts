@@ -1,7 +1,7 @@
 /**
  * Table of all metrics of the operator. Both the prom-client objects and `docs/reference/operator-metrics.md` are made from it.
  */
-import { directions, linkStates } from "../../exporter/relay/status.ts";
+import { directions, linkStates } from "../../client/relay-status.ts";
 import { describeLabels, type MetricDefinition } from "../../lib/service/metrics.ts";
 
 export interface MetricRow extends MetricDefinition {

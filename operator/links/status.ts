@@ -1,6 +1,6 @@
 /** Reports links: at a partition as its relayer sees them, and at a hub as its partitions report them. */
 
-import { type DirectionStatus, directions, relayStatusSchema, staleSeconds } from "../../exporter/relay/status.ts";
+import { type DirectionStatus, directions, relayStatusSchema, staleSeconds } from "../../client/relay-status.ts";
 import { tryParseJson } from "../../lib/json.ts";
 import type { LinkSpec, LinkStatus } from "../api/spec/links.ts";
 import type { Condition, ValidatorSwarmStatus } from "../api/status.ts";

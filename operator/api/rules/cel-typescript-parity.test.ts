@@ -154,7 +154,7 @@ const anyEdits = fc.record({
 const linkEdits = fc.record({
   "spec.links": optional(fc.constantFrom("p1", "hub").map((name) => [{ name, hub: { swarm: "hub" } }])),
   "spec.genesis": fc.constantFrom({}, { institutions: [{ bic: "QSWADEFFXXX" }] }),
-  "spec.gateway": fc.constantFrom({}, { replicas: 0 }, { replicas: 0, netting: {} }),
+  "spec.gateway": fc.constantFrom({}, { replicas: 0 }),
   "spec.site": optional(fc.constant(site)),
 });
 

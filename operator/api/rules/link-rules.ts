@@ -34,9 +34,9 @@ export const linkRules: readonly Rule<Spec>[] = [
   }),
   ofPartition({
     field: "gateway",
-    cel: "self.gateway.replicas == 0 && !has(self.gateway.netting)",
-    sentence: "The hub's gateways serve a partition, without netting. Set gateway to { replicas: 0 }.",
-    holds: ({ gateway }) => gateway.replicas === 0 && !gateway.netting,
+    cel: "self.gateway.replicas == 0",
+    sentence: "The hub's gateways serve a partition. Set gateway to { replicas: 0 }.",
+    holds: ({ gateway }) => gateway.replicas === 0,
   }),
   ofPartition({
     field: "site",

@@ -51,7 +51,7 @@ export const invalidRules: readonly InvalidSpec[] = [
     name: "a partition with a gateway",
     set: { ...partition, "spec.gateway": { replicas: 1 } },
     field: "spec.gateway",
-    message: "The hub's gateways serve a partition, without netting. Set gateway to { replicas: 0 }.",
+    message: "The hub's gateways serve a partition. Set gateway to { replicas: 0 }.",
   },
   {
     name: "a partition that is a site",

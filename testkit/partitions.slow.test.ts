@@ -57,7 +57,9 @@ test("a restored partition and a restored hub are linked again", async () => {
     gateway: { replicas: 0 },
     disruption: { allowSettlementPause: true },
   };
-  await using swarms = await startPartitions(1, { hub: small, partition: small });
+  // Another hub restarts the partition's seats one at a time, for which it needs three.
+  const partition = { ...small, replicas: 3, regions: [{ name: "here", weight: 3 }] };
+  await using swarms = await startPartitions(1, { hub: small, partition });
   const fund = (reference: string) =>
     swarms.govern("hub", { kind: "fund", institution: frankfurt, currency: "EUR", amount: "0.01", reference });
   await Promise.all(["hub", "p1"].map((name) => takeCheckpoint(swarms.chain(name), `of-${name}`)));

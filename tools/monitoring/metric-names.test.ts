@@ -5,7 +5,7 @@
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { parse, parseAllDocuments } from "yaml";
-import { metricTable as exporter } from "../../exporter/metrics-table.ts";
+import { metricTable as exporter, relayMetricTable as relayer } from "../../exporter/metrics-table.ts";
 import { metricTable as gateway } from "../../gateway/runtime/metrics.ts";
 import { createTableMetrics, type MetricDefinition } from "../../lib/service/metrics.ts";
 import { metricTable as netting } from "../../netting/metrics-table.ts";
@@ -32,9 +32,12 @@ function brokenRules(name: string, { type, labels, help }: MetricDefinition): st
 
 const gauge: MetricDefinition = { type: "gauge", labels: {}, help: "Help." };
 
-test.each(Object.entries({ exporter, gateway, netting, operator, validator }))("%s follows the rules", (_, table) => {
-  expect(Object.entries<MetricDefinition>(table).flatMap(([name, row]) => brokenRules(name, row))).toEqual([]);
-});
+test.each(Object.entries({ exporter, gateway, netting, operator, relayer, validator }))(
+  "%s follows the rules",
+  (_, table) => {
+    expect(Object.entries<MetricDefinition>(table).flatMap(([name, row]) => brokenRules(name, row))).toEqual([]);
+  },
+);
 
 test("the sample autoscalers use only metrics that the swarm exports and the adapter serves, queue depth among them", () => {
   const read = (path: string) => readFileSync(new URL(path, import.meta.url), "utf8");

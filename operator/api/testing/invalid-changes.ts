@@ -35,6 +35,13 @@ export const invalidChanges: readonly InvalidSpec[] = [
     message: "This cannot be added or removed: the chain has started. Set it back, or start a new swarm with it.",
   },
   {
+    name: "a swarm that becomes a partition",
+    before: { "spec.gateway": { replicas: 0 } },
+    set: { "spec.gateway": { replicas: 0 }, "spec.links": [{ name: "p1", hub: { swarm: "hub" } }], "spec.genesis": {} },
+    field: "spec.links",
+    message: "A chain is a partition of one name from its start, or never. Set it back, or start a new swarm.",
+  },
+  {
     name: "another port between members",
     before: { "spec.exposure.port": 7_100 },
     set: { "spec.exposure.port": 7_200 },

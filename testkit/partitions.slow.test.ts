@@ -1,0 +1,78 @@
+import { expect, test } from "vitest";
+import { configMaps } from "../operator/kube/kinds.ts";
+import { startPartitions } from "./partitions.ts";
+import { takeCheckpoint } from "./swarm/checkpoints.ts";
+import { frankfurt } from "./swarm/manifests.ts";
+import type { Swarm } from "./swarm.ts";
+import { eventually } from "./wait.ts";
+
+const linked = (swarm: Swarm) => swarm.status()?.conditions.find(({ type }) => type === "Linked");
+const balance = async (swarm: Swarm) =>
+  (await swarm.validator(0).settlement.getAccounts({ institution: 0 })).accounts[0]?.balance;
+
+/** Returns when the chain first shows Frankfurt as suspended, ms. */
+const suspension = (swarm: Swarm) =>
+  eventually(async () => {
+    expect((await swarm.validator(0).settlement.getDirectory({})).institutions[0]?.suspended).toBe(true);
+    return performance.now();
+  });
+
+test("a link carries money and a suspension, and its status follows the relayer", async () => {
+  await using swarms = await startPartitions(0, { hub: { archive: null }, partition: { archive: null } });
+  const { hub } = swarms;
+  const p1 = await swarms.add("p1");
+  await eventually(() => expect(linked(p1)?.message).toMatch(/not opened yet.*not opened yet/));
+  await swarms.open("p1");
+  await eventually(async () => expect(await balance(p1)).toBe(25_000_000_000n));
+  await eventually(() => expect(hub.status()?.partitions).toEqual([{ name: "p1", swarm: "p1", state: "Current" }]));
+  const gateway = JSON.parse(await hub.objects.read(configMaps, "hub-gateway", "config.json"));
+  expect(gateway.partitions).toMatchObject([{ name: "p1", validators: p1.validators().map(({ url }) => ({ url })) }]);
+  await hub.gateway(0).restart();
+
+  const suspend = swarms.govern("hub", { kind: "suspend-institution", bic: frankfurt });
+  const [atHub, atHome] = await Promise.all([suspension(hub), suspension(p1), suspend]);
+  console.log(`the suspension took ${Math.round(atHome - atHub)} ms from the hub to the partition`);
+  await swarms.govern("hub", { kind: "resume-institution", bic: frankfurt });
+
+  await swarms.relayer("p1").hold();
+  await swarms.govern("hub", { kind: "fund", institution: frankfurt, currency: "EUR", amount: "7.00", reference: "a" });
+  await eventually(() => expect(linked(p1)).toMatchObject({ status: "Unknown", reason: "RelayerUnavailable" }));
+  await hub.waitForStatus("a stale link", ({ partitions }) => partitions?.[0]?.state === "Stale");
+  expect(await balance(p1)).toBe(25_000_000_000n);
+
+  await using _second = await swarms.doubleRelayer("p1");
+  await eventually(async () => expect(await balance(p1)).toBe(25_000_000_700n));
+  await swarms.relayer("p1").release();
+  await eventually(() => expect(linked(hub)?.status).toBe("True"));
+  await swarms.govern("p1", { kind: "set-link", name: "p1", peer: await swarms.peer("hub") });
+  expect([await balance(hub), await balance(p1)]).toEqual([0n, 25_000_000_700n]);
+});
+
+test("a restored partition and a restored hub are linked again", async () => {
+  const small = {
+    archive: null,
+    replicas: 1,
+    faultModel: "Crash",
+    consensus: { checkpointInterval: 10, idleInterval: 1_000 },
+    gateway: { replicas: 0 },
+    disruption: { allowSettlementPause: true },
+  };
+  // Another hub restarts the partition's seats one at a time, for which it needs three.
+  const partition = { ...small, replicas: 3, regions: [{ name: "here", weight: 3 }] };
+  await using swarms = await startPartitions(1, { hub: small, partition });
+  const fund = (reference: string) =>
+    swarms.govern("hub", { kind: "fund", institution: frankfurt, currency: "EUR", amount: "0.01", reference });
+  await Promise.all(["hub", "p1"].map((name) => takeCheckpoint(swarms.chain(name), `of-${name}`)));
+
+  const p1 = await swarms.restore("p1", "of-p1", "p1b");
+  await swarms.open("p1");
+  await eventually(async () => expect((await p1.validator(0).settlement.getDirectory({})).awaitsHub).toBe(false));
+
+  await swarms.restore("hub", "of-hub", "hub2");
+  await eventually(() => expect(linked(p1)?.reason).toBe("HubMissing"));
+  await swarms.govern("p1", { kind: "set-link", name: "p1", peer: await swarms.peer("hub") });
+  await p1.patchSpec({ links: [{ name: "p1", hub: { swarm: "hub2" } }] });
+  await swarms.open("p1");
+  await fund("after");
+  await eventually(async () => expect(await balance(p1)).toBe(25_000_000_001n));
+});

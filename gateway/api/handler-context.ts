@@ -8,7 +8,7 @@ import type { ReadFeed } from "../delivery/feed.ts";
 import type { FeedSources } from "../delivery/feed-page.ts";
 import type { Webhooks } from "../delivery/webhooks/service.ts";
 import type { GatewayConfig } from "../runtime/config.ts";
-import { type ClientInstitution, otherHomesOf, type SubmissionOptions } from "../submission/attempt.ts";
+import { type ClientInstitution, linkedScopesOf, otherHomesOf, type SubmissionOptions } from "../submission/attempt.ts";
 import type { Decider } from "../submission/decisions.ts";
 import type { Pipeline } from "../submission/pipeline.ts";
 import type { Quotas } from "./quotas.ts";
@@ -58,5 +58,7 @@ export function searchScopeFor(
   const scope = gateway.scopeOf(index);
   const to = recipientOf(institution, scope.directory);
   const otherHomes = otherHomesOf(gateway.submission, index);
-  return { ...scope, store, recent, books: offLedger.booksOf(index), otherHomes, to, terms: institution };
+  const sender = { options: gateway.submission, client: institution, directory: scope.directory, institution: index };
+  const linked = linkedScopesOf(sender);
+  return { ...scope, linked, store, recent, books: offLedger.booksOf(index), otherHomes, to, terms: institution };
 }

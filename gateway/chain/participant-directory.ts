@@ -88,6 +88,9 @@ export function missingZoneError({ zones }: Pick<Directory, "zones">, zone: stri
 export const isAway = ({ name, institutions }: Directory, institution: number): boolean =>
   !paysOn({ links: { partition: name } }, institutions.get(institution) ?? {});
 
+/** Returns the chain's name as answers show it; undefined without links. */
+export const partitionOf = ({ name, isLinked }: Directory): string | undefined => (isLinked ? name : undefined);
+
 const NO_DAYS: Calendar = [];
 
 /** `currency`: ISO 4217 numeric code. */

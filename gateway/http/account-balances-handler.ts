@@ -1,25 +1,39 @@
-/** An institution's balances, limits and shares, by quorum read. */
+/** An institution's balances, limits and shares, by quorum read. Its money is on all chains, and the rest at its home. */
 
 import { currencyOf } from "../../protocol/ledger/accounts/currencies.ts";
+import { unwrapTotal } from "../../protocol/ledger/links/totals.ts";
 import type { GatewayContext } from "../api/handler-context.ts";
 import { readAccounts } from "../chain/account-lookup.ts";
+import { isUnavailable } from "../chain/chains.ts";
+import { partitionOf } from "../chain/participant-directory.ts";
 import { formatDate } from "../iso20022/field-validation.ts";
 import { formatMinorUnits } from "../iso20022/money.ts";
 import { type HttpResponse, jsonResponse, retryLater } from "../runtime/http-responses.ts";
 
-export async function getAccountsResponse(gateway: GatewayContext, institution: number): Promise<HttpResponse> {
-  const states = await readAccounts(gateway.scopeOf(institution));
-  if (states === undefined) return retryLater(503, 1000, "too few validators agree on these accounts");
+export async function getAccountsResponse({ chains }: GatewayContext, institution: number): Promise<HttpResponse> {
+  const home = chains.homeOf(institution);
+  if (isUnavailable(home)) return retryLater(503, 1000, home.reason);
+  const all = chains.all();
+  if (isUnavailable(all)) return retryLater(503, 1000, all.reason);
+  const partition = partitionOf(home.scopeOf(institution).directory);
+  const asked = [...new Set([home, ...all])];
+  const replies = await Promise.all(asked.map((chain) => readAccounts(chain.scopeOf(institution))));
+  if (replies.includes(undefined)) return retryLater(503, 1000, "too few validators agree on these accounts");
+  const states = replies[0]!;
+  const everywhere = replies.flatMap((reply) => reply!.accounts);
   const accounts = states.accounts.map((account) => {
     const { currency, balance, debitCap, paymentLimit, dayLimit, paidToday, held } = account;
     const digits = currencyOf(currency)?.digits ?? 0;
     const money = (amount: bigint) => formatMinorUnits(amount, digits);
+    const parts = everywhere.filter((one) => one.currency === currency && one.name === account.name);
+    const total = unwrapTotal(parts.reduce((sum, one) => sum + one.balance - one.swept, 0n));
     return {
       currency,
       name: account.name || undefined,
       iban: account.iban || undefined,
       businessDate: formatDate(account.businessDate),
-      balance: money(balance),
+      balance: money(total),
+      inTransit: partition && money(total - balance),
       debitCap: money(debitCap),
       held: money(held),
       available: money(balance + debitCap - held),
@@ -36,5 +50,5 @@ export async function getAccountsResponse(gateway: GatewayContext, institution: 
     share: Number(share),
   }));
   const body = { height: Number(states.height), time: new Date(Number(states.time)).toISOString(), accounts, shares };
-  return jsonResponse(body);
+  return jsonResponse({ partition, ...body });
 }

@@ -17,8 +17,8 @@ import { type HttpResponse, jsonResponse, problem, refusalResponse, retryLater }
 import { paymentSubject } from "../screening/payment-subject.ts";
 import { DIRECTORY_OVERDUE_MS } from "../screening/watch.ts";
 import { sequenceOf } from "../search/follow-ups.ts";
-import { ownerOf, type SearchScope } from "../search/known-payment.ts";
-import { findOnAnyRoute } from "../search/originals.ts";
+import { homesOf, ownerOf, type SearchScope } from "../search/known-payment.ts";
+import { findOnAnyChain } from "../search/originals.ts";
 import { withFields, withPayloads } from "../search/scan.ts";
 import type { PaymentQuery } from "../store/file-record.ts";
 import { forEachConcurrently } from "../submission/reconciliation.ts";
@@ -79,7 +79,8 @@ async function readSubjects(scope: SearchScope, payments: readonly PendingPaymen
 async function readTie(scope: SearchScope, record: PaymentRecord) {
   const key = originalKeyOf(record);
   if (key === undefined) return undefined;
-  const found = await findOnAnyRoute(scope, "received", { uetr: uuidFromBytes(key) }, ownerOf(scope, record.creditor));
+  const payer = ownerOf(scope, record.creditor)!;
+  const found = await findOnAnyChain(homesOf(scope, payer), "received", { uetr: uuidFromBytes(key) }, payer);
   if (typeof found === "string") return undefined;
   const original = found && (await withFields(scope, found));
   return original ? { sequence: sequenceOf(original, "return"), fields: original.fields } : "unknown";

@@ -1,4 +1,5 @@
 /** The chain's directory as banks read it: the participants, and the agents that are paid through each. */
+import { homeOf, isMoving } from "../../protocol/ledger/links/homes.ts";
 import type { Directory } from "../chain/participant-directory.ts";
 import { encodeChunks, runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import { type HttpResponse, problem } from "../runtime/http-responses.ts";
@@ -9,10 +10,12 @@ export async function getInstitutionsResponse(directory: Directory | undefined):
   return { status: 200, type: "application/json", body };
 }
 
-function* serializeInstitutions({ institutions, currencies }: Directory): Generator<string> {
+function* serializeInstitutions({ institutions, currencies, isLinked }: Directory): Generator<string> {
   let before = '{"institutions":[';
-  for (const { index, bic, lei, suspended, reachableParties } of institutions.values()) {
-    yield before + JSON.stringify({ bic, lei, currencies: currencies(index), suspended, reachableParties });
+  for (const bank of institutions.values()) {
+    const { index, bic, lei, suspended, reachableParties } = bank;
+    const place = isLinked ? { home: homeOf(bank), moving: isMoving(bank) } : {};
+    yield before + JSON.stringify({ bic, lei, currencies: currencies(index), suspended, reachableParties, ...place });
     before = ",";
   }
   yield "]}\n";

@@ -21,6 +21,10 @@ const status = z
 
 const type = text("The message reported on, such as pacs.004; absent for pacs.008").optional();
 
+export const partition = text(
+  "With partitions: the chain of these heights, `hub` or a partition. A proof comes from it, and needs its trust anchor",
+).optional();
+
 const problem = z
   .object({ status: z.int().min(400).max(599), detail: z.string() })
   .meta({ id: "Problem", description: "RFC 9457" });
@@ -83,11 +87,14 @@ export const followUps = z
         reason: reason.optional(),
         date: date.optional().describe("Business date"),
         height: z.int(),
+        partition,
       })
       .meta({ id: "FollowUp" }),
   )
   .optional()
-  .describe("What has followed a settled transfer, oldest first. Absent if that is not known");
+  .describe(
+    "What has followed a settled transfer, oldest first; with partitions, by date and kind. Absent if that is not known",
+  );
 
 export const paymentStatus = z
   .object({
@@ -116,6 +123,7 @@ const statusReport = z
     uetr: text("Present in a report on one payment").optional(),
     from: text("BIC of the sender, in a report without its references, such as on a received payment").optional(),
     heights: heights.optional(),
+    partition,
     timeline: timeline.optional(),
     followUps,
   })
@@ -128,6 +136,7 @@ const account = z
     iban: z.string().optional(),
     businessDate: date,
     balance: amount,
+    inTransit: amount.optional().describe("With partitions: the part of `balance` that is not at the bank's home"),
     debitCap: amount,
     held: amount,
     available: amount,
@@ -137,7 +146,7 @@ const account = z
     dayLimit: amount.optional().describe("Absent without a limit"),
     paidToday: amount,
   })
-  .meta({ id: "Account", description: "`available` is `balance` plus `debitCap` minus `held`" });
+  .meta({ id: "Account", description: "`available` is `balance` plus `debitCap` minus `held` and `inTransit`" });
 
 const shareUse = z
   .object({ resource: z.enum(resources), used: z.int(), share: z.int() })
@@ -150,6 +159,8 @@ const institution = z
     currencies: z.array(z.string()),
     suspended: z.boolean(),
     reachableParties: z.array(z.string()),
+    home: text("With partitions: the chain on which it pays, `hub` or a partition").optional(),
+    moving: z.boolean().optional().describe("It is on its way to `home`, and cannot pay until it is there"),
   })
   .meta({ id: "Institution" });
 
@@ -363,7 +374,7 @@ export const listAccounts = {
     ...errors,
     200: describeResponse("Accounts", {
       [JSON_TYPE]: z
-        .object({ height: z.int(), time, accounts: z.array(account), shares: z.array(shareUse) })
+        .object({ partition, height: z.int(), time, accounts: z.array(account), shares: z.array(shareUse) })
         .meta({ id: "AccountList" }),
     }),
   },

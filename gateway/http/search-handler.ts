@@ -1,13 +1,17 @@
 /** `GET /payments`, and the history in the status of one payment. */
-import { checkPageToken } from "../api/cursor-height.ts";
+import { checkCursorHeight } from "../api/cursor-height.ts";
 import type { Exchange } from "../api/exchange.ts";
 import { searchScopeFor } from "../api/handler-context.ts";
 import { TOO_MANY_UNREAD } from "../api/status-query-handlers.ts";
+import { isUnavailable } from "../chain/chains.ts";
+import { partitionOf } from "../chain/participant-directory.ts";
+import { formatPlaces, parsePlaces } from "../chain/places.ts";
 import { parseDate } from "../iso20022/field-validation.ts";
 import { type HttpResponse, jsonResponse, problem, refusalResponse, retryLater } from "../runtime/http-responses.ts";
 import { searchPayments } from "../search/desk-search.ts";
 import { dateOf, describeFollowUps, describePayment } from "../search/history.ts";
 import { isTransfer } from "../search/known-payment.ts";
+import { mergePages } from "../search/merge-pages.ts";
 import { findOnAnyRoute } from "../search/originals.ts";
 import { lookUpAll } from "../submission/reconciliation.ts";
 import type { SearchQuery } from "./search-schemas.ts";
@@ -17,23 +21,42 @@ const GAPS = "older blocks or references are no longer kept, so they were not se
 
 export async function getSearchResponse(exchange: Exchange, query: SearchQuery): Promise<HttpResponse> {
   const { gateway, caller } = exchange;
-  if (gateway.directory() === undefined) return NO_SOURCE;
-  const scope = searchScopeFor(gateway, caller);
-  const counterparty = query.counterparty === undefined ? undefined : scope.directory.agent(query.counterparty);
+  const all = gateway.chains.all();
+  if (isUnavailable(all)) return retryLater(503, 1_000, all.reason);
+  const { directory } = gateway.scopeOf(caller.index);
+  const counterparty = query.counterparty === undefined ? undefined : directory.agent(query.counterparty);
   if (query.counterparty !== undefined && counterparty === undefined)
     return problem(400, "`counterparty`: not a participant, nor an agent behind one");
   if (query.date !== undefined && parseDate(query.date) === undefined) return problem(400, "`date`: too early");
   // A scan holds as many payloads as a file.
   if (!exchange.takeFile(Number.POSITIVE_INFINITY)) return TOO_MANY_UNREAD;
-  const [height, position] = query.after?.split(".").map(Number) ?? [];
-  const after = height === undefined ? undefined : { height, position };
-  const refusal = await checkPageToken(exchange, query.after);
-  if (refusal) return refusalResponse(refusal);
-  const page = await searchPayments(scope, { ...query, counterparty, after });
-  if (page === undefined) return NO_SOURCE;
-  const payments = await lookUpAll(page.payments, (payment) => describePayment(scope, payment));
-  const next = page.next && [page.next.height, page.next.position ?? []].flat().join(".");
-  return jsonResponse({ payments, next, note: page.hasGaps ? GAPS : undefined });
+  const places = query.after === undefined ? undefined : parsePlaces(query.after);
+  // A token leaves out the chains that have been read to their end.
+  const chains = all.filter(({ name }) => places?.has(name) ?? true);
+  if (places && chains.length < places.size) return problem(400, "`after`: names an unknown partition");
+  const reads = chains.map((chain) => {
+    const [height, position] = places?.get(chain.name)?.split(".").map(Number) ?? [];
+    return {
+      chain,
+      scope: searchScopeFor(chain, caller),
+      after: height === undefined ? undefined : { height, position },
+    };
+  });
+  for (const { chain, after } of reads) {
+    const refusal = await checkCursorHeight({ gateway: chain, caller }, after?.height ?? 0);
+    if (refusal) return refusalResponse(refusal);
+  }
+  const pages = await lookUpAll(reads, ({ scope, after }) => searchPayments(scope, { ...query, counterparty, after }));
+  if (pages === undefined) return NO_SOURCE;
+  const { found, next } = mergePages(pages, query.limit);
+  const payments = await lookUpAll(found, ({ chain, payment }) => describePayment(reads[chain]!.scope, payment));
+  const open = next.flatMap((place, at) =>
+    place
+      ? [[partitionOf(reads[at]!.scope.directory), [place.height, place.position ?? []].flat().join(".")] as const]
+      : [],
+  );
+  const note = pages.some(({ hasGaps }) => hasGaps) ? GAPS : undefined;
+  return jsonResponse({ payments, next: formatPlaces(open) || undefined, note });
 }
 
 /** Adds to the JSON status of a settled transfer what has followed it. The status stands if that cannot be read. */
@@ -41,7 +64,9 @@ export async function withFollowUps({ gateway, caller }: Exchange, status: HttpR
   if (status.status !== 200 || status.type !== "application/json") return status;
   const body = JSON.parse(String(status.body));
   if (body.status !== "ACSC") return status;
-  const scope = searchScopeFor(gateway, caller);
+  const chain = gateway.chains.named(body.partition ?? gateway.name);
+  if (isUnavailable(chain)) return status;
+  const scope = searchScopeFor(chain, caller);
   const keys = { uetr: body.uetr };
   const sent = await findOnAnyRoute(scope, "sent", keys);
   const isSent = sent === undefined || (typeof sent === "object" && sent.code === 0);

@@ -6,6 +6,7 @@ import {
   describeResponse,
   followUps,
   lookupErrors,
+  partition,
   paymentStatus,
   text,
   wholeNumber,
@@ -26,6 +27,7 @@ const foundPayment = paymentStatus
     currency: text("ISO 4217").optional(),
     date: date.optional().describe("Business date of its status"),
     height: z.int().optional(),
+    partition,
     original: text("For a return or notice: the key of the payment that it follows up").optional(),
     returnReason: text("ExternalReturnReason1Code").optional(),
     followUps,
@@ -48,7 +50,7 @@ const querystring = z.object({
   direction: z.enum(["sent", "received"]).optional(),
   after: z
     .string()
-    .regex(/^\d{1,15}(\.\d{1,15})?$/, "must be the `next` of a page")
+    .regex(/^([a-z0-9-]+:)?\d{1,15}(\.\d{1,15})?(,[a-z0-9-]+:\d{1,15}(\.\d{1,15})?)*$/, "must be the `next` of a page")
     .optional()
     .describe("`next` of the previous page"),
   limit: wholeNumber(1, 200).prefault(50),

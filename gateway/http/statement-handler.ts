@@ -3,7 +3,10 @@ import type { ServerResponse } from "node:http";
 import { currencyOf } from "../../protocol/ledger/accounts/currencies.ts";
 import { checkCursorHeight } from "../api/cursor-height.ts";
 import type { Exchange } from "../api/exchange.ts";
-import type { Directory } from "../chain/participant-directory.ts";
+import type { GatewayContext } from "../api/handler-context.ts";
+import { isUnavailable } from "../chain/chains.ts";
+import { partitionOf } from "../chain/participant-directory.ts";
+import { formatPlaces, parsePlaces } from "../chain/places.ts";
 import { formatCursor, heightAfter, lastCursorOfBlock, parseCursor, placeOf } from "../delivery/feed-cursor.ts";
 import { encodeChunks, runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import {
@@ -15,15 +18,8 @@ import {
   XML_TYPE,
 } from "../runtime/http-responses.ts";
 import { openAccountHistory, StatementError } from "../statements/account-history.ts";
-import { writePeriod } from "../statements/document.ts";
-import {
-  type AccountBooks,
-  findNotification,
-  findReport,
-  findStatement,
-  requireCurrent,
-  startOfOpenDay,
-} from "../statements/period.ts";
+import { type Part, writePeriod } from "../statements/document.ts";
+import { findNotification, findReports, findStatements, requireCurrent, startOfOpenDay } from "../statements/period.ts";
 
 export interface StatementQuery {
   readonly document: "statement" | "report" | "notifications";
@@ -62,8 +58,9 @@ export async function serveStatement(
 
 async function sendDocument(exchange: Exchange, query: StatementQuery, response: ServerResponse) {
   const { gateway, caller } = exchange;
-  const scope = gateway.scopeOf(caller.index);
-  const { directory } = scope;
+  const chains = gateway.chains.all();
+  if (isUnavailable(chains)) throw new StatementError(503, chains.reason);
+  const { directory } = gateway.scopeOf(caller.index);
   const [account] =
     [...directory.accounts].find(
       ([, { institution, currency, name }]) =>
@@ -72,18 +69,28 @@ async function sendDocument(exchange: Exchange, query: StatementQuery, response:
   if (account === undefined) throw new StatementError(404, "the caller has no such account");
   const closed = new AbortController();
   onResponseClosed(response, () => closed.abort());
-  const calendar = directory.calendars.get(currencyOf(query.currency)?.numeric ?? 0) ?? [];
-  if (query.from === undefined) requireCurrent(calendar, gateway.directoryTime(), gateway.recent.time);
-  const allDays = [...directory.calendars.values()].flat();
-  const books = { account, calendar, allDays, read: openAccountHistory(scope, account, closed.signal) };
-  const period = await findPeriod(exchange, books, query, directory);
-  const headers = {
-    "cache-control": "no-store",
-    "x-cursor": formatCursor(directory, { cursor: lastCursorOfBlock(period.last) }),
-  };
-  if (!period.day && period.bookings === 0) return response.writeHead(204, headers).end();
+  const sources = chains.map((chain): Source => {
+    const own = chain.scopeOf(caller.index);
+    // A partition may not have heard of the account yet.
+    const { accounts, institutions } = directory;
+    const scope = { ...own, directory: { ...own.directory, accounts, institutions } };
+    const { calendars } = scope.directory;
+    const calendar = calendars.get(currencyOf(query.currency)?.numeric ?? 0) ?? [];
+    if (query.from === undefined) requireCurrent(calendar, chain.directoryTime(), chain.recent.time);
+    const allDays = [...calendars.values()].flat();
+    return {
+      chain,
+      scope,
+      books: { account, calendar, allDays, read: openAccountHistory(scope, account, closed.signal) },
+    };
+  });
+  const periods = await findPeriods(exchange, sources, query);
+  const parts = periods.map((period, at) => ({ ...sources[at]!, period }));
+  const cursors = periods.map(({ last }) => lastCursorOfBlock(last));
+  const headers = { "cache-control": "no-store", "x-cursor": formatCursors(sources, cursors) };
+  if (periods.every(({ day, bookings }) => !day && bookings === 0)) return response.writeHead(204, headers).end();
   response.writeHead(200, { ...headers, "content-type": XML_TYPE });
-  for await (const pieces of writePeriod(scope, books, period, query.details ?? true)) {
+  for await (const pieces of writePeriod(parts, query.details ?? true)) {
     const chunks = await runCooperatively(encodeChunks(pieces));
     const stalled = setTimeout(() => response.destroy(), STALLED_MS);
     await writeChunks(response, chunks);
@@ -93,23 +100,41 @@ async function sendDocument(exchange: Exchange, query: StatementQuery, response:
   return response.end();
 }
 
-async function findPeriod(
-  exchange: Exchange,
-  books: AccountBooks,
-  { document, date, from }: StatementQuery,
-  directory: Directory,
-) {
-  if (document === "statement") return findStatement(books, date ? Number(date.replaceAll("-", "")) : undefined);
-  if (document === "report") return findReport(books);
-  if (from === undefined) return findNotification(books, Math.max(1, startOfOpenDay(books)));
-  const parsed = parseCursor(directory, from);
-  if (!parsed) throw new StatementError(400, "`from` is not a cursor");
-  if (parsed.kind === "gone")
-    throw new StatementError(
-      410,
-      `${parsed.detail}; continue from ${formatCursor(directory, { cursor: parsed.cursor })}`,
-    );
-  const refusal = await checkCursorHeight(exchange, placeOf(parsed.cursor).height);
-  if (refusal) throw new StatementError(refusal.status === 400 ? 400 : 503, refusal.reason);
-  return findNotification(books, heightAfter(parsed.cursor));
+type Source = Omit<Part, "period"> & { readonly chain: GatewayContext };
+
+const formatCursors = (sources: readonly Source[], cursors: readonly bigint[]): string =>
+  formatPlaces(
+    sources.map(({ scope: { directory } }, at) => [
+      partitionOf(directory),
+      formatCursor(directory, { cursor: cursors[at]! }),
+    ]),
+  );
+
+async function findPeriods(exchange: Exchange, sources: readonly Source[], { document, date, from }: StatementQuery) {
+  const all = sources.map(({ books }) => books);
+  if (document === "statement") return findStatements(all, date ? Number(date.replaceAll("-", "")) : undefined);
+  if (document === "report") return findReports(all);
+  const firsts =
+    from === undefined
+      ? all.map((books) => Math.max(1, startOfOpenDay(books)))
+      : await readCursor(exchange, sources, from);
+  return Promise.all(all.map((books, at) => findNotification(books, firsts[at]!)));
+}
+
+/** Returns the height at which each chain continues. One that was linked since is read from its start. */
+async function readCursor({ caller }: Exchange, sources: readonly Source[], from: string): Promise<number[]> {
+  const places = parsePlaces(from);
+  const parsed = sources.map(({ chain, scope }) => parseCursor(scope.directory, places.get(chain.name) ?? "0"));
+  const isKnown = (name: string) => sources.some(({ chain }) => chain.name === name);
+  if (parsed.includes(undefined)) throw new StatementError(400, "`from` is not a cursor");
+  // Another gateway may have heard of a new partition first.
+  if (!places.keys().every(isKnown)) throw new StatementError(503, "`from` names a partition that is not known here");
+  const cursors = parsed.map((one) => one!.cursor);
+  const gone = parsed.find((one) => one?.kind === "gone");
+  if (gone) throw new StatementError(410, `${gone.detail}; continue from ${formatCursors(sources, cursors)}`);
+  for (const [at, { chain }] of sources.entries()) {
+    const refusal = await checkCursorHeight({ gateway: chain, caller }, placeOf(cursors[at]!).height);
+    if (refusal) throw new StatementError(refusal.status === 400 ? 400 : 503, refusal.reason);
+  }
+  return cursors.map(heightAfter);
 }

@@ -34,6 +34,8 @@ export interface DeskQuery {
 
 export interface DeskPage {
   readonly payments: readonly KnownPayment[];
+  /** So many of them, at the start, were found by keys. No later page has these. */
+  readonly keyed: number;
   readonly next: DeskQuery["after"];
   /** True if blocks or references that may match are no longer kept. */
   readonly hasGaps: boolean;
@@ -175,6 +177,7 @@ export async function searchPayments(scope: SearchScope, query: DeskQuery): Prom
   return {
     // Filtering comes last, so that the books' limit cannot hide the rest of a span.
     payments: [...(after ? [] : direct.values()), ...all.slice(0, limit).filter(isWanted)],
+    keyed: after ? 0 : direct.size,
     next: all[limit] ?? (scanned.first > first ? { height: scanned.first - 1 } : undefined),
     hasGaps: isAnswered ? keyed.hasGaps : scanned.unreadUpTo > 0 || pruned >= scanned.first,
   };

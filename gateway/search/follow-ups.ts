@@ -11,7 +11,7 @@ import type { RecentBlocks } from "../chain/recent-blocks.ts";
 import type { FollowUpKind } from "../iso20022/message-type.ts";
 import { withRetries } from "../submission/idempotency.ts";
 import { type AskForRecord, readRecordByKey } from "./by-key.ts";
-import { type KnownPayment, ownerOf, type SearchScope } from "./known-payment.ts";
+import { foundOn, homesOf, type KnownPayment, ownerOf, type SearchScope } from "./known-payment.ts";
 
 /** A payment off the ledger has no date of its own. It has its cycle's block, but only once it can be returned. */
 function occurrenceOf({ record, height, messageKey }: KnownPayment, kind: FollowUpKind): number {
@@ -69,7 +69,22 @@ export async function readFollowUps(
   return all;
 }
 
-async function readPage(
+/** A bank that moves goes on counting in its new home, so a number is free only if all its homes say so. */
+async function readPage(scope: SearchScope, original: PaymentRecord, sequence: FollowUpSequence, numbers: number[]) {
+  const homes = homesOf(scope, ownerOf(scope, sequence.debtor)!);
+  const pages = await Promise.all(homes.map((home) => home && readNumbers(home, original, sequence, numbers)));
+  if (pages.some((page) => page === undefined || page.includes(undefined))) return undefined;
+  const found = numbers.map((_, at) => {
+    const answers = pages.map((page) => page![at]);
+    return answers.find((one) => typeof one === "object") ?? (answers.includes("forgotten") ? "forgotten" : "none");
+  });
+  if (found.includes("forgotten")) return "forgotten";
+  const taken = found.filter((one) => typeof one === "object");
+  // Validators that are a block apart may show a later number without an earlier one.
+  return found.slice(0, taken.length).includes("none") ? undefined : taken;
+}
+
+function readNumbers(
   scope: SearchScope,
   { valueDate }: PaymentRecord,
   { type, ...sequence }: FollowUpSequence,
@@ -87,12 +102,7 @@ async function readPage(
     };
   // No follow-up is older than its original's date.
   const isCovered = (forgottenUntil: number) => isRemembered(valueDate, forgottenUntil);
-  const found = await Promise.all(numbers.map((_, at) => readRecordByKey(scope, askAt(at), isCovered)));
-  if (found.includes(undefined)) return undefined;
-  if (found.includes("forgotten")) return "forgotten";
-  const taken = found.filter((one) => typeof one === "object");
-  // Validators that are a block apart may show a later number without an earlier one.
-  return found.slice(0, taken.length).includes("none") ? undefined : taken;
+  return Promise.all(numbers.map(async (_, at) => foundOn(scope, await readRecordByKey(scope, askAt(at), isCovered))));
 }
 
 /** True for a return that counts against its payment. */

@@ -4,6 +4,7 @@ import { currencyByNumber } from "../../protocol/ledger/accounts/currencies.ts";
 import { identityOf } from "../../protocol/ledger/payments/bookings.ts";
 import { isPending, isReceived } from "../../protocol/ledger/payments/receipt-codes.ts";
 import { HELD, REFUSED } from "../chain/message-outcome.ts";
+import { partitionOf } from "../chain/participant-directory.ts";
 import { settlementDateOf } from "../chain/settlement-date.ts";
 import type { FollowUpKind } from "../iso20022/message-type.ts";
 import { formatMinorUnits } from "../iso20022/money.ts";
@@ -11,7 +12,7 @@ import { usualVersionOf } from "../iso20022/received-fields.ts";
 import { isUetr, uuidFromBytes } from "../iso20022/uetr.ts";
 import { type Outcome, outcomeOfPending, outcomeOfResolution } from "../submission/status-report-builder.ts";
 import { readFollowUps } from "./follow-ups.ts";
-import { isTransfer, type KnownPayment, movedBy, ownerOf, type SearchScope } from "./known-payment.ts";
+import { chainOf, isTransfer, type KnownPayment, movedBy, ownerOf, type SearchScope } from "./known-payment.ts";
 
 function outcomeOf({ directory }: SearchScope, payment: KnownPayment): Outcome {
   const { outcome, code, pending, record, fields, height, time, reasonCode = "" } = payment;
@@ -40,17 +41,22 @@ export async function describeFollowUps(scope: SearchScope, payment: KnownPaymen
     record.debtor === record.creditor ? ["recall", "return"] : ["recall", "answer", "return"];
   const lists = await Promise.all(kinds.map((kind) => readFollowUps(scope, payment, kind)));
   if (!lists.every((list) => typeof list === "object")) return undefined;
+  if (!lists.flat().every((one) => chainOf(scope, one))) return undefined;
   // A queue or a rejection shows that a bank is short of funds, so the other one sees only what has reached it.
   const isVisible = ({ sender, code }: KnownPayment) => sender === scope.institution || isReceived(code);
   const described = lists.flatMap((list, at) =>
     list.filter(isVisible).map((one) => {
       const code = followUpCodeOf(one.record);
       const kind = kinds[at] === "recall" && ANSWER_CODES.test(code ?? "") ? "answer" : kinds[at]!;
-      const { status, reason } = outcomeOf(scope, one);
+      const chain = chainOf(scope, one)!;
+      const { status, reason } = outcomeOf(chain, one);
       const uetr = uuidFromBytes(one.record.uetr);
-      return { kind, uetr, code, ...amountOf(one), status, reason, date: dateOf(scope, one), height: one.height };
+      const { height, partition } = one;
+      return { kind, uetr, code, ...amountOf(one), status, reason, date: dateOf(chain, one), height, partition };
     }),
   );
+  // The heights of different chains say nothing about order.
+  if (scope.linked) return described.sort((a, b) => (a.date ?? "").localeCompare(b.date ?? ""));
   return described.sort((a, b) => a.height - b.height);
 }
 
@@ -77,6 +83,7 @@ export async function describePayment(scope: SearchScope, payment: KnownPayment)
     ...outcomeOf(scope, payment),
     date: dateOf(scope, payment),
     height: height || undefined,
+    partition: partitionOf(scope.directory),
     original: original && uuidFromBytes(original),
     returnReason,
     followUps: mayHaveFollowUps ? await describeFollowUps(scope, payment) : [],

@@ -23,6 +23,8 @@ export interface KnownPayment extends Delivered {
   /** Of the block with that receipt; 0 without one. `time`: ms since the Unix epoch. */
   readonly height: number;
   readonly time?: number | undefined;
+  /** The chain of that block. Absent: that of the scope which has found it. */
+  readonly partition?: string | undefined;
   /** Orders a bank's payments of one height. Absent if a key of the ledger has found it. */
   readonly position?: number | undefined;
   /** Absent off the ledger. */
@@ -67,7 +69,27 @@ export interface SearchScope extends IdempotencyScope {
   readonly books: SearchableBooks | undefined;
   readonly terms: EntryTerms;
   readonly to: Recipient | undefined;
+  /** Absent without links. */
+  readonly linked?: LinkedScopes | undefined;
 }
+
+/** The same bank's view of other chains. Undefined stands for a chain that cannot be asked now. */
+export interface LinkedScopes {
+  named(name: string): SearchScope | undefined;
+  all(): readonly (SearchScope | undefined)[];
+  /** Returns the chains that have a bank's payments: its home, then all former ones. */
+  homesOf(institution: number): readonly (SearchScope | undefined)[];
+}
+
+export const homesOf = (scope: SearchScope, institution: number) => scope.linked?.homesOf(institution) ?? [scope];
+
+/** Returns the view of the chain that has the payment; undefined if that cannot be asked now. */
+export const chainOf = (scope: SearchScope, { partition }: KnownPayment): SearchScope | undefined =>
+  partition === undefined || partition === scope.directory.name ? scope : scope.linked?.named(partition);
+
+/** Notes in a payment which chain has it. Any other answer stays as it is. */
+export const foundOn = <Found extends KnownPayment | string | undefined>(scope: SearchScope, found: Found): Found =>
+  typeof found === "object" && scope.linked ? { ...found, partition: scope.directory.name } : found;
 
 export const ownerOf = ({ directory }: Pick<LookupScope, "directory">, account: number): number | undefined =>
   directory.accounts.get(account)?.institution;

@@ -19,7 +19,7 @@ import { uuidFromBytes } from "../iso20022/uetr.ts";
 import { OVERRIDING_REASONS } from "../submission/idempotency.ts";
 import { lookUpAll } from "../submission/reconciliation.ts";
 import { findByKey, type Lookup } from "./by-key.ts";
-import { isTransfer, type KnownPayment, type SearchScope, type Side } from "./known-payment.ts";
+import { foundOn, homesOf, isTransfer, type KnownPayment, type SearchScope, type Side } from "./known-payment.ts";
 import { awaitNewestBlock, heightsOfDay, SCAN_BUDGET, scanPayments, scanWaiting, withFields } from "./scan.ts";
 import type { DeepScanner } from "./scan-types.ts";
 
@@ -134,6 +134,22 @@ export async function findOnAnyRoute(scope: SearchScope, side: Side, keys: Payme
   return pruned > 0 ? "forgotten" : "none";
 }
 
+/** Like `findOnAnyRoute`, on one chain after another, until one has a payment that is not rejected. */
+export async function findOnAnyChain(
+  scopes: readonly (SearchScope | undefined)[],
+  side: Side,
+  keys: PaymentKeys,
+  sender?: number,
+): Promise<Lookup> {
+  let best: Lookup = "none";
+  for (const scope of scopes) {
+    const found = scope && foundOn(scope, await findOnAnyRoute(scope, side, keys, sender));
+    if (found === undefined || isLive(found)) return found;
+    if (typeof best === "string" && found !== "none") best = found;
+  }
+  return best;
+}
+
 async function findByKeys(scope: SearchScope, side: Side, quote: Quote): Promise<Lookup> {
   let best: Lookup = "none";
   for (const keys of keysOfQuote(scope, quote)) {
@@ -195,7 +211,7 @@ async function findByScan(
   const isAmong = (payments: readonly KnownPayment[], quote: Quote) => payments.some((one) => matches(quote, one));
   const isEnough = (found: readonly KnownPayment[]) =>
     needed.every((quote) => isAmong(found, quote) || isAmong(booked, quote));
-  const name = hash("sha256", JSON.stringify([continuation?.documentId, date, quotes]));
+  const name = hash("sha256", JSON.stringify([continuation?.documentId, scope.directory.name, date, quotes]));
   const scanned = await (continuation?.scanDeeply(scope, { name, span, filter, isEnough }) ??
     scanPayments(scope, span, filter));
   if (scanned === undefined) return undefined;
@@ -214,7 +230,8 @@ async function findByScan(
 
 /**
  * Returns the payment that each quote names, among those that the bank sent or received; undefined while a source that
- * may have one does not answer. A UETR or second reference is found at any age. Other references are sought on the
+ * may have one does not answer. It is sought in all homes that its sender has had.
+ * A UETR or second reference is found at any age. Other references are sought on the
  * quoted date, and then among the newest payments. So is a key whose payment has another date or MsgId than quoted.
  * With a continuation, the result is undefined until the whole day or, without a date, the whole chain has been read.
  */
@@ -223,7 +240,43 @@ export async function findOriginals(
   side: Side,
   quotes: readonly Quote[],
   continuation?: Continuation,
-) {
+): Promise<readonly Original[] | undefined> {
+  if (!scope.linked) return findOnChain(scope, side, quotes, continuation);
+  // A key that settles the matter saves the scans of the sender's other homes.
+  const certain = await lookUpAll(quotes, (quote) => findCertain(scope, side, quote));
+  if (certain === undefined) return undefined;
+  const open = quotes.filter((_, at) => certain[at] === "open");
+  const asked = open.flatMap((quote) => homesOf(scope, quote.sender).map((home) => ({ quote, home })));
+  const answers = new Map(open.map((quote) => [quote, [] as Original[]]));
+  for (const some of Map.groupBy(asked, ({ home }) => home?.directory.name).values()) {
+    const { home } = some[0]!;
+    const there = some.map(({ quote }) => quote);
+    const found = home && (await findOnChain(home, side, there, continuation));
+    if (home === undefined || found === undefined) return undefined;
+    for (const [at, quote] of there.entries()) answers.get(quote)!.push(foundOn(home, found[at]!));
+  }
+  return certain.map((one, at) => (one === "open" ? bestOfHomes(quotes[at]!, answers.get(quotes[at]!)!) : one));
+}
+
+async function findCertain(scope: SearchScope, side: Side, quote: Quote): Promise<KnownPayment | "open" | undefined> {
+  for (const home of homesOf(scope, quote.sender)) {
+    const found = home && foundOn(home, await findByKeys(home, side, quote));
+    if (found === undefined || (isLive(found) && isCertain(quote, found))) return found;
+  }
+  return "open";
+}
+
+/** A rejection in one home says nothing about a payment that another one has paid, or may have. */
+function bestOfHomes(quote: Quote, answers: readonly Original[]): Original {
+  if (answers.includes("several")) return "several";
+  const payments = answers.filter((one) => typeof one === "object");
+  const live = payments.filter(({ code }) => !isRejection(code));
+  if (live.length === 0 && answers.includes("forgotten")) return "forgotten";
+  const isCopy = ({ record }: KnownPayment) => live.some((one) => bytesEqual(one.record.uetr, record.uetr));
+  return choose(quote, [...live, ...payments.filter((one) => !isCopy(one))]) ?? "none";
+}
+
+async function findOnChain(scope: SearchScope, side: Side, quotes: readonly Quote[], continuation?: Continuation) {
   const keyed = await lookUpAll(quotes, (quote) => findByKeys(scope, side, quote));
   if (keyed === undefined) return undefined;
   const found = new Map<Quote, Original>(quotes.map((quote, at) => [quote, keyed[at]!]));
@@ -270,9 +323,11 @@ async function behindCopy(scope: SearchScope, found: Original): Promise<Original
 /** Returns whether a bank other than the quoted one has paid under this UETR; undefined if that is not known. */
 export async function isFromOtherBank(scope: SearchScope, quote: Quote): Promise<boolean | undefined> {
   for (const keys of quote.uetr === undefined ? [] : keysOfQuote(scope, quote)) {
-    const found = await findOnAnyRoute(scope, "received", keys);
-    if (found === undefined) return undefined;
-    if (typeof found === "object" && found.code === 0 && found.sender !== quote.sender) return true;
+    for (const chain of scope.linked?.all() ?? [scope]) {
+      const found = chain && (await findOnAnyRoute(chain, "received", keys));
+      if (found === undefined) return undefined;
+      if (typeof found === "object" && found.code === 0 && found.sender !== quote.sender) return true;
+    }
   }
   return false;
 }

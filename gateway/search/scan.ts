@@ -21,7 +21,7 @@ import { readReceivedFields } from "../iso20022/received-fields.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import { isDecisionKey } from "../submission/decisions.ts";
 import { forEachConcurrently } from "../submission/reconciliation.ts";
-import { type KnownPayment, ownerOf, type SearchScope } from "./known-payment.ts";
+import { chainOf, foundOn, type KnownPayment, ownerOf, type SearchScope } from "./known-payment.ts";
 import type { ScanFilter, Scanned } from "./scan-types.ts";
 
 /** A scan ends with the block that reaches one of these: payments that were read, those that were wanted, ms. */
@@ -211,14 +211,16 @@ async function withoutEnded(scope: SearchScope, listed: readonly Listed[]) {
 }
 
 /** Returns a payment that was found by its key, with its private fields if they are kept. Undefined: no answer. */
-export async function withFields(scope: SearchScope, payment: KnownPayment): Promise<KnownPayment | undefined> {
+export async function withFields(asker: SearchScope, payment: KnownPayment): Promise<KnownPayment | undefined> {
   const { sender, record, height, messageKey, pending, fields } = payment;
   if (fields !== undefined || messageKey === undefined || height === 0) return payment;
+  const scope = chainOf(asker, payment);
+  if (scope === undefined) return undefined;
   const side = sender === scope.institution ? "sent" : "received";
   if (side === "sent" && pending) return { ...payment, fields: (await withPayloads(scope, [pending]))[0]?.fields };
   const isWanted = (one: KnownPayment) => bytesEqual(one.record.commitment, record.commitment);
   const scanned = await scanPayments(scope, [height, height], { side, messageKey, isWanted });
-  return scanned && (scanned.payments[0] ?? payment);
+  return scanned && foundOn(scope, scanned.payments[0] ?? payment);
 }
 
 /** Leaves out the payments whose private fields are not served. */

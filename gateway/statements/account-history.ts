@@ -4,6 +4,7 @@ import { Code, ConnectError } from "@connectrpc/connect";
 import { currencyOf } from "../../protocol/ledger/accounts/currencies.ts";
 import { parseCanonicalJson } from "../../protocol/ledger/canonical-json.ts";
 import { genesisSchema } from "../../protocol/ledger/genesis.ts";
+import { unwrapTotal } from "../../protocol/ledger/links/totals.ts";
 import { type BookAccount, type Booking, bookBlock } from "../../protocol/ledger/payments/bookings.ts";
 import { businessDayAt, type Calendar } from "../../protocol/ledger/payments/business-days.ts";
 import { type BlockRange, decodeRange } from "../../protocol/ledger/proofs/block-range-codec.ts";
@@ -25,7 +26,7 @@ export class StatementError extends Error {
 export interface AccountBlock {
   readonly height: number;
   readonly time: number;
-  /** The balance before its bookings, minor units, if the block closed a business day. */
+  /** The balance before its bookings, without all sweeps so far, minor units, if the block closed a business day. */
   readonly closingBalance: bigint | undefined;
   readonly bookings: readonly Booking[];
 }
@@ -43,7 +44,9 @@ export type ReadHistory = (from: number) => AsyncIterable<HistoryPage>;
 export function openAccountHistory(scope: LookupScope, account: number, signal: AbortSignal): ReadHistory {
   const { directory, timeoutMs } = scope;
   const client = archiveScope(scope)?.validators[0]?.client;
-  if (!client) throw new StatementError(501, "statements are read from the archive, and this site has no spec.archive");
+  const where = directory.isLinked ? ` for ${directory.name}` : "";
+  if (!client)
+    throw new StatementError(501, `statements are read from the archive, and this site has no spec.archive${where}`);
   const accounts = [...directory.accounts.values()].map((each) => ({
     ...each,
     institution: directory.institutions.get(each.institution)?.bic ?? "",
@@ -86,10 +89,11 @@ function* selectBlocks(
   for (const block of range.blocks) {
     const closing = block.closings.find((each) => each.currency === currency);
     // An account that was opened later had nothing.
-    const closingBalance = closing && BigInt(closing.balances.find(([index]) => index === account)?.[1] ?? 0);
+    const at = closing?.balances.findIndex(([index]) => index === account) ?? -1;
+    const closingBalance = closing && unwrapTotal(BigInt(closing.balances[at]?.[1] ?? 0) - (closing.swept?.[at] ?? 0n));
     const dates = { [currency]: businessDayAt(calendar, block.time).date };
     const bookings = bookBlock({ accounts, dates }, block).filter(
-      ({ debit, credit, amount }) => amount > 0 && (debit === account || credit === account),
+      ({ kind, debit, credit, amount }) => kind !== "sweep" && amount > 0 && (debit === account || credit === account),
     );
     selected.push({ height: block.height, time: block.time, closingBalance, bookings });
     yield;

@@ -25,13 +25,14 @@ test.each([
     },
   };
   const directory = {
+    name: "hub",
     chainDigest: "00000000",
     accounts: new Map(accounts.map(({ currency }, at) => [at, { currency, institution: at }])),
     institutions: new Map(accounts.map(({ institution }, at) => [at, { bic: institution }])),
   };
   let xml = "";
   const period = (await findNotification(books, 1))!;
-  for await (const pieces of writePeriod({ directory } as unknown as LookupScope, books, period, true))
+  for await (const pieces of writePeriod([{ scope: { directory } as unknown as LookupScope, books, period }], true))
     xml += [...pieces].join("");
   expect(xml.match(/<Ntry>.*?<\/Ntry>/gs)).toEqual([
     expect.stringMatching(new RegExp(`>7\\.50</Amt><CdtDbtInd>${side}<.*>Netting cycle retail/1<`, "s")),

@@ -1,6 +1,7 @@
 /** The first pass over an account's history: finds a document's blocks and checks its sums before anything is sent. */
 
 import { dayMs } from "../../protocol/ledger/executed-keys/duplicate-window.ts";
+import { unwrapTotal } from "../../protocol/ledger/links/totals.ts";
 import {
   businessDayAt,
   type Calendar,
@@ -31,6 +32,11 @@ export const NOTIFICATION_LIMITS = { bookings: 1_000, pages: 100 };
 
 const closedDays = (calendar: Calendar) => calendar.filter(({ height }) => height !== undefined);
 const notArchived = (height: number) => new StatementError(503, `the archive has not reached block ${height} yet`);
+const notClosed = (date: number | undefined) =>
+  new StatementError(409, `${date ? formatDate(date) : "the first business day"} has not closed yet`);
+const notKept = (date: number) => new StatementError(410, `statements are kept for the days after ${formatDate(date)}`);
+const stillReading = (date: number) =>
+  new StatementError(503, `this gateway is still reading the close of ${formatDate(date)}`);
 
 /**
  * Returns where the currency's first day begins: at genesis or, if governance added the currency on a later date, with
@@ -49,8 +55,7 @@ function startOfFirstDay({ calendar, allDays }: AccountBooks): number {
  */
 export function requireCurrent(calendar: Calendar, asOf: number, blockTime: number): void {
   const { date, closesAt } = businessDayAt(calendar, Math.max(asOf, closedDays(calendar).at(-1)?.closesAt ?? 0));
-  if (closesAt <= blockTime)
-    throw new StatementError(503, `this gateway is still reading the close of ${formatDate(date)}`);
+  if (closesAt <= blockTime) throw stillReading(date);
 }
 
 /** Returns the first height of the open day; 0 on the chain's first day. */
@@ -69,7 +74,7 @@ async function sumDay({ account, calendar, read }: AccountBooks, first: number) 
         if (height !== first || opening === undefined)
           throw new StatementError(500, `block ${first} has no closing balance`);
         sums = { opening, closing: opening, began: time, time, bookings: 0 };
-      } else if (closingBalance === sums.closing)
+      } else if (closingBalance === unwrapTotal(sums.closing))
         return { ...sums, lastTime: sums.time, time, last: height - 1, isClosed: true };
       else if (closingBalance !== undefined)
         throw new StatementError(500, `the bookings do not lead to the closing balance in block ${height}`);
@@ -90,9 +95,8 @@ export async function findStatement(books: AccountBooks, date: number | undefine
   const at = date === undefined ? closed.length - 1 : closed.findIndex((each) => each.date >= date);
   const before = closed[at - 1];
   const day = closed[at];
-  if (!day) throw new StatementError(409, `${date ? formatDate(date) : "the first business day"} has not closed yet`);
-  if (!before && closed.length === maxClosedDays)
-    throw new StatementError(410, `statements are kept for the days after ${formatDate(day.date)}`);
+  if (!day) throw notClosed(date);
+  if (!before && closed.length === maxClosedDays) throw notKept(day.date);
   if (date !== undefined && day.date !== date)
     throw new StatementError(404, `${formatDate(date)} was no business day; the next was ${formatDate(day.date)}`);
   const first = before?.height ?? startOfFirstDay(books);
@@ -100,6 +104,57 @@ export async function findStatement(books: AccountBooks, date: number | undefine
   if (!isClosed) throw notArchived(day.height ?? 0);
   const times = { from: before?.closesAt ?? began, to: day.closesAt };
   return { name: "camt.053", first, last, time, bookings, day: { date: day.date, ...times, opening, closing } };
+}
+
+/**
+ * Returns a day's period on each of the linked chains, by default for the newest day that one of them has closed. Throws
+ * `StatementError`.
+ */
+export async function findStatements(chains: readonly AccountBooks[], asked: number | undefined): Promise<Period[]> {
+  const dates = chains.flatMap(({ calendar }) => closedDays(calendar).map(({ date }) => date));
+  const date = asked ?? dates.reduce((a, b) => Math.max(a, b), 0);
+  // The hub says why there is no such day.
+  if (!dates.includes(date)) return [await findStatement(chains[0]!, asked)];
+  const hasDay = ({ calendar }: AccountBooks) => closedDays(calendar).some((day) => day.date === date);
+  return Promise.all(chains.map((books) => (hasDay(books) ? findStatement(books, date) : findSkippedDay(books, date))));
+}
+
+/** A chain that had no block with the currency on a day, perhaps because it did not exist yet, only adds its balance. */
+async function findSkippedDay(books: AccountBooks, date: number): Promise<Period> {
+  const closed = closedDays(books.calendar);
+  const before = closed.findLast((day) => day.date < date);
+  if (!before && closed.length === maxClosedDays) throw notKept(closed[0]!.date);
+  const isPast = closed.some((day) => day.date > date);
+  const first = before?.height ?? startOfFirstDay(books);
+  const { opening, lastTime, isClosed } = await sumDay(books, first);
+  if (!isPast && isClosed) throw stillReading(date);
+  if (!isPast && businessDayAt(books.calendar, lastTime).date <= date) throw notClosed(date);
+  const day = { date, from: Number.POSITIVE_INFINITY, to: 0, opening, closing: opening };
+  return { name: "camt.053", first, last: first - 1, time: 0, bookings: 0, day };
+}
+
+/** Returns the open day's period on each of the linked chains. Throws `StatementError` while they are in different days. */
+export async function findReports(chains: readonly AccountBooks[]): Promise<Period[]> {
+  const periods = await Promise.all(chains.map(findReport));
+  const began = Math.max(...periods.map(({ day }) => day!.from));
+  const isBehind = ({ day }: Period, at: number) => {
+    const listed = chains[at]!.calendar.find(({ date }) => date === day!.date);
+    return (listed?.closesAt ?? midnightOf(day!.date) + dayMs) <= began;
+  };
+  const behind = periods.length > 1 ? periods.find(isBehind) : undefined;
+  if (behind) throw stillReading(behind.day!.date);
+  return periods;
+}
+
+/** Returns the header of the one document for the periods of all chains. */
+export function joinPeriods(periods: readonly Period[]): Pick<Period, "name" | "time" | "day"> {
+  const days = periods.flatMap(({ day }) => day ?? []);
+  const total = (side: "opening" | "closing") => unwrapTotal(days.reduce((sum, day) => sum + day[side], 0n));
+  const header = { name: periods[0]!.name, time: Math.max(...periods.map(({ time }) => time)) };
+  if (days.length === 0) return header;
+  const date = Math.max(...days.map((day) => day.date));
+  const times = { from: Math.min(...days.map(({ from }) => from)), to: Math.max(...days.map(({ to }) => to)) };
+  return { ...header, day: { date, ...times, opening: total("opening"), closing: total("closing") } };
 }
 
 /** Returns the period of the open day, as far as it is archived. Throws `StatementError`. */

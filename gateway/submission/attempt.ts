@@ -5,7 +5,7 @@ import type { Validator } from "../../client/validator-pool.ts";
 import type { KeyedMutex } from "../../lib/async/keyed-mutex.ts";
 import { bytesEqual } from "../../protocol/codec/binary-reader-writer.ts";
 import type { Decision } from "../../protocol/codec/decision-record.ts";
-import { type Chains, isUnavailable, MOVING } from "../chain/chains.ts";
+import { type Chains, isUnavailable, MOVING, type Unavailable } from "../chain/chains.ts";
 import type { InstitutionKey, Keys } from "../chain/institution-keys.ts";
 import { type Directory, isAway, recipientOf } from "../chain/participant-directory.ts";
 import type { RecentBlocks, Resolved } from "../chain/recent-blocks.ts";
@@ -18,7 +18,7 @@ import type { StatusReport } from "../iso20022/writers/pacs002-status.ts";
 import type { Metrics } from "../runtime/metrics.ts";
 import type { Task } from "../runtime/tasks.ts";
 import type { ScreeningService } from "../screening/service.ts";
-import type { SearchableBooks, SearchScope } from "../search/known-payment.ts";
+import type { LinkedScopes, SearchableBooks, SearchScope } from "../search/known-payment.ts";
 import type { DeepScanner } from "../search/scan-types.ts";
 import type { FilePayment, FileRecord, FileState, ScreeningResult } from "../store/file-record.ts";
 import type { Store } from "../store/idempotency-store.ts";
@@ -63,7 +63,7 @@ interface LinkedChain {
 }
 
 export interface SubmissionOptions {
-  readonly chains: Pick<Chains<LinkedChain>, "homeOf" | "recentHomeOf">;
+  readonly chains: Pick<Chains<LinkedChain>, "all" | "named" | "homeOf" | "formerHomesOf" | "recentHomeOf">;
   readonly refreshDirectory: () => void;
   readonly validators: readonly Validator[];
   readonly directory: () => Directory | undefined;
@@ -215,7 +215,30 @@ export function lookupScopeOf({ options, directory, institution }: Sender): Idem
 export function searchScopeOf(sender: Sender): SearchScope {
   const { options, client, directory, institution } = sender;
   const books = options.offLedger.booksOf(institution);
-  return { ...lookupScopeOf(sender), books, recent: options.recent, to: recipientOf(client, directory), terms: client };
+  const to = recipientOf(client, directory);
+  return { ...lookupScopeOf(sender), books, recent: options.recent, to, terms: client, linked: linkedScopesOf(sender) };
+}
+
+export function linkedScopesOf({
+  options: { chains },
+  client,
+  directory,
+  institution,
+}: Sender): LinkedScopes | undefined {
+  if (!directory.isLinked) return undefined;
+  /** Below `height`, a former home may lack some of a bank's payments. */
+  function view(chain: LinkedChain | Unavailable, height = 0): SearchScope | undefined {
+    if (isUnavailable(chain) || chain.submission.store.appliedHeight < height) return undefined;
+    return searchScopeOf({ options: chain.submission, client, directory: chain.directory()!, institution });
+  }
+  return {
+    named: (name) => view(chains.named(name)),
+    all: () => [chains.all()].flat().map((chain) => view(chain)),
+    homesOf: (bank) => [
+      view(chains.homeOf(bank)),
+      ...chains.formerHomesOf(bank).map((one) => (isUnavailable(one) ? undefined : view(one.chain, one.height))),
+    ],
+  };
 }
 
 /** See `OffLedgerBooks.claimToken`. */

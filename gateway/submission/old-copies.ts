@@ -4,6 +4,7 @@ import { MAX_ARCHIVE_LOOKUPS } from "../chain/pending-lookup.ts";
 import { parseDateTime } from "../iso20022/field-validation.ts";
 import type { Payment } from "../iso20022/pacs008/validation.ts";
 import { findByKey } from "../search/by-key.ts";
+import { homesOf, type SearchScope } from "../search/known-payment.ts";
 import { type SubmissionAttempt, searchScopeOf } from "./attempt.ts";
 import { wasSettled } from "./idempotency.ts";
 
@@ -18,9 +19,18 @@ export function mayBeOldCopy({ options, directory, transfer }: SubmissionAttempt
   return created < options.now() + margin - directory.duplicateWindow;
 }
 
-/** Returns the payments whose UETR has settled at any time; undefined while validators or the archive do not answer. */
+/** Returns the payments whose UETR has settled at any time, in any home; undefined while a source does not answer. */
 export async function findOldCopies(attempt: SubmissionAttempt, payments: readonly Payment[]) {
-  const scope = { ...searchScopeOf(attempt), books: undefined };
+  const copies = new Set<Payment>();
+  for (const home of homesOf(searchScopeOf(attempt), attempt.institution)) {
+    const found = home && (await findSettled({ ...home, books: undefined, otherHomes: [] }, payments));
+    if (found === undefined) return undefined;
+    for (const payment of found) copies.add(payment);
+  }
+  return copies;
+}
+
+async function findSettled(scope: SearchScope, payments: readonly Payment[]) {
   const copies = new Set<Payment>();
   const [ofNoKey] = (await wasSettled({ ...scope, archives: [] }, [{ since: 0 }])) ?? [];
   // A ledger that has forgotten nothing rejects every copy itself.

@@ -35,7 +35,7 @@ export interface StatementHeader {
 }
 
 export interface StatementEntry {
-  /** Unique within the chain. */
+  /** Unique over all linked chains. */
   readonly reference: string;
   /** Minor units; negative for a debit. */
   readonly amount: bigint;

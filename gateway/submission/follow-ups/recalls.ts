@@ -73,6 +73,8 @@ async function cancel(
   if (earlier === undefined) return undefined;
   if (earlier && "outcome" in earlier && !isAllRejected(earlier.outcome)) return RESOLVED.cancelled;
   if (!mayBeCancelled(found)) return found;
+  // A bank leaves a home only when nothing of it waits there, so this answer is stale.
+  if (found.partition !== undefined && found.partition !== attempt.directory.name) return undefined;
   const isReplaced = earlier !== false || (await namesOtherAttempt(attempt, quote, found));
   if (isReplaced !== false) return isReplaced && RESOLVED.replaced;
   if (attempt.file.isDryRun) return RESOLVED.cancelled;

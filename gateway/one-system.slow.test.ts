@@ -1,0 +1,186 @@
+/** What a bank reads and follows up when its payments are on a hub and two partitions. */
+import { join } from "node:path";
+import { describe, expect, test } from "vitest";
+import { utcDayOf } from "../lib/utc-day.ts";
+import { dayMs } from "../protocol/ledger/executed-keys/duplicate-window.ts";
+import { BANKS } from "./testing/directory-fixture.ts";
+import { newId, type TestReturn, writeRecall, writeRecallAnswer, writeReturn } from "./testing/follow-up-documents.ts";
+import { harness, partitionsOf } from "./testing/harness.ts";
+import { uetrAt, writeFile } from "./testing/pacs008-fixtures.ts";
+
+const [payer, , third, payee] = BANKS;
+const it = harness({ partitions: { p1: [payer], p2: [payee] }, euro: { openingBalance: 500_000 } });
+const first = { uetr: uetrAt(1) };
+const fail = () => Promise.reject(new Error("down"));
+const read = async (path: string, bic: string = payee) => (await it.get(path, bic)).json();
+
+/** Settles a payment to the payee in its sender's home. */
+async function pay(home: string, number: number, amount: string, from: string = payer, time = Date.now()) {
+  const payments = [{ uetr: uetrAt(number), transactionId: `TX-${number}`, endToEndId: `E-${number}`, amount }];
+  const file = writeFile({ messageId: `FILE-${number}`, payments }).replaceAll(payer, from);
+  expect((await it.post(file, { "x-institution": from })).status).toBe(202);
+  await it.swarm.chain(home).settle(time);
+  await it.allCaughtUp();
+}
+
+async function move(bic: string, to: string): Promise<void> {
+  await it.swarm.move("begin", bic, to);
+  await it.swarm.move("finish", bic, to);
+  await it.allCaughtUp();
+}
+
+/** Returns the transaction's resolution, reason or status; without one, the HTTP status. */
+async function send(bic: string, document: string): Promise<string> {
+  const answer = await it.post(document, { "x-institution": bic, accept: "application/json" });
+  await it.allCaughtUp();
+  const [, id] = /<(?:MsgId|Id)>([^<]+)/.exec(document)!;
+  const [one] = (answer.status === 202 ? await read(`/messages/${id}`, bic) : await answer.json()).payments ?? [];
+  return one?.resolution ?? one?.reason?.code ?? one?.status ?? `${answer.status}`;
+}
+const sendBack = (one: TestReturn) => send(payee, writeReturn(one));
+
+test("a balance is the same wherever its money is, and unknown while a chain does not answer", async () => {
+  const euros = async () => (await read("/accounts")).accounts[0];
+  await pay("p1", 1, "1000.00");
+  const onItsWay = { balance: "6000.00", inTransit: "1000.00", available: "5000.00" };
+  expect(await euros()).toMatchObject(onItsWay);
+  await it.swarm.relay("p1", "hub");
+  expect(await euros()).toMatchObject(onItsWay);
+  await it.swarm.relayAll();
+  expect(await euros()).toMatchObject({ balance: "6000.00", inTransit: "0.00", available: "6000.00" });
+  const { institutions } = await read("/institutions");
+  expect(institutions.map(({ home }: { home: string }) => home)).toEqual(["p1", "hub", "hub", "p2"]);
+  it.swarm.chain("p1").scriptAll({ getAccounts: fail });
+  expect((await it.get("/accounts", payee)).status).toBe(503);
+});
+
+describe("a return", () => {
+  test("counts those from the bank's former home, also at another gateway", async () => {
+    await pay("p1", 1, "1000.00");
+    expect(await sendBack({ ...first, amount: "600.00", returnId: "R-1" })).toBe("ACSC");
+    await move(payee, "hub");
+    await it.restart({ dataDir: join(it.folder, newId()) });
+    expect(await sendBack({ ...first, amount: "600.00" })).toBe("AM09");
+    expect(await sendBack({ ...first, amount: "100.00", returnId: "R-1" })).toBe("DU03");
+    expect(await sendBack({ ...first, amount: "400.00" })).toBe("ACSC");
+    expect(await sendBack({ ...first, amount: "0.01" })).toBe("AM09");
+    expect(await read(`/payments/${first.uetr}`, payer)).toMatchObject({
+      partition: "p1",
+      followUps: [
+        { amount: "600.00", partition: "p2" },
+        { amount: "400.00", partition: "hub" },
+      ],
+    });
+    expect(await send(payer, writeRecall(first))).toBe("ARDT");
+    it.swarm.chain("p2").scriptAll({ findFollowUps: fail });
+    expect(await sendBack({ ...first, amount: "0.02" })).toBe("503");
+  });
+
+  test("finds its original in the payer's former home by any reference, or waits for that", async () => {
+    await pay("p1", 1, "1000.00");
+    await pay("hub", 2, "5.00", third);
+    await move(payer, "hub");
+    const [{ deliveryId }] = (await read("/payments?reference=E-1")).payments;
+    for (const quote of [first, { transactionId: "TX-1" }, { endToEndId: "E-1" }, { messageId: deliveryId }])
+      expect(await sendBack({ ...quote, amount: "250.00" })).toBe("ACSC");
+    expect(await sendBack({ ...first, amount: "0.01" })).toBe("AM09");
+    expect(await sendBack({ uetr: uetrAt(2), amount: "1.00" })).toBe("AGNT");
+    expect(await sendBack({ uetr: uetrAt(3), amount: "1.00" })).toBe("AG09");
+    it.swarm.chain("p1").scriptAll({ getReceivedPayment: fail });
+    expect(await sendBack({ uetr: uetrAt(3), amount: "1.00" })).toBe("503");
+  });
+});
+
+test("a recall from a new home and its answer are tied to the payment", async () => {
+  await pay("p1", 1, "1000.00");
+  await move(payer, "hub");
+  await send(payer, writeRecall(first));
+  await send(payee, writeRecallAnswer(first));
+  expect((await read(`/payments/${first.uetr}`)).followUps).toMatchObject([
+    { kind: "recall", partition: "hub" },
+    { kind: "answer", partition: "p2" },
+  ]);
+  expect(await send(payer, writeRecall({ uetr: uetrAt(2) }))).toBe("NOOR");
+});
+
+/** Lets the payee receive 1.00 to 4.00, in turn on a partition and on the hub. */
+async function payInTurns(): Promise<void> {
+  const time = Date.now() + 20_000;
+  for (const number of [1, 2, 3, 4])
+    await pay(number % 2 ? "p1" : "hub", number, `${number}.00`, number % 2 ? payer : third, time + number);
+}
+
+test("a search lists the payments of all chains once, newest first", async () => {
+  await payInTurns();
+  for (const limit of [1, 3, 50]) {
+    const listed: string[] = [];
+    for (let after: string | undefined = ""; after !== undefined; ) {
+      const page = await read(`/payments?limit=${limit}${after && `&after=${after}`}`);
+      expect(page.payments.length).toBeLessThanOrEqual(limit);
+      for (const { amount, partition } of page.payments) listed.push(`${amount} ${partition}`);
+      after = page.next;
+    }
+    expect(listed).toEqual(["4.00 hub", "3.00 p1", "2.00 hub", "1.00 p1"]);
+  }
+  expect((await read(`/payments?reference=${first.uetr}`)).payments).toMatchObject([{ partition: "p1" }]);
+  expect((await it.get("/payments?after=p9:1")).status).toBe(400);
+  it.swarm.chain("p1").scriptAll({ findPayments: fail });
+  expect((await it.get("/payments")).status).toBe(503);
+});
+
+describe("statements", () => {
+  /** Archives every chain so far, and starts a gateway with these archives. */
+  async function archiveAll(): Promise<void> {
+    const settingsOf = async (name: string) => (await it.swarm.chain(name).startArchive()).settings;
+    const partitions = [];
+    for (const one of partitionsOf(it.swarm)) partitions.push({ ...one, ...(await settingsOf(one.name)) });
+    await it.restart({ ...(await settingsOf("hub")), partitions });
+  }
+
+  async function fetchDocument(path: string) {
+    const response = await it.get(`/accounts/EUR/${path}`, payee);
+    const xml = await response.text();
+    const all = (pattern: RegExp) => Array.from(xml.matchAll(pattern), ([, found]) => found);
+    return {
+      status: response.status,
+      balances: all(/<Bal>.*?<Amt[^>]*>([^<]+)/g),
+      entries: all(/<Ntry>.*?<Amt[^>]*>([^<]+)/g),
+      references: all(/<NtryRef>([^<]+)/g),
+      endToEndIds: all(/<EndToEndId>([^<]+)/g),
+      cursor: response.headers.get("x-cursor"),
+    };
+  }
+  const amounts = ["1.00", "2.00", "3.00", "4.00"];
+
+  test("add up with money in transit, once every chain has closed the day", async () => {
+    const [today, tomorrow] = [Date.now(), Date.now() + dayMs];
+    await payInTurns();
+    await it.swarm.relay("p1", "hub");
+    for (const name of ["hub", "p1"]) await it.swarm.chain(name).pass(tomorrow);
+    await archiveAll();
+    expect(await fetchDocument("statement")).toMatchObject({ status: 409 });
+    expect(await fetchDocument("report")).toMatchObject({ status: 503 });
+
+    await it.swarm.relayAll();
+    await it.swarm.addPartition("p3");
+    await archiveAll();
+    const statement = await fetchDocument(`statement?date=${utcDayOf(today)}`);
+    expect(statement).toMatchObject({ balances: ["5000.00", "5010.00"], entries: amounts });
+    expect(statement.endToEndIds).toEqual(["E-1", "E-2", "E-3", "E-4"]);
+    expect(new Set(statement.references).size).toBe(4);
+    expect(await fetchDocument("report")).toMatchObject({ balances: ["5010.00", "5010.00"], entries: [] });
+  }, 60_000);
+
+  test("notifications continue on every chain from one cursor", async () => {
+    await payInTurns();
+    await archiveAll();
+    const { entries, cursor } = await fetchDocument("notifications");
+    expect(entries).toEqual(amounts);
+    expect(await fetchDocument(`notifications?from=${cursor}`)).toMatchObject({ status: 204, cursor });
+    await pay("p1", 5, "5.00");
+    await archiveAll();
+    expect(await fetchDocument(`notifications?from=${cursor}`)).toMatchObject({ entries: ["5.00"] });
+    expect(await fetchDocument("notifications?from=0")).toMatchObject({ entries: { length: 5 } });
+    expect(await fetchDocument("notifications?from=p1:x")).toMatchObject({ status: 400 });
+  }, 60_000);
+});

@@ -71,7 +71,7 @@ describe("a return", () => {
         { amount: "400.00", partition: "hub" },
       ],
     });
-    expect(await send(payer, writeRecall(first))).toBe("ARDT");
+    expect(await send(payer, writeRecall(first))).toBe("already-returned");
     it.swarm.chain("p2").scriptAll({ findFollowUps: fail });
     expect(await sendBack({ ...first, amount: "0.02" })).toBe("503");
   });
@@ -100,7 +100,7 @@ test("a recall from a new home and its answer are tied to the payment", async ()
     { kind: "recall", partition: "hub" },
     { kind: "answer", partition: "p2" },
   ]);
-  expect(await send(payer, writeRecall({ uetr: uetrAt(2) }))).toBe("NOOR");
+  expect(await send(payer, writeRecall({ uetr: uetrAt(2) }))).toBe("unknown");
 });
 
 /** Lets the payee receive 1.00 to 4.00, in turn on a partition and on the hub. */

@@ -7,7 +7,14 @@ import type { GatewayContext } from "../api/handler-context.ts";
 import { isUnavailable } from "../chain/chains.ts";
 import { partitionOf } from "../chain/participant-directory.ts";
 import { formatPlaces, parsePlaces } from "../chain/places.ts";
-import { formatCursor, heightAfter, lastCursorOfBlock, parseCursor, placeOf } from "../delivery/feed-cursor.ts";
+import {
+  CURSOR_FORM,
+  formatCursor,
+  heightAfter,
+  lastCursorOfBlock,
+  parseCursor,
+  placeOf,
+} from "../delivery/feed-cursor.ts";
 import { encodeChunks, runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import {
   type HttpResponse,
@@ -126,7 +133,8 @@ async function readCursor({ caller }: Exchange, sources: readonly Source[], from
   const places = parsePlaces(from);
   const parsed = sources.map(({ chain, scope }) => parseCursor(scope.directory, places.get(chain.name) ?? "0"));
   const isKnown = (name: string) => sources.some(({ chain }) => chain.name === name);
-  if (parsed.includes(undefined)) throw new StatementError(400, "`from` is not a cursor");
+  const isCursor = (place: string) => place === "0" || CURSOR_FORM.test(place);
+  if (!places.values().every(isCursor)) throw new StatementError(400, "`from` is not a cursor");
   // Another gateway may have heard of a new partition first.
   if (!places.keys().every(isKnown)) throw new StatementError(503, "`from` names a partition that is not known here");
   const cursors = parsed.map((one) => one!.cursor);

@@ -50,7 +50,10 @@ const querystring = z.object({
   direction: z.enum(["sent", "received"]).optional(),
   after: z
     .string()
-    .regex(/^([a-z0-9-]+:)?\d{1,15}(\.\d{1,15})?(,[a-z0-9-]+:\d{1,15}(\.\d{1,15})?)*$/, "must be the `next` of a page")
+    .regex(
+      /^([A-Za-z0-9-]+:)?\d{1,15}(\.\d{1,15})?(,[A-Za-z0-9-]+:\d{1,15}(\.\d{1,15})?)*$/,
+      "must be the `next` of a page",
+    )
     .optional()
     .describe("`next` of the previous page"),
   limit: wholeNumber(1, 200).prefault(50),

@@ -39,7 +39,7 @@ import { Store } from "./store/idempotency-store.ts";
 import { createOutbox } from "./store/outbox.ts";
 import { openTables } from "./store/tables.ts";
 import { applyBlock } from "./submission/apply-block.ts";
-import { type ClientInstitution, senderOf } from "./submission/attempt.ts";
+import { type ClientInstitution, otherHomesOf, senderOf } from "./submission/attempt.ts";
 import { Decider } from "./submission/decisions.ts";
 import { createBundles } from "./submission/payment-bundler.ts";
 import { createPipeline } from "./submission/pipeline.ts";
@@ -64,6 +64,8 @@ export interface Gateway extends GatewayContext {
 const DATA_FORMAT = 7;
 /** How long a gateway with open files waits for blocks that validators may still be fetching, ms. */
 const GAP_DEADLINE_MS = 600_000;
+/** A partition that answers within this time was up when the gateway started, ms. */
+const START_UP_MS = 10_000;
 
 const claimDataDir = ({ dataDir }: GatewayConfig) => claimDirectory(dataDir, DATA_FORMAT, ["feeds"]);
 
@@ -240,15 +242,16 @@ function assembleChain(name: string, reach: Reach, common: Common, hub: Running 
   const decider = new Decider({ scopeOf, recent, metrics, now, signal, delegate: keys.delegate });
   const submission = createSubmission(parts, keys, decider, watch.refresh, () => gateway.includedUpTo);
   const sentEntries = submission.resubmitter.entries;
-  const feedSources = { scopeOf, recent, store, offLedger, metrics, institutions, sentEntries };
+  const feedSources = { ...parts, sentEntries, otherHomesOf: otherHomesOf.bind(null, submission) };
   const readFeed = withNettingFeed(createFeedReader(feedSources, signal), netting, feedSources);
   const offLedgerFeeds = pushesNettingFeed(config) ? (["netting"] as const) : [];
   const whenReady = async (task: (running: Running) => Promise<unknown>): Promise<void> => {
     while (watch.newest === undefined && !signal.aborted) await sleep(10, signal);
     if (!signal.aborted) await task(gateway);
   };
-  const once = hub ? [] : [whenReady(sendWebhooks), whenReady(() => netting.run()), watchDesks(parts)];
-  const tasks = [watch.running, whenReady(followChain), ...once];
+  const webhooks = hub?.webhooks ?? new Webhooks({ ...shared, offLedgerFeeds, chainNames: () => chains.names() });
+  const once = hub ? [] : [webhooks.run(), whenReady(() => netting.run()), watchDesks(parts)];
+  const tasks = [watch.running, whenReady(followChain), whenReady(webhooksOn(() => watch.isReachable)), ...once];
   const gateway: Running = {
     ...parts,
     name,
@@ -261,10 +264,9 @@ function assembleChain(name: string, reach: Reach, common: Common, hub: Running 
     files: createPipeline(submission, institutions),
     decider,
     sentEntries,
+    otherHomesOf: feedSources.otherHomesOf,
     readFeed,
-    webhooks:
-      hub?.webhooks ??
-      new Webhooks({ ...shared, readFeed, tracing, offLedgerFeeds, seesChain: () => watch.isReachable }),
+    webhooks,
     proveOffLedger: (bic, uetr, fromEpoch) => netting.of(bic).prove({ uetr, fromEpoch }),
     notReady: () => {
       if (directory() === undefined)
@@ -409,10 +411,19 @@ async function followChain(gateway: Running): Promise<void> {
   });
 }
 
-function sendWebhooks(gateway: Running): Promise<void> {
-  const { webhooks, store, institutions } = gateway;
-  return webhooks.run(store.height, (bic) => (index, requestId, body) => {
-    const caller = { institution: institutions.get(bic)!, index };
-    return takeWebhookAnswer({ gateway, caller }, requestId, body);
-  });
+/** Returns the task that gives a chain to the webhooks. Call it when the gateway begins to follow the chain. */
+function webhooksOn(seesChain: () => boolean) {
+  const began = performance.now();
+  return async (gateway: Running): Promise<void> => {
+    const { name, partition, config, webhooks, store, institutions } = gateway;
+    // A partition that was added or down may have entries from after a new webhook's start.
+    const isPrompt = config.partitions.some((one) => one.name === name) && performance.now() < began + START_UP_MS;
+    webhooks.add({
+      ...gateway,
+      seesChain,
+      startHeight: partition === "" || isPrompt ? store.height : undefined,
+      answersOf: (bic) => (index, requestId, body) =>
+        takeWebhookAnswer({ gateway, caller: { institution: institutions.get(bic)!, index } }, requestId, body),
+    });
+  };
 }

@@ -20,6 +20,7 @@ import { pendingIdIn, requestIdOf } from "./chain/pending-lookup.ts";
 import { settlementDateOf } from "./chain/settlement-date.ts";
 import type { Webhook } from "./delivery/webhooks/post.ts";
 import { pushRequests, type RequestPushOptions } from "./delivery/webhooks/push-requests.ts";
+import { createSlots } from "./delivery/webhooks/slots.ts";
 import { harness, until } from "./testing/harness.ts";
 import { outcomesIn, writeDecision, writeHeld, writeStatusRequest } from "./testing/instant-fixtures.ts";
 import { uetrAt, writeFile } from "./testing/pacs008-fixtures.ts";
@@ -102,12 +103,13 @@ test("requests go out concurrently, and only a 2xx with a pacs.002 on the reques
 
 function pushTo(
   webhook: Webhook,
-  options: Pick<RequestPushOptions, "isSender" | "maxOpenRequests" | "signal">,
+  options: Pick<RequestPushOptions, "isSender" | "signal"> & { readonly maxOpenRequests: number },
   maxSenderBytes?: number,
 ) {
   const receiver = { ...webhook, bic: payee, maxEntryBytes: 100_000 };
   const ignored = { onAnswer: async () => "", onError() {}, log: pino({ level: "silent" }) };
-  return pushRequests({ ...it.gateway, ...ignored, ...options, receiver }, maxSenderBytes);
+  const withSlot = createSlots<number>(options.maxOpenRequests);
+  return pushRequests({ ...it.gateway, ...ignored, ...options, withSlot, receiver }, maxSenderBytes);
 }
 
 test("a sender's requests beyond its share of memory are counted as failed", async () => {

@@ -10,7 +10,10 @@ const CATCH_UP_MS = 500;
  * Waits briefly for the block that a cursor names. Returns undefined once this gateway has it, 400 if the chain does
  * not, and 503 if the gateway is behind or cannot tell.
  */
-export async function checkCursorHeight({ gateway, caller }: Exchange, height: number): Promise<Refusal | undefined> {
+export async function checkCursorHeight(
+  { gateway, caller }: Pick<Exchange, "gateway" | "caller">,
+  height: number,
+): Promise<Refusal | undefined> {
   const { recent } = gateway;
   const isReached = () => height <= recent.height;
   if (!isReached()) await recent.waitFor(height, AbortSignal.timeout(CATCH_UP_MS));
@@ -22,5 +25,7 @@ export async function checkCursorHeight({ gateway, caller }: Exchange, height: n
 }
 
 /** The same for the `next` of a list, which begins with a height. Its form is left to the list. */
-export const checkPageToken = (exchange: Exchange, token = ""): Promise<Refusal | undefined> =>
-  checkCursorHeight(exchange, Number.parseInt(token, 10) || 0);
+export const checkPageToken = (
+  exchange: Pick<Exchange, "gateway" | "caller">,
+  token = "",
+): Promise<Refusal | undefined> => checkCursorHeight(exchange, Number.parseInt(token, 10) || 0);

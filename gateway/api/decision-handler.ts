@@ -1,8 +1,10 @@
 /** Takes the pacs.002 of a creditor's bank, from any transport, and answers with the payments' outcomes. */
 
 import type { SpanContext } from "@opentelemetry/api";
+import { untilFirst } from "../../lib/async/until-first.ts";
 import { acceptedWithoutPosting } from "../../protocol/codec/decision-record.ts";
 import { type PaymentRecord, readRecord } from "../../protocol/codec/payment-message.ts";
+import { isUnavailable } from "../chain/chains.ts";
 import { HELD } from "../chain/message-outcome.ts";
 import { recipientOf } from "../chain/participant-directory.ts";
 import { pendingIdIn, readPendingStates } from "../chain/pending-lookup.ts";
@@ -34,6 +36,8 @@ interface Creditor {
 
 /** The attempt that a document names. Its record is absent if it is about to end, or has ended long ago. */
 interface Hold {
+  /** The chain that holds the payment, which is its sender's home. */
+  readonly chain: GatewayContext;
   readonly id: string;
   readonly original: OriginalPayment;
   readonly record: PaymentRecord | undefined;
@@ -64,8 +68,7 @@ export async function answerDecisions(
   document: AboutRequests,
   xml: boolean,
 ): Promise<HttpResponse> {
-  const { directory } = creditor.gateway.scopeOf(creditor.caller.index);
-  const to = recipientOf(creditor.caller.institution, directory);
+  const to = recipientOf(creditor.caller.institution, creditor.gateway.chains.directory());
   const decline = (status: number, reason: string, description = "") =>
     rejectResponse(status, { reference: document.messageId, reason, description, time: Date.now() }, xml, to);
   const holds = await findHolds(creditor, document);
@@ -86,7 +89,7 @@ export async function answerDecisions(
     const hold = { id: holds[at]!.id, resolved: ends[at]! };
     const status = { postingStatus, reasonCode };
     const isForwarded = await forwardPostingStatus(
-      creditor.gateway,
+      holds[at]!.chain,
       creditor.caller,
       hold,
       status,
@@ -94,7 +97,8 @@ export async function answerDecisions(
     );
     if (!isForwarded) return isForwarded === false ? NO_REQUEST : NO_OUTCOME;
   }
-  const transactions = holds.map(({ id, original, record }, at): TransactionStatus => {
+  const transactions = holds.map(({ chain, id, original, record }, at): TransactionStatus => {
+    const { directory } = chain.scopeOf(creditor.caller.index);
     const uetr = record ? uuidFromBytes(record.uetr) : original.uetr;
     const outcome = ends[at] && outcomeOfResolution(directory, ends[at], record?.currency);
     return statusOf({ ...original, uetr }, { pendingId: id, status: "PDNG", reason: undefined, ...outcome });
@@ -129,20 +133,36 @@ async function findHolds(
   { sender, decisions }: AboutRequests,
 ): Promise<readonly Hold[] | HttpResponse> {
   const { index } = creditor.caller;
-  const wrongSender = checkHeaderSender(creditor.gateway.scopeOf(index).directory, index, sender);
+  const wrongSender = checkHeaderSender(creditor.gateway.chains.directory()!, index, sender);
   if (wrongSender) return problem(400, wrongSender.message);
   const found = await Promise.all(decisions.map((decision) => findHold(creditor, decision)));
   return found.find((one) => "status" in one) ?? found.filter((one) => "id" in one);
 }
 
-/** Only the request's MsgId selects the attempt: a UETR may belong to a newer one, which the bank has not seen. */
+/** A request's MsgId does not name its chain. Unless this gateway knows it, all are asked, and none waits for another. */
 async function findHold(
+  { gateway: { chains }, caller }: Creditor,
+  decision: AboutRequests["decisions"][number],
+): Promise<Hold | HttpResponse> {
+  const id = pendingIdIn(decision.original.messageId);
+  if (id === undefined) return NO_REQUEST;
+  const known = chains.followed().find(({ recent }) => recent.requested.has(id) || recent.resolutionOf(id));
+  if (known) return findHoldOn({ gateway: known, caller }, id, decision);
+  const asked = chains.names().map(async (name) => {
+    const chain = chains.named(name);
+    return isUnavailable(chain) ? NO_OUTCOME : findHoldOn({ gateway: chain, caller }, id, decision);
+  });
+  const found = await untilFirst(asked, (one) => one !== NO_REQUEST && one !== NO_OUTCOME);
+  return found.find((one) => one !== NO_REQUEST) ?? NO_REQUEST;
+}
+
+/** Only the request's MsgId selects the attempt: a UETR may belong to a newer one, which the bank has not seen. */
+async function findHoldOn(
   { gateway, caller }: Creditor,
+  id: string,
   decision: AboutRequests["decisions"][number],
 ): Promise<Hold | HttpResponse> {
   const { original } = decision;
-  const id = pendingIdIn(original.messageId);
-  if (id === undefined) return NO_REQUEST;
   // ACWP may have gone through a gateway that is a block ahead.
   const requested = !onlyFollowsAcwp(decision) && gateway.recent.requested.get(id);
   const known = requested
@@ -158,11 +178,11 @@ async function findHold(
   const record = payment && readRecord(payment.record, 0);
   if (record && original.uetr && original.uetr !== uuidFromBytes(record.uetr))
     return problem(404, "nothing was decided: OrgnlUETR is not that of the request with this OrgnlMsgId");
-  return { id, original, record, resolved: kind === "resolved" ? state : undefined };
+  return { chain: gateway, id, original, record, resolved: kind === "resolved" ? state : undefined };
 }
 
 function decide(creditor: Creditor, hold: Hold, decision: Partial<Decision>, traceContext?: SpanContext) {
-  const { tracing } = creditor.gateway;
+  const { tracing } = hold.chain;
   const { verdict } = decision;
   const ending = endHold(creditor, hold, decision);
   // Without its record, the hold is not known to be this bank's.
@@ -175,12 +195,12 @@ function decide(creditor: Creditor, hold: Hold, decision: Partial<Decision>, tra
 }
 
 async function endHold(
-  { gateway, caller }: Creditor,
-  { id, record, resolved }: Hold,
+  { caller }: Creditor,
+  { chain, id, record, resolved }: Hold,
   { verdict, reasonCode }: Partial<Decision>,
 ) {
   if (resolved || !verdict) return resolved;
-  if (!record) return gateway.recent.awaitResolution(id, SETTLING_MS);
+  if (!record) return chain.recent.awaitResolution(id, SETTLING_MS);
   const bank = { client: caller.institution, institution: caller.index };
-  return gateway.decider.decide(bank, { pendingId: Buffer.from(id, "hex"), record, verdict, reasonCode });
+  return chain.decider.decide(bank, { pendingId: Buffer.from(id, "hex"), record, verdict, reasonCode });
 }

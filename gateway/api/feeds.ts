@@ -1,12 +1,13 @@
 /** Reads a caller's feed, for both transports. */
 
-import type { Directory } from "../chain/participant-directory.ts";
 import type { PublicFeed } from "../delivery/block-places.ts";
 import { formatCursor, type Gone, parseCursor, placeOf } from "../delivery/feed-cursor.ts";
 import type { FeedEvent } from "../delivery/lanes.ts";
+import { splitPlaces, type WriteCursor } from "../delivery/linked-cursor.ts";
 import { REAUTHENTICATE_MS, type Refusal, reauthenticate, refuse } from "./authentication.ts";
 import { checkCursorHeight } from "./cursor-height.ts";
 import type { Exchange } from "./exchange.ts";
+import { type CallerEvent, LinkedFeed } from "./linked-feed.ts";
 
 export const TOO_MANY_STREAMS = refuse(429, "too many readers wait");
 
@@ -20,29 +21,64 @@ interface FeedRequest {
   readonly stopWaiting: AbortSignal;
 }
 
+type Reader = Pick<Exchange, "gateway" | "caller">;
+
+export const NO_CURSOR = refuse(400, "the place to read from is not a cursor");
+
+const isLinked = ({ gateway }: Reader): boolean => gateway.chains.directory()?.isLinked === true;
+
 /** Yields the feed's events. A refusal or a gap is the last one. The exchange must hold the place of a stream. */
-export async function* readCallerFeed(
-  exchange: Exchange,
-  { name, from, signal, stopWaiting }: FeedRequest,
-): AsyncGenerator<FeedEvent | Refusal> {
-  const { gateway, caller } = exchange;
-  const start = parseCursor(gateway.scopeOf(caller.index).directory, from);
-  if (start?.kind !== "ok") return yield start ?? refuse(400, "the place to read from is not a cursor");
-  const unreached = await checkCursorHeight(exchange, placeOf(start.cursor).height);
-  const isValid = !unreached || (await feedReaches(exchange, name, start.cursor, signal));
+export async function* readCallerFeed(exchange: Exchange, request: FeedRequest): AsyncGenerator<CallerEvent> {
+  const places = splitPlaces(request.from);
+  if (places === undefined) return yield NO_CURSOR;
+  // After a first link, the reader has to come again for the partition's entries.
+  if (places.size === 1 && !isLinked(exchange))
+    return yield* readChainFeed(exchange, request, () => isLinked(exchange));
+  yield* whileAllowed(exchange, request, (ended) => new LinkedFeed(exchange, request.name, places).read(ended));
+}
+
+/** Like `readCallerFeed`, for the reader's chain alone and from that chain's own cursor. */
+export async function* readChainFeed(
+  reader: Reader,
+  request: FeedRequest,
+  isOutdated?: () => boolean,
+): AsyncGenerator<CallerEvent> {
+  const { gateway, caller } = reader;
+  const { name, from, signal } = request;
+  const { directory } = gateway.scopeOf(caller.index);
+  const write: WriteCursor = (resume) => formatCursor(directory, resume);
+  const start = parseCursor(directory, from);
+  if (start === undefined) return yield NO_CURSOR;
+  const writeGone: WriteCursor = (resume) => (resume.cursor === 0n ? "0" : write(resume));
+  if (start.kind === "gone") return yield { ...start, write: writeGone };
+  const unreached = await checkCursorHeight(reader, placeOf(start.cursor).height);
+  const isValid = !unreached || (await feedReaches(reader, name, start.cursor, signal));
   if (signal.aborted) return;
   if (!isValid) return yield unreached;
+  const read = (ended: AbortSignal) => gateway.readFeed(caller.index, name, start, ended);
+  for await (const event of whileAllowed(reader, request, read, isOutdated))
+    yield event.kind === "refused" ? event : { ...event, write };
+}
+
+/** Passes events on until the request ends, or its caller may no longer act for the institution. */
+async function* whileAllowed<Event extends FeedEvent | Refusal>(
+  { gateway, caller }: Reader,
+  { signal, stopWaiting }: FeedRequest,
+  read: (ended: AbortSignal) => AsyncIterable<Event>,
+  isOutdated = () => false,
+): AsyncGenerator<Event | Refusal> {
+  if (signal.aborted) return;
   const ended = new AbortController();
   let isCurrent = false;
   let refusal: Refusal | undefined;
   const check = () => {
     refusal ??= reauthenticate(gateway, caller);
-    if (refusal || signal.aborted || (isCurrent && stopWaiting.aborted)) ended.abort();
+    if (refusal || signal.aborted || (isCurrent && (stopWaiting.aborted || isOutdated()))) ended.abort();
   };
   const timer = setInterval(check, REAUTHENTICATE_MS);
   for (const each of [signal, stopWaiting]) each.addEventListener("abort", check);
   try {
-    for await (const event of gateway.readFeed(caller.index, name, start, ended.signal)) {
+    for await (const event of read(ended.signal)) {
       isCurrent = event.kind === "progress" && event.isCurrent;
       check();
       if (!refusal) yield event;
@@ -57,7 +93,7 @@ export async function* readCallerFeed(
 }
 
 /** A feed that is not read from the chain outlasts a restore, and is then ahead of it. */
-async function feedReaches({ gateway, caller }: Exchange, name: PublicFeed, cursor: bigint, signal: AbortSignal) {
+async function feedReaches({ gateway, caller }: Reader, name: PublicFeed, cursor: bigint, signal: AbortSignal) {
   for await (const event of gateway.readFeed(caller.index, name, { cursor: cursor - 1n }, signal)) {
     if (event.kind !== "progress" || event.cursor >= cursor) return true;
     if (event.isCurrent) break;
@@ -66,8 +102,8 @@ async function feedReaches({ gateway, caller }: Exchange, name: PublicFeed, curs
 }
 
 /** Describes a gap to the client. `from` is the cursor to continue from. */
-export function describeGone(chain: Directory, gone: Gone) {
-  const { cursor, restoredHeight, detail } = gone;
-  const from = cursor === 0n ? "0" : formatCursor(chain, gone);
+export function describeGone(gone: CallerEvent & Gone) {
+  const { restoredHeight, detail } = gone;
+  const from = gone.write(gone);
   return { detail: `${detail}. Go on from cursor ${from}`, from, restoredHeight };
 }

@@ -60,10 +60,15 @@ export class Chains<Chain extends Followed> {
     return why === undefined ? chain : unavailable(`${name}: ${why}`);
   }
 
+  /** Returns the names of the hub and of its partitions or, until the hub has answered once, of the configured ones. */
+  names(): readonly string[] {
+    const partitions = this.byName.get(hubName)?.directory()?.partitions;
+    return partitions ? [hubName, ...partitions.toSorted()] : [...this.byName.keys()];
+  }
+
   /** Returns the hub, then every partition that the hub names, by name; never only some of them. */
   all(): readonly Chain[] | Unavailable {
-    const partitions = this.byName.get(hubName)?.directory()?.partitions ?? [];
-    const found = [hubName, ...partitions.toSorted()].map((name) => this.named(name));
+    const found = this.names().map((name) => this.named(name));
     return found.find(isUnavailable) ?? (found as Chain[]);
   }
 

@@ -1,12 +1,13 @@
 /** A feed entry as JSON: the schema `FeedEntry` of the OpenAPI document. */
-import type { Directory } from "../chain/participant-directory.ts";
-import { formatCursor, resumeAfter } from "./feed-cursor.ts";
+
+import { resumeAfter } from "./feed-cursor.ts";
 import type { FeedEntry } from "./feed-entry-builder.ts";
+import type { WriteCursor } from "./linked-cursor.ts";
 
 /** Yields one line without its end, in pieces. It uses up the entry's XML. */
-export function* serializeEntry(chain: Directory, entry: FeedEntry): Generator<string> {
+export function* serializeEntry(write: WriteCursor, entry: FeedEntry): Generator<string> {
   const { kind, height, position, name, messageId, from, settled, deadline, cycle, uetrs, xml } = entry;
-  const cursor = formatCursor(chain, resumeAfter(entry));
+  const cursor = write(resumeAfter(entry));
   const traceparent = entry.trace?.traceparent;
   const fields = {
     cursor,

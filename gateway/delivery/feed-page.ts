@@ -18,7 +18,7 @@ import type { Metrics } from "../runtime/metrics.ts";
 import type { FilePart } from "../store/file-record.ts";
 import type { Store } from "../store/idempotency-store.ts";
 import type { ClientInstitution, OffLedger } from "../submission/attempt.ts";
-import { reviewReport } from "../submission/idempotency.ts";
+import { type IdempotencyScope, reviewReport } from "../submission/idempotency.ts";
 import { rebuildRecord, sliceRecord } from "../submission/rebuild-file-from-chain.ts";
 import type { SentEntry } from "../submission/resubmission.ts";
 import { buildStatusReport } from "../submission/status-report-builder.ts";
@@ -43,6 +43,8 @@ export interface FeedSources {
   readonly institutions: ReadonlyMap<string, ClientInstitution>;
   /** Bundle entries that this gateway has just submitted, by name. */
   readonly sentEntries: ReadonlyMap<string, SentEntry>;
+  /** Returns where else the payments of a bank that has moved may have settled. */
+  readonly otherHomesOf: (institution: number) => IdempotencyScope["otherHomes"];
 }
 
 const RETRY_MS = 250;
@@ -390,7 +392,8 @@ async function reviewLocalReport(reader: Reader, report: PlacedReport) {
   const file = sliceRecord(part.file, part.part);
   const built = await runCooperatively(buildStatusReport(file, { parts: [report.state] }, "now"));
   for (; !signal.aborted; await sleep(RETRY_MS, signal)) {
-    const scope = { ...scopeOf(institution), store, books: offLedger.booksOf(institution) };
+    const otherHomes = reader.otherHomesOf(institution);
+    const scope = { ...scopeOf(institution), store, books: offLedger.booksOf(institution), otherHomes };
     const reviewed = await reviewReport(scope, { ...file, received: report.time }, built);
     const bank = bankOf(reader, scope.directory);
     if (reviewed) return buildLocalEntries(bank, report, file, reviewed, reader.after);

@@ -13,6 +13,8 @@ interface ReadOptions {
   readonly queuesBySender?: boolean;
   /** Reads only this institution's entries, from a cursor without lanes. */
   readonly sender?: number;
+  /** Lanes that the reader may open. */
+  readonly maxLanes?: number;
 }
 
 /** Yields what follows a cursor, until a gap or until the signal aborts. It waits for sources that do not answer. */
@@ -63,7 +65,7 @@ export function createFeedReader(sources: FeedSources, stopped: AbortSignal): Re
     for (const key of parked.keys()) take(key)?.close();
   });
 
-  return (institution, name, after, signal, { delayMs, queuesBySender, sender: only } = {}) => {
+  return (institution, name, after, signal, { delayMs, queuesBySender, sender: only, maxLanes } = {}) => {
     const feed = `${institution}/${name}/${only ?? "all"}`;
     const readPage = createPageReader({ ...shared, institution, name, delayMs });
     let resume = after;
@@ -71,6 +73,7 @@ export function createFeedReader(sources: FeedSources, stopped: AbortSignal): Re
       {
         recent,
         readPage: only === undefined ? readPage : (request) => readPage({ ...request, senders: only }),
+        maxLanes,
         isUrgent: name === "requests",
         turnLength: name === "requests" && !queuesBySender ? REQUESTS_PER_TURN : undefined,
         onEntries(entries) {

@@ -107,6 +107,8 @@ export interface LaneSource {
   readonly isUrgent: boolean;
   /** More entries of one sender at once are a burst, which comes in turns of this length. Default: no limit. */
   readonly turnLength?: number | undefined;
+  /** Default: `MAX_LANES`. */
+  readonly maxLanes?: number | undefined;
   readonly onEntries: (entries: readonly FeedEntry[]) => void;
   /** Is told that the client has all entries up to this cursor. */
   readonly onSearched: (cursor: bigint) => void;
@@ -117,6 +119,7 @@ export interface LaneSource {
 
 export class LaneReader {
   private readonly source: LaneSource;
+  private readonly maxLanes: number;
   private readonly main: Lane;
   /** By sender. */
   private readonly lanes = new Map<number, Lane>();
@@ -133,6 +136,7 @@ export class LaneReader {
   /** `searchedTo`: a later cursor, up to which the feed is known to have no entry. */
   constructor(source: LaneSource, { cursor, behind = [] }: Resume, searchedTo?: bigint) {
     this.source = source;
+    this.maxLanes = source.maxLanes ?? MAX_LANES;
     this.newest = cursor;
     this.main = new Lane(searchedTo ?? cursor);
     this.main.onEvent = this.changed.notify;
@@ -215,7 +219,7 @@ export class LaneReader {
     if (event.kind === "entries") return this.takeEntries(lane, this.takeTurn(lane, event.entries));
     if (event.kind === "end" && lane === main) this.isBurstsTurn = true;
     if (event.kind === "gap" && this.newest > 0n) return this.goneUpTo(event);
-    if (event.kind === "late" && this.lanes.size + event.senders.length > MAX_LANES) lane.advance();
+    if (event.kind === "late" && this.lanes.size + event.senders.length > this.maxLanes) lane.advance();
     else {
       lane.close();
       lane.passTo(event.kind === "late" ? event.cursor : lastCursorOfBlock(event.last));
@@ -239,7 +243,7 @@ export class LaneReader {
     if (event?.kind !== "entries" || waiting <= turnLength) return undefined;
     const bySender = [...Map.groupBy(event.entries, ({ sender }) => sender)];
     const senders = bySender.flatMap(([sender, { length }]) => (length > turnLength ? sender : []));
-    const hasLanes = senders.length > 0 && this.lanes.size + senders.length <= MAX_LANES;
+    const hasLanes = senders.length > 0 && this.lanes.size + senders.length <= this.maxLanes;
     return hasLanes ? { kind: "late", cursor, senders } : undefined;
   }
 

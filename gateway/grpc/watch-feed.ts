@@ -13,10 +13,10 @@ import {
   WatchFeedResponseSchema,
 } from "../../protocol/proto/gateway/v1/gateway_pb.js";
 import { describeGone, readCallerFeed } from "../api/feeds.ts";
-import type { Directory } from "../chain/participant-directory.ts";
 import { PUBLIC_FEEDS } from "../delivery/block-places.ts";
-import { formatCursor, resumeAfter } from "../delivery/feed-cursor.ts";
+import { resumeAfter } from "../delivery/feed-cursor.ts";
 import type { FeedEntry } from "../delivery/feed-entry-builder.ts";
+import type { WriteCursor } from "../delivery/linked-cursor.ts";
 import { encodeText, runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import { type Call, errorOf, STOPPING } from "./call.ts";
 import { readRequests } from "./request-reader.ts";
@@ -40,21 +40,21 @@ export async function watchFeed(stream: ServerHttp2Stream, call: Call, stopWaiti
     const names = FeedSchema.values.slice(1).map((value) => value.name);
     throw new ConnectError(`feed must be one of ${names.join(", ")}`, Code.InvalidArgument);
   }
-  const chain = exchange.gateway.scopeOf(exchange.caller.index).directory;
   let caughtUp = false;
   for await (const event of readCallerFeed(exchange, { name, from: cursor || "0", signal, stopWaiting })) {
     switch (event.kind) {
       case "entries":
-        await sendEntries(call, chain, event.entries);
+        await sendEntries(call, event.write, event.entries);
         if (!call.closed.aborted)
           exchange.gateway.tracing?.deliveries.delivered(exchange.caller.institution.bic, "grpc", event.entries);
         break;
       case "progress":
-        if (event.isCurrent && !caughtUp) await sendCaughtUp(call);
-        caughtUp ||= event.isCurrent;
+        if (caughtUp || !event.isCurrent || event.delayed?.length) break;
+        await sendCaughtUp(call);
+        caughtUp = true;
         break;
       case "gone":
-        throw await sendGone(call, describeGone(chain, event));
+        throw await sendGone(call, describeGone(event));
       case "refused":
         throw errorOf(event);
     }
@@ -91,28 +91,28 @@ async function sendGone(call: Call, { detail, from, restoredHeight }: ReturnType
   return new ConnectError(detail, Code.OutOfRange);
 }
 
-async function sendEntries(call: Call, chain: Directory, entries: readonly FeedEntry[]): Promise<void> {
+async function sendEntries(call: Call, write: WriteCursor, entries: readonly FeedEntry[]): Promise<void> {
   for (let next = 0; next < entries.length; ) {
     const out = new ResponseWriter(entries.length - next);
-    next = await runCooperatively(fillResponse(out, chain, entries, next));
+    next = await runCooperatively(fillResponse(out, write, entries, next));
     await call.send(out);
   }
 }
 
 /** Returns the position of the first entry that is left. */
-function* fillResponse(out: ResponseWriter, chain: Directory, entries: readonly FeedEntry[], from: number) {
+function* fillResponse(out: ResponseWriter, write: WriteCursor, entries: readonly FeedEntry[], from: number) {
   let at = from;
   for (; at < entries.length && !out.isFull; at++) {
-    writeEntry(out, chain, entries[at]!, yield* encodeText(entries[at]!.xml));
+    writeEntry(out, write, entries[at]!, yield* encodeText(entries[at]!.xml));
     yield;
   }
   return at;
 }
 
-function writeEntry(out: ResponseWriter, chain: Directory, entry: FeedEntry, xml: string | readonly Buffer[]): void {
+function writeEntry(out: ResponseWriter, write: WriteCursor, entry: FeedEntry, xml: string | readonly Buffer[]): void {
   const { field } = FeedEntrySchema;
   const start = out.open(WatchFeedResponseSchema.field.entries);
-  out.text(field.cursor, formatCursor(chain, resumeAfter(entry)));
+  out.text(field.cursor, write(resumeAfter(entry)));
   for (const uetr of entry.uetrs) out.text(field.uetrs, uetr);
   out.text(field.xml, xml);
   out.number(field.kind, KINDS[entry.kind] ?? EntryKind.DOCUMENT);

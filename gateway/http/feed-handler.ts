@@ -4,12 +4,12 @@ import type { ServerResponse } from "node:http";
 import type { Refusal } from "../api/authentication.ts";
 import type { Exchange } from "../api/exchange.ts";
 import { describeGone, readCallerFeed, TOO_MANY_STREAMS } from "../api/feeds.ts";
-import type { Directory } from "../chain/participant-directory.ts";
+import type { CallerEvent } from "../api/linked-feed.ts";
 import type { PublicFeed } from "../delivery/block-places.ts";
-import { formatCursor, type Gone, type Resume, resumeAfter } from "../delivery/feed-cursor.ts";
+import { type Gone, type Resume, resumeAfter } from "../delivery/feed-cursor.ts";
 import type { FeedEntry } from "../delivery/feed-entry-builder.ts";
 import { serializeEntry } from "../delivery/feed-json.ts";
-import type { FeedEvent } from "../delivery/lanes.ts";
+import type { WriteCursor } from "../delivery/linked-cursor.ts";
 import { encodeChunks, runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import {
   type HttpResponse,
@@ -28,8 +28,7 @@ const NOT_KNOWN = retryLater(
 );
 
 interface Reading {
-  readonly chain: Directory;
-  readonly events: AsyncIterable<FeedEvent | Refusal>;
+  readonly events: AsyncIterable<CallerEvent>;
   readonly response: ServerResponse;
   /** Ends the events when it fires. */
   readonly stalled: NodeJS.Timeout;
@@ -47,7 +46,7 @@ export async function serveFeed(
   stopping: AbortSignal,
 ): Promise<HttpResponse | undefined> {
   if (!exchange.takeStream()) return refusalResponse(TOO_MANY_STREAMS);
-  const { directory: chain, timeoutMs } = exchange.gateway.scopeOf(exchange.caller.index);
+  const { timeoutMs } = exchange.gateway.scopeOf(exchange.caller.index);
   const waitMs = 1000 * Math.min(wait, FEED_LIMITS.waitSeconds);
   const ended = new AbortController();
   const waited = new AbortController();
@@ -63,7 +62,7 @@ export async function serveFeed(
     if (!response.destroyed)
       gateway.tracing?.deliveries.delivered(caller.institution.bic, follow ? "stream" : "page", entries);
   }
-  const reading = { chain, events, response, stalled, onWritten };
+  const reading = { events, response, stalled, onWritten };
   try {
     return await (follow ? writeStream(reading) : writePage(reading, limit));
   } finally {
@@ -74,10 +73,12 @@ export async function serveFeed(
 }
 
 /** A page is written as its entries are read, and `next` comes last, so it can end after any entry. */
-async function writePage({ chain, events, response, stalled, onWritten }: Reading, limit: number) {
+async function writePage({ events, response, stalled, onWritten }: Reading, limit: number) {
   let count = 0;
   let length = 0;
   let next: Resume = { cursor: 0n };
+  let write: WriteCursor;
+  let delayed: readonly string[] | undefined;
   let isCurrent = false;
   const isFull = () => count >= limit || length >= FEED_LIMITS.pageLength;
   function begin(): void {
@@ -89,7 +90,7 @@ async function writePage({ chain, events, response, stalled, onWritten }: Readin
     for (const entry of entries) {
       if (isFull()) return;
       if (count++ > 0) yield ",";
-      for (const piece of serializeEntry(chain, entry)) {
+      for (const piece of serializeEntry(write, entry)) {
         length += piece.length;
         yield piece;
       }
@@ -101,18 +102,23 @@ async function writePage({ chain, events, response, stalled, onWritten }: Readin
     isCurrent = event.kind === "progress" && event.isCurrent;
     if (event.kind === "entries") {
       const before = count;
+      write = event.write;
       begin();
       await writeChunks(response, await runCooperatively(encodeChunks(serialize(event.entries))));
       onWritten(event.entries.slice(0, count - before));
       stalled.refresh();
-    } else if (event.kind === "progress") next = event;
+    } else if (event.kind === "progress") {
+      next = event;
+      ({ write, delayed } = event);
+    }
     // A reader that has got entries meets the obstacle again when it continues.
-    else if (count === 0) return obstacleResponse(chain, event);
+    else if (count === 0) return obstacleResponse(event);
     if (isFull() || (isCurrent && count > 0)) break;
   }
   if (count === 0 && !isCurrent) return NOT_KNOWN;
   begin();
-  const rest = { next: formatCursor(chain, next), delayedSenders: next.behind?.length };
+  const delayedChains = delayed?.length ? delayed : undefined;
+  const rest = { next: write!(next), delayedSenders: next.behind?.length, delayedChains };
   return void response.end(`],${JSON.stringify(rest).slice(1)}\n`);
 }
 
@@ -123,7 +129,7 @@ const STREAM_HEADERS = {
   "x-accel-buffering": "no",
 };
 
-async function writeStream({ chain, events, response, stalled, onWritten }: Reading) {
+async function writeStream({ events, response, stalled, onWritten }: Reading) {
   let heartbeat: NodeJS.Timeout | undefined;
   function begin(): void {
     if (response.headersSent) return;
@@ -133,9 +139,9 @@ async function writeStream({ chain, events, response, stalled, onWritten }: Read
     const beat = () => response.writableNeedDrain || response.write("\n");
     heartbeat = setInterval(beat, 1000 * FEED_LIMITS.heartbeatSeconds);
   }
-  function* serialize(entries: readonly FeedEntry[]): Generator<string> {
+  function* serialize(entries: readonly FeedEntry[], write: WriteCursor): Generator<string> {
     for (const entry of entries) {
-      yield* serializeEntry(chain, entry);
+      yield* serializeEntry(write, entry);
       yield "\n";
     }
   }
@@ -144,11 +150,11 @@ async function writeStream({ chain, events, response, stalled, onWritten }: Read
     for await (const event of events) {
       if (event.kind === "entries") {
         begin();
-        await writeChunks(response, await runCooperatively(encodeChunks(serialize(event.entries))));
+        await writeChunks(response, await runCooperatively(encodeChunks(serialize(event.entries, event.write))));
         onWritten(event.entries);
       } else if (event.kind === "progress") {
         if (event.isCurrent) begin();
-      } else if (!response.headersSent) return obstacleResponse(chain, event);
+      } else if (!response.headersSent) return obstacleResponse(event);
     }
   } finally {
     clearInterval(heartbeat);
@@ -156,8 +162,8 @@ async function writeStream({ chain, events, response, stalled, onWritten }: Read
   return response.headersSent ? void response.end() : NOT_KNOWN;
 }
 
-export function obstacleResponse(chain: Directory, obstacle: Gone | Refusal): HttpResponse {
+export function obstacleResponse(obstacle: (CallerEvent & Gone) | Refusal): HttpResponse {
   if (obstacle.kind === "refused") return refusalResponse(obstacle);
-  const { detail, from, restoredHeight } = describeGone(chain, obstacle);
+  const { detail, from, restoredHeight } = describeGone(obstacle);
   return { ...problem(410, detail), body: `${JSON.stringify({ status: 410, detail, from, restoredHeight })}\n` };
 }

@@ -1,10 +1,13 @@
 /** The pending payments that an institution has sent or has to decide, by quorum read. */
+
 import { readRecord } from "../../protocol/codec/payment-message.ts";
 import { currencyByNumber } from "../../protocol/ledger/accounts/currencies.ts";
+import { hubName } from "../../protocol/ledger/links/peer.ts";
 import type { PendingPayment } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { checkPageToken } from "../api/cursor-height.ts";
 import type { Exchange } from "../api/exchange.ts";
 import { TOO_MANY_UNREAD } from "../api/status-query-handlers.ts";
+import { isUnavailable } from "../chain/chains.ts";
 import { HELD } from "../chain/message-outcome.ts";
 import type { Directory } from "../chain/participant-directory.ts";
 import { readPendingPage, requestIdOf } from "../chain/pending-lookup.ts";
@@ -14,19 +17,39 @@ import { uuidFromBytes } from "../iso20022/uetr.ts";
 import { type HttpResponse, jsonResponse, problem, refusalResponse, retryLater } from "../runtime/http-responses.ts";
 import { outcomeOfPending } from "../submission/status-report-builder.ts";
 
+const NO_TOKEN = problem(400, "`after`: not the `next` of a page");
+
+/** Lists chain after chain. In a partition, `next` is its name, `_`, and its own token. */
 export async function getPendingResponse(
   exchange: Exchange,
-  { after: pageToken, limit: pageSize }: { readonly after: string; readonly limit: number },
+  { after, limit }: { readonly after: string; readonly limit: number },
 ): Promise<HttpResponse> {
-  if (!exchange.reserveCapacity(pageSize)) return TOO_MANY_UNREAD;
-  const refusal = await checkPageToken(exchange, pageToken);
+  if (!exchange.reserveCapacity(limit)) return TOO_MANY_UNREAD;
+  const { gateway, caller } = exchange;
+  const chains = gateway.chains.all();
+  if (isUnavailable(chains)) return retryLater(503, 1000, chains.reason);
+  const [, name = hubName, token = ""] = /^(?:(.+)_)?(.*)$/s.exec(after)!;
+  const first = chains.findIndex((chain) => chain.name === name);
+  if (first < 0) return NO_TOKEN;
+  const refusal = await checkPageToken({ gateway: chains[first]!, caller }, token);
   if (refusal) return refusalResponse(refusal);
-  const institution = exchange.caller.index;
-  const scope = exchange.gateway.scopeOf(institution);
-  const page = await readPendingPage(scope, { institution, pageToken, pageSize });
-  if (page === undefined) return retryLater(503, 1000, "too few validators agree on the pending payments");
-  if (page === "invalid") return problem(400, "`after`: not the `next` of a page");
-  return jsonResponse({ ...page, payments: page.payments.map((one) => describePending(scope.directory, one)) });
+  const payments: ReturnType<typeof describePending>[] = [];
+  for (const chain of chains.slice(first)) {
+    const prefix = chain.name === hubName ? "" : `${chain.name}_`;
+    if (payments.length >= limit) return jsonResponse({ payments, next: prefix });
+    const scope = chain.scopeOf(caller.index);
+    const pageToken = chain.name === name ? token : "";
+    const page = await readPendingPage(scope, {
+      institution: caller.index,
+      pageToken,
+      pageSize: limit - payments.length,
+    });
+    if (page === undefined) return retryLater(503, 1000, "too few validators agree on the pending payments");
+    if (page === "invalid") return NO_TOKEN;
+    payments.push(...page.payments.map((one) => describePending(scope.directory, one)));
+    if (page.next) return jsonResponse({ payments, next: prefix + page.next });
+  }
+  return jsonResponse({ payments });
 }
 
 export function describePending({ institutions }: Directory, payment: PendingPayment) {

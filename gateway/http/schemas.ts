@@ -180,6 +180,10 @@ const feedPage = z
     entries: z.array(feedEntry),
     next: text("Pass it as `from` for the next page, at any gateway. An empty page advances it too"),
     delayedSenders: z.int().optional().describe("So many senders may have earlier entries, which come on later pages"),
+    delayedChains: z
+      .array(z.string())
+      .optional()
+      .describe("Partitions, or `hub`, that are slow or down. `next` keeps their place"),
   })
   .meta({ id: "FeedPage" });
 
@@ -372,7 +376,7 @@ export const listAccounts = {
 export const listPending = {
   operationId: "listPendingPayments",
   tags: ["Payments"],
-  summary: "Pending payments that the caller has sent or has to decide, oldest first",
+  summary: "Pending payments that the caller has sent or has to decide, oldest first in each partition",
   querystring: z.object({
     after: z.string().max(200).default("").describe("`next` of the previous page"),
     limit: wholeNumber(1, 1000).prefault(100),

@@ -1,10 +1,14 @@
 /** What a bank with a webhook asks of the gateway: its state, a replay, and an entry that came without its XML. */
+import { untilFirst } from "../../lib/async/until-first.ts";
 import type { Exchange } from "../api/exchange.ts";
-import { readCallerFeed, TOO_MANY_STREAMS } from "../api/feeds.ts";
+import { NO_CURSOR, readChainFeed, TOO_MANY_STREAMS } from "../api/feeds.ts";
+import type { GatewayContext } from "../api/handler-context.ts";
+import { isUnavailable } from "../chain/chains.ts";
 import type { PublicFeed } from "../delivery/block-places.ts";
 import { formatCursor, heightAfter, oldestOf, parseCursor } from "../delivery/feed-cursor.ts";
 import { serializeEntry } from "../delivery/feed-json.ts";
 import type { FeedEvent } from "../delivery/lanes.ts";
+import { joinPlaces, type Places, splitPlaces, type WriteCursor, withPlace } from "../delivery/linked-cursor.ts";
 import { encodeChunks, runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import { type HttpResponse, jsonResponse, problem, refusalResponse, retryLater } from "../runtime/http-responses.ts";
 import { obstacleResponse } from "./feed-handler.ts";
@@ -19,53 +23,80 @@ export async function getWebhookStatus({ gateway, caller }: Exchange): Promise<H
   return status ? jsonResponse(status) : problem(404, "the institution has no webhook");
 }
 
-/** Takes only a cursor from which the feed can be read. */
-export function replayWebhook(exchange: Exchange, { feed, from }: FeedPlace<Exclude<PublicFeed, "requests">>) {
+/** Takes only a cursor from which the feed can be read, on every chain. */
+export async function replayWebhook(exchange: Exchange, { feed, from }: FeedPlace<Exclude<PublicFeed, "requests">>) {
   const { gateway, caller } = exchange;
-  return answerFromFeed(exchange, { feed, from }, async () => {
-    const chain = gateway.scopeOf(caller.index).directory;
-    const cursor = formatCursor(chain, parseCursor(chain, from)!);
-    switch (
-      await gateway.webhooks.replay(caller.institution.bic, feed === "reports" ? "chain-reports" : feed, cursor)
-    ) {
-      case "stored":
-        return jsonResponse({ feed, cursor }, 202);
-      case "not-pushed":
-        return problem(404, "no webhook gets this feed");
-      case "unconfirmed":
-        return retryLater(503, 1000, "the cursor is not stored yet, and the replay may still begin");
-    }
-  });
-}
-
-/** Finds an entry of the first block after the cursor. */
-export function getEntry(exchange: Exchange, messageId: string, place: FeedPlace): Promise<HttpResponse> {
-  const chain = exchange.gateway.scopeOf(exchange.caller.index).directory;
-  return answerFromFeed(exchange, place, async (event) => {
-    if (event.kind === "progress") {
-      const hasPassed = heightAfter(oldestOf(event)) > heightAfter(parseCursor(chain, place.from)!.cursor);
-      const isAtEnd = event.isCurrent && event.behind === undefined;
-      return hasPassed || isAtEnd ? problem(404, "the feed has no such entry after this cursor") : undefined;
-    }
-    const entry = event.entries.find((each) => each.messageId === messageId);
-    const body = entry && (await runCooperatively(encodeChunks(serializeEntry(chain, entry))));
-    return body && { status: 200, type: "application/json", body };
-  });
-}
-
-/** Reads the caller's feed until `answer` has a response, or the feed cannot be read. */
-async function answerFromFeed(
-  exchange: Exchange,
-  { feed: name, from }: FeedPlace,
-  answer: (event: Exclude<FeedEvent, { kind: "gone" }>) => Promise<HttpResponse | undefined>,
-): Promise<HttpResponse> {
   if (!exchange.takeStream()) return refusalResponse(TOO_MANY_STREAMS);
-  const { directory, timeoutMs } = exchange.gateway.scopeOf(exchange.caller.index);
-  const signal = AbortSignal.timeout(timeoutMs);
-  for await (const event of readCallerFeed(exchange, { name, from, signal, stopWaiting: signal })) {
-    if (event.kind === "refused" || event.kind === "gone") return obstacleResponse(directory, event);
-    const response = await answer(event);
-    if (response) return response;
+  const given = splitPlaces(from);
+  if (given === undefined) return refusalResponse(NO_CURSOR);
+  const chains = gateway.chains.all();
+  if (isUnavailable(chains)) return retryLater(503, 1000, chains.reason);
+  const places: Places = new Map();
+  async function check(chain: GatewayContext): Promise<HttpResponse | "readable"> {
+    const { directory } = chain.scopeOf(caller.index);
+    places.set(chain.name, formatCursor(directory, parseCursor(directory, given!.get(chain.name) ?? "0")!));
+    return answerFromFeed({ gateway: chain, caller }, feed, given!, async () => "readable" as const);
+  }
+  const obstacle = (await Promise.all(chains.map(check))).find((result) => result !== "readable");
+  if (obstacle) return obstacle;
+  switch (await gateway.webhooks.replay(caller.institution.bic, feed === "reports" ? "chain-reports" : feed, places)) {
+    case "stored":
+      return jsonResponse({ feed, cursor: joinPlaces(places) }, 202);
+    case "not-pushed":
+      return problem(404, "no webhook gets this feed");
+    case "unconfirmed":
+      return retryLater(503, 1000, "the cursor is not stored yet, and the replay may still begin");
+  }
+}
+
+const NO_ENTRY = problem(404, "the feed has no such entry after this cursor");
+
+/** Finds an entry of the first block after the cursor, in any chain that the cursor has a place in. */
+export async function getEntry(
+  exchange: Exchange,
+  messageId: string,
+  { feed, from }: FeedPlace,
+): Promise<HttpResponse> {
+  const { gateway, caller } = exchange;
+  if (!exchange.takeStream()) return refusalResponse(TOO_MANY_STREAMS);
+  const places = splitPlaces(from);
+  if (places === undefined) return refusalResponse(NO_CURSOR);
+  async function findIn([name, place]: readonly [string, string]): Promise<HttpResponse> {
+    const chain = gateway.chains.named(name);
+    if (isUnavailable(chain)) return retryLater(503, 1000, chain.reason);
+    const { directory } = chain.scopeOf(caller.index);
+    const write: WriteCursor = (resume) => withPlace(places!, name, formatCursor(directory, resume));
+    return answerFromFeed({ gateway: chain, caller }, feed, places!, async (event) => {
+      if (event.kind === "progress") {
+        const hasPassed = heightAfter(oldestOf(event)) > heightAfter(parseCursor(directory, place)!.cursor);
+        return hasPassed || (event.isCurrent && event.behind === undefined) ? NO_ENTRY : undefined;
+      }
+      const entry = event.entries.find((each) => each.messageId === messageId);
+      const body = entry && (await runCooperatively(encodeChunks(serializeEntry(write, entry))));
+      return body && { status: 200, type: "application/json", body };
+    });
+  }
+  const searched = [...places].filter(([, place]) => place !== "0" || places.size === 1);
+  const answers = await untilFirst(searched.map(findIn), ({ status }) => status === 200);
+  return answers.find((answer) => answer !== NO_ENTRY) ?? NO_ENTRY;
+}
+
+/** Reads the caller's feed in one chain until `answer` has a result, or the feed cannot be read. */
+async function answerFromFeed<Result>(
+  reader: Pick<Exchange, "gateway" | "caller">,
+  name: PublicFeed,
+  places: Places,
+  answer: (event: Exclude<FeedEvent, { kind: "gone" }>) => Promise<Result | undefined>,
+): Promise<Result | HttpResponse> {
+  const { gateway, caller } = reader;
+  const signal = AbortSignal.timeout(gateway.scopeOf(caller.index).timeoutMs);
+  const from = places.get(gateway.name) ?? "0";
+  for await (const event of readChainFeed(reader, { name, from, signal, stopWaiting: signal })) {
+    if (event.kind === "refused") return obstacleResponse(event);
+    if (event.kind === "gone")
+      return obstacleResponse({ ...event, write: (resume) => withPlace(places, gateway.name, event.write(resume)) });
+    const result = await answer(event);
+    if (result) return result;
   }
   return retryLater(503, 1000, "validators or the archive have not served the feed");
 }

@@ -7,6 +7,8 @@ import { host, path, port, tlsFiles, url } from "../../lib/service/config-fields
 import { partitionNameSchema } from "../../protocol/ledger/links/peer.ts";
 import { maxLinks } from "../../protocol/ledger/links/state.ts";
 import { profileNames, schemeReleases } from "../../protocol/schemes/releases.ts";
+import { MAX_PLACES_LENGTH, PLACE_LENGTH } from "../delivery/linked-cursor.ts";
+import { MAX_ANNOTATION_LENGTH, SHORT_RECORD_LENGTH } from "../delivery/webhooks/records.ts";
 import { normalizeBic } from "../iso20022/field-validation.ts";
 import { SIGNATURE_FORM_NAMES } from "../iso20022/signature/forms.ts";
 
@@ -233,7 +235,22 @@ export function outsideZoneError({ zones }: GatewayConfig, wanted: string | unde
   return `this gateway is outside the residency zone ${wanted}: use one inside it`;
 }
 
-function validateAcrossFields({ institutions, validators }: GatewayConfig): string[] {
+/** A feed's cursor has a place for each chain, and the webhooks' Lease two records for each bank and chain. */
+function checkRoomForPartitions({ partitions, institutions, webhookLease }: GatewayConfig): string | undefined {
+  if (partitions.length === 0) return undefined;
+  const lengthWith = (each: number) => partitions.reduce((sum, { name }) => sum + name.length + each, each);
+  if (lengthWith(PLACE_LENGTH) > MAX_PLACES_LENGTH)
+    return `partitions: a feed's cursor has ${MAX_PLACES_LENGTH} characters, and each partition takes ${PLACE_LENGTH} and its name. Use fewer partitions or shorter names.`;
+  const maxWebhooks = Math.floor(MAX_ANNOTATION_LENGTH / (2 * lengthWith(SHORT_RECORD_LENGTH)));
+  if (webhookLease && institutions.filter(({ webhook }) => webhook?.url).length > maxWebhooks)
+    return `institutions: with these partitions, one Lease holds the cursors of ${maxWebhooks} webhooks. Serve the other banks from other gateways.`;
+  return undefined;
+}
+
+function validateAcrossFields(config: GatewayConfig): string[] {
+  const { institutions, validators } = config;
+  const noRoom = checkRoomForPartitions(config);
+  if (noRoom) return [noRoom];
   const bics = institutions.map((institution) => institution.bic);
   const duplicate = bics.find((one, at) => bics.indexOf(one) !== at);
   if (duplicate !== undefined) return [`institutions: ${duplicate} is configured twice.`];

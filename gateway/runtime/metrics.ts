@@ -139,20 +139,25 @@ export const metricTable = {
     labels: {},
     buckets: LATENCY_BUCKETS,
   },
+  gateway_feed_delay_seconds_total: {
+    type: "counter",
+    help: "Time for which open feeds of a linked swarm were not up to date with a partition or the `hub`",
+    labels: { chain: "open" },
+  },
   gateway_webhook_lag_blocks: {
     type: "gauge",
     help: "Blocks whose entries a webhook has not acknowledged, at the gateway that sends them",
-    labels: { bic: "open", feed: ["feed", "chain-reports", "local-reports", "netting"] },
+    labels: { bic: "open", feed: ["feed", "chain-reports", "local-reports", "netting"], partition: "open" },
   },
   gateway_webhook_backlog_entries: {
     type: "gauge",
     help: "Entries that a webhook has not acknowledged, at the gateway that sends them",
-    labels: { bic: "open", feed: ["feed", "chain-reports", "local-reports", "netting"] },
+    labels: { bic: "open", feed: ["feed", "chain-reports", "local-reports", "netting"], partition: "open" },
   },
   gateway_webhook_failing: {
     type: "gauge",
     help: "Senders whose next entry a webhook has failed to take",
-    labels: { bic: "open", feed: ["feed", "chain-reports", "local-reports", "netting"] },
+    labels: { bic: "open", feed: ["feed", "chain-reports", "local-reports", "netting"], partition: "open" },
   },
   gateway_webhook_sender: {
     type: "gauge",

@@ -1,10 +1,12 @@
 /** A feed entry as a webhook's request, in a form that its receiver takes. */
+
 import type { Directory } from "../../chain/participant-directory.ts";
 import { encodeChunks, runCooperatively } from "../../runtime/fair-cpu-scheduler.ts";
 import type { PublicFeed } from "../block-places.ts";
 import { chainPrefix, cursorBefore, formatCursor } from "../feed-cursor.ts";
 import type { FeedEntry } from "../feed-entry-builder.ts";
 import { serializeEntry } from "../feed-json.ts";
+import { type Places, withPlace } from "../linked-cursor.ts";
 import { type PostResult, postWebhook, type Webhook, type WebhookMessage } from "./post.ts";
 
 /** An entry whose XML can be read again. */
@@ -22,6 +24,8 @@ export interface Receiver extends Webhook {
 
 export interface Attempt {
   readonly chain: Directory;
+  /** Where the receiver stands in the other chains. Default: at their beginning. */
+  readonly places?: Places;
   readonly feed: PublicFeed;
   readonly entry: WrittenEntry;
   /** Shared by all attempts at the entry, which update it. */
@@ -54,7 +58,7 @@ export async function postEntry(receiver: Receiver, attempt: Attempt): Promise<P
     if (result.status !== 413 && refusals.count < FIREWALL.refusal) return result;
     attempt.onRefusal(result.reason);
   }
-  const from = formatCursor(chain, { cursor: cursorBefore(entry) });
+  const from = withPlace(new Map(), chain.name, formatCursor(chain, { cursor: cursorBefore(entry) }));
   const entryPath = `/institutions/${receiver.bic}/entries/${entry.messageId}?feed=${feed}&from=${from}`;
   const result = await post(await messageOf({ ...attempt, entry: { ...entry, xml: [] } }, entryPath));
   // A receiver that ignores `entryPath` would acknowledge payments that it has never seen.
@@ -64,11 +68,14 @@ export async function postEntry(receiver: Receiver, attempt: Attempt): Promise<P
 const mayBeFirewall = (result: PostResult): boolean =>
   result.kind === "failed" && FIREWALL.statuses.includes(result.status ?? 0);
 
-async function messageOf({ chain, feed, entry }: Attempt, entryPath?: string): Promise<WebhookMessage> {
+async function messageOf(
+  { chain, places = new Map(), feed, entry }: Attempt,
+  entryPath?: string,
+): Promise<WebhookMessage> {
   const { kind, name, messageId, deadline, height, settled } = entry;
   function* serialize(): Generator<string> {
     yield `${JSON.stringify({ type: `${feed}.entry`, timestamp: settled, entryPath }).slice(0, -1)},"data":`;
-    yield* serializeEntry(chain, entry);
+    yield* serializeEntry((resume) => withPlace(places, chain.name, formatCursor(chain, resume)), entry);
     yield "}";
   }
   // An entry that survived a restore keeps its id. A payment that is made again gets a new one.

@@ -5,13 +5,18 @@ import type { Logger } from "pino";
 import { sleep } from "../../../lib/async/sleep.ts";
 import type { Lease, LeaseClient } from "../../runtime/lease-client.ts";
 import type { Metrics } from "../../runtime/metrics.ts";
-import { decodeRecords, encodeRecords, hasEpoch, mergeRecords, type Records } from "./records.ts";
+import {
+  decodeRecords,
+  encodeRecords,
+  hasEpoch,
+  MAX_ANNOTATION_LENGTH,
+  mergeRecords,
+  type Records,
+} from "./records.ts";
 
 /** A holder stops sending `renewDeadline` after its last renewal began; others take over after `duration`. In ms. */
 const LEASE_TIMES = { duration: 15_000, renewDeadline: 10_000, interval: 1_000 };
 const ANNOTATION = "validatorswarm.io/webhook-cursors";
-/** An object's annotations may have 256 KiB. */
-const MAX_ANNOTATION_LENGTH = 240_000;
 /** Other gateways write replays, which must not cost the holder its renewal. */
 const WRITE_ATTEMPTS = 4;
 

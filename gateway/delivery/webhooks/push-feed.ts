@@ -12,9 +12,10 @@ import type { ReadFeed } from "../feed.ts";
 import { formatCursor, type Gone, heightAfter, lastCursorOfBlock, oldestOf, parseCursor } from "../feed-cursor.ts";
 import type { FeedEntry } from "../feed-entry-builder.ts";
 import type { FeedSources } from "../feed-page.ts";
+import type { Places } from "../linked-cursor.ts";
 import { Backlog, type SenderQueue } from "./backlog.ts";
 import { postEntry, type Receiver, type Refusals, type WrittenEntry } from "./event.ts";
-import type { Records, WebhookError, WebhookRecord } from "./records.ts";
+import { type Records, recordKey, type WebhookError, type WebhookRecord } from "./records.ts";
 import { createSlots } from "./slots.ts";
 
 export type PushedFeed = Exclude<FeedName, "reports" | "requests">;
@@ -23,11 +24,17 @@ export interface PushOptions extends Pick<FeedSources, "scopeOf" | "recent" | "m
   readonly readFeed: ReadFeed;
   /** False while too few validators answer, so that there may be blocks that this gateway lacks. */
   readonly seesChain: () => boolean;
+  /** The chain's name; "" for the hub. */
+  readonly partition: string;
+  /** Returns the acknowledged places in all chains. */
+  readonly places: () => Places;
+  /** Of `createPushSlots`. All chains share them. */
+  readonly withSlot: ReturnType<typeof createPushSlots>;
   readonly receiver: Receiver;
   readonly name: PushedFeed;
   readonly records: Records;
-  /** A webhook without a cursor gets the entries after this block. */
-  readonly startHeight: number;
+  /** A webhook without a cursor gets the entries after this block; if undefined, all that are kept. */
+  readonly startHeight: number | undefined;
   readonly log: Logger;
   readonly signal: AbortSignal;
 }
@@ -44,15 +51,17 @@ const GRACE_MS = 2_000;
  */
 const SLOTS = { count: 16, maxHoldMs: 250 };
 
-export const recordKey = (bic: string, name: PushedFeed): string => `${bic}/${name}`;
+export const createPushSlots = () => createSlots<"first" | "retry">(SLOTS.count, SLOTS.maxHoldMs);
 
 /** Runs until the signal aborts, and starts over at each replay. */
 export async function pushFeed(options: PushOptions): Promise<void> {
-  const { receiver, name, records, scopeOf, startHeight, metrics, log, signal } = options;
+  const { receiver, name, partition, records, scopeOf, startHeight, metrics, log, signal } = options;
   const { bic } = receiver;
-  const key = recordKey(bic, name);
+  const key = recordKey(bic, name, partition);
   if (!records.has(key)) {
-    const cursor = formatCursor(scopeOf(0).directory, { cursor: lastCursorOfBlock(startHeight) });
+    const cursor = formatCursor(scopeOf(0).directory, {
+      cursor: startHeight === undefined ? 0n : lastCursorOfBlock(startHeight),
+    });
     log.info({ institution: bic, feed: name, cursor }, "a webhook has no cursor, and starts at this one");
     records.set(key, { cursor, epoch: -Date.now(), revision: 0 });
   }
@@ -60,9 +69,9 @@ export async function pushFeed(options: PushOptions): Promise<void> {
     const institution = scopeOf(0).directory.institution(bic);
     if (institution !== undefined) await new Pusher(options, institution, records.get(key)!).run();
   }
-  metrics.gateway_webhook_lag_blocks.remove({ bic, feed: name });
-  metrics.gateway_webhook_backlog_entries.remove({ bic, feed: name });
-  metrics.gateway_webhook_failing.remove({ bic, feed: name });
+  metrics.gateway_webhook_lag_blocks.remove({ bic, feed: name, partition });
+  metrics.gateway_webhook_backlog_entries.remove({ bic, feed: name, partition });
+  metrics.gateway_webhook_failing.remove({ bic, feed: name, partition });
 }
 
 /** Pushes from one record's cursor, until the record has another epoch. */
@@ -73,7 +82,6 @@ class Pusher {
   private readonly backlog: Backlog;
   private readonly replaced = new AbortController();
   private readonly signal: AbortSignal;
-  private readonly withSlot = createSlots<"first" | "retry">(SLOTS.count, SLOTS.maxHoldMs);
   private readonly senders = new Set<Promise<void>>();
   private readonly open = new Set<AbortController>();
   /** Number of entries whose last attempt has failed. */
@@ -190,13 +198,13 @@ class Pusher {
       return true;
     }
     const refusals = { count: 0 };
-    if (await this.withSlot("first", () => this.attempt(entry, 0, refusals))) return true;
+    if (await this.options.withSlot("first", () => this.attempt(entry, 0, refusals))) return true;
     this.failing += 1;
     try {
       for (let failures = 1; !this.signal.aborted; failures++) {
         this.publish();
         await sleep(backoffDelayMs(BACKOFF, failures), this.signal);
-        if (await this.withSlot("retry", () => this.attempt(entry, failures, refusals))) return true;
+        if (await this.options.withSlot("retry", () => this.attempt(entry, failures, refusals))) return true;
       }
       return false;
     } finally {
@@ -218,6 +226,7 @@ class Pusher {
     this.open.add(request);
     const result = await postEntry(receiver, {
       chain,
+      places: this.options.places(),
       feed: name === "chain-reports" || name === "local-reports" ? "reports" : name,
       entry: { ...entry, resume: this.backlog.resumeWith(entry) },
       refusals,
@@ -259,8 +268,8 @@ class Pusher {
 
   /** Updates the record and the metrics, or stops if a replay has replaced the record. */
   private publish(): void {
-    const { receiver, name, records, scopeOf, recent, metrics } = this.options;
-    const key = recordKey(receiver.bic, name);
+    const { receiver, name, partition, records, scopeOf, recent, metrics } = this.options;
+    const key = recordKey(receiver.bic, name, partition);
     const before = records.get(key)!;
     if (before.epoch !== this.epoch) return void this.replaced.abort();
     const resume = this.backlog.resume();
@@ -271,7 +280,7 @@ class Pusher {
     const cursor = formatCursor(scopeOf(0).directory, resume);
     const record = { ...before, cursor, status: isKnown ? status : undefined, lastError: this.lastError };
     if (!isDeepStrictEqual(record, before)) records.set(key, { ...record, revision: before.revision + 1 });
-    const labels = { bic: receiver.bic, feed: name };
+    const labels = { bic: receiver.bic, feed: name, partition };
     metrics.gateway_webhook_lag_blocks.set(labels, status.blocks);
     metrics.gateway_webhook_backlog_entries.set(labels, entries);
     metrics.gateway_webhook_failing.set(labels, this.failing);

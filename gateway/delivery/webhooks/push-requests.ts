@@ -9,13 +9,13 @@ import type { FeedEntry } from "../feed-entry-builder.ts";
 import type { FeedSources } from "../feed-page.ts";
 import { postEntry, type Receiver, sizeOf, type WrittenEntry, writeOut } from "./event.ts";
 import type { WebhookError } from "./records.ts";
-import { createSlots, type WithSlot } from "./slots.ts";
+import type { WithSlot } from "./slots.ts";
 
 export interface RequestPushOptions extends Pick<FeedSources, "scopeOf" | "recent" | "metrics" | "tracing"> {
   readonly readFeed: ReadFeed;
   readonly receiver: Receiver;
-  /** Requests that wait for the bank's response. One sender gets at most half of them. */
-  readonly maxOpenRequests: number;
+  /** For requests that wait for the bank's response, by sender. All chains share them. */
+  readonly withSlot: WithSlot<number>;
   /** True while this gateway holds the webhooks' Lease, or there is none. */
   readonly isSender: () => boolean;
   /**
@@ -37,9 +37,8 @@ const LOG_INTERVAL_MS = 10_000;
 
 /** Runs until the signal aborts. It keeps no cursor: each start begins with the holds that are open. */
 export async function pushRequests(options: RequestPushOptions, maxSenderBytes = MAX_SENDER_BYTES): Promise<void> {
-  const { receiver, scopeOf, readFeed, isSender, onError, metrics, log, signal } = options;
+  const { receiver, scopeOf, readFeed, withSlot, isSender, onError, metrics, log, signal } = options;
   const { bic } = receiver;
-  const withSlot = createSlots<number>(options.maxOpenRequests);
   const bytesBySender = new Map<number, number>();
   const open = new Set<AbortController>();
   signal.addEventListener("abort", () => {

@@ -2,10 +2,12 @@
  * What is kept of each pushed feed: its cursor and its state. The Lease and every gateway's volume have a copy. Copies
  * are merged record by record, so any one of them restores the others, and a stale one only repeats entries.
  */
+
 import { readFile } from "node:fs/promises";
 import { z } from "zod";
 import { replaceFile } from "../../../lib/fs/durable-files.ts";
 import { tryParseJson } from "../../../lib/json.ts";
+import { hubName } from "../../../protocol/ledger/links/peer.ts";
 import { CURSOR_FORM, withoutLanes } from "../feed-cursor.ts";
 
 const time = z.iso.datetime();
@@ -33,8 +35,17 @@ const recordSchema = z.object({
 });
 export type WebhookRecord = z.infer<typeof recordSchema>;
 
-/** By `BIC/FEED`. */
+/** By `recordKey`. */
 export type Records = Map<string, WebhookRecord>;
+
+/** `partition`: "" or `hub` for the hub. */
+export const recordKey = (bic: string, feed: string, partition: string): string =>
+  partition === "" || partition === hubName ? `${bic}/${feed}` : `${bic}/${feed}/${partition}`;
+
+/** An object's annotations may have 256 KiB. */
+export const MAX_ANNOTATION_LENGTH = 240_000;
+/** Most characters that `encodeRecords` needs for a record, without its partition's name. */
+export const SHORT_RECORD_LENGTH = 112;
 
 /** Leaves out whatever is no valid record. */
 export function decodeRecords(text = ""): Records {

@@ -1,22 +1,36 @@
 /** A gateway's webhooks: runs their senders, tells their state, and takes replays. */
 import { join } from "node:path";
 import type { Logger } from "pino";
+import { createCondition } from "../../../lib/async/condition.ts";
 import { sleep } from "../../../lib/async/sleep.ts";
 import { type GatewayConfig, outsideZoneError } from "../../runtime/config.ts";
 import { runAsInstitution } from "../../runtime/fair-cpu-scheduler.ts";
 import { createLeaseClient } from "../../runtime/lease-client.ts";
-import type { ReadFeed } from "../feed.ts";
 import { isAheadOf, withoutLanes } from "../feed-cursor.ts";
 import type { FeedSources } from "../feed-page.ts";
+import { joinPlaces, type Places } from "../linked-cursor.ts";
 import { WebhookLease } from "./lease.ts";
-import { type PushedFeed, type PushOptions, pushFeed, recordKey } from "./push-feed.ts";
+import { createPushSlots, type PushedFeed, type PushOptions, pushFeed } from "./push-feed.ts";
 import { pushRequests, type RequestPushOptions } from "./push-requests.ts";
-import { hasEpoch, RecordFile, type WebhookError, type WebhookRecord } from "./records.ts";
+import { hasEpoch, RecordFile, type Records, recordKey, type WebhookError, type WebhookRecord } from "./records.ts";
+import { createSlots } from "./slots.ts";
 
-interface WebhookOptions extends Pick<FeedSources, "scopeOf" | "recent" | "metrics" | "tracing"> {
+/** A chain whose directory is known. `signal` aborts when it is no longer followed. */
+interface PushedChain
+  extends Pick<
+    PushOptions,
+    "scopeOf" | "recent" | "tracing" | "readFeed" | "seesChain" | "partition" | "log" | "signal"
+  > {
+  readonly name: string;
+  /** A new webhook gets the entries after this block; if undefined, all. */
+  readonly startHeight: number | undefined;
+  readonly answersOf: (bic: string) => RequestPushOptions["onAnswer"];
+}
+
+interface WebhookOptions extends Pick<FeedSources, "metrics"> {
   readonly config: GatewayConfig;
-  readonly readFeed: ReadFeed;
-  readonly seesChain: PushOptions["seesChain"];
+  /** Returns the hub and all partitions, also those that this gateway cannot read. */
+  readonly chainNames: () => readonly string[];
   /** Pushed beside those of the chain. */
   readonly offLedgerFeeds: readonly PushedFeed[];
   readonly log: Logger;
@@ -38,9 +52,13 @@ export class Webhooks {
   private readonly lease: WebhookLease | undefined;
   /** By BIC. Every gateway posts undecided requests, so each knows of a failure. */
   private readonly requestErrors = new Map<string, WebhookError>();
+  private readonly chains = new Map<string, PushedChain>();
+  private readonly joined = createCondition();
 
   constructor(options: WebhookOptions) {
-    const { config, seesChain, metrics, log } = options;
+    const { config, metrics, log } = options;
+    // One chain that is down must not stop the webhooks of the others.
+    const seesChain = () => this.chains.values().some((chain) => !chain.signal.aborted && chain.seesChain());
     const client = config.webhookLease && createLeaseClient(config.webhookLease);
     this.options = options;
     this.banks = banksOf(config);
@@ -50,8 +68,14 @@ export class Webhooks {
     this.lease = client && new WebhookLease({ client, records: this.shared.records, seesChain, metrics, log });
   }
 
-  /** Runs until the gateway stops. A webhook without a cursor gets the entries after `startHeight`. */
-  async run(startHeight: number, answersOf: (bic: string) => RequestPushOptions["onAnswer"]): Promise<void> {
+  /** Pushes this chain's entries too, from now on. */
+  add(chain: PushedChain): void {
+    this.chains.set(chain.name, chain);
+    this.joined.notify();
+  }
+
+  /** Runs until the gateway stops. */
+  async run(): Promise<void> {
     const { shared, local, lease } = this;
     const { signal } = this.options;
     if (this.banks.size === 0) return;
@@ -60,11 +84,11 @@ export class Webhooks {
     async function saveRepeatedly(): Promise<void> {
       for (; !signal.aborted; await sleep(SAVE_INTERVAL_MS, signal)) await save();
     }
-    const pushShared = (until: AbortSignal) => this.push(this.sharedFeeds, shared, startHeight, until);
+    const pushShared = (until: AbortSignal) => this.push(this.sharedFeeds, shared, until);
     await Promise.all([
-      ...this.banks.keys().map((bic) => this.ask(bic, answersOf(bic))),
+      ...this.banks.keys().map((bic) => this.ask(bic)),
       lease ? lease.run(pushShared, signal) : pushShared(signal),
-      this.push(["local-reports"], local, startHeight, signal),
+      this.push(["local-reports"], local, signal),
       saveRepeatedly(),
     ]);
     await save();
@@ -75,7 +99,7 @@ export class Webhooks {
     const bank = this.banks.get(bic);
     if (bank === undefined) return undefined;
     const describe = (name: PushedFeed, { records }: RecordFile, hasSender: boolean) =>
-      describeFeed(name, records.get(recordKey(bic, name)), hasSender);
+      describeFeed(name, this.recordsOf(records, bic, name), hasSender);
     const feeds = [
       ...this.sharedFeeds.map((name) => describe(name, this.shared, this.lease?.isHeld ?? true)),
       describe("local-reports", this.local, true),
@@ -88,50 +112,97 @@ export class Webhooks {
   }
 
   /** Moves a webhook to a valid cursor. After "unconfirmed" that may still happen. */
-  async replay(bic: string, name: PushedFeed, cursor: string): Promise<"stored" | "unconfirmed" | "not-pushed"> {
+  async replay(bic: string, name: PushedFeed, places: Places): Promise<"stored" | "unconfirmed" | "not-pushed"> {
     const { log, signal } = this.options;
     if (!this.banks.get(bic)?.url || !this.sharedFeeds.includes(name)) return "not-pushed";
-    const key = recordKey(bic, name);
-    const before = this.shared.records.get(key);
-    const epoch = Math.max(Date.now(), (before?.epoch ?? 0) + 1);
-    const skip = before && isAheadOf(cursor, before.cursor) ? describeSkip(before) : undefined;
-    if (skip) log.warn({ institution: bic, feed: name }, skip.reason);
-    const record = { cursor, epoch, revision: 0, lastError: skip ?? before?.lastError };
-    this.shared.records.set(key, record);
-    log.info({ institution: bic, feed: name, cursor, before: before?.cursor }, "a webhook is replayed");
+    const { records } = this.shared;
+    const acknowledged = placesOf(this.recordsOf(records, bic, name));
+    const written = Array.from(places, ([chain, cursor]) => {
+      const key = recordKey(bic, name, chain);
+      const before = records.get(key);
+      const epoch = Math.max(Date.now(), (before?.epoch ?? 0) + 1);
+      const skip =
+        before && isAheadOf(cursor, before.cursor)
+          ? describeSkip(before, places.size > 1 ? ` in ${chain}` : "")
+          : undefined;
+      if (skip) log.warn({ institution: bic, feed: name }, skip.reason);
+      const record = { cursor, epoch, revision: 0, lastError: skip ?? before?.lastError };
+      records.set(key, record);
+      return { key, record };
+    });
+    const cursors = { cursor: joinPlaces(places), before: joinPlaces(acknowledged) };
+    log.info({ institution: bic, feed: name, ...cursors }, "a webhook is replayed");
     const end = performance.now() + REPLAY_MS.timeout;
     for (; !signal.aborted && performance.now() < end; await sleep(REPLAY_MS.interval, signal))
-      if (hasEpoch((this.lease ?? this.shared).stored, key, record)) return "stored";
+      if (written.every(({ key, record }) => hasEpoch((this.lease ?? this.shared).stored, key, record)))
+        return "stored";
     return "unconfirmed";
   }
 
-  private push(names: readonly PushedFeed[], { records }: RecordFile, startHeight: number, until: AbortSignal) {
+  private recordsOf(records: Records, bic: string, name: PushedFeed): ChainRecords {
+    return this.options.chainNames().map((chain) => [chain, records.get(recordKey(bic, name, chain))]);
+  }
+
+  /** Runs the work on every chain, also on those that are added later, until the signal aborts. */
+  private async onEachChain(until: AbortSignal, work: (chain: PushedChain) => Promise<unknown>): Promise<void> {
+    const started = new WeakSet<PushedChain>();
+    const running: Promise<unknown>[] = [];
+    until.addEventListener("abort", this.joined.notify, { once: true });
+    while (!until.aborted) {
+      const joined = this.joined.wait();
+      for (const chain of this.chains.values().filter((each) => !started.has(each))) {
+        started.add(chain);
+        running.push(work({ ...chain, signal: AbortSignal.any([until, chain.signal]) }));
+      }
+      await Promise.race([joined, Promise.all(running).then(() => joined)]);
+    }
+    await Promise.all(running);
+  }
+
+  private push(names: readonly PushedFeed[], { records }: RecordFile, until: AbortSignal) {
+    const { metrics } = this.options;
     const receivers = [...this.banks.values()].flatMap(({ url, ...bank }) => (url ? { ...bank, url } : []));
-    const feeds = receivers.flatMap((receiver) => names.map((name) => ({ receiver, name, records, startHeight })));
-    return Promise.all(
-      feeds.map((feed) =>
-        runAsInstitution(`${feed.receiver.bic} feeds`, () =>
-          pushFeed({ ...this.options, ...feed, signal: AbortSignal.any([until]) }),
+    const pushOne = (receiver: PushOptions["receiver"], name: PushedFeed) => {
+      const places = () => placesOf(this.recordsOf(records, receiver.bic, name));
+      const feed = { receiver, name, records, metrics, places, withSlot: createPushSlots() };
+      // To a webhook that has run before, a chain without a record is a new one, all of whose entries are due.
+      const isNew = !records.keys().some((key) => `${key}/`.startsWith(`${receiver.bic}/${name}/`));
+      return this.onEachChain(AbortSignal.any([until]), (chain) =>
+        runAsInstitution(`${receiver.bic} feeds`, () =>
+          pushFeed({ ...chain, ...feed, startHeight: isNew ? chain.startHeight : undefined }),
         ),
+      );
+    };
+    return Promise.all(receivers.flatMap((receiver) => names.map((name) => pushOne(receiver, name))));
+  }
+
+  private async ask(bic: string): Promise<void> {
+    const { requestsUrl: url, maxOpenRequests, ...bank } = this.banks.get(bic)!;
+    if (url === undefined) return;
+    const withSlot = createSlots<number>(maxOpenRequests);
+    await this.onEachChain(AbortSignal.any([this.options.signal]), (chain) =>
+      runAsInstitution(`${bic} requests`, () =>
+        pushRequests({
+          ...chain,
+          metrics: this.options.metrics,
+          receiver: { ...bank, url },
+          withSlot,
+          isSender: () => this.lease?.isHeldHere ?? true,
+          onAnswer: chain.answersOf(bic),
+          onError: (error) => this.requestErrors.set(bic, error),
+        }),
       ),
     );
   }
+}
 
-  private async ask(bic: string, onAnswer: RequestPushOptions["onAnswer"]): Promise<void> {
-    const { requestsUrl: url, maxOpenRequests, ...bank } = this.banks.get(bic)!;
-    if (url === undefined) return;
-    await runAsInstitution(`${bic} requests`, () =>
-      pushRequests({
-        ...this.options,
-        receiver: { ...bank, url },
-        maxOpenRequests,
-        isSender: () => this.lease?.isHeldHere ?? true,
-        onAnswer,
-        onError: (error) => this.requestErrors.set(bic, error),
-        signal: AbortSignal.any([this.options.signal]),
-      }),
-    );
-  }
+/** One feed's record in each chain. */
+type ChainRecords = readonly (readonly [chain: string, record: WebhookRecord | undefined])[];
+
+/** The lanes of several chains may be too many for one cursor. Without them it only repeats entries. */
+function placesOf(records: ChainRecords): Places {
+  const shorten = records.length > 1 ? withoutLanes : (cursor: string) => cursor;
+  return new Map(records.flatMap(([chain, record]) => (record ? [[chain, shorten(record.cursor)] as const] : [])));
 }
 
 /** Returns the settings of the banks whose webhooks this gateway may call, by BIC. */
@@ -143,19 +214,28 @@ function banksOf(config: GatewayConfig) {
 }
 
 /** The record may be some seconds old, so the entries may have been acknowledged after all. */
-const describeSkip = ({ cursor }: WebhookRecord): WebhookError => ({
+const describeSkip = ({ cursor }: WebhookRecord, where: string): WebhookError => ({
   time: new Date().toISOString(),
-  reason: `a replay may have skipped entries: to get them, replay from ${withoutLanes(cursor)}`,
+  reason: `a replay may have skipped entries${where}: to get them, replay from ${withoutLanes(cursor)}${where}`,
 });
 
-function describeFeed(name: PushedFeed, record: WebhookRecord | undefined, hasSender: boolean) {
+/** The backlog is that of all chains, and unknown if that of one is. */
+function describeFeed(name: PushedFeed, records: ChainRecords, hasSender: boolean) {
+  const places = placesOf(records);
+  const errors = records.flatMap(([, record]) => record?.lastError ?? []);
   const known = {
     feed: name === "chain-reports" ? "reports" : name,
-    cursor: record?.cursor,
-    lastError: record?.lastError,
+    cursor: places.size > 0 ? joinPlaces(places) : undefined,
+    lastError: errors.sort((a, b) => a.time.localeCompare(b.time)).at(-1),
   };
-  if (!hasSender || record?.status === undefined) return { ...known, state: "unknown" };
-  const { isFailing, ...backlog } = record.status;
+  const all = records.flatMap(([, record]) => record?.status ?? []);
+  if (!hasSender || all.length < records.length) return { ...known, state: "unknown" };
+  const isFailing = all.some((status) => status.isFailing);
+  const backlog = {
+    entries: all.reduce((sum, { entries }) => sum + entries, 0),
+    blocks: all.reduce((sum, { blocks }) => sum + blocks, 0),
+    since: all.map(({ since }) => since).sort()[0],
+  };
   if (isFailing) return { ...known, state: "failing", backlog };
   return { ...known, state: backlog.entries + backlog.blocks > 0 ? "behind" : "current", backlog };
 }

@@ -1,0 +1,38 @@
+/**
+ * The cursor of a hub with partitions: the hub's own cursor, then `_NAME.CURSOR` for each partition. A chain that it
+ * does not name is read from its beginning, so the cursors of a swarm without links are of this form too.
+ */
+import { hubName } from "../../protocol/ledger/links/peer.ts";
+import { CURSOR_FORM, type Resume } from "./feed-cursor.ts";
+
+/** Each chain's own cursor, by the chain's name. */
+export type Places = Map<string, string>;
+
+/** Writes the cursor that a bank gets for a place in one chain. */
+export type WriteCursor = (resume: Resume) => string;
+
+/** Characters of a chain's place without name and lanes: separators, prefix, and 18 digits for 10^11 blocks. */
+export const PLACE_LENGTH = 29;
+/** Of all places without their lanes. It fits the 8 KiB that proxies allow a URL, and with all lanes our 16 KiB. */
+export const MAX_PLACES_LENGTH = 7_000;
+
+/** Returns undefined for text that is not a cursor. */
+export function splitPlaces(text: string): Places | undefined {
+  const [ofHub = "", ...others] = text.split("_");
+  const places: Places = new Map([[hubName, ofHub]]);
+  for (const other of others) {
+    const [, name, place] = /^([a-z0-9-]+)\.(.+)$/.exec(other) ?? [];
+    if (name === undefined || places.has(name)) return undefined;
+    places.set(name, place!);
+  }
+  return places.values().every((place) => place === "0" || CURSOR_FORM.test(place)) ? places : undefined;
+}
+
+export function joinPlaces(places: ReadonlyMap<string, string>): string {
+  const partitions = [...places.keys()].filter((name) => name !== hubName).sort();
+  return (places.get(hubName) ?? "0") + partitions.map((name) => `_${name}.${places.get(name)}`).join("");
+}
+
+/** Returns the cursor in which one chain has another place. */
+export const withPlace = (places: ReadonlyMap<string, string>, name: string, place: string): string =>
+  joinPlaces(new Map(places).set(name, place));

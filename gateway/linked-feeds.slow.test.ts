@@ -6,7 +6,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { Feed } from "../protocol/proto/gateway/v1/gateway_pb.js";
 import { BANKS } from "./testing/directory-fixture.ts";
 import { openFeed } from "./testing/grpc-client.ts";
-import { harness, partitionsOf, until } from "./testing/harness.ts";
+import { harness, partitionsOf, serveGateway, until } from "./testing/harness.ts";
 import { outcomesIn, writeDecision, writeHeld } from "./testing/instant-fixtures.ts";
 import { fetchChecked } from "./testing/openapi-client.ts";
 import { uetrAt, writeFile } from "./testing/pacs008-fixtures.ts";
@@ -159,7 +159,8 @@ test("holds are listed together, and decided in their partition by a gateway tha
   await pay("p2", 2, writeHeld);
   const listed = [];
   for (let after: string | undefined = ""; after !== undefined; ) {
-    const page: { payments: { requestId: string }[]; next?: string } = await read(`pending?limit=1&after=${after}`);
+    const response = await it.get(`/pending?limit=1&after=${after}`, payee);
+    const page: { payments: { requestId: string }[]; next?: string } = await response.json();
     listed.push(...page.payments.map(({ requestId }) => requestId));
     after = page.next;
   }
@@ -182,6 +183,34 @@ test("a webhook's answer decides in the sender's partition", async () => {
     until(() => bank.calls.some(({ type }) => type === "feed.entry")),
   );
   expect(await it.statusOf("F-1")).toMatchObject({ status: "ACSC" });
+});
+
+test("the status that follows ACWP goes from the creditor's home to the debtor", async () => {
+  await pay("p1", 1, writeHeld);
+  const [{ messageId }] = (await drain(1, "0", "requests")).entries;
+  const answer = (status: string) => it.post(writeDecision({ messageId }).replace("ACCP", status), asPayee);
+  expect((await settling("p1", answer("ACWP"))).status).toBe(200);
+  expect((await settling("hub", answer("ACCC"))).status).toBe(200);
+  expect((await read("feed?wait=5", first)).entries).toMatchObject([{ xml: expect.stringContaining("ACCC") }]);
+});
+
+test("a gateway that starts while the hub is down serves and pushes a partition's entries", async () => {
+  const bank = await receive(() => 204);
+  const { config } = it.gateway;
+  await it.stop();
+  it.swarm.scriptAll({ getDirectory: fail });
+  const { gateway, port, close } = await serveGateway(config);
+  await until(() => "files" in gateway.chains.named("p1"));
+  const headers = { "x-institution": first, "content-type": "application/xml" };
+  const base = `http://127.0.0.1:${port}`;
+  expect((await fetch(`${base}/iso20022`, { method: "POST", body: writeFile(), headers })).status).toBe(202);
+  await it.swarm.chain("p1").settle();
+  const page = await (await fetch(`${base}/institutions/${payee}/feed?wait=5`, { headers: asPayee })).json();
+  expect([uetrsOf(page.entries), page.delayedChains]).toEqual([[uetrAt(1)], expect.arrayContaining(["hub"])]);
+  await until(() => bank.calls.length > 0);
+  await close();
+  it.swarm.scripts.clear();
+  await it.start();
 });
 
 test("a bank gets the report of a fenced file, and then that of its new home under another id", async () => {

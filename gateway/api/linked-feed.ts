@@ -59,7 +59,7 @@ class ChainReader {
     clearTimeout(this.expiry);
     this.onEvent = undefined;
     this.stop.abort();
-    this.events.return().catch(() => {});
+    this.events.return(undefined).catch(() => {});
   }
 }
 
@@ -165,8 +165,7 @@ export class LinkedFeed {
     this.due.delete(reader);
     reader.isCurrent = event.kind === "progress" && event.isCurrent;
     // A poll that has entries cannot tell of an obstacle, so the next one has to meet it first.
-    if (this.hasEntries && (event.kind === "gone" || event.kind === "refused")) return false;
-    let isTaken = false;
+    let isKept = this.hasEntries && (event.kind === "gone" || event.kind === "refused");
     try {
       if (event.kind === "failed") throw event.error;
       if (event.kind === "gone") yield { ...event, detail: `${chain.name}: ${event.detail}`, write };
@@ -176,18 +175,18 @@ export class LinkedFeed {
         const lingerMs = this.name === "requests" ? LINGER_MS.request : LINGER_MS.entry;
         this.lingersUntil = Math.min(this.lingersUntil, performance.now() + lingerMs);
         this.hasEntries = true;
-        yield { ...event, write };
+        yield { ...event, write, delayed: this.delayed().filter((name) => name !== chain.name) };
       }
       const resume = event.kind === "entries" ? resumeAfter(event.entries.at(-1)!) : event;
       reader.place = format(resume);
       reader.behind = resume.behind ?? [];
       this.places.set(chain.name, reader.place);
       reader.advance();
-      isTaken = true;
+      isKept = true;
       return true;
     } finally {
       // The consumer may have left in the middle of the entries.
-      if (!isTaken) this.drop(reader);
+      if (!isKept) this.drop(reader);
     }
   }
 

@@ -102,7 +102,7 @@ async function writePage({ events, response, stalled, onWritten }: Reading, limi
     isCurrent = event.kind === "progress" && event.isCurrent;
     if (event.kind === "entries") {
       const before = count;
-      write = event.write;
+      ({ write, delayed } = event);
       begin();
       await writeChunks(response, await runCooperatively(encodeChunks(serialize(event.entries))));
       onWritten(event.entries.slice(0, count - before));

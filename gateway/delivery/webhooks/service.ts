@@ -79,6 +79,9 @@ export class Webhooks {
     const { shared, local, lease } = this;
     const { signal } = this.options;
     if (this.banks.size === 0) return;
+    signal.addEventListener("abort", this.joined.notify, { once: true });
+    if (this.chains.size === 0) await this.joined.wait();
+    if (signal.aborted) return;
     await Promise.all([shared.load(), local.load()]);
     const save = () => Promise.all([shared.save(), local.save()]);
     async function saveRepeatedly(): Promise<void> {

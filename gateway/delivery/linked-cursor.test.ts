@@ -6,7 +6,7 @@ import { joinPlaces, MAX_PLACES_LENGTH, splitPlaces } from "./linked-cursor.ts";
 import { encodeRecords, MAX_ANNOTATION_LENGTH, type Records, recordKey } from "./webhooks/records.ts";
 
 const last = lastCursorOfBlock(1e11);
-const namesOf = (count: number) => Array.from({ length: count }, (_, at) => `p${100 + at}`);
+const namesOf = (count: number) => Array.from({ length: count }, (_, at) => `P${100 + at}`);
 const bicsOf = (count: number) => Array.from({ length: count }, (_, at) => `QSWADEFF${100 + at}`);
 
 function configure(partitions: number, webhooks = 1) {
@@ -33,7 +33,7 @@ test("the cursor of the most partitions that can be configured fits a URL, and w
   const places = new Map(names.map((name) => [name, `0123abcd-${last}`]));
   expect(joinPlaces(places).length).toBeLessThanOrEqual(MAX_PLACES_LENGTH);
   const behind = Array.from({ length: MAX_LANES }, (_, at) => [3_000 + at, last - 1n] as const);
-  places.set("p100", `0123abcd-${formatResume({ cursor: last, behind })}`);
+  places.set("P100", `0123abcd-${formatResume({ cursor: last, behind })}`);
   expect(joinPlaces(places).length).toBeLessThan(14_000);
   expect(splitPlaces(joinPlaces(places))).toEqual(places);
 });

@@ -21,7 +21,7 @@ export function splitPlaces(text: string): Places | undefined {
   const [ofHub = "", ...others] = text.split("_");
   const places: Places = new Map([[hubName, ofHub]]);
   for (const other of others) {
-    const [, name, place] = /^([a-z0-9-]+)\.(.+)$/.exec(other) ?? [];
+    const [, name, place] = /^([A-Za-z0-9-]+)\.(.+)$/.exec(other) ?? [];
     if (name === undefined || places.has(name)) return undefined;
     places.set(name, place!);
   }

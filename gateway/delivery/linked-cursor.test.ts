@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
 import { parseConfig } from "../../lib/service/config.ts";
-import { gatewayProgram } from "../runtime/config.ts";
+import { gatewayProgram, MAX_ANNOTATION_LENGTH, MAX_PLACES_LENGTH } from "../runtime/config.ts";
 import { formatResume, lastCursorOfBlock, MAX_LANES } from "./feed-cursor.ts";
-import { joinPlaces, MAX_PLACES_LENGTH, splitPlaces } from "./linked-cursor.ts";
-import { encodeRecords, MAX_ANNOTATION_LENGTH, type Records, recordKey } from "./webhooks/records.ts";
+import { joinPlaces, splitPlaces } from "./linked-cursor.ts";
+import { encodeRecords, type Records, recordKey } from "./webhooks/records.ts";
 
 const last = lastCursorOfBlock(1e11);
 const namesOf = (count: number) => Array.from({ length: count }, (_, at) => `P${100 + at}`);

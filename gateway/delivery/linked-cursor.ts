@@ -11,11 +11,6 @@ export type Places = Map<string, string>;
 /** Writes the cursor that a bank gets for a place in one chain. */
 export type WriteCursor = (resume: Resume) => string;
 
-/** Characters of a chain's place without name and lanes: separators, prefix, and 18 digits for 10^11 blocks. */
-export const PLACE_LENGTH = 29;
-/** Of all places without their lanes. It fits the 8 KiB that proxies allow a URL, and with all lanes our 16 KiB. */
-export const MAX_PLACES_LENGTH = 7_000;
-
 /** Returns undefined for text that is not a cursor. */
 export function splitPlaces(text: string): Places | undefined {
   const [ofHub = "", ...others] = text.split("_");

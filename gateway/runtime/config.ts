@@ -7,8 +7,6 @@ import { host, path, port, tlsFiles, url } from "../../lib/service/config-fields
 import { partitionNameSchema } from "../../protocol/ledger/links/peer.ts";
 import { maxLinks } from "../../protocol/ledger/links/state.ts";
 import { profileNames, schemeReleases } from "../../protocol/schemes/releases.ts";
-import { MAX_PLACES_LENGTH, PLACE_LENGTH } from "../delivery/linked-cursor.ts";
-import { MAX_ANNOTATION_LENGTH, SHORT_RECORD_LENGTH } from "../delivery/webhooks/records.ts";
 import { normalizeBic } from "../iso20022/field-validation.ts";
 import { SIGNATURE_FORM_NAMES } from "../iso20022/signature/forms.ts";
 
@@ -234,6 +232,15 @@ export function outsideZoneError({ zones }: GatewayConfig, wanted: string | unde
   if (wanted === undefined || zones.includes(wanted)) return undefined;
   return `this gateway is outside the residency zone ${wanted}: use one inside it`;
 }
+
+/** Characters of a chain's place in a cursor, without name and lanes: separators, prefix, and 18 digits for 10^11 blocks. */
+const PLACE_LENGTH = 29;
+/** Of all places without their lanes. It fits the 8 KiB that proxies allow a URL, and with all lanes our 16 KiB. */
+export const MAX_PLACES_LENGTH = 7_000;
+/** A Lease's annotations may have 256 KiB. */
+export const MAX_ANNOTATION_LENGTH = 240_000;
+/** Most characters that `encodeRecords` needs for a record, without its partition's name. */
+const SHORT_RECORD_LENGTH = 112;
 
 /** A feed's cursor has a place for each chain, and the webhooks' Lease two records for each bank and chain. */
 function checkRoomForPartitions({ partitions, institutions, webhookLease }: GatewayConfig): string | undefined {

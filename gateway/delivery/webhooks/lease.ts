@@ -1,18 +1,13 @@
 /** The Kubernetes Lease that elects the webhooks' one sender, and through which all gateways share its records. */
+
 import { randomUUID } from "node:crypto";
 import { hostname } from "node:os";
 import type { Logger } from "pino";
 import { sleep } from "../../../lib/async/sleep.ts";
+import { MAX_ANNOTATION_LENGTH } from "../../runtime/config.ts";
 import type { Lease, LeaseClient } from "../../runtime/lease-client.ts";
 import type { Metrics } from "../../runtime/metrics.ts";
-import {
-  decodeRecords,
-  encodeRecords,
-  hasEpoch,
-  MAX_ANNOTATION_LENGTH,
-  mergeRecords,
-  type Records,
-} from "./records.ts";
+import { decodeRecords, encodeRecords, hasEpoch, mergeRecords, type Records } from "./records.ts";
 
 /** A holder stops sending `renewDeadline` after its last renewal began; others take over after `duration`. In ms. */
 const LEASE_TIMES = { duration: 15_000, renewDeadline: 10_000, interval: 1_000 };

@@ -42,11 +42,6 @@ export type Records = Map<string, WebhookRecord>;
 export const recordKey = (bic: string, feed: string, partition: string): string =>
   partition === "" || partition === hubName ? `${bic}/${feed}` : `${bic}/${feed}/${partition}`;
 
-/** An object's annotations may have 256 KiB. */
-export const MAX_ANNOTATION_LENGTH = 240_000;
-/** Most characters that `encodeRecords` needs for a record, without its partition's name. */
-export const SHORT_RECORD_LENGTH = 112;
-
 /** Leaves out whatever is no valid record. */
 export function decodeRecords(text = ""): Records {
   const records: Records = new Map();

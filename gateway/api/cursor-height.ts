@@ -25,5 +25,7 @@ export async function checkCursorHeight(
 }
 
 /** The same for the `next` of a list, which begins with a height. Its form is left to the list. */
-export const checkPageToken = (exchange: Exchange, token = ""): Promise<Refusal | undefined> =>
-  checkCursorHeight(exchange, Number.parseInt(token, 10) || 0);
+export const checkPageToken = (
+  exchange: Pick<Exchange, "gateway" | "caller">,
+  token = "",
+): Promise<Refusal | undefined> => checkCursorHeight(exchange, Number.parseInt(token, 10) || 0);

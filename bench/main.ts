@@ -8,6 +8,7 @@ import { measureHub } from "./hub/figure.ts";
 import { measureLedgers } from "./ledger/figure.ts";
 import { measureOperator } from "./operator/figure.ts";
 import { type Context, type FigureName, type Options, parseOptions, usage } from "./options.ts";
+import { measurePartitions } from "./partitions/figure.ts";
 import { measureScale } from "./scale/figure.ts";
 import { measureStart } from "./start/figure.ts";
 import { measureWan } from "./wan/figure.ts";
@@ -26,6 +27,7 @@ const figures: Readonly<Record<FigureName, (context: Context) => Promise<void>>>
   scale: measureScale,
   operator: measureOperator,
   hub: measureHub,
+  partitions: measurePartitions,
 };
 
 const parsed = parseOptions(process.argv.slice(2));

@@ -60,8 +60,14 @@ hub
   A hub whose partitions all pay every bank, as ledgers on a virtual clock. 3 runs of 4 s after 8 s.
   --partitions N    with five banks each, 2 to ${maxLinks} (default 200)
 
+partitions
+  CPU time per document with real partitions, in turns with a swarm without links. 3 runs of 8 s after 15 s.
+  --counts N,…      numbers of partitions, each at most 8 (default 1,2,4)
+  --rate N          documents a second for each partition (default 20)
+  --seats N         of every chain (default 4); fewer than 4 tolerate only crashes
+
 All figures
-  --runs N          each on a new chain, except in documents, start, age and hub
+  --runs N          each on a new chain, except in documents, start, age, hub and partitions
   --seconds S       measured time
   --warmup S        time before it
   --json FILE       writes everything that was measured
@@ -92,6 +98,7 @@ const figureName = z.enum([
   "scale",
   "operator",
   "hub",
+  "partitions",
 ]);
 export type FigureName = z.infer<typeof figureName>;
 
@@ -117,6 +124,8 @@ const schema = z.object({
   soak: positive.default(0.5),
   swarms: count.default(300),
   partitions: count.min(2).max(maxLinks).default(200),
+  counts: list.pipe(z.array(z.string().transform(Number).pipe(z.int().min(1).max(8)))).prefault("1,2,4"),
+  seats: count.max(7).default(4),
 });
 type OptionName = keyof typeof schema.shape;
 
@@ -142,6 +151,7 @@ const settings: Readonly<Record<FigureName, Settings>> = {
   scale: { seconds: 0, warmup: 0, takes: ["write"] },
   operator: { seconds: 60, warmup: 0, takes: ["swarms"] },
   hub: { seconds: 4, warmup: 8, takes: ["partitions"] },
+  partitions: { seconds: 8, warmup: 15, takes: ["counts", "rate", "seats", "profile"] },
 };
 
 /** Paths are absolute. `age` is in seconds, and `soak` in minutes. */

@@ -18,6 +18,8 @@ export interface Banks {
   readonly inFlight: () => number;
   /** Number of times that a document was refused for lack of room, and sent again. */
   readonly throttled: () => number;
+  /** For each bank, the payments sent to it minus those that it has sent. */
+  readonly netPayments: readonly number[];
   /** Aborted by the first wrong, repeated or misdirected answer. */
   readonly failure: AbortSignal;
   readonly close: () => void;
@@ -45,6 +47,7 @@ export function connectBanks(banks: readonly BankState[], transport: Transport, 
   const failure = new AbortController();
   const failed = (reason: string) => failure.abort(new Error(reason.slice(0, 2_000)));
   const sent = banks.map(() => 0);
+  const netPayments = banks.map(() => 0);
   let throttled = 0;
 
   function record(bic: string, seen: Feed | "answer", uetr: string): void {
@@ -90,7 +93,10 @@ export function connectBanks(banks: readonly BankState[], transport: Transport, 
       const { bic: from, currency } = banks[at]!;
       // Each bank sends every shape to each creditor in turn.
       const turn = sent[at]!++;
-      const to = creditors[at]![Math.floor(turn / writers.length) % creditors[at]!.length]!.bic;
+      const creditor = creditors[at]![Math.floor(turn / writers.length) % creditors[at]!.length]!;
+      const to = creditor.bic;
+      netPayments[at]! -= count;
+      netPayments[banks.indexOf(creditor)]! += count;
       const uetrs = Array.from({ length: count }, () => randomUUID());
       const xml = writers[turn % writers.length]!({ from, to, currency, uetrs });
       let open = count;
@@ -105,6 +111,7 @@ export function connectBanks(banks: readonly BankState[], transport: Transport, 
     },
     inFlight: () => payments.size,
     throttled: () => throttled,
+    netPayments,
     failure: failure.signal,
     close() {
       failed("closed");

@@ -50,7 +50,7 @@ export const portsOf = (gateway: ReturnType<Swarm["gateway"]>) => ({
 });
 
 /** Spreads the banks over the gateways. Each pays in the currency of its first account. */
-function banksOf(swarm: Swarm): BankDescription[] {
+export function banksOf(swarm: Swarm): BankDescription[] {
   const { institutions, accounts } = swarm.view.swarm.spec.genesis;
   const gateways = swarm.gateways();
   return institutions.map(({ bic }, at) => {

@@ -19,7 +19,7 @@ type Arrivals =
   | { readonly kind: "idle" };
 
 /** `hostPid`: the process of the operator and the kubelet. */
-type Measured = { readonly pods: readonly PodProcess[]; readonly hostPid: number };
+type Measured<Pod = PodProcess> = { readonly pods: readonly Pod[]; readonly hostPid: number };
 
 export interface RoundOptions {
   readonly load: Load;
@@ -63,7 +63,13 @@ interface Sample {
 }
 
 /** Rejects if a payment is lost or wrong, or if a pod's process has ended. */
-export async function runRound(banks: Banks, { pods, hostPid }: Measured, options: RoundOptions): Promise<Round> {
+export async function runRound(banks: Banks, measured: Measured, options: RoundOptions): Promise<Round> {
+  const { start, end, latencies } = await sampleRound(banks, measured, options);
+  return summarize(measured.pods, start, end, latencies);
+}
+
+/** Like `runRound`, but returns the samples at both ends of the window, and the latencies in ms. */
+export async function sampleRound(banks: Banks, { pods, hostPid }: Measured<{ pid: number }>, options: RoundOptions) {
   const { load, rampMs, measureMs } = options;
   const signal = AbortSignal.any([options.signal, banks.failure]);
   const wait = (ms: number) => delay(ms, undefined, { signal }).catch(() => signal.throwIfAborted());
@@ -117,7 +123,7 @@ export async function runRound(banks: Banks, { pods, hostPid }: Measured, option
   const end = await sampleAt(completed + cycle - ((completed - start.completed) % cycle));
   phase = "drain";
   await drain();
-  return summarize(pods, start, end, latencies);
+  return { start, end, latencies };
 }
 
 function summarize(pods: readonly PodProcess[], start: Sample, end: Sample, latencies: readonly number[]): Round {

@@ -9,6 +9,9 @@ export interface Content {
   readonly uetrs: readonly string[];
 }
 
+/** Of every payment. */
+export const amountInCents = 123;
+
 interface Shape {
   readonly version: string;
   readonly parties: Parties;
@@ -82,7 +85,8 @@ const templateOf = ({ version, parties, remittance = "" }: Shape, isHeld: boolea
   `<SttlmInf><SttlmMtd>CLRG</SttlmMtd></SttlmInf>${agent("InstgAgt", "|from|")}</GrpHdr>` +
   "<CdtTrfTxInf><PmtId><InstrId>|id|</InstrId><EndToEndId>|id|</EndToEndId><TxId>|id|</TxId><UETR>|uetr|</UETR></PmtId>" +
   `<PmtTpInf><SvcLvl><Cd>G001</Cd></SvcLvl>${isHeld ? "<LclInstrm><Cd>INST</Cd></LclInstrm>" : ""}</PmtTpInf>` +
-  '<IntrBkSttlmAmt Ccy="|currency|">1.23</IntrBkSttlmAmt><IntrBkSttlmDt>|today|</IntrBkSttlmDt><ChrgBr>SHAR</ChrgBr>' +
+  `<IntrBkSttlmAmt Ccy="|currency|">${(amountInCents / 100).toFixed(2)}</IntrBkSttlmAmt>` +
+  "<IntrBkSttlmDt>|today|</IntrBkSttlmDt><ChrgBr>SHAR</ChrgBr>" +
   `${agent("InstgAgt", "|from|")}${agent("InstdAgt", "|to|")}<Dbtr>${parties.debtor}</Dbtr>` +
   "<DbtrAcct><Id><IBAN>DE89370400440532013000</IBAN></Id></DbtrAcct>" +
   `${agent("DbtrAgt", "|from|")}${agent("CdtrAgt", "|to|")}<Cdtr>${parties.creditor}</Cdtr>` +

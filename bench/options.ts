@@ -61,10 +61,10 @@ hub
   --partitions N    with five banks each, 2 to ${maxLinks} (default 200)
 
 partitions
-  CPU time per document with real partitions, in turns with a swarm without links. 3 runs of 8 s after 15 s.
+  CPU time per document with real partitions, in turns with a swarm without links. 3 runs of 10 s after 15 s.
   --counts N,…      numbers of partitions, each at most 8 (default 1,2,4)
-  --rate N          documents a second for each partition (default 20)
-  --seats N         of every chain (default 4); fewer than 4 tolerate only crashes
+  --rate N          documents a second for each partition (default 5)
+  --seats N         of every chain (default 1, which fits two cores); from 4 on, the fault model is Byzantine
 
 All figures
   --runs N          each on a new chain, except in documents, start, age, hub and partitions
@@ -125,7 +125,7 @@ const schema = z.object({
   swarms: count.default(300),
   partitions: count.min(2).max(maxLinks).default(200),
   counts: list.pipe(z.array(z.string().transform(Number).pipe(z.int().min(1).max(8)))).prefault("1,2,4"),
-  seats: count.max(7).default(4),
+  seats: count.max(7).default(1),
 });
 type OptionName = keyof typeof schema.shape;
 
@@ -151,7 +151,7 @@ const settings: Readonly<Record<FigureName, Settings>> = {
   scale: { seconds: 0, warmup: 0, takes: ["write"] },
   operator: { seconds: 60, warmup: 0, takes: ["swarms"] },
   hub: { seconds: 4, warmup: 8, takes: ["partitions"] },
-  partitions: { seconds: 8, warmup: 15, takes: ["counts", "rate", "seats", "profile"] },
+  partitions: { seconds: 10, warmup: 15, takes: ["counts", "rate", "seats", "profile"] },
 };
 
 /** Paths are absolute. `age` is in seconds, and `soak` in minutes. */

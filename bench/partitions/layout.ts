@@ -101,6 +101,7 @@ async function describeLayout(front: Swarm, partitions: readonly Swarm[], homes:
     },
   };
   await layout.checkMoney(homes.map(() => 0));
+  await awaitAllChains(front.gateway(0));
   // The kit's status streams would take CPU time from the validators.
   await Promise.all(chains.map(({ observer }) => observer.close()));
   return layout;
@@ -116,3 +117,10 @@ async function awaitBalances(chain: Swarm, expected: readonly number[]): Promise
     assert.deepEqual(balances, expected, `${chain.name} has the balances ${balances}, not ${expected}`);
   }, 20_000).finally(observer.close);
 }
+
+/** A gateway is ready with one chain, and warns while it lacks another. */
+const awaitAllChains = (gateway: Pod) =>
+  eventually(async () => {
+    const answer = await fetch(`http://127.0.0.1:${gateway.port("metrics")}/readyz`);
+    assert.equal(await answer.text(), "ready\n");
+  });

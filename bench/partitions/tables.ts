@@ -12,16 +12,20 @@ export interface Comparison {
 }
 
 const targetRatio = 1.25;
+/** Chains whose blocks per second differ by a larger factor do not do the same work for a document. */
+const likeBlocksFactor = 1.2;
 
 /** Compares one run's rounds. `rate`: documents a second for each partition. CPU times are ms a second. */
 export function costOfLinks(linked: Values, unlinked: Values, count: number, rate: number) {
-  const extraPerDocument = linked["all"]! - unlinked["all"]!;
-  const perLink = extraPerDocument * rate;
+  const hubAndRelayers = linked["hub"]! + linked["relayers"]!;
+  const perLink = rate * Math.max(hubAndRelayers, linked["all"]! - unlinked["all"]!);
+  const blocks = [linked["blocks"]!, unlinked["blocks"]!];
   return {
     ratio: linked["all"]! / unlinked["all"]!,
     fixed: perLink * count,
-    hubAndRelayers: (linked["hub"]! + linked["relayers"]!) * rate * count,
-    targetRate: Math.max(0, perLink / ((targetRatio - 1) * unlinked["all"]!)),
+    hubAndRelayers: hubAndRelayers * rate * count,
+    targetRate: perLink / ((targetRatio - 1) * unlinked["all"]!),
+    blocksFactor: Math.max(...blocks) / Math.min(...blocks),
   };
 }
 
@@ -73,8 +77,14 @@ export function formatComparisons(comparisons: readonly Comparison[], rate: numb
   ]);
   const notes =
     `Cells are min / median / max. The target is a ratio of at most ${targetRatio}. The gateway follows all chains, ` +
-    "and takes all their documents. The links' fixed cost is all that exceeds as many swarms without links. " +
+    "and takes all their documents. The links' fixed cost is all that exceeds as many swarms without links, " +
+    "and at least that of hub and relayers. " +
     `The rate for ${targetRatio}, in documents a second for each partition, is arithmetic, not a measurement: it ` +
     "holds that cost and the CPU time per document constant. The latter falls as blocks fill, so confirm it with --rate.";
-  return [perDocument, perSecond, work, notes].join("\n\n");
+  const unlike = linkedRows.filter(({ costs }) => costs.some(({ blocksFactor }) => blocksFactor > likeBlocksFactor));
+  return [perDocument, perSecond, work, notes, ...unlike.map(({ title }) => warnOfBatching(title))].join("\n\n");
 }
+
+const warnOfBatching = (title: string) =>
+  `Do not trust the ratio of ${title}: in some run, the two sides made different numbers of blocks a second. ` +
+  "A chain that lacks CPU time makes fewer and fuller blocks, which are cheaper per document.";

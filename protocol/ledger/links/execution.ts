@@ -20,6 +20,8 @@ import { decodeTotals, encodeTotals } from "./totals.ts";
 
 /** BLS checks, and packets taken or refused, that one block pays for together. Further packets are stale. */
 export const maxChecksPerBlock = 256;
+/** BLS checks of one packet: a certificate for each handover, and a proof of possession for each new signer. */
+export const maxChecksPerPacket = 128;
 /** Directories that a header's root may still name. */
 const keptDirectories = 16;
 
@@ -28,6 +30,14 @@ const codes = {
   stale: receiptCode("packet-stale"),
   refused: receiptCode("packet-refused"),
 };
+
+const tooCostly = refuse(`it needs more than ${maxChecksPerPacket} signature checks: renew the link with set-link`);
+
+/** Returns checks that fail, at no cost, once `mayCheck` says no. */
+const metered = (checks: SignatureChecks, mayCheck: () => boolean): SignatureChecks => ({
+  verifyCertificate: (...given) => mayCheck() && checks.verifyCertificate(...given),
+  provesPossession: (...given) => mayCheck() && checks.provesPossession(...given),
+});
 
 type BlockSoFar = Pick<Receiver, "checks" | "served">;
 
@@ -55,19 +65,17 @@ export class LinkExecution {
     const { checks = this.checks, served = new Set() } = block ?? {};
     if (!isLinked(state)) return refuse("this chain has no links");
     const owners = (count: number) => this.owners(state, count);
-    return judgePacket({ state, accounts: this.accounts, owners, checks, served, time }, message);
+    let left = maxChecksPerPacket;
+    const bounded = metered(checks, () => left-- > 0);
+    const verdict = judgePacket({ state, accounts: this.accounts, owners, checks: bounded, served, time }, message);
+    return left < 0 ? tooCostly : verdict;
   }
 
   /** Judges a packet of the current block, and returns its receipt code. A link takes one packet in a block. */
   receive(state: ChainState, message: PaymentMessage, time: number): number {
     const mayCheck = () => this.checksLeft-- > 0;
-    const { verifyCertificate, provesPossession } = this.checks;
-    const metered: SignatureChecks = {
-      verifyCertificate: (...given) => mayCheck() && verifyCertificate(...given),
-      provesPossession: (...given) => mayCheck() && provesPossession(...given),
-    };
     if (this.checksLeft <= 0) return codes.stale;
-    const verdict = this.judge(state, message, time, { checks: metered, served: this.taken });
+    const verdict = this.judge(state, message, time, { checks: metered(this.checks, mayCheck), served: this.taken });
     // Anyone can make copies of a genuine packet, which must not use up what the other links need.
     if (verdict.kind === "stale" || !mayCheck()) return codes.stale;
     if (verdict.kind === "taken") this.taken.set(verdict.link.name, verdict);

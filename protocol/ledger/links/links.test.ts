@@ -13,9 +13,17 @@ import { receiptOf } from "../payments/receipt-codes.ts";
 import { verifyRange } from "../proofs/block-range.ts";
 import { encodeRange } from "../proofs/block-range-codec.ts";
 import { largeHub } from "../recent-states.ts";
-import { acceptingCrypto, message, newReference, type PaymentFields, testChain } from "../testing/chain.ts";
+import {
+  acceptingCrypto,
+  message,
+  newReference,
+  type PaymentFields,
+  testChain,
+  testGenesis,
+} from "../testing/chain.ts";
 import { banksAt, bicOf, LinkedChains } from "../testing/linked-chains.ts";
-import { maxChecksPerBlock } from "./execution.ts";
+import { createSignedChain, memberNamed } from "../testing/signed-chain.ts";
+import { maxChecksPerBlock, maxChecksPerPacket } from "./execution.ts";
 import { maxLinkedInstitutions, maxLinkedParties } from "./state.ts";
 import { decodeTotals, encodeTotals, unwrapTotal } from "./totals.ts";
 
@@ -185,6 +193,26 @@ describe("hostile packets", () => {
     const junk = Array.from({ length: maxChecksPerBlock }, (_, i) => rewrap(linked, "hub", Uint8Array.of(i, i >> 8)));
     expect(linked.execute("hub", [...junk, packet]).slice(-2)).toEqual(["packet-refused", "packet-stale"]);
     expect(linked.execute("hub", [packet])).toEqual(["packet-taken"]);
+  });
+
+  test("one that needs too many checks is refused until its link is renewed, and leaves room for others", () => {
+    const { linked, packet } = paidAndSwept();
+    const members = Array.from({ length: maxChecksPerPacket + 1 }, (_, i) => memberNamed(`large-${i}`, i % 4));
+    const partition = { name: "r", hub: linked.peer("hub") };
+    const genesis = testGenesis({ members, partition, institutions: [], accounts: [], time: linked.now });
+    linked.chains.set("r", createSignedChain(genesis));
+    linked.execute("r");
+    const large = linked.packet("r", "hub");
+    // Each signer that the hub does not know costs a check, and so does the certificate.
+    const trust = (known: number) => {
+      const peer = { ...linked.peer("r"), members: linked.peer("r").members.slice(0, known) };
+      linked.govern("hub", { kind: "set-link", name: "r", peer });
+      return reasonFor(linked, "hub", large);
+    };
+    expect(trust(2)).toMatch(/^the finalization is not signed/);
+    expect(trust(1)).toMatch(/more than 128 signature checks: renew the link with set-link/);
+    expect(linked.execute("hub", [large, packet])).toEqual(["packet-refused", "packet-taken"]);
+    expect(trust(members.length)).toBe("");
   });
 
   test("copies of one link's packets leave a block's checks to the other links", () => {

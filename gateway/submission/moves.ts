@@ -14,13 +14,15 @@ export const hasMoved = ({ directory, institution }: Sender): boolean =>
   Boolean(directory.institutions.get(institution)?.moves);
 
 /** Returns the sender at its old home if that has used up the message id; undefined if the id is free there. */
-export async function findAtOldHome(sender: Sender, messageId: string): Promise<Sender | FileResult | undefined> {
+export const findAtOldHome = (sender: Sender, messageId: string) => findKeyAtOldHome(sender, firstKeyOf(messageId));
+
+/** Like `findAtOldHome`, for a message's key in hexadecimal. */
+export async function findKeyAtOldHome(sender: Sender, key: string): Promise<Sender | FileResult | undefined> {
   const { options, client, institution } = sender;
   const old = options.chains.recentHomeOf(institution, options.recent.time || options.now());
   if (old === undefined || isUnavailable(old)) return old;
   const there = { options: old.chain.submission, client, directory: old.chain.directory()!, institution };
-  const part = { key: firstKeyOf(messageId) };
-  const found = await withRetries(() => readSettlementUpTo(lookupScopeOf(there), part, BigInt(old.height)));
+  const found = await withRetries(() => readSettlementUpTo(lookupScopeOf(there), { key }, BigInt(old.height)));
   if (found === undefined) return OLD_HOME_SILENT;
   return found === "unsettled" ? undefined : there;
 }

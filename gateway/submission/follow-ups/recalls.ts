@@ -2,6 +2,7 @@
  * Judges recalls, and the answers of a payment's receiver. A recall that is forwarded becomes a notice. One that the
  * gateway resolves itself becomes a refused record, so that every gateway gives the same answer from then on.
  */
+import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import { messageKey } from "../../../protocol/codec/payment-message.ts";
 import { isPending, isRejection, receiptCode } from "../../../protocol/ledger/payments/receipt-codes.ts";
 import { isMessageKnown, readSettledMessage } from "../../chain/message-lookup.ts";
@@ -16,6 +17,7 @@ import type { KnownPayment } from "../../search/known-payment.ts";
 import { nameOfPayment, type Original, type Quote } from "../../search/originals.ts";
 import { lookupScopeOf, type PreparedFile, type SubmissionAttempt } from "../attempt.ts";
 import { decisionKey } from "../decisions.ts";
+import { findKeyAtOldHome } from "../moves.ts";
 import { replayExecuted } from "../pre-signing-checks.ts";
 import { refusePayments } from "../refuse-payments.ts";
 import { declineFile, type FileResult, NOT_EXECUTED_YET, UNDECIDED } from "../submission-results.ts";
@@ -64,11 +66,13 @@ async function cancel(
   quote: Quote,
   found: Original,
 ): Promise<Finding | Original | undefined> {
-  const scope = lookupScopeOf(attempt);
   // The ledger executes this key once, so a recall that is resent after a crash never cancels a replacement.
   const { sender: _, ...quoted } = quote;
   const key = decisionKey(JSON.stringify([attempt.messageId, quoted]));
-  const wasSent = await isMessageKnown(scope, key);
+  const old = await findKeyAtOldHome(attempt, toHex(key));
+  if (old && "kind" in old) return undefined;
+  const scope = lookupScopeOf(old ?? attempt);
+  const wasSent = old !== undefined || (await isMessageKnown(scope, key));
   const earlier = wasSent && (await readSettledMessage(scope, key));
   if (earlier === undefined) return undefined;
   if (earlier && "outcome" in earlier && !isAllRejected(earlier.outcome)) return RESOLVED.cancelled;

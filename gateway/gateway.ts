@@ -51,11 +51,11 @@ export interface Gateway extends GatewayContext {
   /** Applies a changed configuration: each chain's validators, and which partitions are followed. */
   readonly useValidators: (config: ValidatorList & Partial<Pick<GatewayConfig, "partitions">>) => void;
   /**
-   * Resolves when the validators of the hub or a partition are on a different chain than the records, after a restore. The gateway then stops
+   * Resolves when the validators of the hub are on a different chain than the records, after a restore. The gateway then stops
    * serving: it must be closed, and opens the right records next time.
    */
   readonly outdated: Promise<void>;
-  /** Rejects when following the chain has failed permanently, because of a bug. */
+  /** Rejects when following the hub has failed permanently, because of a bug. */
   readonly failed: Promise<never>;
   close(): Promise<void>;
 }
@@ -168,8 +168,15 @@ function assembleGateway(
   function follow(name: string, reach: Reach, hub?: Running): Running {
     const chain = assembleChain(name, reach, { ...common, log: hub ? log.child({ partition: name }) : log }, hub);
     running.set(name, chain);
-    void chain.replaced.then(outdated.resolve);
-    for (const task of chain.tasks) task.catch((error: unknown) => !chain.signal.aborted && failed.reject(error));
+    // No partition can stop the others. The next `useValidators` follows it again.
+    function leave(error?: unknown): void {
+      if (running.get(name) !== chain) return;
+      if (error) chain.log.error({ err: error }, "following the partition has failed");
+      drop(chain);
+    }
+    void chain.replaced.then(hub ? () => leave() : outdated.resolve);
+    const fail = hub ? leave : failed.reject;
+    for (const task of chain.tasks) task.catch((error: unknown) => !chain.signal.aborted && fail(error));
     return chain;
   }
   function drop(chain: Running): void {
@@ -224,10 +231,9 @@ function assembleChain(name: string, reach: Reach, common: Common, hub: Running 
   const { validators, unlistedPower, archives, use, close: disconnect } = connections;
   const stop = new AbortController();
   const { signal } = stop;
-  const prepare = (found: Directory) => openStore(gateway, found);
-  const onPoll = () => void measure(gateway);
   const chainTime = () => recent.time || now();
-  const watch = watchDirectory({ validators, unlistedPower, chainTime, log, timeoutMs, signal, prepare, onPoll });
+  const hooks = pollHooks(() => gateway);
+  const watch = watchDirectory({ ...hooks, validators, unlistedPower, chainTime, log, timeoutMs, signal });
   void watch.outdated.then(() => stop.abort());
   const directory = () => watch.served;
   const scopeOf = (institution: number) => ({ validators, archives, directory: watch.newest!, institution, timeoutMs });
@@ -242,7 +248,7 @@ function assembleChain(name: string, reach: Reach, common: Common, hub: Running 
   const decider = new Decider({ scopeOf, recent, metrics, now, signal, delegate: keys.delegate });
   const submission = createSubmission(parts, keys, decider, watch.refresh, () => gateway.includedUpTo);
   const sentEntries = submission.resubmitter.entries;
-  const feedSources = { ...parts, sentEntries, otherHomesOf: otherHomesOf.bind(null, submission) };
+  const feedSources = { ...parts, chainName: name, sentEntries, otherHomesOf: otherHomesOf.bind(null, submission) };
   const readFeed = withNettingFeed(createFeedReader(feedSources, signal), netting, feedSources);
   const offLedgerFeeds = pushesNettingFeed(config) ? (["netting"] as const) : [];
   const whenReady = async (task: (running: Running) => Promise<unknown>): Promise<void> => {
@@ -253,7 +259,7 @@ function assembleChain(name: string, reach: Reach, common: Common, hub: Running 
   const once = hub ? [] : [webhooks.run(), whenReady(() => netting.run()), watchDesks(parts)];
   const tasks = [watch.running, whenReady(followChain), whenReady(webhooksOn(() => watch.isReachable)), ...once];
   const gateway: Running = {
-    ...parts,
+    ...feedSources,
     name,
     partition: hub ? name : "",
     submission,
@@ -263,8 +269,6 @@ function assembleChain(name: string, reach: Reach, common: Common, hub: Running 
     directoryTime: () => watch.asOf,
     files: createPipeline(submission, institutions),
     decider,
-    sentEntries,
-    otherHomesOf: feedSources.otherHomesOf,
     readFeed,
     webhooks,
     proveOffLedger: (bic, uetr, fromEpoch) => netting.of(bic).prove({ uetr, fromEpoch }),
@@ -286,6 +290,12 @@ function assembleChain(name: string, reach: Reach, common: Common, hub: Running 
   };
   return gateway;
 }
+
+const pollHooks = (chain: () => Running) => ({
+  prepare: (found: Directory) => openStore(chain(), found),
+  isCredible: (found: Directory) => chain().name === hubName || chain().chains.isFaithful(chain().name, found),
+  onPoll: () => void measure(chain()),
+});
 
 type SubmissionParts = Pick<
   Running,

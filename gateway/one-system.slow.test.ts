@@ -103,6 +103,27 @@ test("a recall from a new home and its answer are tied to the payment", async ()
   expect(await send(payer, writeRecall({ uetr: uetrAt(2) }))).toBe("unknown");
 });
 
+test("a recall that is resent after a crash and a move does not cancel the replacement", async () => {
+  const schedule = async (home: string, messageId: string) => {
+    const file = writeFile({ messageId, payments: [{ ...first, date: utcDayOf(Date.now() + 2 * dayMs) }] });
+    expect((await it.post(file)).status).toBe(202);
+    await it.settleOn(home);
+  };
+  await schedule("p1", "FILE-1");
+  const recall = writeRecall(first);
+  const old = it.swarm.chain("p1");
+  // The cancellation gets through, and the recall's own record does not.
+  old.scriptAll({ submit: () => (old.pending().length === 0 ? fail() : undefined) });
+  expect(await send(payer, recall)).toBe("503");
+  expect(old.pending()).toEqual([]);
+  await it.restart({ dataDir: join(it.folder, newId()) });
+  old.scripts.clear();
+  await move(payer, "hub");
+  await schedule("hub", "FILE-2");
+  expect(await send(payer, recall)).toBe("cancelled");
+  expect(it.swarm.pending()).toHaveLength(1);
+});
+
 /** Lets the payee receive 1.00 to 4.00, in turn on a partition and on the hub. */
 async function payInTurns(): Promise<void> {
   const time = Date.now() + 20_000;
@@ -123,7 +144,7 @@ test("a search lists the payments of all chains once, newest first", async () =>
     expect(listed).toEqual(["4.00 hub", "3.00 p1", "2.00 hub", "1.00 p1"]);
   }
   expect((await read(`/payments?reference=${first.uetr}`)).payments).toMatchObject([{ partition: "p1" }]);
-  expect((await it.get("/payments?after=p9:1")).status).toBe(400);
+  expect((await it.get("/payments?after=0_p9.1")).status).toBe(400);
   it.swarm.chain("p1").scriptAll({ findPayments: fail });
   expect((await it.get("/payments")).status).toBe(503);
 });
@@ -176,11 +197,12 @@ describe("statements", () => {
     await archiveAll();
     const { entries, cursor } = await fetchDocument("notifications");
     expect(entries).toEqual(amounts);
+    expect(await read(`/institutions/${payee}/feed?from=${cursor}`)).toMatchObject({ entries: [] });
     expect(await fetchDocument(`notifications?from=${cursor}`)).toMatchObject({ status: 204, cursor });
     await pay("p1", 5, "5.00");
     await archiveAll();
     expect(await fetchDocument(`notifications?from=${cursor}`)).toMatchObject({ entries: ["5.00"] });
     expect(await fetchDocument("notifications?from=0")).toMatchObject({ entries: { length: 5 } });
-    expect(await fetchDocument("notifications?from=p1:x")).toMatchObject({ status: 400 });
+    expect(await fetchDocument("notifications?from=0_p1.x")).toMatchObject({ status: 400 });
   }, 60_000);
 });

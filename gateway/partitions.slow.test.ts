@@ -57,7 +57,7 @@ test("a gateway that starts while the hub is down takes the payments of a partit
   await it.stop();
   it.swarm.scriptAll({ getDirectory: fail });
   const { gateway, port, close } = await serveGateway(config);
-  await until(() => "files" in gateway.chains.named("p1"));
+  await until(() => "files" in gateway.chains.named("p1") && gateway.chains.directory() !== undefined);
   const request = { method: "POST", body: writeFile(), headers: { ...asSender, "content-type": "application/xml" } };
   expect((await fetch(`http://127.0.0.1:${port}/iso20022`, request)).status).toBe(202);
   expect((await fetch(`http://127.0.0.1:${port}/readyz`)).status).toBe(200);

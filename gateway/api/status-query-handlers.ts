@@ -25,7 +25,7 @@ import {
   retryLater,
   xmlReport,
 } from "../runtime/http-responses.ts";
-import type { SearchScope } from "../search/known-payment.ts";
+import { mayHavePaid, type SearchScope } from "../search/known-payment.ts";
 import type { FilePayment, FileRecord, FileState } from "../store/file-record.ts";
 import { matchesQuery } from "../store/file-record.ts";
 import type { Store } from "../store/idempotency-store.ts";
@@ -63,6 +63,8 @@ export interface StatusQuery extends SearchScope {
   readonly store: Store;
   readonly books: OffLedgerBooks | undefined;
   readonly otherHomes?: IdempotencyScope["otherHomes"];
+  /** The chain has never been the bank's home, so it is asked only what the bank has received. */
+  readonly isAway?: boolean;
   readonly bank: KeyProfile;
   readonly xml: boolean;
   readonly reserveCapacity: ReserveCapacity;
@@ -90,7 +92,7 @@ export async function runStatusQuery(exchange: Exchange, xml: boolean, handle: H
   for (const chain of new Set<GatewayContext | Unavailable>([...homes, ...others])) {
     const answer = isUnavailable(chain)
       ? retryLater(503, 1000, chain.reason)
-      : await askChain(chain, exchange, xml, handle);
+      : await askChain(chain, exchange, xml, (query) => handle({ ...query, isAway: !homes.includes(chain) }));
     const isOpen = isUnavailable(chain) || answer === PAID_ELSEWHERE || [404, 410, 422].includes(answer.status);
     if (!isOpen) return answer;
     // A higher status denies less.
@@ -129,6 +131,7 @@ interface Found extends Pick<RebuiltFile, "record" | "parts"> {
 /** Returns the status of a file that the institution sent. */
 export async function getFileStatus(query: StatusQuery, messageId: string): Promise<HttpResponse> {
   const { store, institution, reserveCapacity } = query;
+  if (query.isAway) return notFound(query, {}, FILE);
   const booked = await query.books?.findFile(messageId);
   const mayBeBooked = query.books !== undefined && booked === undefined;
   if (booked?.file)
@@ -149,9 +152,10 @@ export async function getFileStatus(query: StatusQuery, messageId: string): Prom
   if (own && (file === undefined || file.refused?.reason)) return respond(query, own);
   const refused = await findRefusal(query, messageId, file);
   if (refused) return getRefusalStatus(query, refused);
-  return file ? respondFromChain(query, file) : notFound(query, {}, "file of yours with this message id");
+  return file ? respondFromChain(query, file) : notFound(query, {}, FILE);
 }
 
+const FILE = "file of yours with this message id";
 const OUTCOMES_GONE = problem(410, "this message id is used up, and the outcomes of its payments are no longer known");
 
 /** Without its private payload, the record that closes an off-ledger file reads like the refusal of all its payments. */
@@ -208,6 +212,7 @@ async function getOrdinaryStatus(
   mayBeBooked: boolean,
 ): Promise<HttpResponse> {
   const { store, institution } = query;
+  if (query.isAway) return getReceivedStatus(query, wanted, isOwn);
   const { uetr } = wanted;
   const attempts = uetr === undefined ? [] : await store.search(institution, { uetr });
   // A refusal does not hide an attempt that may settle.
@@ -255,6 +260,7 @@ async function getReceivedStatus(query: StatusQuery, wanted: FilePayment, isOwn:
   // A notice is no payment, and its sender may give it any UETR as its key.
   if (!received || !(received.reason === 0 || received.pending?.reason === HELD))
     return notFound(query, wanted, PAYMENT);
+  if (!mayHavePaid(query, received.sender)) return TRY_AGAIN;
   const [own] = (await wasSettled(query, [{ uetr: wanted.uetr, since: 0 }])) ?? [];
   if (own === undefined || own === "settled" || own === "pending") return TRY_AGAIN;
   if (isOwn)
@@ -328,12 +334,14 @@ async function respond(query: StatusQuery, found: Found, more = {}): Promise<Htt
 
 /** The answer is the same whether or not another institution has such a payment, so its existence does not leak. */
 async function notFound(query: StatusQuery, wanted: FilePayment, what: string): Promise<HttpResponse> {
+  const unknown = problem(404, `no ${what} has settled, or is known to this gateway`);
+  if (query.isAway) return unknown;
   const questions = [{ uetr: wanted.uetr }, { reference: wanted.reference }].map((key) => ({ ...key, since: 0 }));
   const [byUetr, byReference] = (await wasSettled(query, questions)) ?? [];
   if (byUetr === undefined || byUetr === "settled" || byUetr === "pending") return TRY_AGAIN;
   if (byReference === "settled" || byReference === "pending")
     return ledgerStatus(query, wanted, overridingOutcome(byReference)!);
-  if (byUetr === "not-settled") return problem(404, `no ${what} has settled, or is known to this gateway`);
+  if (byUetr === "not-settled") return unknown;
   return problem(410, `no ${what} has settled within the duplicate window; whether one did before is no longer known`);
 }
 

@@ -31,6 +31,8 @@ export interface HomeChain<Chain> {
 /** A chain that is returned has a directory and an open store. Banks have the same index on all chains. */
 export class Chains<Chain extends Followed> {
   private readonly byName: ReadonlyMap<string, Chain>;
+  /** The partitions' directories that were compared last, and the result. */
+  private compared: { copies: readonly (Directory | undefined)[]; agreed?: Directory | undefined } = { copies: [] };
 
   constructor(byName: ReadonlyMap<string, Chain>) {
     this.byName = byName;
@@ -41,15 +43,36 @@ export class Chains<Chain extends Followed> {
     return [...this.byName.values()];
   }
 
-  /** Returns the hub's directory or, until the hub has answered once, a partition's copy of it. */
+  /** Returns the hub's directory or, until the hub has answered once, a copy that all partitions confirm. */
   directory(): Directory | undefined {
     const ofHub = this.byName.get(hubName)?.directory();
+    if (ofHub) return ofHub;
+    const copies = this.followed().flatMap((chain) => (chain.name === hubName ? [] : [chain.directory()]));
+    const before = this.compared.copies;
+    if (copies.length !== before.length || copies.some((copy, at) => copy !== before[at]))
+      this.compared = { copies, agreed: agreeOnCopy(copies) };
+    return this.compared.agreed;
+  }
+
+  /** Returns whether a partition's directory has its name, and calls no bank otherwise than the hub does. */
+  isFaithful(name: string, copy: Directory): boolean {
+    const banks = this.byName.get(hubName)?.directory()?.institutions;
     return (
-      ofHub ??
-      this.followed()
-        .find((chain) => chain.directory()?.institutions.size)
-        ?.directory()
+      copy.name === name &&
+      copy.institutions.values().every(({ index, bic }) => (banks?.get(index)?.bic ?? bic) === bic)
     );
+  }
+
+  /**
+   * Returns whether the chain is or was the bank's home. Otherwise its word on that bank's payments counts for nothing.
+   * False may only mean that directories are late, so callers wait, and neither skip nor deny a payment.
+   */
+  mayHavePaid(name: string, institution: number): boolean {
+    if (name === hubName) return true;
+    const bank = this.directory()?.institutions.get(institution);
+    if (!bank || bank.bic !== this.byName.get(name)?.directory()?.institutions.get(institution)?.bic) return false;
+    const names = (place: Home) => homeOf(place) === name || place.formerHomes?.some((one) => one.name === name);
+    return Boolean(names(bank) || names(this.placeOf(institution)));
   }
 
   named(name: string): Chain | Unavailable {
@@ -102,13 +125,27 @@ export class Chains<Chain extends Followed> {
     return isUnavailable(chain) ? chain : { chain, height };
   }
 
-  /** Directories are polled at different times, and the hub may be down. The one that knows most moves is right. */
+  /** The hub's directory may be late, or restored. Only a bank's home can add to it, since any partition may lie. */
   private placeOf(institution: number): Home {
-    let newest: Home | undefined;
-    for (const chain of this.byName.values()) {
-      const bank = chain.directory()?.institutions.get(institution);
-      if (bank && (bank.moves ?? 0) > (newest ? (newest.moves ?? 0) : -1)) newest = bank;
+    let known: Home = this.directory()?.institutions.get(institution) ?? {};
+    for (;;) {
+      const atHome = this.byName.get(homeOf(known))?.directory()?.institutions.get(institution);
+      if (!atHome || (atHome.moves ?? 0) <= (known.moves ?? 0)) return known;
+      known = atHome;
     }
-    return newest ?? {};
   }
+}
+
+/** Returns the shortest copy, if all have answered and agree on who its banks are and where they pay. */
+function agreeOnCopy(copies: readonly (Directory | undefined)[]): Directory | undefined {
+  if (!copies.every((copy) => copy !== undefined)) return undefined;
+  // A new partition has no banks yet.
+  const filled = copies.filter(({ institutions }) => institutions.size > 0);
+  const [shortest] = filled.toSorted((a, b) => a.institutions.size - b.institutions.size);
+  function identityIn({ institutions }: Directory, index: number): string {
+    const { bic, certificateSubject, secondReference, home, moves, formerHomes } = institutions.get(index) ?? {};
+    return JSON.stringify([bic, certificateSubject, secondReference, home, moves, formerHomes]);
+  }
+  const isAgreed = (index: number) => new Set(filled.map((copy) => identityIn(copy, index))).size === 1;
+  return shortest?.institutions.keys().every(isAgreed) ? shortest : undefined;
 }

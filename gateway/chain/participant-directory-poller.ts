@@ -29,6 +29,8 @@ export interface DirectoryWatchOptions {
   readonly chainTime: () => number;
   /** Prepares the gateway for its chain. It is called again until it returns true. */
   readonly prepare: (directory: Directory) => Promise<boolean>;
+  /** A directory that fails this counts as no answer. */
+  readonly isCredible: (directory: Directory) => boolean;
   readonly log: Logger;
   /** Timeout of one request, ms. */
   readonly timeoutMs: number;
@@ -46,13 +48,18 @@ export function watchDirectory(options: DirectoryWatchOptions): DirectoryWatch {
   const none = undefined as Directory | undefined;
   const watch = { newest: none, served: none, asOf: 0, isReachable: false };
   let stale = new AbortController();
+  let wasCredible = true;
   const run = async (): Promise<void> => {
     while (!signal.aborted) {
       const { newest } = watch;
       stale = new AbortController();
       const time = options.chainTime();
       const agreed = await fetchDirectory(validators, timeoutMs, options.unlistedPower());
-      const found = agreed && (newest || (await prepare(agreed))) ? agreed : undefined;
+      const isCredible = agreed && options.isCredible(agreed);
+      if (isCredible === false && wasCredible)
+        log.error({ claims: agreed?.name }, "the directory has another name, or other banks than the hub's");
+      wasCredible = isCredible ?? wasCredible;
+      const found = isCredible && (newest || (await prepare(agreed))) ? agreed : undefined;
       if (found && newest && !bytesEqual(found.chainId, newest.chainId)) {
         log.warn(
           { restored: found.restored?.height },

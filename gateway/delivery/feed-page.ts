@@ -7,7 +7,9 @@ import { setTimeoutAfterIo } from "../../lib/async/timeout-after-io.ts";
 import { createCache } from "../../lib/cache.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { maxHoldMs } from "../../protocol/codec/pending-payment.ts";
+import { hubName } from "../../protocol/ledger/links/peer.ts";
 import { type HistoryPage, readHistory } from "../chain/block-history.ts";
+import type { Chains } from "../chain/chains.ts";
 import type { LookupScope } from "../chain/message-lookup.ts";
 import { type Directory, recipientOf } from "../chain/participant-directory.ts";
 import { readFirstHoldHeight } from "../chain/pending-lookup.ts";
@@ -33,6 +35,8 @@ import { type FetchedMessage, fetchSettled, groupMessages, MAX_GROUP_PAYMENTS } 
 import { buildOutcomes, buildRequests, mayBeHeld } from "./pending-entries.ts";
 
 export interface FeedSources {
+  readonly chainName: string;
+  readonly chains: Pick<Chains<never>, "directory" | "mayHavePaid">;
   readonly scopeOf: (institution: number) => LookupScope;
   readonly recent: RecentBlocks;
   readonly store: Store;
@@ -307,6 +311,12 @@ function findOwn(
 async function fetchGroup(reader: Reader, all: readonly Placed[], maxBytes: number) {
   const { institution, scopeOf, recent, store, signal } = reader;
   const { role, time } = all.at(-1)!;
+  // A chain that speaks for a bank of another one delays only its own entries.
+  const isCredible = ({ outcome }: Placed) => reader.chains.mayHavePaid(reader.chainName, outcome.institution);
+  while (!all.every(isCredible)) {
+    await sleep(RETRY_MS, signal);
+    if (signal.aborted) return writeEntries(reader, all, []);
+  }
   const delayMs = reader.delayMs?.() ?? 0;
   if (delayMs > 0) await sleep(Math.max(0, delayMs - Math.max(0, Date.now() - time)), signal);
   const group = role === "requests" ? all.filter((one) => mayBeHeld(recent, one)) : all;
@@ -343,7 +353,10 @@ function* writeEntries(
   sources: readonly EntrySource[],
 ): Generator<void, FeedEntry[]> {
   const { institution, scopeOf, recent, payloads } = reader;
-  const { directory } = scopeOf(institution);
+  const copy = scopeOf(institution).directory;
+  // Only the hub says which agents settle through a sender.
+  const directory =
+    copy.name === hubName ? copy : { ...copy, agent: reader.chains.directory()?.agent ?? (() => undefined) };
   const bank = { ...bankOf(reader, directory), recent };
   const after = placeOf(reader.after);
   const entries: FeedEntry[] = [];

@@ -1,6 +1,7 @@
 /**
  * The cursor of a hub with partitions: the hub's own cursor, then `_NAME.CURSOR` for each partition. A chain that it
  * does not name is read from its beginning, so the cursors of a swarm without links are of this form too.
+ * Feeds, webhooks, notifications and the pages of a search all use it.
  */
 import { hubName } from "../../protocol/ledger/links/peer.ts";
 import { CURSOR_FORM, type Resume } from "./feed-cursor.ts";
@@ -11,8 +12,8 @@ export type Places = Map<string, string>;
 /** Writes the cursor that a bank gets for a place in one chain. */
 export type WriteCursor = (resume: Resume) => string;
 
-/** Returns undefined for text that is not a cursor. */
-export function splitPlaces(text: string): Places | undefined {
+/** Returns undefined for text that is not a cursor. `form`: that of one chain's place, besides `0`. */
+export function splitPlaces(text: string, form = CURSOR_FORM): Places | undefined {
   const [ofHub = "", ...others] = text.split("_");
   const places: Places = new Map([[hubName, ofHub]]);
   for (const other of others) {
@@ -20,7 +21,7 @@ export function splitPlaces(text: string): Places | undefined {
     if (name === undefined || places.has(name)) return undefined;
     places.set(name, place!);
   }
-  return places.values().every((place) => place === "0" || CURSOR_FORM.test(place)) ? places : undefined;
+  return places.values().every((place) => place === "0" || form.test(place)) ? places : undefined;
 }
 
 export function joinPlaces(places: ReadonlyMap<string, string>): string {

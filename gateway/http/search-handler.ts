@@ -4,17 +4,16 @@ import type { Exchange } from "../api/exchange.ts";
 import { searchScopeFor } from "../api/handler-context.ts";
 import { TOO_MANY_UNREAD } from "../api/status-query-handlers.ts";
 import { isUnavailable } from "../chain/chains.ts";
-import { partitionOf } from "../chain/participant-directory.ts";
-import { formatPlaces, parsePlaces } from "../chain/places.ts";
+import { joinPlaces, splitPlaces } from "../delivery/linked-cursor.ts";
 import { parseDate } from "../iso20022/field-validation.ts";
 import { type HttpResponse, jsonResponse, problem, refusalResponse, retryLater } from "../runtime/http-responses.ts";
 import { searchPayments } from "../search/desk-search.ts";
 import { dateOf, describeFollowUps, describePayment } from "../search/history.ts";
-import { isTransfer } from "../search/known-payment.ts";
+import { isTransfer, mayHavePaid } from "../search/known-payment.ts";
 import { mergePages } from "../search/merge-pages.ts";
 import { findOnAnyRoute } from "../search/originals.ts";
 import { lookUpAll } from "../submission/reconciliation.ts";
-import type { SearchQuery } from "./search-schemas.ts";
+import { SEARCH_PLACE, type SearchQuery } from "./search-schemas.ts";
 
 const NO_SOURCE = retryLater(503, 1_000, "validators, the archive or your other books do not answer; try again");
 const GAPS = "older blocks or references are no longer kept, so they were not searched";
@@ -30,10 +29,11 @@ export async function getSearchResponse(exchange: Exchange, query: SearchQuery):
   if (query.date !== undefined && parseDate(query.date) === undefined) return problem(400, "`date`: too early");
   // A scan holds as many payloads as a file.
   if (!exchange.takeFile(Number.POSITIVE_INFINITY)) return TOO_MANY_UNREAD;
-  const places = query.after === undefined ? undefined : parsePlaces(query.after);
-  // A token leaves out the chains that have been read to their end.
-  const chains = all.filter(({ name }) => places?.has(name) ?? true);
-  if (places && chains.length < places.size) return problem(400, "`after`: names an unknown partition");
+  const places = query.after === undefined ? undefined : splitPlaces(query.after, SEARCH_PLACE)!;
+  if (places?.keys().some((name) => !all.some((chain) => chain.name === name)))
+    return problem(400, "`after`: names an unknown partition");
+  // A search reads backwards, so a chain at its beginning has been read.
+  const chains = all.filter(({ name }) => !places || (places.get(name) ?? "0") !== "0");
   const reads = chains.map((chain) => {
     const [height, position] = places?.get(chain.name)?.split(".").map(Number) ?? [];
     return {
@@ -49,14 +49,13 @@ export async function getSearchResponse(exchange: Exchange, query: SearchQuery):
   const pages = await lookUpAll(reads, ({ scope, after }) => searchPayments(scope, { ...query, counterparty, after }));
   if (pages === undefined) return NO_SOURCE;
   const { found, next } = mergePages(pages, query.limit);
+  if (!found.every(({ chain, payment }) => mayHavePaid(reads[chain]!.scope, payment.sender))) return NO_SOURCE;
   const payments = await lookUpAll(found, ({ chain, payment }) => describePayment(reads[chain]!.scope, payment));
   const open = next.flatMap((place, at) =>
-    place
-      ? [[partitionOf(reads[at]!.scope.directory), [place.height, place.position ?? []].flat().join(".")] as const]
-      : [],
+    place ? [[reads[at]!.chain.name, [place.height, place.position ?? []].flat().join(".")] as const] : [],
   );
   const note = pages.some(({ hasGaps }) => hasGaps) ? GAPS : undefined;
-  return jsonResponse({ payments, next: formatPlaces(open) || undefined, note });
+  return jsonResponse({ payments, next: open.length > 0 ? joinPlaces(new Map(open)) : undefined, note });
 }
 
 /** Adds to the JSON status of a settled transfer what has followed it. The status stands if that cannot be read. */

@@ -1,5 +1,6 @@
 /** The operation that finds a bank's payments. */
 import { z } from "zod";
+import { splitPlaces } from "../delivery/linked-cursor.ts";
 import {
   amount,
   date,
@@ -34,6 +35,9 @@ const foundPayment = paymentStatus
   })
   .meta({ id: "FoundPayment" });
 
+/** Where a search continues on one chain: a height, and perhaps a position in its block. */
+export const SEARCH_PLACE = /^\d{1,15}(\.\d{1,15})?$/;
+
 const querystring = z.object({
   reference: z.string().min(1).max(140).optional().describe("UETR, TxId, EndToEndId, InstrId, RtrId or MsgId"),
   date: z.iso.date().optional().describe("Business date"),
@@ -50,10 +54,7 @@ const querystring = z.object({
   direction: z.enum(["sent", "received"]).optional(),
   after: z
     .string()
-    .regex(
-      /^([A-Za-z0-9-]+:)?\d{1,15}(\.\d{1,15})?(,[A-Za-z0-9-]+:\d{1,15}(\.\d{1,15})?)*$/,
-      "must be the `next` of a page",
-    )
+    .refine((text) => splitPlaces(text, SEARCH_PLACE) !== undefined, "must be the `next` of a page")
     .optional()
     .describe("`next` of the previous page"),
   limit: wholeNumber(1, 200).prefault(50),

@@ -5,16 +5,8 @@ import { checkCursorHeight } from "../api/cursor-height.ts";
 import type { Exchange } from "../api/exchange.ts";
 import type { GatewayContext } from "../api/handler-context.ts";
 import { isUnavailable } from "../chain/chains.ts";
-import { partitionOf } from "../chain/participant-directory.ts";
-import { formatPlaces, parsePlaces } from "../chain/places.ts";
-import {
-  CURSOR_FORM,
-  formatCursor,
-  heightAfter,
-  lastCursorOfBlock,
-  parseCursor,
-  placeOf,
-} from "../delivery/feed-cursor.ts";
+import { formatCursor, heightAfter, lastCursorOfBlock, parseCursor, placeOf } from "../delivery/feed-cursor.ts";
+import { joinPlaces, splitPlaces } from "../delivery/linked-cursor.ts";
 import { encodeChunks, runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import {
   type HttpResponse,
@@ -110,11 +102,10 @@ async function sendDocument(exchange: Exchange, query: StatementQuery, response:
 type Source = Omit<Part, "period"> & { readonly chain: GatewayContext };
 
 const formatCursors = (sources: readonly Source[], cursors: readonly bigint[]): string =>
-  formatPlaces(
-    sources.map(({ scope: { directory } }, at) => [
-      partitionOf(directory),
-      formatCursor(directory, { cursor: cursors[at]! }),
-    ]),
+  joinPlaces(
+    new Map(
+      sources.map(({ chain, scope }, at) => [chain.name, formatCursor(scope.directory, { cursor: cursors[at]! })]),
+    ),
   );
 
 async function findPeriods(exchange: Exchange, sources: readonly Source[], { document, date, from }: StatementQuery) {
@@ -130,11 +121,10 @@ async function findPeriods(exchange: Exchange, sources: readonly Source[], { doc
 
 /** Returns the height at which each chain continues. One that was linked since is read from its start. */
 async function readCursor({ caller }: Exchange, sources: readonly Source[], from: string): Promise<number[]> {
-  const places = parsePlaces(from);
+  const places = splitPlaces(from);
+  if (places === undefined) throw new StatementError(400, "`from` is not a cursor");
   const parsed = sources.map(({ chain, scope }) => parseCursor(scope.directory, places.get(chain.name) ?? "0"));
   const isKnown = (name: string) => sources.some(({ chain }) => chain.name === name);
-  const isCursor = (place: string) => place === "0" || CURSOR_FORM.test(place);
-  if (!places.values().every(isCursor)) throw new StatementError(400, "`from` is not a cursor");
   // Another gateway may have heard of a new partition first.
   if (!places.keys().every(isKnown)) throw new StatementError(503, "`from` names a partition that is not known here");
   const cursors = parsed.map((one) => one!.cursor);

@@ -77,9 +77,13 @@ export interface SearchScope extends IdempotencyScope {
 export interface LinkedScopes {
   named(name: string): SearchScope | undefined;
   all(): readonly (SearchScope | undefined)[];
+  /** See `Chains.mayHavePaid`, for the chain of this scope. */
+  mayHavePaid(institution: number): boolean;
   /** Returns the chains that have a bank's payments: its home, then all former ones. */
   homesOf(institution: number): readonly (SearchScope | undefined)[];
 }
+
+export const mayHavePaid = ({ linked }: SearchScope, institution: number) => linked?.mayHavePaid(institution) ?? true;
 
 export const homesOf = (scope: SearchScope, institution: number) => scope.linked?.homesOf(institution) ?? [scope];
 

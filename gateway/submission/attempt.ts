@@ -63,7 +63,10 @@ interface LinkedChain {
 }
 
 export interface SubmissionOptions {
-  readonly chains: Pick<Chains<LinkedChain>, "all" | "named" | "homeOf" | "formerHomesOf" | "recentHomeOf">;
+  readonly chains: Pick<
+    Chains<LinkedChain>,
+    "all" | "named" | "homeOf" | "formerHomesOf" | "recentHomeOf" | "mayHavePaid"
+  >;
   readonly refreshDirectory: () => void;
   readonly validators: readonly Validator[];
   readonly directory: () => Directory | undefined;
@@ -234,6 +237,7 @@ export function linkedScopesOf({
   return {
     named: (name) => view(chains.named(name)),
     all: () => [chains.all()].flat().map((chain) => view(chain)),
+    mayHavePaid: (bank) => chains.mayHavePaid(directory.name, bank),
     homesOf: (bank) => [
       view(chains.homeOf(bank)),
       ...chains.formerHomesOf(bank).map((one) => (isUnavailable(one) ? undefined : view(one.chain, one.height))),

@@ -5,6 +5,7 @@ import { addAuditCommands } from "./audit/commands.ts";
 import { addChaosCommand } from "./chaos/command.ts";
 import { addConsoleCommand } from "./console/command.ts";
 import { addGovernanceCommands } from "./governance/commands.ts";
+import { addLinkCommands } from "./links/commands.ts";
 import { addNettingCommands } from "./netting/commands.ts";
 import { type ExitCode, exitCodes } from "./output/exit-codes.ts";
 import { type Output, sanitizeForTerminal } from "./output/output.ts";
@@ -137,6 +138,8 @@ function addCommands(program: Command, builder: CommandBuilder): void {
   addChaosCommand(builder);
   program.commandsGroup("Sites and restores:");
   addSiteCommands(builder);
+  program.commandsGroup("Partitions:");
+  addLinkCommands(program, builder);
   program.commandsGroup("Rollouts:");
   addRolloutCommands(builder);
   program.commandsGroup("Governance and keys:");

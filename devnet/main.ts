@@ -9,6 +9,7 @@ import { developmentAuditorDirectory, swarmDirectory } from "../cli/client/devne
 import { bold, cyan, dim, green, paymentTable, red, table, yellow } from "../cli/client/terminal-formatting.ts";
 import { startConsole } from "../cli/console/server.ts";
 import { createConsoleSource } from "../cli/console/source/console-source.ts";
+import { followLinkAges, type LinkAge } from "../cli/live/link-ages.ts";
 import { type LiveStats, startLiveStats } from "../cli/live/live-stats.ts";
 import type { Manifest } from "../cli/swarms/read-manifest-files.ts";
 import type { ValidatorSwarm } from "../operator/api/validator-swarm.ts";
@@ -17,6 +18,7 @@ import { gatewayName } from "../operator/objects/names.ts";
 import type { Programs } from "./bundled-programs.ts";
 import { claimClusterDirectory, type EmbeddedCluster, openEmbeddedCluster } from "./embedded-cluster.ts";
 import { openSwarmView, type SwarmObserver, type SwarmView } from "./live-swarm-state.ts";
+import { showPartitions, withFrequentCheckpoints } from "./partitions-demo.ts";
 import { readStartFile } from "./read-start-file.ts";
 import { type DemoPlan, planDemo, runDemo } from "./region-outage-demo.ts";
 import { exit, progress, reportFailure, usageError } from "./start-output.ts";
@@ -37,6 +39,7 @@ export interface StartOptions {
   readonly sample: boolean;
   readonly demo: boolean;
   readonly banks?: number;
+  readonly partitions?: number;
 }
 
 interface RunOptions extends StartOptions {
@@ -54,7 +57,8 @@ export async function runDevnet(options: StartOptions, programs: Programs, stopp
     for (const { field, message } of parsed.problems) console.error(`${field === "" ? "" : `${field}: `}${message}`);
     return exit.usage;
   }
-  const { swarm, manifests } = parsed;
+  const { swarm } = parsed;
+  const manifests = options.partitions ? parsed.manifests.map(withFrequentCheckpoints) : parsed.manifests;
   const plan = options.demo ? planDemo(swarm) : undefined;
   if (plan?.kind === "impossible") return usageError(plan.reason);
 
@@ -187,19 +191,27 @@ async function serve(
   cluster: EmbeddedCluster,
   opened: SwarmObserver,
   live: LiveStats,
-  { once, sample, plan }: RunOptions,
+  { once, sample, plan, partitions }: RunOptions,
   stopping: AbortSignal,
 ): Promise<number> {
-  if (sample) {
+  if (partitions) {
+    const code = await showPartitions(cluster, opened.view, partitions, sample);
+    if (once) return code;
+  } else if (sample) {
     let code = await settleSample(opened.view, live);
     if (code === exit.ok) code = await showInstantPayments(opened.view, stopping);
     if (once) return code;
   } else if (once) return exit.ok;
   if (stopping.aborted) return exit.ok;
-  const stop = showDashboard(opened, live);
+  let links: readonly LinkAge[] = [];
+  const stopLinks = followLinkAges(opened, (read) => {
+    links = read;
+  });
+  const stop = showDashboard(opened, live, undefined, () => links);
   if (plan) await runDemo({ plan, cluster, view: opened.view, live, progress, signal: stopping });
   await waitForAbort(stopping);
   stop();
+  stopLinks();
   return exit.ok;
 }
 

@@ -116,7 +116,7 @@ async function submitPayments({ plan: { banks, currency }, view, signal }: DemoO
   }
 }
 
-function buildPayment(debtor: string, creditor: string, currency: string): Uint8Array {
+export function buildPayment(debtor: string, creditor: string, currency: string): Uint8Array {
   const uetr = randomUUID();
   const id = uetr.replaceAll("-", "");
   const now = new Date().toISOString();

@@ -17,6 +17,7 @@ import { banks as sampleBanks } from "./sites/manifests.ts";
 import { exit, progress, reportFailure, usageError } from "./start-output.ts";
 
 const quickstart = join(import.meta.dirname, "../manifests/quickstart.yaml");
+const hub = join(import.meta.dirname, "../manifests/partitions/hub.yaml");
 const defaultPortBase = 7_400;
 /** Number of ports after the base: 3 for each process and one for each pair of validators, for several swarms. */
 const portRange = 8_192;
@@ -40,6 +41,11 @@ const command = new Command("npm start --")
       .argParser(parseBanks)
       .conflicts(["file", "demo"]),
   )
+  .addOption(
+    new Option("--partitions <number>", "start a hub with partitions: pay across them, and move a bank")
+      .argParser(parsePartitions)
+      .conflicts(["file", "demo", "banks"]),
+  )
   .addHelpText(
     "after",
     `
@@ -52,7 +58,8 @@ State is kept in SWARM_DIR (default .swarm): a second start continues the same c
   );
 command.exitOverride((error) => process.exit(error.exitCode === 0 ? exit.ok : exit.usage));
 command.parse();
-process.exitCode = await start(command.opts<StartOptions>());
+const given = command.opts<StartOptions>();
+process.exitCode = await start(given.partitions ? { ...given, file: hub } : given);
 
 async function start(options: StartOptions): Promise<number> {
   if (options.portBase > 65_535 - portRange)
@@ -93,6 +100,11 @@ function reportBundlingFailure(error: Error): number {
 function parseBanks(text: string): number {
   if (!/^\d$/.test(text) || Number(text) < 4 || Number(text) > sampleBanks.length)
     throw new InvalidArgumentError(`Use 4 to ${sampleBanks.length}: fewer banks tolerate no faulty one.`);
+  return Number(text);
+}
+
+function parsePartitions(text: string): number {
+  if (!/^[2-4]$/.test(text)) throw new InvalidArgumentError("Use 2 to 4: each has four validators on this machine.");
   return Number(text);
 }
 

@@ -2,6 +2,7 @@
 import type { Finding } from "../../operator/analysis/promote-or-abort-verdict.ts";
 import type { RolloutStage } from "../../operator/plan/blue-green/rollout-state.ts";
 import type { SiteStatus } from "../../operator/plan/sites.ts";
+import type { LinkAge } from "../live/link-ages.ts";
 
 /** Facts that stay the same while the swarm runs. */
 export interface ConsoleSwarm {
@@ -209,6 +210,7 @@ export interface ConsoleSites {
 
 export interface ConsoleSnapshot {
   readonly sites?: ConsoleSites;
+  readonly links?: readonly LinkAge[];
   readonly swarm: ConsoleSwarm;
   readonly seats: readonly ConsoleSeat[];
   /** Blocks by ascending height, the newest last. */
@@ -231,6 +233,7 @@ export type ConsoleEvent =
   | { readonly kind: "payment"; readonly payment: ConsolePayment }
   | { readonly kind: "liquidity"; readonly liquidity: ConsoleLiquidity | null }
   | { readonly kind: "sites"; readonly sites: ConsoleSites }
+  | { readonly kind: "links"; readonly links: readonly LinkAge[] }
   | { readonly kind: "audit"; readonly audit: ConsoleAudit }
   | { readonly kind: "rollout"; readonly rollout: ConsoleRollout | null };
 

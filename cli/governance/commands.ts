@@ -10,7 +10,7 @@ import type { OrderOptions } from "./orders.ts";
 import type { ApproveOptions, ProposeOptions } from "./proposals.ts";
 import type { WithdrawOptions } from "./withdraw-approval.ts";
 
-const keysHelp =
+export const keysHelp =
   "governance keys: key files, or what a key file can contain (docs/operations/hardware-keys.md); without any, the proposal is only shown";
 const changeHelp = "YAML file with the change (docs/operations/governance.md), - for standard input";
 const exportHelp = "print the proposal as a file for `swarm approve -f`, which works offline";

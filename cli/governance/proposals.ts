@@ -7,6 +7,7 @@ import { governance as governanceSchema } from "../../operator/api/governance-st
 import { digest } from "../../protocol/consensus/types.ts";
 import { maxProposalLifetimeMs } from "../../protocol/ledger/governance/memory.ts";
 import {
+  type Action,
   buildProposalTransaction,
   governorsDigest,
   type Proposal,
@@ -60,6 +61,16 @@ export async function propose(
 ): Promise<ExitCode> {
   const change = readProposedChange(words, options);
   if (change.kind === "failed") return output.fail(change.code, change.reason);
+  return proposeAction(cluster, name, change.action, options, output);
+}
+
+export async function proposeAction(
+  cluster: ClusterAccess,
+  name: string,
+  action: Action,
+  options: ProposeOptions,
+  output: Output,
+): Promise<ExitCode> {
   const chain = await readChain(cluster, name, output);
   if (chain.kind === "failed") return output.fail(chain.code, chain.reason);
   // Signatures stay usable until the expiry, also if validators refuse them now.
@@ -67,7 +78,7 @@ export async function propose(
   if (expiresIn < 1 || expiresIn > maxLifetimeHours)
     return output.fail(exitCodes.usage, `--expires-in must be 1 to ${maxLifetimeHours} hours.`);
   const proposal = {
-    action: change.action,
+    action,
     expiresAt: Date.now() + expiresIn * 3_600_000,
     nonce: randomInt(2 ** 47),
     governors: governorsDigest(chain.governance),

@@ -13,6 +13,7 @@ import {
   residencyOutputSchema,
   trailsResultSchema,
 } from "../audit/json-output-schemas.ts";
+import { linkAuditSchema, linkChangeSchema, linkStatusSchema } from "../links/json-output-schemas.ts";
 import {
   anchorOutputSchema,
   archiveResultSchema,
@@ -489,6 +490,11 @@ export const outputSchemas = {
   "approve-keys": governResultSchema,
   order: governResultSchema,
   relay: governResultSchema,
+  "link add": linkChangeSchema,
+  "link renew": linkChangeSchema,
+  "link move": linkChangeSchema,
+  "link status": linkStatusSchema,
+  "link audit": linkAuditSchema,
   keygen: publicKeyResultSchema,
   "public-key": publicKeyResultSchema,
   explain: explainResultSchema,

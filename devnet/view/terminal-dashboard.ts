@@ -11,6 +11,7 @@ import {
   useColour,
   yellow,
 } from "../../cli/client/terminal-formatting.ts";
+import type { LinkAge } from "../../cli/live/link-ages.ts";
 import type { LiveStats, SwarmStats } from "../../cli/live/live-stats.ts";
 import type { ValidatorSwarmStatus } from "../../operator/api/status.ts";
 import type { SwarmObserver, SwarmView } from "../live-swarm-state.ts";
@@ -33,12 +34,17 @@ function eraseFrame(): string {
 export const printLine = (line: string): void => console.log(`${eraseFrame()}${line}`);
 
 /** Shows the dashboard until the returned function is called. */
-export function showDashboard({ view: swarmView, status }: SwarmObserver, live: LiveStats, hint?: string): () => void {
+export function showDashboard(
+  { view: swarmView, status }: SwarmObserver,
+  live: LiveStats,
+  hint?: string,
+  links = (): readonly LinkAge[] => [],
+): () => void {
   const terminal = process.stdout.isTTY === true;
   const draw = () => {
-    const rollout = rolloutLine(status()?.rollout);
-    if (!terminal) return console.log([formatSummaryLine(live.stats()), ...rollout].join("  "));
-    const lines = renderDashboard(swarmView, live.stats(), rollout, hint);
+    const notes = [...rolloutLine(status()?.rollout), ...linksLine(links())];
+    if (!terminal) return console.log([formatSummaryLine(live.stats()), ...notes].join("  "));
+    const lines = renderDashboard(swarmView, live.stats(), notes, hint);
     // A narrow terminal cuts long lines instead of wrapping them: more rows than lines could not be erased.
     process.stdout.write(`${eraseFrame()}\u001b[?7l${lines.join("\n")}\n\u001b[?7h`);
     drawnLines = lines.length;
@@ -56,6 +62,14 @@ export function rolloutLine(rollout: NonNullable<ValidatorSwarmStatus["rollout"]
   if (!rollout || (rollout.stage === "Idle" && rollout.message === "")) return [];
   const text = progressText(rollout).slice(0, maxRolloutChars);
   return [`${bold("rollout")} ${rollout.message === "" ? text : red(text)}`];
+}
+
+/** Returns a line if the swarm has links. */
+function linksLine(links: readonly LinkAge[]): readonly string[] {
+  const cells = links.map(({ peer, state, ageSeconds }) =>
+    (state === "Current" ? green : yellow)(`${peer} ${state}${ageSeconds === null ? "" : ` ${ageSeconds} s`}`),
+  );
+  return cells.length > 0 ? [`${bold("links")} ${cells.join(", ")}`] : [];
 }
 
 /** Returns the statistics as one log line. */
@@ -76,7 +90,7 @@ export function formatSummaryLine(stats: SwarmStats): string {
 export function renderDashboard(
   swarmView: Pick<SwarmView, "state" | "endpoints">,
   stats: SwarmStats,
-  rollout: readonly string[] = [],
+  notes: readonly string[] = [],
   hint = "npx swarm submit FILE",
 ): readonly string[] {
   const { view, height, settledHeight, p50, p99, paymentsPerSecond, blocksPerSecond, degradedRegions } = stats;
@@ -99,7 +113,7 @@ export function renderDashboard(
     "",
     `${bold("views")} ${view}   ${bold("height")} ${height}, settled up to ${settledHeight}   ${bold("blocks/s")} ${blocksPerSecond.toFixed(1)}   ` +
       `${bold("finality")} p50 ${formatMs(p50)}, p99 ${formatMs(p99)}   ${bold("payments/s")} ${paymentsPerSecond.toFixed(0)}`,
-    ...rollout,
+    ...notes,
     "",
     ...table(
       [

@@ -6,6 +6,7 @@ import { createCharts } from "./charts.ts";
 import { byId, html, setText } from "./dom.ts";
 import { formatCount, shortHash } from "./format.ts";
 import { followDesks } from "./held-payments.ts";
+import { showLinks } from "./links-panel.ts";
 import { showLiquidity } from "./liquidity-table.ts";
 import { createProof } from "./payment-proof-viewer.ts";
 import { createBlocks } from "./recent-blocks-strip.ts";
@@ -64,6 +65,7 @@ function renderSnapshot(snapshot: ConsoleSnapshot, first: boolean): (event: Cons
   rollout.show(snapshot.rollout);
   audit.show(snapshot.audit);
   showSites(snapshot.sites);
+  showLinks(snapshot.links);
   showLiquidity(snapshot.liquidity);
   for (const seat of snapshot.seats) showSeat(seat);
   for (const block of snapshot.blocks) blocks.show(block);
@@ -86,6 +88,8 @@ function renderSnapshot(snapshot: ConsoleSnapshot, first: boolean): (event: Cons
         return rollout.show(event.rollout);
       case "sites":
         return showSites(event.sites);
+      case "links":
+        return showLinks(event.links);
       case "liquidity":
         return showLiquidity(event.liquidity);
       case "audit":

@@ -2,6 +2,7 @@
 
 import { countTolerableFailures } from "../../../protocol/consensus/voting-power.ts";
 import type { SettledBlock } from "../../../protocol/proto/validator/v1/validator_pb.js";
+import { followLinkAges, type LinkAge } from "../../live/link-ages.ts";
 import type { LiveStats } from "../../live/live-stats.ts";
 import type { LiveObserver, LiveSwarm } from "../../live/observer.ts";
 import { hex } from "../../live/seat-status.ts";
@@ -49,6 +50,7 @@ export function createConsoleSource(
   const stats: ConsoleStats[] = [];
   const payments = createPaymentHistory((payment) => emit({ kind: "payment", payment }));
   let liquidity: ConsoleLiquidity | null = null;
+  let links: readonly LinkAge[] = [];
 
   const emit = (event: ConsoleEvent) => {
     for (const listener of listeners) listener(event);
@@ -86,10 +88,15 @@ export function createConsoleSource(
       if (event.kind === "seat" && isWatched()) seats.markChanged(event.view.seat.name);
       else if (event.kind === "seats") emit({ kind: "snapshot", snapshot: snapshot() });
     }),
-    live.onFinal(addBlock),
+    // A final block counts packets as payments. Its receipts tell them apart.
+    live.onFinal((block) => links.length === 0 && addBlock(block)),
     live.onSettled((block, link) => {
       addBlock(describeBlock(block));
       void payments.add(block, link);
+    }),
+    followLinkAges(opened, (read) => {
+      links = read;
+      emit({ kind: "links", links });
     }),
     followLiquidity(swarmView, isWatched, (read) => {
       liquidity = read;
@@ -110,6 +117,7 @@ export function createConsoleSource(
       stats: stats.length === 0 ? [describeStats(swarmView, live)] : stats,
       payments: payments.all().slice(-historyLimits.payments),
       liquidity,
+      links,
       audit: trails.audit(),
       rollout,
       sites: describeSites(opened.status()),

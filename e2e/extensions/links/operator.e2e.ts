@@ -1,10 +1,12 @@
-import { expect, test } from "vitest";
-import { configMaps } from "../operator/kube/kinds.ts";
-import { startPartitions } from "./partitions.ts";
-import { takeCheckpoint } from "./swarm/checkpoints.ts";
-import { frankfurt } from "./swarm/manifests.ts";
-import type { Swarm } from "./swarm.ts";
-import { eventually } from "./wait.ts";
+/** The operator runs links: relayers, their status, and chains that are restored. */
+import { expect } from "vitest";
+import { configMaps } from "../../../operator/kube/kinds.ts";
+import { startPartitions } from "../../../testkit/partitions.ts";
+import { scenario } from "../../../testkit/scenario.ts";
+import { takeCheckpoint } from "../../../testkit/swarm/checkpoints.ts";
+import { frankfurt } from "../../../testkit/swarm/manifests.ts";
+import type { Swarm } from "../../../testkit/swarm.ts";
+import { eventually } from "../../../testkit/wait.ts";
 
 const linked = (swarm: Swarm) => swarm.status()?.conditions.find(({ type }) => type === "Linked");
 const balance = async (swarm: Swarm) =>
@@ -17,7 +19,7 @@ const suspension = (swarm: Swarm) =>
     return performance.now();
   });
 
-test("a link carries money and a suspension, and its status follows the relayer", async () => {
+scenario("a link carries money and a suspension, and its status follows the relayer", async () => {
   await using swarms = await startPartitions(0, { hub: { archive: null }, partition: { archive: null } });
   const { hub } = swarms;
   const p1 = await swarms.add("p1");
@@ -31,7 +33,6 @@ test("a link carries money and a suspension, and its status follows the relayer"
 
   const suspend = swarms.govern("hub", { kind: "suspend-institution", bic: frankfurt });
   const [atHub, atHome] = await Promise.all([suspension(hub), suspension(p1), suspend]);
-  console.log(`the suspension took ${Math.round(atHome - atHub)} ms from the hub to the partition`);
   await swarms.govern("hub", { kind: "resume-institution", bic: frankfurt });
 
   await swarms.relayer("p1").hold();
@@ -46,9 +47,10 @@ test("a link carries money and a suspension, and its status follows the relayer"
   await eventually(() => expect(linked(hub)?.status).toBe("True"));
   await swarms.govern("p1", { kind: "set-link", name: "p1", peer: await swarms.peer("hub") });
   expect([await balance(hub), await balance(p1)]).toEqual([0n, 25_000_000_700n]);
+  return `the suspension took ${Math.round(atHome - atHub)} ms from the hub to the partition`;
 });
 
-test("a restored partition and a restored hub are linked again", async () => {
+scenario("a restored partition and a restored hub are linked again", async () => {
   const small = {
     archive: null,
     replicas: 1,

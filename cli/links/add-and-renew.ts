@@ -1,0 +1,151 @@
+/** `swarm link add` and `swarm link renew`. */
+import { apiVersion } from "../../operator/api/common.ts";
+import type { ValidatorSwarmSpec } from "../../operator/api/validator-swarm.ts";
+import { validatorSwarms } from "../../operator/kube/kinds.ts";
+import type { JsonRecord } from "../../operator/kube/object-types-and-accessors.ts";
+import { partitionNameSchema, peerOf } from "../../protocol/ledger/links/peer.ts";
+import { checkExpiry } from "../../protocol/ledger/proofs/trust-anchor.ts";
+import { failed } from "../cluster/api-error-messages.ts";
+import { listObjects } from "../cluster/api-reads.ts";
+import type { ClusterAccess } from "../cluster/select-api-server.ts";
+import { loadTrust } from "../cluster/trusted-chain.ts";
+import type { ApproveOptions } from "../governance/proposals.ts";
+import { exitCodes } from "../output/exit-codes.ts";
+import type { Output } from "../output/output.ts";
+import { applyManifests } from "../swarms/apply.ts";
+import { sendOrder, swarmReader } from "../swarms/lifecycle.ts";
+import { type ReadManifests, readManifests } from "../swarms/read-manifest-files.ts";
+import { bothWays, type ChainView, checkLineage, linkProblems, renewalOf } from "./findings.ts";
+import { linkOf } from "./read-chains.ts";
+import { done, govern, type Outcome, readSpec, runSteps, type Steps, until, waiting } from "./steps.ts";
+
+export interface AddOptions extends ApproveOptions {
+  /** Manifest of the partition's swarm. */
+  readonly file?: string;
+}
+
+export const addPartition = (cluster: ClusterAccess, hub: string, name: string, options: AddOptions, output: Output) =>
+  runSteps(cluster, options, output, `${name} is linked to ${hub}: packets arrive both ways.`, async (steps) => {
+    if (!partitionNameSchema.safeParse(name).success)
+      return failed(exitCodes.usage, `${name} cannot be the name of a partition.`);
+    const created = await ensureSwarm(steps, hub, name, options.file);
+    if (created.kind === "failed") return created;
+    const found = await until(steps, async () => {
+      const family = await steps.reader.family(hub, name);
+      return family.kind === "failed" || family.partitions[0] ? family : waiting(`the chain of ${name}`);
+    });
+    return found.kind === "failed" ? found : openLinks(steps, found.hub, found.partitions);
+  });
+
+export function renewLinks(
+  cluster: ClusterAccess,
+  hub: string,
+  name: string | undefined,
+  options: ApproveOptions,
+  output: Output,
+) {
+  return runSteps(cluster, options, output, `Packets arrive both ways on ${name ?? "every link"}.`, async (steps) => {
+    const family = await steps.reader.family(hub, name);
+    if (family.kind === "failed") return family;
+    const unknown = family.unknown.map((each) => `${each.name} was not renewed. ${each.reason}`);
+    if (unknown.length + family.partitions.length === 0) return failed(exitCodes.notFound, `${hub} has no links.`);
+    const opened = await openLinks(steps, family.hub, family.partitions);
+    return opened.kind === "failed" || unknown.length === 0
+      ? opened
+      : failed(exitCodes.unreachable, unknown.join("\n"));
+  });
+}
+
+/** Returns the hub's spec without its banks, its gateways, and whatever names one swarm alone. */
+export function partitionSpec(spec: ValidatorSwarmSpec, hub: string, name: string): JsonRecord {
+  const { genesis, gateway, authority, exposure, site, restoreFrom, canary, paused, hibernate, ...shared } = spec;
+  const { keyApproval } = genesis;
+  const own = { links: [{ name, hub: { swarm: hub } }], genesis: { keyApproval }, gateway: { replicas: 0 } };
+  // Two chains must not share an archive.
+  const separate = (field: string, value: JsonRecord) =>
+    field === "s3" ? { ...value, prefix: `${value["prefix"] ?? ""}${name}/` } : value;
+  return JSON.parse(JSON.stringify({ ...shared, ...own }, separate));
+}
+
+async function ensureSwarm(steps: Steps, hub: string, name: string, file: string | undefined): Promise<Outcome> {
+  const { cluster, reader, output } = steps;
+  const family = await reader.family(hub, name);
+  if (family.kind === "failed") return family;
+  const listed = await listObjects(cluster, validatorSwarms);
+  if (listed.kind === "failed") return listed;
+  const isWanted = (link: ReturnType<typeof linkOf>) => link?.name === name && link.hub.swarm === hub;
+  if (family.partitions[0] || listed.objects.some((swarm) => isWanted(linkOf(swarm)))) return done;
+  if (family.hub.links?.all.some((link) => link.name === name))
+    return failed(exitCodes.refused, `${hub} has a link ${name} already. Restore that chain, or choose another name.`);
+  const model = await readSpec(cluster, hub);
+  if (model.kind === "failed") return model;
+  const metadata = { name, namespace: cluster.namespace };
+  const object = { apiVersion, kind: validatorSwarms.kind, metadata, spec: partitionSpec(model.spec, hub, name) };
+  const read: ReadManifests = file
+    ? readManifests([file], cluster.namespace)
+    : { manifests: [{ file: `modelled on ${hub}`, kind: validatorSwarms, object }], invalid: [] };
+  const swarms = read.manifests.filter(({ kind }) => kind === validatorSwarms).map((each) => each.object);
+  if (read.invalid.length === 0 && (swarms.length !== 1 || !isWanted(linkOf(swarms[0]!))))
+    return failed(
+      exitCodes.usage,
+      `${file} must have one swarm, with links: [{ name: ${name}, hub: { swarm: ${hub} } }].`,
+    );
+  const taken = listed.objects.find((each) => each.metadata.name === swarms[0]?.metadata.name);
+  if (taken) return failed(exitCodes.refused, `Swarm ${taken.metadata.name} exists, and is not this partition.`);
+  const code = await applyManifests(cluster, { filename: [], dryRun: false, forceConflicts: false }, output, read);
+  return code === exitCodes.ok
+    ? done
+    : failed(code, `The swarm of ${name} was not created. --file names its manifest.`);
+}
+
+/** Has each end trust the other's present chain, and waits for packets both ways. */
+async function openLinks(steps: Steps, hub: ChainView, partitions: readonly ChainView[]): Promise<Outcome> {
+  const refusals = partitions.flatMap((partition) => checkLineage(hub, partition) || []);
+  if (refusals.length > 0) return failed(exitCodes.refused, refusals.join("\n"));
+  for (const partition of partitions) {
+    for (const [receiver, sender] of bothWays(hub, partition)) {
+      const trusted = await renewTrust(steps, partition.name, receiver, sender);
+      if (trusted.kind === "failed") return trusted;
+    }
+    const named = await nameHub(steps, partition, hub.swarm);
+    if (named.kind === "failed") return named;
+  }
+  return until(steps, async () => {
+    const now = await steps.reader.family(hub.swarm, partitions.length === 1 ? partitions[0]?.name : undefined);
+    if (now.kind === "failed") return now;
+    const late = partitions.filter(({ name }) => {
+      const partition = now.partitions.find((each) => each.name === name);
+      return !partition || partition.links?.awaitsHub || linkProblems(now.hub, partition, Date.now()).length > 0;
+    });
+    const names = late.map(({ name }) => name).join(", ");
+    return late.length > 0 ? waiting(`packets on ${names} (see swarm link audit ${hub.swarm})`) : done;
+  });
+}
+
+async function renewTrust(steps: Steps, name: string, receiver: ChainView, sender: ChainView): Promise<Outcome> {
+  const reason = renewalOf(receiver, sender, Date.now());
+  if (reason === "") return done;
+  steps.output.error(`${receiver.name} has to trust ${sender.name}: ${reason}.`);
+  const trusted = await until(steps, async () => {
+    const found = await loadTrust(() => ({ kind: "found", cluster: steps.cluster }), { swarm: sender.swarm });
+    if (found.kind === "failed") return found;
+    const { chainId, anchor } = found.genesis;
+    const isCurrent = chainId === sender.chainId && !checkExpiry(anchor, { now: Date.now() });
+    return isCurrent ? found : waiting(`a current anchor of swarm ${sender.swarm}`);
+  });
+  if (trusted.kind === "failed") return trusted;
+  const action = { kind: "set-link", name, peer: peerOf(trusted.genesis.anchor) } as const;
+  return govern(steps, receiver, action, (now) => renewalOf(now, sender, Date.now()) === "");
+}
+
+/** A restored hub usually is a swarm with a new name. */
+async function nameHub({ cluster, output }: Steps, { name, swarm }: ChainView, hub: string): Promise<Outcome> {
+  const read = await readSpec(cluster, swarm);
+  if (read.kind === "failed") return read;
+  if (read.spec.links?.[0]?.hub.swarm === hub) return done;
+  output.error(`Swarm ${swarm} gets the hub ${hub}, which restarts its validators. Change its manifest too.`);
+  const value = { spec: { links: [{ name, hub: { swarm: hub } }] } };
+  const order = { kind: "order", value, subject: swarm, sentence: "" } as const;
+  const sent = await sendOrder(cluster, swarmReader(cluster, swarm), () => order);
+  return sent.kind === "failed" ? sent : done;
+}

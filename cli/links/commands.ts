@@ -1,0 +1,52 @@
+/** The commands of `swarm link`. Each command's code is loaded only when it runs. */
+import type { Command } from "commander";
+import { keysHelp } from "../governance/commands.ts";
+import { parseName, parseSeconds } from "../parsing/arguments.ts";
+import type { ClusterCommandOptions, CommandBuilder } from "../parsing/command-builder.ts";
+import type { AddOptions } from "./add-and-renew.ts";
+import type { MoveOptions } from "./move.ts";
+
+export function addLinkCommands(program: Command, { command, onCluster, inCluster }: CommandBuilder): void {
+  const link = program.command("link").description("Add partitions to a hub, move banks, and check the links (alpha).");
+  const onHub = (verb: string, description: string) =>
+    onCluster(command(verb, description, link)).argument("<hub>", "name of the hub's swarm", parseName);
+  const governed = (verb: string, description: string) =>
+    onHub(verb, `${description} Running it again continues.`)
+      .option("--sign <file...>", keysHelp)
+      .option("--timeout <seconds>", "how long to wait in all, also for other governors", parseSeconds, 1_800);
+
+  governed("add", "Create a partition, open its link, and wait for packets both ways.")
+    .argument("<name>", "name of the partition", parseName)
+    .option("-f, --file <file>", "manifest of its swarm; default: the hub's spec without banks and gateways")
+    .action((hub: string, name: string, options: ClusterCommandOptions<AddOptions>) =>
+      inCluster(options, async (cluster, output) =>
+        (await import("./add-and-renew.ts")).addPartition(cluster, hub, name, options, output),
+      ),
+    );
+  governed("renew", "Link chains again after a restore, or after their trust has expired.")
+    .argument("[name]", "name of the partition; default: all", parseName)
+    .action((hub: string, name: string | undefined, options: ClusterCommandOptions<AddOptions>) =>
+      inCluster(options, async (cluster, output) =>
+        (await import("./add-and-renew.ts")).renewLinks(cluster, hub, name, options, output),
+      ),
+    );
+  governed("move", "Move banks to another home. They cannot pay until both hub and old home have a new checkpoint.")
+    .argument("<bic...>", "the banks")
+    .requiredOption("--to <name>", "the new home: a partition, or `hub`", parseName)
+    .option("--reject-waiting", "move although payments are queued, scheduled or under review; they end as bank-moved")
+    .action((hub: string, bics: string[], options: ClusterCommandOptions<MoveOptions>) =>
+      inCluster(options, async (cluster, output) =>
+        (await import("./move.ts")).moveBanks(cluster, hub, bics, options, output),
+      ),
+    );
+  onHub("status", "Show each link's state, ages and banks. Fails unless all are current.").action(
+    (hub: string, options: ClusterCommandOptions) =>
+      inCluster(options, async (cluster, output) => (await import("./reports.ts")).showLinks(cluster, hub, output)),
+  );
+  onHub(
+    "audit",
+    "List what restores lost, and what is in transit, withheld or owed. Fails unless all is square.",
+  ).action((hub: string, options: ClusterCommandOptions) =>
+    inCluster(options, async (cluster, output) => (await import("./reports.ts")).auditLinks(cluster, hub, output)),
+  );
+}

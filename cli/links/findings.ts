@@ -1,0 +1,165 @@
+/** What follows from the states of a hub and its partitions. Pure. Amounts are minor units, and times ms. */
+import { type DirectionStatus, staleSeconds } from "../../client/relay-status.ts";
+import type { RestorePoint } from "../../protocol/ledger/genesis.ts";
+import { homeOf, isMoving } from "../../protocol/ledger/links/homes.ts";
+import { hubName } from "../../protocol/ledger/links/peer.ts";
+import { findLink, type Link, type Links } from "../../protocol/ledger/links/state.ts";
+import { decodeTotals, unwrapTotal } from "../../protocol/ledger/links/totals.ts";
+import { checkExpiry } from "../../protocol/ledger/proofs/trust-anchor.ts";
+import { money } from "../output/money.ts";
+import type { Flow } from "./json-output-schemas.ts";
+
+export interface Bank {
+  readonly bic: string;
+  readonly home?: string | undefined;
+  readonly moves: number;
+  /** The home that it left last. */
+  readonly from?: string | undefined;
+}
+
+export interface ChainView {
+  readonly kind: "chain";
+  /** `hub`, or the partition's name. */
+  readonly name: string;
+  readonly swarm: string;
+  readonly chainId: string;
+  /** The settled block that `links` describes. */
+  readonly height: number;
+  readonly links: Links | undefined;
+  /** Both by index. */
+  readonly banks: readonly Bank[];
+  readonly accounts: readonly { readonly bic: string; readonly currency: string }[];
+  /** The restores that led to this chain, newest first, as far as their genesis documents are kept. */
+  readonly restores: readonly RestorePoint[];
+}
+
+export interface Family {
+  readonly kind: "family";
+  readonly hub: ChainView;
+  readonly partitions: readonly ChainView[];
+  /** Partitions that cannot be read. */
+  readonly unknown: readonly { readonly name: string; readonly reason: string }[];
+}
+
+/** Returns the receiver's end of the link between two chains. */
+export const endAt = (receiver: ChainView, sender: ChainView): Link | undefined =>
+  findLink(receiver.links, receiver.name === hubName ? sender.name : receiver.name);
+
+export const continues = (chain: ChainView, chainId: string): boolean =>
+  chain.chainId === chainId || chain.restores.some((restore) => restore.chainId === chainId);
+
+/** Returns why one end needs `set-link`; "" if it does not. */
+export function renewalOf(receiver: ChainView, sender: ChainView, now: number): string {
+  const link = endAt(receiver, sender);
+  if (!link) return "the link is not open";
+  if (link.peer.chainId !== sender.chainId) return `it trusts another chain than that of swarm ${sender.swarm}`;
+  return checkExpiry(link.peer, { now })?.reason ?? "";
+}
+
+/** Returns why the two chains must not be linked; "" if they may. */
+export function checkLineage(hub: ChainView, partition: ChainView): string {
+  if (partition.links?.partition !== partition.name)
+    return `The chain of swarm ${partition.swarm} was not founded as the partition ${partition.name}.`;
+  for (const [receiver, sender] of bothWays(hub, partition)) {
+    const linked = endAt(receiver, sender)?.peer.chainId;
+    if (linked !== undefined && !continues(sender, linked))
+      return (
+        `${receiver.name} is linked to chain ${linked}. Swarm ${sender.swarm} runs neither that chain nor a restore of it, ` +
+        "so money would be credited twice. Restore that chain from a checkpoint."
+      );
+  }
+  return "";
+}
+
+/** Returns receiver and sender: first towards the hub, then from it. */
+export const bothWays = (hub: ChainView, partition: ChainView) =>
+  [
+    [hub, partition],
+    [partition, hub],
+  ] as const;
+
+export function directionOf(receiver: ChainView, sender: ChainView, now: number): DirectionStatus {
+  const { time = 0, height = 0, withheld } = endAt(receiver, sender) ?? {};
+  const age = time === 0 ? {} : { ageSeconds: Math.max(0, Math.floor((now - time) / 1_000)) };
+  const stale = (message: string) => ({ state: "Stale", message, ...age }) as const;
+  const renewal = renewalOf(receiver, sender, now);
+  if (renewal) return stale(renewal);
+  if (height === 0) return stale("no packet has arrived yet");
+  if (now - time >= 1_000 * staleSeconds) return stale("no packet of the last minute has arrived");
+  if (withheld) return { state: "Withheld", message: "the receiver has not credited all that was sent", ...age };
+  return { state: "Current", message: "", ...age };
+}
+
+/** Returns a sentence for each direction that is not current. */
+export const linkProblems = (hub: ChainView, partition: ChainView, now: number): string[] =>
+  bothWays(hub, partition).flatMap(([receiver, sender]) => {
+    const { message } = directionOf(receiver, sender, now);
+    return message ? `From ${sender.name} to ${receiver.name}: ${message}.` : [];
+  });
+
+/** Returns the accounts whose totals differ at the two ends. The sender must have been read after the receiver. */
+function flowsBetween(receiver: ChainView, sender: ChainView): Flow[] {
+  const link = endAt(receiver, sender);
+  const count = Math.max(receiver.accounts.length, sender.accounts.length);
+  const received = decodeTotals(link?.received ?? "", count);
+  const sent = decodeTotals(endAt(sender, receiver)?.outbox.totals ?? "", count);
+  return Array.from({ length: count }, (_, account): Flow[] => {
+    const due = unwrapTotal(sent[account]! - received[account]!);
+    if (due === 0n) return [];
+    const owners = due < 0n ? receiver.accounts : sender.accounts;
+    const { bic, currency } = owners[account] ?? receiver.accounts[account] ?? sender.accounts[account]!;
+    const state = due < 0n ? "owed" : link?.withheld ? "withheld" : "in-transit";
+    return [{ from: sender.name, to: receiver.name, bic, currency, state, amount: Math.abs(Number(due)) }];
+  }).flat();
+}
+
+/**
+ * Compares what was credited in the first reading with what was sent in a later one. Totals only grow, so money that
+ * moves meanwhile is never taken for a debt.
+ */
+export function findFlows(first: Family, later: Family): Flow[] {
+  return later.partitions.flatMap((partition) => {
+    const before = first.partitions.find(({ name }) => name === partition.name);
+    return before ? [...flowsBetween(first.hub, partition), ...flowsBetween(before, later.hub)] : [];
+  });
+}
+
+export const describeDebt = ({ from, to, bic, amount, currency }: Flow): string =>
+  `${to} has credited ${bic} ${money(amount, currency)} more than ${from} has sent.`;
+
+export const placeOf = (bank: Bank): string => (isMoving(bank) ? `moving to ${homeOf(bank)}` : homeOf(bank));
+
+/** Returns the banks that a partition places elsewhere than the hub does. */
+export const findDisagreements = ({ hub, partitions }: Family) =>
+  partitions.flatMap(({ name, banks }) =>
+    banks.flatMap((bank) => {
+      const known = hub.banks.find(({ bic }) => bic === bank.bic);
+      if (known?.moves === bank.moves && homeOf(known) === homeOf(bank)) return [];
+      return { bic: bank.bic, partition: name, atPartition: placeOf(bank), atHub: known ? placeOf(known) : "unknown" };
+    }),
+  );
+
+/** Returns the partitions' accounts that the hub does not have at the same index, in order. */
+export const findLostAccounts = ({ hub, partitions }: Family) =>
+  partitions.flatMap(({ name, accounts }) =>
+    accounts.flatMap(({ bic, currency }, index) => {
+      const known = hub.accounts[index];
+      return known?.bic === bic && known.currency === currency ? [] : { partition: name, index, bic, currency };
+    }),
+  );
+
+/** Returns what forbids the first step of a move, as far as the links show it. */
+export function findObstacles(first: Family, later: Family, bics: readonly string[], now: number): string[] {
+  return [
+    ...[...first.unknown, ...later.unknown].map(
+      ({ name, reason }) => `What ${name} has credited is unknown. ${reason}`,
+    ),
+    ...later.partitions.flatMap((partition) => linkProblems(later.hub, partition, now)),
+    ...findFlows(first, later)
+      .filter(({ state, bic }) => state === "owed" && bics.includes(bic))
+      .map((debt) => `${describeDebt(debt)} See swarm link audit.`),
+    ...findDisagreements(later)
+      .filter(({ bic }) => bics.includes(bic))
+      .map(({ bic, partition }) => `${partition} and the hub disagree on the home of ${bic}. See swarm link audit.`),
+  ];
+}

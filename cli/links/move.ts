@@ -1,0 +1,176 @@
+/** `swarm link move`. Each step is derived from the chains' state, so that a second run continues the first. */
+import { apiVersion } from "../../operator/api/common.ts";
+import { readCheckpointStatus } from "../../operator/api/swarm-checkpoint.ts";
+import { swarmCheckpoints } from "../../operator/kube/kinds.ts";
+import { homeOf, isMoving } from "../../protocol/ledger/links/homes.ts";
+import { hubName } from "../../protocol/ledger/links/peer.ts";
+import { findLink } from "../../protocol/ledger/links/state.ts";
+import { receiptCode } from "../../protocol/ledger/payments/receipt-codes.ts";
+import { applyManifest } from "../client/apply-manifest.ts";
+import { type Failed, failed } from "../cluster/api-error-messages.ts";
+import { listObjects, noSignal } from "../cluster/api-reads.ts";
+import type { ClusterAccess } from "../cluster/select-api-server.ts";
+import type { ApproveOptions } from "../governance/proposals.ts";
+import { exitCodes } from "../output/exit-codes.ts";
+import type { Output } from "../output/output.ts";
+import { type Bank, type ChainView, type Family, findObstacles } from "./findings.ts";
+import { callOptions } from "./read-chains.ts";
+import { done, govern, type Outcome, readSpec, runSteps, type Steps, until, waiting } from "./steps.ts";
+
+export interface MoveOptions extends ApproveOptions {
+  /** `hub`, or a partition's name. */
+  readonly to: string;
+  readonly rejectWaiting?: boolean;
+}
+
+/** A checkpoint is served once later headers prove it. */
+const provingBlocks = 4;
+
+const banksAt = ({ banks }: ChainView, bics: readonly string[]) => banks.filter(({ bic }) => bics.includes(bic));
+const indexAt = ({ banks }: ChainView, bic: string) => banks.findIndex((bank) => bank.bic === bic);
+const chainNamed = ({ hub, partitions }: Family, name: string | undefined) =>
+  [hub, ...partitions].find((chain) => chain.name === name);
+
+export function moveBanks(cluster: ClusterAccess, hub: string, given: string[], options: MoveOptions, output: Output) {
+  const bics = [...new Set(given.map((bic) => bic.padEnd(11, "X")))];
+  const { to } = options;
+  return runSteps(cluster, options, output, `The home of ${bics.join(", ")} is ${to}.`, async (steps) => {
+    const family = await steps.reader.family(hub);
+    if (family.kind === "failed") return family;
+    const missing = bics.filter((bic) => indexAt(family.hub, bic) < 0);
+    if (missing.length > 0) return failed(exitCodes.notFound, `${hub} has no bank ${missing.join(", ")}.`);
+    const target = chainNamed(family, to);
+    if (!target) return unreadable(family, to);
+    const begun = await beginMove(steps, family, bics, options);
+    if (begun.kind === "failed") return begun;
+    const finished = await finishMove(steps, family, bics, to);
+    if (finished.kind === "failed") return finished;
+    return until(steps, async () => {
+      const home = await steps.reader.chain(to, target.swarm);
+      if (home.kind === "failed") return home;
+      const arrived = banksAt(home, bics).filter((bank) => homeOf(bank) === to && !isMoving(bank));
+      return arrived.length === bics.length ? done : waiting(`${to} to learn of the move`);
+    });
+  });
+}
+
+function unreadable({ unknown }: Family, name: string | undefined): Failed {
+  const { reason } = unknown.find((each) => each.name === name) ?? {};
+  if (reason) return failed(exitCodes.unreachable, reason);
+  return failed(exitCodes.notFound, `There is no partition ${name}. swarm link add adds one.`);
+}
+
+/** Step 1, for the banks that have not taken it. */
+async function beginMove(steps: Steps, family: Family, bics: string[], options: MoveOptions): Promise<Outcome> {
+  const { to, rejectWaiting = false } = options;
+  const leaving = banksAt(family.hub, bics).filter((bank) => homeOf(bank) !== to);
+  if (leaving.length === 0) return done;
+  const later = await steps.reader.family(family.hub.swarm);
+  if (later.kind === "failed") return later;
+  const names = leaving.map(({ bic }) => bic);
+  const obstacles = findObstacles(family, later, names, Date.now());
+  for (const name of new Set([hubName, ...leaving.map(homeOf)])) {
+    const chain = chainNamed(later, name);
+    const policy = chain ? await checkpointPolicy(steps, chain.swarm) : unreadable(later, name);
+    if (policy.kind === "failed") obstacles.push(policy.reason);
+  }
+  for (const bank of leaving) {
+    const home = chainNamed(later, homeOf(bank));
+    if (isMoving(bank)) obstacles.push(`${bank.bic} is moving to ${homeOf(bank)}. Finish that move first.`);
+    else if (home) obstacles.push(...(await checkBank(steps, home, bank, rejectWaiting)));
+  }
+  if (obstacles.length > 0) return failed(exitCodes.refused, [...new Set(obstacles), "No move was begun."].join("\n"));
+  steps.output.error(`Step 1 of 2. From now until step 2, payments of ${names.join(", ")} have to be sent again.`);
+  const action = { kind: "set-home", bics: names, home: to, moving: true } as const;
+  return govern(steps, later.hub, action, (hub) => banksAt(hub, names).every((bank) => homeOf(bank) === to));
+}
+
+/** Returns why the bank's accounts or payments keep it in its home. */
+async function checkBank({ reader }: Steps, home: ChainView, { bic }: Bank, rejectWaiting: boolean) {
+  const institution = indexAt(home, bic);
+  const read = await reader.ask(home.swarm, async (settlement) => {
+    const { accounts } = await settlement.getAccounts({ institution }, callOptions);
+    const { payments, nextPageToken } = await settlement.listPending({ institution }, callOptions);
+    const waits = payments.some(({ sender, reason }) => sender === institution && reason !== receiptCode("held"));
+    return { isOverdrawn: accounts.some(({ balance, held }) => balance < held), waits: waits || nextPageToken !== "" };
+  });
+  if (read.kind === "failed") return [read.reason];
+  const [{ isOverdrawn, waits }] = read.answers;
+  const obstacles: string[] = [];
+  if (isOverdrawn)
+    obstacles.push(`${bic} is overdrawn in ${home.name}, and would get its debit cap twice. Fund it first.`);
+  if (waits && !rejectWaiting)
+    obstacles.push(`${bic} has waiting payments, which would end as bank-moved. Wait, or add --reject-waiting.`);
+  return obstacles;
+}
+
+/** Step 2, for the banks that have not taken it. Without the checkpoints, a restore could let a bank pay in two homes. */
+async function finishMove(steps: Steps, family: Family, bics: string[], to: string): Promise<Outcome> {
+  const departed = await until(steps, async () => {
+    const hub = await steps.reader.chain(hubName, family.hub.swarm);
+    if (hub.kind === "failed") return hub;
+    const moving = banksAt(hub, bics).filter(isMoving);
+    const heights = new Map([[hubName, hub.height]]);
+    for (const { bic, moves, from = hubName } of moving) {
+      const departure = (from === hubName ? hub.links : findLink(hub.links, from))?.departures?.[indexAt(hub, bic)];
+      if (departure?.moves !== moves) return waiting(`${bic} to leave ${from}, which first ends its holds`);
+      heights.set(from, Math.max(departure.height, heights.get(from) ?? 0));
+    }
+    return { kind: "departed", names: moving.map(({ bic }) => bic), heights } as const;
+  });
+  if (departed.kind === "failed") return departed;
+  const { names, heights } = departed;
+  if (names.length === 0) return done;
+  const taken = await Promise.all(
+    [...heights].map(([name, height]) => {
+      const chain = chainNamed(family, name);
+      return chain ? ensureCheckpoint(steps, chain, height) : unreadable(family, name);
+    }),
+  );
+  const failure = taken.find(({ kind }) => kind === "failed");
+  if (failure) return failure;
+  steps.output.error("Step 2 of 2. Verified checkpoints contain the departure.");
+  const action = { kind: "set-home", bics: names, home: to } as const;
+  return govern(steps, family.hub, action, (hub) => !banksAt(hub, names).some(isMoving));
+}
+
+async function checkpointPolicy({ cluster }: Steps, swarm: string) {
+  const read = await readSpec(cluster, swarm);
+  if (read.kind === "failed") return read;
+  if (read.spec.checkpoints) return { kind: "policy", interval: read.spec.consensus.checkpointInterval } as const;
+  return failed(exitCodes.refused, `Swarm ${swarm} has no store for the move's checkpoint. Set spec.checkpoints.`);
+}
+
+/** Resolves once the chain has a verified checkpoint at or above the height. */
+async function ensureCheckpoint(steps: Steps, { swarm, chainId }: ChainView, height: number): Promise<Outcome> {
+  const { cluster, reader } = steps;
+  const policy = await checkpointPolicy(steps, swarm);
+  if (policy.kind === "failed") return policy;
+  let due = Math.ceil(height / policy.interval) * policy.interval;
+  return until(steps, async () => {
+    const listed = await listObjects(cluster, swarmCheckpoints);
+    if (listed.kind === "failed") return listed;
+    const all = new Map(listed.objects.map(({ metadata, status }) => [metadata.name, readCheckpointStatus(status)]));
+    const verified = [...all.values()].filter((status) => status?.chainId === chainId && status.verification);
+    if (verified.some((status) => (status?.height ?? 0) >= height)) return done;
+    const name = `move-${chainId.slice(0, 8)}-${due}`;
+    const own = all.get(name);
+    const stalled = own?.conditions.find(({ type, status }) => type === "Stalled" && status === "True");
+    if (stalled)
+      return failed(exitCodes.failed, `${stalled.message} Delete the SwarmCheckpoint ${name}, and try again.`);
+    // The validators had only an older one.
+    if (own?.verification) due += policy.interval;
+    if (all.has(name)) return waiting(`the checkpoint ${name} of swarm ${swarm} to be verified`);
+    const reached = await reader.ask(swarm, async (settlement) => {
+      await settlement.requestBlocks({}, callOptions);
+      return (await settlement.getLinks({}, callOptions)).height >= due + provingBlocks;
+    });
+    if (reached.kind === "failed") return reached;
+    if (reached.answers[0]) {
+      const text = JSON.stringify({ apiVersion, kind: swarmCheckpoints.kind, metadata: { name }, spec: { swarm } });
+      const applied = await applyManifest(cluster.api, cluster.namespace, name, text, noSignal, swarmCheckpoints);
+      if (applied.kind === "refused") return failed(exitCodes.refused, applied.problems.join("\n"));
+    }
+    return waiting(`swarm ${swarm} to reach its checkpoint at height ${due}`);
+  });
+}

@@ -1,0 +1,132 @@
+/** `swarm link status` and `swarm link audit`. */
+import type { DirectionStatus } from "../../client/relay-status.ts";
+import { homeOf, isMoving } from "../../protocol/ledger/links/homes.ts";
+import { hubName } from "../../protocol/ledger/links/peer.ts";
+import { green, table, yellow } from "../client/terminal-formatting.ts";
+import type { ClusterAccess } from "../cluster/select-api-server.ts";
+import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
+import { money } from "../output/money.ts";
+import { type Output, writeJson } from "../output/output.ts";
+import {
+  describeDebt,
+  directionOf,
+  type Family,
+  findDisagreements,
+  findFlows,
+  findLostAccounts,
+  linkProblems,
+} from "./findings.ts";
+import type { LinkAuditResult, LinkStatusResult } from "./json-output-schemas.ts";
+import { ChainReader } from "./read-chains.ts";
+
+const titled = (...titles: readonly string[]) => titles.map((title) => ({ title }));
+
+export async function showLinks(cluster: ClusterAccess, name: string, output: Output): Promise<ExitCode> {
+  using reader = new ChainReader(cluster);
+  const family = await reader.family(name);
+  if (family.kind === "failed") return output.fail(family.code, family.reason);
+  const { hub, partitions, unknown } = family;
+  const now = Date.now();
+  const links = [
+    ...partitions.map((each) => {
+      return { name: each.name, toHub: directionOf(hub, each, now), fromHub: directionOf(each, hub, now) };
+    }),
+    ...unknown.map(({ name, reason }) => {
+      const direction = { state: "Unknown", message: reason } as const;
+      return { name, toHub: direction, fromHub: direction };
+    }),
+  ];
+  const banks = hub.banks.map((bank) => ({ bic: bank.bic, home: homeOf(bank), moving: isMoving(bank) }));
+  const problems = [
+    ...partitions.flatMap((each) => linkProblems(hub, each, now)),
+    ...unknown.map((each) => each.reason),
+  ];
+  if (output.json) writeJson(output, { links, banks } satisfies LinkStatusResult);
+  else output.line([...formatStatus({ links, banks }), ...problems].join("\n"));
+  return problems.length > 0 ? exitCodes.failed : exitCodes.ok;
+}
+
+function formatStatus({ links, banks }: LinkStatusResult): readonly string[] {
+  const cell = ({ state, ageSeconds }: DirectionStatus) =>
+    (state === "Current" ? green : yellow)(ageSeconds === undefined ? state : `${state}, ${ageSeconds} s`);
+  const banksOf = (name: string) =>
+    banks.flatMap(({ bic, home, moving }) => (home === name ? `${bic}${moving ? " (arriving)" : ""}` : [])).join(" ");
+  const rows = links.map(({ name, toHub, fromHub }) => [name, cell(toHub), cell(fromHub), banksOf(name)]);
+  return table(titled("HOME", "TO HUB", "FROM HUB", "BANKS"), [[hubName, "", "", banksOf(hubName)], ...rows]);
+}
+
+export async function auditLinks(cluster: ClusterAccess, name: string, output: Output): Promise<ExitCode> {
+  using reader = new ChainReader(cluster);
+  const first = await reader.family(name);
+  if (first.kind === "failed") return output.fail(first.code, first.reason);
+  const later = await reader.family(name);
+  if (later.kind === "failed") return output.fail(later.code, later.reason);
+  const audit = buildAudit(first, later, Date.now());
+  if (output.json) writeJson(output, audit);
+  else output.line(formatAudit(audit).join("\n"));
+  return verdictOf(audit);
+}
+
+/** Takes two readings, one after the other. `now`: ms. */
+export function buildAudit(first: Family, later: Family, now: number): LinkAuditResult {
+  return {
+    flows: findFlows(first, later),
+    homes: findDisagreements(later),
+    // The hub is read first, so an account that was opened since is not lost.
+    lostAccounts: findLostAccounts({ ...first, hub: later.hub }),
+    restores: [later.hub, ...later.partitions].flatMap(({ name, restores }) =>
+      restores.map(({ chainId, height, settledHeight }) => ({ name, chainId, height, settledHeight })),
+    ),
+    problems: later.partitions.flatMap((partition) => linkProblems(later.hub, partition, now)),
+    unknown: [...new Map([...first.unknown, ...later.unknown].map((each) => [each.name, each])).values()],
+  };
+}
+
+export function verdictOf({ flows, homes, lostAccounts, unknown }: LinkAuditResult): ExitCode {
+  if (flows.some(({ state }) => state !== "in-transit") || homes.length + lostAccounts.length > 0)
+    return exitCodes.failed;
+  return unknown.length > 0 ? exitCodes.unreachable : exitCodes.ok;
+}
+
+const advice = {
+  restores:
+    "Their payments are undone, and banks resend every file since the checkpoint. Each bank finds them in its feed above that height, and an export that had them lists them with `reversal` true (docs/operations/checkpoints.md).",
+  owed: "Have the undone payments resent, and propose lost funding again: that pays this off, and credits nobody twice. Otherwise the bank's next receipts on that link do. Until then it cannot move.",
+  withheld:
+    "The hub credits a partition no more than it was given. Repeat lost funding, or raise `credit` with set-link if the claim is right.",
+  homes: "If that lasts, the hub has lost a move. Repeat it with swarm link move.",
+  accounts: "Open them again at the hub, in this order. Until then it refuses that partition's packets.",
+  problems: "After a restore or an expiry, run swarm link renew.",
+};
+
+function formatAudit(audit: LinkAuditResult): readonly string[] {
+  const { flows, homes, lostAccounts, restores, problems, unknown } = audit;
+  const section = (title: string, lines: readonly string[], remedy?: string) =>
+    lines.length === 0 ? [] : [`${title}:`, ...[...lines, ...(remedy ? [remedy] : [])].map((line) => `  ${line}`)];
+  const flowing = (wanted: string) =>
+    flows.flatMap(({ state, from, to, bic, amount, currency }) =>
+      state === wanted ? `${money(amount, currency)} for ${bic}, from ${from} to ${to}` : [],
+    );
+  const lostBlocks = restores.map(
+    ({ name, chainId, height, settledHeight }) =>
+      `${name}: all above height ${height} of chain ${chainId.slice(0, 16)}, known to have settled up to ${settledHeight}`,
+  );
+  const disputed = homes.map(
+    (each) => `${each.bic}: ${each.atPartition} at ${each.partition}, ${each.atHub} at the hub`,
+  );
+  const lost = lostAccounts.map(
+    ({ index, bic, currency, partition }) => `${index}: ${bic} ${currency}, in ${partition}`,
+  );
+  const unread = unknown.map(({ name, reason }) => `${name}: ${reason}`);
+  return [
+    ...section("Blocks that restores lost", lostBlocks, advice.restores),
+    ...section("In transit", flowing("in-transit")),
+    ...section("Withheld", flowing("withheld"), advice.withheld),
+    ...section("Owed", flows.filter(({ state }) => state === "owed").map(describeDebt), advice.owed),
+    ...section("Homes on which chains disagree", disputed, advice.homes),
+    ...section("Accounts that the hub has lost", lost, advice.accounts),
+    ...section("Links that are not current", problems, advice.problems),
+    ...section("Unknown, so more may be lost or owed", unread),
+    ...(verdictOf(audit) === exitCodes.ok ? ["Nothing is owed or withheld, and the chains agree on every home."] : []),
+  ];
+}

@@ -1,0 +1,111 @@
+/** What the commands that change links share: one time limit, waiting with progress, and governance. */
+import { isDeepStrictEqual } from "node:util";
+import { sleep } from "../../lib/async/sleep.ts";
+import { tryParseJson } from "../../lib/json.ts";
+import { checkValidatorSwarm } from "../../operator/api/validator-swarm.ts";
+import { validatorSwarms } from "../../operator/kube/kinds.ts";
+import { proposalId, proposalSchema, shortId } from "../../protocol/ledger/governance/transaction.ts";
+import type { SetHome, SetLink } from "../../protocol/ledger/links/actions.ts";
+import { type Failed, failed } from "../cluster/api-error-messages.ts";
+import { getObject, noSignal } from "../cluster/api-reads.ts";
+import type { ClusterAccess } from "../cluster/select-api-server.ts";
+import { type ApproveOptions, proposeAction } from "../governance/proposals.ts";
+import { readChain } from "../governance/submit-transaction.ts";
+import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
+import { type Output, writeJson } from "../output/output.ts";
+import type { ChainView } from "./findings.ts";
+import { ChainReader } from "./read-chains.ts";
+
+export interface Steps {
+  readonly cluster: ClusterAccess;
+  readonly reader: ChainReader;
+  /** Writes everything as progress. */
+  readonly output: Output;
+  readonly sign: readonly string[] | undefined;
+  /** Of `performance.now()`. */
+  readonly deadline: number;
+}
+
+export const done = { kind: "done" } as const;
+export type Outcome = typeof done | Failed;
+export const waiting = (what: string) => ({ kind: "waiting", what }) as const;
+
+const pollMs = 1_000;
+const again = "Run the same command again to continue.";
+
+/** Runs a command's steps, and prints `result` if they succeed. */
+export async function runSteps(
+  cluster: ClusterAccess,
+  { sign, timeout }: ApproveOptions,
+  output: Output,
+  result: string,
+  run: (steps: Steps) => Promise<Outcome>,
+): Promise<ExitCode> {
+  using reader = new ChainReader(cluster);
+  const progress = { ...output, json: false, line: output.error };
+  const outcome = await run({ cluster, reader, output: progress, sign, deadline: performance.now() + 1_000 * timeout });
+  if (outcome.kind === "failed") return output.fail(outcome.code, outcome.reason);
+  if (output.json) writeJson(output, { result });
+  else output.line(result);
+  return exitCodes.ok;
+}
+
+/** Polls until `check` has a result. What is missing or does not answer is waited for too; other failures end it. */
+export async function until<Result extends { readonly kind: string }>(
+  { output, deadline }: Steps,
+  check: () => Promise<Result | ReturnType<typeof waiting> | Failed>,
+): Promise<Exclude<Result, { kind: "waiting" }> | Failed> {
+  for (let said = ""; ; await sleep(pollMs, noSignal)) {
+    const found = await check();
+    const isTransient = "code" in found && (found.code === exitCodes.unreachable || found.code === exitCodes.notFound);
+    const line = "what" in found ? `Waiting for ${found.what}.` : isTransient ? `Waiting: ${found.reason}` : "";
+    if (line === "") return found as Exclude<Result, { kind: "waiting" }> | Failed;
+    if (performance.now() >= deadline) return failed(exitCodes.timeout, `The time is up. ${line} ${again}`);
+    if (line !== said) output.error(line);
+    said = line;
+  }
+}
+
+/** Two proposals of one link differ in the time of their anchors. */
+const essenceOf = (action: object) =>
+  JSON.parse(JSON.stringify(action, (field, value) => (field === "time" ? undefined : value)));
+
+/** Proposes the action unless it is proposed already, and waits until the chain shows it. */
+export async function govern(
+  steps: Steps,
+  { name, swarm }: ChainView,
+  action: SetLink | SetHome,
+  isDone: (chain: ChainView) => boolean,
+): Promise<Outcome> {
+  const { cluster, reader, output, sign, deadline } = steps;
+  const chain = await readChain(cluster, swarm, output);
+  if (chain.kind === "failed") return chain;
+  const { threshold, proposals = [] } = chain.governance;
+  const open = proposals.find(({ id, document = "" }) => {
+    const proposal = proposalSchema.safeParse(tryParseJson(document)).data;
+    if (!proposal || proposalId(chain.chainId, proposal) !== id) return false;
+    return isDeepStrictEqual(essenceOf(proposal.action), essenceOf(action));
+  });
+  if (open) {
+    output.error(`This is proposed already, and has ${open.approvals.length} of ${threshold} approvals.`);
+    output.error(`Other governors approve with: swarm approve ${swarm} ${shortId(open.id)} --sign KEY`);
+  } else {
+    const timeout = Math.max(1, Math.ceil((deadline - performance.now()) / 1_000));
+    const code = await proposeAction(cluster, swarm, action, { ...(sign && { sign }), timeout, export: false }, output);
+    if (code !== exitCodes.ok) return failed(code, `Swarm ${swarm} has not executed ${action.kind}. ${again}`);
+  }
+  return until(steps, async () => {
+    const now = await reader.chain(name, swarm);
+    if (now.kind === "failed") return now;
+    return isDone(now) ? done : waiting(`swarm ${swarm} to execute ${action.kind}`);
+  });
+}
+
+/** Returns a swarm's spec with its defaults. */
+export async function readSpec(cluster: ClusterAccess, swarm: string) {
+  const got = await getObject(cluster, validatorSwarms, swarm, `swarm ${swarm}`);
+  if (got.kind === "failed") return got;
+  const checked = checkValidatorSwarm(got.object, true);
+  if (checked.kind === "invalid") return failed(exitCodes.usage, `The spec of swarm ${swarm} is not valid.`);
+  return { kind: "spec", spec: checked.swarm.spec } as const;
+}

@@ -2,7 +2,7 @@
 import { apiVersion } from "../../operator/api/common.ts";
 import type { ValidatorSwarmSpec } from "../../operator/api/validator-swarm.ts";
 import { validatorSwarms } from "../../operator/kube/kinds.ts";
-import type { JsonRecord } from "../../operator/kube/object-types-and-accessors.ts";
+import { isRecord, type JsonRecord } from "../../operator/kube/object-types-and-accessors.ts";
 import { partitionNameSchema, peerOf } from "../../protocol/ledger/links/peer.ts";
 import { checkExpiry } from "../../protocol/ledger/proofs/trust-anchor.ts";
 import { failed } from "../cluster/api-error-messages.ts";
@@ -61,9 +61,9 @@ export function partitionSpec(spec: ValidatorSwarmSpec, hub: string, name: strin
   const { genesis, gateway, authority, exposure, site, restoreFrom, canary, paused, hibernate, ...shared } = spec;
   const { keyApproval } = genesis;
   const own = { links: [{ name, hub: { swarm: hub } }], genesis: { keyApproval }, gateway: { replicas: 0 } };
-  // Two chains must not share an archive.
-  const separate = (field: string, value: JsonRecord) =>
-    field === "s3" ? { ...value, prefix: `${value["prefix"] ?? ""}${name}/` } : value;
+  // Two chains must not share an archive or its keys.
+  const separate = (_: string, value: unknown) =>
+    isRecord(value) && "bucket" in value ? { ...value, prefix: `${value["prefix"]}partitions/${name}/` } : value;
   return JSON.parse(JSON.stringify({ ...shared, ...own }, separate));
 }
 

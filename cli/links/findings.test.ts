@@ -1,0 +1,138 @@
+import { expect, test } from "vitest";
+import { readStartFile } from "../../devnet/read-start-file.ts";
+import { checkValidatorSwarm } from "../../operator/api/validator-swarm.ts";
+import type { RestorePoint } from "../../protocol/ledger/genesis.ts";
+import { accountRowOf } from "../../protocol/ledger/links/directory.ts";
+import { banksAt, bicOf, LinkedChains } from "../../protocol/ledger/testing/linked-chains.ts";
+import { exitCodes } from "../output/exit-codes.ts";
+import { partitionSpec } from "./add-and-renew.ts";
+import { type ChainView, checkLineage, directionOf, type Family, findObstacles, renewalOf } from "./findings.ts";
+import { buildAudit, verdictOf } from "./reports.ts";
+
+const bank = bicOf(0);
+
+/** Real ledgers, read as the commands read validators. */
+function start() {
+  const linked = new LinkedChains(["p", "q"], banksAt(["p", "q"], 100));
+  const restores = new Map<string, RestorePoint[]>();
+  function view(name: string): ChainView {
+    const { state, accounts, executed } = linked.ledger(name);
+    const rows = Array.from({ length: accounts.count }, (_, index) => accountRowOf(state, accounts, index));
+    return {
+      kind: "chain",
+      name,
+      swarm: name,
+      chainId: state.chainId,
+      height: executed.height,
+      links: state.links,
+      banks: state.institutions.map(({ bic, home, moves = 0 }) => ({ bic, home, moves })),
+      accounts: rows.map(({ institution, currency }) => ({ bic: institution, currency })),
+      restores: restores.get(name) ?? [],
+    };
+  }
+  function checkpoint(name: string) {
+    const { chainId, height } = view(name);
+    const restore = linked.checkpoint(name);
+    return () => {
+      restores.set(name, [{ chainId, height, stateRoot: "", settledHeight: view(name).height }]);
+      restore();
+    };
+  }
+  const family = (): Family => ({ kind: "family", hub: view("hub"), partitions: [view("p"), view("q")], unknown: [] });
+  const fund = (amount: number, reference: string) =>
+    expect(linked.govern("hub", { kind: "fund", institution: bank, currency: "EUR", amount, reference })).toBe("");
+  const audit = () => buildAudit(family(), family(), linked.now);
+  const obstacles = (bic = bank) => findObstacles(family(), family(), [bic], linked.now);
+  return { linked, view, checkpoint, family, fund, audit, obstacles };
+}
+
+test("money in transit is listed, and is no debt even if it arrives between the readings", () => {
+  const { linked, family, fund, audit, obstacles } = start();
+  expect(audit()).toEqual({ flows: [], homes: [], lostAccounts: [], restores: [], problems: [], unknown: [] });
+  const { hub } = family();
+  fund(7, "a");
+  expect(audit().flows).toEqual([{ from: "hub", to: "p", bic: bank, currency: "EUR", state: "in-transit", amount: 7 }]);
+  expect([verdictOf(audit()), obstacles()]).toEqual([exitCodes.ok, []]);
+  linked.relayAll();
+  expect(buildAudit({ ...family(), hub }, family(), linked.now).flows).toEqual([]);
+});
+
+test("funding that a restored hub lost is owed, and keeps that bank from moving until it is repeated", () => {
+  const { linked, checkpoint, fund, audit, obstacles } = start();
+  const restore = checkpoint("hub");
+  fund(7, "a");
+  linked.relayAll();
+  restore();
+  for (const name of linked.partitions) linked.relink(name);
+  linked.relayAll();
+  expect(audit()).toMatchObject({
+    flows: [{ to: "p", bic: bank, state: "owed", amount: 7 }],
+    restores: [{ name: "hub" }],
+  });
+  expect(verdictOf(audit())).toBe(exitCodes.failed);
+  expect(obstacles()).toEqual([expect.stringContaining("0.07 EUR more than hub has sent")]);
+  expect(obstacles(bicOf(1))).toEqual([]);
+  fund(7, "a");
+  linked.relayAll();
+  expect([verdictOf(audit()), obstacles()]).toEqual([exitCodes.ok, []]);
+});
+
+test("a move and an account that a restored hub lost are listed", () => {
+  const { linked, checkpoint, audit } = start();
+  const restore = checkpoint("hub");
+  linked.govern("hub", { kind: "open-account", account: { institution: bank, currency: "USD", openingBalance: 0 } });
+  linked.govern("hub", { kind: "set-home", bics: [bank], home: "q", moving: true });
+  linked.relay("hub", "p");
+  restore();
+  expect(audit().homes).toEqual([{ bic: bank, partition: "p", atPartition: "moving to q", atHub: "p" }]);
+  expect(audit().lostAccounts).toEqual([{ partition: "p", index: 2, bic: bank, currency: "USD" }]);
+});
+
+test("a partition that cannot be read fails the audit, and forbids a move", () => {
+  const { linked, family } = start();
+  const partial = { ...family(), unknown: [{ name: "r", reason: "Down." }] };
+  expect(verdictOf(buildAudit(partial, family(), linked.now))).toBe(exitCodes.unreachable);
+  expect(findObstacles(family(), partial, [bank], linked.now)).toEqual(["What r has credited is unknown. Down."]);
+});
+
+test("only the linked chain or a restore of it may be linked, and only the end that needs it is renewed", () => {
+  const { linked, view, checkpoint } = start();
+  const renewals = (now = linked.now) => [
+    renewalOf(view("hub"), view("p"), now),
+    renewalOf(view("p"), view("hub"), now),
+  ];
+  expect(renewals()).toEqual(["", ""]);
+  expect(renewals(linked.now + 15 * 86_400_000).join()).toMatch(/expired.*expired/);
+  checkpoint("p")();
+  expect(renewals()).toEqual([expect.stringContaining("another chain"), ""]);
+  expect(checkLineage(view("hub"), view("p"))).toBe("");
+  expect(checkLineage(view("hub"), { ...view("p"), restores: [] })).toContain("credited twice");
+  expect(checkLineage({ ...view("hub"), chainId: "other" }, view("q"))).toContain("credited twice");
+  expect(checkLineage(view("hub"), { ...view("q"), name: "p" })).toContain("not founded as the partition p");
+});
+
+test("a direction is stale from the sixtieth second, and then forbids a move", () => {
+  const { view, family } = start();
+  const { time } = view("hub").links!.all[0]!;
+  expect(directionOf(view("hub"), view("p"), time + 59_999)).toMatchObject({ state: "Current", ageSeconds: 59 });
+  expect(directionOf(view("hub"), view("p"), time + 60_000).state).toBe("Stale");
+  expect(findObstacles(family(), family(), [bank], time + 60_000)).toEqual([expect.stringContaining("From p to hub")]);
+});
+
+test("a partition that is modelled on its hub is valid, and has a folder of its own in each bucket", () => {
+  const read = readStartFile(`${import.meta.dirname}/../../manifests/partitions/hub.yaml`);
+  if (read.kind !== "ok") return expect.unreachable();
+  const s3 = { bucket: "bank", prefix: "euro/", region: "here", credentialsSecret: "keys" };
+  const hub = {
+    ...read.swarm.spec,
+    archive: {
+      ...read.swarm.spec.archive!,
+      destination: { s3 },
+      keys: { ...s3, bucket: "keys", credentialsSecret: "other" },
+    },
+  };
+  const spec = partitionSpec(hub, "hub", "p3");
+  expect(checkValidatorSwarm({ ...read.swarm, spec })).toMatchObject({ kind: "ok" });
+  const own = { prefix: "euro/partitions/p3/" };
+  expect(spec).toMatchObject({ archive: { destination: { s3: own }, keys: own } });
+});

@@ -1,0 +1,73 @@
+/** The commands of `swarm link`, around a restore of the hub and with governors who sign apart. */
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect } from "vitest";
+import { startPartitions } from "../../../testkit/partitions.ts";
+import { scenario } from "../../../testkit/scenario.ts";
+import { takeCheckpoint } from "../../../testkit/swarm/checkpoints.ts";
+import { governorSeed, publicKeyOf } from "../../../testkit/swarm/governance.ts";
+import { frankfurt } from "../../../testkit/swarm/manifests.ts";
+import { eventually } from "../../../testkit/wait.ts";
+
+const small = {
+  archive: null,
+  replicas: 1,
+  faultModel: "Crash",
+  consensus: { checkpointInterval: 10, idleInterval: 1_000 },
+  checkpoints: { schedule: "0 0 1 1 *", destination: { pvc: {} } },
+  gateway: { replicas: 0 },
+  disruption: { allowSettlementPause: true },
+};
+// Another hub restarts the partition's seats one at a time, for which it needs three.
+const partition = { ...small, replicas: 3, regions: [{ name: "here", weight: 3 }] };
+const secondSeed = "0a".repeat(32);
+
+scenario("a restored hub is renewed and audited, and a move waits for a second governor", async () => {
+  await using swarms = await startPartitions(0, { hub: small, partition });
+  const { hub } = swarms;
+  const [first, second] = [governorSeed, secondSeed].map((seed) => {
+    const file = join(hub.directory, `${seed.slice(0, 2)}.hex`);
+    writeFileSync(file, seed, { mode: 0o600 });
+    return file;
+  }) as [string, string];
+  async function link(expected: number, ...words: string[]): Promise<string> {
+    const { code, stdout, stderr } = await hub.cli("link", ...words);
+    expect(code, stderr + stdout).toBe(expected);
+    return stderr + stdout;
+  }
+  const funding = { kind: "fund", institution: frankfurt, currency: "EUR", amount: "7.00", reference: "a" };
+  const p1 = await swarms.add("p1");
+  await link(0, "add", "hub", "p1", "--sign", first);
+  expect(await link(0, "status", "hub")).toMatch(new RegExp(`p1 +Current, \\d+ s +Current, \\d+ s +${frankfurt}`));
+
+  const opened = (await hub.validator(0).settlement.getLinks({})).height;
+  await eventually(async () =>
+    expect((await hub.validator(0).settlement.getLinks({})).height).toBeGreaterThan(opened + 14n),
+  );
+  await takeCheckpoint(hub, "before");
+  await swarms.govern("hub", funding);
+  await eventually(async () => {
+    const { accounts } = await p1.validator(0).settlement.getAccounts({ institution: 0 });
+    expect(accounts[0]?.balance).toBe(25_000_000_700n);
+  });
+  await swarms.restore("hub", "before", "hub2");
+  await link(0, "renew", "hub2", "--sign", first);
+  const debt = `p1 has credited ${frankfurt} 7.00 EUR more than hub has sent`;
+  const move = ["move", "hub2", frankfurt, "--to", "hub", "--sign", first];
+  expect(await link(1, "audit", "hub2")).toContain(debt);
+  expect(await link(4, ...move)).toContain(debt);
+  await swarms.govern("hub", funding);
+  await eventually(() => link(0, "audit", "hub2"));
+
+  await swarms.govern("hub", {
+    kind: "set-governance",
+    threshold: 2,
+    keys: [governorSeed, secondSeed].map(publicKeyOf),
+  });
+  await swarms.chain("hub").waitForStatus("two governors", ({ governance }) => governance?.threshold === 2);
+  const proposalIn = (text: string) => /swarm approve \S+ (\w+)/.exec(text)?.[1];
+  const proposal = proposalIn(await link(5, ...move, "--timeout", "8"));
+  expect(proposalIn(await link(5, ...move, "--timeout", "1"))).toBe(proposal);
+  expect((await hub.cli("approve", "hub2", proposal!, "--sign", second)).code).toBe(0);
+  expect(await link(0, ...move, second)).toContain(`The home of ${frankfurt} is hub.`);
+});

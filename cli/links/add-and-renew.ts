@@ -32,7 +32,9 @@ export const addPartition = (cluster: ClusterAccess, hub: string, name: string, 
     if (created.kind === "failed") return created;
     const found = await until(steps, async () => {
       const family = await steps.reader.family(hub, name);
-      return family.kind === "failed" || family.partitions[0] ? family : waiting(`the chain of ${name}`);
+      return family.kind === "failed" || family.partitions[0]
+        ? family
+        : waiting(`the chain of ${name} (see swarm status)`);
     });
     return found.kind === "failed" ? found : openLinks(steps, found.hub, found.partitions);
   });

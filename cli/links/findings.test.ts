@@ -42,7 +42,7 @@ function start() {
   const fund = (amount: number, reference: string) =>
     expect(linked.govern("hub", { kind: "fund", institution: bank, currency: "EUR", amount, reference })).toBe("");
   const audit = () => buildAudit(family(), family(), linked.now);
-  const obstacles = (bic = bank) => findObstacles(family(), family(), [bic], linked.now);
+  const obstacles = (bic = bank, home = "q") => findObstacles(family(), family(), [bic], home, linked.now);
   return { linked, view, checkpoint, family, fund, audit, obstacles };
 }
 
@@ -88,11 +88,31 @@ test("a move and an account that a restored hub lost are listed", () => {
   expect(audit().lostAccounts).toEqual([{ partition: "p", index: 2, bic: bank, currency: "USD" }]);
 });
 
+test("a move that a restored hub lost may be repeated, but only to the same home, and leaves no debt", () => {
+  const { linked, checkpoint, audit, obstacles } = start();
+  const restore = checkpoint("hub");
+  const begin = () => {
+    expect(linked.govern("hub", { kind: "set-home", bics: [bank], home: "q", moving: true })).toBe("");
+    linked.relayAll();
+    linked.relayAll();
+  };
+  begin();
+  restore();
+  for (const name of linked.partitions) linked.relink(name);
+  linked.relayAll();
+  expect(audit().flows).toContainEqual(expect.objectContaining({ to: "q", state: "owed", amount: 100 }));
+  expect(obstacles(bank, "hub")).toHaveLength(3);
+  expect(obstacles(bank, "q")).toEqual([]);
+  begin();
+  expect(audit()).toMatchObject({ flows: [], homes: [] });
+  expect(["hub", "p", "q"].map((name) => linked.balance(name, 0))).toEqual([0, 0, 100]);
+});
+
 test("a partition that cannot be read fails the audit, and forbids a move", () => {
   const { linked, family } = start();
   const partial = { ...family(), unknown: [{ name: "r", reason: "Down." }] };
   expect(verdictOf(buildAudit(partial, family(), linked.now))).toBe(exitCodes.unreachable);
-  expect(findObstacles(family(), partial, [bank], linked.now)).toEqual(["What r has credited is unknown. Down."]);
+  expect(findObstacles(family(), partial, [bank], "q", linked.now)).toEqual(["What r has credited is unknown. Down."]);
 });
 
 test("only the linked chain or a restore of it may be linked, and only the end that needs it is renewed", () => {
@@ -116,7 +136,9 @@ test("a direction is stale from the sixtieth second, and then forbids a move", (
   const { time } = view("hub").links!.all[0]!;
   expect(directionOf(view("hub"), view("p"), time + 59_999)).toMatchObject({ state: "Current", ageSeconds: 59 });
   expect(directionOf(view("hub"), view("p"), time + 60_000).state).toBe("Stale");
-  expect(findObstacles(family(), family(), [bank], time + 60_000)).toEqual([expect.stringContaining("From p to hub")]);
+  expect(findObstacles(family(), family(), [bank], "q", time + 60_000)).toEqual([
+    expect.stringContaining("From p to hub"),
+  ]);
 });
 
 test("a partition that is modelled on its hub is valid, and has a folder of its own in each bucket", () => {

@@ -148,8 +148,13 @@ export const findLostAccounts = ({ hub, partitions }: Family) =>
     }),
   );
 
-/** Returns what forbids the first step of a move, as far as the links show it. */
-export function findObstacles(first: Family, later: Family, bics: readonly string[], now: number): string[] {
+/** Returns what forbids the first step of a move to `home`, as far as the links show it. */
+export function findObstacles(first: Family, later: Family, bics: readonly string[], home: string, now: number) {
+  // Only repeating a move that a restored hub has lost ends the disagreement and the debt that it left.
+  const expects = (partition: string, bic: string) =>
+    later.partitions.some(
+      ({ name, banks }) => name === partition && banks.some((bank) => bank.bic === bic && homeOf(bank) === home),
+    );
   return [
     ...[...first.unknown, ...later.unknown].map(
       ({ name, reason }) => `What ${name} has credited is unknown. ${reason}`,
@@ -157,9 +162,10 @@ export function findObstacles(first: Family, later: Family, bics: readonly strin
     ...later.partitions.flatMap((partition) => linkProblems(later.hub, partition, now)),
     ...findFlows(first, later)
       .filter(({ state, bic }) => state === "owed" && bics.includes(bic))
+      .filter(({ to, bic }) => to !== home || !expects(to, bic))
       .map((debt) => `${describeDebt(debt)} See swarm link audit.`),
     ...findDisagreements(later)
-      .filter(({ bic }) => bics.includes(bic))
+      .filter(({ bic, partition }) => bics.includes(bic) && !expects(partition, bic))
       .map(({ bic, partition }) => `${partition} and the hub disagree on the home of ${bic}. See swarm link audit.`),
   ];
 }

@@ -68,7 +68,7 @@ async function beginMove(steps: Steps, family: Family, bics: string[], options: 
   const later = await steps.reader.family(family.hub.swarm);
   if (later.kind === "failed") return later;
   const names = leaving.map(({ bic }) => bic);
-  const obstacles = findObstacles(family, later, names, Date.now());
+  const obstacles = findObstacles(family, later, names, to, Date.now());
   for (const name of new Set([hubName, ...leaving.map(homeOf)])) {
     const chain = chainNamed(later, name);
     const policy = chain ? await checkpointPolicy(steps, chain.swarm) : unreadable(later, name);
@@ -112,7 +112,12 @@ async function finishMove(steps: Steps, family: Family, bics: string[], to: stri
     const moving = banksAt(hub, bics).filter(isMoving);
     const heights = new Map([[hubName, hub.height]]);
     for (const { bic, moves, from = hubName } of moving) {
-      const departure = (from === hubName ? hub.links : findLink(hub.links, from))?.departures?.[indexAt(hub, bic)];
+      const link = findLink(hub.links, from);
+      const old = chainNamed(family, from);
+      // The departure's height would be that of a lost chain.
+      if (link && old && link.peer.chainId !== old.chainId)
+        return failed(exitCodes.refused, `The hub does not trust the chain of ${from}. Run swarm link renew first.`);
+      const departure = (from === hubName ? hub.links : link)?.departures?.[indexAt(hub, bic)];
       if (departure?.moves !== moves) return waiting(`${bic} to leave ${from}, which first ends its holds`);
       heights.set(from, Math.max(departure.height, heights.get(from) ?? 0));
     }

@@ -90,7 +90,7 @@ export function verdictOf({ flows, homes, lostAccounts, unknown }: LinkAuditResu
 
 const advice = {
   restores:
-    "Their payments are undone, and banks resend every file since the checkpoint. Each bank finds them in its feed above that height, and an export that had them lists them with `reversal` true (docs/operations/checkpoints.md).",
+    "Their payments are undone, and banks resend every file since the checkpoint. This command cannot list them: each bank finds them among the feed entries that it has read, and an export that had them lists them with `reversal` true (docs/operations/checkpoints.md).",
   owed: "Have the undone payments resent, and propose lost funding again: that pays this off, and credits nobody twice. Otherwise the bank's next receipts on that link do. Until then it cannot move.",
   withheld:
     "The hub credits a partition no more than it was given. Repeat lost funding, or raise `credit` with set-link if the claim is right.",

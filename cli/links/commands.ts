@@ -30,7 +30,10 @@ export function addLinkCommands(program: Command, { command, onCluster, inCluste
         (await import("./add-and-renew.ts")).renewLinks(cluster, hub, name, options, output),
       ),
     );
-  governed("move", "Move banks to another home. They cannot pay until both hub and old home have a new checkpoint.")
+  governed(
+    "move",
+    "Move banks to another home. They cannot pay until both hub and old home have a new checkpoint, which takes up to `consensus.checkpointInterval` blocks.",
+  )
     .argument("<bic...>", "the banks")
     .requiredOption("--to <name>", "the new home: a partition, or `hub`", parseName)
     .option("--reject-waiting", "move although payments are queued, scheduled or under review; they end as bank-moved")

@@ -61,6 +61,7 @@ scenario("a restored hub is renewed and audited, and a move waits for a second g
 
   await swarms.govern("hub", {
     kind: "set-governance",
+    withUnprovenKeys: true,
     threshold: 2,
     keys: [governorSeed, secondSeed].map(publicKeyOf),
   });

@@ -26,15 +26,7 @@ let handleEvent: ((event: ConsoleEvent) => void) | undefined;
 function renderSnapshot(snapshot: ConsoleSnapshot, first: boolean): (event: ConsoleEvent) => void {
   const { swarm } = snapshot;
   const seats = new Map(snapshot.seats.map((seat) => [seat.name, seat]));
-  document.title = `${swarm.name} · Validator Swarm`;
-  setText(byId("swarm-name", HTMLElement), swarm.name);
-  const chain = byId("chain-id", HTMLElement);
-  setText(chain, shortHash(swarm.chainId));
-  chain.title = swarm.chainId;
-  setText(byId("fault-model", HTMLElement), swarm.faultModel);
-  setText(byId("quorum", HTMLElement), `${formatCount(swarm.quorum)} of ${formatCount(swarm.totalPower)} votes`);
-  if (swarm.cluster) showCluster(swarm.cluster);
-  else showGateway(swarm.gateway);
+  showFacts(swarm);
 
   const statTiles = createStatTiles(swarm);
   const regions = createRegions(swarm);
@@ -101,6 +93,18 @@ function renderSnapshot(snapshot: ConsoleSnapshot, first: boolean): (event: Cons
         return charts.show([event.stats]);
     }
   };
+}
+
+function showFacts(swarm: ConsoleSwarm): void {
+  document.title = `${swarm.name} · Validator Swarm`;
+  setText(byId("swarm-name", HTMLElement), swarm.name);
+  const chain = byId("chain-id", HTMLElement);
+  setText(chain, shortHash(swarm.chainId));
+  chain.title = swarm.chainId;
+  setText(byId("fault-model", HTMLElement), swarm.faultModel);
+  setText(byId("quorum", HTMLElement), `${formatCount(swarm.quorum)} of ${formatCount(swarm.totalPower)} votes`);
+  if (swarm.cluster) showCluster(swarm.cluster);
+  else showGateway(swarm.gateway);
 }
 
 function showCluster({ context, namespace }: NonNullable<ConsoleSwarm["cluster"]>): void {

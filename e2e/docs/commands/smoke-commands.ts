@@ -97,6 +97,7 @@ export const coveredElsewhere: Readonly<Record<string, string>> = {
   "swarm holds": "e2e/extensions/exports/screening-desk.e2e.ts",
   "swarm invite": "e2e/sites/sites.e2e.ts",
   "swarm keygen": "e2e/extensions/post-quantum/second-keys.e2e.ts",
+  "swarm link": "e2e/extensions/links/commands.e2e.ts",
   "swarm netting": "e2e/extensions/netting/commands.e2e.ts",
   "swarm netting --genesis": "e2e/extensions/netting/commands.e2e.ts",
   "swarm netting --as --sign": "e2e/extensions/netting/commands.e2e.ts",

@@ -6,6 +6,7 @@ import { createCharts } from "./charts.ts";
 import { byId, html, setText } from "./dom.ts";
 import { formatCount, shortHash } from "./format.ts";
 import { followDesks } from "./held-payments.ts";
+import { showLinks } from "./links-panel.ts";
 import { showLiquidity } from "./liquidity-table.ts";
 import { createProof } from "./payment-proof-viewer.ts";
 import { createBlocks } from "./recent-blocks-strip.ts";
@@ -25,15 +26,7 @@ let handleEvent: ((event: ConsoleEvent) => void) | undefined;
 function renderSnapshot(snapshot: ConsoleSnapshot, first: boolean): (event: ConsoleEvent) => void {
   const { swarm } = snapshot;
   const seats = new Map(snapshot.seats.map((seat) => [seat.name, seat]));
-  document.title = `${swarm.name} · Validator Swarm`;
-  setText(byId("swarm-name", HTMLElement), swarm.name);
-  const chain = byId("chain-id", HTMLElement);
-  setText(chain, shortHash(swarm.chainId));
-  chain.title = swarm.chainId;
-  setText(byId("fault-model", HTMLElement), swarm.faultModel);
-  setText(byId("quorum", HTMLElement), `${formatCount(swarm.quorum)} of ${formatCount(swarm.totalPower)} votes`);
-  if (swarm.cluster) showCluster(swarm.cluster);
-  else showGateway(swarm.gateway);
+  showFacts(swarm);
 
   const statTiles = createStatTiles(swarm);
   const regions = createRegions(swarm);
@@ -64,6 +57,7 @@ function renderSnapshot(snapshot: ConsoleSnapshot, first: boolean): (event: Cons
   rollout.show(snapshot.rollout);
   audit.show(snapshot.audit);
   showSites(snapshot.sites);
+  showLinks(snapshot.links);
   showLiquidity(snapshot.liquidity);
   for (const seat of snapshot.seats) showSeat(seat);
   for (const block of snapshot.blocks) blocks.show(block);
@@ -86,6 +80,8 @@ function renderSnapshot(snapshot: ConsoleSnapshot, first: boolean): (event: Cons
         return rollout.show(event.rollout);
       case "sites":
         return showSites(event.sites);
+      case "links":
+        return showLinks(event.links);
       case "liquidity":
         return showLiquidity(event.liquidity);
       case "audit":
@@ -97,6 +93,18 @@ function renderSnapshot(snapshot: ConsoleSnapshot, first: boolean): (event: Cons
         return charts.show([event.stats]);
     }
   };
+}
+
+function showFacts(swarm: ConsoleSwarm): void {
+  document.title = `${swarm.name} · Validator Swarm`;
+  setText(byId("swarm-name", HTMLElement), swarm.name);
+  const chain = byId("chain-id", HTMLElement);
+  setText(chain, shortHash(swarm.chainId));
+  chain.title = swarm.chainId;
+  setText(byId("fault-model", HTMLElement), swarm.faultModel);
+  setText(byId("quorum", HTMLElement), `${formatCount(swarm.quorum)} of ${formatCount(swarm.totalPower)} votes`);
+  if (swarm.cluster) showCluster(swarm.cluster);
+  else showGateway(swarm.gateway);
 }
 
 function showCluster({ context, namespace }: NonNullable<ConsoleSwarm["cluster"]>): void {

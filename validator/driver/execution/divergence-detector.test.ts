@@ -16,7 +16,7 @@ const finalWithRoot = (rootHeight: number, root = rootOf(rootHeight)) => {
   return [block, { block: hash } as Certificate] as const;
 };
 const executed = (height: number, payments = 10, root = rootOf(height)) => {
-  return { height: toHeight(height), root, messages: [{ payments }] as never };
+  return { height: toHeight(height), root, messages: [{ payments, codes: [0] }] as never };
 };
 
 describe("computed roots are compared with certified ones", () => {

@@ -112,12 +112,17 @@ test("a restored partition alone is gone from the cursor", async () => {
   const backup = await it.swarm.chain("p1").validator.backup();
   await pay("p1", 2);
   await pay("p2", 3);
-  const { from } = await drain(3);
+  const { from, entries } = await drain(3);
+  expect(entries.map(({ partition }) => partition).sort()).toEqual(["p1", "p1", "p2"]);
   await pay("p2", 4);
   await it.swarm.chain("p1").restore(backup);
   await it.restart();
   const gone = await read(`feed?from=${from}`);
   expect(gone).toMatchObject({ status: 410, detail: expect.stringContaining("p1: the ledger was restored") });
+  const undone = entries.filter(
+    ({ partition, height }) => partition === gone.partition && height > gone.restoredHeight,
+  );
+  expect(uetrsOf(undone)).toEqual([uetrAt(2)]);
   expect((await drain(1, gone.from)).uetrs).toEqual([uetrAt(4)]);
 });
 

@@ -7,8 +7,8 @@ import { mkdtempSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { trustAnchorFile } from "../client/trusted-chain.ts";
 import { saveCredentials } from "../devnet/sites/site.ts";
-import { configMaps, validatorSwarms } from "../operator/kube/kinds.ts";
-import { anchorName, exportSubject, relayerName } from "../operator/objects/names.ts";
+import { configMaps, secrets, validatorSwarms } from "../operator/kube/kinds.ts";
+import { anchorName, exportSubject, institutionKeys, relayerName } from "../operator/objects/names.ts";
 import { hubName, type Peer, peerOf } from "../protocol/ledger/links/peer.ts";
 import { commandLine } from "./swarm/command-line.ts";
 import { govern, governorSeed } from "./swarm/governance.ts";
@@ -30,6 +30,8 @@ export interface Partitions extends AsyncDisposable {
   readonly chain: (name: string) => Swarm;
   /** Resolves when the partition's chain runs. Its link is not open yet. `spec`: a further merge patch. */
   readonly add: (name: string, spec?: object) => Promise<Swarm>;
+  /** Returns the document that `add` applies. */
+  readonly manifest: (name: string, spec?: object) => object;
   /** Has the hub's governance name the partition's present chain, and waits for packets in both directions. */
   readonly open: (name: string) => Promise<void>;
   /** Restores a chain from a SwarmCheckpoint as the swarm `next`, and deletes the former swarm. Nothing is linked again. */
@@ -69,19 +71,20 @@ function partitionsOf(hub: Swarm, shared: object): Partitions {
       assert(trusted && trusted.chainId === swarm.status()?.chainId, `${name} has published no anchor`);
       return peerOf(trusted.anchor);
     });
+  function manifest(name: string, spec: object = {}): object {
+    const links = [{ name, hub: { swarm: chain(hubName).name } }];
+    return { ...deriveManifest(deriveManifest("partitions/p1", { ...shared, links }), spec), metadata: { name } };
+  }
   return {
     hub,
     chain,
+    manifest,
     peer,
     govern: (name, change) => govern(chain(name), change),
     relayer: (name) => chain(name).pods("relayer")[0] ?? assert.fail(`${name} has no relayer`),
     doubleRelayer: (name) => runRelayer(chain(hubName), chain(name).name),
-    async add(name, spec = {}) {
-      const manifest = deriveManifest("partitions/p1", {
-        ...shared,
-        links: [{ name, hub: { swarm: chain(hubName).name } }],
-      });
-      const partition = await launchSwarm({ ...manifest, metadata: { name } }, spec, { beside: hub });
+    async add(name, spec) {
+      const partition = await launchSwarm(manifest(name, spec), {}, { beside: hub });
       chains.set(name, partition);
       await partition.ready();
       return partition;
@@ -105,6 +108,10 @@ function partitionsOf(hub: Swarm, shared: object): Partitions {
 async function restoreBeside(former: Swarm, checkpoint: string, name: string): Promise<Swarm> {
   const { apiVersion, kind, spec } = former.view.swarm;
   const manifest = { apiVersion, kind, metadata: { name }, spec: { ...spec, restoreFrom: { checkpoint } } };
+  if (!spec.links) {
+    const { data } = await former.objects.get(secrets, institutionKeys(former.name));
+    await former.objects.create(secrets, institutionKeys(name), { data });
+  }
   const next = await launchSwarm(manifest, {}, { beside: former });
   const { save, run } = commandLine(former.cluster);
   save("next.yaml", manifest);

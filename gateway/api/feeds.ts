@@ -103,7 +103,7 @@ async function feedReaches({ gateway, caller }: Reader, name: PublicFeed, cursor
 
 /** Describes a gap to the client. `from` is the cursor to continue from. */
 export function describeGone(gone: CallerEvent & Gone) {
-  const { restoredHeight, detail } = gone;
+  const { restoredHeight, partition, detail } = gone;
   const from = gone.write(gone);
-  return { detail: `${detail}. Go on from cursor ${from}`, from, restoredHeight };
+  return { detail: `${detail}. Go on from cursor ${from}`, from, restoredHeight, partition };
 }

@@ -12,6 +12,7 @@ export function* serializeEntry(write: WriteCursor, entry: FeedEntry): Generator
   const fields = {
     cursor,
     kind,
+    partition: entry.partition,
     height,
     position,
     name,

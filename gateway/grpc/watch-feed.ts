@@ -80,12 +80,13 @@ function sendCaughtUp(call: Call): Promise<void> {
 }
 
 /** Returns the error that ends the call. */
-async function sendGone(call: Call, { detail, from, restoredHeight }: ReturnType<typeof describeGone>) {
+async function sendGone(call: Call, { detail, from, restoredHeight, partition }: ReturnType<typeof describeGone>) {
   const out = new ResponseWriter();
   const start = out.open(WatchFeedResponseSchema.field.gone);
   out.text(CursorGoneSchema.field.detail, detail);
   out.text(CursorGoneSchema.field.cursor, from);
   if (restoredHeight !== undefined) out.number(CursorGoneSchema.field.restoredHeight, restoredHeight);
+  if (partition) out.text(CursorGoneSchema.field.partition, partition);
   out.close(start);
   await call.send(out);
   return new ConnectError(detail, Code.OutOfRange);
@@ -124,5 +125,6 @@ function writeEntry(out: ResponseWriter, write: WriteCursor, entry: FeedEntry, x
   if (entry.deadline) out.text(field.deadline, entry.deadline);
   if (entry.cycle) out.text(field.cycle, entry.cycle);
   if (entry.trace) out.text(field.traceparent, entry.trace.traceparent);
+  if (entry.partition) out.text(field.partition, entry.partition);
   out.close(start);
 }

@@ -164,6 +164,6 @@ async function writeStream({ events, response, stalled, onWritten }: Reading) {
 
 export function obstacleResponse(obstacle: (CallerEvent & Gone) | Refusal): HttpResponse {
   if (obstacle.kind === "refused") return refusalResponse(obstacle);
-  const { detail, from, restoredHeight } = describeGone(obstacle);
-  return { ...problem(410, detail), body: `${JSON.stringify({ status: 410, detail, from, restoredHeight })}\n` };
+  const gone = describeGone(obstacle);
+  return { ...problem(410, gone.detail), body: `${JSON.stringify({ status: 410, ...gone })}\n` };
 }

@@ -29,7 +29,7 @@ const problem = z
   .object({ status: z.int().min(400).max(599), detail: z.string() })
   .meta({ id: "Problem", description: "RFC 9457" });
 export const cursorGone = problem
-  .extend({ from: text("Cursor to resume from"), restoredHeight: z.int().optional() })
+  .extend({ from: text("Cursor to resume from"), restoredHeight: z.int().optional(), partition })
   .meta({ id: "CursorGone" });
 
 export const date = z.string().regex(/^\d{4}-\d\d-\d\d$/);
@@ -172,6 +172,7 @@ export const feedEntry = z
       .describe(
         "`request`: the pacs.008 of a held payment. `outcome`: its final pacs.002. `batch`: several messages under the root `Batch`. `erased`: the content is no longer kept",
       ),
+    partition,
     height: z.int(),
     position: z.int().describe("Of the entry's last payment among those of its block"),
     name: text("Name and version of the XML, such as pacs.008.001.08"),

@@ -5,14 +5,14 @@
 import { expect, test } from "vitest";
 import { utcDayOf } from "../../../lib/utc-day.ts";
 import { dayMs } from "../../../protocol/ledger/executed-keys/duplicate-window.ts";
+import { centsOf, type Entry, entriesIn, linesOf, sumOf } from "../../../testkit/bank/own-books.ts";
 import { step } from "../../../testkit/scenario.ts";
 import { govern } from "../../../testkit/swarm/governance.ts";
 import { frankfurt, newYork, stockholm } from "../../../testkit/swarm/manifests.ts";
 import { banks, openingBalance } from "../../../testkit/swarm/three-banks.ts";
 import { eventually } from "../../../testkit/wait.ts";
-import { centsOf, repeat, useDeskSwarm } from "./desk-swarm.ts";
+import { repeat, useDeskSwarm } from "./desk-swarm.ts";
 import { Operations } from "./operations.ts";
-import { type Entry, entriesIn, linesOf, sumOf } from "./own-books.ts";
 
 /** All but 500.00 of it is prefunding, so its payments often wait in the queue. */
 const scarce = { balance: "100500.00", queue: true };

@@ -11,9 +11,6 @@ import { agentPort, groupOf } from "../../../testkit/swarm/netting-group.ts";
 import { banks, threeBanks } from "../../../testkit/swarm/three-banks.ts";
 import { eventually } from "../../../testkit/wait.ts";
 
-export const euros = (cents: number): string => (cents / 100).toFixed(2);
-export const centsOf = (amount: string): number => Math.round(100 * Number(amount));
-
 /** Runs `work` that many times, twelve at once. */
 export async function repeat(times: number, work: (at: number) => Promise<unknown>): Promise<void> {
   let next = 0;

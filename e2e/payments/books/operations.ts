@@ -11,11 +11,11 @@ import {
 } from "../../../gateway/testing/follow-up-documents.ts";
 import { writeDecision, writeStatusRequest } from "../../../gateway/testing/instant-fixtures.ts";
 import { writeFile } from "../../../gateway/testing/pacs008-fixtures.ts";
+import { euros, OwnBooks } from "../../../testkit/bank/own-books.ts";
 import { stockholm } from "../../../testkit/swarm/manifests.ts";
 import { banks } from "../../../testkit/swarm/three-banks.ts";
 import { createSeededRandom } from "../schemas/random.ts";
-import { type Desk, euros } from "./desk-swarm.ts";
-import { OwnBooks } from "./own-books.ts";
+import type { Desk } from "./desk-swarm.ts";
 
 export interface Transfer {
   readonly from: string;

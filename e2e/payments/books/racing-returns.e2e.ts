@@ -4,13 +4,13 @@ import { newId, writeReturn } from "../../../gateway/testing/follow-up-documents
 import { utcDayOf } from "../../../lib/utc-day.ts";
 import { dayMs } from "../../../protocol/ledger/executed-keys/duplicate-window.ts";
 import { eraBlocks } from "../../../protocol/ledger/proofs/receipt-history-tree.ts";
+import { euros, OwnBooks, sumOf } from "../../../testkit/bank/own-books.ts";
 import { expectNoFaults, step } from "../../../testkit/scenario.ts";
 import { frankfurt, newYork, stockholm } from "../../../testkit/swarm/manifests.ts";
 import { banks } from "../../../testkit/swarm/three-banks.ts";
 import { eventually } from "../../../testkit/wait.ts";
-import { euros, repeat, useDeskSwarm } from "./desk-swarm.ts";
+import { repeat, useDeskSwarm } from "./desk-swarm.ts";
 import { newTransfer, quoteOf, random, type Transfer, writeTransfers } from "./operations.ts";
-import { OwnBooks, sumOf } from "./own-books.ts";
 
 // Validators forget whole eras only, and a lone one makes the blocks of an era fastest.
 const shared = useDeskSwarm(

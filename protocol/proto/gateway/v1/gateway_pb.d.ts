@@ -282,6 +282,13 @@ export declare type FeedEntry = Message<"gateway.v1.FeedEntry"> & {
    * @generated from field: string traceparent = 12;
    */
   traceparent: string;
+
+  /**
+   * With partitions: the chain of `height`, `hub` or a partition.
+   *
+   * @generated from field: string partition = 13;
+   */
+  partition: string;
 };
 
 /**
@@ -312,6 +319,13 @@ export declare type CursorGone = Message<"gateway.v1.CursorGone"> & {
    * @generated from field: optional uint64 restored_height = 3;
    */
   restoredHeight?: bigint | undefined;
+
+  /**
+   * With partitions: the chain that was restored. Entries of the others stay valid.
+   *
+   * @generated from field: string partition = 4;
+   */
+  partition: string;
 };
 
 /**

@@ -1,7 +1,9 @@
 /** A bank's books, kept from the documents that it sent and those in its feeds. It asks the swarm nothing else. */
 import assert from "node:assert/strict";
-import type { FeedEntry } from "../../../testkit/bank/connection.ts";
-import { centsOf } from "./desk-swarm.ts";
+import type { FeedEntry } from "./connection.ts";
+
+export const euros = (cents: number): string => (cents / 100).toFixed(2);
+export const centsOf = (amount: string): number => Math.round(100 * Number(amount));
 
 export interface Entry {
   /** `` or `reserve`. */

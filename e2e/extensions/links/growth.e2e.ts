@@ -6,11 +6,12 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "vitest";
 import { linkAuditSchema } from "../../../cli/links/json-output-schemas.ts";
+import { connectValidator } from "../../../client/connect.ts";
 import { writeDecision, writeHeld } from "../../../gateway/testing/instant-fixtures.ts";
 import { startStopwatch } from "../../../lib/testing/cpu-speed-clock.ts";
 import { readCheckpointStatus } from "../../../operator/api/swarm-checkpoint.ts";
 import { configMaps, swarmCheckpoints } from "../../../operator/kube/kinds.ts";
-import { anchorName } from "../../../operator/objects/names.ts";
+import { anchorName, exportSubject } from "../../../operator/objects/names.ts";
 import { buildPacketMessage, stalePacketCode } from "../../../protocol/codec/link-packet.ts";
 import { messageHeaderLength, recordLength } from "../../../protocol/codec/payment-message.ts";
 import type { Digest } from "../../../protocol/consensus/types.ts";
@@ -58,7 +59,6 @@ function save(name: string, text: string): string {
 const signed = ["--sign", save("governor.hex", governorSeed), "--timeout", "240"];
 
 const started = lazy(async () => {
-  process.env["XDG_CACHE_HOME"] = directory;
   const ports = await reservePorts();
   defer(ports.release);
   const store = await startObjectStore(join(directory, "store"), ports.base);
@@ -166,7 +166,11 @@ scenario("a suspension reaches every partition within 5 s", async () => {
 scenario("a forged, a misaddressed and a replayed packet get a clear error and change nothing", async () => {
   await grown();
   const { swarms, market } = await started();
-  const [hub, p1, p2] = await Promise.all([validatorOf("hub"), validatorOf("p1"), validatorOf("p2")]);
+  await using stack = new AsyncDisposableStack();
+  const tls = await swarms.hub.issue(exportSubject("hub", swarms.hub.namespace));
+  const asRelayer = (name: string) =>
+    stack.use(connectValidator(swarms.chain(name).validator(0).url, { tls: () => tls })).settlement;
+  const [hub, p1, p2] = [asRelayer("hub"), asRelayer("p1"), asRelayer("p2")];
   /** Reads a chain's end of a link, after whatever it had accepted has settled. */
   async function endAt(chain: typeof hub, name: string) {
     const { height } = await chain.getLinks({});
@@ -179,7 +183,7 @@ scenario("a forged, a misaddressed and a replayed packet get a clear error and c
   }
   const credited = async () => (await Promise.all([endAt(hub, "p2"), endAt(p1, "p1")])).map((end) => end.received);
   await swarms.relayer("p2").hold();
-  await using _release = { [Symbol.asyncDispose]: () => swarms.relayer("p2").release() };
+  stack.defer(() => swarms.relayer("p2").release());
   await market.pay(transfer({ from: newYork, to: singapore, cents: 700 }));
   const before = await credited();
   const { peer } = await endAt(hub, "p2");
@@ -198,6 +202,9 @@ scenario("a forged, a misaddressed and a replayed packet get a clear error and c
   forged.write(totals.startsWith("1") ? "2" : "1", packet.indexOf(`"${totals}"`) + 1);
   expect(await submit(hub, "hub", forged)).toMatchObject(refusal("DS17", "not under its header's root"));
   expect(await submit(p1, "p1", packet)).toMatchObject(refusal("DS17", "it is for chain"));
+  await expect(submit(await validatorOf("hub"), "hub", packet), "a gateway is no relayer").rejects.toThrow(
+    "relay packets",
+  );
   expect(await credited()).toEqual(before);
 
   expect(await submit(hub, "hub", packet)).toMatchObject({ outcome: SubmitResponse_Outcome.ACCEPTED });
@@ -299,7 +306,8 @@ async function loseAndRestore(chain: string, next: string) {
   const undone: Payment[] = [];
   for (const payment of market.intended.filter(({ from }) => homes[from] === chain && from !== frankfurt)) {
     const settled = await swarms.chain("hub").bank(payment.from).get(`/payments/${payment.uetr}`);
-    if (settled.height > height) undone.push(payment);
+    expect(settled).toMatchObject({ status: "ACSC", partition: chain, heights: [expect.any(Number)] });
+    if (settled.heights[0] > height) undone.push(payment);
   }
   expect(new Set(undone.map(({ to }) => to)).size, "banks that were paid since the checkpoint").toBe(banks.length - 1);
   const { admin } = lost.validator(0);
@@ -384,6 +392,8 @@ scenario("the exports of all chains add up to each bank's books, and to the mone
   await hubRestored();
   const { swarms, market } = await started();
   const books = await market.expectPaidOnce();
+  // `swarm sql` keeps a copy of the books there.
+  process.env["XDG_CACHE_HOME"] = directory;
   const exports = ["hub", ...partitions].map((chain) =>
     run(0, "sql", "select bic, balance from balances", "--csv", "--swarm", swarms.chain(chain).name),
   );

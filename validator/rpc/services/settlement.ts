@@ -179,7 +179,7 @@ export function routeSettlement(router: ConnectRouter, options: SettlementOption
         if (message.kind === "refused") throw invalid("message", message.error.reason);
         if (!maySubmit(context, message.value)) {
           metrics.count("ingress_messages_total", { outcome: "forbidden" });
-          throw forbidden("submit for this institution");
+          throw forbidden(isPacket(message.value) ? "relay packets" : "submit for this institution");
         }
       }
       const zone = message.kind === "ok" ? message.value.header.zone : 0;

@@ -92,6 +92,19 @@ test("a lagging reader gets what settled before the checkpoint from the archive,
   expect(uetrsOf(await it.feedOf(receiver, `?from=${from}`))).toEqual([uetrAt(1), uetrAt(3)]);
 });
 
+test("a restore on the chain's first day leaves that day's report, without the undone payments", async () => {
+  const folder = join(it.folder, "archive");
+  await pay(1, 1);
+  await it.swarm.startArchive(folder);
+  await pay(2, 3);
+  await restore();
+  await pay(3, 2);
+  await it.restart((await it.swarm.startArchive(folder)).settings);
+  const answer = await it.get("/accounts/EUR/report", receiver);
+  const text = await answer.text();
+  expect([answer.status, text.match(/(?<=<UETR>)[^<]+/g)], text).toEqual([200, [uetrAt(1), uetrAt(3)]]);
+});
+
 test("a webhook gets what had settled before the checkpoint, nothing that was lost, and the new payments", async () => {
   const cursors: (string | undefined)[] = [];
   let isOpen = false;

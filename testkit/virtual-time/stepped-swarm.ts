@@ -267,10 +267,10 @@ export class SteppedSwarm {
    * Has a real archiver store the blocks so far, which takes one more block to prove them. It stops with the test.
    * `url` is its own address; the gateway's `settings` name a proxy, which follows `script` and serves any chain.
    */
-  async startArchive() {
+  async startArchive(folder = temporaryFolder()) {
     await this.pass();
     const source = await startTestServer(scriptedHost(this.validator.services));
-    const archiver = await runArchiver(settingsFor(this.validator.chain.genesis, [source.url], temporaryFolder()));
+    const archiver = await runArchiver(settingsFor(this.validator.chain.genesis, [source.url], folder));
     await archiver.sync().finally(source.rpc.close);
     const proxy = await startProxy(forwardTo(archiver.client), (): Script[] => [archive.script]);
     onTestFinished(proxy.close);

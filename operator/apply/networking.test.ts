@@ -93,7 +93,20 @@ test("only gateways and the operator may call validators, unless the seats are e
   // Pods of other namespaces are selected by that namespace's label or name.
   expect(callers).toEqual([
     ["p2p", ["validator"]],
-    ["rpc", ["gateway", "true", "green-gateway", "archiver", "exporter", "netting-agent", "checkpoint", "operators"]],
+    [
+      "rpc",
+      [
+        "gateway",
+        "true",
+        "green-gateway",
+        "relayer",
+        "archiver",
+        "exporter",
+        "netting-agent",
+        "checkpoint",
+        "operators",
+      ],
+    ],
     ["metrics", undefined],
   ]);
   const open = { ...spec, security: { ...spec.security, networkPolicy: false } };

@@ -319,7 +319,7 @@ export interface PeerState {
 }
 
 export interface ArchiveStatus
-  extends Pick<ArchiveProgress, "height" | "highest" | "time" | "problem" | "signers" | "wrappingKeyIds"> {
+  extends Pick<ArchiveProgress, "height" | "highest" | "time" | "problem" | "signers" | "wrappingKeys"> {
   /** True while blocks or this validator's audit trail of earlier epochs are not archived. */
   readonly pending: boolean;
 }

@@ -79,7 +79,7 @@ export function readStatus(status: GetStatusResponse): ClaimedStatus {
         time: toSafeInteger(archive.time),
         problem: sanitizeText(archive.problem),
         pending: archive.pending,
-        wrappingKeyIds: readKeyIds(archive.wrappingKeyIds),
+        wrappingKeyIds: readKeyIds(archive.wrappingKeys),
       },
     }),
     voting: status.voting,
@@ -96,9 +96,9 @@ export function readStatus(status: GetStatusResponse): ClaimedStatus {
   };
 }
 
-function readKeyIds(byZone: Readonly<Record<string, string>>): Readonly<Record<string, string>> {
-  const valid = Object.entries(byZone).filter(([zone, id]) => zone.length <= 63 && keyId.test(id));
-  return Object.fromEntries(valid.slice(0, maxArchivers).sort());
+function readKeyIds(keys: readonly { readonly zone: string; readonly id: string }[]): Readonly<Record<string, string>> {
+  const valid = keys.filter(({ zone, id }) => zone.length <= 63 && keyId.test(id)).slice(0, maxArchivers);
+  return Object.fromEntries(valid.map(({ zone, id }) => [zone, id]).sort());
 }
 
 /** Converts a number from the wire. Values above 2^53 − 1 become -1, which no chain uses. */

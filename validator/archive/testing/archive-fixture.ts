@@ -48,7 +48,7 @@ export async function serveChain(chain = createSignedChain()) {
           ...reports.at(-1)!,
           highest: reports.at(-1)!.height,
           signers: reports.at(-1)!.signers ?? [],
-          wrappingKeyIds: {},
+          wrappingKeys: [],
           pending: false,
         },
       }),

@@ -238,11 +238,11 @@ export function createSettlement(options: SettlementOptions): Settlement {
 }
 
 function archiveStatusOf({ store, ledger, chain }: SettlementOptions): ValidatorStatus["archive"] {
-  const { height, highest, time, problem, signers, wrappingKeyIds } = store.archive;
+  const { height, highest, time, problem, signers, wrappingKeys } = store.archive;
   if (!Number.isFinite(height)) return undefined;
   const { anchor } = ledger().epochConfig;
   const pending = height < anchor.height || (store.trail !== undefined && store.trail.status.readAt < anchor.time);
-  return { height, highest, time: Math.max(time, chain.genesis.time), problem, signers, wrappingKeyIds, pending };
+  return { height, highest, time: Math.max(time, chain.genesis.time), problem, signers, wrappingKeys, pending };
 }
 
 /** Remembers the blocks of the newest executed messages. */

@@ -47,7 +47,7 @@ export interface ArchiveProgress {
   readonly signers: readonly string[];
   readonly missingPayloads: number;
   /** By zone, of the archivers that name one. */
-  readonly wrappingKeyIds: Readonly<Record<string, string>>;
+  readonly wrappingKeys: { readonly zone: string; readonly id: string }[];
   /** `time`: that of the payment's block, ms since the Unix epoch. */
   isErased(bic: string, time: number): boolean;
   /** Takes effect at once, and is durable when it resolves. Rejects with the disk's error. */
@@ -86,8 +86,8 @@ export async function openArchiveProgress(disk: Disk, path: string, isExpected: 
     get missingPayloads() {
       return reports.reduce((sum, { missingPayloads = 0 }) => sum + missingPayloads, 0);
     },
-    get wrappingKeyIds() {
-      return Object.fromEntries(reports.flatMap(({ zone, wrappingKeyId: id }) => (id ? [[zone, id]] : [])));
+    get wrappingKeys() {
+      return reports.flatMap(({ zone, wrappingKeyId: id }) => (id ? [{ zone, id }] : []));
     },
     isErased(bic, time) {
       const day = utcDayOf(time);

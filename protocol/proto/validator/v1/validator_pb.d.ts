@@ -3490,11 +3490,11 @@ export declare type ArchiveState = Message<"validator.v1.ArchiveState"> & {
   pending: boolean;
 
   /**
-   * `wrapping_key_id` of the archivers that have reported one, by zone.
+   * `wrapping_key_id` of the archivers that have reported one.
    *
-   * @generated from field: map<string, string> wrapping_key_ids = 5;
+   * @generated from field: repeated validator.v1.ArchiveKey wrapping_keys = 5;
    */
-  wrappingKeyIds: { [key: string]: string };
+  wrappingKeys: ArchiveKey[];
 };
 
 /**
@@ -3502,6 +3502,29 @@ export declare type ArchiveState = Message<"validator.v1.ArchiveState"> & {
  * Use `create(ArchiveStateSchema)` to create a new message.
  */
 export declare const ArchiveStateSchema: GenMessage<ArchiveState>;
+
+/**
+ * @generated from message validator.v1.ArchiveKey
+ */
+export declare type ArchiveKey = Message<"validator.v1.ArchiveKey"> & {
+  /**
+   * Empty for the main archiver.
+   *
+   * @generated from field: string zone = 1;
+   */
+  zone: string;
+
+  /**
+   * @generated from field: string id = 2;
+   */
+  id: string;
+};
+
+/**
+ * Describes the message validator.v1.ArchiveKey.
+ * Use `create(ArchiveKeySchema)` to create a new message.
+ */
+export declare const ArchiveKeySchema: GenMessage<ArchiveKey>;
 
 /**
  * @generated from message validator.v1.ZoneStatus

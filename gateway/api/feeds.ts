@@ -28,47 +28,52 @@ export const NO_CURSOR = refuse(400, "the place to read from is not a cursor");
 const isLinked = ({ gateway }: Reader): boolean => gateway.chains.directory()?.isLinked === true;
 
 /** Yields the feed's events. A refusal or a gap is the last one. The exchange must hold the place of a stream. */
-export async function* readCallerFeed(exchange: Exchange, request: FeedRequest): AsyncGenerator<CallerEvent> {
+export function readCallerFeed(exchange: Exchange, request: FeedRequest): AsyncGenerator<CallerEvent> {
   const places = splitPlaces(request.from);
-  if (places === undefined) return yield NO_CURSOR;
   // After a first link, the reader has to come again for the partition's entries.
-  if (places.size === 1 && !isLinked(exchange))
-    return yield* readChainFeed(exchange, request, () => isLinked(exchange));
-  yield* whileAllowed(exchange, request, (ended) => new LinkedFeed(exchange, request.name, places).read(ended));
+  if (places?.size === 1 && !isLinked(exchange)) return readChainFeed(exchange, request, () => isLinked(exchange));
+  return whileAllowed(exchange, request, async (ended) =>
+    places ? { events: new LinkedFeed(exchange, request.name, places).read(ended) } : NO_CURSOR,
+  );
 }
 
 /** Like `readCallerFeed`, for the reader's chain alone and from that chain's own cursor. */
-export async function* readChainFeed(
-  reader: Reader,
-  request: FeedRequest,
-  isOutdated?: () => boolean,
-): AsyncGenerator<CallerEvent> {
+export const readChainFeed = (reader: Reader, request: FeedRequest, isOutdated?: () => boolean) =>
+  whileAllowed(reader, request, (ended) => openChainFeed(reader, request, ended), isOutdated);
+
+/** A feed's events, with the way to write their cursors unless they bring it; or the only event that there is. */
+type Opened =
+  | { readonly events: AsyncIterable<CallerEvent>; readonly write?: undefined }
+  | { readonly events: AsyncIterable<FeedEvent>; readonly write: WriteCursor }
+  | CallerEvent;
+
+async function openChainFeed(reader: Reader, { name, from, signal }: FeedRequest, ended: AbortSignal): Promise<Opened> {
   const { gateway, caller } = reader;
-  const { name, from, signal } = request;
   const { directory } = gateway.scopeOf(caller.index);
   const write: WriteCursor = (resume) => formatCursor(directory, resume);
   const start = parseCursor(directory, from);
-  if (start === undefined) return yield NO_CURSOR;
+  if (start === undefined) return NO_CURSOR;
   const writeGone: WriteCursor = (resume) => (resume.cursor === 0n ? "0" : write(resume));
-  if (start.kind === "gone") return yield { ...start, write: writeGone };
+  if (start.kind === "gone") return { ...start, write: writeGone };
   const unreached = await checkCursorHeight(reader, placeOf(start.cursor).height);
-  const isValid = !unreached || (await feedReaches(reader, name, start.cursor, signal));
-  if (signal.aborted) return;
-  if (!isValid) return yield unreached;
-  const read = (ended: AbortSignal) => gateway.readFeed(caller.index, name, start, ended);
-  for await (const event of whileAllowed(reader, request, read, isOutdated))
-    yield event.kind === "refused" ? event : { ...event, write };
+  if (unreached && !(await feedReaches(reader, name, start.cursor, signal))) return unreached;
+  return { events: gateway.readFeed(caller.index, name, start, ended), write };
 }
 
-/** Passes events on until the request ends, or its caller may no longer act for the institution. */
-async function* whileAllowed<Event extends FeedEvent | Refusal>(
+/**
+ * Passes events on until the request ends, or its caller may no longer act for the institution. This is the only
+ * generator between a feed and its transport, because each would cost every event several promises.
+ */
+async function* whileAllowed(
   { gateway, caller }: Reader,
   { signal, stopWaiting }: FeedRequest,
-  read: (ended: AbortSignal) => AsyncIterable<Event>,
+  open: (ended: AbortSignal) => Promise<Opened>,
   isOutdated = () => false,
-): AsyncGenerator<Event | Refusal> {
-  if (signal.aborted) return;
+): AsyncGenerator<CallerEvent> {
   const ended = new AbortController();
+  const opened = await open(ended.signal);
+  if (signal.aborted) return ended.abort();
+  if ("kind" in opened) return yield opened;
   let isCurrent = false;
   let refusal: Refusal | undefined;
   const check = () => {
@@ -78,10 +83,10 @@ async function* whileAllowed<Event extends FeedEvent | Refusal>(
   const timer = setInterval(check, REAUTHENTICATE_MS);
   for (const each of [signal, stopWaiting]) each.addEventListener("abort", check);
   try {
-    for await (const event of read(ended.signal)) {
+    for await (const event of opened.events) {
       isCurrent = event.kind === "progress" && event.isCurrent;
       check();
-      if (!refusal) yield event;
+      if (!refusal) yield (opened.write ? { ...event, write: opened.write } : event) as CallerEvent;
       if (ended.signal.aborted) break;
     }
     if (refusal) yield refusal;

@@ -46,7 +46,7 @@ export interface ArchiveProgress {
   readonly problem: string;
   readonly signers: readonly string[];
   readonly missingPayloads: number;
-  /** By zone, of the archivers that name one. */
+  /** Of the archivers that name one. */
   readonly wrappingKeys: { readonly zone: string; readonly id: string }[];
   /** `time`: that of the payment's block, ms since the Unix epoch. */
   isErased(bic: string, time: number): boolean;

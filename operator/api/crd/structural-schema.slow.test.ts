@@ -77,7 +77,12 @@ const rulesAlone: StructuralSchema = { "x-kubernetes-validations": rules };
 
 /** A partition may have only some of the other fields, so `links` is probed on a spec of its own. */
 const { links, ...hubSpec } = fullSpec;
-const partitionSpec = spec.parse({ links, replicas: 4, regions: [{ name: "here" }], gateway: { replicas: 0 } });
+const partitionSpec = spec.parse({
+  links,
+  replicas: 4,
+  regions: [{ name: "here", weight: 4 }],
+  gateway: { replicas: 0 },
+});
 
 test.each([hubSpec, partitionSpec])("full spec %# is good", (full) => {
   expect(offline(full)).toEqual([]);

@@ -40,7 +40,19 @@ export function entryRoomOf({ profile, maxEntryBytes = DEFAULT_ENTRY_BYTES }: En
   return isOneEach(profile) ? 0 : maxEntryBytes - OVERHEAD.entry;
 }
 
-const jsonBytes = (text: string): number => Buffer.byteLength(JSON.stringify(text));
+/** What JSON may write otherwise than as itself or after one backslash. */
+const UNUSUAL = /[^ -\ud7ff\ue000-\uffff]/;
+
+/** Returns the bytes of a text in JSON, without its quotes. Usual texts are not copied for that. */
+function innerBytes(text: string): number {
+  if (UNUSUAL.test(text)) return Buffer.byteLength(JSON.stringify(text)) - 2;
+  let bytes = Buffer.byteLength(text);
+  for (const escaped of ['"', "\\"])
+    for (let at = text.indexOf(escaped); at >= 0; at = text.indexOf(escaped, at + 1)) bytes += 1;
+  return bytes;
+}
+
+const jsonBytes = (text: string): number => 2 + innerBytes(text);
 
 const escapedBytes = (...texts: readonly (string | undefined)[]): number => jsonBytes(escapeXml(texts.join("")));
 
@@ -51,7 +63,10 @@ export function deliveredBytes(fields: PrivateFields | undefined): number {
   const { instructionId, endToEndId, transactionId, clearingSystemReference } = fields;
   return (
     OVERHEAD.payment +
-    jsonBytes(paymentType + terms + parties + groupDetails) +
+    jsonBytes(paymentType) +
+    innerBytes(terms) +
+    innerBytes(parties) +
+    innerBytes(groupDetails) +
     escapedBytes(instructionId, endToEndId, transactionId, clearingSystemReference) +
     escapedBytes(fields.instructingAgent, fields.instructedAgent)
   );

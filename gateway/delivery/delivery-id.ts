@@ -20,9 +20,10 @@ export function deliveryId(
   sizes: readonly number[],
   [start, end]: Range,
 ): string {
-  const own = sizes.slice(start, end);
-  const first = start + own.findIndex((size) => size > 0);
-  const last = start + own.findLastIndex((size) => size > 0);
+  let first = start;
+  while (sizes[first] === 0) first += 1;
+  let last = end - 1;
+  while (sizes[last] === 0) last -= 1;
   const hash = deriveMessageId("D", `delivery${place.name}${creditor}/${place.height}/${place.position}`);
   return hash.slice(0, -8) + hex(first) + hex(last);
 }

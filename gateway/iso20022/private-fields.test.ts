@@ -39,3 +39,17 @@ test.each([
   expect(readPrivateFields(Buffer.from(JSON.stringify(fields)))).toBeDefined();
   expect(readPrivateFields(Buffer.from(JSON.stringify({ ...fields, ...change })))).toBeUndefined();
 });
+
+const REQUIRED = { version: "pacs.008.001.08", messageId: "M1", paymentType: "", terms: "", parties: "" };
+const REASON = { code: "AM04", message: "insufficient funds" };
+
+test.each([
+  ["usual fields are kept", { endToEndId: "E1", filePayments: 2 }, { ...REQUIRED, endToEndId: "E1", filePayments: 2 }],
+  ["an unknown key is dropped", { later: 1 }, REQUIRED],
+  ["an unknown key of a reason is dropped", { reason: { ...REASON, later: 1 } }, { ...REQUIRED, reason: REASON }],
+  ["a missing key refuses all", { terms: undefined }, undefined],
+  ["a long reference refuses all", { endToEndId: "E".repeat(141) }, undefined],
+  ["a null reference refuses all", { endToEndId: null }, undefined],
+])("reading private fields: %s", (_, fields, expected) => {
+  expect(readPrivateFields(Buffer.from(JSON.stringify({ ...REQUIRED, ...fields })))).toStrictEqual(expected);
+});

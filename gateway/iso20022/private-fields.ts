@@ -87,14 +87,34 @@ export function writeRefusedFields(
   return JSON.stringify({ ...fields, ...references, paymentType: "", terms: "", parties: "" });
 }
 
-/** Every delivery reads its fields. */
-const compiled = z.compile(schema);
+const required = z.compile(
+  schema.pick({ version: true, messageId: true, paymentType: true, terms: true, parties: true }),
+);
+/** `reason` is an object, from which only the whole schema drops unknown keys. */
+const scalars = new Map<string, z.ZodType>(
+  Object.entries(schema.omit({ reason: true }).shape).map(([key, field]) => [key, z.compile<z.ZodType>(field)]),
+);
+
+/**
+ * True if the schema would accept a value unchanged. Every delivery reads its fields, and the whole schema allocates
+ * for each optional key, also when it is compiled (zod 4.6).
+ */
+function isUsual(value: unknown): value is PrivateFields {
+  if (!z.validate(required, value)) return false;
+  for (const key in value) {
+    const field = scalars.get(key);
+    if (field === undefined || !z.validate(field, Reflect.get(value, key))) return false;
+  }
+  return true;
+}
+
 const utf8 = new TextDecoder("utf-8", { fatal: true });
 
 /** Reads the private fields of one payment; undefined when another program wrote the content in another form. */
 export function readPrivateFields(content: Uint8Array): PrivateFields | undefined {
   try {
-    return compiled.safeParse(JSON.parse(utf8.decode(content))).data;
+    const value: unknown = JSON.parse(utf8.decode(content));
+    return isUsual(value) ? value : schema.safeParse(value).data;
   } catch {
     return undefined;
   }

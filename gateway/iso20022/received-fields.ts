@@ -59,7 +59,10 @@ function isDeliverable(fields: PrivateFields, recordType: RecordType): boolean {
   if (layout?.recordType !== recordType) return false;
   const { instructionId = "", endToEndId = "", transactionId = "", clearingSystemReference = "" } = fields;
   return (
-    !NOT_XML.test(instructionId + endToEndId + transactionId + clearingSystemReference) &&
+    !NOT_XML.test(instructionId) &&
+    !NOT_XML.test(endToEndId) &&
+    !NOT_XML.test(transactionId) &&
+    !NOT_XML.test(clearingSystemReference) &&
     isFragment(fields.groupDetails ?? "", layout.root, "group-details") &&
     isFragment(fields.paymentType, layout.transaction, "paymentType") &&
     (recordType === "notice"

@@ -14,7 +14,7 @@ const unavailable = (reason: string): Unavailable => ({ kind: "unavailable", rea
 
 export const MOVING = unavailable("the institution is moving to another partition: send it again later, unchanged");
 
-interface Followed {
+export interface Followed {
   /** `hub`, also for a swarm without links, or a partition's name. */
   readonly name: string;
   readonly directory: () => Directory | undefined;

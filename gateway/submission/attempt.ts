@@ -5,7 +5,7 @@ import type { Validator } from "../../client/validator-pool.ts";
 import type { KeyedMutex } from "../../lib/async/keyed-mutex.ts";
 import { bytesEqual } from "../../protocol/codec/binary-reader-writer.ts";
 import type { Decision } from "../../protocol/codec/decision-record.ts";
-import { type Chains, isUnavailable, MOVING, type Unavailable } from "../chain/chains.ts";
+import { type Chains, type Followed, isUnavailable, MOVING, type Unavailable } from "../chain/chains.ts";
 import type { InstitutionKey, Keys } from "../chain/institution-keys.ts";
 import { type Directory, isAway, recipientOf } from "../chain/participant-directory.ts";
 import type { RecentBlocks, Resolved } from "../chain/recent-blocks.ts";
@@ -55,10 +55,7 @@ export interface ClientInstitution extends KeyProfile {
 }
 
 /** What a submission needs of the chains besides its own. */
-interface LinkedChain {
-  readonly name: string;
-  readonly directory: () => Directory | undefined;
-  readonly notReady: () => string | undefined;
+interface LinkedChain extends Followed {
   readonly submission: SubmissionOptions;
 }
 
@@ -193,11 +190,15 @@ export function senderOf(options: SubmissionOptions, client: ClientInstitution):
   return MOVING;
 }
 
+/** See `Chains.recentHomeOf`. The time is the newest block's, once there is one. */
+export const oldHomeOf = ({ chains, recent, now }: SubmissionOptions, institution: number) =>
+  chains.recentHomeOf(institution, recent.time || now());
+
 /** Returns where else a moved bank's payments may have settled; see `IdempotencyScope.otherHomes`. */
 export function otherHomesOf(options: SubmissionOptions, institution: number): IdempotencyScope["otherHomes"] {
   if (!options.directory()?.institutions.get(institution)?.moves) return undefined;
   const home = options.chains.homeOf(institution);
-  const recent = options.chains.recentHomeOf(institution, options.recent.time || options.now());
+  const recent = oldHomeOf(options, institution);
   const homes = [isUnavailable(home) ? home : { chain: home, height: 0 }, ...(recent ? [recent] : [])];
   return homes.flatMap((one) => {
     if (isUnavailable(one)) return [undefined];

@@ -2,7 +2,7 @@
 import { isUnavailable } from "../chain/chains.ts";
 import { pathOf } from "../iso20022/pacs008/validation.ts";
 import { firstKeyOf } from "../store/file-record.ts";
-import { lookupScopeOf, type PreparedFile, type Sender, type SubmissionAttempt } from "./attempt.ts";
+import { lookupScopeOf, oldHomeOf, type PreparedFile, type Sender, type SubmissionAttempt } from "./attempt.ts";
 import { askOtherHomes, OVERRIDING_REASONS, withRetries } from "./idempotency.ts";
 import { applyCheck, replayExecuted } from "./pre-signing-checks.ts";
 import { readSettlementUpTo } from "./reconciliation.ts";
@@ -19,7 +19,7 @@ export const findAtOldHome = (sender: Sender, messageId: string) => findKeyAtOld
 /** Like `findAtOldHome`, for a message's key in hexadecimal. */
 export async function findKeyAtOldHome(sender: Sender, key: string): Promise<Sender | FileResult | undefined> {
   const { options, client, institution } = sender;
-  const old = options.chains.recentHomeOf(institution, options.recent.time || options.now());
+  const old = oldHomeOf(options, institution);
   if (old === undefined || isUnavailable(old)) return old;
   const there = { options: old.chain.submission, client, directory: old.chain.directory()!, institution };
   const found = await withRetries(() => readSettlementUpTo(lookupScopeOf(there), { key }, BigInt(old.height)));

@@ -18,7 +18,7 @@ import { gatewayName } from "../operator/objects/names.ts";
 import type { Programs } from "./bundled-programs.ts";
 import { claimClusterDirectory, type EmbeddedCluster, openEmbeddedCluster } from "./embedded-cluster.ts";
 import { openSwarmView, type SwarmObserver, type SwarmView } from "./live-swarm-state.ts";
-import { showPartitions, withFrequentCheckpoints } from "./partitions-demo.ts";
+import { showPartitions, withCheckpoints } from "./partitions-demo.ts";
 import { readStartFile } from "./read-start-file.ts";
 import { type DemoPlan, planDemo, runDemo } from "./region-outage-demo.ts";
 import { exit, progress, reportFailure, usageError } from "./start-output.ts";
@@ -58,7 +58,7 @@ export async function runDevnet(options: StartOptions, programs: Programs, stopp
     return exit.usage;
   }
   const { swarm } = parsed;
-  const manifests = options.partitions ? parsed.manifests.map(withFrequentCheckpoints) : parsed.manifests;
+  const manifests = options.partitions ? parsed.manifests.map(withCheckpoints) : parsed.manifests;
   const plan = options.demo ? planDemo(swarm) : undefined;
   if (plan?.kind === "impossible") return usageError(plan.reason);
 

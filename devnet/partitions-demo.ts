@@ -23,10 +23,10 @@ const creditor = "QSWBUS33XXX";
 const commandSeconds = 300;
 const paymentMs = 60_000;
 
-/** A move waits for checkpoints. Partitions are modelled on the hub, and so get these settings too. */
-export function withFrequentCheckpoints(hub: Manifest): Manifest {
+/** A move waits for checkpoints. Partitions are modelled on the hub, and so get this store too. */
+export function withCheckpoints(hub: Manifest): Manifest {
   const checkpoints = { schedule: "0 0 * * *", destination: { pvc: {} } };
-  const spec = { ...Object(hub.object["spec"]), checkpoints, consensus: { checkpointInterval: 20 } };
+  const spec = { ...Object(hub.object["spec"]), checkpoints };
   return { ...hub, object: { ...hub.object, spec } };
 }
 

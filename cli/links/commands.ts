@@ -32,7 +32,7 @@ export function addLinkCommands(program: Command, { command, onCluster, inCluste
     );
   governed(
     "move",
-    "Move banks to another home. They cannot pay until both hub and old home have a new checkpoint, which takes up to `consensus.checkpointInterval` blocks.",
+    "Move banks to another home. They cannot pay until both hub and old home have verified a new checkpoint.",
   )
     .argument("<bic...>", "the banks")
     .requiredOption("--to <name>", "the new home: a partition, or `hub`", parseName)

@@ -16,14 +16,13 @@ function start() {
   const linked = new LinkedChains(["p", "q"], banksAt(["p", "q"], 100));
   const restores = new Map<string, RestorePoint[]>();
   function view(name: string): ChainView {
-    const { state, accounts, executed } = linked.ledger(name);
+    const { state, accounts } = linked.ledger(name);
     const rows = Array.from({ length: accounts.count }, (_, index) => accountRowOf(state, accounts, index));
     return {
       kind: "chain",
       name,
       swarm: name,
       chainId: state.chainId,
-      height: executed.height,
       links: state.links,
       banks: state.institutions.map(({ bic, home, moves = 0 }) => ({ bic, home, moves })),
       accounts: rows.map(({ institution, currency }) => ({ bic: institution, currency })),
@@ -31,10 +30,11 @@ function start() {
     };
   }
   function checkpoint(name: string) {
-    const { chainId, height } = view(name);
+    const heightNow = () => linked.ledger(name).executed.height;
+    const [{ chainId }, height] = [view(name), heightNow()];
     const restore = linked.checkpoint(name);
     return () => {
-      restores.set(name, [{ chainId, height, stateRoot: "", settledHeight: view(name).height }]);
+      restores.set(name, [{ chainId, height, stateRoot: "", settledHeight: heightNow() }]);
       restore();
     };
   }

@@ -23,8 +23,6 @@ export interface ChainView {
   readonly name: string;
   readonly swarm: string;
   readonly chainId: string;
-  /** The settled block that `links` describes. */
-  readonly height: number;
   readonly links: Links | undefined;
   /** Both by index. */
   readonly banks: readonly Bank[];

@@ -23,8 +23,8 @@ export interface MoveOptions extends ApproveOptions {
   readonly rejectWaiting?: boolean;
 }
 
-/** A checkpoint is served once later headers prove it. */
-const provingBlocks = 4;
+/** A checkpoint is served once later headers prove it. Each attempt that finds an older one waits four times as long. */
+const provingBlocks = (attempt: number) => 6 * 4 ** attempt;
 
 const banksAt = ({ banks }: ChainView, bics: readonly string[]) => banks.filter(({ bic }) => bics.includes(bic));
 const indexAt = ({ banks }: ChainView, bic: string) => banks.findIndex((bank) => bank.bic === bic);
@@ -71,8 +71,8 @@ async function beginMove(steps: Steps, family: Family, bics: string[], options: 
   const obstacles = findObstacles(family, later, names, to, Date.now());
   for (const name of new Set([hubName, ...leaving.map(homeOf)])) {
     const chain = chainNamed(later, name);
-    const policy = chain ? await checkpointPolicy(steps, chain.swarm) : unreadable(later, name);
-    if (policy.kind === "failed") obstacles.push(policy.reason);
+    const store = chain ? await checkStore(steps, chain.swarm) : unreadable(later, name);
+    if (store.kind === "failed") obstacles.push(store.reason);
   }
   for (const bank of leaving) {
     const home = chainNamed(later, homeOf(bank));
@@ -110,7 +110,7 @@ async function finishMove(steps: Steps, family: Family, bics: string[], to: stri
     const hub = await steps.reader.chain(hubName, family.hub.swarm);
     if (hub.kind === "failed") return hub;
     const moving = banksAt(hub, bics).filter(isMoving);
-    const heights = new Map([[hubName, hub.height]]);
+    const heights = new Map([[hubName, hub.links?.movedAt ?? 0]]);
     for (const { bic, moves, from = hubName } of moving) {
       const link = findLink(hub.links, from);
       const old = chainNamed(family, from);
@@ -139,36 +139,36 @@ async function finishMove(steps: Steps, family: Family, bics: string[], to: stri
   return govern(steps, family.hub, action, (hub) => !banksAt(hub, names).some(isMoving));
 }
 
-async function checkpointPolicy({ cluster }: Steps, swarm: string) {
+async function checkStore({ cluster }: Steps, swarm: string): Promise<Outcome> {
   const read = await readSpec(cluster, swarm);
   if (read.kind === "failed") return read;
-  if (read.spec.checkpoints) return { kind: "policy", interval: read.spec.consensus.checkpointInterval } as const;
+  if (read.spec.checkpoints) return done;
   return failed(exitCodes.refused, `Swarm ${swarm} has no store for the move's checkpoint. Set spec.checkpoints.`);
 }
 
 /** Resolves once the chain has a verified checkpoint at or above the height. */
 async function ensureCheckpoint(steps: Steps, { swarm, chainId }: ChainView, height: number): Promise<Outcome> {
   const { cluster, reader } = steps;
-  const policy = await checkpointPolicy(steps, swarm);
-  if (policy.kind === "failed") return policy;
-  let due = Math.ceil(height / policy.interval) * policy.interval;
+  const store = await checkStore(steps, swarm);
+  if (store.kind === "failed") return store;
+  let attempt = 0;
   return until(steps, async () => {
     const listed = await listObjects(cluster, swarmCheckpoints);
     if (listed.kind === "failed") return listed;
     const all = new Map(listed.objects.map(({ metadata, status }) => [metadata.name, readCheckpointStatus(status)]));
     const verified = [...all.values()].filter((status) => status?.chainId === chainId && status.verification);
     if (verified.some((status) => (status?.height ?? 0) >= height)) return done;
+    const due = height + provingBlocks(attempt);
     const name = `move-${chainId.slice(0, 8)}-${due}`;
     const own = all.get(name);
     const stalled = own?.conditions.find(({ type, status }) => type === "Stalled" && status === "True");
     if (stalled)
       return failed(exitCodes.failed, `${stalled.message} Delete the SwarmCheckpoint ${name}, and try again.`);
-    // The validators had only an older one.
-    if (own?.verification) due += policy.interval;
+    if (own?.verification) attempt++;
     if (all.has(name)) return waiting(`the checkpoint ${name} of swarm ${swarm} to be verified`);
     const reached = await reader.ask(swarm, async (settlement) => {
       await settlement.requestBlocks({}, callOptions);
-      return (await settlement.getLinks({}, callOptions)).height >= due + provingBlocks;
+      return (await settlement.getLinks({}, callOptions)).height >= due;
     });
     if (reached.kind === "failed") return reached;
     if (reached.answers[0]) {
@@ -176,6 +176,6 @@ async function ensureCheckpoint(steps: Steps, { swarm, chainId }: ChainView, hei
       const applied = await applyManifest(cluster.api, cluster.namespace, name, text, noSignal, swarmCheckpoints);
       if (applied.kind === "refused") return failed(exitCodes.refused, applied.problems.join("\n"));
     }
-    return waiting(`swarm ${swarm} to reach its checkpoint at height ${due}`);
+    return waiting(`swarm ${swarm} to prove its checkpoint, at height ${due}`);
   });
 }

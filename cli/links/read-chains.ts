@@ -81,9 +81,7 @@ export class ChainReader implements Disposable {
     const [{ banks, accounts, isRestored }] = listed.answers;
     const restores = isRestored ? await this.restoresOf(chainId) : [];
     if ("kind" in restores) return restores;
-    // A checkpoint of this height must contain what was read, so a low claim does not count.
-    const height = Math.max(...linked.answers.map((answer) => Number(answer.height)));
-    return { kind: "chain", name, swarm, chainId, height, links, banks, accounts, restores };
+    return { kind: "chain", name, swarm, chainId, links, banks, accounts, restores };
   }
 
   /** Includes partitions that still name a deleted hub of which this one is a restore. `only`: one partition's name. */

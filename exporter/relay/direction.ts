@@ -83,7 +83,7 @@ export function createDirection(options: DirectionOptions): () => Promise<void> 
   const { name, sender, receiver, monitor, now } = options;
   let idle: { readonly end: End; readonly until: number } | undefined;
   let accepted: (Fetched & { readonly at: number }) | undefined;
-  let submittedAt = -Infinity;
+  let pausedUntil = -Infinity;
 
   /** Returns the outbox that needs no repeating; "" if any does. */
   function knownOutbox(end: End, link: Link): string {
@@ -92,8 +92,8 @@ export function createDirection(options: DirectionOptions): () => Promise<void> 
     return isDone || now() < accepted.at + settleMs ? accepted.outbox : "";
   }
 
-  async function submit(packet: Fetched): Promise<void> {
-    submittedAt = now();
+  async function submit(packet: Fetched, { intervalMs }: End): Promise<void> {
+    pausedUntil = now() + intervalMs;
     const answer = await receiver(({ settlement }, call) => settlement.submit({ message: packet.message }, call));
     if (answer.reasonCode === stalePacketCode) return;
     if (answer.outcome !== SubmitResponse_Outcome.ACCEPTED) throw new Error(answer.reason);
@@ -102,6 +102,7 @@ export function createDirection(options: DirectionOptions): () => Promise<void> 
   }
 
   return async () => {
+    if (now() < pausedUntil) return;
     const kept = idle && now() < idle.until ? idle : undefined;
     // Only a round that finds nothing to do keeps its reading.
     idle = undefined;
@@ -109,14 +110,13 @@ export function createDirection(options: DirectionOptions): () => Promise<void> 
     const { link } = end;
     if (!kept) monitor.read(end.validator, link);
     if (!link) throw new Error(notOpened);
-    if (now() < submittedAt + end.intervalMs) return;
     const known = knownOutbox(end, link);
     const packet = await fetchPacket(options, link, end.pages, known).catch((error) => explain(options, link, error));
     if (!packet) {
       if (accepted && link.height >= accepted.height) idle = kept ?? { end, until: now() + idleReadMs };
       return;
     }
-    if (packet.chainId !== link.peer.chainId || packet.height > link.height) return submit(packet);
+    if (packet.chainId !== link.peer.chainId || packet.height > link.height) return submit(packet, end);
     // Each part of a large directory needs a newer header, for which an idle hub would take long.
     if (lacksPages(end, packet)) await sender(({ settlement }, call) => settlement.requestBlocks({}, call));
   };

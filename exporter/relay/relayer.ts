@@ -8,7 +8,7 @@ import type { DirectionMonitor, RelayMonitor } from "./monitor.ts";
 import { askAnyOf, type Source } from "./validators.ts";
 
 /** Pause between rounds, ms. A change of an outbox waits half of it on average. */
-const roundMs = 300;
+const roundMs = 500;
 
 /** Relays with one configuration until the signal aborts. */
 export async function runRelayer(

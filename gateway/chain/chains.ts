@@ -10,7 +10,7 @@ export interface Unavailable {
 }
 
 export const isUnavailable = (found: object): found is Unavailable => "reason" in found;
-const unavailable = (reason: string): Unavailable => ({ kind: "unavailable", reason });
+export const unavailable = (reason: string): Unavailable => ({ kind: "unavailable", reason });
 
 export const MOVING = unavailable("the institution is moving to another partition: send it again later, unchanged");
 

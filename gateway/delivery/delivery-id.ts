@@ -12,6 +12,8 @@ const FORM = /^(D[0-9a-f]{26})([0-9a-f]{4})([0-9a-f]{4})$/;
 type MessagePlace = { readonly name: string; readonly height: number; readonly position: number };
 
 const hex = (number: number): string => number.toString(16).padStart(4, "0");
+/** The range of most deliveries. */
+const FIRST_ALONE = hex(0) + hex(0);
 
 /** `sizes`: of all payments of the place, 0 for those that the creditor does not get. The range has one that it gets. */
 export function deliveryId(
@@ -24,8 +26,8 @@ export function deliveryId(
   while (sizes[first] === 0) first += 1;
   let last = end - 1;
   while (sizes[last] === 0) last -= 1;
-  const hash = deriveMessageId("D", `delivery${place.name}${creditor}/${place.height}/${place.position}`);
-  return hash.slice(0, -8) + hex(first) + hex(last);
+  const hash = deriveMessageId("D", `delivery${place.name}${creditor}/${place.height}/${place.position}`, 27);
+  return hash + (last === 0 ? FIRST_ALONE : hex(first) + hex(last));
 }
 
 /** True for the MsgId of a delivery. */

@@ -3,7 +3,7 @@ import { hash } from "node:crypto";
 import type { Recipient } from "./bank-profiles.ts";
 import { elementXml, escapeXml, optionalXml, xmlText } from "./escape.ts";
 import { formatTime } from "./field-validation.ts";
-import { namespaceOf, type Version } from "./pacs008/types.ts";
+import { namespaceOf, perVersion, type Version } from "./pacs008/types.ts";
 
 export interface OutgoingMessage {
   readonly version: Version;
@@ -51,10 +51,12 @@ function messageXml(
 ): Iterable<string> {
   const { version, body } = message;
   const header = to ? headerXml(message, to) : "";
-  const start = `${before}${header && "<Envelope>"}${header}<Document xmlns="${namespaceOf(version)}">`;
-  const end = header ? `</Document></Envelope>${after}` : `</Document>${after}`;
+  const start = before + (header && `<Envelope>${header}`) + documentTagOf(version);
+  const end = (header ? "</Document></Envelope>" : "</Document>") + after;
   return Array.isArray(body) ? [start + body.join("") + end] : enclose(start, body, end);
 }
+
+const documentTagOf = perVersion((version) => `<Document xmlns="${namespaceOf(version)}">`);
 
 function* enclose(start: string, pieces: Iterable<string>, end: string): Generator<string> {
   let text = start;
@@ -74,8 +76,9 @@ function headerXml({ version, messageId, time }: OutgoingMessage, { profile: { h
   return `<AppHdr xmlns="${namespaceOf(header.version)}"><Fr>${party(header.operator)}</Fr><To>${party(agent)}</To><BizMsgIdr>${escapeXml(messageId)}</BizMsgIdr><MsgDefIdr>${version}</MsgDefIdr>${header.service}<CreDt>${formatTime(time)}</CreDt></AppHdr>`;
 }
 
-/** Returns a MsgId of 35 characters. Banks discard a document whose id they have seen, so `seed` has all that may differ. */
-export const deriveMessageId = (letter: string, seed: string): string => letter + hash("sha256", seed).slice(0, 34);
+/** Returns a MsgId, or its start. Banks discard a document whose id they have seen, so `seed` has all that may differ. */
+export const deriveMessageId = (letter: string, seed: string, length = 35): string =>
+  letter + hash("sha256", seed).slice(0, length - 1);
 
 /** Returns an identifier in the form of the recipient's profile. That of a decision request names a hold, and stays. */
 export const messageIdFor = (to: Recipient | undefined, id: string, time: number): string =>

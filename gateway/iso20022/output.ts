@@ -4,7 +4,7 @@ import { type Recipient, USUAL_RECEIPT_VERSION } from "./bank-profiles.ts";
 import { deriveMessageId, messageIdFor, type OutgoingMessage, writeBatch, writeMessage } from "./envelope.ts";
 import { orderTypeOf } from "./message-table.ts";
 import { pacs008 } from "./messages/pacs008.ts";
-import { type Version, versionOf } from "./pacs008/types.ts";
+import { perVersion, type Version, versionOf } from "./pacs008/types.ts";
 import { rejectMessage } from "./writers/admi002-reject.ts";
 import type { Delivery, SettledPayment } from "./writers/delivery.ts";
 import { groupReportXml, type StatusReport, transactionReportXml, uetrOf } from "./writers/pacs002-status.ts";
@@ -21,12 +21,18 @@ export interface Output {
   readonly xml: Iterable<string>;
 }
 
+const kindOf = perVersion((name): Output["kind"] => `${name.slice(0, 4)}.${name.slice(5, 8)}`);
+
+function singleOutput(message: OutgoingMessage, to: Recipient | undefined): Output {
+  const { version: name, messageId } = message;
+  return { kind: kindOf(name), name, messageId, xml: writeMessage(message, to) };
+}
+
 /** `messageAt` is called as the XML is read: a batch may have thousands of messages. */
 function outputOf(count: number, messageAt: (at: number) => OutgoingMessage, to: Recipient | undefined): Output {
   const first = messageAt(0);
+  if (count <= 1) return singleOutput(first, to);
   const { version: name, messageId } = first;
-  if (count <= 1)
-    return { kind: `${name.slice(0, 4)}.${name.slice(5, 8)}`, name, messageId, xml: writeMessage(first, to) };
   return { kind: "batch", name, messageId, xml: writeBatch(new Array(count).keys().map(messageAt), to) };
 }
 
@@ -41,8 +47,11 @@ function reportOnTransaction(report: StatusReport, at: number): StatusReport {
 
 /** Writes the report on a document: pacs.002, or the receipt that its type has instead. */
 export function reportOutput(report: StatusReport, to?: Recipient): Output {
+  return to ? reportInProfile(report, to) : singleOutput(reportMessage(report, to), to);
+}
+
+function reportInProfile(report: StatusReport, to: Recipient): Output {
   const { transactions } = report;
-  if (to === undefined) return outputOf(1, () => reportMessage(report, to), to);
   const isSplit = to.profile.header !== undefined && transactions.length > 1;
   const messageAt = (at: number) => {
     const own = isSplit ? reportOnTransaction(report, at) : report;

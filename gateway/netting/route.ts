@@ -4,6 +4,7 @@ import { messageKey } from "../../protocol/codec/payment-message.ts";
 import { sha256 } from "../../protocol/crypto/hash.ts";
 import { businessDayAt } from "../../protocol/ledger/payments/business-days.ts";
 import { encodeContent } from "../../protocol/netting/content.ts";
+import { unavailable } from "../chain/chains.ts";
 import type { Payment } from "../iso20022/pacs008/validation.ts";
 import { writePrivateFields } from "../iso20022/private-fields.ts";
 import type { Finding } from "../iso20022/reason-codes.ts";
@@ -25,7 +26,6 @@ import {
   ID_IN_USE,
   toFileResult,
   UNDECIDED,
-  unavailable,
 } from "../submission/submission-results.ts";
 import { DUPLICATE_REASONS } from "./admission.ts";
 import { isIdUsed } from "./chain-reads.ts";

@@ -48,16 +48,26 @@ export const runCooperatively = <Result>(work: Generator<void, Result>): Promise
 /** Encodes a text given in pieces as UTF-8, in buffers of about 64 KiB. */
 export function* encodeChunks(text: Iterable<string>): Generator<void, readonly Buffer[]> {
   const buffers: Buffer[] = [];
-  let piece = "";
-  for (const more of text) {
-    piece += more;
-    if (piece.length < CHUNK_LENGTH) continue;
-    buffers.push(Buffer.from(piece));
-    piece = "";
+  let pieces: string[] = [];
+  let length = 0;
+  for (const piece of text) {
+    pieces.push(piece);
+    length += piece.length;
+    if (length < CHUNK_LENGTH) continue;
+    buffers.push(encodePieces(pieces));
+    [pieces, length] = [[], 0];
     yield;
   }
-  if (piece !== "") buffers.push(Buffer.from(piece));
+  if (length > 0) buffers.push(encodePieces(pieces));
   return buffers;
+}
+
+/** Joining the pieces first would copy all of them on the heap. None may end inside a surrogate pair. */
+function encodePieces(pieces: readonly string[]): Buffer {
+  const buffer = Buffer.allocUnsafe(pieces.reduce((bytes, piece) => bytes + Buffer.byteLength(piece), 0));
+  let filled = 0;
+  for (const piece of pieces) filled += buffer.write(piece, filled);
+  return buffer;
 }
 
 /** Like `encodeChunks`, but leaves a text of one piece to be encoded where it is written. */

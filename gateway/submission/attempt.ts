@@ -5,7 +5,7 @@ import type { Validator } from "../../client/validator-pool.ts";
 import type { KeyedMutex } from "../../lib/async/keyed-mutex.ts";
 import { bytesEqual } from "../../protocol/codec/binary-reader-writer.ts";
 import type { Decision } from "../../protocol/codec/decision-record.ts";
-import { type Chains, type Followed, isUnavailable, MOVING, type Unavailable } from "../chain/chains.ts";
+import { type Chains, type Followed, isUnavailable, MOVING, type Unavailable, unavailable } from "../chain/chains.ts";
 import type { InstitutionKey, Keys } from "../chain/institution-keys.ts";
 import { type Directory, isAway, recipientOf } from "../chain/participant-directory.ts";
 import type { RecentBlocks, Resolved } from "../chain/recent-blocks.ts";
@@ -28,7 +28,7 @@ import type { IdempotencyScope } from "./idempotency.ts";
 import type { Bundles } from "./payment-bundler.ts";
 import type { CheckedFile } from "./refuse-payments.ts";
 import type { Resubmitter } from "./resubmission.ts";
-import { type FileResult, unavailable } from "./submission-results.ts";
+import type { FileResult } from "./submission-results.ts";
 
 /** A file as received. */
 export interface ReceivedFile {
@@ -194,9 +194,12 @@ export function senderOf(options: SubmissionOptions, client: ClientInstitution):
 export const oldHomeOf = ({ chains, recent, now }: SubmissionOptions, institution: number) =>
   chains.recentHomeOf(institution, recent.time || now());
 
+export const hasMoved = (directory: Directory | undefined, institution: number): boolean =>
+  Boolean(directory?.institutions.get(institution)?.moves);
+
 /** Returns where else a moved bank's payments may have settled; see `IdempotencyScope.otherHomes`. */
 export function otherHomesOf(options: SubmissionOptions, institution: number): IdempotencyScope["otherHomes"] {
-  if (!options.directory()?.institutions.get(institution)?.moves) return undefined;
+  if (!hasMoved(options.directory(), institution)) return undefined;
   const home = options.chains.homeOf(institution);
   const recent = oldHomeOf(options, institution);
   const homes = [isUnavailable(home) ? home : { chain: home, height: 0 }, ...(recent ? [recent] : [])];

@@ -1,17 +1,14 @@
 /** A bank's new home knows nothing of its earlier files and payments, so the old one is asked before each signing. */
-import { isUnavailable } from "../chain/chains.ts";
+import { isUnavailable, unavailable } from "../chain/chains.ts";
 import { pathOf } from "../iso20022/pacs008/validation.ts";
 import { firstKeyOf } from "../store/file-record.ts";
 import { lookupScopeOf, oldHomeOf, type PreparedFile, type Sender, type SubmissionAttempt } from "./attempt.ts";
 import { askOtherHomes, OVERRIDING_REASONS, withRetries } from "./idempotency.ts";
 import { applyCheck, replayExecuted } from "./pre-signing-checks.ts";
 import { readSettlementUpTo } from "./reconciliation.ts";
-import { declineUsedId, type FileResult, UNDECIDED, unavailable } from "./submission-results.ts";
+import { declineUsedId, type FileResult, UNDECIDED } from "./submission-results.ts";
 
 const OLD_HOME_SILENT = unavailable("the institution's former partition does not answer: send it again, unchanged");
-
-export const hasMoved = ({ directory, institution }: Sender): boolean =>
-  Boolean(directory.institutions.get(institution)?.moves);
 
 /** Returns the sender at its old home if that has used up the message id; undefined if the id is free there. */
 export const findAtOldHome = (sender: Sender, messageId: string) => findKeyAtOldHome(sender, firstKeyOf(messageId));

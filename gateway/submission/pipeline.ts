@@ -12,6 +12,7 @@ import { type FilePart, keyOf } from "../store/file-record.ts";
 import type { FileSpan } from "../tracing/files.ts";
 import {
   type ClientInstitution,
+  hasMoved,
   type PreparedFile,
   type ReceivedFile,
   type Route,
@@ -23,7 +24,7 @@ import {
 import { predictFile } from "./dry-run.ts";
 import { acceptFollowUps, numbering, type Trace } from "./follow-ups/tracer.ts";
 import { isBundled, restoreTracking } from "./message-tracking.ts";
-import { answerFromOldHome, findAtOldHome, hasMoved, refusePaidAtOldHome } from "./moves.ts";
+import { answerFromOldHome, findAtOldHome, refusePaidAtOldHome } from "./moves.ts";
 import { admitFile, extractPaymentOrder, isSameFile, validateFile } from "./pre-signing-checks.ts";
 import { createExpiryQueue } from "./refusals.ts";
 import { refuseFile, refuseUnreadable } from "./refuse-file.ts";
@@ -42,7 +43,9 @@ function* acceptFile(attempt: SubmissionAttempt, trace?: Trace): Task<FileResult
   const checked = yield* validateFile(attempt, admitted.record);
   const traced = trace && checked.kind === "prepared" ? yield* wait(trace(checked)) : checked;
   const valid =
-    traced.kind === "prepared" && hasMoved(attempt) ? yield* wait(refusePaidAtOldHome(attempt, traced)) : traced;
+    traced.kind === "prepared" && hasMoved(attempt.directory, attempt.institution)
+      ? yield* wait(refusePaidAtOldHome(attempt, traced))
+      : traced;
   if (valid.kind !== "prepared") return valid;
   if (file.isDryRun)
     return yield* offLedgerRoute ? send(attempt, valid, offLedgerRoute) : wait(predictFile(attempt, valid));
@@ -68,7 +71,7 @@ function accept(attempt: SubmissionAttempt): Task<FileResult> {
 
 /** The rejection of a file that is no dry run has to be the ledger's. */
 function* answer(attempt: SubmissionAttempt): Task<FileResult> {
-  const earlier = hasMoved(attempt) && (yield* wait(answerFromOldHome(attempt)));
+  const earlier = hasMoved(attempt.directory, attempt.institution) && (yield* wait(answerFromOldHome(attempt)));
   if (earlier) return earlier;
   const accepted = yield* accept(attempt);
   return accepted.kind === "rejected" && !attempt.file.isDryRun ? yield* makeFinal(attempt, accepted) : accepted;
@@ -188,7 +191,9 @@ async function answerUnreadable(sender: Sender, { digest }: ReceivedFile, propos
   let result = proposed;
   if (proposed.kind === "rejected") {
     const judge =
-      (hasMoved(sender) && (await findAtOldHome(sender, proposed.report.original.messageId ?? ""))) || sender;
+      (hasMoved(sender.directory, sender.institution) &&
+        (await findAtOldHome(sender, proposed.report.original.messageId ?? ""))) ||
+      sender;
     result = "kind" in judge ? judge : await refuseUnreadable(judge, digest, proposed);
   }
   countFile(sender.options.metrics, result, startedAt);

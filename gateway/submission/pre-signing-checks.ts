@@ -4,6 +4,7 @@ import { finished, mapSliced, type Work } from "../../lib/async/slices.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { currencyOf } from "../../protocol/ledger/accounts/currencies.ts";
 import { isReceived } from "../../protocol/ledger/payments/receipt-codes.ts";
+import { unavailable } from "../chain/chains.ts";
 import type { InstitutionKey } from "../chain/institution-keys.ts";
 import { archiveScope, findPriorSubmission } from "../chain/message-lookup.ts";
 import { missingZoneError } from "../chain/participant-directory.ts";
@@ -57,7 +58,6 @@ import {
   rejectFile,
   toFileResult,
   UNDECIDED,
-  unavailable,
 } from "./submission-results.ts";
 
 /** Returns the payment order in a file, or the rejection (dated `now`) of a file without one. `openDate`: the latest. */

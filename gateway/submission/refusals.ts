@@ -2,11 +2,13 @@
  * Puts this gateway's refusals to the ledger. Another gateway may accept a copy of the same file, so a refusal is
  * reported only once it has used up the message's id (docs/decisions/gateway.md, Final answers).
  */
+
 import { createKeyedMutex } from "../../lib/async/keyed-mutex.ts";
 import { bytesEqual, toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { messageKey } from "../../protocol/codec/payment-message.ts";
 import { sha256 } from "../../protocol/crypto/hash.ts";
 import { dateAt } from "../../protocol/ledger/executed-keys/duplicate-window.ts";
+import { unavailable } from "../chain/chains.ts";
 import { findPriorSubmission, isMessageKnown, OFF_LEDGER_FILE, type PriorSubmission } from "../chain/message-lookup.ts";
 import { missingZoneError } from "../chain/participant-directory.ts";
 import { hasClosed } from "../chain/settlement-date.ts";
@@ -35,7 +37,7 @@ import {
   signingKeysOf,
 } from "./attempt.ts";
 import { isBundled, submitEntry, submitSigned } from "./message-tracking.ts";
-import { type FileResult, NO_KEY, NOT_EXECUTED_YET, unavailable } from "./submission-results.ts";
+import { type FileResult, NO_KEY, NOT_EXECUTED_YET } from "./submission-results.ts";
 
 /** How long a refusal may wait for its block, ms. It is never resubmitted: the next try signs a new one. */
 const LIFETIME_MS = 60_000;

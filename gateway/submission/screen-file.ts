@@ -1,5 +1,7 @@
 /** Screens a validated file before it is signed. If gateways get different verdicts, the first executed copy counts. */
+
 import { runToCompletion } from "../../lib/async/cooperative-scheduler.ts";
+import { unavailable } from "../chain/chains.ts";
 import type { Payment } from "../iso20022/pacs008/validation.ts";
 import { REASONS } from "../iso20022/reason-codes.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
@@ -9,7 +11,7 @@ import type { ScreeningResult } from "../store/file-record.ts";
 import type { PreparedFile, SubmissionAttempt } from "./attempt.ts";
 import { replayExecuted, reviewRefusals } from "./pre-signing-checks.ts";
 import { type CheckedFile, type PaymentCheck, refusePayments } from "./refuse-payments.ts";
-import { type FileResult, unavailable } from "./submission-results.ts";
+import type { FileResult } from "./submission-results.ts";
 
 /** By position in the file; undefined for a payment that is not screened. */
 type Results = readonly (ScreeningResult | undefined)[];

@@ -1,6 +1,7 @@
 /** Results of submitting a file, and the rejections that a gateway proposes. */
 
 import { mapSliced } from "../../lib/async/slices.ts";
+import { type Unavailable, unavailable } from "../chain/chains.ts";
 import { deriveMessageId } from "../iso20022/envelope.ts";
 import type { CreditTransfer } from "../iso20022/message-type.ts";
 import type { RefusedPayment } from "../iso20022/pacs008/validation.ts";
@@ -20,9 +21,8 @@ export type FileResult =
   /** The file is not a payment order: nothing was executed, and the response has no status for its payments. */
   | { readonly kind: "declined"; readonly reject: MessageReject }
   | { readonly kind: "busy"; readonly retryAfterMs: number }
-  | { readonly kind: "unavailable"; readonly reason: string };
+  | Unavailable;
 
-export const unavailable = (reason: string) => ({ kind: "unavailable", reason }) as const;
 export const NO_KEY = unavailable("the institution's key cannot be used now");
 export const ID_IN_USE = unavailable(
   "another file with this message id has no outcome yet: send that one again, or use a new id",

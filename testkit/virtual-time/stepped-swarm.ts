@@ -161,10 +161,11 @@ export class SteppedSwarm {
     await this.relay(hubName, name);
   }
 
-  /** Sweeps a chain a second after its newest block, and settles its packet at the other end. Messages keep waiting. */
+  /** Sweeps a chain an interval after its newest block, and settles its packet at the other end. Messages keep waiting. */
   async relay(from: string, to: string): Promise<void> {
     const [sender, receiver] = [this.chain(from), this.chain(to)];
-    const { time } = await sender.pass(Math.max(Date.now(), sender.validator.peer.time + sweepIntervalMs));
+    const intervalMs = sweepIntervalMs(from === hubName ? {} : { partition: from });
+    const { time } = await sender.pass(Math.max(Date.now(), sender.validator.peer.time + intervalMs));
     // Only a later header proves the outbox.
     await sender.pass(time);
     await receiver.pass(time);

@@ -34,7 +34,7 @@ const homes: Record<string, string> = { [frankfurt]: "p1", [newYork]: "p2", [sin
 const partitions = ["p1", "p2", "p3"];
 const small = {
   faultModel: "Crash",
-  consensus: { checkpointInterval: 20, idleInterval: 2_000 },
+  consensus: { idleInterval: 2_000 },
   checkpoints: { schedule: "0 0 1 1 *", destination: { pvc: {} } },
   disruption: { allowSettlementPause: true },
 };

@@ -93,7 +93,7 @@ export function groupReportXml(report: StatusReport, to: Recipient | undefined):
     optionalXml("OrgnlNbOfTxs", original.numberOfTransactions) +
     optionalXml("OrgnlCtrlSum", original.controlSum) +
     (report.isExcerpt ? "" : `<GrpSts>${statusFor(report.status, to)}</GrpSts>`) +
-    report.reasons.map((reason) => reasonXml(reason, to?.profile)).join("") +
+    (report.reasons.length > 0 ? report.reasons.map((reason) => reasonXml(reason, to?.profile)).join("") : "") +
     `${noteXml(report.note)}</OrgnlGrpInfAndSts>`;
   const transactionXml = (one: TransactionStatus, at: number): string => {
     const id = to ? `<StsId>${xmlText(report.messageId, 27)}-${at + 1}</StsId>` : "";

@@ -1,5 +1,7 @@
 /** What the judges of returns, recalls and answers share. */
+
 import { maxFollowUps } from "../../../protocol/codec/record-types.ts";
+import { unavailable } from "../../chain/chains.ts";
 import type { FollowUpKind } from "../../iso20022/message-type.ts";
 import type { Payment } from "../../iso20022/pacs008/validation.ts";
 import type { Finding } from "../../iso20022/reason-codes.ts";
@@ -10,7 +12,6 @@ import { nameOfPayment, type Original, type Quote } from "../../search/originals
 import { type PreparedFile, type SubmissionAttempt, searchScopeOf, signingKeysOf } from "../attempt.ts";
 import { buildUnsignedMessages } from "../pre-signing-checks.ts";
 import { lookUpAll } from "../reconciliation.ts";
-import { unavailable } from "../submission-results.ts";
 
 /** By the position of a valid transaction in its file. */
 export type Originals = ReadonlyMap<number, { readonly quote: Quote; readonly found: Original }>;

@@ -3,9 +3,11 @@
  * that so far, judges the document against both, and gives it the next numbers. If another gateway takes one of them
  * first, the ledger executes nothing, and the step runs again (docs/decisions/gateway.md, Returns and recalls).
  */
+
 import { crc32 } from "node:zlib";
 import { codeIndexOf, referenceOfNumber } from "../../../protocol/codec/follow-up.ts";
 import { isRejection } from "../../../protocol/ledger/payments/receipt-codes.ts";
+import { unavailable } from "../../chain/chains.ts";
 import { readExecutedHeights } from "../../chain/payment-lookup.ts";
 import { parseDate } from "../../iso20022/field-validation.ts";
 import type { FollowUpKind } from "../../iso20022/message-type.ts";
@@ -21,7 +23,7 @@ import type { FoundPayment } from "../../store/idempotency-store.ts";
 import { isDone } from "../../store/message-state.ts";
 import { awaitBlocks, type PreparedFile, type Route, type SubmissionAttempt, searchScopeOf } from "../attempt.ts";
 import type { RecordedFile } from "../routes/ledger.ts";
-import { type FileResult, NOT_EXECUTED_YET, unavailable } from "../submission-results.ts";
+import { type FileResult, NOT_EXECUTED_YET } from "../submission-results.ts";
 import { judgeAnswers, judgeRecalls } from "./recalls.ts";
 import { judgeReturns } from "./returns.ts";
 import { NO_ORIGINAL_YET, type Originals } from "./traced-file.ts";

@@ -1,6 +1,6 @@
 /** What the two routes into the ledger share: a file becomes messages, whose ids the ledger executes once. */
 
-import { MOVING } from "../../chain/chains.ts";
+import { MOVING, unavailable } from "../../chain/chains.ts";
 import type { InstitutionKey } from "../../chain/institution-keys.ts";
 import { isMessageKnown, mayOutliveId, readSettledMessage } from "../../chain/message-lookup.ts";
 import type { Submittable, UnsignedMessage } from "../../chain/signed-message-builder.ts";
@@ -23,7 +23,6 @@ import {
   rejectAtomicFile,
   toFileResult,
   UNDECIDED,
-  unavailable,
 } from "../submission-results.ts";
 
 export interface SignedFile<Message = Submittable> {

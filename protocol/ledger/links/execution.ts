@@ -99,7 +99,7 @@ export class LinkExecution {
     // A change of homes leaves together with the money that it sends after a bank.
     const isUrgent = isGoverned || state.institutions !== first.institutions;
     const isUnswept = isBusy || isUrgent || state.links.unswept;
-    if (isUnswept && (isUrgent || header.time >= state.links.sweptAt + sweepIntervalMs))
+    if (isUnswept && (isUrgent || header.time >= state.links.sweptAt + sweepIntervalMs(state.links)))
       state = this.sweep(state, header, book);
     else if (isUnswept && !state.links.unswept) state = { ...state, links: { ...state.links, unswept: true } };
     const { sweeps } = book;
@@ -146,7 +146,8 @@ export class LinkExecution {
     const { count } = this.accounts;
     const report = state.links.partition && { departures, accounts: { count, owners: this.owners(state, count) } };
     const all = sweep(book, this.accounts, state).map((link) => (report ? announce(link, report) : link));
-    return { ...state, links: { ...state.links, all, departures, sweptAt: header.time, unswept: undefined } };
+    const movedAt = advancesMove(state, departures, header) ? header.height : state.links.movedAt;
+    return { ...state, links: { ...state.links, all, departures, movedAt, sweptAt: header.time, unswept: undefined } };
   }
 
   /** Accounts are only added, and never change their owner. */
@@ -178,6 +179,12 @@ function findDepartures(state: LinkedState, table: PendingTable, { height, time 
     departures[index] = known?.moves === moves ? known : { moves, height };
   }
   return departures;
+}
+
+/** Returns whether this block adds a departure or, at the hub, takes the first step of a move. */
+function advancesMove({ links, institutions }: LinkedState, departures: Departures, { height, time }: Header): boolean {
+  if (Object.values(departures).some((departure) => departure.height === height)) return true;
+  return !links.partition && institutions.some((bank) => isMoving(bank) && bank.formerHomes?.at(-1)?.leftAt === time);
 }
 
 function withSweeps(state: LinkedState, issued: ChainState["issued"], sweeps: readonly Sweep[], accounts: number) {

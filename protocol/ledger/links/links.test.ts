@@ -7,6 +7,7 @@ import { unwrap } from "../../codec/testing/unwrap.ts";
 import { restoreLedger } from "../block-execution.ts";
 import { dayMs } from "../executed-keys/duplicate-window.ts";
 import { createMemoryKeys } from "../executed-keys/in-memory.ts";
+import { extensionRules } from "../extensions/rules.ts";
 import type { ActionDocument } from "../governance/transaction.ts";
 import { bookRange } from "../payments/bookings.ts";
 import { receiptOf } from "../payments/receipt-codes.ts";
@@ -391,6 +392,23 @@ describe("moves", () => {
     expect(linked.balance(to, 0)).toBe(100);
     expect(results()).toEqual(["not-home", "settled"]);
     expect(linked.govern("hub", move(from, true))).toMatch(/too recently/);
+  });
+
+  test("the first step and the departure each ask for a checkpoint, and no other block does", () => {
+    const linked = twoPartitions();
+    const asks = () =>
+      ["hub", "p", "q"].filter((name) => {
+        const { state, executed } = linked.ledger(name);
+        return extensionRules.awaitsCheckpoint(state, executed.height);
+      });
+    expect(asks()).toEqual([]);
+    linked.govern("hub", move("q", true));
+    expect(asks()).toEqual(["hub"]);
+    for (const name of ["p", "q"]) linked.relay("hub", name);
+    expect(asks()).toEqual(["p"]);
+    linked.relayAll();
+    expect(linked.govern("hub", move("q"))).toBe("");
+    expect(asks()).toEqual([]);
   });
 
   test("waiting payments end, and a hold keeps the move open until it has ended", () => {

@@ -78,6 +78,8 @@ export const linksSchema = z.strictObject({
   /** Present if a block since then may have left something to sweep. */
   unswept: z.literal(true).optional(),
   departures,
+  /** Height of the newest block that began a move or added a departure. The move waits for a checkpoint with it. */
+  movedAt: count.optional(),
   /** At a partition: the hashes of the directory's pages that it has adopted. */
   pages: z.array(hashSchema).optional(),
   /** Debit caps, by account, that the hub has lowered below an overdraft. They tighten as it is paid off. */

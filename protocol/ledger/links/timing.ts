@@ -1,14 +1,18 @@
 /** How often links sweep and relay. All in ms. */
 import type { Links } from "./state.ts";
 
-export const sweepIntervalMs = 1_000;
+/**
+ * Returns the least time between two sweeps, unless governance is urgent. Each of a partition's costs the hub some blocks,
+ * whereas the hub mostly sweeps in a block that a packet has caused.
+ */
+export const sweepIntervalMs = ({ partition }: Pick<Links, "partition">): number => (partition ? 3_000 : 1_000);
 
-/** Returns the time between a partition's packets that keeps a hub with so many links at 50 packets a second. */
-export const relayIntervalMs = (links: number): number => Math.max(sweepIntervalMs, 20 * links);
+/** Returns the least time between a link's packets. With 200 links it is still below a partition's sweep interval. */
+export const relayIntervalMs = (links: number): number => Math.max(1_000, 12 * links);
 
 /** Returns the block time from which links need a block. `time`: the newest block's. */
 export function nextSweep(links: Links | undefined, time: number): number {
   // Only a later header proves an outbox.
   if (links?.sweptAt === time || links?.governors) return 0;
-  return links?.unswept ? links.sweptAt + sweepIntervalMs : Number.POSITIVE_INFINITY;
+  return links?.unswept ? links.sweptAt + sweepIntervalMs(links) : Number.POSITIVE_INFINITY;
 }

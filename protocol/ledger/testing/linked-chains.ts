@@ -97,7 +97,7 @@ export class LinkedChains {
 
   /** Lets a sweep's interval pass on the sender, and delivers its packet. Returns the receipt's name. */
   relay(from: string, to: string): string {
-    this.now += sweepIntervalMs;
+    this.now += sweepIntervalMs(this.ledger(from).state.links ?? {});
     this.execute(from);
     return this.execute(to, [this.packet(from, to)])[0]!;
   }

@@ -1,10 +1,11 @@
 /**
- * Saves checkpoints every `checkpointInterval` blocks or as many ticks, at the end of an epoch, and earlier when the log
- * would fill the volume: it can drop only blocks below a checkpoint. A checkpoint is proven once a final header names
- * its root.
+ * Saves checkpoints every `checkpointInterval` blocks or as many ticks, at the end of an epoch, when a bank's move waits
+ * for one, and earlier when the log would fill the volume: it can drop only blocks below a checkpoint. A checkpoint is
+ * proven once a final header names its root.
  */
 import type { Block, Certificate, Height, Parameters } from "../../../protocol/consensus/types.ts";
 import { height as toHeight } from "../../../protocol/consensus/types.ts";
+import { extensionRules } from "../../../protocol/ledger/extensions/rules.ts";
 import type { ExecutedBlock } from "../../../protocol/ledger/types.ts";
 import type { Checkpoint, Entry, Store } from "../../storage/types.ts";
 import type { DriverContext } from "../options.ts";
@@ -68,8 +69,8 @@ export function createCheckpoints(options: CheckpointsOptions): Checkpoints {
       await work();
     });
 
-  /** Of the last checkpoint that was due by time. */
-  let timedHeight = -1;
+  /** The last checkpoint that was due by time, or is awaited. Headers may pass over its root. */
+  let unscheduled: { readonly height: number; readonly isAwaited: boolean } | undefined;
 
   /** Queues the work after the last. */
   function enqueue(queue: Promise<void>, work: () => Promise<void>): Promise<void> {
@@ -104,14 +105,16 @@ export function createCheckpoints(options: CheckpointsOptions): Checkpoints {
     async executed(block, { height, root }) {
       // Unsettled blocks stay in the log, so a checkpoint above them would free no space.
       const isEarly = !isPruning && isLowOnSpace(store) && options.settled() >= newest + earlyInterval;
-      const { time, closing } = block.header;
+      const { time, closing, rootHeight } = block.header;
       const parameters = options.parameters();
       newestTime ??= time;
-      // Headers may pass over a root that is due by time alone. One of a later empty block replaces it.
-      const wasSkipped = unproven?.height === timedHeight && block.header.rootHeight > timedHeight + 1;
-      const isTimed = isOverdue(parameters, newestTime, time) || (wasSkipped && block.body.batches.length === 0);
-      if (isTimed) timedHeight = height;
-      const isDue = height % parameters.checkpointInterval === 0 || isTimed;
+      const open = unproven?.height === unscheduled?.height ? unscheduled : undefined;
+      // A busy chain soon reaches its interval, so it replaces a skipped checkpoint only if that is awaited.
+      const isReplaced = open && rootHeight > open.height + 1 && (open.isAwaited || block.body.batches.length === 0);
+      const isAwaited = extensionRules.awaitsCheckpoint(ledger().state, height);
+      const isUnscheduled = isAwaited || isReplaced || isOverdue(parameters, newestTime, time);
+      if (isUnscheduled) unscheduled = { height, isAwaited: isAwaited || open?.isAwaited === true };
+      const isDue = height % parameters.checkpointInterval === 0 || isUnscheduled;
       if (!isDue && !closing && !isEarly) return;
       [newest, newestTime] = [height, time];
       const checkpoint: Checkpoint = { height, root, proof: undefined, parts: ledger().snapshot() };

@@ -63,7 +63,7 @@ hub
 partitions
   CPU time per document with real partitions, in turns with a swarm without links. 3 runs of 10 s after 15 s.
   --counts N,…      numbers of partitions, each at most 8 (default 1,2,4)
-  --rate N          documents a second for each partition (default 5)
+  --rate N          documents a second for each partition (default 100)
   --seats N         of every chain (default 1, which fits two cores); from 4 on, the fault model is Byzantine
 
 All figures

@@ -11,8 +11,8 @@ import { inOwnDirectory, type Turn, takeTurns, type Values } from "../turns.ts";
 import { type Layout, parts, payersPerChain, startLinked, startUnlinked } from "./layout.ts";
 import { type Comparison, formatComparisons } from "./tables.ts";
 
-/** Documents a second for each paying chain. Four partitions of one seat then need less than one slow core. */
-const defaultRate = 5;
+/** Documents a second for each paying chain. It is about the most that four partitions of one seat get on two slow cores. */
+const defaultRate = 100;
 
 export async function measurePartitions(context: Context): Promise<void> {
   const { counts, seats, runs, measureMs, rate = defaultRate } = context;

@@ -62,6 +62,8 @@ export const links: Feature = {
         if (!(await world.until(() => advanceMove(chains!), 2 * livenessBoundMs)))
           return world.report("money arrives", `the move of bank ${mover} does not end`);
         await comeToRest(chains!);
+        if (!(await world.until(() => hasSavedMove(world))))
+          world.report("money arrives", `no checkpoint contains the move of bank ${mover}`);
         payElsewhere(world, dice);
         await world.decide([{ id: `across ${world.generation}` }]);
         await comeToRest(chains!);
@@ -159,6 +161,13 @@ function advanceMove({ world, end, target }: Chains): boolean {
   if (!isMoving(bank)) hub.govern("move", { ...action, moving: true });
   else if (departures?.[mover]) hub.govern("move", action);
   return false;
+}
+
+/** The command that moves a bank waits for this between its steps. */
+function hasSavedMove({ swarm, tip }: HostileWorld): boolean {
+  const { movedAt = 0 } = tip.state.links!;
+  if (movedAt <= (swarm.chain.genesis.restored?.height ?? 0)) return true;
+  return swarm.nodes.some(({ events }) => events.some((each) => each.kind === "checkpoint" && each.height >= movedAt));
 }
 
 /** Returns every honest chain's books after its newest block; undefined if no running member has executed that. */

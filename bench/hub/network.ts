@@ -12,7 +12,7 @@ import type { SettlementLedger } from "../../protocol/ledger/block-execution.ts"
 import { encodePacket } from "../../protocol/ledger/links/packet.ts";
 import { hubName } from "../../protocol/ledger/links/peer.ts";
 import { findLink, type Outbox } from "../../protocol/ledger/links/state.ts";
-import { nextSweep, relayIntervalMs } from "../../protocol/ledger/links/timing.ts";
+import { nextSweep, relayIntervalMs, relayRoundMs } from "../../protocol/ledger/links/timing.ts";
 import { receiptCode } from "../../protocol/ledger/payments/receipt-codes.ts";
 import type { RangeProof } from "../../protocol/ledger/proofs/block-range-codec.ts";
 import { message } from "../../protocol/ledger/testing/chain.ts";
@@ -179,8 +179,10 @@ export class Network {
       if (this.nextProposal(chain) + delays.block <= this.now) this.execute(chain);
     for (const relayer of this.relayers) {
       if (relayer.turnAt > this.now) continue;
-      relayer.turnAt += relayer.intervalMs;
+      const { sent, intervalMs } = relayer;
       this.relay(relayer);
+      const rounds = relayer.sent === sent ? 1 : Math.ceil(intervalMs / relayRoundMs);
+      relayer.turnAt += rounds * relayRoundMs;
     }
   }
 

@@ -1,14 +1,12 @@
 /** Runs both directions of a link, through every failure of its chains. */
 import { sleep } from "../../lib/async/sleep.ts";
+import { relayRoundMs } from "../../protocol/ledger/links/timing.ts";
 import type { ExporterConfig, LinkConfig } from "../config.ts";
 import { connectSources } from "../connect-sources.ts";
 import { messageOf } from "../status.ts";
 import { createDirection } from "./direction.ts";
 import type { DirectionMonitor, RelayMonitor } from "./monitor.ts";
 import { askAnyOf, type Source } from "./validators.ts";
-
-/** Pause between rounds, ms. A change of an outbox waits half of it on average. */
-const roundMs = 500;
 
 /** Relays with one configuration until the signal aborts. */
 export async function runRelayer(
@@ -22,7 +20,7 @@ export async function runRelayer(
     const round = createDirection({ name: link.name, ...ends, monitor, now: () => performance.now() });
     while (!signal.aborted) {
       await round().catch((error) => signal.aborted || monitor.failed(messageOf(error)));
-      await sleep(roundMs, signal);
+      await sleep(relayRoundMs, signal);
     }
   }
 

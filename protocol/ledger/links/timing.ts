@@ -10,6 +10,9 @@ export const sweepIntervalMs = ({ partition }: Pick<Links, "partition">): number
 /** Returns the least time between a link's packets. With 200 links it is still below a partition's sweep interval. */
 export const relayIntervalMs = (links: number): number => Math.max(1_000, 12 * links);
 
+/** Pause between a relayer's rounds. A change of an outbox waits half of it on average. */
+export const relayRoundMs = 500;
+
 /** Returns the block time from which links need a block. `time`: the newest block's. */
 export function nextSweep(links: Links | undefined, time: number): number {
   // Only a later header proves an outbox.

@@ -7,7 +7,7 @@ import { type ChainState, type InstitutionState, labelsOf } from "../chain-state
 import { buildAccountFields, resetDelegated } from "../governance/action-handlers.ts";
 import { endProposal } from "../governance/proposals.ts";
 import { governorsDigest } from "../governance/transaction.ts";
-import { planDays } from "../payments/business-days.ts";
+import { businessDayAt, planDays } from "../payments/business-days.ts";
 import { accountRowOf, isPlanned, ownerOf, type Page } from "./directory.ts";
 import { type Links, maxLinkedAccounts, maxLinkedInstitutions } from "./state.ts";
 
@@ -53,7 +53,11 @@ export function adoptPage(state: LinkedState, accounts: Accounts, page: Page, ti
       return adoptAccounts(state, accounts, page);
     case "calendar": {
       const own = state.calendars[page.currency] ?? [];
-      const planned = page.days.length > 0 ? planDays(own, page.days, time) : own.filter((day) => !isPlanned(day));
+      // A new partition begins with the date in UTC. If the hub has closed that day, its statements are out.
+      const { date } = businessDayAt(own, time);
+      const isLate = own.length === 0 && businessDayAt(page.days, time).date > date;
+      const days = isLate ? [{ date, closesAt: time + 1 }, ...page.days] : page.days;
+      const planned = days.length > 0 ? planDays(own, days, time) : own.filter((day) => !isPlanned(day));
       // The hub's last planned day may have closed a moment before this chain's.
       const isEnding = page.days.length === 0 && own.filter(isPlanned).length === 1;
       if (isEnding || typeof planned === "string") return state;

@@ -316,6 +316,22 @@ describe("governance", () => {
     expect(linked.ledger("p").state.governance.keys).toEqual(keys);
     expect(linked.ledger("p").executed.closesEpoch).toBeUndefined();
   });
+
+  test("a partition that is added after the day's close books no payment on that day", () => {
+    const linked = twoPartitions();
+    const days = [1, 2].map((day) => ({ date: 20_260_100 + day, closesAt: Date.UTC(2026, 0, day, 18) }));
+    expect(linked.govern("hub", { kind: "set-calendar", currency: "EUR", days })).toBe("");
+    linked.now = Date.UTC(2026, 0, 1, 19);
+    linked.add("r");
+    for (const step of [{ moving: true } as const, {}]) {
+      expect(linked.govern("hub", { kind: "set-home", bics: [bicOf(0)], home: "r", ...step })).toBe("");
+      linked.relayAll();
+    }
+    pay(linked, "r", 0, 1, 30);
+    const booked = bookRange(undefined, linked.chain("r").range(1));
+    if (booked.kind === "refused") throw new Error(booked.reason);
+    expect(booked.bookings.filter(({ kind }) => kind === "payment")).toMatchObject([{ date: 20_260_102 }]);
+  });
 });
 
 describe("limits", () => {

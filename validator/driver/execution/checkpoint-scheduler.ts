@@ -111,7 +111,11 @@ export function createCheckpoints(options: CheckpointsOptions): Checkpoints {
       const open = unproven?.height === unscheduled?.height ? unscheduled : undefined;
       // A busy chain soon reaches its interval, so it replaces a skipped checkpoint only if that is awaited.
       const isReplaced = open && rootHeight > open.height + 1 && (open.isAwaited || block.body.batches.length === 0);
-      const isAwaited = extensionRules.awaitsCheckpoint(ledger().state, height);
+      // A restart replays the volume's blocks unseen, perhaps with the awaited one or the header that proves it.
+      const isAwaited = extensionRules.awaitsCheckpoint(
+        ledger().state,
+        unproven && unproven === recovered ? newest : newest + 1,
+      );
       const isUnscheduled = isAwaited || isReplaced || isOverdue(parameters, newestTime, time);
       if (isUnscheduled) unscheduled = { height, isAwaited: isAwaited || open?.isAwaited === true };
       const isDue = height % parameters.checkpointInterval === 0 || isUnscheduled;

@@ -7,7 +7,9 @@ import { banksAt, bicOf, LinkedChains } from "../../protocol/ledger/testing/link
 import { exitCodes } from "../output/exit-codes.ts";
 import { partitionSpec } from "./add-and-renew.ts";
 import { type ChainView, checkLineage, directionOf, type Family, findObstacles, renewalOf } from "./findings.ts";
+import { finishMove } from "./move.ts";
 import { buildAudit, verdictOf } from "./reports.ts";
+import type { Steps } from "./steps.ts";
 
 const bank = bicOf(0);
 
@@ -24,7 +26,10 @@ function start() {
       swarm: name,
       chainId: state.chainId,
       links: state.links,
-      banks: state.institutions.map(({ bic, home, moves = 0 }) => ({ bic, home, moves })),
+      banks: state.institutions.map(({ bic, home, moves = 0, formerHomes }) => {
+        const { name: from, leftAt } = formerHomes?.at(-1) ?? {};
+        return { bic, home, moves, from, leftAt };
+      }),
       accounts: rows.map(({ institution, currency }) => ({ bic: institution, currency })),
       restores: restores.get(name) ?? [],
     };
@@ -157,4 +162,23 @@ test("a partition that is modelled on its hub is valid, and has a folder of its 
   expect(checkValidatorSwarm({ ...read.swarm, spec })).toMatchObject({ kind: "ok" });
   const own = { prefix: "euro/partitions/p3/" };
   expect(spec).toMatchObject({ archive: { destination: { s3: own }, keys: own } });
+});
+
+test("a move that a restored hub repeats asks for no checkpoint until its first step is settled", async () => {
+  const { linked, view, checkpoint, family } = start();
+  const begin = () =>
+    expect(linked.govern("hub", { kind: "set-home", bics: [bank], home: "q", moving: true })).toBe("");
+  const restore = checkpoint("hub");
+  begin();
+  linked.relayAll();
+  restore();
+  for (const name of linked.partitions) linked.relink(name);
+  linked.relayAll();
+  const { links: settled } = view("hub");
+  expect(settled?.movedAt).toBeUndefined();
+  expect(settled?.all[0]?.departures).toMatchObject({ 0: { moves: 1 } });
+  begin();
+  const reader = { chain: async () => ({ ...view("hub"), links: settled }) };
+  const outcome = await finishMove({ reader, deadline: 0 } as unknown as Steps, family(), [bank], "q");
+  expect(outcome).toMatchObject({ reason: expect.stringContaining("Waiting for the hub to settle") });
 });

@@ -13,8 +13,9 @@ export interface Bank {
   readonly bic: string;
   readonly home?: string | undefined;
   readonly moves: number;
-  /** The home that it left last. */
+  /** The home that it left last, and the hub's block time of the newest step. */
   readonly from?: string | undefined;
+  readonly leftAt?: number | undefined;
 }
 
 export interface ChainView {

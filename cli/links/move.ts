@@ -105,13 +105,15 @@ async function checkBank({ reader }: Steps, home: ChainView, { bic }: Bank, reje
 }
 
 /** Step 2, for the banks that have not taken it. Without the checkpoints, a restore could let a bank pay in two homes. */
-async function finishMove(steps: Steps, family: Family, bics: string[], to: string): Promise<Outcome> {
+export async function finishMove(steps: Steps, family: Family, bics: string[], to: string): Promise<Outcome> {
   const departed = await until(steps, async () => {
     const hub = await steps.reader.chain(hubName, family.hub.swarm);
     if (hub.kind === "failed") return hub;
     const moving = banksAt(hub, bics).filter(isMoving);
     const heights = new Map([[hubName, hub.links?.movedAt ?? 0]]);
-    for (const { bic, moves, from = hubName } of moving) {
+    for (const { bic, moves, from = hubName, leftAt = 0 } of moving) {
+      // Banks are read as executed, links as settled. A restored hub may know the departure before it repeats the step.
+      if ((hub.links?.sweptAt ?? 0) < leftAt) return waiting(`the hub to settle the move of ${bic}`);
       const link = findLink(hub.links, from);
       const old = chainNamed(family, from);
       // The departure's height would be that of a lost chain.

@@ -151,6 +151,7 @@ async function readDirectory(settlement: SettlementClient) {
       home,
       moves,
       from: formerHomes.at(-1)?.name,
+      leftAt: Number(formerHomes.at(-1)?.leftAt ?? 0),
     })),
     accounts: accounts.map(({ institution, currency }) => ({ bic: institutions[institution]?.bic ?? "", currency })),
     isRestored: restored !== undefined,

@@ -46,8 +46,8 @@ export const extensionRules = {
   },
   /** Returns whether the sections need the epoch to close. */
   closesEpoch: ({ links }: ChainState): boolean => links?.governors !== undefined,
-  /** Returns whether something waits for a checkpoint that contains a block of this height or above. */
-  awaitsCheckpoint: ({ links }: ChainState, height: number): boolean => (links?.movedAt ?? -1) >= height,
+  /** Returns the height of the newest block for whose checkpoint something waits; 0 if there is none. */
+  awaitedHeight: ({ links }: ChainState): number => links?.movedAt ?? 0,
   /** Returns whether an institution's or agent's request was executed, or another in its place. */
   isSuperseded: isSupersededNetting,
   /** Returns the block time from which such a request may execute, or why it would be refused. */

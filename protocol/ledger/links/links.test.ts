@@ -415,7 +415,7 @@ describe("moves", () => {
     const asks = () =>
       ["hub", "p", "q"].filter((name) => {
         const { state, executed } = linked.ledger(name);
-        return extensionRules.awaitsCheckpoint(state, executed.height);
+        return extensionRules.awaitedHeight(state) === executed.height;
       });
     expect(asks()).toEqual([]);
     linked.govern("hub", move("q", true));

@@ -57,6 +57,7 @@ export function createCheckpoints(options: CheckpointsOptions): Checkpoints {
   const recovered = store.recovered.checkpoint;
   let unproven: Checkpoint | undefined = recovered?.proof ? undefined : recovered;
   let newest: number = recovered?.height ?? 0;
+  let newestProven = unproven ? 0 : newest;
   let newestTime = recovered?.proof?.block.header.time;
   let saving: Promise<void> = Promise.resolve();
   let pruning: Promise<void> = Promise.resolve();
@@ -69,8 +70,8 @@ export function createCheckpoints(options: CheckpointsOptions): Checkpoints {
       await work();
     });
 
-  /** The last checkpoint that was due by time, or is awaited. Headers may pass over its root. */
-  let unscheduled: { readonly height: number; readonly isAwaited: boolean } | undefined;
+  /** Of the last checkpoint that was due by time. */
+  let timedHeight = -1;
 
   /** Queues the work after the last. */
   function enqueue(queue: Promise<void>, work: () => Promise<void>): Promise<void> {
@@ -94,31 +95,33 @@ export function createCheckpoints(options: CheckpointsOptions): Checkpoints {
     const proof = unproven && proofs.get(unproven.height);
     if (!unproven || !proof) return;
     const proven = { ...unproven, proof };
-    unproven = undefined;
+    [unproven, newestProven] = [undefined, proven.height];
     saving = enqueue(saving, async () => {
       await store.saveCheckpoint(proven);
       prune(proven.height, true);
     });
   }
 
+  /** Returns whether the block that the ledger waits for is in no checkpoint that has a proof, or may still get one. */
+  function isAwaited({ height, rootHeight }: Block["header"]): boolean {
+    const awaited = extensionRules.awaitedHeight(ledger().state);
+    if (awaited <= newestProven) return false;
+    // Headers may pass over any root, so the pause doubles: each attempt costs a snapshot.
+    return awaited > newest || (rootHeight > newest + 1 && height - newest > newest - awaited);
+  }
+
   return {
     async executed(block, { height, root }) {
       // Unsettled blocks stay in the log, so a checkpoint above them would free no space.
       const isEarly = !isPruning && isLowOnSpace(store) && options.settled() >= newest + earlyInterval;
-      const { time, closing, rootHeight } = block.header;
+      const { time, closing } = block.header;
       const parameters = options.parameters();
       newestTime ??= time;
-      const open = unproven?.height === unscheduled?.height ? unscheduled : undefined;
-      // A busy chain soon reaches its interval, so it replaces a skipped checkpoint only if that is awaited.
-      const isReplaced = open && rootHeight > open.height + 1 && (open.isAwaited || block.body.batches.length === 0);
-      // A restart replays the volume's blocks unseen, perhaps with the awaited one or the header that proves it.
-      const isAwaited = extensionRules.awaitsCheckpoint(
-        ledger().state,
-        unproven && unproven === recovered ? newest : newest + 1,
-      );
-      const isUnscheduled = isAwaited || isReplaced || isOverdue(parameters, newestTime, time);
-      if (isUnscheduled) unscheduled = { height, isAwaited: isAwaited || open?.isAwaited === true };
-      const isDue = height % parameters.checkpointInterval === 0 || isUnscheduled;
+      // Headers may pass over a root that is due by time alone. One of a later empty block replaces it.
+      const wasSkipped = unproven?.height === timedHeight && block.header.rootHeight > timedHeight + 1;
+      const isTimed = isOverdue(parameters, newestTime, time) || (wasSkipped && block.body.batches.length === 0);
+      if (isTimed) timedHeight = height;
+      const isDue = height % parameters.checkpointInterval === 0 || isTimed || isAwaited(block.header);
       if (!isDue && !closing && !isEarly) return;
       [newest, newestTime] = [height, time];
       const checkpoint: Checkpoint = { height, root, proof: undefined, parts: ledger().snapshot() };
@@ -135,7 +138,7 @@ export function createCheckpoints(options: CheckpointsOptions): Checkpoints {
       attachProof();
     },
     async install(checkpoint, chain) {
-      unproven = undefined;
+      [unproven, newestProven] = [undefined, checkpoint.height];
       [newest, newestTime] = [checkpoint.height, undefined];
       await saving;
       await writeDurably(() => store.saveCheckpoint(checkpoint), chain);

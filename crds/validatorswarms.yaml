@@ -5005,9 +5005,8 @@ spec:
                       type: string
                       maxLength: 80
                     previous:
-                      description: "Revision to which the rollout can go back; empty: none."
+                      description: "Revision to which the rollout can go back. Unset: none."
                       type: string
-                      default: ""
                       maxLength: 80
                     seats:
                       description: Both identities of every seat, while a green fleet runs.

@@ -78,7 +78,7 @@ function activityLines(swarm: SwarmReport): readonly string[] {
 }
 
 function rolloutLines(rollout: NonNullable<SwarmReport["rollout"]>): readonly string[] {
-  const { stage, revision, previous, paused, updatedSeats, updatedPower, waitingFor, message, seats } = rollout;
+  const { stage, revision, previous = "", paused, updatedSeats, updatedPower, waitingFor, message, seats } = rollout;
   if (stage === "Idle" && waitingFor === "" && message === "") return [];
   const colour = message !== "" ? red : stage === "Promoted" ? green : cyan;
   const revisions = previous === "" ? "" : ` to ${revision} from ${previous}`;

@@ -174,7 +174,7 @@ const finding = z.strictObject({
 const rollout = z.strictObject({
   stage: z.enum(["Idle", "Restarting", ...stages]).meta({ description: "Stage of the rollout." }),
   revision: anyText(80).meta({ description: "Revision that is being rolled out, or the current one." }),
-  previous: anyText(80).default("").meta({ description: "Revision to which the rollout can go back; empty: none." }),
+  previous: anyText(80).optional().meta({ description: "Revision to which the rollout can go back. Unset: none." }),
   seats: entries(
     z.strictObject({
       seat: name().meta({ description: "Seat." }),

@@ -129,6 +129,8 @@ scenario("kubectl shows release and stage, a short description without faults, a
   const unmet = watcher.status()?.conditions.filter(({ status }) => status !== "True");
   expect(unmet?.map(({ type }) => type)).toEqual(["Reconciling"]);
   expect(await kubectl(["explain", "vsw.spec.rollout.strategy"])).toMatch(/Default:\s+`Rolling`/);
+  // A validator that started first has been refused by the others, and says so until it dials again.
+  await watcher.waitFor("all validators are connected", patienceMs, ({ unreachablePeers }) => !unreachablePeers);
   const described = await kubectl(["describe", "vsw/trial", "--show-events=false"]);
   const lines = described.trimEnd().split("\n").length;
   expect(lines, described).toBeLessThanOrEqual(maxDescribedLines);

@@ -58,7 +58,6 @@ export function describeRollout(
   return {
     stage: updated.length === own.length && !rolling ? "Idle" : "Restarting",
     revision: revisionInForce(facts),
-    previous: "",
     updatedSeats: updated.length,
     updatedPower: updated.reduce((sum, { member }) => sum + (member?.power ?? 0), 0),
     seats: [],

@@ -8,13 +8,16 @@ import { expect } from "vitest";
 import { linkAuditSchema } from "../../../cli/links/json-output-schemas.ts";
 import { connectValidator } from "../../../client/connect.ts";
 import { writeDecision, writeHeld } from "../../../gateway/testing/instant-fixtures.ts";
+import { writeFile } from "../../../gateway/testing/pacs008-fixtures.ts";
 import { startStopwatch } from "../../../lib/testing/cpu-speed-clock.ts";
+import { utcDayOf } from "../../../lib/utc-day.ts";
 import { readCheckpointStatus } from "../../../operator/api/swarm-checkpoint.ts";
 import { configMaps, swarmCheckpoints } from "../../../operator/kube/kinds.ts";
 import { anchorName, exportSubject } from "../../../operator/objects/names.ts";
 import { buildPacketMessage, stalePacketCode } from "../../../protocol/codec/link-packet.ts";
 import { messageHeaderLength, recordLength } from "../../../protocol/codec/payment-message.ts";
 import type { Digest } from "../../../protocol/consensus/types.ts";
+import { dayMs } from "../../../protocol/ledger/executed-keys/duplicate-window.ts";
 import { readPacket } from "../../../protocol/ledger/links/packet.ts";
 import { linksSchema } from "../../../protocol/ledger/links/state.ts";
 import { SubmitResponse_Outcome } from "../../../protocol/proto/validator/v1/validator_pb.js";
@@ -403,4 +406,23 @@ scenario("the exports of all chains add up to each bank's books, and to the mone
   for (const [bic, entries] of books)
     expect(sumIn(rows.filter((line) => line.startsWith(bic))), bic).toBe(openingBalance + sumOf(entries));
   expect(sumIn(rows)).toBe(banks.length * openingBalance);
+});
+
+// The last one, since it leaves a payment that waits.
+scenario("a bank with an overdraft or a waiting payment is not moved", async () => {
+  const { swarms, market } = await started();
+  const account = async () => (await swarms.chain("hub").bank(stockholm).get("/accounts")).accounts[0];
+  const date = utcDayOf(Date.now() + 2 * dayMs);
+  const scheduled = transfer({ from: stockholm, to: newYork, cents: 100 }, (file) =>
+    writeFile({ ...file, payments: file.payments.map((payment) => ({ ...payment, date })) }),
+  );
+  await market.office(stockholm).send(scheduled.xml, 0);
+  await swarms.govern("hub", { kind: "relimit", institution: stockholm, currency: "EUR", debitCap: "5.00" });
+  await eventually(async () => expect(await account()).toMatchObject({ debitCap: "5.00" }));
+  await market.pay(transfer({ from: stockholm, to: newYork, cents: centsOf((await account()).balance) + 500 }));
+  await market.expectPaidOnce();
+  const { code, stderr } = await swarms.hub.cli("link", "move", swarms.chain("hub").name, stockholm, "--to", "p2");
+  expect([code, (await entryAt("hub", stockholm))?.moves], stderr).toEqual([4, 0]);
+  expect(stderr).toContain(`${stockholm} is overdrawn in p1`);
+  expect(stderr).toContain(`${stockholm} has waiting payments`);
 });

@@ -32,7 +32,7 @@ spec:
       external:
         metric: { name: ingress_queue_payments }
         # One seat per 10,000 waiting payments. The type Value would add seats for ever, because they do not lower this metric.
-        target: { type: AverageValue, averageValue: "10000" }
+        target: { type: AverageValue, averageValue: 10k } # as the server stores it, or every apply would report a change
   behavior:
     scaleUp: { stabilizationWindowSeconds: 3600, policies: [{ type: Pods, value: 4, periodSeconds: 1800 }] }
     scaleDown: { stabilizationWindowSeconds: 3600, policies: [{ type: Pods, value: 4, periodSeconds: 1800 }] }

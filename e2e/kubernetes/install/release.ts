@@ -95,7 +95,7 @@ export function defineReleaseScenarios({ plane }: Suite): void {
     assert(device.text.includes(`${module} is no PKCS #11 module`), device.text);
     // It contains the experiments, whose files are not on this machine.
     const chaos = await run("swarm", "chaos", "none", "--server", "https://127.0.0.1:1");
-    assert(chaos.text.includes("one of these experiments: bandwidth, "), chaos.text);
+    assert.match(chaos.text, /one of these experiments: .*pod-kill, /);
     return help.text.split("\n")[0] ?? "";
   });
 }

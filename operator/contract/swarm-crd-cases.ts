@@ -19,8 +19,12 @@ export function testSwarms(session: () => Session): void {
     const made = bodyOf(await apply(validatorSwarms, name, rest));
     expect(recordAt(made, "spec")).toMatchObject({ faultModel: "Byzantine", protocolVersion: 1, paused: false });
     expect(recordAt(made, "spec", "exposure")).not.toEqual({});
+    // Kubernetes stores the default status only with the first update (findings/kube-apiserver-default-status.sh).
+    const stored = bodyOf(await apply(validatorSwarms, name, rest));
+    expect(recordAt(stored, "metadata")).toMatchObject({ generation: 1 });
+    expect([stored["spec"], stored["status"]]).toEqual([made["spec"], made["status"]]);
     const again = bodyOf(await apply(validatorSwarms, name, rest));
-    expect(versionOf(again)).toBe(versionOf(made));
+    expect(versionOf(again)).toBe(versionOf(stored));
     bodyOf(await remove(validatorSwarms, name));
   });
 

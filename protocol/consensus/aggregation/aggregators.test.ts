@@ -29,6 +29,11 @@ test.each(["convicted", "demoted"])("a %s member is no aggregator", (reason) => 
   expect(Math.min(...views.flatMap((at) => aggregatorsOf(barred, at)))).toBe(6);
 });
 
+test("a preferred seat is never a view's only aggregator", () => {
+  const led = { ...testConfig({ ...layout, parameters: { aggregators: 1 } }), preferred: [seatIndex(0)] };
+  for (const at of views) expect(aggregatorsOf(led, at).some((seat) => seat !== 0)).toBe(true);
+});
+
 test("there are no aggregators among 16 members, or if governance turns them off", () => {
   expect(aggregatorsOf(testConfig({ powers: layout.powers.slice(4) }), view(1))).toEqual([]);
   expect(aggregatorsOf(testConfig({ ...layout, parameters: { aggregators: 0 } }), view(1))).toEqual([]);

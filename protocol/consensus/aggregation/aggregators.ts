@@ -42,7 +42,9 @@ function drawAggregators(config: EpochConfig, view: View): readonly SeatIndex[] 
   const chosen = [electLeader(config, toView(view + 1))].filter((seat) => !barred.has(seat));
   // The hash has one 32-bit word for each of at most eight aggregators.
   const words = new DataView(sha256(utf8ToBytes(`aggregators ${beacon} ${drawn + view}`)).buffer);
-  while (chosen.length < Math.min(parameters.aggregators, eligible.length)) {
+  // A preferred seat leads most views. If it were their only aggregator, its silence would delay every round of votes.
+  const count = Math.max(parameters.aggregators, config.preferred ? 2 : 1);
+  while (chosen.length < Math.min(count, eligible.length)) {
     const regions = new Set(chosen.map((seat) => members[seat]?.region));
     const elsewhere = eligible.filter((seat) => !regions.has(members[seat]?.region));
     const candidates = elsewhere.length > 0 ? elsewhere : eligible.filter((seat) => !chosen.includes(seat));

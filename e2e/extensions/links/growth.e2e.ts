@@ -414,7 +414,7 @@ scenario("a bank with an overdraft or a waiting payment is not moved", async () 
   const account = async () => (await swarms.chain("hub").bank(stockholm).get("/accounts")).accounts[0];
   const date = utcDayOf(Date.now() + 2 * dayMs);
   const scheduled = transfer({ from: stockholm, to: newYork, cents: 100 }, (file) =>
-    writeFile({ ...file, payments: file.payments.map((payment) => ({ ...payment, date })) }),
+    writeFile({ ...file, payments: file.payments!.map((payment) => ({ ...payment, date })) }),
   );
   await market.office(stockholm).send(scheduled.xml, 0);
   await swarms.govern("hub", { kind: "relimit", institution: stockholm, currency: "EUR", debitCap: "5.00" });

@@ -91,6 +91,7 @@ test("fewer keys than the threshold execute nothing and end no epoch", () => {
   const forged = approval("c", slower);
   const invalid = [
     decision("ab", slower),
+    decision("ab", fund(1)),
     decision("aab", slower),
     decision("abg", slower),
     approval("g", slower),

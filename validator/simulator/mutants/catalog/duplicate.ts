@@ -32,6 +32,7 @@ export const duplicateMutants: readonly Mutant[] = [
       },
     ],
     test: { file: "protocol/ledger/payments/final-answers.test.ts", title: "no copy of a rejected" },
+    failsWith: "Property failed",
   },
   {
     name: "keep flag ignored",

@@ -12,7 +12,11 @@ test("a task gets the value or the error of what it waits for, and its caller ge
     }
   }
   expect(await runTask(add())).toBe(3);
-  await expect(runTask(wait(Promise.reject(new RangeError())))).rejects.toThrow(RangeError);
+  // A task may begin in a later turn, and a promise that rejects before then would be unhandled.
+  function* fail(): Task<never> {
+    return yield* wait(Promise.reject(new RangeError()));
+  }
+  await expect(runTask(fail())).rejects.toThrow(RangeError);
 });
 
 test("tasks that wait for the same promises continue without promises of their own", async () => {

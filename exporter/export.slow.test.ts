@@ -5,6 +5,7 @@ import { afterAll, expect, onTestFinished, test, vi } from "vitest";
 import { listenLocally } from "../lib/testing/free-port.ts";
 import { temporaryFolder } from "../lib/testing/temporary-folder.ts";
 import { codeIndexOf, referenceOfNumber } from "../protocol/codec/follow-up.ts";
+import { sweepIntervalMs } from "../protocol/ledger/links/timing.ts";
 import type { BlockRange } from "../protocol/ledger/proofs/block-range-codec.ts";
 import { encodeBalances } from "../protocol/ledger/proofs/proven-balances.ts";
 import { message, newReference } from "../protocol/ledger/testing/chain.ts";
@@ -378,6 +379,7 @@ test("the books of a hub and its partitions match their chains and add up, also 
   linked.govern("hub", { kind: "open-account", account });
   payOn(linked, "q", 1, 0, 11);
   linked.relayAll();
+  linked.now += sweepIntervalMs({ partition: "p" });
   payOn(linked, "p", 0, 2, 20);
   // Money that has left a partition is in no chain's books until the hub takes the packet. The restore undoes this.
   expect(await exportAll()).toBe("2.87");

@@ -95,7 +95,7 @@ async function checkBank({ reader }: Steps, home: ChainView, { bic }: Bank, reje
     return { isOverdrawn: accounts.some(({ balance, held }) => balance < held), waits: waits || nextPageToken !== "" };
   });
   if (read.kind === "failed") return [read.reason];
-  const [{ isOverdrawn, waits }] = read.answers;
+  const { isOverdrawn, waits } = read.answer;
   const obstacles: string[] = [];
   if (isOverdrawn)
     obstacles.push(`${bic} is overdrawn in ${home.name}, and would get its debit cap twice. Fund it first.`);
@@ -173,7 +173,7 @@ async function ensureCheckpoint(steps: Steps, { swarm, chainId }: ChainView, hei
       return (await settlement.getLinks({}, callOptions)).height >= due;
     });
     if (reached.kind === "failed") return reached;
-    if (reached.answers[0]) {
+    if (reached.answer) {
       const text = JSON.stringify({ apiVersion, kind: swarmCheckpoints.kind, metadata: { name }, spec: { swarm } });
       const applied = await applyManifest(cluster.api, cluster.namespace, name, text, noSignal, swarmCheckpoints);
       if (applied.kind === "refused") return failed(exitCodes.refused, applied.problems.join("\n"));

@@ -31,12 +31,12 @@ export class ChainReader implements Disposable {
     this.cluster = cluster;
   }
 
-  /** Returns the matching answers of a swarm's validators. `identity`: the part that must match; default: all. */
+  /** Returns the answer on which a swarm's validators agree. `identity`: the part that must match; default: all. */
   async ask<Answer>(
     swarm: string,
     call: (settlement: SettlementClient) => Promise<Answer>,
     identity: (answer: Answer) => unknown = (answer) => answer,
-  ): Promise<{ readonly kind: "agreed"; readonly answers: readonly [Answer, ...Answer[]] } | Failed> {
+  ): Promise<{ readonly kind: "agreed"; readonly answer: Answer } | Failed> {
     if (!this.connected.has(swarm)) {
       const found = await connectValidators(() => ({ kind: "found", cluster: this.cluster }), { swarm });
       // The hint at its end names an option that these commands lack.
@@ -54,8 +54,8 @@ export class ChainReader implements Disposable {
         }),
       );
       const replies = results.flatMap((result) => (result.status === "fulfilled" ? [result.value] : []));
-      const [first, ...more] = believedReplies(trust, replies).map(({ answer }) => answer);
-      if (first !== undefined) return { kind: "agreed", answers: [first, ...more] };
+      const [believed] = believedReplies(trust, replies);
+      if (believed) return { kind: "agreed", answer: believed.answer };
       cause = results.find((result) => result.status === "rejected")?.reason.message ?? cause;
       if (replies.length <= trust.faultPower) break;
       await sleep(agreement.pauseMs, noSignal);
@@ -75,10 +75,10 @@ export class ChainReader implements Disposable {
     if (linked.kind === "failed") return linked;
     const listed = await this.ask(swarm, readDirectory);
     if (listed.kind === "failed") return listed;
-    const [{ chainId, links: text }] = linked.answers;
+    const { chainId, links: text } = linked.answer;
     const links = linksSchema.safeParse(tryParseJson(text)).data;
     if (text !== "" && !links) return failed(exitCodes.failed, `This release cannot read the links of swarm ${swarm}.`);
-    const [{ banks, accounts, isRestored }] = listed.answers;
+    const { banks, accounts, isRestored } = listed.answer;
     const restores = isRestored ? await this.restoresOf(chainId) : [];
     if ("kind" in restores) return restores;
     return { kind: "chain", name, swarm, chainId, links, banks, accounts, restores };
